@@ -353,6 +353,15 @@ static bool has_same_steps(const struct asked *asked, const uint8_t *encoded, si
 
 static bool is_encoded_as(const struct asked *asked, const uint8_t *encoded, size_t size)
 {
+    if (command_of(encoded)->opcode == COMMAND_OPCODE_TRANSACTION &&
+        !transaction_is(command_of(asked->encoded))) {
+        struct argument_list exec = {0}; /* a command among scripts stands in one of its own */
+        decode_into(&exec, encoded, size);
+        const struct argument last = exec.items[exec.count - 1];
+        const bool is_alone = exec.count == TRANSACTION_FIRST_COMMAND + 1;
+        argument_list_deinit(&exec);
+        return is_alone && is_encoded_as(asked, last.bytes, last.size);
+    }
     if (transaction_is(command_of(encoded))) {
         return command_of(asked->encoded) == command_of(encoded) && has_same_steps(asked, encoded, size);
     }

@@ -256,7 +256,7 @@ static void replay_push(struct sim_queue_history *replay, const struct command_c
     if (request->length != 0 && request->length != length) {
         blame(replay, number, "a push was told %" PRId64 " and not %" PRId64, request->length, length);
     }
-    if (request->watched_count >= 0 && request->watched_count != found) {
+    if (request->answers_before == 0 && request->watched_count >= 0 && request->watched_count != found) {
         blame(replay, number, "a push finds %" PRId64 " items in entry %" PRIu64 ", and has watched %" PRId64,
               found, replay->index, request->watched_count);
     }

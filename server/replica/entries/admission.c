@@ -10,6 +10,8 @@
 #include "transaction_walk.h"
 #include "versions.h"
 
+#include <string.h>
+
 bool admission_grows(const struct command_call *call)
 {
     bool grows = command_grows(call->command, call->arguments, call->count);
@@ -60,4 +62,9 @@ const char *admission_refuses(const struct replica *replica, const struct comman
         refusal = disk_space_refuses_growth(replica);
     }
     return refusal;
+}
+
+const char *admission_word_refusal(const char *refusal, bool is_alone)
+{
+    return is_alone && strcmp(refusal, ERROR_EXEC_MAXMEMORY) == 0 ? ERROR_MAXMEMORY : refusal;
 }

@@ -245,6 +245,7 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
         client->reading_count--;
     }
     end_slot(replica, slot);
+    client->reply_guesses -= slot->reply_guess;
     if (slot->ends_silent && client_takes_replies(client)) {
         silence_end_transaction(&client->silence, client_reply_target(client, number));
         client->awaits_exec = false;

@@ -48,13 +48,16 @@ struct slot {
     bool ends_watch;                   /* an EXEC behind WATCH */
     /* Before SLOT_DONE: */
     bool selects;        /* an EXEC with SELECT inside */
-    bool replies_alone;  /* an EXEC that stands for one command: see write_preflight.c */
+    bool replies_alone;  /* an EXEC that stands for one command: see led_requests.h */
+    bool is_joined;      /* it shares a round with scripts: see joined_commands.h */
+    bool joined_reads;   /* ... and was a read before that */
     bool ends_silent;    /* an EXEC whose last command is CLIENT REPLY OFF: see silence.c */
     bool only_publishes; /* an EXEC that is a write for the sake of its messages: see logged_way.h */
     bool has_order;      /* the log is still to tell of it: see audit.h */
     bool was_begun;      /* it has left SLOT_QUEUED, and may have come back */
     bool was_counted;    /* a script that runs again, because it only read */
-    bool needs_entry;    /* a write that changes something: see dry_runs.c */
+    bool only_reads;     /* a script that most likely does: see script_guess.h */
+    bool needs_entry;    /* a write or script that goes into the log, whatever it changes: see dry_runs.c */
     bool is_taken;       /* `encoded` lies within the memory of its connection, whose address is in `room` */
     bool is_uploaded;    /* its pieces are in the log: see uploads.h */
     uint8_t caching;     /* CACHING_ bits */
@@ -64,11 +67,13 @@ struct slot {
     uint64_t arrived_ns;       /* to measure how long its client waits; 0: it is not measured */
     /* See writes_in_flight.h: of a write that has begun; of the one that a read waits for. 0: none. */
     uint32_t write_serial, awaited_serial;
+    uint32_t reply_guess; /* counted in its client's `reply_guesses` */
     /* In SLOT_PROPOSED: */
     uint32_t work; /* counted in work_in_flight; 0: it is no long write (write_preflight.c) */
     /* In SLOT_READING: */
-    bool is_long;        /* long_reads.c has it, perhaps without `encoded` */
-    bool is_unconfirmed; /* a script that runs before the leader knows that it still leads */
+    uint32_t round_place; /* in the list of its read round */
+    bool is_long;         /* long_reads.c has it, perhaps without `encoded` */
+    bool is_unconfirmed;  /* a script that runs before the leader knows that it still leads */
     /* waiting_since_ms when it asked for a read index. Before that: when it got `awaited_serial`. */
     uint64_t read_begun_ms;
     /* As command_codec.h writes it, in `room` if it fits. Always there in SLOT_QUEUED and SLOT_READING, and
@@ -176,6 +181,7 @@ struct replica_client {
     uint64_t select_end;     /* requests from here on wait for those before: SELECT is in one of them */
     uint64_t ahead_end;      /* the number behind its last slot with `ran_ahead` */
     uint64_t writes_end;     /* the number behind its last write that has begun */
+    uint64_t reply_guesses;  /* bytes that its reads in the log will answer: see riding_reads.h */
     uint32_t shown_capitals; /* in the name of the request that runs */
     struct {
         uint64_t number;
@@ -262,6 +268,23 @@ static inline struct slot *client_slot(const struct replica_client *client, uint
 {
     assert(number >= client->first_slot && number < client->end_slot);
     return &client->slots[number & (client->slots_capacity - 1)];
+}
+
+/* The last request before this one that has no answer yet. This one is not the first. */
+static inline uint64_t client_open_before(const struct replica_client *client, uint64_t number)
+{
+    do {
+        number--;
+    } while (client_slot(client, number)->state == SLOT_DONE);
+    return number;
+}
+
+/* This EXEC has keys to compare. Those of an earlier one stay until its reply is in the output. */
+static inline bool client_exec_has_watched(const struct replica_client *client, uint64_t number)
+{
+    const struct slot *slot = client_slot(client, number);
+    return !slot->replies_alone && (slot->ends_watch || number == client->first_slot) &&
+           byte_buffer_size(&client->transaction.watched) > 0;
 }
 
 /* False: the connection is gone, or the client was cut off. */

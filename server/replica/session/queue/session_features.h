@@ -28,6 +28,9 @@
     ROW(writes_in_flight)                                                                                    \
     ROW(read_rounds)                                                                                         \
     ROW(reads)                                                                                               \
+    ROW(riding_reads)                                                                                        \
+    ROW(joined_commands)                                                                                     \
+    ROW(running_ahead)                                                                                       \
     ROW(locked_read)                                                                                         \
     ROW(long_reads)                                                                                          \
     ROW(log_export)                                                                                          \
@@ -38,6 +41,7 @@
     ROW(idle_clients)                                                                                        \
     ROW(remote_scripts)                                                                                      \
     ROW(scripting)                                                                                           \
+    ROW(script_guess)                                                                                        \
     ROW(internal_writes)                                                                                     \
     ROW(audit)                                                                                               \
     ROW(monitors)                                                                                            \

@@ -122,7 +122,7 @@ static void leave_unknown(struct replica *replica, struct requester requester, b
     struct replica_client *client = requester.client;
     if (!client->open || (is_read && client->proposed_count == 1)) {
         give_back(replica, requester, encoded);
-    } else if (is_read) {
+    } else if (is_read || client_slot(client, requester.number)->joined_reads) {
         refuse(replica, requester);
     } else {
         replica->statistics->counts.unknown_total++;

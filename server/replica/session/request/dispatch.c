@@ -5,9 +5,9 @@
  * linearizable: they wait for a read index, or take a place in a log entry.
  *
  * The order within a connection:
- * - A write waits while an earlier read waits for its read index. Later reads wait for the write's answer.
- * - A read or a PUBLISH takes a place in the log if its connection has writes under way, unless an earlier
- *   read waits.
+ * - Reads and messages among writes take places in the log (riding_reads.h). If they cannot, a write waits
+ *   for the reads before it, and a read for the writes.
+ * - Commands among scripts share their round (joined_commands.h), or wait for them.
  * - Nothing new is proposed while commands of another term are undecided. They might come back behind it.
  */
 #include "dispatch.h"
@@ -18,21 +18,19 @@
 #include "allocate.h"
 #include "audit.h"
 #include "backup.h"
-#include "batch.h"
 #include "blocking.h"
 #include "caches.h"
 #include "client.h"
 #include "client_description.h"
 #include "command_key_use.h"
 #include "command_local.h"
-#include "commands_databases.h"
+#include "command_rows.h"
 #include "databases.h"
 #include "disk_waits.h"
 #include "dry_runs.h"
 #include "held_logins.h"
 #include "local_command.h"
 #include "log_export.h"
-#include "map_pages.h"
 #include "membership_change.h"
 #include "monitors.h"
 #include "old_rights.h"
@@ -45,6 +43,9 @@
 #include "redirect.h"
 #include "replica_state.h"
 #include "request_memory.h"
+#include "riding_reads.h"
+#include "running_ahead.h"
+#include "script_guess.h"
 #include "scripting.h"
 #include "shared_state.h"
 #include "statistics.h"
@@ -53,7 +54,6 @@
 #include "tracking_commands.h"
 #include "transaction_walk.h"
 #include "uploads.h"
-#include "versions.h"
 #include "write_preflight.h"
 #include "writes_in_flight.h"
 
@@ -253,6 +253,7 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
         return client_output_is_full(replica, client, true) ? WAIT_ORDER : await_read_index(replica, request);
     }
     if (client->reading_count > 0 && request->number != client->first_slot) {
+        riding_reads_take_back(replica, request);
         return WAIT_ORDER;
     }
     if (!replica_leads(replica) && !may_travel(request)) {
@@ -290,25 +291,16 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
         return WAIT_LEADER; /* in the second case, this node is handing over */
     }
     leave_queue(replica, request);
-    /* What a script writes is not committed unless this node still leads. So the log confirms it. */
     slot->is_unconfirmed = command_runs_script(request->call.command) && replica_leads(replica) &&
-                           (client->scripting->scripts_write || client->kind == CLIENT_REMOTE);
+                           script_guess_skips_round(client, request->number);
     if (slot->is_unconfirmed) {
         reads_add_unconfirmed(replica, client, request->number);
+    } else if (transaction_watches(request->call.command)) {
+        read_rounds_add_watch(replica, client, request->number);
     } else {
         read_rounds_add(replica, client, request->number);
     }
     return BEGUN;
-}
-
-/* Behind writes of its connection, a read may take a place in the log. Not while data is cold: all writes
- * would wait for its pages. On a follower only that of a plain client, and only if it needs no newer rules
- * there. */
-static bool may_take_place(const struct replica *replica, const struct request *request)
-{
-    return !transaction_watches(request->call.command) && !map_is_cold(replica->map) &&
-           (replica_leads(replica) ||
-            (request->client->info.is_plain && versions_needed(replica, &request->call) == 0));
 }
 
 static enum begin_result begin_read(struct replica *replica, const struct request *request)
@@ -322,17 +314,9 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
     }
     struct slot *slot = client_slot(client, request->number);
     bool leads = replica_leads(replica);
-    if (client->proposed_count > 0) {
-        if (client->reading_count > 0 || !may_take_place(replica, request)) {
-            return WAIT_ORDER;
-        }
-        if (!leads) {
-            return dispatch_forward(replica, request, true);
-        }
-        patience_begin(replica, slot);
-        batch_add_read(replica, (struct requester){client, request->number}, &request->call);
-        client_note_proposed(replica, client, request->number);
-        return BEGUN;
+    enum begin_result result = WAIT_ORDER;
+    if (riding_reads_try(replica, request, &result) || client->proposed_count > 0) {
+        return result;
     }
     if (!leads && !client->info.readonly && !client->info.is_plain && names_keys(&request->call)) {
         return redirect(replica, request);
@@ -361,7 +345,7 @@ static enum begin_result forward_script(struct replica *replica, const struct re
     struct replica_client *client = request->client;
     struct byte_buffer none = {0};
     struct byte_buffer *watched =
-        client_slot(client, request->number)->replies_alone ? &none : &client->transaction.watched;
+        client_exec_has_watched(client, request->number) ? &client->transaction.watched : &none;
     struct request whole = *request;
     if (client_is_fenced(replica, client)) {
         return WAIT_ORDER;
@@ -391,7 +375,7 @@ static enum begin_result forward_script(struct replica *replica, const struct re
     return result;
 }
 
-/* It runs on the leader, after all earlier requests of its connection. */
+/* It runs on the leader, and sees all earlier requests of its connection. */
 static enum begin_result begin_script(struct replica *replica, const struct request *request)
 {
     if (replica->raft == NULL) {
@@ -401,7 +385,7 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
         return redirect(replica, request);
     }
     if (request->number != request->client->first_slot &&
-        !scripting_follows_scripts(replica, request->client, request->number)) {
+        !scripting_may_follow(replica, request->client, request->number)) {
         return WAIT_ORDER;
     }
     if (replica->caches->holds_writes && request->client->kind != CLIENT_REMOTE &&
@@ -432,44 +416,27 @@ static bool is_behind_write(const struct request *request)
            client->first_slot < client->writes_end && client->writes_end <= request->number;
 }
 
-/* False: it has to wait for its turn. Monitors would see it too early. */
-static bool select_ahead(struct replica *replica, const struct request *request)
-{
-    struct replica_client *client = request->client;
-    struct selection *selection = &client->info.selection, chosen;
-    if (replica->has_monitors || !command_selects(&request->call, &chosen)) {
-        return false;
-    }
-    struct slot *slot = client_slot(client, request->number);
-    slot->ran_ahead = true;
-    slot->database_before = selection->database;
-    slot->database = chosen.database;
-    client->ahead_end = request->number + 1;
-    struct reply reply = {client_reply_target(client, request->number), client->info.protocol};
-    struct command_context context = command_call_context(COMMAND_AS_LOCAL, &request->call, &reply, NULL, 0);
-    context.session.selection = selection;
-    statistics_run(replica, &context, &client->info);
-    client_finish_slot(replica, client, request->number);
-    return true;
-}
-
-/* PUBLISH takes a place in the log as a read does, and SELECT runs at once. So the writes behind them need
- * not wait. But a subscriber gets earlier messages before the reply to its own. */
+/* PUBLISH and TIME take a place in the log as a read does, and SELECT runs at once. So the writes behind them
+ * need not wait. But a subscriber gets earlier messages before the reply to its own. */
 static enum begin_result begin_local_behind_write(struct replica *replica, const struct request *request)
 {
-    if ((request->call.command->flags & COMMAND_PUBLISHES) != 0 &&
+    if (((request->call.command->flags & COMMAND_PUBLISHES) != 0 ||
+         request->call.command->opcode == OPCODE_time) &&
         !client_info_is_subscriber(&request->client->info)) {
         return begin_read(replica, request);
     }
-    return select_ahead(replica, request) ? BEGUN : WAIT_ORDER;
+    return running_ahead_try_select(replica, request) ? BEGUN : WAIT_ORDER;
 }
 
 static enum begin_result begin_by_kind(struct replica *replica, const struct request *request, bool needs_log)
 {
     struct replica_client *client = request->client;
+    if (running_ahead_try_echo(replica, request)) {
+        return BEGUN;
+    }
     client->scripting->script_travels = client->scripting->script_travels && client->proposed_count > 0;
     if ((client->scripting->script_travels &&
-         !scripting_follows_scripts(replica, request->client, request->number)) ||
+         !scripting_may_follow(replica, request->client, request->number)) ||
         uploads_hold_later(client) || !databases_are_known(client, request->number)) {
         return WAIT_ORDER;
     }

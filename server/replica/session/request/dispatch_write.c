@@ -28,7 +28,9 @@ enum begin_result dispatch_refuse(struct replica *replica, const struct request 
         !patience_with_leader_is_over(replica, request->client)) {
         return WAIT_LEADER;
     }
-    client_answer_error(replica, request->client, request->number, refusal);
+    client_answer_error(
+        replica, request->client, request->number,
+        admission_word_refusal(refusal, client_slot(request->client, request->number)->replies_alone));
     return BEGUN;
 }
 

@@ -6,9 +6,13 @@
 #include "answer_times.h"
 #include "blocking.h"
 #include "client.h"
+#include "joined_commands.h"
 #include "pop_ticket.h"
 #include "replica_state.h"
 #include "returning_clients.h"
+#include "riding_reads.h"
+#include "running_ahead.h"
+#include "script_guess.h"
 #include "transaction_walk.h"
 #include "writes_in_flight.h"
 
@@ -73,9 +77,18 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
         client->blocking->pops_end <= client->first_slot) {
         writes_in_flight_note(replica, slot, &request.call);
     }
+    slot->only_reads = command_runs_script(command) && script_guess_only_reads(replica, &request.call);
+    riding_reads_note(client, slot);
+    running_ahead_note(client, number);
+    const bool waits_for_scripts = joined_commands_note(client, number);
     if (client->lent != NULL) {
         keep_large(replica, slot, &request);
         return;
+    }
+    if (is_next && waits_for_scripts) {
+        client_mark_parked(replica, client);
+        replica_wake(replica);
+        is_next = false;
     }
     enum begin_result result = is_next ? dispatch_begin(replica, &request) : WAIT_ORDER;
     if (result == BEGUN) {

@@ -131,9 +131,8 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
     if (!replica_leads(replica)) { /* a busy follower's log is never quiet */
         return reader.client->kind == CLIENT_REMOTE || reader.slot != reader.client->first_slot;
     }
-    return !scripting_can_run(replica, reader.client, reader.slot) ||
-           (reader.slot != reader.client->first_slot &&
-            !scripting_may_join(replica, reader.client, reader.slot));
+    return !scripting_is_its_turn(replica, reader.client, reader.slot) ||
+           !scripting_can_run(replica, reader.client, reader.slot);
 }
 
 /* Or the map is in the middle of a command. */

@@ -11,6 +11,7 @@
 #include "arrival.h"
 #include "blocking.h"
 #include "databases.h"
+#include "joined_commands.h"
 #include "links.h"
 #include "local_command.h"
 #include "minimum.h"
@@ -107,6 +108,10 @@ static void begin_requests(struct replica *replica, struct replica_client *clien
         const uint8_t database = client->info.selection.database;
         const struct request request = {
             client, number, {slot->command, arguments->items, arguments->count, database}};
+        if (joined_commands_try(replica, &request)) {
+            free(held);
+            continue;
+        }
         bytes += slot->bytes;
         enum begin_result result = dispatch_begin(replica, &request);
         free(held);

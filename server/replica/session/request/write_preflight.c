@@ -2,8 +2,7 @@
  *
  * Memory. All nodes must carry out what is in the log, whatever it takes. So a write that may take more than
  * request-memory goes the way of scripts: the leader runs it on a draft, as an EXEC. There its memory is
- * measured, and it is refused as a whole if that is too much. A single command is wrapped into such an EXEC,
- * and its client gets the reply without the array around it.
+ * measured, and it is refused as a whole if that is too much.
  *
  * Work. A write waits for all that is before it in the log. Fifty SUNIONSTOREs are a short entry, and would
  * hold everybody for seconds. So each node lets only so much of such work be in flight. The other long writes
@@ -14,15 +13,13 @@
 #include "admission.h"
 #include "client.h"
 #include "feeds.h"
+#include "led_requests.h"
 #include "long_reads.h"
 #include "minimum.h"
 #include "replica_state.h"
 #include "request_sizes.h"
 #include "transaction_walk.h"
 #include "write_cost.h"
-
-#include <stdlib.h>
-#include <string.h>
 
 enum {
     WORK_IN_FLIGHT_MAX = 256 * 1024, /* some 10 ms; one more write may go beyond it */
@@ -44,30 +41,6 @@ static bool can_be_led(const struct replica *replica, const struct command_call 
            command_call_size(call) <= bytes_max + COMMAND_CODEC_HEADER_BYTES + call->count * sizeof(uint32_t);
 }
 
-/* Makes the request an EXEC that the leader runs. `call` may borrow from the slot, and is void afterwards. */
-static void wrap(struct replica_client *client, uint64_t number, const struct command_call *call)
-{
-    struct slot *slot = client_slot(client, number);
-    struct command_call led = *call;
-    struct byte_buffer inner = {0}, encoded = {0};
-    struct argument *arguments = NULL;
-    led.command = command_by_opcode(COMMAND_OPCODE_LED_TRANSACTION);
-    slot->replies_alone = !transaction_is(call->command);
-    if (slot->replies_alone) {
-        command_call_append(&inner, call);
-        arguments = transaction_arguments(led.command, (struct argument){0}, byte_buffer_front(&inner), 1);
-        led.arguments = arguments;
-        led.count = TRANSACTION_FIRST_COMMAND + 1;
-    }
-    command_call_append(&encoded, &led);
-    const size_t size = byte_buffer_size(&encoded);
-    free(arguments);
-    byte_buffer_deinit(&inner);
-    memcpy(client_replace_encoded(slot, size), byte_buffer_front(&encoded), size);
-    byte_buffer_deinit(&encoded);
-    slot->command = led.command;
-}
-
 static enum begin_result begin_on_draft(struct replica *replica, const struct request *request)
 {
     if (map_frozen_is_oversized(replica->map) && replica->map_write != NULL) {
@@ -81,7 +54,7 @@ static enum begin_result begin_on_draft(struct replica *replica, const struct re
     if (refusal != NULL) {
         return dispatch_refuse(replica, request, refusal);
     }
-    wrap(request->client, request->number, &request->call);
+    led_requests_wrap(request->client, request->number, &request->call);
     replica_wake(replica);
     return WAIT_ORDER; /* it begins again, as what it is now */
 }

@@ -27,6 +27,7 @@ enum {
     FLAG_TRACKED = 8,    /* see script_reads.h */
     FLAG_MONITORED = 16, /* see shown_calls.c */
     FLAG_COUNTED = 64,   /* see counted_calls.h. Not 32: that is the space before "other database" */
+    FLAG_ALONE = 128,    /* see led_requests.h */
     ACCOUNT_AT = 2,      /* behind protocol and flags */
     ADDRESS_SIZE_AT = ACCOUNT_AT + sizeof(uint64_t),
     ADDRESS_AT,
@@ -43,7 +44,8 @@ void client_description_write(struct byte_buffer *to, const struct replica_clien
     const uint8_t flags =
         (uint8_t)((is_administrator ? FLAG_ADMINISTRATOR : 0) |
                   (client->access->has_logged_in ? FLAG_LOGGED_IN : 0) | (is_tracked ? FLAG_TRACKED : 0) |
-                  (is_monitored ? FLAG_MONITORED : 0) | FLAG_COUNTED);
+                  (is_monitored ? FLAG_MONITORED : 0) | FLAG_COUNTED |
+                  (client_slot(client, request)->replies_alone ? FLAG_ALONE : 0));
     const uint64_t number = account == NULL ? 0 : htole64(account->number);
     byte_buffer_append(to, &flags, sizeof flags);
     const uint8_t address_size = (uint8_t)strlen(client->info.address);
@@ -93,6 +95,7 @@ void client_description_take(struct argument description, struct replica_client 
 {
     const uint8_t flags = tells_user(description) ? description.bytes[1] : 0;
     client->scripting->is_monitored_elsewhere = (flags & FLAG_MONITORED) != 0;
+    client->scripting->is_alone_elsewhere = (flags & FLAG_ALONE) != 0;
     client->scripting->is_counted_elsewhere = (flags & FLAG_COUNTED) != 0;
     client->access->log_script_denial =
         client->scripting->is_counted_elsewhere ? counted_calls_note_denial : NULL;

@@ -12,6 +12,7 @@
 #include "monitors.h"
 #include "patience.h"
 #include "replica_state.h"
+#include "script_guess.h"
 #include "script_reads.h"
 #include "skips.h"
 #include "statistics.h"
@@ -60,6 +61,9 @@ void script_job_propose(struct replica *replica, struct replica_client *client, 
         client_note_proposed(replica, client, number);
         client->scripting->round = scripting->round.number;
         client->scripting->round_end = number + 1;
+        if (client->next_slot < client->end_slot) {
+            replica_wake(replica); /* what is behind it may follow it into the log */
+        }
     }
     free(arguments);
 }
@@ -194,6 +198,25 @@ static void give_back_request(struct replica *replica, struct replica_client *cl
     }
 }
 
+/* Though it may not have written. If it came again with a read index, those behind it would wait. */
+static bool needs_entry(const struct replica_client *client, uint64_t number)
+{
+    const struct slot *slot = client_slot(client, number);
+    return client_must_log(client, number) ||
+           (slot->is_unconfirmed && (slot->needs_entry || client->reading_count > 1));
+}
+
+/* An error, such as NOSCRIPT, says nothing about the script. */
+static void note_outcome(const struct scripting *scripting)
+{
+    const struct script_job *job = &scripting->job;
+    const bool has_failed = byte_buffer_size(&job->answer) > 0 && *byte_buffer_front(&job->answer) == '-';
+    if (!job->is_lost && !has_failed) {
+        const struct command_call call = {job->command, job->arguments.items, job->arguments.count, 0};
+        script_guess_note(scripting->replica, &call, scripting->has_written);
+    }
+}
+
 void scripting_end_job(struct scripting *scripting)
 {
     struct replica *replica = scripting->replica;
@@ -210,10 +233,10 @@ void scripting_end_job(struct scripting *scripting)
     const bool keeps_texts = sent_scripts_are_due(scripting);
     /* Another node hears of it by the log. What depends on a draft is told when that is committed. */
     const bool is_proposed = !job->is_lost && (job->is_exec || job->saw_draft || is_for_other ||
-                                               keeps_texts || client_must_log(client, job->number) ||
+                                               keeps_texts || needs_entry(client, job->number) ||
                                                (scripting->has_written && !scripting->was_stopped));
     script_rounds_leave(replica, is_proposed);
-    client->scripting->scripts_write = is_proposed && scripting->has_written;
+    note_outcome(scripting);
     if (is_proposed) {
         const struct argument reply = {.bytes = byte_buffer_front(answer), .size = byte_buffer_size(answer)};
         script_job_propose(
@@ -230,7 +253,7 @@ void scripting_end_job(struct scripting *scripting)
     } else if (job->is_lost) {
         give_back_request(replica, client, job->number);
     } else if (job->is_unconfirmed && !scripting->was_stopped) {
-        client_slot(client, job->number)->was_counted = true;
+        client_slot(client, job->number)->was_counted = client_slot(client, job->number)->only_reads = true;
         give_back_request(replica, client, job->number);
     } else {
         if (client->info.tracking.is_on) {

@@ -64,11 +64,14 @@ static bool is_next_entry_worth_it(const struct replica *replica)
 
 /* WATCH compares versions, and those in the draft hold only until an entry has left. Users, too, are changed
  * only when all is applied. */
-static bool needs_new_round(const struct replica *replica, const struct command *command)
+static bool needs_new_round(const struct replica *replica, const struct replica_client *client,
+                            uint64_t number)
 {
+    const struct command *command = client_slot(client, number)->command;
     const struct scripting *scripting = replica->sessions->scripting;
     return scripting->round.is_on && raft_last_index(replica->raft) != scripting->round.index_before &&
-           (transaction_is(command) || command->opcode == COMMAND_OPCODE_LED_ACL);
+           ((transaction_is(command) && !scripting_is_alone(client, number)) ||
+            command->opcode == COMMAND_OPCODE_LED_ACL);
 }
 
 void scripting_maybe_end_round(struct replica *replica)
@@ -89,13 +92,17 @@ bool scripting_fits_round(const struct replica *replica, const struct replica_cl
     const struct slot *slot = client_slot(client, number);
     return (!batch_has_scripts(replica) || slot->read_begun_ms <= scripting->round.begun_ms + 1) &&
            !scripting->round.is_over && users_ahead_allows(&scripting->users_ahead, client, slot->command) &&
-           !needs_new_round(replica, slot->command) && !is_entry_full(replica);
+           !needs_new_round(replica, client, number) && !is_entry_full(replica);
 }
 
-/* Its draft may need the memory that the checkpoint frees. Its writes would wait for that anyway. */
-static bool awaits_checkpoint(const struct replica *replica, const struct command *command)
+/* Its draft may need the memory that the checkpoint frees. Its writes would wait for that anyway.
+ * Scripts of other nodes keep their order. */
+static bool awaits_checkpoint(const struct replica *replica, const struct replica_client *client,
+                              uint64_t number)
 {
-    return replica->map_write != NULL && (command->flags & COMMAND_ONLY_READS) == 0 &&
+    const struct command *command = client_slot(client, number)->command;
+    return replica->map_write != NULL &&
+           ((command->flags & COMMAND_ONLY_READS) == 0 || client->kind == CLIENT_REMOTE) &&
            !command_shares(command) && map_frozen_is_oversized(replica->map);
 }
 
@@ -107,12 +114,11 @@ bool scripting_can_run(struct replica *replica, const struct replica_client *cli
         return running_script_is_asked_for(replica, client_slot(client, number));
     }
     scripting_maybe_end_round(replica);
-    if (replica->now_ms < scripting->rest_until_ms ||
-        awaits_checkpoint(replica, client_slot(client, number)->command)) {
+    if (replica->now_ms < scripting->rest_until_ms || awaits_checkpoint(replica, client, number)) {
         return false;
     }
     replica->scripts_wait = true;
-    scripting->round.is_over |= needs_new_round(replica, client_slot(client, number)->command);
+    scripting->round.is_over |= needs_new_round(replica, client, number);
     if (replica->is_within_entry || batch_was_overtaken(replica) ||
         !scripting_fits_round(replica, client, number)) {
         return false;
@@ -130,34 +136,45 @@ uint64_t scripting_deadline_ms(const struct replica *replica)
     return replica->now_ms < rest_until_ms ? rest_until_ms : UINT64_MAX;
 }
 
-bool scripting_may_join(const struct replica *replica, const struct replica_client *client, uint64_t number)
+bool scripting_is_its_turn(struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     const struct scripting *scripting = replica->sessions->scripting;
+    if (number == client->first_slot) {
+        return true;
+    }
+    scripting_maybe_end_round(replica);
     return scripting->round.is_on && client->scripting->round == scripting->round.number &&
-           client->scripting->round_end == number;
+           client->scripting->round_end == client_open_before(client, number) + 1;
 }
 
-bool scripting_follows_scripts(const struct replica *replica, const struct replica_client *client,
+/* The EXEC of a client may have to be tried again, or change what its connection may do. */
+static bool travels_alone(const struct slot *slot)
+{
+    return transaction_is(slot->command) && !slot->is_joined;
+}
+
+bool scripting_may_be_followed(const struct replica *replica, const struct replica_client *client,
                                uint64_t number)
 {
     /* Of one client, on their way to the leader. It runs them also if the client goes, and the scripts of
      * others wait meanwhile. */
     enum { TRAVELLING_SCRIPTS_MAX = 100 };
-    const struct command *command = client_slot(client, number)->command;
-    /* What is shared takes an entry of its own, so others would wait for a long pipeline of it. */
-    if (number == client->first_slot || !command_runs_script(command) || command_shares(command)) {
-        return false;
-    }
-    const struct slot *before = client_slot(client, number - 1);
+    const struct slot *before = client_slot(client, client_open_before(client, number));
     if (replica_leads(replica)) {
-        return before->state == SLOT_READING && command_runs_script(before->command);
+        return before->state == SLOT_READING && (before->command->flags & COMMAND_LOCAL) == 0;
     }
-    if (before->state != SLOT_PROPOSED) { /* answered at once, it may have no command */
-        return false;
-    }
-    const bool may_change_rights = before->command->opcode == COMMAND_OPCODE_LED_ACL;
-    return client->scripting->script_travels && !transaction_is(before->command) && !may_change_rights &&
-           !transaction_is(command) && client->proposed_count < TRAVELLING_SCRIPTS_MAX;
+    return before->state == SLOT_PROPOSED && client->scripting->script_travels && !travels_alone(before) &&
+           command_runs_script(before->command) && before->command->opcode != COMMAND_OPCODE_LED_ACL &&
+           client->proposed_count < TRAVELLING_SCRIPTS_MAX;
+}
+
+bool scripting_may_follow(const struct replica *replica, const struct replica_client *client, uint64_t number)
+{
+    const struct slot *slot = client_slot(client, number);
+    /* What is shared takes an entry of its own, so others would wait for a long pipeline of it. */
+    return number != client->first_slot && command_runs_script(slot->command) &&
+           !command_shares(slot->command) && (replica_leads(replica) || !travels_alone(slot)) &&
+           scripting_may_be_followed(replica, client, number);
 }
 
 static void note_change(struct replica *replica, const struct key_change *change)

@@ -1,5 +1,5 @@
 /* script_transactions.c: an EXEC that contains a script, or a write while keys are watched, or that may take
- * too much memory (write_preflight.c).
+ * too much memory (write_preflight.c); or a command among the scripts of a pipeline (joined_commands.h).
  *
  * It runs as a script does: on the leader, with nothing in the log that is not applied. So what is watched is
  * compared with the very state that the transaction will meet, and nobody else has to compare anything.
@@ -14,6 +14,7 @@
 #include "client.h"
 #include "disk_space.h"
 #include "monitors.h"
+#include "scripting.h"
 
 #include "cluster_settings.h"
 #include "command_rows.h"
@@ -100,9 +101,9 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
                                       arguments->count, scripting->selection.database};
     struct command_context context = script_calls_context(scripting, &call, reply);
     struct byte_buffer none = {0};
-    context.session.watched = client_slot(scripting->client, scripting->job.number)->replies_alone
-                                  ? &none
-                                  : &scripting->client->transaction.watched;
+    context.session.watched = client_exec_has_watched(scripting->client, scripting->job.number)
+                                  ? &scripting->client->transaction.watched
+                                  : &none;
     scripting->job.has_no_timeout = byte_buffer_size(context.session.watched) == 0; /* until a script comes */
     if (transaction_answer_again(&context) ||
         !transaction_can_compare(context.map, context.session.watched)) {
@@ -124,16 +125,21 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
     const char *error = scripting->client->kind != CLIENT_REMOTE
                             ? NULL /* it was asked when the request came */
                             : admission_refuses(scripting->replica, &call, buffer);
-    monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");
+    const bool is_alone = scripting_is_alone(scripting->client, scripting->job.number);
+    if (!is_alone) {
+        monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");
+    }
     while (error == NULL && transaction_walk_next(&walk)) {
         error = run_next(scripting, &walk, &replies);
     }
     transaction_end_walk(&walk);
     byte_buffer_deinit(&replies);
-    monitors_tell_word(scripting->replica, scripting->client, scripting->selection.database, "exec");
+    if (!is_alone) {
+        monitors_tell_word(scripting->replica, scripting->client, scripting->selection.database, "exec");
+    }
     if (error != NULL) {
         scripting->was_stopped = true;
-        reply_error(reply, error);
+        reply_error(reply, admission_word_refusal(error, is_alone));
     }
     return error == NULL;
 }

@@ -16,10 +16,16 @@ struct client_scripting {
     bool is_tracked_elsewhere;   /* of CLIENT_REMOTE: its node wants to know which keys it reads */
     bool is_monitored_elsewhere; /* ... and what it calls */
     bool is_counted_elsewhere;   /* ... and it counts these calls */
-    bool scripts_write;          /* its last script wrote something */
+    bool is_alone_elsewhere;     /* ... and its EXEC stands for one command */
     bool script_travels; /* while it has proposed slots: its script runs on the leader, and others wait */
     uint64_t round, round_end; /* its requests up to before `round_end` are in this round of scripts */
 };
+
+/* The EXEC stands for one command. */
+static inline bool scripting_is_alone(const struct replica_client *client, uint64_t number)
+{
+    return client_slot(client, number)->replies_alone || client->scripting->is_alone_elsewhere;
+}
 
 /* How much SCRIPT LOAD, EVAL and FUNCTION LOAD keep. */
 void scripting_fill_view(struct replica *replica, struct node_view *view);
@@ -33,13 +39,15 @@ bool scripting_fits_round(const struct replica *replica, const struct replica_cl
                           uint64_t number);
 /* After a long script the next one waits until then. */
 uint64_t scripting_deadline_ms(const struct replica *replica);
-/* All earlier requests of the client are in the entry of the present round: this one may run before they are
- * answered. */
-bool scripting_may_join(const struct replica *replica, const struct replica_client *client, uint64_t number);
-/* Nothing but scripts is before this request, and all may be in one round: none has left yet, or all travel.
- * An EXEC travels alone, for it may have to be tried again. */
-bool scripting_follows_scripts(const struct replica *replica, const struct replica_client *client,
+/* All earlier requests of the client are answered, or in the present round. */
+bool scripting_is_its_turn(struct replica *replica, const struct replica_client *client, uint64_t number);
+/* A script with this number, which is not the client's first, may begin: it will run behind the earlier
+ * requests. */
+bool scripting_may_be_followed(const struct replica *replica, const struct replica_client *client,
                                uint64_t number);
+/* The request is such a script. */
+bool scripting_may_follow(const struct replica *replica, const struct replica_client *client,
+                          uint64_t number);
 /* The client's request, whose read index is confirmed. Answers it, or proposes what the script wrote, now or
  * in a later turn. */
 void scripting_run(struct replica *replica, struct replica_client *client, uint64_t number);

@@ -450,3 +450,40 @@ struct write_cost write_cost_guess(struct map *map, const struct command_call *c
     guess.cost.moves_much = budget != NULL && guess.moved > budget->bytes_max / MOVED_PARTS;
     return guess.cost;
 }
+
+/* ---- replies ---- */
+
+static struct reply_cost reply_of_key(const struct command_call *call, struct key_size size)
+{
+    const uint64_t flags = call->command->flags;
+    if (size.is_cold || (call->command->key_use & KEY_ACCESS) == 0) {
+        return (struct reply_cost){.most = size.is_cold ? ANY_COST : 0};
+    }
+    if (size.is_string) {
+        const bool is_whole =
+            call->command->group == GROUP_STRING && (call->count == 2 || call->command->last_key < 0);
+        return (struct reply_cost){.least = is_whole ? size.bytes : 0, .most = size.bytes};
+    }
+    const bool names_items = (flags & COMMAND_FAST) != 0 && size.items_count > 0;
+    return (struct reply_cost){.most = names_items ? call->count * (size.bytes / size.items_count)
+                                                   : size.bytes + size.items_count * ARGUMENT_WORK};
+}
+
+struct reply_cost write_cost_guess_reply(struct map *map, const struct command_call *call)
+{
+    struct reply_cost sum = {0};
+    FOR_EACH_COMMAND (walk, call) {
+        const struct command_call *one = &walk.call;
+        const uint64_t flags = one->command->flags;
+        if ((flags & (COMMAND_READ | COMMAND_TELLS_VALUE)) == 0) {
+            continue;
+        }
+        sum.most += command_has_keys(one->command) || (flags & COMMAND_FAST) != 0 ? 0 : ANY_COST;
+        for (uint32_t i = 0; (i = command_next_key(one->command, one->arguments, one->count, i)) != 0;) {
+            const struct reply_cost key =
+                reply_of_key(one, size_of_key(map, one->database, &one->arguments[i]));
+            sum = (struct reply_cost){sum.least + key.least, min_u64(sum.most + key.most, ANY_COST)};
+        }
+    }
+    return sum;
+}

@@ -57,4 +57,11 @@ static inline bool write_cost_may_be_long(const struct command_call *call)
 struct write_cost write_cost_guess(struct map *map, const struct command_call *call,
                                    const struct write_budget *budget);
 
+/* How large the values in a reply will be, by what its keys hold now. */
+struct reply_cost {
+    uint64_t least; /* of whole strings */
+    uint64_t most;  /* also of parts of strings, of elements, and of keys that are not in memory */
+};
+struct reply_cost write_cost_guess_reply(struct map *map, const struct command_call *call);
+
 #endif

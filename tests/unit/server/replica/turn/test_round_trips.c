@@ -124,17 +124,70 @@ static void test_row(void **state)
     judge(row->name, (double)took_ms / tries / UNIT_MS, row->units_max);
 }
 
+static void test_the_first_script_of_a_connection(void **state)
+{
+    (void)state;
+    struct world world = begin(false, NULL);
+    const uint64_t begun_ms = world.cluster->now_ms;
+    run_step(&world, (struct step){EVAL, 1}, 1);
+    judge("a first script", (double)(world.cluster->now_ms - begun_ms) / UNIT_MS, 1);
+    cluster_destroy(world.cluster);
+}
+
+/* A fifth are scripts, and five come in a unit. */
+static void test_one_connection_with_commands_at_random_moments(void **state)
+{
+    (void)state;
+    enum { COUNT = 1000 };
+    static const char *const commands[] = {GET, GET, SET, SET, EVAL};
+    struct world world = begin(false, NULL);
+    uint64_t waited_ms = 0;
+    for (int sent = 0, answered = 0; answered < COUNT;) {
+        if (sent < COUNT && cluster_random_below(world.cluster, UNIT_MS) < 5) {
+            cluster_send(world.client, commands[cluster_random_below(world.cluster, 5)]);
+            sent++;
+        }
+        waited_ms += (uint64_t)(sent - answered);
+        assert_true(waited_ms < (uint64_t)COUNT * 100 * UNIT_MS);
+        run_one_ms(&world);
+        answered += count_lines(world.client);
+        cluster_forget_received(world.client);
+    }
+    cluster_destroy(world.cluster);
+    judge("one connection", (double)waited_ms / COUNT / UNIT_MS, 2);
+}
+
 static struct row ROWS[] = {
     {"SET", 1, .steps = {{SET, 1}}},
     {"SET among others", 1, {{SET, 1}}, .others = SET},
     {"GET among reads", 1, {{GET, 1}}, .others = GET},
     {"GET at a follower", 1, {{GET, 1}}, .at_follower = true},
+    {"GET and SET", 1, .steps = {{GET "\n" SET, 2}}},
+    {"Sidekiq's push", 1, .steps = {{"SADD queues q\nLPUSH q job", 2}}},
+    {"a script that reads", 1, .steps = {{READER, 1}}},
+    {"a script that reads, among scripts", 2, {{READER, 1}}, .others = EVAL},
+    {"WATCH, GET, EXEC", 2, .steps = {{"WATCH a", 1}, {GET, 1}, {"MULTI\n" SET "\nEXEC", 4}}},
+    {"SET and EVAL", 2, {{SET "\n" EVAL, 2}}, .repeats = 50},
+    {"SET and EVAL, among others", 2, {{SET "\n" EVAL, 2}}, 50, .others = SET},
+    {"EVAL and GET", 2, {{EVAL "\n" GET, 2}}, .repeats = 50},
+    {"a script that reads, and GET", 1, {{READER "\n" GET, 2}}, .repeats = 50},
+    {"a script that reads, and SET", 2, {{READER "\n" SET, 2}}, .repeats = 50},
+    {"EVAL and a transaction", 2, {{EVAL "\nMULTI\n" SET "\nEXEC", 5}}, .repeats = 25},
+    {"SET and PING", 2, {{SET "\nPING", 2}}, .repeats = 50},
+    {"SET and TIME", 2, {{SET "\nTIME", 6}}, .repeats = 50},
+    {"SET and SELECT", 2, {{SET "\nSELECT 1", 2}}, .repeats = 50},
+    {"GET, PING and EVAL", 2, {{GET "\nPING\n" EVAL, 3}}, .repeats = 33},
+    {"SET and EVAL at a follower", 3, {{SET "\n" EVAL, 2}}, 50, .at_follower = true},
+    {"EVAL and GET at a follower", 3, {{EVAL "\n" GET, 2}}, 50, .at_follower = true},
+    {"SET and PING at a follower", 3, {{SET "\nPING", 2}}, 50, .at_follower = true},
 };
 
 int main(void)
 {
     enum { COUNT = sizeof ROWS / sizeof ROWS[0] };
-    struct CMUnitTest tests[COUNT];
+    struct CMUnitTest tests[COUNT + 2] = {
+        [COUNT] = cmocka_unit_test(test_the_first_script_of_a_connection),
+        cmocka_unit_test(test_one_connection_with_commands_at_random_moments)};
     for (int i = 0; i < COUNT; i++) {
         tests[i] =
             (struct CMUnitTest){.name = ROWS[i].name, .test_func = test_row, .initial_state = &ROWS[i]};

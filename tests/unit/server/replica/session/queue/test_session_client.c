@@ -220,19 +220,20 @@ static void assert_has_first_replies(struct cluster_client *client)
     }
 }
 
-/* Reads that ride in an entry, and writes that answer with a value, are run whether the client has room or
- * not. */
+/* Reads of fields that ride in an entry, and writes that answer with a value, are run whether the client has
+ * room or not. */
 static void test_a_client_far_over_its_output_limit_is_cut_off_without_a_word(void **state)
 {
     (void)state;
-    static const char *const commands[] = {"GET k", "GETEX k"};
+    static const char *const commands[] = {"HGET h f", "GETEX k"};
     for (size_t c = 0; c < 2; c++) {
         struct cluster *cluster = create_with_limits(3, 50000, 1 << 30);
         struct cluster_node *leader = cluster_find_leader(cluster);
         struct cluster_client *client = cluster_connect(leader, 0);
         struct cluster_client *other = cluster_connect(leader, 0);
         cluster_send_set(client, "k", 9000);
-        cluster_expect(client, "+OK\r\n");
+        cluster_send(client, "EVAL \"return redis.call('HSET', 'h', 'f', redis.call('GET', 'k'))\" 0");
+        cluster_expect(client, "+OK\r\n:1\r\n");
         cluster_send(client, "INCR n");
         for (int i = 0; i < 200; i++) { /* all fit into what it may have under way, and so into one entry */
             cluster_send(client, commands[c]);

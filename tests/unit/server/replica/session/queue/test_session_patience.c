@@ -67,11 +67,11 @@ static void test_a_pipeline_with_local_commands_is_answered_as_soon(void **state
     cluster_isolate(cluster, old->id);
     for (int i = 0; i < 4; i++) {
         cluster_send(client, "INCR n");
-        cluster_send(client, "PING");
+        cluster_send(client, "READWRITE");
     }
     cluster_run(cluster, COMMAND_TIMEOUT_MS + 20);
-    assert_string_equal(cluster_received(client), UNKNOWN "+PONG\r\n" CLUSTERDOWN "+PONG\r\n" CLUSTERDOWN
-                                                          "+PONG\r\n" CLUSTERDOWN "+PONG\r\n");
+    assert_string_equal(cluster_received(client),
+                        UNKNOWN "+OK\r\n" CLUSTERDOWN "+OK\r\n" CLUSTERDOWN "+OK\r\n" CLUSTERDOWN "+OK\r\n");
     cluster_destroy(cluster);
 }
 

@@ -536,12 +536,12 @@ static void test_a_read_at_a_leader_that_hands_over_is_not_overtaken_by_a_write(
     (void)cluster_ask(leader, "SET e old PX 50");
     cluster_pause(target);
     cluster_hold_links_to(cluster, leader->id);
-    cluster_send(client, "GET e\r\nSET e new");
+    cluster_send(client, "GET e\r\nWATCH w\r\nSET e new"); /* WATCH keeps the read out of the write's entry */
     cluster_settle(cluster);
     assert_true(replica_transfer_leadership(leader->replica, target->id));
     cluster_run(cluster, 60);
     cluster_heal(cluster);
-    cluster_expect(client, "$-1\r\n+OK\r\n");
+    cluster_expect(client, "$-1\r\n+OK\r\n+OK\r\n");
     assert_ptr_equal(cluster_find_leader(cluster), leader);
     cluster_destroy(cluster);
 }

@@ -226,7 +226,7 @@ static void test_waiting_commands_and_clients_are_counted(void **state)
     cluster_send(writer, "CLIENT SETNAME w");
     cluster_send(writer, "SET k v");
     cluster_send(writer, "SET k w");
-    cluster_send(writer, "PING");
+    cluster_send(writer, "CLIENT GETNAME");
     cluster_send(reader, "GET k");
     cluster_run(cluster, 10);
     struct node_view view = view_of(leader, 0);
