@@ -95,7 +95,7 @@ static void plan_any(struct application *it, struct sim *sim)
     static const char *const POPS[] = {"BLPOP qjobs 0.05", "BLMOVE qjobs qtaken LEFT LEFT 0.3",
                                        "BRPOP qjobs 0.5"};
     struct sim_applications *all = sim->applications;
-    const uint64_t kind = sim_random_below(&sim->random, 14);
+    const uint64_t kind = sim_random_below(&sim->random, 16);
     if (kind < 2) {
         plan(it, OWN_RAISED, "INCR own%d", it->key);
     } else if (kind < 5) {
@@ -115,6 +115,12 @@ static void plan_any(struct application *it, struct sim *sim)
         plan(it, REMOVED, "DEL set%d", it->key);
     } else if (kind < 12) {
         plan(it, PUSHED, "RPUSH qjobs %d", ++all->jobs.made);
+    } else if (kind < 14) {
+        plan(it, NO_ERROR, "SELECT %d", SIM_DATABASES); /* which nobody else uses */
+        plan(it, ZERO, "DEL own%d", it->key);
+        plan(it, NO_ERROR, "PING");
+        plan(it, NO_ERROR, "SELECT %d", SIM_OWN_DATABASE);
+        plan(it, OWN_RAISED, "INCR own%d", it->key);
     } else {
         plan(it, JOB, "%s", POPS[sim_random_below(&sim->random, 3)]);
     }

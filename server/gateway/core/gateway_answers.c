@@ -122,17 +122,22 @@ static void end_request(struct gateway_lane *lane)
     if (lane->has_error && lane->repeat.count > 0) {
         doubt_refusal(lane);
     }
-    if (lane->hides_reply && lane->has_error) { /* the transaction is still open */
+    if (lane->hidden_count > 0 && lane->has_error) { /* its state is not what the application expects */
         lane_drop(lane);
         return;
     }
-    lane->hides_reply = false;
+    lane->hidden_count -= lane->hidden_count > 0;
     retries_note_reply(lane);
     lane->gateway->numbers.requests_total++;
     lane->mode = request->mode;
     lane->is_worker = (request->traits & REQUEST_TAKES_JOB) != 0;
     lane->needs_login &= lane->has_error || (request->traits & REQUEST_CHANGES_STATE) != 0;
     lane_state_follow(lane, bytes, request->traits, lane->has_error);
+    if ((request->traits & REQUEST_SELECTS) != 0 && lane->has_error) {
+        lane->selected = 0;
+    } else if ((request->traits & REQUEST_SELECTS) != 0) {
+        lane_state_select(lane, request->database);
+    }
     lane->has_error = false;
     if (lane->has_left && lane->is_worker && maybe_put_back(lane, bytes)) {
         return;
@@ -175,7 +180,7 @@ void answers_give(struct gateway_lane *lane, struct argument reply)
         lane_state_end_exec(lane, reply.size > 1 && reply.bytes[0] == '*' && reply.bytes[1] != '-');
     }
     lane->has_error = reply.bytes[0] == '-';
-    lane->whole_bytes = (traits & REQUEST_IS_SILENT) != 0 ? 0 : reply.size;
+    lane->whole_bytes = (traits & REQUEST_IS_SILENT) != 0 || lane->hidden_count > 0 ? 0 : reply.size;
     byte_buffer_append(&lane->replies, reply.bytes, lane->whole_bytes);
     end_request(lane);
     lane_mark_due(lane);
@@ -262,7 +267,7 @@ static void take_reply(struct gateway_lane *lane, struct argument reply)
         cut_out(lane, reply.size);
         return;
     }
-    if (lane->hides_reply && flight_is_on(flight) && !flight_restores(flight) && reply.bytes[0] == '+') {
+    if (lane->hidden_count > 0 && flight_is_on(flight) && !flight_restores(flight) && reply.bytes[0] == '+') {
         cut_out(lane, reply.size);
         return;
     }

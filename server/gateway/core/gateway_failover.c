@@ -56,7 +56,9 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
         while (number == flight->head.number && flight->stage == FLIGHT_HAS_LEFT &&
                place < flight->head.count && flight->answered_count <= place && !locals_are_asked(lane)) {
             lane->gateway->numbers.recovered_total++;
-            if (flight->answered_count < place) {
+            if (flight->answered_count < place && (flight_next_traits(flight) & REQUEST_IS_FORESEEN) != 0) {
+                foreseen_answer(lane);
+            } else if (flight->answered_count < place) {
                 answer_or_fail(lane, (flight_next_traits(flight) & REQUEST_IS_EXEC) != 0 ? REPLY_ABORTED
                                                                                          : REPLY_REFUSED);
             } else if (!locals_begin(lane, reply)) {
@@ -80,7 +82,7 @@ static void fail_request(struct gateway_lane *lane)
     lane->gateway->numbers.unknown_total += is_in_doubt;
     lane->gateway->numbers.refused_total += !is_in_doubt && (traits & REQUEST_PREPARES) == 0;
     answer_or_fail(lane, is_in_doubt ? REPLY_UNKNOWN : REPLY_DOWN);
-    if ((traits & REQUEST_CHANGES_STATE) != 0) {
+    if ((traits & (REQUEST_CHANGES_STATE | REQUEST_SELECTS)) != 0) {
         lane_drop(lane);
     }
 }

@@ -1,8 +1,8 @@
 /* gateway_flights.c: which requests go to the node together, and how they leave.
  *
  * After a failover, a request is either found in the log or sent again. It can be sent again only if no
- * write behind it has run. So whatever stands before a write in its flight must go through the log. A
- * request that cannot is followed by no write. Nothing follows one that blocks or changes the state of its
+ * write behind it has run. So whatever stands before a write in its flight must go through the log, or be
+ * foreseen (gateway_foreseen.c). Any other request is followed by no write. Nothing follows one that blocks or changes the state of its
  * connection, or an EXEC that may have to be completed at the next node (gateway_locals.c).
  */
 #include "allocate.h"
@@ -60,6 +60,7 @@ static struct flight_request describe(const struct gateway_lane *lane, size_t si
         .size = (uint32_t)size,
         .mode = flight->head.count == 0 ? lane->mode : flight->requests[flight->head.count - 1].mode};
     request.traits = request_traits_find(&request.mode, &call);
+    foreseen_describe(lane, &call, &request);
     if (lane->state.is_silent) {
         request.traits |= REQUEST_IS_SILENT;
     }
@@ -129,7 +130,9 @@ static void gather(struct gateway_lane *lane)
         if ((request.traits & REQUESTS_THAT_END_A_FLIGHT) != 0) {
             return;
         }
-        takes_writes = takes_writes && (request.traits & (REQUEST_PREPARES | REQUEST_MAY_BE_LOGGED)) != 0;
+        takes_writes =
+            takes_writes &&
+            (request.traits & (REQUEST_PREPARES | REQUEST_MAY_BE_LOGGED | REQUEST_IS_FORESEEN)) != 0;
     }
 }
 

@@ -21,6 +21,7 @@ struct flight_request {
     uint32_t size;
     uint16_t traits;
     struct request_mode mode; /* after it */
+    uint8_t database;         /* with REQUEST_SELECTS */
 };
 
 /* Requests that go to the node together. The next flight begins when all are answered. */
@@ -57,21 +58,21 @@ struct gateway_lane {
         LANE_CLOSED,
         LANE_OPEN,
         LANE_CLOSING
-    } at_node;            /* closed without a node; closing only if it is over */
-    bool has_left;        /* nothing more comes from the application */
-    bool has_given_up;    /* ... because it has waited for a reply in vain */
-    bool has_hung_up;     /* ... and the node knows that */
-    bool puts_back;       /* ... and `input` returns what was popped for it */
-    bool is_over;         /* no request is carried out any more: it has no input and no flight */
-    bool is_sent_away;    /* it has waited too long, and its connection is to be closed. Its flight stays */
-    bool awaits_original; /* its next request may be a retry, of writes that are still in flight */
-    bool hides_reply;     /* of its first request, which is the gateway's own */
-    bool needs_login;     /* the node has said so, and has served no ordinary request since */
-    bool has_logged_in;   /* with a password */
-    bool needs_restore;   /* its state is not at the node yet */
-    bool has_lost_state;  /* it has changed in a way that the gateway does not know */
-    bool hears_of_caches; /* it gets invalidations */
-    bool is_worker;       /* its last answered request had REQUEST_TAKES_JOB */
+    } at_node;             /* closed without a node; closing only if it is over */
+    bool has_left;         /* nothing more comes from the application */
+    bool has_given_up;     /* ... because it has waited for a reply in vain */
+    bool has_hung_up;      /* ... and the node knows that */
+    bool puts_back;        /* ... and `input` returns what was popped for it */
+    bool is_over;          /* no request is carried out any more: it has no input and no flight */
+    bool is_sent_away;     /* it has waited too long, and its connection is to be closed. Its flight stays */
+    bool awaits_original;  /* its next request may be a retry, of writes that are still in flight */
+    uint32_t hidden_count; /* so many of its first requests are the gateway's own */
+    bool needs_login;      /* the node has said so, and has served no ordinary request since */
+    bool has_logged_in;    /* with a password */
+    bool needs_restore;    /* its state is not at the node yet */
+    bool has_lost_state;   /* it has changed in a way that the gateway does not know */
+    bool hears_of_caches;  /* it gets invalidations */
+    bool is_worker;        /* its last answered request had REQUEST_TAKES_JOB */
 
     struct byte_buffer input;  /* unanswered requests, as they came */
     struct resp_parser parser; /* stands behind the flight */
@@ -101,6 +102,8 @@ struct gateway_lane {
     struct request_mode mode;
     struct lane_state state;
     struct byte_buffer state_bytes; /* what follows a struct lane_state */
+    uint32_t select_bytes;          /* the last of these are a SELECT that the gateway has added */
+    uint64_t selected;              /* a bit for each database that this login has selected */
     struct byte_buffer token;       /* of NOTE_TOKEN */
     struct byte_buffer login;       /* an AUTH, while it has no token */
     uint64_t login_hash;            /* 0: it has given no password */
@@ -301,12 +304,25 @@ void lane_state_follow(struct gateway_lane *lane, struct argument request, unsig
 /* False: the note is broken. */
 bool lane_state_take_note(struct gateway_lane *lane, struct argument note);
 void lane_state_take_token(struct gateway_lane *lane, struct argument token);
-/* In place of that note, before an EXEC is answered. */
+/* In place of that note. */
+void lane_state_select(struct gateway_lane *lane, uint8_t database);
+/* The same, before an EXEC is answered. */
 void lane_state_end_exec(struct gateway_lane *lane, bool has_run);
+void lane_state_write_select(struct byte_buffer *to, uint8_t database); /* appends the request */
 /* False: its connection ends at a failover. */
 bool lane_state_can_move(const struct gateway_lane *lane);
 /* Fills `restore`, and returns the number of its requests. The prepared ones are last. */
 uint32_t lane_state_write(struct gateway_lane *lane);
+
+/* ---- gateway_foreseen.c ---- */
+
+/* Adds REQUEST_IS_FORESEEN if the request is such a one. */
+void foreseen_describe(const struct gateway_lane *lane, const struct command_call *call,
+                       struct flight_request *request);
+/* A request that changes the state of its connection has succeeded. */
+void foreseen_note_change(struct gateway_lane *lane, const struct command_call *call);
+/* Answers the lane's first request, which is foreseen. */
+void foreseen_answer(struct gateway_lane *lane);
 
 /* ---- gateway_retries.c ---- */
 

@@ -36,6 +36,8 @@ struct abandoned_writes {
     size_t answered_size;    /* of those that are answered */
     size_t run_size;         /* ... up to the last write among them, */
     size_t run_replies_size; /* ... and of their replies */
+    int database,
+        run_database; /* that the answered ones have selected, and those up to that write; -1: none */
     struct byte_buffer replies;
 };
 
@@ -54,8 +56,7 @@ void retries_note_login(struct gateway_lane *lane, const struct argument *words,
     }
 }
 
-/* Of the same host and login, in the same database and protocol. */
-static uint64_t hash_sender(struct gateway_lane *lane)
+static uint8_t find_database(struct gateway_lane *lane)
 {
     struct argument state = argument_of_buffer(&lane->state_bytes);
     struct selection selection = {0};
@@ -68,15 +69,20 @@ static uint64_t hash_sender(struct gateway_lane *lane)
         struct selection chosen;
         selection = call.command != NULL && command_selects(&call, &chosen) ? chosen : selection;
     }
-    const uint64_t facts[] = {lane->login_hash, selection.database, lane->state.protocol == 3,
-                              lane->peer.flags};
+    return selection.database;
+}
+
+/* Of the same host and login, in the same database and protocol. */
+static uint64_t hash_sender(const struct gateway_lane *lane, uint8_t database)
+{
+    const uint64_t facts[] = {lane->login_hash, database, lane->state.protocol == 3, lane->peer.flags};
     return hash_more(hash_more(storage_get_u64(lane->gateway->options.secret), facts, sizeof facts),
                      lane->peer.host, strlen(lane->peer.host));
 }
 
 struct request_chain retries_begin_chain(struct gateway_lane *lane)
 {
-    struct request_chain chain = {.of_sender = hash_sender(lane)};
+    struct request_chain chain = {.of_sender = hash_sender(lane, find_database(lane))};
     chain.hash = chain.of_sender;
     for (struct argument rest = argument_of_buffer(&lane->prepared); rest.size > 0;) {
         const uint8_t *request = rest.bytes;
@@ -87,10 +93,14 @@ struct request_chain retries_begin_chain(struct gateway_lane *lane)
 }
 
 /* Returns the hash of the request, with all that prepares it. */
-static uint64_t add_to_chain(struct request_chain *chain, struct argument request, unsigned traits)
+static uint64_t add_to_chain(const struct gateway_lane *lane, struct request_chain *chain,
+                             const uint8_t *bytes, const struct flight_request *request)
 {
-    const uint64_t hash = hash_more(chain->hash, request.bytes, request.size);
-    chain->hash = (traits & REQUEST_PREPARES) != 0 ? hash : chain->of_sender;
+    const uint64_t hash = hash_more(chain->hash, bytes, request->size);
+    if ((request->traits & REQUEST_SELECTS) != 0) {
+        chain->of_sender = hash_sender(lane, request->database);
+    }
+    chain->hash = (request->traits & REQUEST_PREPARES) != 0 ? hash : chain->of_sender;
     return hash;
 }
 
@@ -172,10 +182,9 @@ void retries_expect(struct gateway_lane *lane)
     size_t at = 0, begin = 0, end = 0;
     for (uint32_t i = flight->answered_count; i < flight->head.count; at += flight->requests[i++].size) {
         const struct flight_request *request = &flight->requests[i];
-        const uint64_t hash =
-            add_to_chain(&chain, (struct argument){input + at, request->size}, request->traits);
+        const uint64_t hash = add_to_chain(lane, &chain, input + at, request);
         if (may_be_taken_over(request->traits) && end == 0) {
-            found = (struct abandoned_writes){.link.hash = hash, .first = i};
+            found = (struct abandoned_writes){.link.hash = hash, .first = i, .database = -1};
             begin = at;
         }
         if (may_be_taken_over(request->traits)) {
@@ -223,7 +232,11 @@ void retries_note_reply(struct gateway_lane *lane)
     byte_buffer_append(&writes->replies, byte_buffer_front(&lane->replies), lane->whole_bytes);
     lane->gateway->retries.bytes += lane->whole_bytes;
     writes->answered_size += lane->flight.requests[place].size;
+    if ((lane->flight.requests[place].traits & REQUEST_SELECTS) != 0 && !lane->has_error) {
+        writes->database = lane->flight.requests[place].database;
+    }
     if (may_be_taken_over(lane->flight.requests[place].traits)) {
+        writes->run_database = writes->database;
         writes->run_size = writes->answered_size;
         writes->run_replies_size = byte_buffer_size(&writes->replies);
     }
@@ -284,16 +297,20 @@ static struct abandoned_writes *find(const struct gateway *gateway, uint64_t of_
     return found;
 }
 
-/* The node has queued the transaction again, and has to drop it. */
-static void discard(struct gateway_lane *lane)
+/* The node has queued a transaction again, and has to drop it. And it has not seen a SELECT among the writes.
+ */
+static void catch_up(struct gateway_lane *lane, bool discards, int database)
 {
     static const char DISCARD[] = "*1\r\n$7\r\ndiscard\r\n";
     struct byte_buffer input = {0};
-    byte_buffer_append(&input, DISCARD, strlen(DISCARD));
+    byte_buffer_append(&input, DISCARD, discards ? strlen(DISCARD) : 0);
+    if (database >= 0) {
+        lane_state_write_select(&input, (uint8_t)database);
+    }
     byte_buffer_move(&input, &lane->input);
     byte_buffer_deinit(&lane->input);
     lane->input = input;
-    lane->hides_reply = true;
+    lane->hidden_count = (uint32_t)(discards + (database >= 0));
 }
 
 enum retry retries_look(struct gateway_lane *lane, struct request_chain *chain,
@@ -302,7 +319,7 @@ enum retry retries_look(struct gateway_lane *lane, struct request_chain *chain,
     struct gateway *gateway = lane->gateway;
     const size_t at = lane->flight.head.bytes;
     const struct argument rest = {byte_buffer_front(&lane->input) + at, byte_buffer_size(&lane->input) - at};
-    const uint64_t hash = add_to_chain(chain, (struct argument){rest.bytes, request->size}, request->traits);
+    const uint64_t hash = add_to_chain(lane, chain, rest.bytes, request);
     struct abandoned_writes *writes = may_be_taken_over(request->traits) ? find(gateway, hash, rest) : NULL;
     if (writes == NULL) {
         return RETRY_NONE;
@@ -313,10 +330,8 @@ enum retry retries_look(struct gateway_lane *lane, struct request_chain *chain,
     }
     byte_buffer_append(&lane->output, byte_buffer_front(&writes->replies), writes->run_replies_size);
     byte_buffer_consume(&lane->input, writes->run_size);
+    catch_up(lane, (request->traits & REQUEST_IS_EXEC) != 0, writes->run_database);
     forget(gateway, writes);
     gateway->numbers.taken_over_total++;
-    if ((request->traits & REQUEST_IS_EXEC) != 0) {
-        discard(lane);
-    }
     return RETRY_IS_ANSWERED;
 }

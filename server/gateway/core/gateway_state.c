@@ -65,6 +65,7 @@ void lane_state_follow(struct gateway_lane *lane, struct argument request, unsig
     if ((traits & REQUEST_CHANGES_STATE) != 0 && !has_failed) {
         const struct command_call call = request_traits_parse(&lane->gateway->parser, &request);
         follow_call(lane, &call);
+        foreseen_note_change(lane, &call);
     }
 }
 
@@ -78,6 +79,7 @@ bool lane_state_take_note(struct gateway_lane *lane, struct argument note)
         return false;
     }
     lane->state = state;
+    lane->select_bytes = 0;
     lane->state.watched_bytes += kept_bytes;
     lane->state_bytes.end = lane->state_bytes.start + kept_bytes;
     byte_buffer_append(&lane->state_bytes, content.bytes, content.size);
@@ -94,15 +96,32 @@ void lane_state_take_token(struct gateway_lane *lane, struct argument token)
     byte_buffer_append(&lane->token, token.bytes, token.size);
 }
 
+void lane_state_write_select(struct byte_buffer *to, uint8_t database)
+{
+    struct reply request = {to, 2};
+    reply_array(&request, 2);
+    reply_bulk_text(&request, "select");
+    reply_unsigned_text(&request, database);
+}
+
+void lane_state_select(struct gateway_lane *lane, uint8_t database)
+{
+    lane->state.commands_count += lane->select_bytes == 0;
+    lane->state_bytes.end -= lane->select_bytes;
+    const size_t before = byte_buffer_size(&lane->state_bytes);
+    lane_state_write_select(&lane->state_bytes, database);
+    lane->select_bytes = (uint32_t)(byte_buffer_size(&lane->state_bytes) - before);
+}
+
 void lane_state_end_exec(struct gateway_lane *lane, bool has_run)
 {
     byte_buffer_consume(&lane->state_bytes, lane->state.watched_bytes);
     lane->state.watched_bytes = 0;
     for (struct argument rest = argument_of_buffer(&lane->prepared); has_run && rest.size > 0;) {
         const struct command_call call = request_traits_parse(&lane->gateway->parser, &rest);
-        if (call.command != NULL && command_selects(&call, &(struct selection){0})) {
-            reply_bulks(&(struct reply){&lane->state_bytes, 2}, call.arguments, call.count);
-            lane->state.commands_count++;
+        struct selection chosen;
+        if (call.command != NULL && command_selects(&call, &chosen)) {
+            lane_state_select(lane, chosen.database);
         } else if (request_traits_find(&(struct request_mode){0}, &call) == REQUEST_CHANGES_STATE &&
                    call.command != NULL && call.command->opcode != OPCODE_unwatch) {
             lane->has_lost_state = true;

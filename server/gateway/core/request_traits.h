@@ -18,6 +18,8 @@ enum request_trait {
     REQUEST_PUBLISHES = 1 << 10,      /* so it has to go through the log, though it changes no data */
     REQUEST_HAS_LOCALS = 1 << 11,     /* an EXEC with a command of which request_needs_its_node() is true */
     REQUEST_TAKES_JOB = 1 << 12,      /* it blocks, and what it pops can be pushed back */
+    REQUEST_IS_FORESEEN = 1 << 13,    /* the gateway knows its reply: see gateway_foreseen.c */
+    REQUEST_SELECTS = 1 << 14,        /* ... and it is a SELECT */
 };
 
 /* What earlier requests mean for the next one. */

@@ -56,6 +56,13 @@ def test_a_pipeline_with_a_transaction_gets_its_first_replies(cluster):
         assert again.pipeline(requests) == [3, 4, "OK", "QUEUED", "QUEUED", [3, 4], 4]
 
 
+def test_a_retry_goes_on_in_the_database_that_its_writes_have_selected(cluster):
+    requests = [("SELECT", 1), ("INCR", "n"), ("PING",), ("SELECT", 2), ("ECHO", "e"), ("INCRBY", "n", 7)]
+    with given_up(cluster, *requests, first=[("SELECT", 1), ("SELECT", 2), ("SELECT", 0)]) as gateway, gateway.connect() as again:
+        assert again.pipeline([*requests, ("GET", "n")]) == ["OK", 1, "PONG", "OK", b"e", 7, b"7"]
+        assert again.pipeline([("SELECT", 1), ("GET", "n")]) == ["OK", b"1"]
+
+
 def test_other_users_and_databases_take_nothing_over(cluster):
     assert cluster.wait_for_leader().command("ACL", "SETUSER", "shop", "on", ">secret", "~*", "+@all") == "OK"
     with given_up(cluster, ("INCR", "n"), first=[("AUTH", "shop", "secret")]) as gateway, gateway.connect() as other:
