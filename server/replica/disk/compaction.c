@@ -108,7 +108,7 @@ static bool try_switch(struct replica *replica)
         compaction->state = COMPACTION_WAITING;
         return false;
     }
-    if (replica->map_jobs_out > 0 || replica->is_within_entry || replica->page_reads->locks_count > 0) {
+    if (replica->map_jobs_out > 0 || replica->is_within_entry || replica->page_reads->paused_count > 0) {
         return false;
     }
     const enum map_compaction_switch result = map_compaction_switch(compaction->files);

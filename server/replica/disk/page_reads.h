@@ -28,6 +28,7 @@ struct page_reads {
     uint64_t begun_ms;              /* of the last job */
     uint64_t hand_over_ms;          /* not before this: see page_reads_tick() */
     uint32_t locks_count;           /* see task.h */
+    uint32_t paused_count;          /* of tasks. Each goes on with the map's file that it began with */
     uint64_t held_up_ms;            /* when page_reads_hold_up_writes() was last true */
     uint64_t checkpoint_progress;
     uint64_t checkpoint_moved_ms;

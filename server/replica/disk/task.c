@@ -11,7 +11,9 @@ static void pause_fiber(struct map_task *of_map, bool holds_bytes)
     page_wait_begin(task->replica, &task->pages, &of_map->missing);
     task->locks_map = holds_bytes && !task->is_on_view;
     reads->locks_count += task->locks_map;
+    reads->paused_count++;
     fiber_pause(task->fiber);
+    reads->paused_count--;
     reads->locks_count -= task->locks_map;
     task->locks_map = false;
     page_wait_deinit(task->replica, &task->pages);

@@ -93,6 +93,25 @@ static void the_switch_waits_for_a_backup_and_misses_no_write(void **state)
     cluster_destroy(cluster);
 }
 
+static void the_switch_waits_for_a_script_that_is_paused(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 2);
+    struct cluster_node *node = cluster_node(cluster, 1);
+    struct cluster_client *client = cluster_connect(node, 0);
+    cluster_write_values(cluster, "early", 10);
+    begin_behind_backup(node);
+    node->clock_step_ns = UINT64_C(1000) * 1000;
+    cluster_send(client, "EVAL \"for i = 1, 1000 do redis.call('GET', 'early:1') end return 1\" 0");
+    cluster_expect_nothing(client, 20);
+    cluster_end_backup(node, true);
+    cluster_expect_nothing(client, 500);
+    assert_true(has_copy(node));
+    cluster_expect(client, ":1\r\n");
+    await_status(node, "\ncompaction:done\n");
+    cluster_destroy(cluster);
+}
+
 static void it_ends_when_it_is_cancelled_or_room_gets_short(void **state)
 {
     (void)state;
@@ -199,6 +218,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_was_deleted_a_moment_ago_is_not_copied),
         cmocka_unit_test(the_switch_waits_for_a_backup_and_misses_no_write),
+        cmocka_unit_test(the_switch_waits_for_a_script_that_is_paused),
         cmocka_unit_test(it_ends_when_it_is_cancelled_or_room_gets_short),
         cmocka_unit_test(a_snapshot_that_arrives_ends_it),
         cmocka_unit_test(a_node_stops_if_the_new_file_cannot_take_its_place),
