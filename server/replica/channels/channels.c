@@ -233,7 +233,8 @@ struct channels_sent channels_announce_entry(struct replica *replica, const stru
     struct channels *channels = replica->channels;
     const uint64_t receivers = channels_count_audience(replica, message);
     channels->published_total++;
-    return (struct channels_sent){receivers, relay_announce_entry(replica, &channels->relay)};
+    return (struct channels_sent){
+        receivers, relay_announce_entry(replica, &channels->relay, channels->relay.early.of_entry)};
 }
 
 uint64_t channels_announce_users(struct replica *replica)
@@ -242,7 +243,7 @@ uint64_t channels_announce_users(struct replica *replica)
     relay->has_users = true;
     relay->users_index = map_get_meta(replica->map)->applied_index + replica->is_within_entry;
     relay->message_index = relay->users_index;
-    return relay_announce_entry(replica, relay);
+    return relay_announce_entry(replica, relay, 0);
 }
 
 void channels_follow_log(struct replica *replica)
@@ -361,9 +362,13 @@ static void look_at_held_messages(struct replica *replica)
         channels->entry_due_ms = 0;
         channels->relay.has_gap = true;
         channels->relay.missed_of = replica->last_leader_known;
-        channels->relay.old_index = channels->delivery.awaited_index; /* new subscribers must not get them */
+        channels->relay.old_index =
+            max_u64(channels->relay.old_index,
+                    channels->relay.early.sure_index); /* new subscribers must not get them */
+        channels->relay.early.given_up_index = channels->relay.early.heard.index;
+        channels->relay.early.sure_index = channels->relay.has_users ? channels->relay.old_index : 0;
         delivery_stop_waiting(&channels->delivery);
-        channels->delivery.awaited_index = channels->relay.has_users ? channels->relay.old_index : 0;
+        channels->delivery.awaited_index = channels->relay.early.sure_index;
     }
 }
 

@@ -7,6 +7,7 @@
 
 #include "allocate.h"
 #include "gateway_frames.h"
+#include "minimum.h"
 #include "storage_hash.h"
 
 #include <stdlib.h>
@@ -130,6 +131,21 @@ void delivery_note_applied(struct delivery *delivery, uint64_t index)
 {
     delivery->applied_index = index;
     let_go(delivery, index);
+}
+
+void delivery_wait_at_most(struct delivery *delivery, uint64_t index)
+{
+    struct byte_buffer *held = &delivery->held;
+    delivery->awaited_index = min_u64(delivery->awaited_index, index);
+    for (size_t at = held->start; at < held->end;) {
+        uint64_t awaited;
+        struct published message;
+        memcpy(&awaited, held->bytes + at, sizeof awaited);
+        awaited = min_u64(awaited, index);
+        memcpy(held->bytes + at, &awaited, sizeof awaited);
+        at += sizeof awaited + read_message(held->bytes + at + sizeof awaited, &message);
+    }
+    let_go(delivery, delivery->applied_index);
 }
 
 void delivery_stop_waiting(struct delivery *delivery)

@@ -85,6 +85,8 @@ void delivery_add_kept(struct delivery *delivery, const struct kept_message *kep
 void delivery_note_applied(struct delivery *delivery, uint64_t index);
 /* Releases all that is held. */
 void delivery_stop_waiting(struct delivery *delivery);
+/* No later entry is awaited any more. */
+void delivery_wait_at_most(struct delivery *delivery, uint64_t index);
 /* False: there are no more, or delivery->work has reached `work_max`. Else the caller hands *handout out now:
  * it is valid until any other call. */
 bool delivery_next(struct delivery *delivery, struct channel_table *table, uint64_t work_max,

@@ -38,9 +38,11 @@ static void note_message(struct replica *replica, const struct command *command,
     const struct lane_mark *mark = replica->notifications->mark;
     relay->message_index = map_get_meta(replica->map)->applied_index + 1;
     raft_await_commit(replica->raft, relay->message_index); /* followers may hold messages for it */
+    const bool was_given_up = relay->message_index <= relay->early.given_up_index;
+    relay->has_gap |= was_given_up; /* nobody knows whether it is older than a subscription */
     send(replica, &(struct published){command_channel_kind(command), arguments[1], arguments[2]},
          (struct flight_id){mark->flight, mark->gateway},
-         replica->notifications->is_new && relay->message_index > relay->old_index);
+         replica->notifications->is_new && relay->message_index > relay->old_index && !was_given_up);
 }
 
 /* An entry of a later term has taken the place of one that was in the log at the start. */

@@ -48,18 +48,6 @@ _Static_assert((int)CHANNEL_NAME_BYTES_MAX <= (int)CHANNELS_RECORD_NAME_BYTES_MA
 
 /* ---- what this node says ------------------------------------------------------------------------- */
 
-/* Its acknowledgement of all that was said so far will confirm the latest change. */
-static void mark(const struct relay *relay, struct relay_link *link)
-{
-    link->now.last = (struct relay_mark){relay->changes, relay_stream_end(&link->now.stream)};
-}
-
-static void mark_as_needed(const struct relay *relay, struct relay_link *link)
-{
-    mark(relay, link);
-    link->now.needed = relay->changes;
-}
-
 static void say_interest(const struct replica *replica, struct relay_link *link,
                          const struct channel *channel, struct channel_gateway gateway)
 {
@@ -84,26 +72,6 @@ static void say_all_interest(const struct replica *replica, struct relay_link *l
     }
 }
 
-static void say_index(const struct replica *replica, struct relay_link *link, uint64_t index,
-                      bool is_of_users)
-{
-    uint8_t bytes[sizeof index];
-    if (link->now.after < index) {
-        link->now.after = index;
-        storage_put_u64(bytes, index);
-        relay_say(replica, link,
-                  &(struct channels_record){
-                      .type = CHANNELS_RECORD_AFTER, .name = {bytes, sizeof bytes}, .number = is_of_users});
-    }
-}
-
-/* What this node has applied stays ahead of what it publishes afterwards. */
-static void say_after(const struct replica *replica, const struct relay *relay, struct relay_link *link)
-{
-    say_index(replica, link, relay->users_index, true);
-    say_index(replica, link, relay->message_index, false);
-}
-
 static void tell_all_interest(const struct replica *replica, struct relay *relay, struct relay_link *link)
 {
     for (int kind = 0; kind < CHANNEL_KINDS; kind++) {
@@ -114,9 +82,9 @@ static void tell_all_interest(const struct replica *replica, struct relay *relay
             }
         }
     }
-    say_index(replica, link, relay->users_index, true); /* before it sends any message */
+    relay_say_index(replica, link, relay->users_index, true); /* before it sends any message */
     relay_say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_TOLD});
-    mark_as_needed(relay, link);
+    relay_mark_as_needed(relay, link);
     link->now.asked = link->now.last;
     link->now.is_told = link->is_awaited = true; /* it will rely on knowing all */
 }
@@ -129,7 +97,7 @@ void relay_tell_interest(struct replica *replica, struct relay *relay, const str
         struct relay_link *link = &relay->links[i];
         if (link->now.is_told) {
             say_interest(replica, link, channel, gateway);
-            mark_as_needed(relay, link);
+            relay_mark_as_needed(relay, link);
         }
     }
 }
@@ -167,15 +135,15 @@ uint64_t relay_publish(struct replica *replica, struct relay *relay, const struc
         if ((to >> i & 1) == 0 || !link->now.is_known) {
             continue;
         }
-        say_after(replica, relay, link);
+        relay_say_after(replica, relay, link);
         relay_say(replica, link, &record);
-        mark_as_needed(relay, link);
+        relay_mark_as_needed(relay, link);
         gate = relay->changes;
     }
     return gate;
 }
 
-uint64_t relay_announce_entry(struct replica *replica, struct relay *relay)
+uint64_t relay_announce_entry(struct replica *replica, struct relay *relay, uint64_t early)
 {
     uint64_t gate = 0;
     for (uint32_t i = 0; i < relay->links_end; i++) {
@@ -183,10 +151,14 @@ uint64_t relay_announce_entry(struct replica *replica, struct relay *relay)
         if (!link->now.is_known) {
             continue;
         }
+        if (early > relay->early.taken_back && early > link->now.ready && link->knows_gateways) {
+            gate = max_u64(gate, early);
+            continue;
+        }
         if (link->now.after < relay->message_index) {
-            say_after(replica, relay, link);
+            relay_say_after(replica, relay, link);
             relay->changes++;
-            mark_as_needed(relay, link);
+            relay_mark_as_needed(relay, link);
         }
         gate = relay->changes;
     }
@@ -217,10 +189,10 @@ static bool tell_missed_channels(const struct replica *replica, const struct rel
 static void tell_ready(const struct replica *replica, struct relay *relay, struct relay_link *link)
 {
     const bool has_gap = !tell_missed_channels(replica, relay, link);
-    say_after(replica, relay, link);
+    relay_say_after(replica, relay, link);
     relay_say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_READY, .number = has_gap});
     link->now.ready = ++relay->changes;
-    mark(relay, link);
+    relay_mark(relay, link);
     link->now.is_known = true;
 }
 
@@ -275,6 +247,7 @@ static void take_after(struct relay *relay, const struct channels_record *record
         relay->old_index = max_u64(relay->old_index, index);
     }
     if (has_begun || relay->has_users) {
+        relay->early.sure_index = max_u64(relay->early.sure_index, index);
         relay->delivery->awaited_index = max_u64(relay->delivery->awaited_index, index);
     }
 }
@@ -289,7 +262,7 @@ static void take_interest(struct relay *relay, struct relay_link *link, const st
     channel_table_set_interest(relay->table, (enum channel_kind)record->kind, record->name, interest);
 }
 
-static void take_record(const struct replica *replica, struct relay *relay, struct relay_link *link,
+static void take_record(struct replica *replica, struct relay *relay, struct relay_link *link,
                         const struct channels_record *record)
 {
     const enum channel_kind kind = (enum channel_kind)record->kind;
@@ -305,6 +278,9 @@ static void take_record(const struct replica *replica, struct relay *relay, stru
         break;
     case CHANNELS_RECORD_AFTER:
         take_after(relay, record);
+        break;
+    case CHANNELS_RECORD_SOON:
+        early_news_take(replica, relay, record);
         break;
     case CHANNELS_RECORD_OPEN:
         break;
@@ -330,7 +306,7 @@ static void take_record(const struct replica *replica, struct relay *relay, stru
 }
 
 /* False: the bytes are no records. */
-static bool take_records(const struct replica *replica, struct relay *relay, struct relay_link *link)
+static bool take_records(struct replica *replica, struct relay *relay, struct relay_link *link)
 {
     struct byte_buffer *in = &link->now.stream.in;
     struct channels_record record;
@@ -403,7 +379,7 @@ static void maybe_probe(const struct replica *replica, const struct relay *relay
     } else if (replica->now_ms >= session->probe_ms) {
         session->probe_ms = 0;
         relay_say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_OPEN});
-        mark(relay, link);
+        relay_mark(relay, link);
     }
 }
 
@@ -436,6 +412,7 @@ static void send_frames(struct replica *replica, struct relay_link *link, bool i
 
 void relay_end_turn(struct replica *replica, struct relay *relay, bool is_handed)
 {
+    early_news_follow_log(replica, relay);
     uint64_t confirmed = relay->changes, safe = relay->changes;
     relay_follow_peers(replica, relay);
     for (uint32_t i = 0; i < relay->links_end; i++) {
@@ -454,7 +431,7 @@ void relay_end_turn(struct replica *replica, struct relay *relay, bool is_handed
 
 uint64_t relay_deadline_ms(const struct relay *relay)
 {
-    uint64_t deadline_ms = UINT64_MAX;
+    uint64_t deadline_ms = early_news_deadline_ms(relay);
     for (uint32_t i = 0; i < relay->links_end; i++) {
         const struct relay_link *link = &relay->links[i];
         const uint64_t answer_ms = link->now.stream.answer_ms;

@@ -2,6 +2,7 @@
 #include "relay_links.h"
 
 #include "replica_state.h"
+#include "storage_bytes.h"
 
 enum {
     SILENCE_MS = 500,               /* and an election timeout: by default less than 2 s in all */
@@ -16,6 +17,35 @@ uint32_t relay_place_of(const struct relay *relay, const struct relay_link *link
 }
 
 /* ---- patience ------------------------------------------------------------------------------------ */
+
+void relay_mark(const struct relay *relay, struct relay_link *link)
+{
+    link->now.last = (struct relay_mark){relay->changes, relay_stream_end(&link->now.stream)};
+}
+
+void relay_mark_as_needed(const struct relay *relay, struct relay_link *link)
+{
+    relay_mark(relay, link);
+    link->now.needed = relay->changes;
+}
+
+void relay_say_index(const struct replica *replica, struct relay_link *link, uint64_t index, bool is_of_users)
+{
+    uint8_t bytes[sizeof index];
+    if (link->now.after < index) {
+        link->now.after = index;
+        storage_put_u64(bytes, index);
+        relay_say(replica, link,
+                  &(struct channels_record){
+                      .type = CHANNELS_RECORD_AFTER, .name = {bytes, sizeof bytes}, .number = is_of_users});
+    }
+}
+
+void relay_say_after(const struct replica *replica, const struct relay *relay, struct relay_link *link)
+{
+    relay_say_index(replica, link, relay->users_index, true);
+    relay_say_index(replica, link, relay->message_index, false);
+}
 
 bool relay_owes_answer(const struct relay_link *link)
 {

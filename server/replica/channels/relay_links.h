@@ -5,6 +5,7 @@
 #include "channel_table.h"
 #include "channels_codec.h"
 #include "delivery.h"
+#include "early_news.h"
 #include "peers.h"
 #include "recent_channels.h"
 #include "relay_stream.h"
@@ -59,6 +60,7 @@ struct relay {
     uint32_t links_end;        /* no place from here on was ever used */
     uint64_t peers_generation; /* that the links are for, plus 1 */
     struct recent_channels recent;
+    struct early_news early;
     uint64_t changes;       /* since the start: of this node's subscriptions, and each of its messages */
     uint64_t published;     /* the last of them that was a message for the bus; 0: none was */
     uint64_t message_index; /* the last entry with a message or new users that this node has applied */
@@ -89,6 +91,13 @@ struct relay_link *relay_find_link(struct relay *relay, uint64_t node_id);
 void relay_begin_session(const struct replica *replica, struct relay *relay, struct relay_link *link,
                          uint64_t number);
 void relay_say(const struct replica *replica, struct relay_link *link, const struct channels_record *record);
+/* Its acknowledgement of all that was said so far will confirm the latest change. */
+void relay_mark(const struct relay *relay, struct relay_link *link);
+void relay_mark_as_needed(const struct relay *relay, struct relay_link *link); /* ... and a client waits */
+void relay_say_index(const struct replica *replica, struct relay_link *link, uint64_t index,
+                     bool is_of_users);
+/* What this node has applied stays ahead of what it publishes afterwards. */
+void relay_say_after(const struct replica *replica, const struct relay *relay, struct relay_link *link);
 bool relay_owes_answer(const struct relay_link *link);
 void relay_renew_patience(const struct replica *replica, struct relay_link *link);
 /* Gives the member up if its answer is overdue. */

@@ -168,6 +168,8 @@ static bool begin_commands(struct replica *replica, const struct raft_entry *ent
     const uint64_t log_time_ms = log_time_of(replica, header);
     checkpoint_note_commands(replica, log_time_ms);
     application->draws = versions_begin_draws(replica, header->rules_version);
+    early_news_follow_log(replica, &replica->channels->relay);
+    replica->channels->relay.early.of_entry = batch == NULL ? 0 : batch->early_news;
     map_begin_entry(replica->map, entry->id.index, entry->id.term, log_time_ms);
     raise_rules(replica, entry, header->rules_version);
     skips_begin_entry(replica, &application->commands, entry->id.index);

@@ -24,9 +24,11 @@
 
 #include "allocate.h"
 #include "entry_codec.h"
+#include "link_time.h"
 #include "minimum.h"
 #include "proposal_pace.h"
 #include "replica_state.h"
+#include "transaction_walk.h"
 #include "versions.h"
 #include "write_cost.h"
 
@@ -106,7 +108,8 @@ void batch_release(struct replica *replica, struct batch *batch)
     batch->rules = (struct entry_rules){0};
     batch->script_clock_ms = 0;
     replica->batches->users_changes -= batch->changes_users;
-    batch->changes_users = batch->may_fill = batch->was_overtaken = false;
+    batch->changes_users = batch->may_fill = batch->was_overtaken = batch->publishes = false;
+    batch->early_news = 0;
     memset(&batch->origin, 0, sizeof batch->origin);
     batch->id = (struct raft_entry_id){0, 0};
     byte_buffer_consume(&batch->reads, byte_buffer_size(&batch->reads));
@@ -172,6 +175,18 @@ static void add_waiter(const struct replica *replica, struct batch *batch, struc
     }
 }
 
+/* A script in a transaction is a transaction in it. */
+static bool has_message(const struct command_call *call)
+{
+    bool has = false;
+    FOR_EACH_COMMAND (walk, call) {
+        has =
+            has || (transaction_is(walk.call.command) ? has_message(&walk.call)
+                                                      : (walk.call.command->flags & COMMAND_PUBLISHES) != 0);
+    }
+    return has;
+}
+
 static void add_command(struct replica *replica, struct batch *batch, struct requester requester,
                         const struct command_call *call, const struct lane_mark *mark,
                         const struct write_cost *cost)
@@ -193,6 +208,9 @@ static void add_command(struct replica *replica, struct batch *batch, struct req
     batch->may_fill |= (call->command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0 ||
                        call->command->opcode == COMMAND_OPCODE_SETTLE ||
                        call->command->opcode == COMMAND_OPCODE_UPLOADED;
+    if (requester.client != NULL && !batch->publishes && link_time_is_long(replica)) {
+        batch->publishes = has_message(call);
+    }
     batch->clients_writes += requester.client != NULL ? 1 : 0;
     versions_note_command(replica, &batch->rules, call);
     add_waiter(replica, batch, (struct waiter){.requester = requester, .offset = offset});

@@ -43,6 +43,8 @@ struct batch {
     bool changes_users;       /* one of these did: see users_mark.h */
     bool was_overtaken;       /* scripts went first once; the next ones wait for it */
     bool may_fill;            /* a key for which clients of other nodes wait */
+    bool publishes;           /* for a client of this node, on a long link */
+    uint64_t early_news;      /* the change that has told of it (early_news.h); 0: none has */
     struct entry_rules rules;
     uint32_t clients_writes; /* of its commands: not the purge, which nobody waits for */
     struct raft_entry_id id; /* once proposed */

@@ -3,6 +3,7 @@
 
 #include "apply_waiters.h"
 #include "batch.h"
+#include "channels.h"
 #include "clocks.h"
 #include "commit_times.h"
 #include "entry_codec.h"
@@ -128,6 +129,9 @@ void sealing_propose(struct replica *replica)
             commit_times_begin(replica, batch->id);
             if (announces_commit(replica, batch)) {
                 raft_await_commit(replica->raft, batch->id.index);
+            }
+            if (batch->publishes) {
+                batch->early_news = early_news_tell(replica, &replica->channels->relay, batch->id);
             }
             note_large_entry(replica, batch->payload->size);
             replica->batches->has_only_scripts &=

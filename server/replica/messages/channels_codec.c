@@ -68,12 +68,13 @@ enum channels_codec_result channels_codec_read_record(const uint8_t *bytes, size
         return CHANNELS_CODEC_NEED_MORE;
     }
     const bool is_message = type == CHANNELS_RECORD_MESSAGE;
-    if (type < CHANNELS_RECORD_OPEN || type > CHANNELS_RECORD_MISSED_AT_NODE ||
-        record->kind >= CHANNELS_RECORD_KINDS || record->name.size > CHANNELS_RECORD_NAME_BYTES_MAX ||
+    if (type < CHANNELS_RECORD_OPEN || type > CHANNELS_RECORD_SOON || record->kind >= CHANNELS_RECORD_KINDS ||
+        record->name.size > CHANNELS_RECORD_NAME_BYTES_MAX ||
         (is_message && record->number > CHANNELS_RECORD_TEXT_BYTES_MAX) ||
         ((is_message || type == CHANNELS_RECORD_MISSED || type == CHANNELS_RECORD_MISSED_AT_NODE) &&
          record->kind == KIND_PATTERN) ||
-        (type == CHANNELS_RECORD_AFTER && record->name.size != sizeof(uint64_t))) {
+        (type == CHANNELS_RECORD_AFTER && record->name.size != sizeof(uint64_t)) ||
+        (type == CHANNELS_RECORD_SOON && record->name.size != 2 * sizeof(uint64_t))) {
         return CHANNELS_CODEC_ERROR;
     }
     record->type = (enum channels_record_type)type;

@@ -12,6 +12,7 @@
 #include "scripting.h"
 #include "transaction_walk.h"
 #include "uploads.h"
+#include "writes_in_flight.h"
 
 /* A joined command runs twice. So only those join that stand near a script. */
 enum {
@@ -21,13 +22,18 @@ enum {
     BYTES_MAX = 64 * 1024,
 };
 
+struct joined_commands {
+    uint64_t put_off_ms; /* the last turn in which a command did not begin at once */
+};
+
 struct client_joined_commands {
     uint64_t scripts_end; /* the number behind its last script; 0: it has sent none */
     uint64_t writes_end;  /* ... and behind its last request that most likely writes */
     uint64_t next_script; /* no script stands between the request that begins and this one */
 };
 
-const struct feature joined_commands_feature = {.client_bytes = sizeof(struct client_joined_commands)};
+const struct feature joined_commands_feature = {.node_bytes = sizeof(struct joined_commands),
+                                                .client_bytes = sizeof(struct client_joined_commands)};
 
 bool joined_commands_note(struct replica_client *client, uint64_t number)
 {
@@ -43,8 +49,14 @@ bool joined_commands_note(struct replica_client *client, uint64_t number)
         return false;
     }
     joined->writes_end = (flags & COMMAND_WRITE) != 0 ? number + 1 : joined->writes_end;
-    return joined->scripts_end != 0 && number < joined->scripts_end + RECENT_REQUESTS &&
-           (flags & (COMMAND_LOCAL | COMMAND_BLOCKS)) == 0;
+    uint64_t *put_off_ms = &client->replica->sessions->joined_commands->put_off_ms;
+    if (joined->scripts_end != 0 && number < joined->scripts_end + RECENT_REQUESTS &&
+        (flags & (COMMAND_LOCAL | COMMAND_BLOCKS)) == 0) {
+        *put_off_ms = client->replica->now_ms;
+        return true;
+    }
+    return slot->awaited_serial != 0 &&
+           *put_off_ms == client->replica->now_ms; /* it must not pass that write */
 }
 
 static bool is_near_script(const struct replica *replica, struct replica_client *client, uint64_t number)
@@ -86,7 +98,7 @@ static bool is_worth_it(const struct replica *replica, const struct replica_clie
                                         byte_buffer_size(&client->transaction.watched) == 0;
 }
 
-/* As an EXEC, it would be shown to monitors, held by a pause or refused in another way. */
+/* As an EXEC, it would be shown to monitors, held by a pause or refused in another way. Or it would pass a write that it has to see. */
 static bool would_differ(const struct replica *replica, const struct request *request)
 {
     const struct replica_client *client = request->client;
@@ -95,6 +107,7 @@ static bool would_differ(const struct replica *replica, const struct request *re
     return replica->has_monitors || replica->batches->is_paused || slot->ends_watch ||
            slot->bytes > BYTES_MAX || slot->bytes > uploads_threshold_bytes(client) || slot->is_uploaded ||
            (client->access->is_limited && slot->judged != client->access->version) ||
+           writes_in_flight_has_other(client, request->number) ||
            admission_refuses(replica, &request->call, buffer) != NULL;
 }
 

@@ -14,10 +14,11 @@
 
 enum { DELAY_MS = 10, DISK_STEP_MS = 1, UNIT_MS = 2 * DELAY_MS + 2 * DISK_STEP_MS, OTHERS = 20, TRIES = 60 };
 
-#define SET    "SET a 1"
-#define GET    "GET nothing"
-#define EVAL   "EVAL \"return redis.call('INCR', KEYS[1])\" 1 n"
-#define READER "EVAL \"return redis.call('EXISTS', KEYS[1])\" 1 n"
+#define SET       "SET a 1"
+#define GET       "GET nothing"
+#define EVAL      "EVAL \"return redis.call('INCR', KEYS[1])\" 1 n"
+#define READER    "EVAL \"return redis.call('EXISTS', KEYS[1])\" 1 n"
+#define PUBLISHER "MULTI\n" SET "\nPUBLISH c m\nEXEC"
 
 /* Requests that are sent together, and how many lines their replies have. */
 struct step {
@@ -167,6 +168,8 @@ static struct row ROWS[] = {
     {"a script that reads", 1, .steps = {{READER, 1}}},
     {"a script that reads, among scripts", 2, {{READER, 1}}, .others = EVAL},
     {"WATCH, GET, EXEC", 2, .steps = {{"WATCH a", 1}, {GET, 1}, {"MULTI\n" SET "\nEXEC", 4}}},
+    {"a transaction that publishes", 1, .steps = {{PUBLISHER, 6}}},
+    {"a transaction that publishes, among others", 1.5, {{PUBLISHER, 6}}, .others = PUBLISHER},
     {"SET and EVAL", 2, {{SET "\n" EVAL, 2}}, .repeats = 50},
     {"SET and EVAL, among others", 2, {{SET "\n" EVAL, 2}}, 50, .others = SET},
     {"EVAL and GET", 2, {{EVAL "\n" GET, 2}}, .repeats = 50},

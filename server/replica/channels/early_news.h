@@ -1,0 +1,37 @@
+/* early_news.h: members hear of an entry with a message while it is being committed.
+ *
+ * Its client is answered when all members have heard of it (relay.c). On a long link that would take a second
+ * round trip. So the leader sends SOON with the entry, and members hold later messages from then on.
+ *
+ * The entry may never be committed. A member stops waiting when it applies an entry of a later term. And a
+ * leader whose commit is late takes its word back; if the entry still comes, it is announced as any other.
+ */
+#ifndef EARLY_NEWS_H
+#define EARLY_NEWS_H
+
+#include "channels_codec.h"
+#include "raft.h"
+
+struct relay;
+struct replica;
+
+struct early_news {
+    /* What this node has said: */
+    struct raft_entry_id said;  /* the last entry; index 0: all are applied, or were taken back */
+    uint64_t due_index, due_ms; /* when they are taken back, unless this entry is applied */
+    uint64_t taken_back;        /* the last change (relay_links.h) that does not count any more */
+    uint64_t of_entry;          /* the change that has told of the entry that is applied; 0: none has */
+    /* What it has heard: */
+    struct raft_entry_id heard; /* index 0: nothing is open */
+    uint64_t sure_index;        /* of the last AFTER */
+    uint64_t given_up_index;    /* subscribers that have come since may lack the messages up to here */
+};
+
+/* The entry has just been proposed. Returns the change that tells of it, for `of_entry`. */
+uint64_t early_news_tell(struct replica *replica, struct relay *relay, struct raft_entry_id id);
+void early_news_take(struct replica *replica, struct relay *relay, const struct channels_record *record);
+/* Ends what was said or heard of entries that are lost or late. */
+void early_news_follow_log(struct replica *replica, struct relay *relay);
+uint64_t early_news_deadline_ms(const struct relay *relay);
+
+#endif
