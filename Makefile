@@ -208,7 +208,7 @@ $(call folder,client,protocol client/cluster client/words client/commands client
 $(call folder,tests/bench,protocol)
 $(call folder,tests/world,storage/format storage/map storage messages shared)
 $(call folder,tests/sim,storage/format storage/map protocol collections view commands gateways rights scripts/store waiters messages \
-	shared members disk entries session/queue session/request gateway/core client/cluster tests/world)
+	shared members channels disk entries session/queue session/request gateway/core client/cluster tests/world)
 
 libraries = $(foreach f,$(1),$(B)/lib$(subst /,_,$(f)).a)
 # The command table and the commands know each other, so the linker looks at all libraries together.

@@ -46,6 +46,7 @@ struct raft *raft_create(const struct raft_config *config, const struct raft_res
     raft->role = RAFT_FOLLOWER;
     raft_log_init(&raft->log, restore, config->cache_bytes_max);
     raft_configuration_init(raft, restore);
+    raft_lease_init(raft);
     raft_transfer_abandon(raft);
     raft_election_calm(raft);
     raft_election_reset_timer(raft);
@@ -178,7 +179,7 @@ static void on_timeout_now(struct raft *raft, const struct raft_message *message
     if (raft->term_leader != RAFT_NODE_NONE && raft->term_leader != message->from) {
         return; /* only the leader may say this */
     }
-    raft_election_campaign_by_force(raft);
+    raft_election_campaign_by_force(raft, message);
 }
 
 static void route(struct raft *raft, const struct raft_message *message)

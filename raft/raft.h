@@ -132,6 +132,8 @@ struct raft_message {
     struct raft_entry_id hint;
     uint64_t commit;
     uint64_t round;
+    /* See raft_lease.h. With a round: the lease that it asks for. With a vote or TIMEOUT_NOW: how long the winner has to wait. It counts from the core's time: who gives a message to a core whose time is behind adds that much. */
+    uint32_t lease_ms;
     bool reject;
     bool force;
     uint32_t entries_count;
@@ -151,6 +153,7 @@ struct raft_config {
     uint32_t unreachable_delay_ms;  /* pre-vote starts within [1, this] after the leader's
                                        connection broke; it is repeated so while a leader is missed */
     uint32_t disk_stall_timeout_ms; /* a persist job older than this makes a leader step down */
+    uint32_t lease_ms_max;          /* that any member may ask for; 0: none ever does */
 
     uint32_t append_bytes_max;      /* payload bytes in one APPEND (at least one entry is sent) */
     uint32_t inflight_messages_max; /* APPENDs without an answer, per follower */
@@ -284,6 +287,11 @@ enum raft_membership_result raft_propose_membership(struct raft *raft, const str
  * this try, unique in the life of this object, or 0 when no leader is known or (on the leader) leadership is
  * being handed over. The outcome comes in raft_ready.reads, within an election timeout. */
 uint64_t raft_read_index(struct raft *raft) __attribute__((warn_unused_result));
+
+/* True: this node leads under a lease, so the commit index is a read index for all reads that have arrived before
+ * `now_ms`, which was read from the clock just now. Also if not, its rounds ask for a lease of this length
+ * for the next second. All members must know leases. */
+bool raft_lease_holds(struct raft *raft, uint32_t wanted_ms, uint64_t now_ms);
 
 /* Every persist up to and including `sequence` (raft_ready.sequence) is durable. */
 void raft_persisted(struct raft *raft, uint64_t sequence);

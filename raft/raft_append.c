@@ -19,11 +19,12 @@ static bool accept_leader(struct raft *raft, raft_node_id from)
     return true;
 }
 
-static void answer_round(struct raft *raft, raft_node_id leader, uint64_t round)
+static void answer_round(struct raft *raft, const struct raft_message *message)
 {
     raft_assert(raft->role == RAFT_FOLLOWER);
-    struct raft_message response = raft_new_message(raft, RAFT_MESSAGE_HEARTBEAT_RESPONSE, leader);
-    response.round = round;
+    struct raft_message response = raft_new_message(raft, RAFT_MESSAGE_HEARTBEAT_RESPONSE, message->from);
+    response.round = message->round;
+    raft_lease_give(raft, message);
     raft_send(raft, &response);
 }
 
@@ -72,7 +73,7 @@ void raft_append_on_append(struct raft *raft, const struct raft_message *message
         return;
     }
     if (message->round != 0) {
-        answer_round(raft, message->from, message->round);
+        answer_round(raft, message);
     }
 
     struct raft_log *log = &raft->log;
@@ -120,7 +121,7 @@ void raft_append_on_heartbeat(struct raft *raft, const struct raft_message *mess
     if (message->commit <= raft->log.last_index) {
         (void)raft_configuration_commit_to(raft, message->commit);
     }
-    answer_round(raft, message->from, message->round);
+    answer_round(raft, message);
 }
 
 void raft_append_refuse_old_leader(struct raft *raft, const struct raft_message *message)

@@ -213,6 +213,7 @@ static void take_effect(struct raft *raft)
         }
     }
     rebuild_slots(raft);
+    raft_lease_end(raft);
 }
 
 void raft_configuration_drop_left(struct raft *raft, bool (*is_done)(const struct raft *raft, uint32_t slot))

@@ -124,19 +124,21 @@ static void ask_for_votes(struct raft *raft, enum raft_message_type type, uint64
     }
 }
 
-static void campaign(struct raft *raft, bool force)
+/* `order`: the leader's TIMEOUT_NOW, or NULL. */
+static void campaign(struct raft *raft, const struct raft_message *order)
 {
     raft_become_candidate(raft);
+    raft_lease_on_campaign(raft, order);
     raft_election_reset_timer(raft);
     maybe_await_vote(raft);
-    ask_for_votes(raft, RAFT_MESSAGE_VOTE, raft->hard_state.term, force);
+    ask_for_votes(raft, RAFT_MESSAGE_VOTE, raft->hard_state.term, order != NULL);
 }
 
 static void maybe_win_pre_vote(struct raft *raft)
 {
     raft_assert(raft->role == RAFT_PRE_CANDIDATE);
     if (raft_quorum_is_reached(&raft->quorum, raft->election.granted)) {
-        campaign(raft, false);
+        campaign(raft, NULL);
     } else if (raft_quorum_is_lost(&raft->quorum, raft->election.refused)) {
         raft_become_follower(raft, raft->hard_state.term);
     }
@@ -221,11 +223,11 @@ void raft_election_tick(struct raft *raft)
     }
 }
 
-void raft_election_campaign_by_force(struct raft *raft)
+void raft_election_campaign_by_force(struct raft *raft, const struct raft_message *order)
 {
     raft_assert(raft->role != RAFT_LEADER);
     if (could_lead(raft)) {
-        campaign(raft, true);
+        campaign(raft, order);
     }
 }
 
@@ -369,6 +371,7 @@ void raft_election_on_vote(struct raft *raft, const struct raft_message *message
     }
     struct raft_message response = raft_new_message(raft, RAFT_MESSAGE_VOTE_RESPONSE, message->from);
     response.reject = !grant;
+    response.lease_ms = grant ? raft_lease_left_ms(raft) : 0;
     raft_send(raft, &response);
 }
 
@@ -409,6 +412,7 @@ void raft_election_on_vote_response(struct raft *raft, const struct raft_message
     if (message->reject) {
         maybe_repeat_soon(raft);
     }
+    raft_lease_on_vote(raft, message);
     maybe_win_vote(raft);
 }
 

@@ -30,7 +30,7 @@ void raft_election_tick(struct raft *raft);
 uint64_t raft_election_deadline_ms(const struct raft *raft);
 
 /* The leader asked this node to take over at once (thesis 3.10): no pre-vote, no stickiness. */
-void raft_election_campaign_by_force(struct raft *raft);
+void raft_election_campaign_by_force(struct raft *raft, const struct raft_message *order);
 /* Candidate: own vote may have become durable. */
 void raft_election_on_persisted(struct raft *raft);
 /* The message is of a higher term: this node follows in it. */

@@ -16,6 +16,7 @@
 #include "raft.h"
 #include "raft_assert.h"
 #include "raft_configuration.h"
+#include "raft_lease.h"
 #include "raft_log.h"
 #include "raft_outbox.h"
 #include "raft_progress.h"
@@ -99,6 +100,7 @@ struct raft {
     uint64_t commit_news_deadline_ms; /* leader: see raft_replication_maybe_commit() */
     struct raft_transfer transfer;
     struct raft_reads reads;
+    struct raft_lease lease;
     struct raft_apply apply;
 
     /* What the next raft_take_ready() gathers. */

@@ -42,17 +42,18 @@ struct raft_progress {
     uint64_t match; /* the follower's disk is known to hold our log up to here */
     uint64_t next;  /* first entry to send next */
 
-    bool probe_sent;      /* PROBE: the one APPEND is out; wait for an answer or a heartbeat response */
-    bool ask_again;       /* an APPEND without entries is due, to find out whether one was lost */
-    uint64_t moved_ms;    /* last time an APPEND was first sent, answered or asked about again */
-    uint64_t contact_ms;  /* last message of the current term from it */
-    bool is_heard;        /* ... has come */
-    uint64_t log_read_id; /* entries for it are being read from disk; 0: no */
-    uint64_t commit_told; /* it was sent word that its log is committed up to here */
-    uint64_t round_acked; /* latest heartbeat round that it answered */
-    uint64_t answer;      /* ... as which answer of all (raft_reads.answers): the lower, the earlier */
-    bool is_cut_off;      /* its connection broke, and it has answered no round since */
-    uint32_t denials;     /* refusals of what it had acknowledged, since it acknowledged anything */
+    bool probe_sent;         /* PROBE: the one APPEND is out; wait for an answer or a heartbeat response */
+    bool ask_again;          /* an APPEND without entries is due, to find out whether one was lost */
+    uint64_t moved_ms;       /* last time an APPEND was first sent, answered or asked about again */
+    uint64_t contact_ms;     /* last message of the current term from it */
+    bool is_heard;           /* ... has come */
+    uint64_t log_read_id;    /* entries for it are being read from disk; 0: no */
+    uint64_t commit_told;    /* it was sent word that its log is committed up to here */
+    uint64_t round_acked;    /* latest heartbeat round that it answered */
+    uint64_t lease_until_ms; /* of the leases that it has given in this term */
+    uint64_t answer;         /* ... as which answer of all (raft_reads.answers): the lower, the earlier */
+    bool is_cut_off;         /* its connection broke, and it has answered no round since */
+    uint32_t denials;        /* refusals of what it had acknowledged, since it acknowledged anything */
     struct raft_stream stream;
 
     /* raft_change.c: a node that is no member any more, and is to hear of it. */

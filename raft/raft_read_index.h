@@ -5,8 +5,7 @@
  * that starts for a read goes to as many as are needed; one that is due in any case goes to all.
  * On a follower an item waits for the leader's answer. If the two are a majority, that takes no round.
  *
- * What it is not: it sends no heartbeats (raft_replication does) and counts no clocks: there are no
- * lease reads.
+ * What it is not: it sends no heartbeats (raft_replication does) and counts no clocks (raft_lease does).
  *
  * Invariants: all items belong to the present role, term and leader, and are failed when one of these
  * changes (pitfalls 3, 4). Items with a round come before those that wait for one; rounds do not fall

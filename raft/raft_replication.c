@@ -90,6 +90,7 @@ static void send_append(struct raft *raft, uint32_t slot, struct raft_entry *ent
     append.entries_count = entries_count;
     if (progress->inflight_bytes + bytes <= ROUND_RIDES_BYTES_MAX) {
         append.round = *round;
+        append.lease_ms = raft_lease_asked_ms(raft, *round);
         *round = 0; /* one message carries it */
     }
     note_commit_told(progress, min_u64(append.commit, previous + entries_count));
@@ -104,6 +105,7 @@ static void send_heartbeat(struct raft *raft, uint32_t slot, uint64_t round)
     /* Beyond its match the follower may hold something else than we do. */
     heartbeat.commit = min_u64(progress->match, raft->log.commit);
     heartbeat.round = round;
+    heartbeat.lease_ms = raft_lease_asked_ms(raft, round);
     note_commit_told(progress, heartbeat.commit);
     raft_change_on_farewell(raft, slot, heartbeat.commit, round);
     raft_send(raft, &heartbeat);
@@ -234,6 +236,7 @@ void raft_replication_send(struct raft *raft)
     if (raft->heartbeat_due || raft_read_wants_round(raft)) {
         asked |= raft_read_whom_to_ask(raft);
         round = raft_read_start_round(raft);
+        raft_lease_on_round(raft, round);
     }
     raft->reads.all_round = raft->heartbeat_due ? round : raft->reads.all_round;
     raft->heartbeat_due = false;
@@ -290,7 +293,12 @@ void raft_replication_tick(struct raft *raft)
         raft->commit_news_deadline_ms = RAFT_NEVER_MS;
         raft->heartbeat_due = raft->heartbeat_due || has_commit_news(raft);
     }
-    raft->heartbeat_due = raft->heartbeat_due || raft->now_ms >= raft_read_ask_all_ms(raft);
+    raft->heartbeat_due = raft->heartbeat_due || raft->now_ms >= raft_read_ask_all_ms(raft) ||
+                          raft->now_ms >= raft_lease_renew_ms(raft);
+    if (raft->lease.waits_until_ms != 0 && raft->now_ms >= raft->lease.waits_until_ms) {
+        raft->lease.waits_until_ms = 0;
+        raft_replication_maybe_commit(raft);
+    }
 }
 
 uint64_t raft_replication_deadline_ms(const struct raft *raft)
@@ -303,6 +311,8 @@ uint64_t raft_replication_deadline_ms(const struct raft *raft)
     }
     deadline = min_u64(deadline, raft_change_deadline_ms(raft));
     deadline = min_u64(deadline, raft_read_ask_all_ms(raft));
+    deadline = min_u64(deadline, raft->lease.waits_until_ms != 0 ? raft->lease.waits_until_ms
+                                                                 : raft_lease_renew_ms(raft));
     return min_u64(deadline, raft->commit_news_deadline_ms);
 }
 
@@ -352,7 +362,8 @@ void raft_replication_maybe_commit(struct raft *raft)
     uint64_t held = raft_quorum_value(&raft->quorum, matches);
     raft_assert(held <= raft->log.last_index);
     /* Thesis 3.6.2: only entries of the own term are committed by counting; from the no-op on, all are. */
-    if (held < raft->noop_index || !raft_configuration_commit_to(raft, held)) {
+    if (held < raft->noop_index || raft->lease.waits_until_ms != 0 ||
+        !raft_configuration_commit_to(raft, held)) {
         return;
     }
     raft_change_on_commit(raft);
@@ -453,6 +464,7 @@ void raft_replication_on_heartbeat_response(struct raft *raft, const struct raft
         return;
     }
     struct raft_progress *progress = &raft->progress[raft_find_slot(raft, message->from)];
+    raft_lease_on_answer(raft, raft_find_slot(raft, message->from), message->round);
     maybe_ask_again(raft, progress);
     raft_transfer_maybe_finish(raft);
     if (message->round > progress->round_acked) {

@@ -12,6 +12,7 @@
 static void leave_role(struct raft *raft)
 {
     raft_read_fail_all(raft);
+    raft_lease_end(raft);
     raft_transfer_abandon(raft);
     raft->election.granted = 0;
     raft->election.refused = 0;

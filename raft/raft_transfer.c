@@ -74,6 +74,7 @@ void raft_transfer_maybe_finish(struct raft *raft)
     }
     transfer->asked_ms = raft->now_ms;
     struct raft_message order = raft_new_message(raft, RAFT_MESSAGE_TIMEOUT_NOW, transfer->transferee);
+    order.lease_ms = raft_lease_give_up(raft);
     raft_send(raft, &order);
 }
 

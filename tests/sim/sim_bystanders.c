@@ -4,6 +4,7 @@
 #include "sim_caller.h"
 #include "sim_check.h"
 
+#include "channels.h"
 #include "replica_state.h"
 
 #include <inttypes.h>
@@ -52,7 +53,8 @@ static void watch_progress(struct sim_bystander *bystander, const struct sim_nod
 {
     const struct sim *sim = node->sim;
     const uint64_t commit = node->replica->raft == NULL ? 0 : raft_get_commit(node->replica->raft);
-    if (commit != bystander->commit || commit >= sim_check_committed(sim)) {
+    const uint64_t announced = node->replica->channels->relay.early.heard.index; /* its leader may be gone */
+    if (commit != bystander->commit || (commit >= sim_check_committed(sim) && commit >= announced)) {
         bystander->commit = commit;
         bystander->progress_us = sim->now_us;
     } else if (sim->now_us - bystander->progress_us >= STALL_US) {

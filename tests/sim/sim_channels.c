@@ -511,6 +511,9 @@ static void publish_last(struct sim *sim)
 {
     struct sim_channels *channels = sim->channels;
     const uint32_t first = (uint32_t)channels->count;
+    for (uint32_t i = 0; i < PUBLISHERS; i++) { /* a script of theirs may still wait behind endless ones */
+        sim_caller_hang_up(&channels->publishers[i]);
+    }
     for (uint32_t channel = 0; channel < CHANNELS; channel++) {
         struct sim_caller *publisher = &channels->publishers[channel % PUBLISHERS];
         while (!connect_somewhere(publisher)) {

@@ -160,6 +160,8 @@ SIM_KNOB(disk_full_per_minute, 0, 2, 20, 150, "a disk that is full for a while")
 SIM_KNOB(clock_jumps_per_minute, 0, 2, 60, 250, "a wall clock that jumps")
 SIM_KNOB(clock_jump_ms, 500, 10, 20000, 700, "longest jump")
 SIM_KNOB(clock_rate_percent, 0, 1, 30, 250, "how much faster or slower clocks run")
+SIM_KNOB(leases, 0, 1, 1, 250, "1: leader-reads lease; clocks are then off by a tenth at most")
+SIM_KNOB(clocks_stand, 0, 1, 1, 0, "1: the clock of a node that is stopped stands still, which breaks leases")
 SIM_KNOB(clock_back_s, 0, 600, 7200, 40, "a node's wall clock is set back by so many seconds, for good")
 SIM_KNOB(clocks_back_s, 0, 600, 7200, 40, "all wall clocks are set back by so many seconds, for good")
 

@@ -415,6 +415,7 @@ void sim_node_pause(struct sim_node *node)
     if (node->state == SIM_NODE_RUNNING) {
         sim_trace(node->sim, node, SIM_TRACE_STORY, "is stopped (SIGSTOP)");
         node->state = SIM_NODE_PAUSED;
+        node->paused_at_us = local_us(node);
     }
 }
 
@@ -423,6 +424,10 @@ void sim_node_resume(struct sim_node *node)
     if (node->state == SIM_NODE_PAUSED) {
         node->state = SIM_NODE_RUNNING;
         sim_trace(node->sim, node, SIM_TRACE_STORY, "goes on (SIGCONT)");
+        if (node->sim->knobs.clocks_stand != 0) {
+            node->clock_local_us = node->paused_at_us;
+            node->clock_since_us = node->sim->now_us;
+        }
         sim_disk_resume(node);
         node->wake_us = UINT64_MAX;
         sim_node_wake(node);

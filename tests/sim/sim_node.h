@@ -45,6 +45,7 @@ struct sim_node {
     /* The clocks: monotonic ones may run fast or slow, wall clocks may jump. */
     uint64_t clock_since_us, clock_local_us, clock_first_us;
     uint64_t clock_rate_per_mille;
+    uint64_t paused_at_us; /* by its own clock */
     int64_t wall_offset_ms;
     int64_t back_ms; /* by which its wall clock was set back for good */
 

@@ -104,6 +104,7 @@ static void fill_limits(const struct sim *sim, struct replica_options *options)
     options->parking_ms = (uint32_t)knobs->parking_ms;
     options->command_timeout_ms = (uint32_t)knobs->command_timeout_ms;
     options->script_timeout_ms = 5000;
+    options->leader_reads_lease = knobs->leases;
     options->entries_in_flight_max = (uint32_t)knobs->entries_in_flight;
     options->gather_idle_turns = knobs->small_entries == 0 ? 2 : 0;
     options->entry_bytes_max = (uint32_t)knobs->entry_bytes;

@@ -8,7 +8,7 @@
  *              | step 4: u64 node
  *   SNAPSHOT_BEGIN  u64 term | u64 index | u64 keys | u32 bytes | membership
  *   SNAPSHOT_END    u8 ok | u16 reason bytes | reason
- *   RAFT       u64 wall clock | u8 type | u8 flags (1 reject, 2 force) | u16 zero | u32 entries
+ *   RAFT       u64 wall clock | u8 type | u8 flags (1 reject, 2 force) | u16 lease ms | u32 entries
  *              | u64 from | u64 to | u64 term | u64 log term | u64 log index | u64 hint term | u64 hint index
  *              | u64 commit | u64 round | { u64 term | u32 type | u32 bytes | payload }*
  *   REPORT     u32 flags (1 low on space) | u32 zero | u64 digest index | u64 digest
@@ -107,7 +107,7 @@ static void encode_raft(struct byte_buffer *out, const struct bus_message *messa
     put_number(out, message->wall_clock_ms, 8);
     put_number(out, (uint64_t)raft->type, 1);
     put_number(out, (uint64_t)((raft->reject ? FLAG_REJECT : 0) | (raft->force ? FLAG_FORCE : 0)), 1);
-    put_number(out, 0, 2);
+    put_number(out, raft->lease_ms, 2);
     put_number(out, raft->entries_count, 4);
     put_number(out, raft->from, 8);
     put_number(out, raft->to, 8);
@@ -435,7 +435,7 @@ static bool decode_raft(struct cursor *cursor, struct bus_message *message)
     message->wall_clock_ms = take_number(cursor, 8);
     uint64_t type = take_number(cursor, 1);
     uint64_t flags = take_number(cursor, 1);
-    uint64_t zero = take_number(cursor, 2);
+    raft->lease_ms = (uint32_t)take_number(cursor, 2);
     uint32_t entries_count = (uint32_t)take_number(cursor, 4);
 
     raft->from = take_number(cursor, 8);
@@ -448,7 +448,7 @@ static bool decode_raft(struct cursor *cursor, struct bus_message *message)
     raft->commit = take_number(cursor, 8);
     raft->round = take_number(cursor, 8);
     assert(!cursor->failed);
-    if (type < RAFT_MESSAGE_PRE_VOTE || type > RAFT_MESSAGE_READ_INDEX_RESPONSE || zero != 0 ||
+    if (type < RAFT_MESSAGE_PRE_VOTE || type > RAFT_MESSAGE_READ_INDEX_RESPONSE ||
         (flags & ~(uint64_t)(FLAG_REJECT | FLAG_FORCE)) != 0 || raft->from == RAFT_NODE_NONE ||
         raft->to == RAFT_NODE_NONE) {
         return false;

@@ -20,6 +20,7 @@ enum {
     BUS_PROTOCOL_VERSION_OF_GATEWAYS = 13,   /* members tell which subscribers are behind one */
     BUS_PROTOCOL_VERSION_OF_CLIENTS = 13,    /* sent to nodes of this version and later */
     BUS_PROTOCOL_VERSION_OF_ROLE_PORTS = 13, /* hellos tell them */
+    BUS_PROTOCOL_VERSION_OF_LEASES = 13,     /* in messages of Raft; earlier nodes take only 0 */
     BUS_PROTOCOL_VERSION_MIN = 12,           /* of the last release: older nodes are refused */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */

@@ -200,6 +200,7 @@ struct replica_options {
     uint64_t pinned_bytes_max; /* by which the data file may grow during a read; 0: no limit */
     /* Clients that sent READONLY get answers from the local map as it is, without a read index. */
     uint64_t follower_reads_stale;
+    uint64_t leader_reads_lease; /* see leases.h */
     uint64_t outage_closes;    /* plain clients get no -CLUSTERDOWN and no -UNKNOWN: their connection ends */
     uint64_t protected_mode;   /* for the clients of gateways. The runtime denies the others */
     uint64_t puts_doubts_back; /* pops-in-doubt: see server/state/waiters/README.md */

@@ -19,6 +19,7 @@
 #include "history.h"
 #include "join.h"
 #include "leader_story.h"
+#include "leases.h"
 #include "link_time.h"
 #include "locked_read.h"
 #include "lost_files.h"
@@ -110,6 +111,7 @@ static struct raft_config make_raft_config(const struct replica *replica)
         .heartbeat_interval_ms = options->heartbeat_interval_ms,
         .unreachable_delay_ms = options->unreachable_delay_ms,
         .disk_stall_timeout_ms = options->election_timeout_ms * DISK_STALL_ELECTION_TIMEOUTS,
+        .lease_ms_max = LEASE_MS_MAX,
         .append_bytes_max = (uint32_t)value_or(options->append_bytes_max, RAFT_APPEND_BYTES_MAX),
         .inflight_messages_max =
             (uint32_t)value_or(options->inflight_messages_max, RAFT_INFLIGHT_MESSAGES_MAX),

@@ -6,6 +6,7 @@
 #include "formation.h"
 #include "forwarding.h"
 #include "leader_story.h"
+#include "leases.h"
 #include "membership.h"
 #include "peers.h"
 #include "priorities.h"
@@ -59,7 +60,9 @@ static void on_raft(struct replica *replica, uint64_t peer, const struct bus_mes
     peers_note_message(replica, peer, message->wall_clock_ms);
     leader_story_on_message(replica, &message->raft);
     bool was_stale = !replica_has_fresh_leader(replica);
-    raft_step(replica->raft, &message->raft);
+    struct raft_message raft = message->raft; /* borrowed for the call */
+    leases_count_from_now(replica, &raft);
+    raft_step(replica->raft, &raft);
     if (was_stale && replica_has_fresh_leader(replica)) {
         replica_wake(replica); /* waiting commands can be redirected again */
     }

@@ -20,6 +20,7 @@
 enum { FIXED = false, LIVE = true }; /* is_changeable */
 
 static const char *const follower_reads_choices[] = {"linearizable", "stale", NULL};
+static const char *const leader_reads_choices[] = {"confirmed", "lease", NULL};
 static const char *const doubt_choices[] = {"lose", "put-back", NULL};
 static const char *const id_words[] = {"auto", NULL}; /* for 0 */
 static const char *const outage_choices[] = {"error", "close", NULL};
@@ -178,6 +179,11 @@ const struct setting config_settings[] = {
      0, 0, follower_reads_choices, "linearizable|stale",
      "How a follower answers reads after READONLY. linearizable: after asking the leader. stale: at once, "
      "with what it has."},
+    {GROUP_CLIENTS, "leader-reads", LIVE, SETTING_CHOICE, AT(replica.leader_reads_lease), "confirmed", 0, 0,
+     leader_reads_choices, "confirmed|lease",
+     "How the leader answers reads. confirmed: after a round trip to a majority. lease: at once, while it "
+     "holds a "
+     "lease. Then reads can be stale if its clock stands still, as in a paused virtual machine."},
     {GROUP_CLIENTS, "pops-in-doubt", LIVE, SETTING_CHOICE, AT(replica.puts_doubts_back), "lose", 0, 0,
      doubt_choices, "lose|put-back",
      "What happens to the item of a blocking pop if this node dies before it is sure that the reply was "

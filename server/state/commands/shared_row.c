@@ -31,6 +31,7 @@ static const char *const NAMES[] = {
     "hash-max-listpack-entries",
     "hash-max-listpack-value",
     "latency-monitor-threshold",
+    "leader-reads",
     "list-compress-depth",
     "list-max-listpack-size",
     "maxmemory",

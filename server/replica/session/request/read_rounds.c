@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "client.h"
 #include "cold_reads.h"
+#include "leases.h"
 #include "link_time.h"
 #include "minimum.h"
 #include "page_reads.h"
@@ -166,6 +167,11 @@ void read_rounds_ask(struct replica *replica)
     } else if (rounds->watches.count > 0 && rounds->count < ROUNDS_MAX) {
         begin_round(replica, (struct read_round){.confirmed = true, .index = raft_get_commit(replica->raft)},
                     &rounds->watches);
+    }
+    if (rounds->gathering.count > 0 && rounds->count < ROUNDS_MAX && leases_cover_reads(replica)) {
+        const struct read_round round = {
+            .asked_ms = replica->now_ms, .confirmed = true, .index = raft_get_commit(replica->raft)};
+        begin_round(replica, round, &rounds->gathering);
     }
     if ((rounds->gathering.count == 0 && !replica->sessions->freshness.wants_to_know) || !may_ask(replica)) {
         return;

@@ -12,7 +12,14 @@
 
 #include <cmocka.h>
 
-enum { DELAY_MS = 10, DISK_STEP_MS = 1, UNIT_MS = 2 * DELAY_MS + 2 * DISK_STEP_MS, OTHERS = 20, TRIES = 60 };
+enum {
+    DELAY_MS = 10,
+    DISK_STEP_MS = 1,
+    UNIT_MS = 2 * DELAY_MS + 2 * DISK_STEP_MS,
+    OTHERS = 20,
+    TRIES = 60,
+    STEPS_MAX = 14
+};
 
 #define SET       "SET a 1"
 #define GET       "GET nothing"
@@ -29,9 +36,9 @@ struct step {
 struct row {
     const char *name;
     double units_max;
-    struct step steps[3]; /* each waits for the one before */
-    int repeats;          /* of the requests within a step */
-    bool at_follower;
+    struct step steps[STEPS_MAX]; /* each waits for the one before */
+    int repeats;                  /* of the requests within a step */
+    bool at_follower, has_lease;
     const char *others; /* what other clients send at random moments; NULL: nothing */
 };
 
@@ -109,14 +116,16 @@ static void test_row(void **state)
 {
     const struct row *row = *state;
     struct world world = begin(row->at_follower, row->others);
+    replica_options(cluster_find_leader(world.cluster)->replica)->leader_reads_lease = row->has_lease;
     const int tries = row->others == NULL ? 3 : TRIES;
     uint64_t took_ms = 0;
-    for (int i = 0; i <= tries; i++) { /* the first one only teaches the node its scripts */
+    for (int i = 0; i <= tries;
+         i++) { /* the first one only teaches the node its scripts, and brings a lease */
         for (uint64_t ms = 3 * UNIT_MS + cluster_random_below(world.cluster, UNIT_MS); ms > 0; ms--) {
             run_one_ms(&world);
         }
         const uint64_t begun_ms = world.cluster->now_ms;
-        for (const struct step *step = row->steps; step < row->steps + 3 && step->lines > 0; step++) {
+        for (const struct step *step = row->steps; step < row->steps + STEPS_MAX && step->lines > 0; step++) {
             run_step(&world, *step, row->repeats == 0 ? 1 : row->repeats);
         }
         took_ms += i == 0 ? 0 : world.cluster->now_ms - begun_ms;
@@ -158,6 +167,14 @@ static void test_one_connection_with_commands_at_random_moments(void **state)
     judge("one connection", (double)waited_ms / COUNT / UNIT_MS, 2);
 }
 
+/* A rate limit, a login, ten cached parts, and the new time of the session. */
+#define TWO_READS                                                                                            \
+    {GET, 1},                                                                                                \
+    {                                                                                                        \
+        GET, 1                                                                                               \
+    }
+#define PAGE .steps = {{EVAL, 1}, TWO_READS, TWO_READS, TWO_READS, TWO_READS, TWO_READS, TWO_READS, {SET, 1}}
+
 static struct row ROWS[] = {
     {"SET", 1, .steps = {{SET, 1}}},
     {"SET among others", 1, {{SET, 1}}, .others = SET},
@@ -170,6 +187,13 @@ static struct row ROWS[] = {
     {"WATCH, GET, EXEC", 2, .steps = {{"WATCH a", 1}, {GET, 1}, {"MULTI\n" SET "\nEXEC", 4}}},
     {"a transaction that publishes", 1, .steps = {{PUBLISHER, 6}}},
     {"a transaction that publishes, among others", 1.5, {{PUBLISHER, 6}}, .others = PUBLISHER},
+    {"a page", 14, PAGE},
+    {"GET with a lease", 0, {{GET, 1}}, .has_lease = true},
+    {"WATCH, GET, EXEC with a lease",
+     1,
+     {{"WATCH a", 1}, {GET, 1}, {"MULTI\n" SET "\nEXEC", 4}},
+     .has_lease = true},
+    {"a page with a lease", 2, PAGE, .has_lease = true},
     {"SET and EVAL", 2, {{SET "\n" EVAL, 2}}, .repeats = 50},
     {"SET and EVAL, among others", 2, {{SET "\n" EVAL, 2}}, 50, .others = SET},
     {"EVAL and GET", 2, {{EVAL "\n" GET, 2}}, .repeats = 50},

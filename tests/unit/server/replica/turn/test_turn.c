@@ -208,6 +208,12 @@ static void test_all_nodes_may_be_stopped_at_once(void **state)
     cluster_destroy(cluster);
 }
 
+static bool is_elected(struct cluster *cluster, void *node)
+{
+    (void)cluster;
+    return cluster_status(node).role == RAFT_LEADER;
+}
+
 /* The new leader dies, and the old one is elected again. It does not serve clients, and one waits. */
 static void test_leadership_that_comes_back_to_a_node_that_stops_is_handed_over_again(void **state)
 {
@@ -223,7 +229,7 @@ static void test_leadership_that_comes_back_to_a_node_that_stops_is_handed_over_
     cluster_send(client, "INCR n");
     cluster_run(cluster, 50);
     assert_true(cluster_start_node(other));
-    assert_ptr_equal(cluster_await_leader(cluster), old);
+    cluster_run_until(cluster, is_elected, old, 5000);
     assert_true(cluster_status(old).term > term);
     cluster_run(cluster, 1000);
     assert_string_equal(cluster_received(client), ":1\r\n");
