@@ -406,7 +406,12 @@ $(B)/bench/%: $(B)/objects/tests/bench/%.o $(call libraries,$(SEES_tests/bench))
 	$(call say,LD,$@)
 	$(Q)$(link) -Wl,--as-needed -levent_core -llmdb -lm
 
-bench-programs: $(B)/kvd $(B)/bench/fan_out $(B)/bench/ceiling $(B)/bench/floor $(B)/bench/load
+$(B)/bench/long_sync.so: tests/bench/preload/long_sync.c
+	@mkdir -p $(@D)
+	$(call say,LD,$@)
+	$(Q)$(CC) $(CFLAGS) -shared -fPIC -o $@ $<
+
+bench-programs: $(B)/kvd $(addprefix $(B)/bench/,fan_out ceiling floor load long_link long_sync.so steps)
 
 # BENCH="--quick --only set-50" and the like are handed on.
 bench: bench-programs
