@@ -136,11 +136,6 @@ static int compare_counts(const struct table_copy *copy, unsigned table)
     return result == 0 && from.ms_entries != to.ms_entries ? MDB_CORRUPTED : result;
 }
 
-static void close_cursor(MDB_cursor *cursor)
-{
-    lmdb_close_cursor(&cursor);
-}
-
 static int copy_table(struct table_copy *copy)
 {
     const unsigned table = copy->front->table;
@@ -150,8 +145,8 @@ static int copy_table(struct table_copy *copy)
     result = result != 0 ? result : mdb_cursor_open(copy->writing, find_table(copy->to, table), &walk.to);
     walk.nodes = (struct live_nodes){.store = &copy->from->nodes, .cursor = walk.from};
     result = result != 0 ? result : copy_records(&walk);
-    close_cursor(walk.to);
-    close_cursor(walk.from);
+    lmdb_close_cursor(&walk.to);
+    lmdb_close_cursor(&walk.from);
     if (result != MDB_NOTFOUND) {
         return result;
     }
@@ -169,7 +164,7 @@ static int copy_meta(struct table_copy *copy)
         count(copy, &key, &value);
         result = mdb_put(copy->writing, copy->to->meta, &key, &value, 0);
     }
-    close_cursor(cursor);
+    lmdb_close_cursor(&cursor);
     return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
 }
 

@@ -49,6 +49,7 @@ enum storage_status lmdb_environment_check_place(MDB_env *environment, const cha
 
 /* Size of the file, which LMDB never lowers, and its fixed limit. */
 void lmdb_environment_get_usage(MDB_env *environment, uint64_t *file_bytes, uint64_t *map_bytes);
-void lmdb_close_cursor(MDB_cursor **cursor); /* if it is not NULL, which it is afterwards */
+/* Closes *cursor, if there is one, and sets it to NULL. */
+void lmdb_close_cursor(MDB_cursor **cursor);
 
 #endif

@@ -71,7 +71,7 @@ def test_a_flushall_is_undone_after_three_failovers(tmp_path):
         restored.wait_until_equal()
         with Archive([node], directory) as archive:
             archive.wait_for(lambda: "archive: running" in kvcli([node], "status").stdout, "the archive of the restored cluster")
-            last = state(node)  # entries may follow by themselves, as the one that ends a restored blocking pop
+            last = state(node)  # the leader may add entries by itself
             archive.stop()
         assert position(restore(directory, tmp_path / "anew", "--before", last[0] + 1)) == last
 

@@ -470,6 +470,20 @@ static void a_follower_that_makes_a_majority_is_answered_without_a_round(void **
     fixture_destroy(&f);
 }
 
+static void a_question_from_an_older_term_is_refused(void **state)
+{
+    (void)state;
+    struct fixture f = fixture_restart(3, 4, 0, 0, 0);
+    fixture_win(&f);
+    struct raft_message request = fixture_message(RAFT_MESSAGE_READ_INDEX, 3, 4);
+    request.round = 33;
+    fixture_step(&f, &request);
+    fixture_turn(&f);
+    const struct raft_message *answer = fixture_now(&f, RAFT_MESSAGE_READ_INDEX_RESPONSE, 3);
+    assert_true(answer != NULL && answer->reject);
+    fixture_destroy(&f);
+}
+
 static void the_leader_answers_followers(void **state)
 {
     (void)state;
@@ -550,6 +564,7 @@ int main(void)
         cmocka_unit_test(a_follower_asks_the_leader),
         cmocka_unit_test(a_followers_read_fails_when_unanswered_or_the_leader_is_lost),
         cmocka_unit_test(a_follower_that_makes_a_majority_is_answered_without_a_round),
+        cmocka_unit_test(a_question_from_an_older_term_is_refused),
         cmocka_unit_test(the_leader_answers_followers),
         cmocka_unit_test(pitfall_02_an_answer_to_a_question_from_before_a_restart_confirms_nothing),
     };

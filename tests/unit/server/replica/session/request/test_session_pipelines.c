@@ -1,0 +1,139 @@
+/* test_session_pipelines.c: what stands behind reads and among scripts does not wait, and still does what it
+ * would do alone. test_round_trips.c has the times. */
+#include "replica_cluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define INCR_SCRIPT "EVAL \"return redis.call('INCR', KEYS[1])\" 1 n"
+
+static struct cluster_client *plain_client(struct cluster_node *node)
+{
+    return cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+}
+
+/* A test that has a state runs at a follower. */
+static struct cluster_node *node_of(struct cluster *cluster, void **state)
+{
+    return *state == NULL ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
+}
+
+static struct cluster *create(uint64_t seed)
+{
+    struct cluster *cluster = cluster_create_led(3, seed);
+    cluster_tell_leader(cluster, INCR_SCRIPT, ":1");
+    cluster_run(cluster, 200);
+    return cluster;
+}
+
+static void commands_and_scripts_see_each_other_in_one_entry(void **state)
+{
+    struct cluster *cluster = create(1);
+    struct cluster_client *client = plain_client(node_of(cluster, state));
+    const uint64_t before = cluster_last_index(cluster_find_leader(cluster));
+    cluster_send_lines(client, (const char *const[]){INCR_SCRIPT, "INCRBY n 10", "GET n", "PING", "LPUSH n x",
+                                                     "MULTI", "INCR n", "EXEC", "ECHO e", INCR_SCRIPT, NULL});
+    cluster_expect(client, ":2\r\n:12\r\n$2\r\n12\r\n+PONG\r\n"
+                           "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n"
+                           "+OK\r\n+QUEUED\r\n*1\r\n:13\r\n$1\r\ne\r\n:14\r\n");
+    assert_int_equal(cluster_last_index(cluster_find_leader(cluster)), before + 1);
+    const char *counts = cluster_ask(client->node, "INFO commandstats");
+    assert_non_null(strstr(counts, "cmdstat_incrby:calls=1,"));
+    assert_non_null(strstr(counts, "cmdstat_exec:calls=1,"));
+    cluster_assert_equal(cluster);
+    cluster_destroy(cluster);
+}
+
+static void a_second_exec_does_not_compare_what_the_first_has_watched(void **state)
+{
+    struct cluster *cluster = create(2);
+    struct cluster_client *client = plain_client(node_of(cluster, state));
+    cluster_send_lines(client, (const char *const[]){"WATCH n", "MULTI", "INCR n", "EXEC", "MULTI",
+                                                     INCR_SCRIPT, "EXEC", NULL});
+    cluster_expect(client, "+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n:2\r\n+OK\r\n+QUEUED\r\n*1\r\n:3\r\n");
+    cluster_destroy(cluster);
+}
+
+static void a_pipeline_keeps_its_order_when_its_entry_is_lost(void **state)
+{
+    struct cluster *cluster = create(3);
+    struct cluster_node *old = cluster_find_leader(cluster);
+    struct cluster_client *client = plain_client(node_of(cluster, state));
+    cluster_isolate(cluster, old->id);
+    cluster_send_lines(
+        client, (const char *const[]){INCR_SCRIPT, "GET n", "INCRBY n 10", INCR_SCRIPT, "GET n", NULL});
+    cluster_run(cluster, 800);
+    cluster_heal(cluster);
+    cluster_expect(client, ":2\r\n$1\r\n2\r\n:12\r\n:13\r\n$2\r\n13\r\n");
+    cluster_assert_equal(cluster);
+    cluster_destroy(cluster);
+}
+
+static void a_ping_does_not_pass_a_change_of_its_rights(void **state)
+{
+    struct cluster *cluster = create(4);
+    struct cluster_client *client = plain_client(node_of(cluster, state));
+    cluster_send_lines(client, (const char *const[]){"ACL SETUSER default -ping", "PING", NULL});
+    cluster_expect(client, "+OK\r\n-NOPERM this user has no permissions to run the 'ping' command\r\n");
+    cluster_destroy(cluster);
+}
+
+static void a_read_among_scripts_sees_the_write_of_another_connection(void **state)
+{
+    struct cluster *cluster = create(5);
+    struct cluster_node *node = node_of(cluster, state);
+    struct cluster_client *client = plain_client(node),
+                          *writer = plain_client(node); /* which is read first */
+    cluster_send(writer, "SET k v");
+    cluster_send_lines(client, (const char *const[]){INCR_SCRIPT, "GET k", INCR_SCRIPT, NULL});
+    cluster_expect(client, ":2\r\n$1\r\nv\r\n:3\r\n");
+    cluster_destroy(cluster);
+}
+
+/* The log would give all replies at once, and the client would be cut off. */
+static void large_reads_beside_a_write_wait_for_their_client(void **state)
+{
+    enum { VALUE_BYTES = 9000, READS = 200 };
+    static const char *const AROUND[][2] = {
+        {"INCR a", "PING"}, {"PING", "INCR b"}, {INCR_SCRIPT, INCR_SCRIPT}};
+    struct cluster *cluster = create(6);
+    struct cluster_client *client = plain_client(node_of(cluster, state));
+    replica_options(client->node->replica)->client_pending_bytes_max = 50000;
+    cluster_send_set(client, "k", VALUE_BYTES);
+    cluster_expect(client, "+OK\r\n");
+    for (size_t i = 0; i < sizeof AROUND / sizeof AROUND[0]; i++) {
+        cluster_send(client, AROUND[i][0]);
+        for (int read = 0; read < READS; read++) {
+            cluster_send(client, "GET k");
+        }
+        cluster_send(client, AROUND[i][1]);
+        cluster_run(cluster, 1000);
+        assert_false(client->ended_by_node);
+        assert_true(strlen(cluster_received(client)) > (size_t)READS * VALUE_BYTES);
+        cluster_forget_received(client);
+    }
+    cluster_destroy(cluster);
+}
+
+#define AT_BOTH(test)                                                                                        \
+    cmocka_unit_test(test),                                                                                  \
+    {                                                                                                        \
+#test " at a follower", test, .initial_state = &at_follower                                          \
+    }
+
+int main(void)
+{
+    static int at_follower;
+    const struct CMUnitTest tests[] = {
+        AT_BOTH(commands_and_scripts_see_each_other_in_one_entry),
+        AT_BOTH(a_second_exec_does_not_compare_what_the_first_has_watched),
+        AT_BOTH(a_pipeline_keeps_its_order_when_its_entry_is_lost),
+        AT_BOTH(a_ping_does_not_pass_a_change_of_its_rights),
+        AT_BOTH(a_read_among_scripts_sees_the_write_of_another_connection),
+        AT_BOTH(large_reads_beside_a_write_wait_for_their_client),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
