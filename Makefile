@@ -157,7 +157,7 @@ $(call folder,server/replica/shared,raft storage/format storage/lmdb storage/log
 	view commands commands/metrics gateways waiters messages)
 $(call folder,server/replica/members,raft storage/format storage/log storage/map protocol view commands commands/metrics \
 	commands/keys gateways messages shared)
-$(call folder,server/replica/channels,raft storage/format protocol commands commands/node gateways messages shared members)
+$(call folder,server/replica/channels,raft storage/format storage/map protocol commands commands/node gateways messages shared members)
 $(call folder,server/replica/disk,raft storage/map view commands shared members channels)
 $(call folder,server/replica/entries,raft storage/map protocol collections commands commands/keys commands/node commands/feeds \
 	commands/cost commands/transactions gateways waiters messages shared members channels disk)

@@ -43,6 +43,14 @@ static void answer_or_fail(struct gateway_lane *lane, const char *error)
                                                                             : "+OK\r\n"));
 }
 
+static void answer_foreseen(struct gateway_lane *lane)
+{
+    struct byte_buffer reply = {0};
+    foreseen_write_reply(lane, &reply);
+    answers_give(lane, argument_of_buffer(&reply));
+    byte_buffer_deinit(&reply);
+}
+
 bool failover_take_kept(struct gateway_lane *lane, struct argument body)
 {
     const struct flight *flight = &lane->flight;
@@ -57,7 +65,7 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
                place < flight->head.count && flight->answered_count <= place && !locals_are_asked(lane)) {
             lane->gateway->numbers.recovered_total++;
             if (flight->answered_count < place && (flight_next_traits(flight) & REQUEST_IS_FORESEEN) != 0) {
-                foreseen_answer(lane);
+                answer_foreseen(lane);
             } else if (flight->answered_count < place) {
                 answer_or_fail(lane, (flight_next_traits(flight) & REQUEST_IS_EXEC) != 0 ? REPLY_ABORTED
                                                                                          : REPLY_REFUSED);

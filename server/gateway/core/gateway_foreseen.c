@@ -41,17 +41,14 @@ void foreseen_note_change(struct gateway_lane *lane, const struct command_call *
     }
 }
 
-void foreseen_answer(struct gateway_lane *lane)
+void foreseen_write_reply(struct gateway_lane *lane, struct byte_buffer *out)
 {
     struct argument bytes = argument_of_buffer(&lane->input);
     const struct command_call call = request_traits_parse(&lane->gateway->parser, &bytes);
-    struct byte_buffer answer = {0};
-    struct reply reply = {&answer, 2};
+    struct reply reply = {out, 2};
     if (call.count == 1 || (flight_next_traits(&lane->flight) & REQUEST_SELECTS) != 0) {
         reply_simple(&reply, call.count == 1 ? "PONG" : "OK");
     } else {
         reply_bulk(&reply, call.arguments[1].bytes, call.arguments[1].size);
     }
-    answers_give(lane, argument_of_buffer(&answer));
-    byte_buffer_deinit(&answer);
 }

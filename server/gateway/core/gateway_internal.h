@@ -308,7 +308,6 @@ void lane_state_take_token(struct gateway_lane *lane, struct argument token);
 void lane_state_select(struct gateway_lane *lane, uint8_t database);
 /* The same, before an EXEC is answered. */
 void lane_state_end_exec(struct gateway_lane *lane, bool has_run);
-void lane_state_write_select(struct byte_buffer *to, uint8_t database); /* appends the request */
 /* False: its connection ends at a failover. */
 bool lane_state_can_move(const struct gateway_lane *lane);
 /* Fills `restore`, and returns the number of its requests. The prepared ones are last. */
@@ -321,8 +320,8 @@ void foreseen_describe(const struct gateway_lane *lane, const struct command_cal
                        struct flight_request *request);
 /* A request that changes the state of its connection has succeeded. */
 void foreseen_note_change(struct gateway_lane *lane, const struct command_call *call);
-/* Answers the lane's first request, which is foreseen. */
-void foreseen_answer(struct gateway_lane *lane);
+/* For the lane's first request, which is foreseen. */
+void foreseen_write_reply(struct gateway_lane *lane, struct byte_buffer *out);
 
 /* ---- gateway_retries.c ---- */
 

@@ -305,7 +305,7 @@ static void catch_up(struct gateway_lane *lane, bool discards, int database)
     struct byte_buffer input = {0};
     byte_buffer_append(&input, DISCARD, discards ? strlen(DISCARD) : 0);
     if (database >= 0) {
-        lane_state_write_select(&input, (uint8_t)database);
+        request_write_select(&input, (uint8_t)database);
     }
     byte_buffer_move(&input, &lane->input);
     byte_buffer_deinit(&lane->input);

@@ -96,20 +96,12 @@ void lane_state_take_token(struct gateway_lane *lane, struct argument token)
     byte_buffer_append(&lane->token, token.bytes, token.size);
 }
 
-void lane_state_write_select(struct byte_buffer *to, uint8_t database)
-{
-    struct reply request = {to, 2};
-    reply_array(&request, 2);
-    reply_bulk_text(&request, "select");
-    reply_unsigned_text(&request, database);
-}
-
 void lane_state_select(struct gateway_lane *lane, uint8_t database)
 {
     lane->state.commands_count += lane->select_bytes == 0;
     lane->state_bytes.end -= lane->select_bytes;
     const size_t before = byte_buffer_size(&lane->state_bytes);
-    lane_state_write_select(&lane->state_bytes, database);
+    request_write_select(&lane->state_bytes, database);
     lane->select_bytes = (uint32_t)(byte_buffer_size(&lane->state_bytes) - before);
 }
 

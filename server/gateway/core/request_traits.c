@@ -165,3 +165,11 @@ struct command_call request_traits_parse(struct resp_parser *parser, struct argu
     assert(is_whole);
     return call;
 }
+
+void request_write_select(struct byte_buffer *to, uint8_t database)
+{
+    struct reply request = {to, 2};
+    reply_array(&request, 2);
+    reply_bulk_text(&request, "select");
+    reply_unsigned_text(&request, database);
+}

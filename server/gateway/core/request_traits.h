@@ -38,5 +38,7 @@ uint16_t request_traits_find(struct request_mode *mode, const struct command_cal
 struct command_call request_traits_parse(struct resp_parser *parser, struct argument *bytes);
 /* The same for bytes that a node has written. False: no whole request is left. */
 bool request_traits_try_parse(struct resp_parser *parser, struct argument *bytes, struct command_call *call);
+/* Appends a SELECT. */
+void request_write_select(struct byte_buffer *to, uint8_t database);
 
 #endif

@@ -3,7 +3,6 @@
 
 #include "map.h"
 #include "minimum.h"
-#include "relay_links.h"
 #include "replica_state.h"
 #include "storage_bytes.h"
 

@@ -10,22 +10,7 @@
 #define EARLY_NEWS_H
 
 #include "channels_codec.h"
-#include "raft.h"
-
-struct relay;
-struct replica;
-
-struct early_news {
-    /* What this node has said: */
-    struct raft_entry_id said;  /* the last entry; index 0: all are applied, or were taken back */
-    uint64_t due_index, due_ms; /* when they are taken back, unless this entry is applied */
-    uint64_t taken_back;        /* the last change (relay_links.h) that does not count any more */
-    uint64_t of_entry;          /* the change that has told of the entry that is applied; 0: none has */
-    /* What it has heard: */
-    struct raft_entry_id heard; /* index 0: nothing is open */
-    uint64_t sure_index;        /* of the last AFTER */
-    uint64_t given_up_index;    /* subscribers that have come since may lack the messages up to here */
-};
+#include "relay_links.h"
 
 /* The entry has just been proposed. Returns the change that tells of it, for `of_entry`. */
 uint64_t early_news_tell(struct replica *replica, struct relay *relay, struct raft_entry_id id);

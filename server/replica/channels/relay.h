@@ -2,6 +2,7 @@
 #ifndef RELAY_H
 #define RELAY_H
 
+#include "early_news.h"
 #include "relay_links.h"
 
 /* The number of the channel's subscribers here has changed, of those behind this gateway or behind none. */

@@ -5,7 +5,6 @@
 #include "channel_table.h"
 #include "channels_codec.h"
 #include "delivery.h"
-#include "early_news.h"
 #include "peers.h"
 #include "recent_channels.h"
 #include "relay_stream.h"
@@ -51,6 +50,19 @@ struct relay_link {
         uint64_t probe_ms;  /* when it is asked for an acknowledgement, so that `safe` rises; 0: never */
         struct relay_stream stream;
     } now;
+};
+
+/* See early_news.h. */
+struct early_news {
+    /* What this node has said: */
+    struct raft_entry_id said;  /* the last entry; index 0: all are applied, or were taken back */
+    uint64_t due_index, due_ms; /* when they are taken back, unless this entry is applied */
+    uint64_t taken_back;        /* the last change that does not count any more */
+    uint64_t of_entry;          /* the change that has told of the entry that is applied; 0: none has */
+    /* What it has heard: */
+    struct raft_entry_id heard; /* index 0: nothing is open */
+    uint64_t sure_index;        /* of the last AFTER */
+    uint64_t given_up_index;    /* subscribers that have come since may lack the messages up to here */
 };
 
 struct relay {

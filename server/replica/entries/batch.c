@@ -106,7 +106,7 @@ void batch_release(struct replica *replica, struct batch *batch)
     batch->copied = batch->largest = batch->clients_bytes = 0;
     batch->evicts.keys = batch->evicts.bytes = 0;
     batch->rules = (struct entry_rules){0};
-    batch->script_clock_ms = 0;
+    batch->script_clock_ms = batch->number = 0;
     replica->batches->users_changes -= batch->changes_users;
     batch->changes_users = batch->may_fill = batch->was_overtaken = batch->publishes = false;
     batch->early_news = 0;
@@ -159,6 +159,7 @@ static struct batch *open_batch(struct replica *replica, size_t bytes, uint64_t 
         (batch->waiters_count > 0 && (batch->payload->size + bytes > replica->options.entry_bytes_max ||
                                       batch->copied + copied > ENTRY_COPIED_BYTES_MAX))) {
         batch = batch_create(replica);
+        batch->number = ++replica->batches->last_number;
         list_append(&replica->batches->unsealed, batch);
     }
     return batch;
@@ -277,6 +278,13 @@ bool batch_was_overtaken(const struct replica *replica)
 {
     const struct batch *first = replica->batches->unsealed.first;
     return first != NULL && first->was_overtaken;
+}
+
+bool batch_have_left(const struct replica *replica, uint64_t number)
+{
+    const struct batch *first = replica->batches->unsealed.first;
+    first = batch_has_scripts(replica) ? first->next : first;
+    return first == NULL || first->number > number;
 }
 
 void batch_add_script(struct replica *replica, struct requester requester, struct script_origin origin,

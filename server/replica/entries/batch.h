@@ -23,6 +23,7 @@ struct waiter {
 /* The commands for one entry, and later that entry on its way. */
 struct batch {
     struct batch *next;
+    uint64_t number; /* 1, 2, 3, ...; 0: it holds what scripts wrote */
     struct raft_payload *payload;
     struct byte_buffer reads; /* the encoded riding reads */
     struct waiter *waiters;   /* in order: one for each command, and the riding reads between them */
@@ -61,6 +62,7 @@ struct batches {
     struct batch_list in_flight; /* proposed by this node, outcome unknown; ascending index */
     struct batch *spare_batches; /* kept for reuse */
     uint32_t spare_batches_count;
+    uint64_t last_number;            /* of a batch */
     uint32_t users_changes;          /* batches with `changes_users` that are not applied */
     uint64_t large_entries_until_ms; /* large entries may be on their way until then: see patience.c */
     uint64_t announcements_until_ms; /* a new cluster's first entry waits no longer; 0: it has not waited */
@@ -89,6 +91,8 @@ void batch_add_script(struct replica *replica, struct requester requester, struc
 /* ... which has not left yet. */
 bool batch_has_scripts(const struct replica *replica);
 bool batch_was_overtaken(const struct replica *replica); /* is it true of the first unsealed batch? */
+/* All batches up to this number have left, or were given back. */
+bool batch_have_left(const struct replica *replica, uint64_t number);
 /* What was added last changes users. */
 void batch_note_users_change(struct replica *replica);
 /* A read that is run at this place of the log. */

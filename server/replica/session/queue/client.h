@@ -71,9 +71,10 @@ struct slot {
     /* In SLOT_PROPOSED: */
     uint32_t work; /* counted in work_in_flight; 0: it is no long write (write_preflight.c) */
     /* In SLOT_READING: */
-    uint32_t round_place; /* in the list of its read round */
-    bool is_long;         /* long_reads.c has it, perhaps without `encoded` */
-    bool is_unconfirmed;  /* a script that runs before the leader knows that it still leads */
+    uint64_t behind_batch; /* a script runs when the batches up to this one have left */
+    uint32_t round_place;  /* in the list of its read round */
+    bool is_long;          /* long_reads.c has it, perhaps without `encoded` */
+    bool is_unconfirmed;   /* a script that runs before the leader knows that it still leads */
     /* waiting_since_ms when it asked for a read index. Before that: when it got `awaited_serial`. */
     uint64_t read_begun_ms;
     /* As command_codec.h writes it, in `room` if it fits. Always there in SLOT_QUEUED and SLOT_READING, and
@@ -178,7 +179,7 @@ struct replica_client {
     /* While proposed_count > 0: the term in which they were proposed. If another term has begun, later writes
      * wait until these are decided, so that a pipeline keeps its order when the leader changes. */
     uint64_t proposed_term;
-    uint64_t select_end;     /* requests from here on wait for those before: SELECT is in one of them */
+    uint64_t select_end;     /* requests from here on wait for those before: one has SELECT or a setting */
     uint64_t ahead_end;      /* the number behind its last slot with `ran_ahead` */
     uint64_t writes_end;     /* the number behind its last write that has begun */
     uint64_t reply_guesses;  /* bytes that its reads in the log will answer: see riding_reads.h */

@@ -294,6 +294,7 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
     slot->is_unconfirmed = command_runs_script(request->call.command) && replica_leads(replica) &&
                            script_guess_skips_round(client, request->number);
     if (slot->is_unconfirmed) {
+        scripting_take_place(client, request->number);
         reads_add_unconfirmed(replica, client, request->number);
     } else if (transaction_watches(request->call.command)) {
         read_rounds_add_watch(replica, client, request->number);

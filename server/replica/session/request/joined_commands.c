@@ -12,7 +12,6 @@
 #include "scripting.h"
 #include "transaction_walk.h"
 #include "uploads.h"
-#include "writes_in_flight.h"
 
 /* A joined command runs twice. So only those join that stand near a script. */
 enum {
@@ -23,7 +22,7 @@ enum {
 };
 
 struct joined_commands {
-    uint64_t put_off_ms; /* the last turn in which a command did not begin at once */
+    bool puts_off; /* a command waits for the end of the turn, so those of other clients must not pass it */
 };
 
 struct client_joined_commands {
@@ -32,12 +31,19 @@ struct client_joined_commands {
     uint64_t next_script; /* no script stands between the request that begins and this one */
 };
 
+static void tick(struct replica *replica)
+{
+    replica->sessions->joined_commands->puts_off = false;
+}
+
 const struct feature joined_commands_feature = {.node_bytes = sizeof(struct joined_commands),
-                                                .client_bytes = sizeof(struct client_joined_commands)};
+                                                .client_bytes = sizeof(struct client_joined_commands),
+                                                .tick = tick};
 
 bool joined_commands_note(struct replica_client *client, uint64_t number)
 {
     struct client_joined_commands *joined = client->joined_commands;
+    bool *puts_off = &client->replica->sessions->joined_commands->puts_off;
     const struct slot *slot = client_slot(client, number);
     const uint64_t flags = slot->command->flags;
     if (command_runs_script(slot->command)) {
@@ -46,17 +52,12 @@ bool joined_commands_note(struct replica_client *client, uint64_t number)
         if (client->next_slot < number) {
             replica_wake(client->replica); /* what waits before it may join now */
         }
-        return false;
+    } else {
+        joined->writes_end = (flags & COMMAND_WRITE) != 0 ? number + 1 : joined->writes_end;
+        *puts_off |= joined->scripts_end != 0 && number < joined->scripts_end + RECENT_REQUESTS &&
+                     (flags & (COMMAND_LOCAL | COMMAND_BLOCKS)) == 0;
     }
-    joined->writes_end = (flags & COMMAND_WRITE) != 0 ? number + 1 : joined->writes_end;
-    uint64_t *put_off_ms = &client->replica->sessions->joined_commands->put_off_ms;
-    if (joined->scripts_end != 0 && number < joined->scripts_end + RECENT_REQUESTS &&
-        (flags & (COMMAND_LOCAL | COMMAND_BLOCKS)) == 0) {
-        *put_off_ms = client->replica->now_ms;
-        return true;
-    }
-    return slot->awaited_serial != 0 &&
-           *put_off_ms == client->replica->now_ms; /* it must not pass that write */
+    return *puts_off && (flags & COMMAND_LOCAL) == 0 && client->kind == CLIENT_LOCAL;
 }
 
 static bool is_near_script(const struct replica *replica, struct replica_client *client, uint64_t number)
@@ -98,7 +99,8 @@ static bool is_worth_it(const struct replica *replica, const struct replica_clie
                                         byte_buffer_size(&client->transaction.watched) == 0;
 }
 
-/* As an EXEC, it would be shown to monitors, held by a pause or refused in another way. Or it would pass a write that it has to see. */
+/* As an EXEC, it would be shown to monitors, held by a pause or refused in another way. Or it would not
+ * wait for the report of a blocked client that has left. */
 static bool would_differ(const struct replica *replica, const struct request *request)
 {
     const struct replica_client *client = request->client;
@@ -107,8 +109,7 @@ static bool would_differ(const struct replica *replica, const struct request *re
     return replica->has_monitors || replica->batches->is_paused || slot->ends_watch ||
            slot->bytes > BYTES_MAX || slot->bytes > uploads_threshold_bytes(client) || slot->is_uploaded ||
            (client->access->is_limited && slot->judged != client->access->version) ||
-           writes_in_flight_has_other(client, request->number) ||
-           admission_refuses(replica, &request->call, buffer) != NULL;
+           replica->sessions->has_leavers || admission_refuses(replica, &request->call, buffer) != NULL;
 }
 
 bool joined_commands_try(struct replica *replica, const struct request *request)

@@ -4,6 +4,8 @@
  * own, each script would wait for a commit. So they go the way of scripts, each as an EXEC of its own
  * (led_requests.h): the leader runs them on the draft, in their order, and one entry takes all of them.
  *
+ * Unlike a script, such a command passes no write of another connection that is still to be proposed.
+ *
  * On a follower a few commands behind the last script do so too. Others would pass it at the leader.
  */
 #ifndef JOINED_COMMANDS_H

@@ -13,7 +13,10 @@
 #include "versions.h"
 #include "write_cost.h"
 
-enum { TAKEN_BACK_MAX = 1024 }; /* so many reads are worth a round of their own */
+enum {
+    TAKEN_BACK_MAX = 1024,   /* so many reads are worth a round of their own */
+    BEHIND_SCRIPTS_MAX = 64, /* reads: nobody knows what a script will write */
+};
 
 struct client_riding_reads {
     uint64_t taken_back_end; /* the number behind the write that has sent reads back */
@@ -29,8 +32,13 @@ void riding_reads_note(struct replica_client *client, const struct slot *slot)
     if (client->first_slot >= riding->written_end) {
         riding->written_bytes = 0;
     }
-    if ((slot->command->flags & COMMAND_WRITE) != 0 && slot->bytes >= riding->written_bytes) {
-        riding->written_bytes = slot->bytes;
+    const uint64_t bytes =
+        command_runs_script(slot->command) && !slot->only_reads
+            ? max_u64(slot->bytes, client->replica->options.client_pending_bytes_max / BEHIND_SCRIPTS_MAX)
+        : (slot->command->flags & COMMAND_WRITE) != 0 ? slot->bytes
+                                                      : 0;
+    if (bytes > 0 && bytes >= riding->written_bytes) {
+        riding->written_bytes = bytes;
         riding->written_end = client->end_slot;
     }
 }

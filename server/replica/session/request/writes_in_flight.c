@@ -156,16 +156,6 @@ bool writes_in_flight_hold(const struct replica_client *client, const struct slo
     return true;
 }
 
-bool writes_in_flight_has_other(const struct replica_client *client, uint64_t number)
-{
-    const uint32_t serial = client_slot(client, number)->awaited_serial;
-    bool is_other = is_open(client->replica->sessions->writes_in_flight, serial);
-    while (is_other && number > client->first_slot) {
-        is_other = client_slot(client, --number)->write_serial != serial;
-    }
-    return is_other;
-}
-
 static void tick(struct replica *replica)
 {
     struct writes_in_flight *all = replica->sessions->writes_in_flight;

@@ -16,7 +16,5 @@ void writes_in_flight_note(struct replica *replica, struct slot *slot, const str
 void writes_in_flight_remove(struct replica *replica, struct slot *slot);
 /* Of a read with `awaited_serial` that is about to begin. True: it has to wait, and its client is woken. */
 bool writes_in_flight_hold(const struct replica_client *client, const struct slot *slot);
-/* The read would wait for a write of another connection. */
-bool writes_in_flight_has_other(const struct replica_client *client, uint64_t number);
 
 #endif

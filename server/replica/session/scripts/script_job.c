@@ -61,7 +61,9 @@ void script_job_propose(struct replica *replica, struct replica_client *client, 
         client_note_proposed(replica, client, number);
         client->scripting->round = scripting->round.number;
         client->scripting->round_end = number + 1;
-        if (client->next_slot < client->end_slot) {
+        if (scripting->has_shared) { /* later requests are judged by the new settings */
+            client->select_end = number + 1;
+        } else if (client->next_slot < client->end_slot) {
             replica_wake(replica); /* what is behind it may follow it into the log */
         }
     }

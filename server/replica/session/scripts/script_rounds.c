@@ -136,9 +136,25 @@ uint64_t scripting_deadline_ms(const struct replica *replica)
     return replica->now_ms < rest_until_ms ? rest_until_ms : UINT64_MAX;
 }
 
+void scripting_take_place(struct replica_client *client, uint64_t number)
+{
+    struct replica *replica = client->replica;
+    struct slot *slot = client_slot(client, number);
+    uint64_t *of_others = &replica->sessions->scripting->remote_behind_batch;
+    if (client->kind == CLIENT_REMOTE) { /* they keep their order, and any EXEC may be a joined one */
+        *of_others = transaction_is(slot->command) ? replica->batches->last_number : *of_others;
+        slot->behind_batch = *of_others;
+    } else if (slot->is_joined) {
+        slot->behind_batch = replica->batches->last_number;
+    }
+}
+
 bool scripting_is_its_turn(struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     const struct scripting *scripting = replica->sessions->scripting;
+    if (!batch_have_left(replica, client_slot(client, number)->behind_batch)) {
+        return false;
+    }
     if (number == client->first_slot) {
         return true;
     }

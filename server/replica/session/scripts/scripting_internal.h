@@ -103,6 +103,7 @@ struct scripting {
         bool is_over; /* nobody else may see the draft; only while it is on */
     } round;
     struct users_ahead users_ahead; /* changed in this round; none without a round or a job */
+    uint64_t remote_behind_batch;   /* of the last script of another node */
     uint64_t rest_until_ms;         /* others have their turn */
     uint64_t others_wait_ns;        /* for scripts, since they got more time */
     uint64_t counted_ms;            /* until when that is counted */

@@ -453,7 +453,8 @@ struct write_cost write_cost_guess(struct map *map, const struct command_call *c
 
 /* ---- replies ---- */
 
-static struct reply_cost reply_of_key(const struct command_call *call, struct key_size size)
+static struct reply_cost reply_of_key(const struct map *map, const struct command_call *call,
+                                      struct key_size size)
 {
     const uint64_t flags = call->command->flags;
     if (size.is_cold || (call->command->key_use & KEY_ACCESS) == 0) {
@@ -464,9 +465,12 @@ static struct reply_cost reply_of_key(const struct command_call *call, struct ke
             call->command->group == GROUP_STRING && (call->count == 2 || call->command->last_key < 0);
         return (struct reply_cost){.least = is_whole ? size.bytes : 0, .most = size.bytes};
     }
-    const bool names_items = (flags & COMMAND_FAST) != 0 && size.items_count > 0;
-    return (struct reply_cost){.most = names_items ? call->count * (size.bytes / size.items_count)
-                                                   : size.bytes + size.items_count * ARGUMENT_WORK};
+    const uint64_t whole = size.bytes + size.items_count * ARGUMENT_WORK;
+    if ((flags & COMMAND_FAST) == 0 || size.items_count == 0) {
+        return (struct reply_cost){.most = whole};
+    }
+    const uint64_t item = size.bytes / size.items_count + map_large_nodes_bytes(map);
+    return (struct reply_cost){.most = min_u64(whole, call->count * item)};
 }
 
 struct reply_cost write_cost_guess_reply(struct map *map, const struct command_call *call)
@@ -481,7 +485,7 @@ struct reply_cost write_cost_guess_reply(struct map *map, const struct command_c
         sum.most += command_has_keys(one->command) || (flags & COMMAND_FAST) != 0 ? 0 : ANY_COST;
         for (uint32_t i = 0; (i = command_next_key(one->command, one->arguments, one->count, i)) != 0;) {
             const struct reply_cost key =
-                reply_of_key(one, size_of_key(map, one->database, &one->arguments[i]));
+                reply_of_key(map, one, size_of_key(map, one->database, &one->arguments[i]));
             sum = (struct reply_cost){sum.least + key.least, min_u64(sum.most + key.most, ANY_COST)};
         }
     }

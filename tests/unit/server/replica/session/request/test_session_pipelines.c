@@ -93,25 +93,71 @@ static void a_read_among_scripts_sees_the_write_of_another_connection(void **sta
     cluster_destroy(cluster);
 }
 
+/* Another entry is in flight, so the first write has not left when the second one comes. */
+static void writes_of_two_connections_keep_their_order(void **state)
+{
+    struct cluster *cluster = create(7);
+    struct cluster_node *node = node_of(cluster, state);
+    struct cluster_client *second = plain_client(node), *first = plain_client(node),
+                          *busy = plain_client(node);
+    replica_options(cluster_find_leader(cluster)->replica)->entries_in_flight_max = 1;
+    cluster_send(busy, "SET k v");
+    cluster_settle(cluster);
+    cluster_send(first, "RPUSH l a");
+    cluster_settle(cluster);
+    cluster_send_lines(second, (const char *const[]){"RPUSH l b", INCR_SCRIPT, NULL});
+    cluster_expect(second, ":2\r\n:2\r\n");
+    cluster_expect(first, ":1\r\n");
+    cluster_send(first, INCR_SCRIPT); /* from now on its commands begin at the end of their turn */
+    cluster_expect(first, ":3\r\n");
+    struct cluster_client *third = plain_client(node);
+    replica_client_request(node->replica, first->client,
+                           (const struct argument[]){argument_of_text("DEL"), argument_of_text("l")}, 2);
+    cluster_send(third, "RPUSH l c");
+    cluster_expect(third, ":1\r\n");
+    cluster_destroy(cluster);
+}
+
+static void a_ping_comes_behind_the_invalidations_of_earlier_writes(void **state)
+{
+    struct cluster *cluster = create(8);
+    struct cluster_client *client = plain_client(node_of(cluster, state));
+    cluster_send_lines(client, (const char *const[]){"HELLO 3", "CLIENT TRACKING on", "GET k", NULL});
+    cluster_run(cluster, 100);
+    cluster_forget_received(client);
+    cluster_send_lines(client, (const char *const[]){"SET k v", "PING", NULL});
+    cluster_expect(client, "+OK\r\n>2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n+PONG\r\n");
+    cluster_destroy(cluster);
+}
+
 /* The log would give all replies at once, and the client would be cut off. */
 static void large_reads_beside_a_write_wait_for_their_client(void **state)
 {
-    enum { VALUE_BYTES = 9000, READS = 200 };
-    static const char *const AROUND[][2] = {
-        {"INCR a", "PING"}, {"PING", "INCR b"}, {INCR_SCRIPT, INCR_SCRIPT}};
+    enum { VALUE_BYTES = 90000, READS = 200 };
+    static const char *const AROUND[][3] = {
+        {"INCR a", "GET k", "PING"},
+        {"PING", "GET k", "INCR b"},
+        {INCR_SCRIPT, "GET k", INCR_SCRIPT},
+        {"PING", "HGET h large", "INCR b"},
+        {"EVAL \"return redis.call('COPY', 'k', 'new')\" 0", "GET new", INCR_SCRIPT},
+    };
     struct cluster *cluster = create(6);
     struct cluster_client *client = plain_client(node_of(cluster, state));
-    replica_options(client->node->replica)->client_pending_bytes_max = 50000;
+    replica_options(client->node->replica)->client_pending_bytes_max = 500000;
     cluster_send_set(client, "k", VALUE_BYTES);
-    cluster_expect(client, "+OK\r\n");
+    cluster_send(client, "EVAL \"for i = 1, 2000 do redis.call('HSET', 'h', i, i) end "
+                         "return redis.call('HSET', 'h', 'large', redis.call('GET', 'k'))\" 0");
+    cluster_expect(client, "+OK\r\n:1\r\n");
     for (size_t i = 0; i < sizeof AROUND / sizeof AROUND[0]; i++) {
         cluster_send(client, AROUND[i][0]);
         for (int read = 0; read < READS; read++) {
-            cluster_send(client, "GET k");
+            cluster_send(client, AROUND[i][1]);
         }
-        cluster_send(client, AROUND[i][1]);
+        cluster_send(client, AROUND[i][2]);
         cluster_run(cluster, 1000);
-        assert_false(client->ended_by_node);
+        if (client->ended_by_node) {
+            fail_msg("it is cut off with %s", AROUND[i][1]);
+        }
         assert_true(strlen(cluster_received(client)) > (size_t)READS * VALUE_BYTES);
         cluster_forget_received(client);
     }
@@ -133,6 +179,8 @@ int main(void)
         AT_BOTH(a_pipeline_keeps_its_order_when_its_entry_is_lost),
         AT_BOTH(a_ping_does_not_pass_a_change_of_its_rights),
         AT_BOTH(a_read_among_scripts_sees_the_write_of_another_connection),
+        AT_BOTH(writes_of_two_connections_keep_their_order),
+        AT_BOTH(a_ping_comes_behind_the_invalidations_of_earlier_writes),
         AT_BOTH(large_reads_beside_a_write_wait_for_their_client),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
