@@ -64,9 +64,9 @@ UNITS = [
     Row("a page: a script, 12 GETs, a SET", [[SCRIPT], *[[GET]] * 12, [SET]]),
 ]
 # With the number of steps that count as one.
-SHARES = [("SET", [[SET]], 1), ("scripts", [[SCRIPT]], 1), ("one script to nine SETs", [[SCRIPT], *[[SET]] * 9], 1),
-          ("WATCH, GET, EXEC", [[WATCH], [GET], EXEC], 3)]
-MIXED = [[SET], [GET], [SET], [GET], [SCRIPT]]
+SHARES: list[tuple[str, list[Step], int]] = [("SET", [[SET]], 1), ("scripts", [[SCRIPT]], 1),
+                                             ("one script to nine SETs", [[SCRIPT], *[[SET]] * 9], 1), ("WATCH, GET, EXEC", [[WATCH], [GET], EXEC], 3)]
+MIXED: list[Step] = [[SET], [GET], [SET], [GET], [SCRIPT]]
 
 
 def durable(step: Step) -> Step:
@@ -215,7 +215,7 @@ def show_connection(options: argparse.Namespace) -> None:
 def main() -> None:
     parts = {"units": show_units, "shares": show_shares, "connection": show_connection}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--build", type=os.path.abspath, default="build")
+    parser.add_argument("--build", default="build")
     parser.add_argument("--kvd", help="another kvd than that of --build")
     parser.add_argument("--valkey", help="its valkey-server")
     parser.add_argument("--parts", nargs="+", choices=parts, default=list(parts))
@@ -223,6 +223,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3, help="for each rate")
     parser.add_argument("--seconds", type=float, default=1.5, help="of each round")
     options = parser.parse_args()
+    options.build = os.path.abspath(options.build)
     for name in options.parts:
         parts[name](options)
 
