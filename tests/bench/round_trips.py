@@ -7,7 +7,7 @@ The unit is one round trip between the nodes with one sync inside. Three tables:
 - units: how long one client waits, at the leader, through a gateway, at a follower, and with a lease. Valkey's replicas report
   only once a second unless more writes come, so other clients write in all of its rows.
 - shares: the rate of 50 clients, as a share of 50 in each unit.
-- connection: the rate of one connection with 100 requests in flight, a fifth of them scripts.
+- connection: the rate of one connection with 100 requests in flight, a fifth of them scripts. Others write to Valkey meanwhile.
 """
 import argparse
 import contextlib
@@ -207,9 +207,10 @@ def show_connection(options: argparse.Namespace) -> None:
     distance = Distance(1, 1)
     with targets(options, distance, all_ways=True) as found:
         show("one connection, a second; %s" % distance, [target.title for target in found])
-        show("100 in flight", [round(one) for one in median_rates(options, found, MIXED, 1, 100)])
         pipeline = [[request for step in MIXED * 20 for request in step]]
-        show("pipelines of 100, with one WAITAOF", [round(100 * one) for one in median_rates(options, found, pipeline, 1)])
+        with others_send(options.build, found[-1], None, distance):
+            show("100 in flight", [round(one) for one in median_rates(options, found, MIXED, 1, 100)])
+            show("pipelines of 100, with one WAITAOF", [round(100 * one) for one in median_rates(options, found, pipeline, 1)])
 
 
 def main() -> None:

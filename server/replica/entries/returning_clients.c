@@ -15,6 +15,7 @@
 enum {
     LARGE_BYTES = 256 * 1024, /* such an entry is worth a commit of its own, and takes long to apply */
     TURNS_PER_IDLE_TURN = 15, /* in all, for each one that may bring nothing */
+    BEFORE_EXEC_MAX = 4,      /* requests of each client, in the mean */
     LATE_PART = 50,           /* one command in so many is not waited for */
 };
 
@@ -69,5 +70,18 @@ void returning_clients_tick(struct replica *replica)
         returning->arrived_before = arrived;
         const uint32_t answered = count_answered(replica);
         returning->arrived_when_back = arrived + answered - answered / LATE_PART;
+        returning->spare =
+            replica->options.leader_reads_lease != 0 ? (uint64_t)answered * BEFORE_EXEC_MAX : 0;
+    }
+}
+
+/* Under a lease such reads are answered at once, so the EXEC comes in time for the next entry. */
+void returning_clients_await_exec(struct replica *replica)
+{
+    struct returning_clients *returning = replica->returning_clients;
+    if (returning->spare > 0) {
+        returning->spare--;
+        returning->arrived_when_back++;
+        returning->turns -= returning->turns > 0;
     }
 }

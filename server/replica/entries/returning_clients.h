@@ -13,9 +13,12 @@ struct returning_clients {
     uint64_t arrived;           /* requests that have come; a transaction is one */
     uint64_t arrived_before;    /* ... until the last turn */
     uint64_t arrived_when_back; /* ... when enough are back */
+    uint64_t spare;             /* so many more requests may come in front of an EXEC, and prolong the wait */
 };
 
 /* Once in a turn, before anything is sealed. */
 void returning_clients_tick(struct replica *replica);
+/* A request has come that is not its client's last one: it watches keys. */
+void returning_clients_await_exec(struct replica *replica);
 
 #endif

@@ -58,6 +58,9 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
         client_push_slot(replica, client, command, sizeof *slot + command_call_size(&request.call));
     slot->arrived_ns = answer_times_begin(replica);
     replica->returning_clients->arrived++;
+    if (client->transaction.has_watched && !transaction_is(command)) {
+        returning_clients_await_exec(replica);
+    }
     slot->ends_watch = transaction_is(command) && client->transaction.has_watched;
     slot->has_order = (command->flags & COMMAND_CLEARS) != 0 ||
                       command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
