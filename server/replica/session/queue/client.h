@@ -56,7 +56,7 @@ struct slot {
     bool has_order;      /* the log is still to tell of it: see audit.h */
     bool was_begun;      /* it has left SLOT_QUEUED, and may have come back */
     bool was_counted;    /* a script that runs again, because it only read */
-    bool only_reads;     /* a script that most likely does: see script_guess.h */
+    bool only_reads;     /* a script that most likely writes nothing: see script_guess.h */
     bool needs_entry;    /* a write or script that goes into the log, whatever it changes: see dry_runs.c */
     bool is_taken;       /* `encoded` lies within the memory of its connection, whose address is in `room` */
     bool is_uploaded;    /* its pieces are in the log: see uploads.h */

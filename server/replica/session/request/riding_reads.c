@@ -32,11 +32,10 @@ void riding_reads_note(struct replica_client *client, const struct slot *slot)
     if (client->first_slot >= riding->written_end) {
         riding->written_bytes = 0;
     }
-    const uint64_t bytes =
-        command_runs_script(slot->command) && !slot->only_reads
-            ? max_u64(slot->bytes, client->replica->options.client_pending_bytes_max / BEHIND_SCRIPTS_MAX)
-        : (slot->command->flags & COMMAND_WRITE) != 0 ? slot->bytes
-                                                      : 0;
+    uint64_t bytes = (slot->command->flags & COMMAND_WRITE) != 0 ? slot->bytes : 0;
+    if (command_runs_script(slot->command) && !slot->only_reads) {
+        bytes = max_u64(slot->bytes, client->replica->options.client_pending_bytes_max / BEHIND_SCRIPTS_MAX);
+    }
     if (bytes > 0 && bytes >= riding->written_bytes) {
         riding->written_bytes = bytes;
         riding->written_end = client->end_slot;

@@ -89,6 +89,7 @@ static void every_raft_message_type_and_flag_comes_back(void **state)
                                               .hint = {4, 5},
                                               .commit = 6,
                                               .round = 7,
+                                              .lease_ms = 250,
                                               .reject = (flags & 1) != 0,
                                               .force = (flags & 2) != 0};
             struct byte_buffer frame = bus_frame_encode(sent);
@@ -102,6 +103,7 @@ static void every_raft_message_type_and_flag_comes_back(void **state)
             assert_int_equal(got.raft.hint.index, 5);
             assert_int_equal(got.raft.commit, 6);
             assert_int_equal(got.raft.round, 7);
+            assert_int_equal(got.raft.lease_ms, 250);
             assert_int_equal(got.raft.reject, sent.raft.reject);
             assert_int_equal(got.raft.force, sent.raft.force);
             assert_null(got.raft.entries);
@@ -409,7 +411,6 @@ static void raft_enums_out_of_range_are_refused(void **state)
     } changes[] = {
         {8, 0},      {8, 12},     {8, 255}, /* message type */
         {9, 4},                             /* an unknown flag */
-        {10, 1},                            /* not zero */
         {16, 0},                            /* from nobody */
         {24, 0},                            /* to nobody */
         {88 + 8, 0}, {88 + 8, 4},           /* entry type */
