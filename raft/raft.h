@@ -132,7 +132,9 @@ struct raft_message {
     struct raft_entry_id hint;
     uint64_t commit;
     uint64_t round;
-    /* See raft_lease.h. With a round: the lease that it asks for. With a vote or TIMEOUT_NOW: how long the winner has to wait. It counts from the core's time: who gives a message to a core whose time is behind adds that much. */
+    /* See raft_lease.h. With a round: the lease that it asks for. With a vote or TIMEOUT_NOW: how long
+     * the winner has to wait. It counts from the core's time. If that is behind when a message is given to
+     * the core, the caller adds the difference. */
     uint32_t lease_ms;
     bool reject;
     bool force;
@@ -288,9 +290,9 @@ enum raft_membership_result raft_propose_membership(struct raft *raft, const str
  * being handed over. The outcome comes in raft_ready.reads, within an election timeout. */
 uint64_t raft_read_index(struct raft *raft) __attribute__((warn_unused_result));
 
-/* True: this node leads under a lease, so the commit index is a read index for all reads that have arrived before
- * `now_ms`, which was read from the clock just now. Also if not, its rounds ask for a lease of this length
- * for the next second. All members must know leases. */
+/* True: this node leads under a lease, so the commit index is a read index for all reads that have arrived
+ * before `now_ms`, which was read from the clock just now. Either way, its rounds ask for a lease of this
+ * length for the next second. All members must know leases. */
 bool raft_lease_holds(struct raft *raft, uint32_t wanted_ms, uint64_t now_ms);
 
 /* Every persist up to and including `sequence` (raft_ready.sequence) is durable. */

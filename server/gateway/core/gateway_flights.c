@@ -2,8 +2,9 @@
  *
  * After a failover, a request is either found in the log or sent again. It can be sent again only if no
  * write behind it has run. So whatever stands before a write in its flight must go through the log, or be
- * foreseen (gateway_foreseen.c). Any other request is followed by no write. Nothing follows one that blocks or changes the state of its
- * connection, or an EXEC that may have to be completed at the next node (gateway_locals.c).
+ * foreseen (gateway_foreseen.c). Any other request is followed by no write. Nothing follows one that blocks
+ * or changes the state of its connection, or an EXEC that may have to be completed at the next node
+ * (gateway_locals.c).
  */
 #include "allocate.h"
 #include "gateway_internal.h"

@@ -18,7 +18,8 @@ void relay_note_message(const struct replica *replica, struct relay *relay, cons
  * its answer; 0: none. */
 uint64_t relay_publish(struct replica *replica, struct relay *relay, const struct published *message,
                        relay_members to);
-/* A client of this node has a message in the entry `message_index`, or users have changed there. `early`: the change that has told of it already (early_news.h); 0: none. */
+/* A client of this node has a message in the entry `message_index`, or users have changed there. `early`: the
+ * change that has told of it already (early_news.h); 0: none. */
 uint64_t relay_announce_entry(struct replica *replica, struct relay *relay, uint64_t early);
 /* False: publishers should wait. */
 bool relay_has_room(const struct relay *relay);

@@ -29,8 +29,8 @@ enum channels_record_type {
     CHANNELS_RECORD_GATEWAY = 8,         /* the same as INTEREST, for those of the gateway in `text` */
     CHANNELS_RECORD_LOST = 9,            /* a gateway with subscribers has lost the sender */
     CHANNELS_RECORD_MISSED_AT_NODE = 10, /* the same as MISSED, but subscribers behind gateways have it */
-    /* The same as AFTER, for an entry that is not committed yet. `name`: its index and term, as u64. An index of 0
-     * takes back all that no AFTER has confirmed */
+    /* The same as AFTER, for an entry that is not committed yet. `name`: its index and term, as u64. An
+     * index of 0 takes back all that no AFTER has confirmed */
     CHANNELS_RECORD_SOON = 11,
 };
 

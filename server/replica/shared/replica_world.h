@@ -95,7 +95,7 @@ struct replica_io {
     /* Fills in the numbers of *view that only the runtime knows (clients_*, memory_*, *_bytes_total,
      * ports). */
     void (*fill_view)(void *context, struct node_view *view);
-    /* The clock of replica_set_time() in microseconds, at this moment and not at the beginning of the turn. */
+    /* The clock of replica_set_time() in microseconds, right now and not at the start of the turn. */
     uint64_t (*now_us)(void *context);
     /* Nanoseconds since some moment, to measure commands. Nothing else depends on it. May be NULL: all times
      * are 0. */

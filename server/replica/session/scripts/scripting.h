@@ -41,7 +41,8 @@ bool scripting_fits_round(const struct replica *replica, const struct replica_cl
 uint64_t scripting_deadline_ms(const struct replica *replica);
 /* The script begins to wait, on the leader. */
 void scripting_take_place(struct replica_client *client, uint64_t number);
-/* All earlier requests of the client are answered, or in the present round. A joined command would pass no write. */
+/* All earlier requests of the client are answered, or in the present round. A joined command would pass no
+ * write. */
 bool scripting_is_its_turn(struct replica *replica, const struct replica_client *client, uint64_t number);
 /* A script with this number, which is not the client's first, may begin: it will run behind the earlier
  * requests. */
