@@ -31,3 +31,15 @@ enum storage_status storage_fail_unfinished(struct storage_error *error, int rea
     return storage_fail(error, STORAGE_FAILED, "%s: the system failed while %s: %s", path, doing,
                         strerror(reason));
 }
+
+static _Thread_local bool has_fatal_damage;
+
+void storage_note_fatal_damage(void)
+{
+    has_fatal_damage = true;
+}
+
+bool storage_has_fatal_damage(void)
+{
+    return has_fatal_damage;
+}

@@ -22,4 +22,8 @@ enum storage_status storage_fail_errno(struct storage_error *error, const char *
 enum storage_status storage_fail_unfinished(struct storage_error *error, int reason, const char *path,
                                             const char *doing);
 
+/* This thread has reported damage that no status can carry, and abort() follows. A signal handler may ask. */
+void storage_note_fatal_damage(void);
+bool storage_has_fatal_damage(void);
+
 #endif

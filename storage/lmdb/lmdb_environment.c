@@ -2,6 +2,7 @@
 #include "lmdb_environment.h"
 
 #include "allocate.h"
+#include "storage_error.h"
 #include "storage_file.h"
 #include "storage_lmdb_error.h"
 
@@ -102,6 +103,7 @@ static void lmdb_environment_on_assertion(MDB_env *environment, const char *what
 {
     const char *directory = NULL;
     (void)what;
+    storage_note_fatal_damage();
     (void)mdb_env_get_path(environment, &directory);
     fprintf(stderr, "%s: LMDB stumbled over its own pages, mostly because the file was altered. %s\n",
             directory, STORAGE_DAMAGED_ADVICE);

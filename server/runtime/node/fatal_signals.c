@@ -7,6 +7,7 @@
 
 #include "crash_note.h"
 #include "replica.h"
+#include "storage_error.h"
 
 #include <dlfcn.h>
 #include <signal.h>
@@ -93,6 +94,9 @@ static void on_fatal(int number, siginfo_t *info, void *context)
     }
     if (number == SIGSEGV && info->si_code > 0 && is_in_lmdb(context)) { /* above 0: nobody has sent it */
         say(PAGES_DAMAGED);
+        _exit(REPLICA_EXIT_CORRUPT);
+    }
+    if (number == SIGABRT && storage_has_fatal_damage()) {
         _exit(REPLICA_EXIT_CORRUPT);
     }
     say(line);

@@ -9,11 +9,11 @@
 #define FATAL_SIGNALS_H
 
 /* A SIGBUS for a mapped file that could not be read: a line on standard error, and exit code 6
- * (REPLICA_EXIT_CORRUPT); the same for a SIGSEGV in LMDB's own code. All others that end a process by
- * default: a line; then the process ends by the signal, and leaves a core where it would have left one. But
- * these are ignored: SIGUSR1 and SIGUSR2, which programs that make logs turn over send to whatever writes
- * one; and SIGXFSZ, so that a write beyond `ulimit -f` fails as one does on a full disk. A signal that
- * somebody looks after already, as sanitizers do, stays theirs. */
+ * (REPLICA_EXIT_CORRUPT); the same for a SIGSEGV or a failed assertion in LMDB's own code. All others that
+ * end a process by default: a line; then the process ends by the signal, and leaves a core where it would
+ * have left one. But these are ignored: SIGUSR1 and SIGUSR2, which programs that make logs turn over send to
+ * whatever writes one; and SIGXFSZ, so that a write beyond `ulimit -f` fails as one does on a full disk. A
+ * signal that somebody looks after already, as sanitizers do, stays theirs. */
 void fatal_signals_explain(void);
 
 #endif

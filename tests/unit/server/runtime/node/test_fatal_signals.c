@@ -1,6 +1,7 @@
 /* test_fatal_signals.c: what a process says before a signal ends it, and which ones do not. */
 #include "fatal_signals.h"
 
+#include "lmdb_environment.h"
 #include "replica.h"
 #include "temp_directory.h"
 
@@ -99,6 +100,42 @@ static void a_mapped_file_that_was_cut_short_is_damage(void **state)
     assert_non_null(strstr(said, "mapped into memory cannot be read (SIGBUS)"));
     assert_string_equal(strchr(said, '\n'), "\n");
     free(path);
+    temp_directory_remove(directory);
+}
+
+/* The main table is said to begin on a page of the file's header. */
+static void read_a_table_with_a_wrong_root(const char *directory)
+{
+    enum { ROOT_OFFSET = 128 };
+    const struct lmdb_environment_options options = {.directory = directory, .map_bytes = 1 << 20};
+    const uint64_t root = 1;
+    struct storage_error error;
+    MDB_env *environment = NULL;
+    MDB_txn *reading = NULL;
+    MDB_dbi table = 0;
+    MDB_val key = {1, &table}, value;
+    int file = -1;
+
+    if (lmdb_environment_open(&options, &environment, &error) != STORAGE_OK ||
+        mdb_env_get_fd(environment, &file) != 0 || pwrite(file, &root, sizeof root, ROOT_OFFSET) < 0 ||
+        mdb_txn_begin(environment, NULL, MDB_RDONLY, &reading) != 0 ||
+        mdb_dbi_open(reading, NULL, 0, &table) != 0) {
+        _exit(99);
+    }
+    (void)mdb_get(reading, table, &key, &value);
+}
+
+static void an_assertion_of_lmdb_is_damage(void **state)
+{
+    char said[1000];
+    char *directory = temp_directory_create();
+
+    (void)state;
+    int status = end_of(read_a_table_with_a_wrong_root, directory, said);
+
+    assert_non_null(strstr(said, "LMDB stumbled over its own pages"));
+    assert_true(WIFEXITED(status));
+    assert_int_equal(WEXITSTATUS(status), REPLICA_EXIT_CORRUPT);
     temp_directory_remove(directory);
 }
 
@@ -209,6 +246,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_mapped_file_that_was_cut_short_is_damage),
+        cmocka_unit_test(an_assertion_of_lmdb_is_damage),
         cmocka_unit_test(a_fault_ends_the_process_by_its_signal_with_a_word_before),
         cmocka_unit_test(no_signal_ends_a_process_without_a_word),
         cmocka_unit_test(a_write_beyond_the_file_size_limit_fails_as_on_a_full_disk),
