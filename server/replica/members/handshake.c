@@ -447,6 +447,9 @@ void replica_on_refused(struct replica *replica, uint64_t node_id, enum bus_refu
     if (join_instead_of_forming(replica, code, reason)) {
         return;
     }
+    if (replica->membership->left && replica->shutting_down) {
+        return; /* it knows, and ends when its clients have their replies and jobs */
+    }
     if (code == BUS_REFUSAL_NOT_A_MEMBER) {
         join_on_unknown(replica);
     }

@@ -29,6 +29,26 @@ static void test_a_removed_node_is_told_and_ends(void **state)
     cluster_destroy(cluster);
 }
 
+static bool is_stopping(struct cluster *cluster, void *context)
+{
+    (void)cluster;
+    return cluster_has_event(context, "stopping");
+}
+
+/* A member that has just joined does not know that the node is leaving, and refuses it. A worker that has not
+ * read its job yet would lose it. */
+static void test_a_refusal_does_not_cut_the_end_of_a_removed_node_short(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(4, 10);
+    struct cluster_node *victim = cluster_follower(cluster, 1);
+    cluster_remove(cluster, victim);
+    cluster_run_until(cluster, is_stopping, victim, 5000);
+    replica_on_refused(victim->replica, cluster_await_leader(cluster)->id, BUS_REFUSAL_REMOVED, "refused");
+    cluster_await_refused(cluster, victim, "was removed from the cluster by entry");
+    cluster_destroy(cluster);
+}
+
 static void test_pitfall_8_the_leader_can_be_removed(void **state)
 {
     (void)state;
@@ -179,6 +199,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_removed_node_is_told_and_ends),
+        cmocka_unit_test(test_a_refusal_does_not_cut_the_end_of_a_removed_node_short),
         cmocka_unit_test(test_pitfall_8_the_leader_can_be_removed),
         cmocka_unit_test(test_three_shrink_to_one),
         cmocka_unit_test(test_a_node_that_was_removed_while_it_was_away_is_told_when_it_returns),
