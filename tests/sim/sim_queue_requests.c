@@ -159,6 +159,13 @@ static uint32_t add_push(struct sim_caller *caller, const char *key, uint32_t co
     return number;
 }
 
+uint32_t sim_queue_push_plainly(struct sim_caller *caller, const char *key)
+{
+    const uint32_t number = add_push(caller, key, 1);
+    sim_caller_send(caller, number, "%s", caller->sim->queue_requests->all[number].text);
+    return number;
+}
+
 void sim_queue_push(struct sim_caller *caller, const char *key)
 {
     struct sim *sim = caller->sim;
@@ -256,9 +263,8 @@ uint32_t sim_queue_send_pop(struct sim_caller *caller, struct sim_queue_pop pop,
         sim_caller_send(caller, number, "%s", request->text);
     }
     if (has_push) {
-        const uint32_t behind = add_push(caller, "q2", 1);
+        const uint32_t behind = sim_queue_push_plainly(caller, "q2");
         sim->queue_requests->all[behind].behind = number;
-        sim_caller_send(caller, behind, "%s", sim->queue_requests->all[behind].text);
     }
     return number;
 }

@@ -17,6 +17,8 @@ struct sim_queue_requests {
 
 /* Callers have a connection. */
 void sim_queue_push(struct sim_caller *caller, const char *key);
+/* One item by one command. Returns the number of that request. */
+uint32_t sim_queue_push_plainly(struct sim_caller *caller, const char *key);
 struct sim_queue_pop sim_queue_draw_pop(struct sim *sim, uint32_t worker);
 /* Returns its number. `has_push`: one is sent behind it. */
 uint32_t sim_queue_send_pop(struct sim_caller *caller, struct sim_queue_pop pop, uint64_t timeout_ms,

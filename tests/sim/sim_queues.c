@@ -206,6 +206,20 @@ static void on_disturbance(void *target, uint64_t request)
                     percent(sim, 50) ? "TIMEOUT" : "ERROR");
 }
 
+/* Pops in front of the one that it waits for. Some find what it has pushed itself, and all have a timeout. */
+static void send_pipeline(struct worker *worker)
+{
+    struct sim *sim = worker->caller.sim;
+    for (uint64_t left = 1 + below(sim, 4); left > 0; left--) {
+        const struct sim_queue_pop pop = sim_queue_draw_pop(sim, worker->number);
+        if (pop.keys[0][1] != 'w' && percent(sim, 70)) {
+            sim_queue_push_plainly(&worker->caller, pop.keys[0]);
+        }
+        const uint64_t timeout_ms = 1 + below(sim, 100);
+        (void)sim_queue_send_pop(&worker->caller, pop, timeout_ms, percent(sim, 50));
+    }
+}
+
 static void ask(struct worker *worker)
 {
     struct sim *sim = worker->caller.sim;
@@ -217,6 +231,9 @@ static void ask(struct worker *worker)
     const uint64_t timeout_ms = !is_over(sim) && percent(sim, 60)
                                     ? sim_random_scale(&sim->queue_requests->random, 1, TIMEOUT_MS_MAX)
                                     : 0;
+    if (!is_over(sim) && !worker->has_token && percent(sim, 15)) {
+        send_pipeline(worker);
+    }
     worker->request = sim_queue_send_pop(&worker->caller, pop, timeout_ms, !is_over(sim) && percent(sim, 15));
     worker->is_waiting = true;
 }

@@ -151,6 +151,7 @@ void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const 
     if (waiter.news.confirmed != 0) {
         remove_in_state(table, find(table, waiter.ticket.process_id, waiter.news.confirmed), POP_CLAIMED);
     }
+    table->has_tried_well &= !waiter.news.only_tries;
     if (lacks_room(table, &waiter)) {
         return;
     }
@@ -159,6 +160,12 @@ void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const 
     waiter.is_flushed = waiter.state != POP_WAITING && !has_items;
     if (waiter.state == POP_OFFERED) {
         claim(table, &waiter);
+    }
+    if (waiter.news.only_tries) {
+        table->has_tried_well = waiter.state != POP_WAITING;
+        if (waiter.state == POP_WAITING || waiter.news.is_final) {
+            return;
+        }
     }
     if (waiter.state == POP_WAITING || has_items || has_room_for_one(&waiter)) {
         const struct sim_waiter *sibling = find(table, waiter.ticket.process_id, 0);
@@ -353,6 +360,16 @@ static void drop_gateway(struct sim_waiters *table, uint32_t gateway)
         }
     }
     remove_chosen(table);
+}
+
+bool sim_waiters_skip(struct sim_waiters *table, const struct sim_logged *logged)
+{
+    const struct command_call *call = &logged->call;
+    if (logged->place.command == 0 ||
+        (call->command->opcode == COMMAND_OPCODE_ORIGIN && call->arguments[1].size > 0)) {
+        table->has_tried_well = false;
+    }
+    return (logged->mark.flags & LANE_MARK_IS_CHAINED) != 0 && !table->has_tried_well;
 }
 
 void sim_waiters_follow(struct sim_waiters *table, const struct sim_logged *logged)

@@ -56,10 +56,13 @@ struct sim_waiters {
     char (*ready)[SIM_WAITER_KEY_BYTES];
     size_t ready_count, ready_capacity;
     bool are_all_ready;
+    bool has_tried_well; /* the last pop of this entry that only tried has found something */
     uint64_t sequence;
 };
 
 void sim_waiters_note_change(struct sim_waiters *table, const char *key);
+/* True: the command is chained to a pop, and does nothing. */
+bool sim_waiters_skip(struct sim_waiters *table, const struct sim_logged *logged);
 /* Before the models see a command: settlements, gateways that move, flushes and SWAPDB. */
 void sim_waiters_follow(struct sim_waiters *table, const struct sim_logged *logged);
 /* A blocking command of the log. */

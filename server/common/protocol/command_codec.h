@@ -58,7 +58,7 @@ void command_codec_raise_flight(uint8_t *encoded, uint64_t flight);
 
 static inline size_t command_codec_mark_size(const struct lane_mark *mark)
 {
-    return mark == NULL || mark->gateway == 0 ? 0 : sizeof *mark;
+    return mark == NULL || (mark->gateway == 0 && mark->flags == 0) ? 0 : sizeof *mark;
 }
 
 /* For several, back to back. The arguments are without the place for a name. */

@@ -138,7 +138,7 @@ struct frame_flight {
     uint32_t bytes, count;
     uint16_t logged_count; /* so many go through the log: they publish, or have a write behind them */
     uint16_t flags;
-    uint32_t waited_ms; /* by its blocking command, at other nodes */
+    uint32_t waited_ms; /* by its first request if that blocks, at other nodes */
 };
 
 struct frame_release {

@@ -9,11 +9,12 @@ _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "marks and frames are 
 enum {
     LANE_MARK_REPLIES_ALONE = 1, /* a transaction that stands for one command */
     LANE_MARK_WAS_CHECKED = 2,   /* a script: the leader checked the generation before it ran */
+    LANE_MARK_IS_CHAINED = 4,    /* to a blocking pop (apply_chains.h); also without a gateway */
 };
 
 /* In the log as it is in memory. */
 struct lane_mark {
-    uint32_t gateway; /* 0: the command has no mark */
+    uint32_t gateway; /* 0: it came through none, and only `flags` counts */
     uint32_t generation;
     uint64_t flight;
     uint16_t lane;

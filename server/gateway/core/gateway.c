@@ -97,6 +97,9 @@ static bool take_for_lane(struct gateway_lane *lane, struct frame frame)
         if (!flight_is_on(&lane->flight)) {
             lane_drop_flight(lane);
         }
+    } else if (frame.kind == FRAME_CLOSE && lane_state_can_move(lane) && returns_maybe_begin(lane)) {
+        lane_leave_node(lane); /* which has ended it at a later pop. It opens again */
+        lane->needs_restore = true;
     } else if (frame.kind == FRAME_CLOSE) {
         lane->at_node = LANE_CLOSED;
         answers_pass_rest(lane);

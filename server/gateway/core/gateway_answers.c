@@ -3,9 +3,7 @@
  * A reply leaves only when it is whole, and the note that ends its request has come. Otherwise it could
  * come a second time after a failover.
  */
-#include "blocking_pop.h"
 #include "gateway_internal.h"
-#include "put_back.h"
 #include "request_sizes.h"
 
 #include <string.h>
@@ -43,33 +41,6 @@ void answers_pass_rest(struct gateway_lane *lane)
     if (!flight_restores(&lane->flight) && !locals_are_asked(lane)) {
         pass_whole(lane);
     }
-}
-
-/* ---- a pop for an application that has left ---- */
-
-static void add_push(void *pushes, const struct command_call *call)
-{
-    reply_bulks(&(struct reply){pushes, 2}, call->arguments, call->count);
-}
-
-/* True: the lane now returns the items. */
-static bool maybe_put_back(struct gateway_lane *lane, struct argument request)
-{
-    const struct command_call call = request_traits_parse(&lane->gateway->parser, &request);
-    struct byte_buffer reply = lane->replies, pushes = {0};
-    struct blocking_pop pop;
-    reply.end = reply.start + lane->whole_bytes;
-    if (blocking_pop_read(&pop, call.command, call.arguments, call.count) != NULL ||
-        put_back_by_commands(0, &pop, &reply, add_push, &pushes) == 0) {
-        return false;
-    }
-    drop_whole(lane);
-    lane_drop_flight(lane);
-    byte_buffer_deinit(&lane->input);
-    lane->input = pushes;
-    lane->puts_back = true;
-    lane->waiting_since_ms = 0;
-    return true;
 }
 
 /* ---- the end of a request ---- */
@@ -126,7 +97,9 @@ static void end_request(struct gateway_lane *lane)
         lane_drop(lane);
         return;
     }
-    lane->hidden_count -= lane->hidden_count > 0;
+    if (lane->hidden_count > 0) {
+        lane->hidden_count--;
+    }
     retries_note_reply(lane);
     lane->gateway->numbers.requests_total++;
     lane->mode = request->mode;
@@ -139,15 +112,22 @@ static void end_request(struct gateway_lane *lane)
         lane_state_select(lane, request->database);
     }
     lane->has_error = false;
-    if (lane->has_left && lane->is_worker && maybe_put_back(lane, bytes)) {
-        return;
+    if (lane->has_left && lane->is_worker) {
+        returns_note_pop(lane, bytes);
     }
-    (lane->puts_back ? drop_whole : pass_whole)(lane);
+    if (lane->puts_back || returns_are_due(lane)) {
+        drop_whole(lane);
+    } else {
+        pass_whole(lane);
+    }
     byte_buffer_consume(&lane->input, request->size);
     flight->unanswered_bytes -= request->size;
     flight->answered_count++;
     lane->repeat.count -= lane->repeat.count > 0;
     lane->waiting_since_ms = flight_is_on(flight) ? lane->gateway->now_ms : 0;
+    if (!flight_is_on(flight)) {
+        (void)returns_maybe_begin(lane);
+    }
 }
 
 static void end_restoring_request(struct gateway_lane *lane)
@@ -220,7 +200,7 @@ static bool rewrite(struct gateway_lane *lane, struct argument note)
     if (!is_blocking_request(request)) {
         return false;
     }
-    if ((flight_next_traits(flight) & REQUEST_BLOCKS) != 0) {
+    if ((flight_next_traits(flight) & (REQUEST_BLOCKS | REQUEST_WRITES)) == REQUEST_BLOCKS) {
         byte_buffer_consume(&lane->input, flight->unanswered_bytes);
         byte_buffer_append(&input, request.bytes, request.size);
         byte_buffer_move(&input, &lane->input);

@@ -8,7 +8,7 @@ static void check_requests(const struct gateway_lane *lane)
     uint64_t bytes = 0;
     assert(flight->head.count <= flight->capacity && flight->head.count <= GATEWAY_FLIGHT_REQUESTS_MAX);
     for (uint32_t i = flight->answered_count; i < flight->head.count; i++) {
-        assert((flight->requests[i].traits & REQUESTS_THAT_END_A_FLIGHT) == 0 || i + 1 == flight->head.count);
+        assert(!request_ends_flight(flight->requests[i].traits) || i + 1 == flight->head.count);
         bytes += flight->requests[i].size;
     }
     assert(lane->repeat.count == 0 || lane->repeat.count == flight->head.count - flight->answered_count);
@@ -43,6 +43,7 @@ static void check_lane(const struct gateway_lane *lane)
     assert(lane->number < gateway->slots_count && gateway->slots[lane->number].lane == lane);
     assert(lane->has_left ||
            (lane->connection != NULL && !lane->has_given_up && !lane->has_hung_up && !lane->puts_back));
+    assert(!returns_are_due(lane) || (lane->has_left && flight_is_on(&lane->flight)));
     assert(lane->at_node == LANE_CLOSED || gateway_is_attached(gateway));
     assert(lane->at_node != LANE_CLOSING || lane->is_over);
     assert(lane->whole_bytes <= byte_buffer_size(&lane->replies));

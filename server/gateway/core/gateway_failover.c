@@ -17,11 +17,7 @@ void failover_begin(struct gateway *gateway)
     caches_flush_all(gateway);
     FOR_EACH_LANE (lane, gateway) {
         messages_begin_failover(lane);
-        lane->at_node = LANE_CLOSED;
-        lane->has_hung_up = lane->has_error = lane->needs_restore = lane->is_narrow = false;
-        lane->whole_bytes = lane->credit_bytes = 0;
-        lane->scanner = (struct reply_scanner){0};
-        byte_buffer_deinit(&lane->replies);
+        lane_leave_node(lane);
         if (flight_restores(&lane->flight)) {
             lane_drop_flight(lane);
         }
@@ -43,10 +39,19 @@ static void answer_or_fail(struct gateway_lane *lane, const char *error)
                                                                             : "+OK\r\n"));
 }
 
-static void answer_foreseen(struct gateway_lane *lane)
+/* A later write has run, but no reply to this request is kept. A pop has timed out then. */
+static void answer_passed(struct gateway_lane *lane)
 {
+    const unsigned traits = flight_next_traits(&lane->flight);
     struct byte_buffer reply = {0};
-    foreseen_write_reply(lane, &reply);
+    if ((traits & REQUEST_IS_FORESEEN) != 0) {
+        foreseen_write_reply(lane, &reply);
+    } else if ((traits & REQUEST_BLOCKS) != 0) {
+        reply_null_array(&(struct reply){&reply, lane->state.protocol == 3 ? 3 : 2});
+    } else {
+        answer_or_fail(lane, (traits & REQUEST_IS_EXEC) != 0 ? REPLY_ABORTED : REPLY_REFUSED);
+        return;
+    }
     answers_give(lane, argument_of_buffer(&reply));
     byte_buffer_deinit(&reply);
 }
@@ -64,11 +69,8 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
         while (number == flight->head.number && flight->stage == FLIGHT_HAS_LEFT &&
                place < flight->head.count && flight->answered_count <= place && !locals_are_asked(lane)) {
             lane->gateway->numbers.recovered_total++;
-            if (flight->answered_count < place && (flight_next_traits(flight) & REQUEST_IS_FORESEEN) != 0) {
-                answer_foreseen(lane);
-            } else if (flight->answered_count < place) {
-                answer_or_fail(lane, (flight_next_traits(flight) & REQUEST_IS_EXEC) != 0 ? REPLY_ABORTED
-                                                                                         : REPLY_REFUSED);
+            if (flight->answered_count < place) {
+                answer_passed(lane);
             } else if (!locals_begin(lane, reply)) {
                 answers_give(lane, reply.size > 0 ? reply : argument_of_text(REPLY_DROPPED));
             }
@@ -124,6 +126,7 @@ void failover_end(struct gateway *gateway, bool is_known)
                flight->answered_count <= flight->head.logged_count) {
             fail_request(lane);
         }
+        (void)returns_maybe_begin(lane);
         if (!can_go_on(lane) || (!is_known && needs_old_cluster(lane))) {
             lane_drop(lane);
         }

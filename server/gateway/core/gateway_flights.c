@@ -2,8 +2,8 @@
  *
  * After a failover, a request is either found in the log or sent again. It can be sent again only if no
  * write behind it has run. So whatever stands before a write in its flight must go through the log, or be
- * foreseen (gateway_foreseen.c). Any other request is followed by no write. Nothing follows one that blocks
- * or changes the state of its connection, or an EXEC that may have to be completed at the next node
+ * foreseen (gateway_foreseen.c). Any other request is followed by no write. Nothing follows one that changes the
+ * state of its connection, or blocks and is no pop, or an EXEC that may have to be completed at the next node
  * (gateway_locals.c).
  */
 #include "allocate.h"
@@ -92,11 +92,20 @@ static void add(struct gateway_lane *lane, struct flight_request request)
     flight->requests = allocate_reserve(flight->requests, &flight->capacity, flight->head.count + 1,
                                         sizeof *flight->requests);
     flight->requests[flight->head.count++] = request;
+    flight->blocking_end = (request.traits & REQUEST_BLOCKS) != 0 ? flight->head.count : flight->blocking_end;
     flight->head.flags = (request.traits & REQUEST_CHANGES_STATE) != 0
                              ? FLIGHT_ASKS_STATE | FLIGHT_TAKES_MORE_STATE
                          : only_publishes ? FLIGHT_ONLY_PUBLISHES
                                           : 0;
     flight->unanswered_bytes = flight->unsent_bytes = flight->head.bytes += request.size;
+}
+
+/* A large flight would hold memory at the node while the pop waits. The pushes that return its items need the state that it had. A node of 0.4.0 might return them although a later write has run. */
+static bool may_follow_pop(const struct gateway_lane *lane, const struct flight_request *request)
+{
+    return lane->flight.head.bytes + request->size <= GATEWAY_SMALL_FLIGHT_BYTES &&
+           (request->traits & (REQUEST_CHANGES_STATE | REQUEST_SELECTS | REQUEST_HAS_LOCALS)) == 0 &&
+           gateway_is_attached(lane->gateway) && lane->gateway->node->level >= GATEWAY_LEVEL;
 }
 
 static void gather(struct gateway_lane *lane)
@@ -112,6 +121,7 @@ static void gather(struct gateway_lane *lane)
         const size_t bytes_max =
             (flight->head.flags & FLIGHT_ONLY_PUBLISHES) != 0 ? GATEWAY_SHORTCUT_BYTES_MAX : FLIGHT_BYTES_MAX;
         if ((flight->head.count > 0 && flight->head.bytes + size > bytes_max) ||
+            (flight_blocks(flight) && !may_follow_pop(lane, &request)) ||
             ((request.traits & REQUEST_WRITES) != 0 &&
              (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
             return;
@@ -128,7 +138,7 @@ static void gather(struct gateway_lane *lane)
             continue;
         }
         add(lane, request);
-        if ((request.traits & REQUESTS_THAT_END_A_FLIGHT) != 0) {
+        if (request_ends_flight(request.traits)) {
             return;
         }
         takes_writes =

@@ -11,8 +11,6 @@
 #include <assert.h>
 #include <sys/queue.h>
 
-enum { REQUESTS_THAT_END_A_FLIGHT = REQUEST_BLOCKS | REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS };
-
 #define REPLY_UNKNOWN "-UNKNOWN the write may or may not have happened; do not retry it blindly\r\n"
 
 enum memory_line { LINE_OF_REPLIES, LINE_OF_REQUESTS, MEMORY_LINES };
@@ -32,6 +30,7 @@ struct flight {
     uint32_t answered_count;
     uint32_t unanswered_bytes, unsent_bytes; /* the last ones of the flight; the former begin `input` */
     uint32_t setup_count;                    /* if it restores: so many requests must succeed */
+    uint32_t blocking_end;                   /* the place behind its last request that blocks */
     enum { FLIGHT_IS_NEW, FLIGHT_AWAITS_GO, FLIGHT_HAS_LEFT } stage;
     bool has_write; /* unless it is new, it is then the `kept_flight` of its slot */
 };
@@ -97,6 +96,7 @@ struct gateway_lane {
     bool is_narrow;        /* see FLIGHT_IS_NARROW */
     uint32_t narrow_bytes; /* that have come since */
     struct byte_buffer output;
+    struct byte_buffer returns; /* pushes for the end of its flight: see gateway_returns.c */
 
     /* What the answered requests have left: */
     struct request_mode mode;
@@ -254,8 +254,12 @@ static inline unsigned flight_next_traits(const struct flight *flight)
 
 static inline bool flight_blocks(const struct flight *flight)
 {
-    return flight_is_on(flight) && !flight_restores(flight) &&
-           (flight->requests[flight->head.count - 1].traits & REQUEST_BLOCKS) != 0;
+    return flight->answered_count < flight->blocking_end;
+}
+
+static inline bool returns_are_due(const struct gateway_lane *lane)
+{
+    return byte_buffer_size(&lane->returns) > 0;
 }
 
 static inline bool lane_needs_credit(const struct gateway_lane *lane)
@@ -274,6 +278,8 @@ void lane_move_to_front(struct gateway_lane *lane);
 
 /* ---- gateway_lane.c ---- */
 
+/* Its node does not have it any more. */
+void lane_leave_node(struct gateway_lane *lane);
 void lane_leave_line(struct gateway_lane *lane, enum memory_line kind);
 /* If it is the first of a line, the next one may have its turn. */
 void lane_end_turn(struct gateway_lane *lane);
@@ -369,6 +375,13 @@ void flights_advance(struct gateway_lane *lane);
 bool flights_have_room(const struct gateway *gateway);
 /* Moves the frames to the node's output. */
 void flights_pack(struct gateway *gateway);
+
+/* ---- gateway_returns.c ---- */
+
+/* The whole bytes answer this pop of an application that has left. */
+void returns_note_pop(struct gateway_lane *lane, struct argument request);
+/* Nothing more of its flight will run. True: the lane now returns items. */
+bool returns_maybe_begin(struct gateway_lane *lane);
 
 /* ---- gateway_answers.c ---- */
 

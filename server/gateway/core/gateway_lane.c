@@ -127,6 +127,15 @@ void gateway_client_close(struct gateway_lane *lane)
     gateway_client_end_of_input(lane);
 }
 
+void lane_leave_node(struct gateway_lane *lane)
+{
+    lane->at_node = LANE_CLOSED;
+    lane->has_hung_up = lane->has_error = lane->needs_restore = lane->is_narrow = false;
+    lane->whole_bytes = lane->credit_bytes = 0;
+    lane->scanner = (struct reply_scanner){0};
+    byte_buffer_deinit(&lane->replies);
+}
+
 void lane_drop_flight(struct gateway_lane *lane)
 {
     retries_settle(lane);
@@ -148,6 +157,7 @@ void lane_end(struct gateway_lane *lane)
     lane_drop_flight(lane);
     byte_buffer_deinit(&lane->input);
     byte_buffer_deinit(&lane->replies);
+    byte_buffer_deinit(&lane->returns);
     byte_buffer_deinit(&lane->state_bytes);
     byte_buffer_deinit(&lane->login);
     byte_buffer_deinit(&lane->token);
@@ -170,8 +180,8 @@ void lane_drop(struct gateway_lane *lane)
 void lane_count_memory(struct gateway_lane *lane)
 {
     struct byte_buffer *const buffers[] = {
-        &lane->input, &lane->restore,  &lane->replies,   &lane->output,   &lane->state_bytes,
-        &lane->login, &lane->prepared, &lane->kept_exec, &lane->is_asked, &lane->token};
+        &lane->input,    &lane->restore,   &lane->replies,  &lane->output, &lane->state_bytes, &lane->login,
+        &lane->prepared, &lane->kept_exec, &lane->is_asked, &lane->token,  &lane->returns};
     const bool is_idle = !flight_is_on(&lane->flight);
     if (is_idle && lane->flight.capacity > IDLE_REQUESTS) {
         free(lane->flight.requests);

@@ -5,6 +5,7 @@
  * Until the outcome is known, such requests wait.
  *
  * The unit is all from the first write of a flight to its last one: DEL and RPUSH make sense only together.
+ * A blocking pop separates two units, because its items go back and it has to run again.
  * The gateway cannot tell a retry from new requests that look the same. So replies are kept briefly, and not
  * if all the writes can simply run again.
  */
@@ -23,7 +24,8 @@
 enum {
     KEPT_MS = 15000,   /* redis-py waits up to 10 s between two tries */
     MEMORY_PARTS = 16, /* of client-memory */
-    NOT_TAKEN_OVER = REQUESTS_THAT_END_A_FLIGHT | REQUEST_IS_SILENT | REQUEST_PREPARES,
+    NOT_TAKEN_OVER =
+        REQUEST_BLOCKS | REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS | REQUEST_IS_SILENT | REQUEST_PREPARES,
 };
 
 struct abandoned_writes {
@@ -36,8 +38,8 @@ struct abandoned_writes {
     size_t answered_size;    /* of those that are answered */
     size_t run_size;         /* ... up to the last write among them, */
     size_t run_replies_size; /* ... and of their replies */
-    int database,
-        run_database; /* that the answered ones have selected, and those up to that write; -1: none */
+    int database;            /* of the last SELECT among those that are answered; -1: there is none */
+    int run_database;        /* the same, up to that write */
     struct byte_buffer replies;
 };
 
@@ -166,16 +168,14 @@ bool retries_are_likely(const struct gateway_lane *lane)
            (!gateway->numbers.is_ready || lane->given_up_wait_ms <= gateway->unready_ms);
 }
 
-/* It may give up before the gateway has noticed the outage. */
-void retries_expect(struct gateway_lane *lane)
+/* Notes the next unit from this place of its flight on. */
+static void expect_from(struct gateway_lane *lane, uint32_t place)
 {
     struct gateway *gateway = lane->gateway;
     const struct flight *flight = &lane->flight;
-    lane->given_up_wait_ms = gateway->options.close_after_ms != 0 ? lane->waiting_since_ms : 0;
-    if (lane->given_up_wait_ms == 0 || !flight_is_on(flight) || !flight->has_write ||
-        flight->stage != FLIGHT_HAS_LEFT || locals_are_asked(lane)) {
-        return;
-    }
+    bool is_harmless =
+        place > flight->answered_count || all_can_run_again(gateway, argument_of_buffer(&lane->prepared));
+    bool matters = false;
     struct request_chain chain = retries_begin_chain(lane);
     struct abandoned_writes found = {0};
     const uint8_t *input = byte_buffer_front(&lane->input);
@@ -183,6 +183,18 @@ void retries_expect(struct gateway_lane *lane)
     for (uint32_t i = flight->answered_count; i < flight->head.count; at += flight->requests[i++].size) {
         const struct flight_request *request = &flight->requests[i];
         const uint64_t hash = add_to_chain(lane, &chain, input + at, request);
+        if (i < place) {
+            continue;
+        }
+        if ((request->traits & REQUEST_BLOCKS) != 0) {
+            if (matters) {
+                break;
+            }
+            end = 0;
+            is_harmless = true;
+            continue;
+        }
+        is_harmless = is_harmless && all_can_run_again(gateway, (struct argument){input + at, request->size});
         if (may_be_taken_over(request->traits) && end == 0) {
             found = (struct abandoned_writes){.link.hash = hash, .first = i, .database = -1};
             begin = at;
@@ -190,10 +202,10 @@ void retries_expect(struct gateway_lane *lane)
         if (may_be_taken_over(request->traits)) {
             found.end = i + 1;
             end = at + request->size;
+            matters = !is_harmless;
         }
     }
-    if (end == 0 || (all_can_run_again(gateway, argument_of_buffer(&lane->prepared)) &&
-                     all_can_run_again(gateway, (struct argument){input, end}))) {
+    if (!matters) {
         return;
     }
     found.size = end - begin;
@@ -202,6 +214,17 @@ void retries_expect(struct gateway_lane *lane)
     *lane->abandoned = found;
     hash_chains_add(&gateway->retries.by_first, &lane->abandoned->link, found.link.hash);
     gateway->retries.bytes += sizeof found;
+}
+
+/* It may give up before the gateway has noticed the outage. */
+void retries_expect(struct gateway_lane *lane)
+{
+    const struct flight *flight = &lane->flight;
+    lane->given_up_wait_ms = lane->gateway->options.close_after_ms != 0 ? lane->waiting_since_ms : 0;
+    if (lane->given_up_wait_ms != 0 && flight_is_on(flight) && flight->has_write &&
+        flight->stage == FLIGHT_HAS_LEFT && !locals_are_asked(lane)) {
+        expect_from(lane, flight->answered_count);
+    }
 }
 
 void retries_settle(struct gateway_lane *lane)
@@ -242,6 +265,7 @@ void retries_note_reply(struct gateway_lane *lane)
     }
     if (place + 1 == writes->end) {
         retries_settle(lane);
+        expect_from(lane, place + 1);
     }
 }
 
@@ -297,13 +321,13 @@ static struct abandoned_writes *find(const struct gateway *gateway, uint64_t of_
     return found;
 }
 
-/* The node has queued a transaction again, and has to drop it. And it has not seen a SELECT among the writes.
- */
+/* The node does not see requests that are answered here. So it gets a DISCARD in place of their EXEC, and their last SELECT. */
 static void catch_up(struct gateway_lane *lane, bool discards, int database)
 {
-    static const char DISCARD[] = "*1\r\n$7\r\ndiscard\r\n";
     struct byte_buffer input = {0};
-    byte_buffer_append(&input, DISCARD, discards ? strlen(DISCARD) : 0);
+    if (discards) {
+        request_write_discard(&input);
+    }
     if (database >= 0) {
         request_write_select(&input, (uint8_t)database);
     }

@@ -22,6 +22,13 @@ enum request_trait {
     REQUEST_SELECTS = 1 << 14,        /* ... and it is a SELECT */
 };
 
+/* A pop is the only blocking command that others may follow. */
+static inline bool request_ends_flight(unsigned traits)
+{
+    return (traits & (REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS)) != 0 ||
+           (traits & (REQUEST_BLOCKS | REQUEST_WRITES)) == REQUEST_BLOCKS;
+}
+
 /* What earlier requests mean for the next one. */
 struct request_mode {
     uint16_t of_exec; /* the traits that EXEC will have; 0: no transaction is open */
@@ -38,7 +45,8 @@ uint16_t request_traits_find(struct request_mode *mode, const struct command_cal
 struct command_call request_traits_parse(struct resp_parser *parser, struct argument *bytes);
 /* The same for bytes that a node has written. False: no whole request is left. */
 bool request_traits_try_parse(struct resp_parser *parser, struct argument *bytes, struct command_call *call);
-/* Appends a SELECT. */
+/* Both append that request. */
+void request_write_discard(struct byte_buffer *to);
 void request_write_select(struct byte_buffer *to, uint8_t database);
 
 #endif

@@ -2,6 +2,7 @@
 #ifndef APPLICATION_H
 #define APPLICATION_H
 
+#include "apply_chains.h"
 #include "entry_commands.h"
 #include "key_events.h"
 #include "raft.h"
@@ -35,6 +36,7 @@ struct application {
     const struct command *running; /* of the entry, also while it pauses; NULL: none */
     bool is_skipped;               /* it gets an error instead: see skips.h */
     struct lane_mark mark;         /* of the command that runs */
+    struct applied_chain chain;
     struct { /* of the last kvd.origin, if it is this process: commands that its clients wait for */
         uint64_t next;
         uint32_t left;

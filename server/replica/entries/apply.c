@@ -59,6 +59,11 @@ static const uint8_t *riding_read(const struct application *application, uint32_
 
 static void run_read(struct replica *replica, struct requester requester, const uint8_t *encoded)
 {
+    const struct lane_mark mark = replica->requesters->mark(requester);
+    if (apply_chains_skip(&replica->application->chain, &mark)) {
+        replica->requesters->give_back(replica, requester, encoded);
+        return;
+    }
     const struct command_call call = command_call_read_own(encoded, &replica->application->read_arguments);
     apply_command(replica, &call, requester, 0, true);
 }
@@ -182,6 +187,7 @@ static bool begin_commands(struct replica *replica, const struct raft_entry *ent
     application->batch = batch;
     application->next_waiter = application->next_command = 0;
     application->own.left = 0;
+    application->chain.is_broken = true;
     application->log_time_ms = map_get_meta(replica->map)->log_time_ms;
     return true;
 }
@@ -190,6 +196,7 @@ static void note_origin(struct replica *replica, const struct argument *argument
 {
     uint64_t numbers[2];
     uint32_t count;
+    replica->application->chain.is_broken = true;
     if (argument->size == COMMAND_ORIGIN_BYTES) {
         memcpy(numbers, argument->bytes, sizeof numbers);
         memcpy(&count, argument->bytes + sizeof numbers, sizeof count);
@@ -239,10 +246,15 @@ static void apply_next_command(struct replica *replica)
         requester = own.requester;
     }
     application->next_command++;
-    application->mark = command_codec_mark(application->commands.list[number].encoded);
+    const uint8_t *encoded = application->commands.list[number].encoded;
+    application->mark = command_codec_mark(encoded);
     if (!gateway_table_admits(replica->gateways, &application->mark)) {
         if (requester.client != NULL) {
             replica->requesters->refuse(replica, requester);
+        }
+    } else if (apply_chains_skip(&application->chain, &application->mark)) {
+        if (requester.client != NULL) {
+            replica->requesters->give_back(replica, requester, encoded);
         }
     } else if (!own.is_read) {
         application->running = call.command;

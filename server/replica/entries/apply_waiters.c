@@ -48,6 +48,15 @@ bool apply_waiters_begin_pop(struct replica *replica, struct command_context *co
     return pop->runs;
 }
 
+static void note_try(struct application *application, const struct applied_pop *pop)
+{
+    uint64_t reply_bytes = 0;
+    if (pop->reply != NULL && !pop->is_void) {
+        reply_bytes = application->deferred.end > 0 ? CHAIN_REPLY_BYTES_MAX : byte_buffer_size(pop->reply);
+    }
+    apply_chains_note_pop(&application->chain, &application->mark, reply_bytes);
+}
+
 void apply_waiters_end_command(struct replica *replica, const struct command_context *context,
                                struct applied_pop *pop, uint64_t term)
 {
@@ -66,6 +75,9 @@ void apply_waiters_end_command(struct replica *replica, const struct command_con
         if (moved != 0) {
             settlement_drop_gateway(waiters, context, moved);
         }
+    }
+    if (pop != NULL && pop->content.news.only_tries) {
+        note_try(replica->application, pop);
     }
     if (ready_keys_are_left(&waiters->ready)) {
         hand_over_serve(waiters, context, term);

@@ -83,7 +83,10 @@ const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct c
     /* Other replies need not be held. But large ones take the room, so that not all come at once. */
     const bool takes_room = content->news.room_bytes != 0 &&
                             byte_buffer_size(reply) > content->news.room_bytes / SMALL_REPLY_PARTS;
-    if (is_too_large ||
+    if (waits && content->news.only_tries) {
+        return NULL;
+    }
+    if (is_too_large || content->news.is_final ||
         (!waits && !takes_room && !pop_ticket_reply_has_items(content, byte_buffer_front(reply)))) {
         return reply;
     }

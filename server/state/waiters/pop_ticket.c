@@ -6,6 +6,8 @@
 #include <assert.h>
 #include <string.h>
 
+enum { FLAG_POLLS = 1, FLAG_ONLY_TRIES = 2, FLAG_IS_FINAL = 4 };
+
 static bool is_once_alone(const struct command_call *call)
 {
     struct once once;
@@ -33,7 +35,9 @@ static size_t write_rest(uint8_t *ticket, const struct ticket_news *news)
     }
     assert(name.size <= POP_TICKET_NAME_BYTES_MAX);
     storage_put_u32(ticket + POP_TICKET_BYTES, news->room_bytes);
-    ticket[POP_TICKET_LOGIN_AT - 1] = news->polls;
+    ticket[POP_TICKET_LOGIN_AT - 1] =
+        (uint8_t)((news->polls ? FLAG_POLLS : 0) | (news->only_tries ? FLAG_ONLY_TRIES : 0) |
+                  (news->is_final ? FLAG_IS_FINAL : 0));
     ticket[POP_TICKET_LOGIN_AT] = (uint8_t)news->login.kind;
     if (name.size > 0) {
         memcpy(ticket + POP_TICKET_LOGIN_AT + 1, name.bytes, name.size);
@@ -83,7 +87,10 @@ static struct ticket_news read_news(const uint8_t *ticket, size_t size)
         news.protocol = ticket[33] == 3 ? 3 : 2;
         news.node_id = storage_get_u64(ticket + 34);
         news.room_bytes = size < POP_TICKET_LOGIN_AT ? 0 : storage_get_u32(ticket + POP_TICKET_BYTES);
-        news.polls = size >= POP_TICKET_LOGIN_AT && ticket[POP_TICKET_LOGIN_AT - 1] != 0;
+        const uint8_t flags = size < POP_TICKET_LOGIN_AT ? 0 : ticket[POP_TICKET_LOGIN_AT - 1];
+        news.polls = (flags & FLAG_POLLS) != 0;
+        news.only_tries = (flags & FLAG_ONLY_TRIES) != 0;
+        news.is_final = (flags & FLAG_IS_FINAL) != 0;
     }
     return news;
 }

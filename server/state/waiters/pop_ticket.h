@@ -1,7 +1,7 @@
 /* pop_ticket.h: a blocking command as it goes into the log, with its ticket (blocking_pop.h).
  *
  * The ticket's size tells its form. Numbers are little-endian:
- * - from rules version 10 on: that of version 9 | u32 room | u8 polls | u8 kind of login | the user's name;
+ * - from rules version 10 on: that of version 9 | u32 room | u8 flags | u8 kind of login | the user's name;
  * - under version 9: u64 process id | u64 number | u64 led_term | u64 confirmed |
  *   u8 puts_back | u8 protocol | u64 node id;
  * - under version 8: 33 bytes, which are only applied. Such a pop takes what is there, and never waits. It
@@ -51,6 +51,8 @@ struct ticket_news {
     /* From version 10 on, else 0: */
     uint32_t room_bytes;       /* for the replies that the table holds for its process */
     bool polls;                /* it may stay in line for later requests of its client */
+    bool only_tries;           /* if it finds nothing, it does not wait, and its node sends it again */
+    bool is_final;             /* ... and what it finds is not held: only its gateway can return that */
     struct ticket_login login; /* only to write it: see pop_ticket_login() */
 };
 

@@ -330,3 +330,32 @@ def test_a_long_outage_gives_errors_and_workers_wait_on():
         wait_until(lambda: not isinstance(connection.command("PING"), ErrorReply), 30, "the node")
         assert connection.pipeline([("GET", "m"), ("RPUSH", "jobs", 1)]) == [None, 1]
         assert worker.read_reply() == [b"jobs", b"1"]
+
+
+def test_pops_among_writes_keep_their_replies(lossy):
+    gateway, proxy, leader = lossy
+    requests = [("RPUSH", "q", "a", "b", "c"), ("BLPOP", "q", 0), ("BLPOP", "empty", 0.01), ("BLPOP", "q", 0), ("INCR", "n"), ("BLPOP", "late", 0),
+                ("INCR", "n")]
+    with gateway.connect() as client:
+        proxy.loses_replies = True
+        send_all(client, requests)
+        wait_until(lambda: leader.command("GET", "n") == b"1", 10, "the write")
+        proxy.cut()
+        assert [client.read_reply() for _ in range(5)] == [3, [b"q", b"a"], None, [b"q", b"b"], 1]
+        assert leader.command("GET", "n") == b"1" and leader.command("RPUSH", "late", "x") == 1
+        assert [client.read_reply(), client.read_reply(), client.command("LRANGE", "q", 0, -1)] == [[b"late", b"x"], 2, [b"c"]]
+
+
+@pytest.mark.parametrize("last", [("BLPOP", "q", 0), ("BLPOP", "empty", 0), ("MULTI",)])
+def test_all_jobs_of_a_pipeline_go_back_if_its_worker_leaves(steady, last):
+    leader = steady.wait_for_leader()
+    leader.command("FLUSHALL")
+    with lossy_gateway(steady, leader) as (gateway, _), gateway.connect() as worker, leader.connect() as other:
+        assert worker.command("SELECT", 1) == other.command("SELECT", 1) == "OK"
+        index, followers = leader.status()["last_index"], steady.followers()
+        with frozen(followers[0]), frozen(followers[1]):
+            send_all(worker, [("RPUSH", "q", "a", "b", "c", "d"), ("BLPOP", "q", 0), ("BLPOP", "q", 0), ("INCR", "n"), last])
+            wait_until(lambda: leader.status()["last_index"] > index, 10, "the entry")
+            worker.close()
+            assert gateway.metric("ready") == 1  # by then it has also seen the worker leave
+        wait_until(lambda: other.pipeline([("GET", "n"), ("LRANGE", "q", 0, -1)]) == [b"1", [b"a", b"b", b"c", b"d"]], 10, "the jobs to go back")

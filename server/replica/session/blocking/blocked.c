@@ -3,6 +3,7 @@
 
 #include "copies.h"
 #include "minimum.h"
+#include "monitors.h"
 #include "replica_state.h"
 #include "statistics.h"
 
@@ -60,16 +61,24 @@ void blocked_fall_asleep(struct blocked *blocked)
     blocked_sleep_for_items(blocked);
 }
 
-void blocked_answer(struct replica_client *client, const struct byte_buffer *reply)
+void blocked_tell_monitors(const struct replica_client *client, uint64_t number)
 {
-    assert(client->wait != NULL);
+    const struct slot *slot = client_slot(client, number);
+    const struct argument_list *sent = client_decode(client->replica, slot->command, slot->encoded);
+    monitors_tell(client->replica, client,
+                  &(struct command_call){slot->command, sent->items, sent->count,
+                                         command_codec_database(slot->encoded)});
+}
+
+void blocked_answer(struct replica_client *client, uint64_t number, const struct byte_buffer *reply)
+{
     const bool is_spared = client_may_get_any_reply(client->replica, client);
-    struct byte_buffer *out = client_reply_target(client, client->first_slot);
+    struct byte_buffer *out = client_reply_target(client, number);
     if (out != NULL) {
         byte_buffer_append(out, byte_buffer_front(reply), byte_buffer_size(reply));
     }
     client->info.written_index = copies_index_now(client->replica);
-    client_finish_slot(client->replica, client, client->first_slot);
+    client_finish_slot(client->replica, client, number);
     if (!is_spared) {
         client_limit_output(client->replica, client);
     }
@@ -82,7 +91,7 @@ void blocked_time_out(struct replica_client *client)
         struct byte_buffer error = {0};
         reply_error(&(struct reply){&error, 2}, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
         statistics_note_reply(client->replica, client_slot(client, number)->command, &error);
-        blocked_answer(client, &error);
+        blocked_answer(client, number, &error);
         byte_buffer_deinit(&error);
         return;
     }

@@ -73,9 +73,9 @@ void blocked_sleep_for_items(struct blocked *blocked);
 /* Its pop has found nothing. */
 void blocked_fall_asleep(struct blocked *blocked);
 
-/* Each of these ends the client's first request. The last one ends the connection there, without an
- * answer. */
-void blocked_answer(struct replica_client *client, const struct byte_buffer *reply);
+void blocked_tell_monitors(const struct replica_client *client, uint64_t number);
+void blocked_answer(struct replica_client *client, uint64_t number, const struct byte_buffer *reply);
+/* Both end the client's first request. The second ends the connection there, without an answer. */
 void blocked_time_out(struct replica_client *client);
 void blocked_disconnect(struct replica_client *client);
 

@@ -4,6 +4,7 @@
  * the reply. XREAD is a read: see blocked_reads.h.
  *
  * - A blocking command begins when all before it are answered, and nothing behind it begins until it is.
+ *   A pop in a pipeline first tries without that (tried_pops.h).
  * - Its time ends only while no pop or claim is in flight.
  * - A client that has closed its side is gone. What was taken for it goes back.
  */
@@ -13,14 +14,12 @@
 #include "blocked_reads.h"
 #include "membership.h"
 #include "minimum.h"
-#include "monitors.h"
 #include "polling.h"
 #include "pop_room.h"
 #include "replica.h"
 #include "replica_state.h"
-#include "rules.h"
-#include "snapshot.h"
 #include "tickets.h"
+#include "tried_pops.h"
 #include "waiters.h"
 
 enum {
@@ -69,7 +68,8 @@ static struct blocked *begin_wait(struct replica *replica, struct replica_client
 {
     struct blocked *blocked = &client->blocking->blocked;
     assert(client->wait == NULL && blocked->ticket == NULL);
-    const uint64_t left_ms = timeout_ms - min_u64(timeout_ms, client->lane.waited_ms);
+    const uint64_t waited_ms = client->first_slot == client->lane.first_slot ? client->lane.waited_ms : 0;
+    const uint64_t left_ms = timeout_ms - min_u64(timeout_ms, waited_ms);
     *blocked = (struct blocked){
         .wait = {.begun_ms = replica->now_ms, .end = end_wait},
         .client = client,
@@ -106,22 +106,6 @@ static bool begin_wait_for_items(struct replica *replica, struct replica_client 
     return true;
 }
 
-static void tell_monitors(struct replica *replica, const struct replica_client *client)
-{
-    const struct slot *slot = client_slot(client, client->first_slot);
-    const struct argument_list *sent = client_decode(replica, slot->command, slot->encoded);
-    monitors_tell(
-        replica, client,
-        &(struct command_call){slot->command, sent->items, sent->count, client->info.selection.database});
-}
-
-/* A node that loads a snapshot, or is being removed, would take items that it does not get to see. */
-static bool can_apply_pops(const struct replica *replica)
-{
-    return replica->snapshots->state == SNAPSHOT_NONE &&
-           members_find_const(&replica->membership->members, replica->options.node_id) != NULL;
-}
-
 enum blocking_step blocking_begin(struct replica *replica, struct replica_client *client,
                                   struct ticket_login login, const struct command_call *call,
                                   struct ticketed_pop *pop)
@@ -142,23 +126,19 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
     if (blocked->only_reads) {
         return BLOCKING_READS;
     }
-    if (client->info.is_plain && !can_apply_pops(replica)) {
+    if (client->info.is_plain && !tickets_can_be_followed(replica)) {
         replica->sessions->blocking->holds_pops = true;
         return BLOCKING_AWAITS_CLUSTER;
     }
     const enum polling_start start = polling_begin(blocked, call);
     if (start == POLLING_RESUMES && replica->has_monitors) {
-        tell_monitors(replica, client);
+        blocked_tell_monitors(client, client->first_slot);
     }
     if (start != POLLING_POPS || pop_room_holds(replica)) {
         return BLOCKING_WAITS;
     }
-    struct ticket_news news;
-    const uint64_t number = tickets_draw(blocked, &news);
-    if (rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_TICKET_USERS) {
-        news.login = login;
-        news.room_bytes = pop_room_bytes(replica);
-    }
+    const uint64_t number = tickets_draw(blocked);
+    const struct ticket_news news = tickets_describe(client, login, blocked->polls);
     pop_ticket_write(pop, (struct ticket){replica->process_id, number}, &news, call,
                      client_slot(client, client->first_slot)->encoded);
     return BLOCKING_POPS;
@@ -205,13 +185,17 @@ static struct blocked *find_taker(struct replica *replica, struct requester requ
         return NULL;
     }
     if (replica->has_monitors && !client_is_blocked(client)) {
-        tell_monitors(replica, client);
+        blocked_tell_monitors(client, client->first_slot);
     }
     return blocked_of(client);
 }
 
 void blocking_on_pop(struct replica *replica, struct requester requester, const struct applied_pop *pop)
 {
+    if (requester.client != NULL && pop->content.news.only_tries) {
+        tried_pops_on_pop(requester, pop);
+        requester.client = NULL;
+    }
     struct blocked *taker = requester.client == NULL ? NULL : find_taker(replica, requester, pop);
     if (taker != NULL && pop->reply != NULL && has_deferred_value(replica)) {
         end_wait(replica, requester.client);
@@ -295,7 +279,7 @@ static void tick(struct replica *replica)
         replica->pending_bytes >= replica->options.pending_bytes_max && replica->now_ms >= blocking->shed_ms;
     blocking->leads = replica_leads(replica);
     blocking->shed_ms = sheds ? replica->now_ms + SHED_LOOK_MS : blocking->shed_ms;
-    if (blocking->holds_pops && can_apply_pops(replica)) {
+    if (blocking->holds_pops && tickets_can_be_followed(replica)) {
         blocking->holds_pops = false;
         replica_wake(replica);
     }

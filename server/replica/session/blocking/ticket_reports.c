@@ -35,7 +35,7 @@ struct ticket_reports {
 };
 
 struct client_ticket_reports {
-    struct own_tickets unsent; /* TICKET_OPEN: their replies are in its output */
+    struct own_tickets unsent; /* TICKET_OPEN: their replies are in its output, or will be */
 };
 
 static void move_to(struct own_ticket *ticket, struct own_tickets *list)
@@ -141,14 +141,28 @@ void ticket_reports_withdraw_kept(struct replica *replica)
 
 /* ---- replies ---- */
 
-void ticket_reports_await_socket(struct replica_client *client, struct own_ticket *ticket, size_t reply_size)
+void ticket_reports_await_reply(struct replica_client *client, struct own_ticket *ticket)
 {
     assert(ticket->blocked == NULL);
     ticket->fate = TICKET_OPEN;
-    ticket->reply_end =
-        client->sent_bytes + client_mail_bytes(client) + byte_buffer_size(&client->output) + reply_size;
+    ticket->reply_end = UINT64_MAX;
     move_to(ticket, &client->ticket_reports->unsent);
     client->tells_of_sent = true;
+}
+
+/* A gateway could not repeat a pop once a write behind it has run. So that item stays out, and the gateway finds it among its kept replies. */
+void ticket_reports_await_socket(struct replica_client *client, const struct slot *slot)
+{
+    struct own_ticket *ticket = ticket_reports_find(client->replica, slot->ticket);
+    if (ticket == NULL || ticket->list != &client->ticket_reports->unsent || !client_takes_replies(client)) {
+        return;
+    }
+    if (slot->is_silent || client_is_followed_in_flight(client, client->first_slot)) {
+        ticket_reports_set_fate(client->replica, ticket, TICKET_CONFIRMED);
+    } else {
+        ticket->reply_end =
+            client->sent_bytes + client_mail_bytes(client) + byte_buffer_size(&client->output);
+    }
 }
 
 static void note_sent(struct replica *replica, struct replica_client *client)

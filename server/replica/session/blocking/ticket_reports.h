@@ -15,7 +15,7 @@ TAILQ_HEAD(own_tickets, own_ticket);
  * say. */
 struct own_ticket {
     struct hash_link link;   /* its hash is the ticket's number */
-    struct blocked *blocked; /* NULL: its request is over, and it is on a list */
+    struct blocked *blocked; /* NULL: its request is over or only tries, and it is on a list */
     /* With `blocked`: its pop was applied, and has found nothing. Its client sleeps. The table has it, and
      * not as claimed. */
     bool is_in_line;
@@ -37,8 +37,10 @@ const struct pop_waiter *ticket_reports_waiter(const struct replica *replica,
                                                const struct own_ticket *ticket);
 
 void ticket_reports_set_fate(struct replica *replica, struct own_ticket *ticket, enum ticket_fate fate);
-/* Its reply, of this size, is the next one that the client gets. */
-void ticket_reports_await_socket(struct replica_client *client, struct own_ticket *ticket, size_t reply_size);
+/* It is confirmed or abandoned with the reply to the client's request that has its number. */
+void ticket_reports_await_reply(struct replica_client *client, struct own_ticket *ticket);
+/* That reply is the last one in the client's output. */
+void ticket_reports_await_socket(struct replica_client *client, const struct slot *slot);
 /* It loses its request, and stays in line for the next one (polling.h). */
 void ticket_reports_keep(struct replica *replica, struct own_ticket *ticket, uint64_t until_ms);
 bool ticket_reports_has_kept(const struct replica *replica);

@@ -4,17 +4,44 @@
 #include "clocks.h"
 #include "group_delivery.h"
 #include "map_pace.h"
+#include "membership.h"
 #include "minimum.h"
 #include "patience.h"
 #include "polling.h"
+#include "pop_room.h"
 #include "replica_state.h"
+#include "rules.h"
 #include "slow_commands.h"
+#include "snapshot.h"
 #include "statistics.h"
 #include "ticket_reports.h"
 
 enum { CANCEL_MS = 100 }; /* that a timeout waits for the log. Those of Redis may be as late */
 
-uint64_t tickets_draw(struct blocked *blocked, struct ticket_news *news)
+bool tickets_can_be_followed(const struct replica *replica)
+{
+    return replica->snapshots->state == SNAPSHOT_NONE &&
+           members_find_const(&replica->membership->members, replica->options.node_id) != NULL;
+}
+
+struct ticket_news tickets_describe(const struct replica_client *client, struct ticket_login login,
+                                    bool polls)
+{
+    struct replica *replica = client->replica;
+    return (struct ticket_news){
+        .polls = polls,
+        .puts_back = replica->options.puts_doubts_back != 0 && !client_is_lane(client),
+        .protocol = (uint8_t)client->info.protocol,
+        .node_id = replica->options.node_id,
+        .led_term = replica_leads(replica) && !polls ? raft_get_term(replica->raft) : 0,
+        .confirmed = ticket_reports_take_confirmed(replica),
+        .login = login,
+        .room_bytes =
+            rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_TICKET_USERS ? pop_room_bytes(replica) : 0,
+    };
+}
+
+uint64_t tickets_draw(struct blocked *blocked)
 {
     struct replica *replica = blocked->client->replica;
     if (blocked->ticket == NULL) {
@@ -23,14 +50,6 @@ uint64_t tickets_draw(struct blocked *blocked, struct ticket_news *news)
     }
     assert(!blocked->ticket->is_in_line && blocked->ticket->fate == TICKET_OPEN);
     blocked->wait.was_sent = false; /* an earlier try is in no log */
-    *news = (struct ticket_news){
-        .polls = blocked->polls,
-        .puts_back = replica->options.puts_doubts_back != 0 && !client_is_lane(blocked->client),
-        .protocol = (uint8_t)blocked->client->info.protocol,
-        .node_id = replica->options.node_id,
-        .led_term = replica_leads(replica) && !blocked->polls ? raft_get_term(replica->raft) : 0,
-        .confirmed = ticket_reports_take_confirmed(replica),
-    };
     blocked->client->lane.ticket = blocked->ticket->link.hash;
     return blocked->ticket->link.hash;
 }
@@ -73,12 +92,11 @@ static void deliver(struct blocked *blocked, const struct byte_buffer *reply)
     struct own_ticket *ticket = take_ticket(blocked);
     if (ticket_reports_waiter(client->replica, ticket) == NULL) {
         ticket_reports_remove(client->replica, ticket);
-    } else if (client_slot(client, client->first_slot)->is_silent) {
-        ticket_reports_set_fate(client->replica, ticket, TICKET_CONFIRMED);
     } else {
-        ticket_reports_await_socket(client, ticket, byte_buffer_size(reply));
+        client_slot(client, client->first_slot)->ticket = ticket->link.hash;
+        ticket_reports_await_reply(client, ticket);
     }
-    blocked_answer(client, reply);
+    blocked_answer(client, client->first_slot, reply);
 }
 
 void tickets_on_pop(struct blocked *blocked, const struct byte_buffer *reply)

@@ -9,8 +9,13 @@
 
 #include "blocked.h"
 
+/* False: this node loads a snapshot, or is being removed. It would take items that it does not get to see. */
+bool tickets_can_be_followed(const struct replica *replica);
+/* For a pop that is about to leave. */
+struct ticket_news tickets_describe(const struct replica_client *client, struct ticket_login login,
+                                    bool polls);
 /* Its pop is about to leave. Returns the number of its ticket. */
-uint64_t tickets_draw(struct blocked *blocked, struct ticket_news *news);
+uint64_t tickets_draw(struct blocked *blocked);
 /* Its pop is applied. `reply`: NULL if it has found nothing. */
 void tickets_on_pop(struct blocked *blocked, const struct byte_buffer *reply);
 /* The table may have news of this ticket, which is of any process. */

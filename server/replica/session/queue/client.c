@@ -59,62 +59,10 @@ struct client_info *client_describe(struct replica_client *client)
     return info;
 }
 
-static bool is_in_room(const struct slot *slot)
-{
-    return slot->encoded == slot->room;
-}
-
-uint8_t *client_keep_encoded(struct slot *slot, size_t size)
-{
-    assert(slot->encoded == NULL);
-    slot->encoded = size <= sizeof slot->room ? slot->room : allocate(size);
-    return slot->encoded;
-}
-
-static void drop_encoded(struct slot *slot)
-{
-    if (slot->is_taken) {
-        memcpy(&slot->encoded, slot->room, sizeof slot->encoded);
-        slot->is_taken = false;
-    }
-    if (!is_in_room(slot)) {
-        free(slot->encoded);
-    }
-    slot->encoded = NULL;
-}
-
-uint8_t *client_replace_encoded(struct slot *slot, size_t size)
-{
-    drop_encoded(slot);
-    return client_keep_encoded(slot, size);
-}
-
-/* The first large argument stays where it is. Those before it are written from a copy. */
-void client_take_input(struct slot *slot, struct byte_buffer *input, const struct command_call *call)
-{
-    enum { COPIED_BYTES_MAX = 256 * 1024 };
-    struct argument *arguments = allocate_copy(call->arguments, call->count * sizeof *arguments);
-    const uint8_t *begin = arguments[0].bytes;
-    uint8_t *copy = allocate_copy(begin, COPIED_BYTES_MAX);
-    uint32_t at = 1;
-    for (; arguments[at].bytes + arguments[at].size <= begin + COPIED_BYTES_MAX; at++) {
-        arguments[at].bytes = copy + (arguments[at].bytes - begin);
-    }
-    slot->is_taken = true;
-    slot->encoded = input->bytes + (arguments[at].bytes - input->bytes) + arguments[at].size -
-                    command_codec_size(arguments + 1, at);
-    memcpy(slot->room, &input->bytes, sizeof input->bytes);
-    *input = (struct byte_buffer){0};
-    command_call_write(slot->encoded,
-                       &(struct command_call){call->command, arguments, call->count, call->database});
-    free(copy);
-    free(arguments);
-}
-
 static void move_slot(struct slot *to, const struct slot *from)
 {
     *to = *from;
-    if (is_in_room(from)) {
+    if (from->encoded == from->room) {
         to->encoded = to->room;
     }
 }
@@ -164,7 +112,9 @@ struct slot *client_push_slot(struct replica *replica, struct replica_client *cl
 static void end_proposal(struct replica *replica, struct replica_client *client, const struct slot *slot)
 {
     assert(client->proposed_count > 0);
-    client->proposed_count--;
+    if (--client->proposed_count == 0) {
+        client->chain.begin = client->chain.bytes = 0;
+    }
     if (slot->work > 0) {
         replica->sessions->work_in_flight -= slot->work;
         replica_wake(replica);
@@ -204,8 +154,12 @@ struct byte_buffer *client_reply_target(struct replica_client *client, uint64_t 
 
 static void drop_front_slot(struct replica_client *client)
 {
+    const struct slot *slot = client_slot(client, client->first_slot);
+    if (slot->ticket != 0) {
+        client->replica->sessions->end_pop(client, slot);
+    }
     /* However it went. Not when it is answered: an earlier EXEC may still have to compare its keys. */
-    if (client_slot(client, client->first_slot)->ends_watch) {
+    if (slot->ends_watch) {
         byte_buffer_deinit(&client->transaction.watched);
     }
     if (client->gathered_counted != byte_buffer_size(&client->transaction.watched)) {
@@ -226,7 +180,7 @@ static void end_slot(struct replica *replica, struct slot *slot)
         replica->sessions->end_write(replica, slot);
     }
     slot->state = SLOT_DONE;
-    drop_encoded(slot);
+    client_drop_encoded(slot);
 }
 
 static void finish_slot(struct replica *replica, struct replica_client *client, uint64_t number,
@@ -310,11 +264,6 @@ void client_answer_error(struct replica *replica, struct replica_client *client,
     finish_slot(replica, client, number, true);
 }
 
-uint8_t *client_copy_encoded(const struct slot *slot)
-{
-    return allocate_copy(slot->encoded, command_codec_whole_size(slot->encoded));
-}
-
 void client_requeue_slot(struct replica *replica, struct replica_client *client, uint64_t number,
                          const uint8_t *encoded)
 {
@@ -356,10 +305,11 @@ void client_note_proposed(struct replica *replica, struct replica_client *client
     if (client->wait != NULL) {
         assert(number == client->first_slot && !client->wait->is_asleep);
         client->wait->was_sent = true;
-    } else if (!command_runs_script(slot->command) && !slot->is_uploaded) {
-        drop_encoded(slot);
+    } else if (!command_runs_script(slot->command) && !slot->is_uploaded && slot->ticket == 0) {
+        client_drop_encoded(slot);
     }
     client->proposed_count++;
+    client->chain.bytes += client->chain.begin != 0 ? slot->bytes : 0;
     replica->sessions->work_in_flight += slot->work;
     client->proposed_term = raft_get_term(replica->raft);
 }
@@ -389,18 +339,6 @@ void client_end_long_reply(struct replica *replica, struct replica_client *clien
     if (client->long_count == 0) {
         byte_buffer_deinit(&client->held);
     }
-}
-
-const struct argument_list *client_decode(struct replica *replica, const struct command *command,
-                                          const uint8_t *encoded)
-{
-    struct argument_list *arguments = &replica->sessions->arguments;
-    uint16_t opcode;
-    arguments->count = 0;
-    size_t size = command_codec_read(encoded, command_codec_whole_size(encoded), &opcode, arguments);
-    assert(size > 0 && opcode == command->opcode); /* this node wrote it */
-    arguments->items[0] = command_name_argument(command);
-    return arguments;
 }
 
 /* Others may not keep the administrator from being heard. While requests wait because the cluster has no room
@@ -514,7 +452,7 @@ void client_maybe_free(struct replica *replica, struct replica_client *client)
     }
     for (uint64_t n = client->first_slot; n < client->end_slot; n++) {
         struct slot *slot = client_slot(client, n);
-        drop_encoded(slot);
+        client_drop_encoded(slot);
         byte_buffer_deinit(&slot->reply);
         client->pending_bytes -= slot->bytes;
         replica->pending_bytes -= slot->bytes;

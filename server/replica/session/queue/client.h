@@ -46,6 +46,7 @@ struct slot {
     bool ran_ahead;           /* a SELECT that is SLOT_DONE before earlier writes: see databases.c */
     uint8_t database_before, database; /* ... and what it has changed */
     bool ends_watch;                   /* an EXEC behind WATCH */
+    uint64_t ticket;                   /* of a pop that only tries (tried_pops.h), or is answered; 0: none */
     /* Before SLOT_DONE: */
     bool selects;        /* an EXEC with SELECT inside */
     bool replies_alone;  /* an EXEC that stands for one command: see led_requests.h */
@@ -115,20 +116,20 @@ struct lane_grants {
 /* Of a client that came through a gateway (server/replica/session/lanes). It stays when the client is
  * closed. */
 struct client_lane {
-    struct node_lane *own;       /* what lanes.c keeps of it */
-    struct replica_client *link; /* the gateway's connection; NULL: the client is closed */
-    struct lane_mark mark;       /* of its flight */
-    uint64_t first_slot;         /* of its flight */
-    uint64_t logged_end;         /* requests before this slot must go through the log */
-    uint64_t state_end;          /* the request before this slot is answered with NOTE_STATE; 0: none is */
-    uint64_t ticket;             /* the number of its last blocking pop; 0: none */
+    struct node_lane *own;         /* what lanes.c keeps of it */
+    struct replica_client *link;   /* the gateway's connection; NULL: the client is closed */
+    struct lane_mark mark;         /* of its flight */
+    uint64_t first_slot, end_slot; /* of its flight */
+    uint64_t logged_end;           /* requests before this slot must go through the log */
+    uint64_t state_end;            /* the request before this slot is answered with NOTE_STATE; 0: none is */
+    uint64_t ticket;               /* the number of its last blocking pop; 0: none */
     uint32_t *receivers;       /* of each message of its flight, if that has taken the shortcut; else NULL */
     bool is_unanswered;        /* it closes, and its blocking command gets no reply */
     bool may_return_job;       /* it had left when this flight began, so no pause drops the flight */
     bool puts_back;            /* FLIGHT_PUTS_BACK */
     bool takes_notes;          /* of GATEWAY_LEVEL 2 */
     struct lane_grants grants; /* are on while its state is restored */
-    uint32_t waited_ms;        /* by its blocking command, at other nodes */
+    uint32_t waited_ms;        /* by the first request of its flight, at other nodes */
 };
 
 enum client_kind {
@@ -179,6 +180,10 @@ struct replica_client {
     /* While proposed_count > 0: the term in which they were proposed. If another term has begun, later writes
      * wait until these are decided, so that a pipeline keeps its order when the leader changes. */
     uint64_t proposed_term;
+    struct {            /* while proposed_count > 0: see tried_pops.h */
+        uint64_t begin; /* the number behind a pop that only tries; 0: none does */
+        uint64_t bytes; /* of the requests behind it */
+    } chain;
     uint64_t select_end;     /* requests from here on wait for those before: one has SELECT or a setting */
     uint64_t ahead_end;      /* the number behind its last slot with `ran_ahead` */
     uint64_t writes_end;     /* the number behind its last write that has begun */
@@ -251,6 +256,7 @@ struct sessions {
                          const struct argument *arguments, uint32_t count, struct byte_buffer *lent);
     bool (*would_begin)(struct replica_client *client, const struct command_call *call);
     void (*end_write)(struct replica *replica, struct slot *slot);
+    void (*end_pop)(struct replica_client *client, const struct slot *slot);
     void (*refuse_request)(struct replica *replica, struct replica_client *client, const char *text);
     void (*end_with_error)(struct replica *replica, struct replica_client *client, const char *text);
 #define NODE_STATE(name) struct name *name;
@@ -309,6 +315,18 @@ static inline bool client_is_connected(const struct replica_client *client)
 static inline bool client_must_log(const struct replica_client *client, uint64_t number)
 {
     return number < client->lane.logged_end;
+}
+
+/* More requests of a gateway's flight stand behind it. */
+static inline bool client_is_followed_in_flight(const struct replica_client *client, uint64_t number)
+{
+    return number + 1 < client->lane.end_slot;
+}
+
+/* It stands behind a pop that only tries. */
+static inline bool client_is_chained(const struct replica_client *client, uint64_t number)
+{
+    return client->chain.begin != 0 && number >= client->chain.begin;
 }
 
 /* The messages of its flight have left. So none of its requests may be refused any more. */
@@ -391,8 +409,8 @@ static inline uint64_t client_mail_bytes(const struct replica_client *client)
 
 /* ---- client_lane.c ---- */
 
-/* What its request carries into the log. Zeros if it has no gateway, or is a read that only takes a place
- * there. */
+/* What its request carries into the log. It names no gateway if it has none, or is a read that only takes
+ * a place there. */
 struct lane_mark client_mark(const struct replica_client *client, uint64_t number);
 /* For a lane: its first request is answered; it waits, and is now this command. */
 void client_note_answered(struct replica_client *client);
@@ -412,6 +430,19 @@ void client_give_new_time(const struct replica *replica, struct replica_client *
 void client_end_wait(const struct replica *replica, struct replica_client *client);
 /* Its connection is gone. */
 void client_leave_lists(struct replica *replica, struct replica_client *client);
+
+/* ---- client_encoded.c ---- */
+
+/* Room for the encoded command of a slot that has none yet. */
+uint8_t *client_keep_encoded(struct slot *slot, size_t size);
+uint8_t *client_replace_encoded(struct slot *slot, size_t size); /* the same for one that may have some */
+/* The same for a request that `input` holds in RESP. It is encoded in that memory, which the slot takes. */
+void client_take_input(struct slot *slot, struct byte_buffer *input, const struct command_call *call);
+uint8_t *client_copy_encoded(const struct slot *slot);
+void client_drop_encoded(struct slot *slot);
+/* The arguments of a request that this node encoded, name first. They are valid until the next call. */
+const struct argument_list *client_decode(struct replica *replica, const struct command *command,
+                                          const uint8_t *encoded);
 
 /* ---- client.c ---- */
 
@@ -437,12 +468,6 @@ void client_answer_error(struct replica *replica, struct replica_client *client,
                          const char *text);
 /* Drops the requests after this one. None of them has begun. */
 void client_drop_behind(struct replica *replica, struct replica_client *client, uint64_t number);
-/* Room for the encoded command of a slot that has none yet. */
-uint8_t *client_keep_encoded(struct slot *slot, size_t size);
-uint8_t *client_replace_encoded(struct slot *slot, size_t size); /* the same for one that may have some */
-/* The same for a request that `input` holds in RESP. It is encoded in that memory, which the slot takes. */
-void client_take_input(struct slot *slot, struct byte_buffer *input, const struct command_call *call);
-uint8_t *client_copy_encoded(const struct slot *slot);
 /* The request has not begun any more. `encoded` is copied; NULL: the slot still has its own. */
 void client_requeue_slot(struct replica *replica, struct replica_client *client, uint64_t number,
                          const uint8_t *encoded);
@@ -457,8 +482,5 @@ void client_note_proposed(struct replica *replica, struct replica_client *client
 /* The slot is SLOT_READING, and its reply comes in parts. The second call follows client_finish_slot(). */
 void client_begin_long_reply(struct replica *replica, struct replica_client *client, uint64_t number);
 void client_end_long_reply(struct replica *replica, struct replica_client *client);
-/* The arguments of a request that this node encoded, name first. They are valid until the next call. */
-const struct argument_list *client_decode(struct replica *replica, const struct command *command,
-                                          const uint8_t *encoded);
 
 #endif

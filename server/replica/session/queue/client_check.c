@@ -10,12 +10,12 @@ static void check_slot(const struct replica_client *client, uint64_t number)
     assert(slot->command != NULL || slot->state == SLOT_DONE);
     switch (slot->state) {
     case SLOT_QUEUED:
-        assert(slot->encoded != NULL && number >= client->next_slot);
+        assert(slot->encoded != NULL && number >= client->next_slot && slot->ticket == 0);
         break;
     case SLOT_PROPOSED:
         assert(slot->was_begun);
-        assert((slot->encoded != NULL) ==
-               (command_runs_script(slot->command) || slot->is_uploaded || client->wait != NULL));
+        assert((slot->encoded != NULL) == (command_runs_script(slot->command) || slot->is_uploaded ||
+                                           slot->ticket != 0 || client->wait != NULL));
         break;
     case SLOT_READING:
         assert((slot->encoded != NULL || slot->is_long) && slot->was_begun);
@@ -39,6 +39,7 @@ static void check_requests(const struct replica_client *client)
     }
     assert(bytes == client->pending_bytes);
     assert(counts[SLOT_READING] == client->reading_count && counts[SLOT_PROPOSED] == client->proposed_count);
+    assert(client->chain.begin == 0 || (client->proposed_count > 0 && client->wait == NULL));
     /* No request is forgotten. */
     assert(counts[SLOT_QUEUED] == 0 || client->parked || client->wait != NULL || client->cut_off ||
            client_slot(client, client->first_slot)->state != SLOT_QUEUED);

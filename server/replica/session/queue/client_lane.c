@@ -4,17 +4,18 @@
 
 struct lane_mark client_mark(const struct replica_client *client, uint64_t number)
 {
+    const struct lane_mark bare = {.flags = client_is_chained(client, number) ? LANE_MARK_IS_CHAINED : 0};
     if (!client_is_lane(client)) {
-        return client->origin.mark;
+        return client->kind == CLIENT_REMOTE ? client->origin.mark : bare;
     }
     const struct slot *slot = client_slot(client, number);
     struct lane_mark mark = client->lane.mark;
     mark.place = (uint16_t)(number - client->lane.first_slot);
     mark.protocol = (uint16_t)client->info.protocol;
-    mark.flags = slot->replies_alone ? LANE_MARK_REPLIES_ALONE : 0;
+    mark.flags = bare.flags | (slot->replies_alone ? LANE_MARK_REPLIES_ALONE : 0);
     const bool is_logged = (slot->command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0 ||
                            (client_must_log(client, number) && command_may_be_logged(slot->command));
-    return is_logged ? mark : (struct lane_mark){0};
+    return is_logged ? mark : bare;
 }
 
 void client_note_answered(struct replica_client *client)

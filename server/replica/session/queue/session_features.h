@@ -53,6 +53,7 @@
     ROW(blocked_reads)                                                                                       \
     ROW(lost_rights) /* before tickets follow a snapshot */                                                  \
     ROW(tickets)                                                                                             \
+    ROW(tried_pops)                                                                                          \
     ROW(polling)                                                                                             \
     ROW(pop_room)                                                                                            \
     ROW(ticket_reports)

@@ -19,10 +19,15 @@
 #include "replica_state.h"
 #include "statistics.h"
 #include "tracking.h"
+#include "tried_pops.h"
 #include "watching.h"
 
 static uint64_t due_ms(const struct replica *replica, struct requester requester)
 {
+    enum { LOOK_AGAIN_MS = 100 };
+    if (client_slot(requester.client, requester.number)->ticket != 0 && tried_pops_are_patient(requester)) {
+        return replica->now_ms + LOOK_AGAIN_MS;
+    }
     return patience_due_ms(replica, requester.client, requester.number);
 }
 
@@ -98,6 +103,7 @@ static void end_answer(struct replica *replica, struct requester requester)
 
 static void give_back(struct replica *replica, struct requester requester, const uint8_t *encoded)
 {
+    tried_pops_forget(requester, false);
     if (requester.client->open) {
         patience_renew(replica, client_slot(requester.client, requester.number));
         client_requeue_slot(replica, requester.client, requester.number, encoded);
@@ -110,6 +116,7 @@ static void give_back(struct replica *replica, struct requester requester, const
 
 static void refuse(struct replica *replica, struct requester requester)
 {
+    tried_pops_forget(requester, false);
     client_answer_error(replica, requester.client, requester.number, REPLICA_CLUSTERDOWN_ERROR);
     client_maybe_free(replica, requester.client);
 }
@@ -120,6 +127,7 @@ static void leave_unknown(struct replica *replica, struct requester requester, b
                           const uint8_t *encoded)
 {
     struct replica_client *client = requester.client;
+    tried_pops_forget(requester, true);
     if (!client->open || (is_read && client->proposed_count == 1)) {
         give_back(replica, requester, encoded);
     } else if (is_read || client_slot(client, requester.number)->joined_reads) {

@@ -8,6 +8,7 @@
  * - Reads and messages among writes take places in the log (riding_reads.h). If they cannot, a write waits
  *   for the reads before it, and a read for the writes.
  * - Commands among scripts share their round (joined_commands.h), or wait for them.
+ * - Commands behind a blocking pop are chained to it (tried_pops.h), or wait for it.
  * - Nothing new is proposed while commands of another term are undecided. They might come back behind it.
  */
 #include "dispatch.h"
@@ -53,6 +54,7 @@
 #include "tracking.h"
 #include "tracking_commands.h"
 #include "transaction_walk.h"
+#include "tried_pops.h"
 #include "uploads.h"
 #include "write_preflight.h"
 #include "writes_in_flight.h"
@@ -267,10 +269,19 @@ static enum begin_result begin_blocking(struct replica *replica, const struct re
 {
     struct replica_client *client = request->client;
     struct ticketed_pop pop;
+    const struct requester requester = {client, request->number};
+    dispatch_keep(client_slot(client, request->number), request);
+    if (tried_pops_begin(requester, access_login(client), &request->call, &pop)) {
+        const enum begin_result result =
+            begin_write(replica, &(struct request){client, request->number, pop.call});
+        tried_pops_end_begin(requester);
+        if (result == BEGUN) {
+            return BEGUN;
+        }
+    }
     if (request->number != client->first_slot) {
         return WAIT_ORDER;
     }
-    dispatch_keep(client_slot(client, request->number), request);
     const enum blocking_step step =
         blocking_begin(replica, client, access_login(client), &request->call, &pop);
     if (step == BLOCKING_READS) {
@@ -470,6 +481,9 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
 
 enum begin_result dispatch_begin(struct replica *replica, const struct request *request)
 {
+    if (request->client->chain.begin != 0 && tried_pops_hold(request->client, request->number)) {
+        return WAIT_ORDER;
+    }
     if (old_rules_hold(request->client, &request->call)) {
         return WAIT_LEADER;
     }

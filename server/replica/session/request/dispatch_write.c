@@ -24,6 +24,9 @@ void dispatch_keep(struct slot *slot, const struct request *request)
 
 enum begin_result dispatch_refuse(struct replica *replica, const struct request *request, const char *refusal)
 {
+    if (client_is_chained(request->client, request->number)) {
+        return WAIT_ORDER; /* the pop may wait until the reason is gone */
+    }
     if (versions_are_awaited(replica, &request->call) &&
         !patience_with_leader_is_over(replica, request->client)) {
         return WAIT_LEADER;
@@ -93,7 +96,7 @@ static bool is_uploaded(const struct request *request)
 {
     return client_slot(request->client, request->number)->bytes >
                sizeof(struct slot) + uploads_threshold_bytes(request->client) &&
-           request->client->kind == CLIENT_LOCAL && request->client->wait == NULL &&
+           request->client->kind == CLIENT_LOCAL && request->call.command->opcode != COMMAND_OPCODE_POP &&
            request->call.command->opcode != COMMAND_OPCODE_CLUSTER_CONFIG;
 }
 

@@ -14,6 +14,7 @@
 #include "running_ahead.h"
 #include "script_guess.h"
 #include "transaction_walk.h"
+#include "tried_pops.h"
 #include "writes_in_flight.h"
 
 /* The command at next_slot waits. If neither earlier requests nor a missing leader are the reason, the client
@@ -72,8 +73,10 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     client->awaits_exec = slot->ends_silent && number == client->first_slot;
     client->holds_input |= slot->ends_silent;
     slot->selects = transaction_is(command) && client->transaction.has_select;
-    client->blocking->pops_end =
-        pop_ticket_is_needed(&request.call) ? client->end_slot : client->blocking->pops_end;
+    const bool is_pop = pop_ticket_is_needed(&request.call);
+    const bool waits_for_chain =
+        (is_pop || client->first_slot < client->blocking->pops_end) && tried_pops_note(client, number);
+    client->blocking->pops_end = is_pop ? client->end_slot : client->blocking->pops_end;
     /* The client may do this: arrival.c has looked. Whether it may do a transaction is still to be judged. */
     slot->judged = transaction_is(command) ? 0 : client->access->version;
     if (client->kind == CLIENT_LOCAL && client->wait == NULL &&
@@ -88,7 +91,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
         keep_large(replica, slot, &request);
         return;
     }
-    if (is_next && waits_for_scripts) {
+    if (is_next && (waits_for_scripts || waits_for_chain)) {
         client_mark_parked(replica, client);
         replica_wake(replica);
         is_next = false;

@@ -47,6 +47,7 @@ void sessions_start(struct replica *replica)
     sessions->take_request = replica_client_large_request;
     sessions->would_begin = arrival_would_begin;
     sessions->end_write = writes_in_flight_remove;
+    sessions->end_pop = ticket_reports_await_socket;
     sessions->refuse_request = replica_client_refuse_request;
     sessions->end_with_error = replica_client_protocol_error;
 #define ALLOCATE_STATE(name) sessions->name = allocate_zeroed(1, name##_feature.node_bytes);

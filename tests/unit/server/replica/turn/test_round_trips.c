@@ -23,6 +23,8 @@ enum {
 
 #define SET       "SET a 1"
 #define GET       "GET nothing"
+#define PUSH      "LPUSH q job"
+#define POP       "BLPOP q 0"
 #define EVAL      "EVAL \"return redis.call('INCR', KEYS[1])\" 1 n"
 #define READER    "EVAL \"return redis.call('EXISTS', KEYS[1])\" 1 n"
 #define PUBLISHER "MULTI\n" SET "\nPUBLISH c m\nEXEC"
@@ -206,6 +208,10 @@ static struct row ROWS[] = {
     {"GET, PING and EVAL", 2, {{GET "\nPING\n" EVAL, 3}}, .repeats = 33},
     {"SET and EVAL at a follower", 3, {{SET "\n" EVAL, 2}}, 50, .at_follower = true},
     {"EVAL and GET at a follower", 3, {{EVAL "\n" GET, 2}}, 50, .at_follower = true},
+    {"LPUSH and BLPOP", 1, {{PUSH "\n" POP, 6}}, .repeats = 50},
+    {"LPUSH and BLPOP, among others", 1, {{PUSH "\n" POP, 6}}, 50, .others = SET},
+    {"pushes, and then BLPOP, GET and SET", 2, {{PUSH, 1}, {POP "\n" GET "\n" SET, 7}}, .repeats = 33},
+    {"LPUSH and BLPOP at a follower", 2, {{PUSH "\n" POP, 6}}, 50, .at_follower = true},
     {"SET and PING at a follower", 3, {{SET "\nPING", 2}}, 50, .at_follower = true},
 };
 
