@@ -112,7 +112,7 @@ static void end_request(struct gateway_lane *lane)
         lane_state_select(lane, request->database);
     }
     lane->has_error = false;
-    if (lane->has_left && lane->is_worker) {
+    if ((request->traits & REQUEST_BLOCKS) != 0) {
         returns_note_pop(lane, bytes);
     }
     if (lane->puts_back || returns_are_due(lane)) {

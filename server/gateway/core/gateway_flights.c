@@ -92,7 +92,10 @@ static void add(struct gateway_lane *lane, struct flight_request request)
     flight->requests = allocate_reserve(flight->requests, &flight->capacity, flight->head.count + 1,
                                         sizeof *flight->requests);
     flight->requests[flight->head.count++] = request;
-    flight->blocking_end = (request.traits & REQUEST_BLOCKS) != 0 ? flight->head.count : flight->blocking_end;
+    if ((request.traits & REQUEST_BLOCKS) != 0) {
+        flight->blocking_end = flight->head.count;
+        flight->blocking_count++;
+    }
     flight->head.flags = (request.traits & REQUEST_CHANGES_STATE) != 0
                              ? FLIGHT_ASKS_STATE | FLIGHT_TAKES_MORE_STATE
                          : only_publishes ? FLIGHT_ONLY_PUBLISHES
@@ -100,10 +103,11 @@ static void add(struct gateway_lane *lane, struct flight_request request)
     flight->unanswered_bytes = flight->unsent_bytes = flight->head.bytes += request.size;
 }
 
-/* A large flight would hold memory at the node while the pop waits. The pushes that return its items need the state that it had. A node of 0.4.0 might return them although a later write has run. */
+/* The jobs of a flight must fit among the replies that nodes keep. A large flight would hold memory at the node while the pop waits. The pushes that return its items need the state that it had. A node of 0.4.0 might return them although a later write has run. */
 static bool may_follow_pop(const struct gateway_lane *lane, const struct flight_request *request)
 {
-    return lane->flight.head.bytes + request->size <= GATEWAY_SMALL_FLIGHT_BYTES &&
+    return lane->job_bytes != 0 && lane->flight.blocking_count * lane->job_bytes < GATEWAY_CHUNK_BYTES &&
+           lane->flight.head.bytes + request->size <= GATEWAY_SMALL_FLIGHT_BYTES &&
            (request->traits & (REQUEST_CHANGES_STATE | REQUEST_SELECTS | REQUEST_HAS_LOCALS)) == 0 &&
            gateway_is_attached(lane->gateway) && lane->gateway->node->level >= GATEWAY_LEVEL;
 }

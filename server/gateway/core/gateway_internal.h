@@ -31,6 +31,7 @@ struct flight {
     uint32_t unanswered_bytes, unsent_bytes; /* the last ones of the flight; the former begin `input` */
     uint32_t setup_count;                    /* if it restores: so many requests must succeed */
     uint32_t blocking_end;                   /* the place behind its last request that blocks */
+    uint32_t blocking_count;
     enum { FLIGHT_IS_NEW, FLIGHT_AWAITS_GO, FLIGHT_HAS_LEFT } stage;
     bool has_write; /* unless it is new, it is then the `kept_flight` of its slot */
 };
@@ -96,6 +97,7 @@ struct gateway_lane {
     bool is_narrow;        /* see FLIGHT_IS_NARROW */
     uint32_t narrow_bytes; /* that have come since */
     struct byte_buffer output;
+    size_t job_bytes;           /* of the largest recent reply to a pop; 0: it has had none */
     struct byte_buffer returns; /* pushes for the end of its flight: see gateway_returns.c */
 
     /* What the answered requests have left: */
@@ -378,7 +380,7 @@ void flights_pack(struct gateway *gateway);
 
 /* ---- gateway_returns.c ---- */
 
-/* The whole bytes answer this pop of an application that has left. */
+/* The whole bytes answer this blocking command. */
 void returns_note_pop(struct gateway_lane *lane, struct argument request);
 /* Nothing more of its flight will run. True: the lane now returns items. */
 bool returns_maybe_begin(struct gateway_lane *lane);

@@ -4,6 +4,7 @@
  */
 #include "blocking_pop.h"
 #include "gateway_internal.h"
+#include "minimum.h"
 #include "put_back.h"
 
 static void add_push(void *pushes, const struct command_call *call)
@@ -11,8 +12,21 @@ static void add_push(void *pushes, const struct command_call *call)
     reply_bulks(&(struct reply){pushes, 2}, call->arguments, call->count);
 }
 
+/* An application may still read after it has closed its side, or while the gateway stops. If a write behind the pop has run, it needs that reply, and so gets this one too. */
+static bool goes_back(const struct gateway_lane *lane)
+{
+    return lane->has_left && lane->is_worker &&
+           (lane->has_given_up || lane->connection == NULL ||
+            lane->flight.answered_count >= lane->flight.head.logged_count);
+}
+
 void returns_note_pop(struct gateway_lane *lane, struct argument request)
 {
+    enum { FADING_PARTS = 16 };
+    lane->job_bytes = max_u64(lane->whole_bytes, lane->job_bytes - lane->job_bytes / FADING_PARTS);
+    if (!goes_back(lane)) {
+        return;
+    }
     const struct command_call call = request_traits_parse(&lane->gateway->parser, &request);
     struct byte_buffer reply = lane->replies, pushes = {0};
     struct blocking_pop pop;

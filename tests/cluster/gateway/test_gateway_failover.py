@@ -332,11 +332,17 @@ def test_a_long_outage_gives_errors_and_workers_wait_on():
         assert worker.read_reply() == [b"jobs", b"1"]
 
 
+def take_a_small_job(worker):
+    """From then on the gateway sends its pops together with what follows them."""
+    assert worker.pipeline([("RPUSH", "small", "j"), ("BLPOP", "small", 0)]) == [1, [b"small", b"j"]]
+
+
 def test_pops_among_writes_keep_their_replies(lossy):
     gateway, proxy, leader = lossy
     requests = [("RPUSH", "q", "a", "b", "c"), ("BLPOP", "q", 0), ("BLPOP", "empty", 0.01), ("BLPOP", "q", 0), ("INCR", "n"), ("BLPOP", "late", 0),
                 ("INCR", "n")]
     with gateway.connect() as client:
+        take_a_small_job(client)
         proxy.loses_replies = True
         send_all(client, requests)
         wait_until(lambda: leader.command("GET", "n") == b"1", 10, "the write")
@@ -352,10 +358,42 @@ def test_all_jobs_of_a_pipeline_go_back_if_its_worker_leaves(steady, last):
     leader.command("FLUSHALL")
     with lossy_gateway(steady, leader) as (gateway, _), gateway.connect() as worker, leader.connect() as other:
         assert worker.command("SELECT", 1) == other.command("SELECT", 1) == "OK"
+        take_a_small_job(worker)
         index, followers = leader.status()["last_index"], steady.followers()
         with frozen(followers[0]), frozen(followers[1]):
             send_all(worker, [("RPUSH", "q", "a", "b", "c", "d"), ("BLPOP", "q", 0), ("BLPOP", "q", 0), ("INCR", "n"), last])
             wait_until(lambda: leader.status()["last_index"] > index, 10, "the entry")
+            time.sleep(0.1)
             worker.close()
             assert gateway.metric("ready") == 1  # by then it has also seen the worker leave
         wait_until(lambda: other.pipeline([("GET", "n"), ("LRANGE", "q", 0, -1)]) == [b"1", [b"a", b"b", b"c", b"d"]], 10, "the jobs to go back")
+
+
+def test_a_gateway_that_stops_answers_a_pop_and_the_writes_behind_it(steady):
+    leader = steady.wait_for_leader()
+    leader.command("FLUSHALL")
+    with lossy_gateway(steady, leader) as (gateway, _), gateway.connect() as worker:
+        take_a_small_job(worker)
+        index, followers = leader.status()["last_index"], steady.followers()
+        with frozen(followers[0]), frozen(followers[1]):
+            send_all(worker, [("RPUSH", "q", "a", "b"), ("BLPOP", "q", 0), ("LPOP", "q")])
+            wait_until(lambda: leader.status()["last_index"] > index, 10, "the entry")
+            gateway.process.terminate()
+            time.sleep(0.1)
+        assert [worker.read_reply() for _ in range(3)] == [2, [b"q", b"a"], b"b"]
+        assert gateway.process.wait(10) == 0
+
+
+@pytest.mark.parametrize("was_large, taken_max", [(True, 1), (False, 4)])
+def test_few_large_jobs_are_taken_ahead_of_the_gateway(lossy, was_large, taken_max):
+    gateway, proxy, leader = lossy
+    job = b"j" * 100000
+    with gateway.connect() as worker:
+        leader.command("RPUSH", "q", job if was_large else "j", *[job] * 30)
+        worker.command("BLPOP", "q", 0)
+        proxy.loses_replies = True
+        send_all(worker, [("BLPOP", "q", 0)] * 30)
+        time.sleep(0.3)
+        assert leader.command("LLEN", "q") >= 30 - taken_max
+        proxy.cut()
+        assert [worker.read_reply() for _ in range(30)] == [[b"q", job]] * 30

@@ -65,7 +65,7 @@ def test_a_retry_goes_on_in_the_database_that_its_writes_have_selected(cluster):
 
 def test_the_pops_of_a_retry_run_again_and_the_writes_between_them_do_not(cluster):
     requests = [("RPUSH", "jobs", "a", "b", "c"), ("BLPOP", "jobs", 0), ("INCR", "n"), ("BLPOP", "jobs", 0), ("INCRBY", "n", 2)]
-    with given_up(cluster, *requests) as gateway, gateway.connect() as again:
+    with given_up(cluster, *requests, first=[("BLPOP", "jobs", 0.01)]) as gateway, gateway.connect() as again:
         wait_until(lambda: again.command("LLEN", "jobs") == 3, 10, "the jobs to go back")
         assert again.pipeline([*requests, ("GET", "n"), ("LLEN", "jobs")]) == [3, [b"jobs", b"a"], 1, [b"jobs", b"b"], 3, b"3", 1]
 

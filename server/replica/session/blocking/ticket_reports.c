@@ -157,7 +157,7 @@ void ticket_reports_await_socket(struct replica_client *client, const struct slo
     if (ticket == NULL || ticket->list != &client->ticket_reports->unsent || !client_takes_replies(client)) {
         return;
     }
-    if (slot->is_silent || client_is_followed_in_flight(client, client->first_slot)) {
+    if (slot->is_silent || client_must_log(client, client->first_slot)) {
         ticket_reports_set_fate(client->replica, ticket, TICKET_CONFIRMED);
     } else {
         ticket->reply_end =

@@ -110,7 +110,7 @@ bool tried_pops_begin(struct requester requester, struct ticket_login login, con
     struct slot *slot = client_slot(client, requester.number);
     struct ticket_news news = tickets_describe(client, login, false);
     news.only_tries = true;
-    news.is_final = client_is_followed_in_flight(client, requester.number);
+    news.is_final = client_must_log(client, requester.number);
     slot->ticket = ++replica->sessions->blocking->last_number;
     pop_ticket_write(pop, (struct ticket){replica->process_id, slot->ticket}, &news, call, slot->encoded);
     return true;
@@ -128,7 +128,7 @@ void tried_pops_end_begin(struct requester requester)
         return;
     }
     client->chain.begin = client->chain.begin != 0 ? client->chain.begin : requester.number + 1;
-    if (!client_is_followed_in_flight(client, requester.number)) {
+    if (!client_must_log(client, requester.number)) {
         ticket_reports_await_reply(client, ticket_reports_add(client->replica, slot->ticket));
         client->lane.ticket = slot->ticket;
     }
@@ -183,7 +183,7 @@ static void end_connection_at(struct replica_client *client, uint64_t number)
     client_finish_slot(client->replica, client, number);
 }
 
-/* Its client is gone, or has closed its side. A gateway takes the items, and returns them itself. */
+/* Its client is gone, or has closed its side. A gateway takes the items, and returns them itself. The reply to a write behind the pop must not be withheld, so neither is this one. */
 static bool gives_items_back(struct requester requester, const struct applied_pop *pop)
 {
     const struct replica_client *client = requester.client;
@@ -192,6 +192,7 @@ static bool gives_items_back(struct requester requester, const struct applied_po
     }
     return find_open_ticket(client->replica, client_slot(client, requester.number)) == NULL ||
            (blocked_is_gone(client) && !client_is_lane(client) &&
+            client->writes_end <= requester.number + 1 &&
             pop_ticket_reply_has_items(&pop->content, byte_buffer_front(pop->reply)));
 }
 

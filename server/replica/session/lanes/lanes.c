@@ -247,9 +247,8 @@ static bool begin_flight(struct node_lane *lane, struct argument body)
     client->info.last_command_ms = client->replica->now_ms;
     client->lane.mark.flight = flight.number;
     client->lane.first_slot = client->end_slot;
-    client->lane.end_slot = client->end_slot + flight.count;
     client->lane.logged_end = client->end_slot + flight.logged_count;
-    client->lane.state_end = (flight.flags & FLIGHT_ASKS_STATE) != 0 ? client->lane.end_slot : 0;
+    client->lane.state_end = (flight.flags & FLIGHT_ASKS_STATE) != 0 ? client->end_slot + flight.count : 0;
     client->lane.waited_ms = flight.waited_ms;
     client->lane.puts_back = (flight.flags & FLIGHT_PUTS_BACK) != 0;
     client->lane.may_return_job = client->has_hung_up || client->lane.puts_back;
@@ -329,7 +328,7 @@ static size_t send_replies(struct node_lane *lane)
 static bool is_answered(const struct node_lane *lane)
 {
     const struct replica_client *client = lane->client;
-    return client->first_slot == client->lane.end_slot && !client->cut_off;
+    return client->first_slot == client->lane.first_slot + lane->flight.count && !client->cut_off;
 }
 
 /* What it has only while it is restored must not go into a token. */

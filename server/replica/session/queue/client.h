@@ -116,13 +116,13 @@ struct lane_grants {
 /* Of a client that came through a gateway (server/replica/session/lanes). It stays when the client is
  * closed. */
 struct client_lane {
-    struct node_lane *own;         /* what lanes.c keeps of it */
-    struct replica_client *link;   /* the gateway's connection; NULL: the client is closed */
-    struct lane_mark mark;         /* of its flight */
-    uint64_t first_slot, end_slot; /* of its flight */
-    uint64_t logged_end;           /* requests before this slot must go through the log */
-    uint64_t state_end;            /* the request before this slot is answered with NOTE_STATE; 0: none is */
-    uint64_t ticket;               /* the number of its last blocking pop; 0: none */
+    struct node_lane *own;       /* what lanes.c keeps of it */
+    struct replica_client *link; /* the gateway's connection; NULL: the client is closed */
+    struct lane_mark mark;       /* of its flight */
+    uint64_t first_slot;         /* of its flight */
+    uint64_t logged_end;         /* requests before this slot must go through the log */
+    uint64_t state_end;          /* the request before this slot is answered with NOTE_STATE; 0: none is */
+    uint64_t ticket;             /* the number of its last blocking pop; 0: none */
     uint32_t *receivers;       /* of each message of its flight, if that has taken the shortcut; else NULL */
     bool is_unanswered;        /* it closes, and its blocking command gets no reply */
     bool may_return_job;       /* it had left when this flight began, so no pause drops the flight */
@@ -315,12 +315,6 @@ static inline bool client_is_connected(const struct replica_client *client)
 static inline bool client_must_log(const struct replica_client *client, uint64_t number)
 {
     return number < client->lane.logged_end;
-}
-
-/* More requests of a gateway's flight stand behind it. */
-static inline bool client_is_followed_in_flight(const struct replica_client *client, uint64_t number)
-{
-    return number + 1 < client->lane.end_slot;
 }
 
 /* It stands behind a pop that only tries. */

@@ -29,6 +29,7 @@
 #include "databases.h"
 #include "disk_waits.h"
 #include "dry_runs.h"
+#include "gateway_frames.h"
 #include "held_logins.h"
 #include "local_command.h"
 #include "log_export.h"
@@ -271,6 +272,9 @@ static enum begin_result begin_blocking(struct replica *replica, const struct re
     struct ticketed_pop pop;
     const struct requester requester = {client, request->number};
     dispatch_keep(client_slot(client, request->number), request);
+    if (client_must_log(client, request->number) && byte_buffer_size(&client->output) > GATEWAY_CHUNK_BYTES) {
+        return WAIT_ORDER; /* its item could not go back from here, so the gateway takes the earlier ones first */
+    }
     if (tried_pops_begin(requester, access_login(client), &request->call, &pop)) {
         const enum begin_result result =
             begin_write(replica, &(struct request){client, request->number, pop.call});
@@ -428,12 +432,15 @@ static bool is_behind_write(const struct request *request)
            client->first_slot < client->writes_end && client->writes_end <= request->number;
 }
 
-/* PUBLISH and TIME take a place in the log as a read does, and SELECT runs at once. So the writes behind them
+/* PUBLISH and TIME take a place in the log as a read does, and so does PING behind a pop. SELECT runs at once. So the writes behind them
  * need not wait. But a subscriber gets earlier messages before the reply to its own. */
 static enum begin_result begin_local_behind_write(struct replica *replica, const struct request *request)
 {
-    if (((request->call.command->flags & COMMAND_PUBLISHES) != 0 ||
-         request->call.command->opcode == OPCODE_time) &&
+    const uint16_t opcode = request->call.command->opcode;
+    const bool is_chained_echo = (opcode == OPCODE_ping || opcode == OPCODE_echo) &&
+                                 client_is_chained(request->client, request->number);
+    if (((request->call.command->flags & COMMAND_PUBLISHES) != 0 || opcode == OPCODE_time ||
+         is_chained_echo) &&
         !client_info_is_subscriber(&request->client->info)) {
         return begin_read(replica, request);
     }

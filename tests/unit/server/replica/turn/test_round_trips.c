@@ -211,6 +211,7 @@ static struct row ROWS[] = {
     {"LPUSH and BLPOP", 1, {{PUSH "\n" POP, 6}}, .repeats = 50},
     {"LPUSH and BLPOP, among others", 1, {{PUSH "\n" POP, 6}}, 50, .others = SET},
     {"pushes, and then BLPOP, GET and SET", 2, {{PUSH, 1}, {POP "\n" GET "\n" SET, 7}}, .repeats = 33},
+    {"LPUSH, BLPOP and PING", 1, {{PUSH "\n" POP "\nPING", 7}}, .repeats = 33},
     {"LPUSH and BLPOP at a follower", 2, {{PUSH "\n" POP, 6}}, 50, .at_follower = true},
     {"SET and PING at a follower", 3, {{SET "\nPING", 2}}, 50, .at_follower = true},
 };

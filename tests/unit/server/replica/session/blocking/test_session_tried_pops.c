@@ -30,6 +30,17 @@ static void nothing_behind_a_pop_runs_while_it_waits(void **state)
     end_with(cluster, "");
 }
 
+static void requests_behind_a_pop_are_judged_when_it_ends(void **state)
+{
+    struct cluster_client *client = begin(state);
+    struct cluster *cluster = client->node->cluster;
+    cluster_send_lines(client, LINES("SET k v", "BLPOP q 0", "PING"));
+    cluster_expect(client, "+OK\r\n");
+    pipeline(cluster, LINES("ACL SETUSER default -ping", "RPUSH q a"), "+OK\r\n:1\r\n");
+    cluster_expect_prefix(client, POPPED("q", "a") "-NOPERM");
+    end_with(cluster, "");
+}
+
 static void a_chain_may_be_cut_at_any_place(void **state)
 {
     struct cluster_client *client = begin(state);
@@ -57,17 +68,17 @@ static void items_go_back_in_order_if_the_client_leaves(void **state)
     }
 }
 
-static void a_client_that_has_closed_its_side_gets_nothing_from_its_first_pop_on(void **state)
+static void a_client_that_has_closed_its_side_gets_the_replies_up_to_its_last_pop(void **state)
 {
     struct cluster_client *client = begin(state);
     struct cluster *cluster = client->node->cluster;
-    cluster_send_lines(client, LINES("RPUSH q a b c", "BLPOP q 0", "PING", "INCR n", "BLPOP q 0"));
+    cluster_send_lines(client, LINES("RPUSH q a b c", "BLPOP q 0", "PING", "INCR n", "BLPOP q 0", "PING"));
     cluster_run(cluster, 1);
     replica_client_hang_up(client->node->replica, client->client);
     cluster_run(cluster, 1000);
-    assert_string_equal(cluster_received(client), ":3\r\n");
+    assert_string_equal(cluster_received(client), ":3\r\n" POPPED("q", "a") "+PONG\r\n:1\r\n");
     assert_true(client->ended_by_node);
-    end_with(cluster, "abc");
+    end_with(cluster, "bc");
 }
 
 static void pops_that_often_wait_are_not_written_again_and_again(void **state)
@@ -108,9 +119,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nothing_behind_a_pop_runs_while_it_waits),
+        cmocka_unit_test(requests_behind_a_pop_are_judged_when_it_ends),
         cmocka_unit_test(a_chain_may_be_cut_at_any_place),
         cmocka_unit_test(items_go_back_in_order_if_the_client_leaves),
-        cmocka_unit_test(a_client_that_has_closed_its_side_gets_nothing_from_its_first_pop_on),
+        cmocka_unit_test(a_client_that_has_closed_its_side_gets_the_replies_up_to_its_last_pop),
         cmocka_unit_test(pops_that_often_wait_are_not_written_again_and_again),
         cmocka_unit_test(large_items_wait_for_a_client_that_reads_slowly),
     };
