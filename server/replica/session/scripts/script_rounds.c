@@ -22,11 +22,14 @@
 #include "waiters.h"
 #include "write_cost.h"
 
+#include "link_time.h"
 #include "map_sizes.h"
+#include "returning_clients.h"
 #include "transaction_walk.h"
 
 enum {
     SCRIPT_BYTES = 4096,  /* an entry that others may follow has entry-bytes / this many scripts */
+    FAR_US = 2000,        /* a round trip beside which it does not count how long scripts run */
     IN_FLIGHT_MAX = 3,    /* entries of one round */
     SMALL_ENTRY_PART = 4, /* behind a smaller part of a full entry, scripts wait to share a commit */
 };
@@ -106,6 +109,13 @@ static bool awaits_checkpoint(const struct replica *replica, const struct replic
            !command_shares(command) && map_frozen_is_oversized(replica->map);
 }
 
+/* An entry takes only the scripts that arrive by its time. On a long link it pays to begin when all are back. */
+static bool awaits_clients(const struct replica *replica)
+{
+    return replica->returning_clients->are_awaited && !batch_has_scripts(replica) &&
+           link_time_round_trip_us(replica) > FAR_US;
+}
+
 bool scripting_can_run(struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     struct scripting *scripting = replica->sessions->scripting;
@@ -119,7 +129,7 @@ bool scripting_can_run(struct replica *replica, const struct replica_client *cli
     }
     replica->scripts_wait = true;
     scripting->round.is_over |= needs_new_round(replica, client, number);
-    if (replica->is_within_entry || batch_was_overtaken(replica) ||
+    if (replica->is_within_entry || batch_was_overtaken(replica) || awaits_clients(replica) ||
         !scripting_fits_round(replica, client, number)) {
         return false;
     }
