@@ -111,6 +111,20 @@ static inline struct write_buffer_entry *write_buffer_find(const struct write_bu
     return slot == NULL ? NULL : slot->entry;
 }
 
+/* The same in a table of nodes. No client can make their hashes crowd together. */
+static inline struct write_buffer_entry *write_buffer_find_node(const struct write_buffer *buffer,
+                                                                uint64_t hash, const struct map_node_key *key)
+{
+    const struct slot_segment *segment = write_buffer_segment(buffer, hash);
+    const struct write_buffer_slot *slot = &segment->slots[slot_segment_home(segment, hash)];
+    for (; slot->entry != NULL && slot->hash <= hash; slot++) {
+        if (slot->hash == hash && map_node_key_is(key, slot->entry->key)) {
+            return slot->entry;
+        }
+    }
+    return NULL;
+}
+
 /* See map_prefetch_place(). */
 void write_buffer_prefetch_place(const struct write_buffer *buffer, uint64_t hash);
 bool write_buffer_prefetch_entry(const struct write_buffer *buffer, uint64_t hash); /* false: it has none */

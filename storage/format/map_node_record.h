@@ -56,6 +56,13 @@ static inline struct map_node_key map_node_make_key(unsigned part, struct map_tr
     return key;
 }
 
+static inline bool map_node_key_is(const struct map_node_key *key, const uint8_t *other)
+{
+    return storage_get_u64(key->bytes) == storage_get_u64(other) &&
+           storage_get_u64(key->bytes + 8) == storage_get_u64(other + 8) &&
+           storage_get_u32(key->bytes + 16) == storage_get_u32(other + 16) && key->bytes[20] == other[20];
+}
+
 uint64_t map_node_get_number(const uint8_t *key);
 uint64_t map_node_seed(const uint8_t *key);
 uint64_t map_node_hash(const uint8_t *key, const uint8_t *bytes, size_t size);

@@ -226,14 +226,13 @@ bool map_find(struct map *map, const struct map_part *part, const struct map_nam
 bool map_remove(struct map *map, struct map_part *part, const struct map_name *name);
 
 /* The hash by which tables find a node. No client chooses these numbers, and it is never stored: a cheap one
- * does. */
+ * does. The factor is the golden ratio, so the nodes of one tree are spread evenly, and rarely collide. */
 static inline uint64_t map_node_place(struct map_tree tree, uint64_t number)
 {
     const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
     uint64_t hash = tree.entry * odd;
     hash = ((hash ^ hash >> 32) + tree.number) * odd;
-    hash = ((hash ^ hash >> 32) + number) * odd;
-    return (hash ^ hash >> 32) * odd;
+    return ((hash ^ hash >> 32) + number) * odd;
 }
 
 /* Of struct map_node_calls. */

@@ -42,12 +42,12 @@ static inline struct node_name name_node(const struct map *map, const struct map
                               map_node_place(tree, number)};
 }
 
-static const struct write_buffer_entry *find_in(const struct write_buffer *table,
-                                                const struct node_name *name)
+static inline struct write_buffer_entry *find_in(const struct write_buffer *table,
+                                                 const struct node_name *name)
 {
     return table == NULL || table->nodes == NULL
                ? NULL
-               : write_buffer_find(table->nodes, name->hash, name->key.bytes, MAP_NODE_KEY_BYTES);
+               : write_buffer_find_node(table->nodes, name->hash, &name->key);
 }
 
 /* The table that takes the part's nodes. */
@@ -275,8 +275,7 @@ static struct write_buffer_entry *own_node(struct map *map, struct map_part *par
                                            const struct node_name *name)
 {
     struct write_buffer *nodes = nodes_of(map, part);
-    struct write_buffer_entry *entry =
-        write_buffer_find(nodes, name->hash, name->key.bytes, MAP_NODE_KEY_BYTES);
+    struct write_buffer_entry *entry = write_buffer_find_node(nodes, name->hash, &name->key);
     struct map_node node;
     if ((entry != NULL && !write_buffer_is_viewed(nodes, entry)) || !find_node(map, part, name, &node)) {
         return entry;

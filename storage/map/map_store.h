@@ -196,10 +196,7 @@ static inline const struct map_store_checked_node *
 map_store_find_known_node(struct map_store *store, const struct map_node_key *key, uint64_t place)
 {
     const struct map_store_checked_node *known = map_store_known_node(store, place);
-    return known->round > store->checked.stale_round &&
-                   memcmp(known->key.bytes, key->bytes, MAP_NODE_KEY_BYTES) == 0
-               ? known
-               : NULL;
+    return known->round > store->checked.stale_round && map_node_key_is(key, known->key.bytes) ? known : NULL;
 }
 
 /* These two only add what is missing to the task, if page_checks_may_ask(). False: something is. */

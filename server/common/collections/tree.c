@@ -36,6 +36,41 @@ static inline uint64_t head_of(const uint8_t *key, size_t size)
     return storage_get_u64_big(key) & (size < sizeof(uint64_t) ? ~(UINT64_MAX >> size * 8) : UINT64_MAX);
 }
 
+/* Narrows the `*count` children from `*low` on by the first eight bytes of their keys. Three are compared at once, so their loads overlap. It leaves long keys that begin as the wanted one, and damage, to its caller. */
+static inline void narrow_by_heads(const struct map_node *node, uint64_t wanted, uint32_t *low,
+                                   uint32_t *count)
+{
+    enum { WAYS = 4, SIZE_AT = NODE_CHILD_ITEMS_AT + sizeof(uint32_t) };
+    static const uint64_t MASKS[] = {0,
+                                     ~(UINT64_MAX >> 8),
+                                     ~(UINT64_MAX >> 16),
+                                     ~(UINT64_MAX >> 24),
+                                     ~(UINT64_MAX >> 32),
+                                     ~(UINT64_MAX >> 40),
+                                     ~(UINT64_MAX >> 48),
+                                     ~(UINT64_MAX >> 56)};
+    while (*count >= WAYS) {
+        const uint32_t step = *count / WAYS;
+        uint32_t passed = 0;
+#pragma GCC unroll 3
+        for (uint32_t i = 1; i < WAYS; i++) {
+            const size_t at = node_child_place(node, *low + i * step) + SIZE_AT;
+            if (at >= node->size) {
+                return;
+            }
+            const uint8_t size = node->bytes[at];
+            const uint64_t head =
+                storage_get_u64_big(node->bytes + at + 1) & (MASKS[size % 8] | -(uint64_t)(size >= 8));
+            if (size == NODE_LONG_SIZE || head == wanted) {
+                return;
+            }
+            passed += head < wanted;
+        }
+        *low += passed * step;
+        *count -= (WAYS - 1) * step;
+    }
+}
+
 /* Compares the first eight bytes without a branch, and the rest only if those are equal. */
 static bool choose_by_key(const struct map_node *node, struct argument key, struct tree_path *path,
                           uint32_t *index)
@@ -47,8 +82,9 @@ static bool choose_by_key(const struct map_node *node, struct argument key, stru
     }
     const uint64_t wanted = storage_get_u64_big(key.size < sizeof padded ? padded : key.bytes);
     struct node_child child;
-    uint32_t low = 0;
-    for (uint32_t count = entries; count > 1; count -= count / 2) {
+    uint32_t low = 0, count = entries;
+    narrow_by_heads(node, wanted, &low, &count);
+    for (; count > 1; count -= count / 2) {
         if (!node_find_child(node, low + count / 2, &child)) {
             return false;
         }

@@ -222,9 +222,7 @@ static void apply_next_command(struct replica *replica)
     struct application *application = replica->application;
     const uint32_t number = application->next_command;
     const struct command_call call = entry_commands_call(&application->commands, number);
-    /* The leader has just run its scripts, so their data is in the processor's cache. */
-    const bool is_cached = application->batch != NULL && application->batch->script_clock_ms != 0;
-    if (number % APPLY_PREFETCH_STEP == 0 && !is_cached) {
+    if (number % APPLY_PREFETCH_STEP == 0) {
         apply_prefetch(replica->map, &application->commands, number);
     }
     if (call.command->opcode == COMMAND_OPCODE_EVICT) {
