@@ -362,12 +362,7 @@ static void look_at_held_messages(struct replica *replica)
         channels->entry_due_ms = 0;
         channels->relay.has_gap = true;
         channels->relay.missed_of = replica->last_leader_known;
-        /* New subscribers must not get what was announced. */
-        channels->relay.old_index = max_u64(channels->relay.old_index, channels->relay.early.sure_index);
-        channels->relay.early.given_up_index = channels->relay.early.heard.index;
-        channels->relay.early.sure_index = channels->relay.has_users ? channels->relay.old_index : 0;
-        delivery_stop_waiting(&channels->delivery);
-        channels->delivery.awaited_index = channels->relay.early.sure_index;
+        early_news_give_up(&channels->relay);
     }
 }
 

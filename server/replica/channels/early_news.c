@@ -89,6 +89,17 @@ void early_news_follow_log(struct replica *replica, struct relay *relay)
     }
 }
 
+void early_news_give_up(struct relay *relay)
+{
+    struct early_news *news = &relay->early;
+    /* New subscribers must not get what was announced. */
+    relay->old_index = max_u64(relay->old_index, news->sure_index);
+    news->given_up_index = news->heard.index;
+    news->sure_index = relay->has_users ? relay->old_index : 0;
+    delivery_stop_waiting(relay->delivery);
+    relay->delivery->awaited_index = news->sure_index;
+}
+
 uint64_t early_news_deadline_ms(const struct relay *relay)
 {
     return relay->early.said.index == 0 ? UINT64_MAX : relay->early.due_ms;

@@ -17,6 +17,8 @@ uint64_t early_news_tell(struct replica *replica, struct relay *relay, struct ra
 void early_news_take(struct replica *replica, struct relay *relay, const struct channels_record *record);
 /* Ends what was said or heard of entries that are lost or late. */
 void early_news_follow_log(struct replica *replica, struct relay *relay);
+/* An announced entry has not come in time. Later messages stop waiting for it. */
+void early_news_give_up(struct relay *relay);
 uint64_t early_news_deadline_ms(const struct relay *relay);
 
 #endif

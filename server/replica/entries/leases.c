@@ -12,7 +12,7 @@ enum { ROUND_TRIPS = 4 }; /* an election takes about five */
 
 static uint64_t clock_ms(const struct replica *replica)
 {
-    return max_u64(replica->now_ms, link_time_now_us(replica) / 1000);
+    return max_u64(replica->now_ms, replica_now_us(replica) / 1000);
 }
 
 bool leases_cover_reads(struct replica *replica)
@@ -26,7 +26,7 @@ bool leases_cover_reads(struct replica *replica)
                             clock_ms(replica));
 }
 
-/* While such a member is there, no leader has asked for a lease. */
+/* An older member cannot read a lease. It need not: no leader asks for one while it is in the cluster. */
 void leases_fit_to_peer(const struct replica *replica, struct raft_message *message)
 {
     const struct peer *peer = message->lease_ms == 0 ? NULL : peers_find(replica, message->to);

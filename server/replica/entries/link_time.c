@@ -6,11 +6,6 @@
 
 enum { LONG_US = 300, MINUTE_MS = 60 * 1000 };
 
-uint64_t link_time_now_us(const struct replica *replica)
-{
-    return replica->io.now_us(replica->io.context);
-}
-
 /* A minute without rounds does not count, so an idle follower keeps what it knows. */
 static void note_round(struct replica *replica, uint64_t us)
 {
@@ -34,12 +29,12 @@ void link_time_follow(struct replica *replica)
         link->timed_round = 0;
     }
     if (link->timed_round != 0 && rounds.confirmed >= link->timed_round) {
-        note_round(replica, max_u64(1, link_time_now_us(replica) - link->timed_since_us));
+        note_round(replica, max_u64(1, replica_now_us(replica) - link->timed_since_us));
         link->timed_round = 0;
     }
     if (link->timed_round == 0 && rounds.begun > link->seen_round) {
         link->timed_round = rounds.begun;
-        link->timed_since_us = link_time_now_us(replica);
+        link->timed_since_us = replica_now_us(replica);
     }
     link->seen_round = rounds.begun;
 }
@@ -60,7 +55,7 @@ bool link_time_allows_next(struct replica *replica, uint64_t last_us)
         return false;
     }
     const uint64_t due_us = last_us + link_time_round_trip_us(replica) / LINK_TIME_FACTOR;
-    if (link_time_now_us(replica) >= due_us) {
+    if (replica_now_us(replica) >= due_us) {
         return true;
     }
     replica->link_time->due_ms = min_u64(link_time_deadline_ms(replica), (due_us + 999) / 1000);

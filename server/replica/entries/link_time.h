@@ -32,8 +32,6 @@ uint64_t link_time_round_trip_us(const struct replica *replica);
 bool link_time_is_long(const struct replica *replica);
 /* One more may leave behind the one that left at `last_us`. If it is too early, there is a turn in time. */
 bool link_time_allows_next(struct replica *replica, uint64_t last_us);
-/* For `last_us`. */
-uint64_t link_time_now_us(const struct replica *replica);
 uint64_t link_time_deadline_ms(const struct replica *replica);
 
 #endif

@@ -125,7 +125,7 @@ void sealing_propose(struct replica *replica)
         switch (raft_propose(replica->raft, batch->payload, &batch->id)) {
         case RAFT_PROPOSE_OK:
             proposal_pace_note(replica, batch->payload->size);
-            replica->batches->sealed_us = link_time_now_us(replica);
+            replica->batches->sealed_us = replica_now_us(replica);
             commit_times_begin(replica, batch->id);
             if (announces_commit(replica, batch)) {
                 raft_await_commit(replica->raft, batch->id.index);

@@ -81,6 +81,12 @@ static inline void replica_wake(struct replica *replica)
     replica->is_woken = true;
 }
 
+/* Reads the clock. `now_ms` is from the start of the turn. */
+static inline uint64_t replica_now_us(const struct replica *replica)
+{
+    return replica->io.now_us(replica->io.context);
+}
+
 static inline uint64_t replica_request_bytes_max(const struct replica *replica)
 {
     return replica->options.request_bytes_max != 0 ? replica->options.request_bytes_max : 256 << 20;

@@ -182,8 +182,7 @@ const struct setting config_settings[] = {
     {GROUP_CLIENTS, "leader-reads", LIVE, SETTING_CHOICE, AT(replica.leader_reads_lease), "confirmed", 0, 0,
      leader_reads_choices, "confirmed|lease",
      "How the leader answers reads. confirmed: after a round trip to a majority. lease: at once, while it "
-     "holds a "
-     "lease. Then reads can be stale if its clock stands still, as in a paused virtual machine."},
+     "holds a lease. Then reads can be stale if its clock stands still, as in a paused virtual machine."},
     {GROUP_CLIENTS, "pops-in-doubt", LIVE, SETTING_CHOICE, AT(replica.puts_doubts_back), "lose", 0, 0,
      doubt_choices, "lose|put-back",
      "What happens to the item of a blocking pop if this node dies before it is sure that the reply was "

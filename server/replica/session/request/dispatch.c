@@ -307,7 +307,7 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
     }
     leave_queue(replica, request);
     slot->is_unconfirmed = command_runs_script(request->call.command) && replica_leads(replica) &&
-                           script_guess_skips_round(client, request->number);
+                           script_guess_choose_path(client, request->number);
     if (slot->is_unconfirmed) {
         scripting_take_place(client, request->number);
         reads_add_unconfirmed(replica, client, request->number);

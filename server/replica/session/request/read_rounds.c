@@ -182,7 +182,7 @@ void read_rounds_ask(struct replica *replica)
         give_back(replica, &rounds->gathering);
         return;
     }
-    rounds->asked_us = link_time_now_us(replica);
+    rounds->asked_us = replica_now_us(replica);
     begin_round(replica, (struct read_round){.read_id = read_id, .asked_ms = replica->now_ms},
                 &rounds->gathering);
 }

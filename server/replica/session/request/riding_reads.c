@@ -85,8 +85,12 @@ bool riding_reads_try(struct replica *replica, const struct request *request, en
     struct replica_client *client = request->client;
     const bool is_taken_back = request->number < client->riding_reads->taken_back_end;
     if ((client->proposed_count == 0 && !is_taken_back) || client->reading_count > 0 ||
-        !may_take_place(replica, request) ||
-        !(is_taken_back ? riding_reads_reserve : reserve_behind_write)(replica, request)) {
+        !may_take_place(replica, request)) {
+        return false;
+    }
+    const bool has_room =
+        is_taken_back ? riding_reads_reserve(replica, request) : reserve_behind_write(replica, request);
+    if (!has_room) {
         return false;
     }
     if (!replica_leads(replica)) {

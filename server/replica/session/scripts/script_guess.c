@@ -29,8 +29,11 @@ static uint32_t *find_place(struct replica *replica, const struct command_call *
 bool script_guess_only_reads(struct replica *replica, const struct command_call *call)
 {
     uint32_t part;
-    if ((call->command->flags & COMMAND_ONLY_READS) != 0 || !has_name(call)) {
-        return (call->command->flags & COMMAND_ONLY_READS) != 0;
+    if ((call->command->flags & COMMAND_ONLY_READS) != 0) {
+        return true;
+    }
+    if (!has_name(call)) {
+        return false;
     }
     const uint32_t *place = find_place(replica, call, &part);
     return *place == part;
@@ -59,7 +62,7 @@ static bool is_among_writers(const struct replica_client *client, uint64_t numbe
            client_slot(client, client_open_before(client, number))->is_unconfirmed;
 }
 
-bool script_guess_skips_round(struct replica_client *client, uint64_t number)
+bool script_guess_choose_path(struct replica_client *client, uint64_t number)
 {
     struct slot *slot = client_slot(client, number);
     slot->needs_entry = slot->only_reads && is_among_writers(client, number);

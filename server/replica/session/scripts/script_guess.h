@@ -12,7 +12,7 @@
 bool script_guess_only_reads(struct replica *replica, const struct command_call *call);
 /* It has run to its end. */
 void script_guess_note(struct replica *replica, const struct command_call *call, bool has_written);
-/* The script begins, on the leader. True: it runs without a read index. */
-bool script_guess_skips_round(struct replica_client *client, uint64_t number);
+/* The script begins, on the leader. Sets its slot's `needs_entry`. True: it runs without a read index. */
+bool script_guess_choose_path(struct replica_client *client, uint64_t number);
 
 #endif
