@@ -181,6 +181,17 @@ static void note_begin(struct checkpointing *checkpointing, uint64_t now_ms)
     checkpointing->next_entry_us = 0;
 }
 
+/* A checkpoint has begun. If the cluster is idle, or has just replayed its log, all members begin one now. */
+static void renew_phase(struct replica *replica)
+{
+    struct checkpointing *checkpointing = replica->checkpointing;
+    checkpointing->part = checkpointing->parts = 1;
+    if (is_idle(replica) || checkpointing->is_overdue) {
+        begin_phase(replica);
+        checkpointing->phase_is_open = checkpointing->is_overdue = false;
+    }
+}
+
 void checkpoint_tick(struct replica *replica)
 {
     map_free_retired_memory(replica->map);
@@ -188,15 +199,14 @@ void checkpoint_tick(struct replica *replica)
     if (replica->stopping || snapshot_is_taking_over(replica)) {
         return;
     }
+    if (is_replaying(replica) && has_grown(replica)) {
+        replica->checkpointing->is_overdue = true;
+    }
     if (replica->checkpointing->frozen == NULL && !map_has_frozen(replica->map) && is_due(replica)) {
         replicated_tables_store(replica);
         replica->checkpointing->frozen = map_freeze(replica->map);
         note_begin(replica->checkpointing, replica->now_ms);
-        replica->checkpointing->part = replica->checkpointing->parts = 1;
-        if (is_idle(replica)) {
-            begin_phase(replica); /* the others are idle, too, and do the same */
-            replica->checkpointing->phase_is_open = false;
-        }
+        renew_phase(replica);
     }
     /* The map on disk must never be ahead of the log on disk. */
     if (replica->checkpointing->frozen == NULL || replica->checkpointing->is_out ||

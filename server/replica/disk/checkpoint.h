@@ -17,6 +17,7 @@ struct checkpointing {
     uint32_t part, parts;          /* the next checkpoint is due after part / parts of the usual distance */
     bool phase_is_open;     /* no command was applied since the start; see checkpoint_note_commands() */
     uint64_t replay_end;    /* the end of the log at the start */
+    bool is_overdue;        /* the next checkpoint was due before replay_end */
     uint64_t last_write_ms; /* when commands were last applied */
     uint64_t begun_ms;      /* when the present checkpoint began */
     uint64_t ended_ms;      /* when the last one ended; 0: there was none */

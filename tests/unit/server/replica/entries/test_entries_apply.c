@@ -580,6 +580,31 @@ static void test_a_restart_under_load_leaves_the_phase_of_checkpoints(void **sta
     cluster_destroy(cluster);
 }
 
+/* All write their overdue checkpoints at the end of the replay, which is the same entry. */
+static void test_checkpoints_move_apart_after_all_have_restarted(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 12);
+    cluster->defaults.checkpoint_idle_ms = 600000;
+    cluster_start_all(cluster);
+    cluster_send_set(cluster_connect(cluster_await_leader(cluster), 0), "large", 1 << 19);
+    cluster_run(cluster, 100);
+    cluster_send_set(cluster_connect(cluster_await_leader(cluster), 0), "small", 1);
+    cluster_run(cluster, 100);
+    cluster->defaults.checkpoint_log_bytes = 1 << 18;
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_crash(cluster_node(cluster, id));
+    }
+    cluster_start_all(cluster);
+    cluster_run(cluster, 5000);
+    const uint64_t before = checkpoint_of(cluster, 1);
+    assert_true(before > 0);
+    uint64_t upto[3];
+    note_checkpoints(cluster, 3, 100, upto);
+    assert_apart(upto, before, 8);
+    cluster_destroy(cluster);
+}
+
 static bool is_caught_up(struct cluster *cluster, void *context)
 {
     (void)context;
@@ -758,6 +783,7 @@ int main(void)
         cmocka_unit_test(test_a_node_that_is_killed_again_and_again_gets_ahead),
         cmocka_unit_test(test_nodes_write_their_maps_at_different_entries),
         cmocka_unit_test(test_a_restart_under_load_leaves_the_phase_of_checkpoints),
+        cmocka_unit_test(test_checkpoints_move_apart_after_all_have_restarted),
         cmocka_unit_test(test_a_full_write_buffer_stops_applying_until_the_disk_has_caught_up),
         cmocka_unit_test(test_a_long_log_is_replayed_in_slices),
         cmocka_unit_test(test_a_long_entry_is_applied_in_slices),
