@@ -56,7 +56,7 @@ QUICK = Level(rounds=1, seconds=0.4, is_full=False, sizes=(1000, 10000), sustain
               memory_seconds=1, clients=2000, rates=(0.5,), election_seconds=3, database_keys=100000, long_keys=20)
 DEFAULT = Level(rounds=5, seconds=1.5, is_full=False, sizes=(10 ** 4, 10 ** 6, 10 ** 7), sustained_rounds=5,
                 sustained_checkpoints=1, checkpoint_bytes=1 << 30, mixed_rounds=5, mixed_checkpoint_bytes=64 << 20,
-                faults=50, starts=5, restarts=10, restart_load_seconds=(10, 20),
+                faults=50, starts=5, restarts=20, restart_load_seconds=(10, 20),
                 restart_keys=3500000, away_seconds=8, memory_mib=256, memory_times=3, memory_seconds=5, clients=10000,
                 rates=(0.25, 0.5, 0.75, 0.9), election_seconds=60, database_keys=10 ** 7, long_keys=500)
 FULL = dataclasses.replace(DEFAULT, seconds=3.0, is_full=True, sustained_checkpoints=5, mixed_checkpoint_bytes=256 << 20,

@@ -135,4 +135,6 @@ def run(bench):
             for number in range(1, bench.level.restarts + 1):
                 seconds = all_killed(bench, kvd, load, least + (most - least) * number / bench.level.restarts)
                 bench.book.note("restart", "first write", "kvd", number, seconds, "s")
-                bench.say("all three killed under full load with %d keys: first write after %.2f s" % (keys, seconds))
+                busy = kvd.usage().cpu_seconds
+                bench.book.note("restart", "processor time", "kvd", number, busy, "s")
+                bench.say("all three killed under full load with %d keys: first write after %.2f s, with %.1f s of processor time" % (keys, seconds, busy))

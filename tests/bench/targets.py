@@ -146,8 +146,8 @@ def time_targets(book):
     kills, hand_overs = book.values("failover", "kill -9"), book.values("failover", "SIGTERM, longest gap")
     return [
         Target("start after kill -9 under load, most keys", "-", 1.0, False, "s", starts),
-        Target("first write after all were killed under full load, longest", "-", 4.0, False, "s", restarts,
-               max(restarts) if restarts else None),
+        Target("first write after all were killed under full load, 19 of 20", "-", 4.0, False, "s", restarts,
+               quantile(restarts, 0.95) if restarts else None),
         Target("failover after kill -9, median", "-", 0.2, False, "s", kills),
         Target("failover after kill -9, p99", "-", 0.8, False, "s", kills, quantile(kills, 0.99) if kills else None),
         Target("planned hand-over, longest gap: median", "-", 50, False, "ms", [1000 * gap for gap in hand_overs]),

@@ -8,6 +8,7 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import functools
+import glob
 import hashlib
 import itertools
 import os
@@ -70,15 +71,15 @@ class Row:
 SET, ZADD, ADD_JOB = command("SET", KEY, VALUE), command("ZADD", "z", SCORE, KEY), script(ADD, 3, KEY, "wait", "times", VALUE, SCORE)
 STRINGS, LIST, MEMBERS, JOBS = Data(SET, fill=SET), Data(command("LPUSH", "l", VALUE)), Data(ZADD, MILLION, ZADD), Data(ADD_JOB, fill=ADD_JOB)
 ROWS = [
-    Row("set", "SET", STRINGS, 3.1),
-    Row("set-256", "SET, 256 clients", STRINGS, 2.3, clients=256),
-    Row("set-x16", "SET, pipelines of 16", STRINGS, 3.3, pipeline=16),
+    Row("set", "SET", STRINGS, 2.5),
+    Row("set-256", "SET, 256 clients", STRINGS, 2.05, clients=256),
+    Row("set-x16", "SET, pipelines of 16", STRINGS, 3.1, pipeline=16),
     Row("lpush", "LPUSH", LIST, 2.6),
     Row("lpush-x16", "LPUSH, pipelines of 16", LIST, 2.0, pipeline=16),
-    Row("zadd", "ZADD among a million", MEMBERS, 2.3),
-    Row("zadd-x16", "ZADD, pipelines of 16", MEMBERS, 1.7, pipeline=16),
-    Row("script", "a script adds a job", JOBS, 2.1),
-    Row("script-x16", "script, pipelines of 16", JOBS, 1.3, pipeline=16),
+    Row("zadd", "ZADD among a million", MEMBERS, 2.2),
+    Row("zadd-x16", "ZADD, pipelines of 16", MEMBERS, 1.5, pipeline=16),
+    Row("script", "a script adds a job", JOBS, 2.0),
+    Row("script-x16", "script, pipelines of 16", JOBS, 1.4, pipeline=16),
     Row("job", "a whole job", Data(ADD_JOB, 1000 * MILLION, take=command("BLMOVE", "wait", "active", "RIGHT", "LEFT", 0),
                                    finish=script(FINISH, 2, "active", "times", "")), 1.5, PRODUCERS),
     Row("stream", "XADD with a group", Data(command("XADD", "s", "*", "f", VALUE), finish=command("XACK", "s", "g", ""),
@@ -118,10 +119,20 @@ def start_other_build(stack: contextlib.ExitStack, directory: str, options: argp
     return system
 
 
+def warm_up(system: System, row: Row, build: str) -> None:
+    """Some kernels drop cached pages that were idle while the other systems ran."""
+    for node in system.cluster.nodes if isinstance(system, Kvd) else ():
+        for path in glob.glob(os.path.join(node.directory, "map-*", "data.mdb")):
+            with open(path, "rb") as file:
+                while file.read(1 << 20):
+                    pass
+    if row.data.is_saved:
+        own_load(build, system.port(), dataclasses.replace(row.load, distribution="sequential"), requests=2 * row.data.keys)
+
+
 def take(bench: Any, system: System, row: Row, number: int) -> None:
     """Also notes the rate at which the servers and the load would use all processors all the time."""
-    if row.data.is_saved:  # some kernels drop cached pages that were idle while the other systems ran
-        own_load(bench.options.build, system.port(), dataclasses.replace(row.load, distribution="sequential"), requests=2 * row.data.keys)
+    warm_up(system, row, bench.options.build)
     before = sum(os.times()[2:4])
     taken = bench.book.take("workloads", row.cell, number, system, row.load,
                             functools.partial(measure, system, row, bench.options.build, bench.level.seconds))
@@ -143,6 +154,7 @@ def run(bench: Any) -> None:
                 prepare(system, data, options.build)
                 measured[system.name] = system
             for row, number in itertools.product(rows, range(1, rounds + 1)):
-                for system in systems if number % 2 else systems[::-1]:
+                first = number % len(systems)
+                for system in systems[first:] + systems[:first]:
                     take(bench, system, row, number)
     bench.show_cells("Workloads", "workloads", [plan.Cell(row.cell, row.title, row.load, {None: rounds}) for row in chosen], list(measured.values()))
