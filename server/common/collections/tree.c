@@ -36,7 +36,9 @@ static inline uint64_t head_of(const uint8_t *key, size_t size)
     return storage_get_u64_big(key) & (size < sizeof(uint64_t) ? ~(UINT64_MAX >> size * 8) : UINT64_MAX);
 }
 
-/* Narrows the `*count` children from `*low` on by the first eight bytes of their keys. Three are compared at once, so their loads overlap. It leaves long keys that begin as the wanted one, and damage, to its caller. */
+/* Narrows the `*count` children from `*low` on by the first eight bytes of their keys. Three are compared at
+ * once, so their loads overlap. It leaves long keys that begin as the wanted one, and damage, to its
+ * caller. */
 static inline void narrow_by_heads(const struct map_node *node, uint64_t wanted, uint32_t *low,
                                    uint32_t *count)
 {

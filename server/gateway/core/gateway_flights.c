@@ -2,9 +2,9 @@
  *
  * After a failover, a request is either found in the log or sent again. It can be sent again only if no
  * write behind it has run. So whatever stands before a write in its flight must go through the log, or be
- * foreseen (gateway_foreseen.c). Any other request is followed by no write. Nothing follows one that changes the
- * state of its connection, or blocks and is no pop, or an EXEC that may have to be completed at the next node
- * (gateway_locals.c).
+ * foreseen (gateway_foreseen.c). Any other request is followed by no write. Nothing follows one that changes
+ * the state of its connection, or blocks and is no pop, or an EXEC that may have to be completed at the next
+ * node (gateway_locals.c).
  */
 #include "allocate.h"
 #include "gateway_internal.h"
@@ -103,7 +103,9 @@ static void add(struct gateway_lane *lane, struct flight_request request)
     flight->unanswered_bytes = flight->unsent_bytes = flight->head.bytes += request.size;
 }
 
-/* The jobs of a flight must fit among the replies that nodes keep. A large flight would hold memory at the node while the pop waits. The pushes that return its items need the state that it had. A node of 0.4.0 might return them although a later write has run. */
+/* The jobs of a flight must fit among the replies that nodes keep. A large flight would hold memory at the
+ * node while the pop waits. The pushes that return its items need the state that it had. A node of 0.4.0
+ * might return them although a later write has run. */
 static bool may_follow_pop(const struct gateway_lane *lane, const struct flight_request *request)
 {
     return lane->job_bytes != 0 && lane->flight.blocking_count * lane->job_bytes < GATEWAY_CHUNK_BYTES &&

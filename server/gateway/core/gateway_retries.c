@@ -321,7 +321,8 @@ static struct abandoned_writes *find(const struct gateway *gateway, uint64_t of_
     return found;
 }
 
-/* The node does not see requests that are answered here. So it gets a DISCARD in place of their EXEC, and their last SELECT. */
+/* The node does not see requests that are answered here. So it gets a DISCARD in place of their EXEC, and
+ * their last SELECT. */
 static void catch_up(struct gateway_lane *lane, bool discards, int database)
 {
     struct byte_buffer input = {0};

@@ -12,7 +12,8 @@ static void add_push(void *pushes, const struct command_call *call)
     reply_bulks(&(struct reply){pushes, 2}, call->arguments, call->count);
 }
 
-/* An application may still read after it has closed its side, or while the gateway stops. If a write behind the pop has run, it needs that reply, and so gets this one too. */
+/* An application may still read after it has closed its side, or while the gateway stops. If a write behind
+ * the pop has run, it needs that reply, and so gets this one too. */
 static bool goes_back(const struct gateway_lane *lane)
 {
     return lane->has_left && lane->is_worker &&

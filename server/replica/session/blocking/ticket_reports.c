@@ -150,7 +150,8 @@ void ticket_reports_await_reply(struct replica_client *client, struct own_ticket
     client->tells_of_sent = true;
 }
 
-/* A gateway could not repeat a pop once a write behind it has run. So that item stays out, and the gateway finds it among its kept replies. */
+/* A gateway could not repeat a pop once a write behind it has run. So that item stays out, and the gateway
+ * finds it among its kept replies. */
 void ticket_reports_await_socket(struct replica_client *client, const struct slot *slot)
 {
     struct own_ticket *ticket = ticket_reports_find(client->replica, slot->ticket);

@@ -183,7 +183,8 @@ static void end_connection_at(struct replica_client *client, uint64_t number)
     client_finish_slot(client->replica, client, number);
 }
 
-/* Its client is gone, or has closed its side. A gateway takes the items, and returns them itself. The reply to a write behind the pop must not be withheld, so neither is this one. */
+/* Its client is gone, or has closed its side. A gateway takes the items, and returns them itself. The reply
+ * to a write behind the pop must not be withheld, so neither is this one. */
 static bool gives_items_back(struct requester requester, const struct applied_pop *pop)
 {
     const struct replica_client *client = requester.client;

@@ -273,7 +273,8 @@ static enum begin_result begin_blocking(struct replica *replica, const struct re
     const struct requester requester = {client, request->number};
     dispatch_keep(client_slot(client, request->number), request);
     if (client_must_log(client, request->number) && byte_buffer_size(&client->output) > GATEWAY_CHUNK_BYTES) {
-        return WAIT_ORDER; /* its item could not go back from here, so the gateway takes the earlier ones first */
+        /* Its item could not go back from here, so the gateway takes the earlier ones first. */
+        return WAIT_ORDER;
     }
     if (tried_pops_begin(requester, access_login(client), &request->call, &pop)) {
         const enum begin_result result =
@@ -432,8 +433,9 @@ static bool is_behind_write(const struct request *request)
            client->first_slot < client->writes_end && client->writes_end <= request->number;
 }
 
-/* PUBLISH and TIME take a place in the log as a read does, and so does PING behind a pop. SELECT runs at once. So the writes behind them
- * need not wait. But a subscriber gets earlier messages before the reply to its own. */
+/* PUBLISH and TIME take a place in the log as a read does, and so does PING behind a pop. SELECT runs at
+ * once. So the writes behind them need not wait. But a subscriber gets earlier messages before the reply to
+ * its own. */
 static enum begin_result begin_local_behind_write(struct replica *replica, const struct request *request)
 {
     const uint16_t opcode = request->call.command->opcode;

@@ -109,7 +109,8 @@ static bool awaits_checkpoint(const struct replica *replica, const struct replic
            !command_shares(command) && map_frozen_is_oversized(replica->map);
 }
 
-/* An entry takes only the scripts that arrive by its time. On a long link it pays to begin when all are back. */
+/* An entry takes only the scripts that arrive by its time. On a long link it pays to begin when all are
+ * back. */
 static bool awaits_clients(const struct replica *replica)
 {
     return replica->returning_clients->are_awaited && !batch_has_scripts(replica) &&
@@ -182,8 +183,8 @@ static bool travels_alone(const struct slot *slot)
 bool scripting_may_be_followed(const struct replica *replica, const struct replica_client *client,
                                uint64_t number)
 {
-    /* Of one client, on their way to the leader. It runs them also if the client goes, and the scripts of
-     * others wait meanwhile. */
+    /* How many scripts of one client may be on their way to the leader. They run even if the client
+     * disconnects, and other scripts wait meanwhile. */
     enum { TRAVELLING_SCRIPTS_MAX = 100 };
     const struct slot *before = client_slot(client, client_open_before(client, number));
     if (replica_leads(replica)) {
