@@ -27,7 +27,8 @@ struct found_names {
     bool has_log, has_map;
 };
 
-/* Allowed are what an earlier restore left, the socket of a killed node, and what mkfs makes. */
+/* Allowed are what an earlier restore left, the socket and addresses of an earlier node, and what mkfs
+ * makes. */
 static enum storage_status backup_restore_check_name(void *context, const char *path, const char *name,
                                                      struct storage_error *error)
 {
@@ -39,7 +40,7 @@ static enum storage_status backup_restore_check_name(void *context, const char *
     found->has_log = found->has_log || is_log;
     found->has_map = found->has_map || is_map;
     if (is_log || is_map || strcmp(name, "LOCK") == 0 || strcmp(name, "lost+found") == 0 ||
-        strcmp(name, DATA_DIRECTORY_ADMIN_SOCKET) == 0) {
+        strcmp(name, DATA_DIRECTORY_ADMIN_SOCKET) == 0 || strcmp(name, DATA_DIRECTORY_ADDRESSES) == 0) {
         return STORAGE_OK;
     }
     return storage_fail(error, STORAGE_INCOMPATIBLE,

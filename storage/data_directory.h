@@ -22,6 +22,8 @@ struct log_store;
 struct map;
 
 #define DATA_DIRECTORY_ADMIN_SOCKET "admin.sock"
+/* Where the other members were last seen. */
+#define DATA_DIRECTORY_ADDRESSES "ADDRESSES"
 
 /* Creates what is missing (mode 0700), syncs the parents of what it created, takes the lock. Then empties the
  * files that an interrupted first start has left unused (uncommitted_file.h), and removes what an interrupted

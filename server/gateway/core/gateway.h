@@ -19,6 +19,8 @@ struct gateway_address {
     uint16_t port;
 };
 
+bool gateway_address_is(const struct gateway_address *one, const struct gateway_address *other);
+
 /* Where an application's connection comes from. */
 struct gateway_peer {
     char host[GATEWAY_APPLICATION_HOST_BYTES]; /* as in struct lane_origin */
@@ -87,6 +89,10 @@ bool gateway_client_is_over(const struct gateway_lane *lane);
 /* Whole requests that have arrived are still carried out. */
 void gateway_client_close(struct gateway_lane *lane);
 
+/* The nodes that it would try at a failover, from 0 on. NULL: there are no more. */
+const struct gateway_address *gateway_known_address(const struct gateway *gateway, uint32_t number);
+/* This connection goes to an address that its name may have lost. Another cluster there is refused. */
+void gateway_node_doubt(struct gateway_node *node);
 /* These two may call disconnect(); the second always does. */
 void gateway_node_input(struct gateway_node *node, const uint8_t *bytes, size_t size);
 void gateway_node_broken(struct gateway_node *node, const char *reason);

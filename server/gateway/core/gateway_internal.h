@@ -161,6 +161,7 @@ struct gateway_node {
         NODE_IS_ATTACHED
     } stage;
     bool leads, is_in_contact;
+    bool is_doubted;                   /* see gateway_node_doubt() */
     bool refuses_login, has_no_leader; /* as its error says */
     uint32_t level;                    /* see GATEWAY_LEVEL */
     char cluster_id[33];

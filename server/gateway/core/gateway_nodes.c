@@ -38,6 +38,21 @@ static void ask(struct gateway_node *node)
     send_words(node, (const struct argument[]){argument_of_text("gateway"), argument_of_text("nodes")}, 2);
 }
 
+bool gateway_address_is(const struct gateway_address *one, const struct gateway_address *other)
+{
+    return one->port == other->port && strcmp(one->host, other->host) == 0;
+}
+
+const struct gateway_address *gateway_known_address(const struct gateway *gateway, uint32_t number)
+{
+    return number < gateway->candidates_count ? &gateway->candidates[number].address : NULL;
+}
+
+void gateway_node_doubt(struct gateway_node *node)
+{
+    node->is_doubted = node->gateway->id != 0;
+}
+
 static void open_candidate(struct gateway *gateway, uint32_t place)
 {
     const struct gateway_options *options = &gateway->options;
@@ -134,7 +149,7 @@ const char *nodes_take_line(struct gateway_node *node, char *line)
         node->stage = NODE_SENDS_KEPT;
     } else if (node->stage != NODE_IS_ASKED || sscanf(line, "+%32s %8s", node->cluster_id, role) != 2) {
         return "this is no client port of kvd";
-    } else if (node->place >= gateway->options.nodes_count &&
+    } else if ((node->place >= gateway->options.nodes_count || node->is_doubted) &&
                strcmp(node->cluster_id, gateway->cluster_id) != 0) {
         node->gateway->candidates[node->place].next_ms = gateway->now_ms + REFUSED_RETRY_MS;
         return "it belongs to another cluster";

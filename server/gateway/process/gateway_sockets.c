@@ -19,11 +19,11 @@ enum { HANDSHAKE_S_MAX = 10, LINGER_S_MAX = 2 };
 
 struct gateway_socket {
     struct gateway_sockets *owner;
-    struct gateway_lane *lane; /* of an application, ... */
-    struct gateway_node *node; /* ... or of a node */
-    const char *host;          /* of that node */
-    struct resolver_lookup *lookup;
-    const char *problem; /* the core hears of it when the turn ends */
+    struct gateway_lane *lane;             /* of an application, ... */
+    struct gateway_node *node;             /* ... or of a node */
+    const struct gateway_address *address; /* of that node */
+    struct resolved_address *dialled;      /* what that stood for; NULL: nothing yet */
+    const char *problem;                   /* the core hears of it when the turn ends */
     enum { SOCKET_RESOLVES, SOCKET_CONNECTS, SOCKET_SHAKES_HANDS, SOCKET_IS_OPEN, SOCKET_LINGERS } stage;
     struct transport transport;
     struct event event, timer;
@@ -89,7 +89,7 @@ static void free_socket(void *context, void *connection)
         TAILQ_REMOVE(&sockets->ready, socket, of_ready);
     }
     TAILQ_REMOVE(&sockets->all, socket, of_all);
-    resolver_cancel(socket->lookup);
+    free(socket->dialled);
     watch(socket, 0);
     (void)event_del(&socket->timer);
     transport_close(&socket->transport);
@@ -117,19 +117,24 @@ static void fail(struct gateway_socket *socket, const char *problem)
 
 /* ---- beginnings ---- */
 
-static void dial(void *context, const struct resolved *resolved)
+static void fail_later(struct gateway_socket *socket, const char *problem)
 {
-    struct gateway_socket *socket = context;
+    socket->problem = problem;
+    mark_ready(socket->owner, socket);
+}
+
+static void dial(struct gateway_socket *socket, const struct resolved *known)
+{
     struct gateway_sockets *sockets = socket->owner;
-    const int file = resolved->count == 0
-                         ? -1
-                         : socket_connect(&resolved->addresses[loop_random(&sockets->loop, resolved->count)],
-                                          &(bool){false});
-    socket->lookup = NULL;
+    socket->dialled = allocate(sizeof *socket->dialled);
+    *socket->dialled = known->addresses[loop_random(&sockets->loop, known->count)];
+    const int file = socket_connect(socket->dialled, &(bool){false});
     if (file < 0) {
-        socket->problem = resolved->count == 0 ? gai_strerror(resolved->problem) : strerror(errno);
-        mark_ready(sockets, socket);
+        fail_later(socket, strerror(errno));
         return;
+    }
+    if (known->problem != 0) {
+        gateway_node_doubt(socket->node);
     }
     socket_prepare_client(file);
     socket->transport = sockets->settings->config.gateway.has_tls_to_nodes != 0
@@ -144,17 +149,32 @@ static void *connect_to_node(void *context, struct gateway_node *node, const str
     struct gateway_sockets *sockets = context;
     struct gateway_socket *socket = create_socket(sockets);
     socket->node = node;
-    socket->host = address->host;
-    socket->lookup = resolver_start(sockets->resolver, address->host, address->port, dial, socket);
-    socket->problem = socket->lookup == NULL ? "its name cannot be looked up now" : NULL;
+    socket->address = address;
+    const struct gateway_name *name = gateway_names_ask(&sockets->names, address);
+    if (name->known.count > 0) {
+        dial(socket, &name->known);
+    } else if (name->lookup == NULL) {
+        fail_later(socket, "its name cannot be looked up now");
+    }
     return socket;
+}
+
+static void follow_lookup(struct gateway_socket *socket, const struct resolved *known)
+{
+    if (known->count == 0) {
+        fail_later(socket, gai_strerror(known->problem));
+    } else if (socket->dialled == NULL) {
+        dial(socket, known);
+    } else if (!resolved_has(known, socket->dialled)) {
+        fail_later(socket, "its name has another address now");
+    }
 }
 
 static bool has_right_name(const struct gateway_socket *socket)
 {
     const char *name = socket->owner->settings->config.gateway.node_name;
     return socket->node == NULL || socket->transport.tls == NULL ||
-           transport_peer_is_host(&socket->transport, name[0] != '\0' ? name : socket->host);
+           transport_peer_is_host(&socket->transport, name[0] != '\0' ? name : socket->address->host);
 }
 
 static void shake_hands(struct gateway_socket *socket)
@@ -322,6 +342,7 @@ void gateway_sockets_end_turn(struct gateway_sockets *sockets)
 {
     begin_turn(sockets);
     gateway_end_turn(sockets->gateway);
+    gateway_names_tick(&sockets->names, sockets->gateway);
     for (struct gateway_socket *socket = TAILQ_FIRST(&sockets->ready), *next; socket != NULL; socket = next) {
         next = TAILQ_NEXT(socket, of_ready);
         TAILQ_REMOVE(&sockets->ready, socket, of_ready);
@@ -348,6 +369,21 @@ static void write_log(void *context, bool is_warning, const char *event, const s
     log_event(sockets->loop.log, is_warning ? REPLICA_LOG_WARNING : REPLICA_LOG_INFO, event, fields.text);
 }
 
+static void on_lookup(void *context, const struct gateway_name *name, bool is_new_problem)
+{
+    struct gateway_sockets *sockets = context;
+    if (is_new_problem) {
+        write_log(sockets, true, "name-lookup-failed", &name->address, gai_strerror(name->known.problem));
+    }
+    for (struct gateway_socket *socket = TAILQ_FIRST(&sockets->all); socket != NULL;
+         socket = TAILQ_NEXT(socket, of_all)) {
+        if (socket->node != NULL && socket->stage <= SOCKET_CONNECTS &&
+            gateway_address_is(socket->address, &name->address)) {
+            follow_lookup(socket, &name->known);
+        }
+    }
+}
+
 void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway_options *options)
 {
     const struct gateway_io io = {.context = sockets,
@@ -359,6 +395,8 @@ void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway
     TAILQ_INIT(&sockets->all);
     TAILQ_INIT(&sockets->ready);
     loop_read_clocks(&sockets->loop);
+    sockets->names = (struct gateway_names){
+        .loop = &sockets->loop, .resolver = sockets->resolver, .on_lookup = on_lookup, .context = sockets};
     sockets->gateway = gateway_create(options, &io, sockets->loop.now_ms);
 }
 
@@ -371,4 +409,5 @@ void gateway_sockets_stop(struct gateway_sockets *sockets)
         }
     }
     gateway_destroy(sockets->gateway);
+    gateway_names_deinit(&sockets->names);
 }

@@ -3,6 +3,7 @@
 #define GATEWAY_SOCKETS_H
 
 #include "gateway.h"
+#include "gateway_names.h"
 #include "gateway_settings.h"
 #include "loop.h"
 #include "resolver.h"
@@ -15,6 +16,7 @@ struct gateway_sockets {
     const struct gateway_settings *settings;
     struct gateway *gateway;
     struct resolver *resolver;
+    struct gateway_names names;
     struct tls_context *tls; /* NULL: nothing uses it */
     TAILQ_HEAD(, gateway_socket) all, ready;
     struct strangers strangers; /* whose handshakes have failed */

@@ -212,6 +212,18 @@ struct bus_ways bus_hold_way(const struct bus *bus, uint64_t node_id)
     return bus_ways_hold_one(&bus->ways, is_connected ? peer->dialled.way : bus_ways_best(&bus->ways));
 }
 
+void bus_locate(const struct bus *bus, uint64_t node_id, struct replica_member *member)
+{
+    const struct bus_peer *peer = bus_find_peer(bus, node_id);
+    char ip[SOCKET_IP_BYTES_MAX] = "";
+    if (peer != NULL && peer->ready && peer->known.count > 0) {
+        socket_format_peer_ip(peer->dialled.link->transport.file, ip);
+    }
+    if (ip[0] != '\0') {
+        (void)snprintf(member->bus_host, sizeof member->bus_host, "%s", ip);
+    }
+}
+
 /* By the worse of the two connections. */
 static void fill_member(const struct bus *bus, const struct bus_peer *peer, struct node_view_member *member)
 {

@@ -45,6 +45,7 @@ enum {
 
 struct bus_options {
     uint64_t node_id;
+    const char *directory;        /* the data directory; NULL: no addresses are kept */
     uint32_t election_timeout_ms; /* what silence means */
     /* A snapshot that the replica has accepted begins to come by this transport, which is handed over. */
     void (*receive_snapshot)(void *context, struct transport transport, const void *rest, size_t rest_size,
@@ -70,6 +71,8 @@ void bus_send_now(struct bus *bus);
 void bus_set_ways(struct bus *bus, const struct bus_ways *ways);
 /* The way by which the member is reached now, for another connection with it; bus_ways_release() it. */
 struct bus_ways bus_hold_way(const struct bus *bus, uint64_t node_id);
+/* Replaces the member's host by the IP address at which it is reached now, if it is. */
+void bus_locate(const struct bus *bus, uint64_t node_id, struct replica_member *member);
 /* How the connections with the members are protected. NULL is allowed. */
 void bus_fill_view(const struct bus *bus, struct node_view *view);
 /* After the end of the turn: follows the replica's peers, and sends. */

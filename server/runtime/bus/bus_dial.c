@@ -48,6 +48,14 @@ static const struct bus_secret *secret_of(const struct bus_dial *dial)
     return bus_way_secret(&dial->peer->bus->ways, dial->way);
 }
 
+/* Two handshakes at once could end in another order at the member. So a guess gives way to the name. */
+static void maybe_stop_guess(struct bus_peer *peer)
+{
+    if (peer->renewal.is_guess && !peer->ready && peer->dialled.link != NULL && peer->dialled.said_hello) {
+        bus_dial_stop(&peer->renewal);
+    }
+}
+
 static void on_connected(struct bus_link *link)
 {
     struct bus_dial *dial = link->owner;
@@ -56,6 +64,11 @@ static void on_connected(struct bus_link *link)
 
     if (!bus_ways_know_name(&bus->ways, &link->transport)) {
         fail_in_tls(dial, BUS_WRONG_NAME);
+        return;
+    }
+    dial->said_hello = true;
+    maybe_stop_guess(dial->peer);
+    if (dial->link == NULL) {
         return;
     }
     replica_fill_hello(bus->loop->replica, dial->peer->member.node_id, &message.hello);
@@ -119,12 +132,15 @@ static void on_refused(struct bus_dial *dial, const struct bus_message *message)
     struct replica *replica = dial->peer->bus->loop->replica;
     uint64_t node_id = dial->peer->member.node_id;
     enum bus_refusal code = message->refused.code;
+    const bool is_guess = dial->is_guess; /* then anybody may have answered */
     char reason[BUS_REASON_BYTES_MAX + 32];
 
     (void)snprintf(reason, sizeof reason, "%s: %s", bus_refusal_name(code), message->refused.reason);
     end_by_refusal(dial, code == BUS_REFUSAL_SECRET ? BUS_WAY_FAULT_SECRET : BUS_WAY_FAULT_NONE,
                    code == BUS_REFUSAL_NOT_YET ? NULL : "refused-by-peer", reason);
-    replica_on_refused(replica, node_id, code, message->refused.reason);
+    if (!is_guess) {
+        replica_on_refused(replica, node_id, code, message->refused.reason);
+    }
 }
 
 static void on_message(struct bus_link *link, const struct bus_message *message)
@@ -173,11 +189,14 @@ void bus_dial_begin(struct bus_dial *dial, uint32_t way)
 {
     struct bus_peer *peer = dial->peer;
     struct bus *bus = peer->bus;
-    const struct resolved_address *address = &peer->known.addresses[peer->next_address % peer->known.count];
+    if (!dial->is_guess) {
+        dial->address = peer->known.addresses[peer->next_address % peer->known.count];
+    }
     bool in_progress;
-    int file = socket_connect(address, &in_progress);
+    int file = socket_connect(&dial->address, &in_progress);
 
     dial->way = way;
+    dial->said_hello = false;
     if (file < 0) {
         fail(dial, "peer-unreachable", strerror(errno));
         return;

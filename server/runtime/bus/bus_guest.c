@@ -103,6 +103,10 @@ static void answer_joining(struct bus_guest *guest)
     struct bus_message answer = {.type = BUS_MESSAGE_JOIN_ANSWER};
 
     replica_on_join_request(bus->loop->replica, &guest->hello, &answer.join_answer);
+    struct bus_peer *peer = bus_find_peer(bus, guest->hello.from);
+    if (peer != NULL && !peer->ready) {
+        bus_peer_dial_origin(peer, guest->link);
+    }
     bus_refuse(bus, release(guest), &answer);
 }
 

@@ -3,6 +3,7 @@
  * bus.c            all of it together: creation, sending, the end of the turn
  * bus_peer.c       the dialling side: one per other member
  * bus_dial.c       one connection of it
+ * bus_last_seen.c  where else to dial, while a name is stale
  * bus_guest.c      the accepting side: strangers, from their first byte
  * bus_member.c     ... and members, from the end of their handshake
  * bus_join.c       asking to be added
@@ -19,6 +20,7 @@
 #include "bus_proof.h"
 #include "bus_way.h"
 #include "listener.h"
+#include "socket.h"
 #include "strangers.h"
 
 #define BUS_OUTDATED                                                                                         \
@@ -33,6 +35,9 @@ struct bus_dial {
     struct bus_link *link; /* NULL: none */
     uint32_t way;          /* BUS_WAY_NONE: one that is not allowed any more */
     struct bus_proof_subject subject;
+    struct resolved_address address;
+    bool is_guess; /* the member was last seen at that address, but its name says otherwise */
+    bool said_hello;
 };
 
 /* How it ended, or did not come about. */
@@ -54,6 +59,9 @@ struct bus_peer {
     uint32_t next_address;
     bool look_up_again; /* a connection to a known address failed since the last lookup */
     struct resolver_lookup *lookup;
+    /* Where it last answered, and where it last came from. "": nowhere, or its host is no name. */
+    char last_seen[SOCKET_IP_BYTES_MAX], origin[SOCKET_IP_BYTES_MAX];
+    bool guessed_origin; /* the two take turns */
     /* our connection to it */
     struct event retry;
     bool retry_waits;
@@ -146,8 +154,10 @@ void bus_peer_complain(struct bus_peer *peer, const char *event, const char *rea
 void bus_peer_start(struct bus_peer *peer);
 /* It is reached elsewhere from now on. */
 void bus_peer_move(struct bus_peer *peer, const struct replica_member *member);
-/* Dials at once if it waits for a retry: the member has just shown that it is there. */
+/* The member has just connected. It is dialled at once, unless we are connected to that process. */
 void bus_peer_hurry(struct bus_peer *peer);
+/* It has come by this connection, and its name may still lead elsewhere. */
+void bus_peer_dial_origin(struct bus_peer *peer, const struct bus_link *link);
 void bus_peer_stop(struct bus_peer *peer);
 /* Stops, once what is queued for it has been sent. */
 void bus_peer_part(struct bus_peer *peer);
@@ -161,7 +171,14 @@ void bus_peer_drop_outdated(struct bus_peer *peer);
 void bus_peer_on_greeted(struct bus_dial *dial, const struct bus_hello *hello);
 void bus_peer_on_end(struct bus_dial *dial, const struct bus_dial_end *end);
 
-/* The address of the peer is known. May call bus_peer_on_end() at once. */
+void bus_last_seen_load(struct bus_peer *peer);
+/* The member has proved who it is, on a connection that we dialled, or on one of its own. */
+void bus_last_seen_note(struct bus_peer *peer, const struct bus_link *link);
+void bus_last_seen_note_origin(struct bus_peer *peer, const struct bus_link *link);
+/* Where to dial next, besides its name. False: nowhere. */
+bool bus_last_seen_guess(struct bus_peer *peer, struct resolved_address *address);
+
+/* The address of the peer is known, or this is a guess. May call bus_peer_on_end() at once. */
 void bus_dial_begin(struct bus_dial *dial, uint32_t way);
 void bus_dial_stop(struct bus_dial *dial);
 

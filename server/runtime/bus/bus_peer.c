@@ -72,12 +72,32 @@ static void on_retry(evutil_socket_t file, short what, void *context)
     dial(peer);
 }
 
+static void maybe_dial_last_seen(struct bus_peer *peer)
+{
+    if (peer->renewal.link == NULL && bus_last_seen_guess(peer, &peer->renewal.address)) {
+        peer->renewal.is_guess = true;
+        bus_dial_begin(&peer->renewal, bus_ways_best(&peer->bus->ways));
+    }
+}
+
+void bus_peer_dial_origin(struct bus_peer *peer, const struct bus_link *link)
+{
+    if (peer->renewal.is_guess && !peer->renewal.said_hello) {
+        bus_dial_stop(&peer->renewal);
+    }
+    bus_last_seen_note_origin(peer, link);
+    maybe_dial_last_seen(peer);
+}
+
 void bus_peer_hurry(struct bus_peer *peer)
 {
     if (peer->retry_waits) {
         (void)event_del(&peer->retry);
         peer->retry_waits = false;
         dial(peer);
+    }
+    if (!peer->ready || peer->hello.process_id != peer->accepted_process) {
+        bus_peer_dial_origin(peer, peer->accepted);
     }
 }
 
@@ -109,6 +129,7 @@ static void lose(struct bus_peer *peer, const struct bus_dial_end *end)
         bus_peer_complain(peer, end->event, end->reason);
     }
     wait_for_retry(peer);
+    maybe_dial_last_seen(peer);
     replica_on_peer_unreachable(peer->bus->loop->replica, peer->member.node_id);
 }
 
@@ -141,6 +162,7 @@ static void try_better_way(struct bus_peer *peer)
     }
     peer->better_way = BUS_WAY_NONE;
     if (is_worth_it(peer, way)) {
+        peer->renewal.is_guess = false;
         bus_dial_begin(&peer->renewal, way);
     }
 }
@@ -216,8 +238,15 @@ void bus_peer_on_greeted(struct bus_dial *dial, const struct bus_hello *hello)
     struct loop *loop = peer->bus->loop;
     struct log_fields fields = {0};
 
+    bus_last_seen_note(peer, dial->link);
+    if (dial->is_guess) {
+        dial->is_guess = false;
+        peer->known = (struct resolved){.count = 1, .addresses = {dial->address}};
+    }
     if (dial == &peer->renewal) {
         take_renewal(peer);
+    } else if (peer->renewal.is_guess) {
+        bus_dial_stop(&peer->renewal);
     }
     peer->ready = true;
     peer->hello = *hello;
@@ -242,11 +271,14 @@ void bus_peer_on_end(struct bus_dial *dial, const struct bus_dial_end *end)
     bool was_in_use = peer->ready && !is_renewal;
     uint32_t next = was_in_use ? BUS_WAY_NONE : bus_ways_after(&peer->bus->ways, dial->way, end->fault);
 
-    if (end->event != NULL && (end->fault == BUS_WAY_FAULT_TLS || (is_renewal && next == BUS_WAY_NONE))) {
+    if (end->event != NULL && !dial->is_guess &&
+        (end->fault == BUS_WAY_FAULT_TLS || (is_renewal && next == BUS_WAY_NONE))) {
         bus_peer_complain(peer, end->event, end->reason); /* also if there is a way without TLS */
     }
-    if (next != BUS_WAY_NONE && (!is_renewal || is_worth_it(peer, next))) {
+    if (next != BUS_WAY_NONE && (!is_renewal || dial->is_guess || is_worth_it(peer, next))) {
         bus_dial_begin(dial, next);
+    } else if (dial->is_guess && peer->dialled.link == NULL && !peer->retry_waits) {
+        wait_for_retry(peer); /* the lookup is still on its way */
     } else if (is_renewal) {
         try_better_way(peer); /* the settings may have changed meanwhile */
     } else {
@@ -263,6 +295,7 @@ static void connect_now(struct bus_peer *peer)
 
     peer->better_way = BUS_WAY_NONE;
     bus_dial_begin(&peer->dialled, way == BUS_WAY_NONE ? bus_ways_best(&peer->bus->ways) : way);
+    maybe_dial_last_seen(peer);
 }
 
 static void on_resolved(void *context, const struct resolved *resolved)
@@ -279,6 +312,7 @@ static void on_resolved(void *context, const struct resolved *resolved)
         if (peer->ready) {
             try_better_way(peer);
         } else if (first) {
+            stop_dialling(peer);
             connect_now(peer);
         }
     } else if (peer->known.count == 0 && !peer->ready) {
@@ -310,7 +344,9 @@ static void dial(struct bus_peer *peer)
         lose_for(peer, "no thread could be had to look its name up");
         return;
     }
-    if (!unknown) {
+    if (unknown) {
+        maybe_dial_last_seen(peer); /* the lookup may hang */
+    } else {
         connect_now(peer);
     }
 }
@@ -332,6 +368,7 @@ void bus_peer_start(struct bus_peer *peer)
     if (evtimer_assign(&peer->retry, peer->bus->loop->base, on_retry, peer) != 0) {
         abort();
     }
+    bus_last_seen_load(peer);
     start_dialling(peer);
 }
 
@@ -345,6 +382,7 @@ void bus_peer_move(struct bus_peer *peer, const struct replica_member *member)
         return;
     }
     stop_dialling(peer);
+    peer->last_seen[0] = peer->origin[0] = '\0';
     if (peer->ready) { /* a connection that stands leads to it: the next one goes there */
         peer->known = (struct resolved){0};
         return;

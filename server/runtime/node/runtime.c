@@ -384,6 +384,7 @@ static void open_doors(struct runtime *runtime)
     if (startup->bus_file >= 0) {
         const struct bus_options options = {
             .node_id = config->id,
+            .directory = config->data,
             .election_timeout_ms = (uint32_t)config->election_timeout_ms,
             .receive_snapshot = on_snapshot_arriving,
             .receive_context = runtime,

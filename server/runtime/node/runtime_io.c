@@ -82,8 +82,10 @@ static void io_send_snapshot(void *context, const struct snapshot_order *order)
 {
     const struct runtime *runtime = context;
     const struct bus_ways way = bus_hold_way(runtime->bus, order->peer);
+    struct snapshot_order located = *order;
 
-    streams_send(runtime->streams, order, &way);
+    bus_locate(runtime->bus, order->peer, &located.address); /* its name may be stale */
+    streams_send(runtime->streams, &located, &way);
 }
 
 static void io_start_backup(void *context, void *connection, const struct backup_order *order)

@@ -74,6 +74,17 @@ void resolver_resolve_now(const char *host, uint16_t port, bool numeric_only, st
     }
 }
 
+bool resolved_has(const struct resolved *resolved, const struct resolved_address *address)
+{
+    for (uint32_t i = 0; i < resolved->count; i++) {
+        if (resolved->addresses[i].size == address->size &&
+            memcmp(&resolved->addresses[i].address, &address->address, address->size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Drops a reference under the lock, and the whole thing with the last. */
 static void release_locked(struct resolver_shared *shared)
 {

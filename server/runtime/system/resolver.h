@@ -28,6 +28,8 @@ struct resolved {
     struct resolved_address addresses[RESOLVER_ADDRESSES_MAX];
 };
 
+bool resolved_has(const struct resolved *resolved, const struct resolved_address *address);
+
 struct resolver;
 struct resolver_lookup;
 

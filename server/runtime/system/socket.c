@@ -232,3 +232,13 @@ bool socket_is_from_here(int file)
 
     return address.ss_family == AF_INET && ntohl(ipv4->sin_addr.s_addr) >> 24 == IN_LOOPBACKNET;
 }
+
+void socket_format_peer_ip(int file, char to[SOCKET_IP_BYTES_MAX])
+{
+    char address[SOCKET_IP_BYTES_MAX + sizeof "[]:65535"];
+    socket_format_peer(file, address, sizeof address);
+    const char *colon = strrchr(address, ':');
+    const int bracket = address[0] == '[';
+    const int size = colon == NULL ? 0 : (int)(colon - address) - 2 * bracket;
+    (void)snprintf(to, SOCKET_IP_BYTES_MAX, "%.*s", size, address + bracket);
+}

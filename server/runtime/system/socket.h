@@ -30,6 +30,9 @@ void socket_prepare_member(int file, uint32_t user_timeout_ms);
 void socket_format_peer(int file, char *to, size_t to_bytes);
 void socket_format_local(int file, char *to, size_t to_bytes);
 uint16_t socket_local_port(int file);
+/* The other side's IP address alone, such as "192.0.2.1"; "" when unknown. */
+enum { SOCKET_IP_BYTES_MAX = 64 };
+void socket_format_peer_ip(int file, char to[SOCKET_IP_BYTES_MAX]);
 /* The other side has a loopback address, so it is on this machine. */
 bool socket_is_from_here(int file);
 
