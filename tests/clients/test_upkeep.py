@@ -49,10 +49,10 @@ def test_data_is_saved(client):
 
 @pytest.mark.skipif(shutil.which("redis-cli") is None, reason="redis-cli is not installed")
 def test_redis_cli_saves_and_is_told_what_to_use(node):
-    lines = "SET cli 1\nWAITAOF 1 2 0\nSAVE\nBGSAVE\nMEMORY PURGE\nREPLICAOF NO ONE\n"
+    lines = "SET cli 1\nWAITAOF 1 2 0\nSAVE\nBGSAVE\nMEMORY PURGE\nREPLICAOF NO ONE\nREPLICAOF other 6379\n"
     told = subprocess.run(["redis-cli", "-h", node.host, "-p", str(node.plain_port)], input=lines, capture_output=True,
                           text=True, timeout=30, check=True).stdout
-    assert told.startswith("OK\n1\n2\nOK\nBackground saving started\nOK\nERR unknown command 'REPLICAOF'") and "RAFT ADD" in told
+    assert told.startswith("OK\n1\n2\nOK\nBackground saving started\nOK\nOK\nERR kvd cannot be a replica") and "RAFT ADD" in told
 
 
 @pytest.mark.skipif(runs_under_sanitizer(), reason="the sanitizer has an allocator of its own")
@@ -192,13 +192,13 @@ def test_each_command_of_redis_is_there_or_says_what_to_use(both):
     """But for those of streams."""
     ours, theirs = both
     missing = {name.decode() for name in set(theirs.command("COMMAND", "LIST")) - set(ours.command("COMMAND", "LIST"))}
-    assert len(missing) > 30
+    assert len(missing) > 25
     for name in sorted(missing | {"JSON.GET", "ft.search", "sentinel|failover"}):
         if name.startswith("x"):
             continue
         words = name.split("|")
         told = ours.command(*words, "y" * 200)
-        is_subcommand = len(words) > 1 and words[0] != "module"
+        is_subcommand = len(words) > 1
         plain = theirs.command(*(("CLIENT", "?") if is_subcommand else ("?", *words[1:])), "y" * 200)
         plain = plain.replace("?", words[is_subcommand]).replace("CLIENT", words[0].upper())
         assert told.startswith(plain) and len(told) > len(plain) + 20 and told.endswith("."), name

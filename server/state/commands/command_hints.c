@@ -22,10 +22,8 @@ static const struct hint HINTS[] = {
     {"", "failover", OTHER_LEADER},
     {"", "lolwut", "Use INFO server to see the version."},
     {"", "migrate", "Use kvcli export for all keys, or DUMP, RESTORE and DEL for one."},
-    {"", "module", NO_MODULES "Use FUNCTION LOAD to add functions in Lua."},
     {"", "psync sync replconf",
      "kvd has no replicas of Redis. Use RAFT ADD for one more node, or kvcli export for a copy of the data."},
-    {"", "replicaof slaveof", "Use kvcli import to follow a Redis. " ADD_MEMBERS},
     {"", "shutdown",
      "Stop the node with SIGTERM, or with systemctl stop kvd. Every answered write is on disk."},
 
@@ -50,10 +48,11 @@ static const struct hint HINTS[] = {
     {"cluster", "count-failure-reports links", "Use RAFT STATUS to see which members are connected."},
     {"latency", "doctor graph", "Use LATENCY LATEST, LATENCY HISTORY and LATENCY HISTOGRAM."},
     {"memory", "doctor malloc-stats", "Use MEMORY STATS or INFO memory."},
+    {"module", "load loadex unload", NO_MODULES "Use FUNCTION LOAD to add functions in Lua."},
     {"sentinel", "failover simulate-failure", OTHER_LEADER},
     {"sentinel", "monitor remove reset", "A node watches its own cluster only. " ADD_MEMBERS},
     {"sentinel", "config set flushconfig", "Use CONFIG SET, or the file of settings."},
-    {"sentinel", "debug info-cache is-master-down-by-addr pending-scripts",
+    {"sentinel", "debug info-cache is-master-down-by-addr is-primary-down-by-addr pending-scripts",
      "Use RAFT STATUS to see how the members are."},
 };
 

@@ -12,8 +12,8 @@ static const char NAMES[] =
     "cluster|delslots cluster|delslotsrange cluster|failover cluster|flushslots cluster|forget "
     "cluster|links cluster|meet cluster|replicate cluster|reset cluster|saveconfig "
     "cluster|set-config-epoch cluster|setslot debug failover latency|doctor latency|graph lolwut "
-    "memory|doctor memory|malloc-stats migrate module module|help module|list module|load module|loadex "
-    "module|unload psync replconf replicaof shutdown slaveof sync ";
+    "memory|doctor memory|malloc-stats migrate module|load module|loadex "
+    "module|unload psync replconf shutdown sync ";
 
 static bool has(const struct argument *name, char end)
 {

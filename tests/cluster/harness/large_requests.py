@@ -116,7 +116,7 @@ PATTERNS = {
         |HMGET fat-hash f1 f1 f1 f1 f1 f1 f1 f1 f1;SET t:# x|SRANDMEMBER giant-set -9;SET t:# x
         |SORT_RO numbers LIMIT 0 3 GET big* GET big* GET big*;SET t:# x""",
     100000: """SET t:# x|SETNX t:# x|SETEX t:# 1000 x|PSETEX t:# 1000000 x|MSET k#0 x k#5 x|MSETNX t:# x|MSETEX 1 t:# x EX 1000
-        |INCR t:#|DECR t:#|INCRBY t:# 2|DECRBY t:# 2|INCRBYFLOAT t:# 1.5|SETRANGE t:# 2000 x|SETBIT t:# 30000 1
+        |INCR t:#|INCREX t:#|DECR t:#|INCRBY t:# 2|DECRBY t:# 2|INCRBYFLOAT t:# 1.5|SETRANGE t:# 2000 x|SETBIT t:# 30000 1
         |PFADD t:# x|PFADD t:1 #;COPY t:1 t:#|INCRBYFLOAT t:# 1e308|HINCRBYFLOAT t:# f 1e308
         |RPUSH t:1 #|HSET t:1 # x|APPEND t:1 x|PFADD t:1 #;PFMERGE t:# t:1|EXPIRE k#1 100000|RENAME k#2 t:#
         |HSET hash f#0 x|HSET t:# f x|HMSET hash f#1 x|HSETNX hash new# x|HDEL hash f#2|HINCRBY hash n# 1

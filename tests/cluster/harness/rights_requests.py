@@ -44,6 +44,8 @@ REQUESTS = """
     randomkey | readonly | readwrite | rename KEY KEY | renamenx KEY KEY | reset | restore KEY 0 a | role
     sentinel ckquorum mymaster | sentinel get-master-addr-by-name mymaster | sentinel help | sentinel master mymaster
     sentinel masters | sentinel myid | sentinel replicas mymaster | sentinel sentinels mymaster | sentinel slaves mymaster
+    sentinel get-primary-addr-by-name mymaster | sentinel primaries | sentinel primary mymaster
+    increx KEY | module help | module list | replicaof no one | slaveof no one
     scan 0 | script debug no | script exists a | script flush | script help | script kill | script load return~1 | select 0
     set KEY 1 | setbit KEY 1 1 | setex KEY 100 1 | setnx KEY 1 | setrange KEY 0 1 | slowlog get | slowlog help | slowlog len
     slowlog reset | strlen KEY | substr KEY 0 1 | swapdb 0 1

@@ -1,4 +1,4 @@
-/* commands_replication.c: ROLE, WAIT and WAITAOF, by which clients of Redis ask about its replicas. */
+/* commands_replication.c: ROLE, REPLICAOF, WAIT and WAITAOF: what clients of Redis say about replicas. */
 #include "command_local.h"
 #include "command_text.h"
 #include "node_rows.h"
@@ -66,6 +66,23 @@ void command_role(struct command_context *context)
         reply_master(context->reply, node);
     } else {
         reply_replica(context->reply, node, leader->host, leader->port, leader->connected);
+    }
+}
+
+/* It changes nothing. So it says OK only where ROLE says "master" already. */
+void command_replicaof(struct command_context *context)
+{
+    const struct node_view *node = context->local->node;
+    if (!node->is_plain) {
+        reply_error(context->reply, "ERR REPLICAOF not allowed in cluster mode.");
+    } else if (!command_word_is(&context->arguments[1], "no") ||
+               !command_word_is(&context->arguments[2], "one")) {
+        reply_error(context->reply, "ERR kvd cannot be a replica. Use kvcli import to follow a Redis, or "
+                                    "RAFT ADD for one more node.");
+    } else if (node->is_replica) {
+        reply_error(context->reply, "ERR The nodes elect their primary. Use RAFT TRANSFER to change it.");
+    } else {
+        reply_simple(context->reply, "OK");
     }
 }
 

@@ -1,4 +1,4 @@
-/* commands_server.c: MEMORY and TIME. */
+/* commands_server.c: MEMORY, MODULE and TIME. */
 #include "command_local.h"
 #include "command_text.h"
 #include "key_access.h"
@@ -85,3 +85,17 @@ void command_time(struct command_context *context)
     reply_unsigned_text(context->reply, now_us / 1000000);
     reply_unsigned_text(context->reply, now_us % 1000000);
 }
+
+/* ---- MODULE ---- */
+
+static void module_list(struct command_context *context)
+{
+    reply_array(context->reply, 0);
+}
+
+const struct command_subcommand COMMAND_MODULE_SUBCOMMANDS[] = {
+    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+    {"list", 2, COMMAND_ADMIN | COMMAND_NOSCRIPT, module_list, "Returns an empty list.", "",
+     "nondeterministic_output_order"},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+};

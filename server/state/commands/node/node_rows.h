@@ -86,6 +86,8 @@ CONTAINER_ROW(latency, 309, COMMAND_LATENCY_SUBCOMMANDS, COMMAND_LOCAL | COMMAND
 CONTAINER_ROW(memory, 310, COMMAND_MEMORY_SUBCOMMANDS, COMMAND_READ | COMMAND_LOOKS, KEYS(2, 2, 1, KEY_RO),
               .group = GROUP_SERVER, .since = "4.0.0",
               .summary = "About the memory of this node, and the room that keys take.")
+CONTAINER_ROW(module, 320, COMMAND_MODULE_SUBCOMMANDS, COMMAND_LOCAL, .group = GROUP_SERVER, .since = "4.0.0",
+              .summary = "Tells that kvd has no modules.")
 COMMAND_ROW(monitor, 314, command_monitor,
             COMMAND_SETS_CONNECTION | COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE |
                 COMMAND_ADMIN,
@@ -112,6 +114,11 @@ COMMAND_ROW(readwrite, 503, command_readwrite,
             COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST | COMMAND_CONNECTION, .arity = 1,
             .group = GROUP_CLUSTER, .since = "3.0.0", .complexity = "O(1)", .summary = "Undoes READONLY.",
             .syntax = "")
+COMMAND_ROW(replicaof, 321, command_replicaof,
+            COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_STALE |
+                COMMAND_NOT_WHILE_LOADING | COMMAND_ALLOW_MULTI,
+            .arity = 3, .group = GROUP_SERVER, .since = "5.0.0", .complexity = "O(1)",
+            .summary = "Confirms that this port is that of a primary.", .syntax = "NO ONE")
 COMMAND_ROW(reset, 408, command_reset,
             COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST | COMMAND_NO_AUTH |
                 COMMAND_CONNECTION,
@@ -131,6 +138,11 @@ COMMAND_ROW(save, 319, command_save,
 CONTAINER_ROW(sentinel, 330, COMMAND_SENTINEL_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_NOSCRIPT,
               .group = GROUP_SERVER, .since = "2.8.4",
               .summary = "Describes the cluster the way Redis Sentinel does.")
+COMMAND_ROW(slaveof, 322, command_replicaof,
+            COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_STALE |
+                COMMAND_NOT_WHILE_LOADING | COMMAND_ALLOW_MULTI,
+            .arity = 3, .group = GROUP_SERVER, .since = "1.0.0", .complexity = "O(1)",
+            .summary = "The same as REPLICAOF.", .syntax = "NO ONE")
 CONTAINER_ROW(slowlog, 311, COMMAND_SLOWLOG_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_NEEDS_VIEW,
               .group = GROUP_SERVER, .since = "2.2.12", .summary = "About commands that took long.")
 COMMAND_ROW(time, 307, command_time, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST,

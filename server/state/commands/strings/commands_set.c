@@ -5,6 +5,7 @@
  * An absolute one is kept as it was given, for it goes by the wall clock.
  */
 #include "command_text.h"
+#include "expiry_option.h"
 #include "key_access.h"
 #include "number_parse.h"
 #include "open_string.h"
@@ -12,9 +13,6 @@
 #include "value_condition.h"
 
 #include <assert.h>
-#include <stdio.h>
-
-enum expiry_kind { EXPIRY_NONE, EXPIRY_EX, EXPIRY_PX, EXPIRY_EXAT, EXPIRY_PXAT };
 
 enum set_form { FORM_SET, FORM_GETEX, FORM_MSETEX };
 
@@ -24,21 +22,6 @@ struct set_options {
     enum expiry_kind expiry;
     const struct argument *expiry_number;
 };
-
-static bool is_expiry_word(const struct argument *word, enum expiry_kind *kind)
-{
-    static const struct {
-        const char *word;
-        enum expiry_kind kind;
-    } WORDS[] = {{"ex", EXPIRY_EX}, {"px", EXPIRY_PX}, {"exat", EXPIRY_EXAT}, {"pxat", EXPIRY_PXAT}};
-    for (size_t i = 0; i < sizeof WORDS / sizeof WORDS[0]; i++) {
-        if (command_word_is(word, WORDS[i].word)) {
-            *kind = WORDS[i].kind;
-            return true;
-        }
-    }
-    return false;
-}
 
 /* NX, XX, IFEQ and its like: one of them at most. False: `word` is none, or another one was there. */
 static bool set_take_condition(const struct argument *word, const struct argument *next, bool has_operands,
@@ -68,7 +51,7 @@ static bool set_parse_options(const struct argument *arguments, uint32_t count, 
         const struct argument *word = &arguments[i], *next = i + 1 < count ? word + 1 : NULL;
         enum expiry_kind kind;
         bool no_expiry = options->expiry == EXPIRY_NONE, takes_next = false;
-        if (is_expiry_word(word, &kind) && next != NULL && !options->keep_ttl && !options->persist &&
+        if (expiry_option_is(word, &kind) && next != NULL && !options->keep_ttl && !options->persist &&
             (no_expiry || options->expiry == kind)) {
             options->expiry = kind;
             options->expiry_number = next;
@@ -88,39 +71,6 @@ static bool set_parse_options(const struct argument *arguments, uint32_t count, 
     return true;
 }
 
-/* When the key expires. NULL, or the error; before the log, with base_ms 0, it finds all but overflow by the
- * time. */
-static const char *set_parse_expiry(const struct command *command, enum expiry_kind kind,
-                                    const struct argument *word, uint64_t base_ms, uint64_t *expiry_ms,
-                                    char buffer[COMMAND_ERROR_BYTES_MAX])
-{
-    int64_t number;
-    if (!number_parse_int64(word->bytes, word->size, &number)) {
-        return ERROR_NOT_AN_INTEGER;
-    }
-    bool is_seconds = kind == EXPIRY_EX || kind == EXPIRY_EXAT;
-    bool is_relative = kind == EXPIRY_EX || kind == EXPIRY_PX;
-    bool fits = number > 0 && !(is_seconds && number > INT64_MAX / 1000);
-    if (fits) {
-        *expiry_ms = (uint64_t)(is_seconds ? number * 1000 : number);
-        if (is_relative) {
-            fits = base_ms <= INT64_MAX && *expiry_ms <= INT64_MAX - base_ms;
-            *expiry_ms += base_ms;
-        }
-    }
-    if (fits) {
-        return NULL;
-    }
-    snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR invalid expire time in '%s' command", command->name);
-    return buffer;
-}
-
-static uint64_t expiry_of_kind(const struct command_context *context, enum expiry_kind kind,
-                               uint64_t expiry_ms)
-{
-    return kind == EXPIRY_EXAT || kind == EXPIRY_PXAT ? key_expiry_at(context, expiry_ms) : expiry_ms;
-}
-
 /* Options from `first` on. */
 static const char *set_parse(const struct command *command, const struct argument *arguments, uint32_t count,
                              uint32_t first, enum set_form form, uint64_t base_ms,
@@ -135,7 +85,7 @@ static const char *set_parse(const struct command *command, const struct argumen
     if (error != NULL || options->expiry == EXPIRY_NONE) {
         return error;
     }
-    return set_parse_expiry(command, options->expiry, options->expiry_number, base_ms, expiry_ms, buffer);
+    return expiry_option_read(command, options->expiry, options->expiry_number, base_ms, expiry_ms, buffer);
 }
 
 /* `is_new_expiry`: the command names one, and does not keep the key's. */
@@ -178,7 +128,7 @@ void command_set(struct command_context *context)
             reply_error(context->reply, error);
             return;
         }
-        expiry_ms = expiry_of_kind(context, options.expiry, expiry_ms);
+        expiry_ms = expiry_option_to_store(context, options.expiry, expiry_ms);
     }
     bool found = false, holds = true;
     const bool looks_at_value = options.get || options.condition.kind != VALUE_CONDITION_NONE;
@@ -225,15 +175,15 @@ const char *command_check_setex(const struct command *command, const struct argu
     assert(count == 4);
     uint64_t expiry_ms;
     enum expiry_kind kind = command->run == command_psetex ? EXPIRY_PX : EXPIRY_EX;
-    return set_parse_expiry(command, kind, &arguments[2], 0, &expiry_ms, buffer);
+    return expiry_option_read(command, kind, &arguments[2], 0, &expiry_ms, buffer);
 }
 
 static void setex_run(struct command_context *context, enum expiry_kind kind)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
     uint64_t expiry_ms;
-    const char *error = set_parse_expiry(context->command, kind, &context->arguments[2], context->log_time_ms,
-                                         &expiry_ms, buffer);
+    const char *error = expiry_option_read(context->command, kind, &context->arguments[2],
+                                           context->log_time_ms, &expiry_ms, buffer);
     if (error != NULL) {
         reply_error(context->reply, error);
         return;
@@ -279,13 +229,13 @@ void command_getex(struct command_context *context)
     uint64_t expiry_ms = 0;
     if (options.expiry != EXPIRY_NONE) {
         char buffer[COMMAND_ERROR_BYTES_MAX];
-        const char *error = set_parse_expiry(context->command, options.expiry, options.expiry_number,
-                                             context->log_time_ms, &expiry_ms, buffer);
+        const char *error = expiry_option_read(context->command, options.expiry, options.expiry_number,
+                                               context->log_time_ms, &expiry_ms, buffer);
         if (error != NULL) {
             reply_error(context->reply, error);
             return;
         }
-        expiry_ms = expiry_of_kind(context, options.expiry, expiry_ms);
+        expiry_ms = expiry_option_to_store(context, options.expiry, expiry_ms);
     }
     (void)string_reply(context, &value);
     if (options.expiry != EXPIRY_NONE || (options.persist && value.expiry_ms != 0)) {
@@ -342,7 +292,7 @@ void command_msetex(struct command_context *context)
             return;
         }
     }
-    expiry_ms = expiry_of_kind(context, options.expiry, expiry_ms);
+    expiry_ms = expiry_option_to_store(context, options.expiry, expiry_ms);
     for (uint32_t i = 2; i < options_at; i += 2) {
         const bool keeps = options.keep_ttl && key_find(context, &arguments[i], &value);
         store(context, &arguments[i], &arguments[i + 1], keeps ? value.expiry_ms : expiry_ms,

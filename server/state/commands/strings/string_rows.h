@@ -14,6 +14,7 @@ COMMAND_CHECK(command_check_setex);
 COMMAND_CHECK(command_check_getex);
 COMMAND_CHECK(command_check_incrbyfloat);
 COMMAND_CHECK(command_check_incrby);
+COMMAND_CHECK(command_check_increx);
 COMMAND_CHECK(command_check_decrby);
 COMMAND_CHECK(command_check_setbit);
 uint64_t command_setbit_bytes(const struct argument *arguments, uint32_t count);
@@ -111,6 +112,13 @@ COMMAND_ROW(incrbyfloat, 121, command_incrbyfloat,
             .group = GROUP_STRING, .since = "2.6.0", .complexity = "O(1)",
             .summary = "Adds a number to another one, either with or without decimals.",
             .syntax = "key increment")
+COMMAND_ROW(increx, 127, command_increx, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = -2,
+            ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_increx,
+            .rules = COMMAND_RULES_VERSION_OF_INCREX, .group = GROUP_STRING, .since = "8.8.0",
+            .complexity = "O(1)", .summary = "Adds to a number within bounds, and sets its expiry.",
+            .syntax = "key [NX | XX] [BYINT increment | BYFLOAT float] [LBOUND lowerbound] [UBOUND "
+                      "upperbound] [SATURATE] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
+                      "unix-time-milliseconds | PERSIST] [ENX]")
 COMMAND_ROW(lcs, 122, command_lcs, COMMAND_READ, .arity = -3, KEYS(1, 2, 1, KEY_RO | KEY_ACCESS),
             .group = GROUP_STRING, .since = "7.0.0",
             .complexity = "O(N * M) where N and M are the sizes of the values",
