@@ -38,13 +38,16 @@ static int fail(struct log_source *source, const struct endpoint *node, int exit
     return exit_code;
 }
 
+/* TLS may fail for a while: renewed certificates reach the nodes and this program at different times. */
 static int fail_connection(struct log_source *source, const struct endpoint *node,
                            enum node_connection_result result)
 {
+    enum { RENEWAL_MS = 5 * 60 * 1000 };
+    const bool may_pass = source->answered_ms != 0 && deadline_clock_ms() < source->answered_ms + RENEWAL_MS;
     return fail(source, node,
-                result == NODE_CONNECTION_CANCELLED ? EXIT_CODE_INTERRUPTED
-                : result == NODE_CONNECTION_DENIED  ? EXIT_CODE_DENIED
-                                                    : EXIT_CODE_NOT_EXECUTED,
+                result == NODE_CONNECTION_CANCELLED             ? EXIT_CODE_INTERRUPTED
+                : result == NODE_CONNECTION_DENIED && !may_pass ? EXIT_CODE_DENIED
+                                                                : EXIT_CODE_NOT_EXECUTED,
                 source->connection.error);
 }
 

@@ -10,6 +10,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,7 +20,10 @@
 enum { RECORD_ALERT = 21, RECORD_HANDSHAKE = 22 }; /* the first byte of what a TLS server sends first */
 
 struct node_tls_context {
+    pthread_mutex_t mutex; /* of the next two */
     SSL_CTX *openssl;
+    uint64_t stamp;                    /* of the files that it was made of */
+    struct node_tls_settings settings; /* without the password */
     BIO_METHOD *socket;
     char *server_name;                     /* NULL: the host's */
     bool has_certificate, has_authorities; /* that were given */
@@ -119,30 +123,68 @@ static int on_certificate_wanted(SSL *openssl, void *context)
     return 1; /* go on, with the one that there is, or without */
 }
 
+static SSL_CTX *make_openssl(const struct node_tls_settings *settings, char error[TLS_PROBLEM_BYTES_MAX])
+{
+    ERR_clear_error();
+    SSL_CTX *openssl = SSL_CTX_new(TLS_client_method());
+    if (openssl == NULL) {
+        (void)tls_problem_say(error, "TLS cannot be used: %s", tls_problem_of_call());
+        return NULL;
+    }
+    (void)SSL_CTX_set_min_proto_version(openssl, TLS1_2_VERSION);
+    /* Replies say themselves where they end. Without renegotiation writing never waits for input. */
+    SSL_CTX_set_options(openssl, SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_NO_RENEGOTIATION);
+    SSL_CTX_set_mode(openssl, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+    SSL_CTX_set_verify(openssl, settings->trusts_everybody ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, NULL);
+    SSL_CTX_set_cert_cb(openssl, on_certificate_wanted, NULL);
+    if (!context_load_authorities(openssl, settings, error) ||
+        !context_load_certificate(openssl, settings, error)) {
+        SSL_CTX_free(openssl);
+        return NULL;
+    }
+    return openssl;
+}
+
+static uint64_t stamp_files(const struct node_tls_settings *settings)
+{
+    const char *const paths[] = {settings->ca_file, settings->ca_directory, settings->certificate_file,
+                                 settings->key_file};
+    return tls_files_stamp(paths, sizeof paths / sizeof *paths);
+}
+
+/* An archive outlives its certificates. While the new files are of no use, the old ones stay. */
+static SSL *open_with_newest_files(struct node_tls_context *context)
+{
+    char error[TLS_PROBLEM_BYTES_MAX];
+    (void)pthread_mutex_lock(&context->mutex);
+    const uint64_t stamp = stamp_files(&context->settings);
+    SSL_CTX *renewed = stamp == context->stamp ? NULL : make_openssl(&context->settings, error);
+    if (renewed != NULL) {
+        SSL_CTX_free(context->openssl);
+        context->openssl = renewed;
+        context->stamp = stamp;
+    }
+    SSL *session = SSL_new(context->openssl);
+    (void)pthread_mutex_unlock(&context->mutex);
+    return session;
+}
+
 struct node_tls_context *node_tls_context_create(const struct node_tls_settings *settings,
                                                  char error[TLS_PROBLEM_BYTES_MAX])
 {
     struct node_tls_context *context = allocate_zeroed(1, sizeof *context);
-    ERR_clear_error();
-    context->openssl = SSL_CTX_new(TLS_client_method());
     context->socket = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket");
-    if (context->openssl == NULL || context->socket == NULL) {
-        (void)tls_problem_say(error, "TLS cannot be used: %s", tls_problem_of_call());
-        node_tls_context_destroy(context);
-        return NULL;
+    if (context->socket == NULL || pthread_mutex_init(&context->mutex, NULL) != 0) {
+        abort(); /* out of memory */
     }
     (void)BIO_meth_set_read(context->socket, socket_read);
     (void)BIO_meth_set_write(context->socket, socket_write);
     (void)BIO_meth_set_ctrl(context->socket, socket_control);
-    (void)SSL_CTX_set_min_proto_version(context->openssl, TLS1_2_VERSION);
-    /* Replies say themselves where they end. Without renegotiation writing never waits for input. */
-    SSL_CTX_set_options(context->openssl, SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_NO_RENEGOTIATION);
-    SSL_CTX_set_mode(context->openssl, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-    SSL_CTX_set_verify(context->openssl, settings->trusts_everybody ? SSL_VERIFY_NONE : SSL_VERIFY_PEER,
-                       NULL);
-    SSL_CTX_set_cert_cb(context->openssl, on_certificate_wanted, NULL);
-    if (!context_load_authorities(context->openssl, settings, error) ||
-        !context_load_certificate(context->openssl, settings, error)) {
+    context->settings = *settings;
+    context->settings.key_password = NULL;
+    context->stamp = stamp_files(settings);
+    context->openssl = make_openssl(settings, error);
+    if (context->openssl == NULL) {
         node_tls_context_destroy(context);
         return NULL;
     }
@@ -159,6 +201,7 @@ void node_tls_context_destroy(struct node_tls_context *context)
 {
     if (context != NULL) {
         SSL_CTX_free(context->openssl);
+        (void)pthread_mutex_destroy(&context->mutex);
         BIO_meth_free(context->socket);
         free(context->server_name);
         free(context);
@@ -173,7 +216,7 @@ struct node_tls *node_tls_begin(struct node_tls_context *context, int fd, const 
     const char *name = context->server_name != NULL ? context->server_name : host;
     *tls = (struct node_tls){.context = context, .fd = fd, .first_byte = -1};
     tls->name = allocate_copy(name, strlen(name));
-    tls->openssl = SSL_new(context->openssl);
+    tls->openssl = open_with_newest_files(context);
     BIO *bio = BIO_new(context->socket);
     if (tls->openssl == NULL || bio == NULL) {
         abort(); /* out of memory */

@@ -26,7 +26,8 @@ struct node_tls_settings {
 
 struct node_tls_context;
 
-/* NULL: `error` names the file that is of no use, and why. */
+/* NULL: `error` names the file that is of no use, and why. The paths must outlive the context: a new
+ * connection reads the files again if they have changed. */
 struct node_tls_context *node_tls_context_create(const struct node_tls_settings *settings,
                                                  char error[TLS_PROBLEM_BYTES_MAX]);
 void node_tls_context_destroy(struct node_tls_context *context); /* NULL is fine */

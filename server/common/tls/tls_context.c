@@ -19,6 +19,7 @@ struct tls_context {
     bool dials_with_another; /* certificate */
     bool has_authorities;
     enum tls_clients clients;
+    enum tls_user_field user_field;
 };
 
 /* ---- what is allowed --------------------------------------------------------------------------- */
@@ -148,6 +149,7 @@ struct tls_context *tls_context_create(const struct tls_options *options, char p
     struct tls_context *context = allocate_zeroed(1, sizeof *context);
     atomic_init(&context->references, 1);
     context->clients = options->clients;
+    context->user_field = options->user_field;
     context->has_authorities = options->ca_cert_file[0] != '\0' || options->ca_cert_dir[0] != '\0';
     context->dials_with_another = options->client_cert_file[0] != '\0';
     if (is_complete(options, problem)) {
@@ -162,6 +164,11 @@ struct tls_context *tls_context_create(const struct tls_options *options, char p
         return NULL;
     }
     return context;
+}
+
+enum tls_user_field tls_context_user_field(const struct tls_context *context)
+{
+    return context->user_field;
 }
 
 struct tls_context *tls_context_ref(struct tls_context *context)

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 enum tls_clients { TLS_CLIENTS_NEED_NONE, TLS_CLIENTS_MAY_SHOW, TLS_CLIENTS_MUST_SHOW }; /* a certificate */
+enum tls_user_field { TLS_USER_OFF, TLS_USER_CN, TLS_USER_URI }; /* where a certificate names a user */
 
 /* Texts are borrowed; "" is not set. */
 struct tls_options {
@@ -23,6 +24,7 @@ struct tls_options {
     const char *ciphers;      /* of TLS 1.2 */
     const char *ciphersuites; /* of TLS 1.3 */
     enum tls_clients clients;
+    enum tls_user_field user_field;
     bool prefers_server_ciphers;
     bool resumes_sessions;
     bool only_dials;                  /* it needs no certificate of its own */
@@ -52,6 +54,7 @@ bool tls_context_knows_peer(struct tls_context *context, enum tls_role role, con
 /* For tls_check.c: an SSL_CTX of OpenSSL, with the name of the setting that its certificate is from. */
 struct ssl_ctx_st *tls_context_side(const struct tls_context *context, enum tls_role role,
                                     const char **certificate_setting);
+enum tls_user_field tls_context_user_field(const struct tls_context *context);
 /* Somebody's signature counts. */
 bool tls_context_has_authorities(const struct tls_context *context);
 /* As the common name of its subject, or as a DNS name. No wildcards. */

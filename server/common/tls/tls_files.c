@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 enum {
     FILE_BYTES_MAX = 16 << 20,
@@ -445,4 +446,22 @@ STACK_OF(X509_NAME) * tls_files_name_authorities(X509_STORE *store, const char *
     }
     sk_X509_pop_free(all, X509_free);
     return names;
+}
+
+uint64_t tls_files_stamp(const char *const *paths, size_t count)
+{
+    const uint64_t prime = 0x100000001b3;
+    uint64_t stamp = 0;
+    for (size_t i = 0; i < count; i++) {
+        struct stat status = {0};
+        if (paths[i] != NULL && stat(paths[i], &status) == 0 && S_ISFIFO(status.st_mode)) {
+            return 0; /* it cannot be read again */
+        }
+        const uint64_t parts[] = {(uint64_t)status.st_ino, (uint64_t)status.st_size,
+                                  (uint64_t)status.st_ctim.tv_sec, (uint64_t)status.st_ctim.tv_nsec};
+        for (size_t k = 0; k < sizeof parts / sizeof *parts; k++) {
+            stamp = (stamp ^ parts[k]) * prime + 1;
+        }
+    }
+    return stamp;
 }

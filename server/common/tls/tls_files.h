@@ -11,6 +11,8 @@
 
 #include <openssl/types.h>
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 /* A file, and the setting or flag that names it. */
 struct tls_file {
@@ -45,6 +47,9 @@ bool tls_files_load_directory(X509_STORE *store, const struct tls_file *director
 /* For SSL_CTX_set_client_CA_list(): the names of the authorities in the store, and in the directory ("":
  * none), by which clients choose among their certificates. None if they are too many for one message. */
 STACK_OF(X509_NAME) * tls_files_name_authorities(X509_STORE *store, const char *directory);
+
+/* A number that changes when one of these files or directories does. A path may be NULL or "". */
+uint64_t tls_files_stamp(const char *const *paths, size_t count);
 
 /* The key can be read with a password only. */
 bool tls_files_key_is_encrypted(const char *path);

@@ -32,6 +32,7 @@ struct tls_session {
     SSL *ssl;                    /* from then on */
     int file;
     enum tls_role role;
+    enum tls_user_field user_field;
     int hello_bytes;      /* which the socket was told to wait for; 0: none */
     bool is_open;         /* the handshake is over */
     bool has_ended;       /* the other side sends no more */
@@ -330,6 +331,7 @@ struct transport transport_encrypted(int file, struct tls_context *context, enum
 {
     struct tls_session *session = allocate_zeroed(1, sizeof *session);
     session->context = tls_context_ref(context);
+    session->user_field = tls_context_user_field(context);
     session->file = file;
     session->role = role;
     return (struct transport){.file = file, .tls = session};
@@ -394,6 +396,14 @@ bool transport_peer_is_host(const struct transport *transport, const char *host)
     X509 *certificate = SSL_get0_peer_certificate(transport->tls->ssl);
     return certificate != NULL && (X509_check_ip_asc(certificate, host, 0) == 1 ||
                                    X509_check_host(certificate, host, 0, 0, NULL) == 1);
+}
+
+void transport_peer_users(const struct transport *transport, char to[TLS_USERS_BYTES_MAX])
+{
+    const SSL *ssl = transport->tls->ssl;
+    const X509 *certificate = SSL_get0_peer_certificate(ssl);
+    const bool is_trusted = certificate != NULL && SSL_get_verify_result(ssl) == X509_V_OK;
+    tls_users_write(certificate, is_trusted ? transport->tls->user_field : TLS_USER_OFF, to);
 }
 
 bool transport_peer_is_known(const struct transport *transport, struct tls_context *context)

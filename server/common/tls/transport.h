@@ -14,6 +14,7 @@
 #define TRANSPORT_H
 
 #include "tls_context.h"
+#include "tls_users.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -70,6 +71,8 @@ bool transport_met_plain_text(const struct transport *transport);
 bool transport_peer_has_name(const struct transport *transport, const char *name);
 /* The same as a client checks it: a host name, which may match a wildcard, or an address. */
 bool transport_peer_is_host(const struct transport *transport, const char *host);
+/* Of a client, after the handshake: see tls_users_write(). "": it has shown no certificate. */
+void transport_peer_users(const struct transport *transport, char to[TLS_USERS_BYTES_MAX]);
 /* Whether this context would take that certificate today, but for its dates. */
 bool transport_peer_is_known(const struct transport *transport, struct tls_context *context);
 /* A secret that the two ends of this connection have in common, and nobody else. */

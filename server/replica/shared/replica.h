@@ -124,6 +124,9 @@ void replica_on_disk_job_done(struct replica *replica, struct disk_job *job); /*
 /* `info` is copied (id, addresses, listener). `connection` is passed to client_ready. */
 struct replica_client *replica_client_open(struct replica *replica, const struct client_info *info,
                                            void *connection);
+/* Before its first request: its certificate names these users, each with a blank behind it. It becomes the
+ * first one that exists and is on. */
+void replica_client_certify(struct replica *replica, struct replica_client *client, const char *users);
 /* The connection is gone, and nothing more is called for it. Its commands that are in flight go on. */
 void replica_client_close(struct replica *replica, struct replica_client *client);
 /* Takes one request; arguments_count >= 1, and the bytes are copied. Replies come in the order of the

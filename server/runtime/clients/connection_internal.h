@@ -112,6 +112,6 @@ void connections_deinit_opening(struct connections *connections);
 /* If all places are taken, one that is opening leaves. */
 void connections_make_room(struct connections *connections);
 /* The event on_open. */
-void connection_on_open(void *connection, const char *problem);
+void connection_on_open(void *connection, const char *problem, const char *users);
 
 #endif

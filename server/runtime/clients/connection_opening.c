@@ -103,7 +103,7 @@ void connections_open_encrypted(struct connections *connections, int file, uint3
     }
 }
 
-void connection_on_open(void *context, const char *problem)
+void connection_on_open(void *context, const char *problem, const char *users)
 {
     struct connection *connection = context;
     if (connection->opening == NULL) {
@@ -117,4 +117,7 @@ void connection_on_open(void *context, const char *problem)
     free(connection->opening);
     connection->opening = NULL;
     connections_begin_client(connection, opening.file, opening.listener, opening.denial);
+    if (users[0] != '\0' && connection->client != NULL) {
+        replica_client_certify(connection->owner->loop->replica, connection->client, users);
+    }
 }

@@ -36,8 +36,8 @@ enum io_end {
 /* What a socket tells. `owner` is the one of io_socket_open(). */
 struct io_events {
     /* Only with TLS, and the first event then: the handshake is over. With a problem, a constant text, the
-     * socket does nothing any more, and is to be ended. */
-    void (*on_open)(void *owner, const char *problem);
+     * socket does nothing any more, and is to be ended. `users`: see transport_peer_users(). */
+    void (*on_open)(void *owner, const char *problem, const char *users);
     void (*on_bytes)(void *owner, const uint8_t *bytes, size_t size);
     /* So many of the bytes that the socket kept have left; it takes more. */
     void (*on_written)(void *owner, size_t size);

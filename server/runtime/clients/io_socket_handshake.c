@@ -59,7 +59,7 @@ void io_handshake_fail(struct io_socket *socket, const char *problem)
     io_socket_set_reading(socket, false);
     io_socket_set_full(socket, false);
     socket->is_opening = false;
-    socket->port->events.on_open(socket->owner, problem);
+    socket->port->events.on_open(socket->owner, problem, "");
 }
 
 void io_handshake_go_on(struct io_socket *socket)
@@ -99,6 +99,7 @@ static void answer_plain_client(const struct io_socket *socket)
 
 static void shake_hands(struct io_socket *socket)
 {
+    char users[TLS_USERS_BYTES_MAX];
     const enum transport_state state = transport_handshake(&socket->transport);
     switch (state) {
     case TRANSPORT_AWAITS_INPUT:
@@ -114,7 +115,8 @@ static void shake_hands(struct io_socket *socket)
     case TRANSPORT_READY:
         socket->is_opening = false;
         io_socket_set_reading(socket, true);
-        socket->port->events.on_open(socket->owner, NULL);
+        transport_peer_users(&socket->transport, users);
+        socket->port->events.on_open(socket->owner, NULL, users);
         return;
     }
 }

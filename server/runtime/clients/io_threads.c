@@ -67,10 +67,10 @@ static struct io_threads *begin_turn(const struct io_client *client)
     return io;
 }
 
-static void on_own_open(void *owner, const char *problem)
+static void on_own_open(void *owner, const char *problem, const char *users)
 {
     const struct io_client *client = owner;
-    begin_turn(client)->events.on_open(client->owner, problem);
+    begin_turn(client)->events.on_open(client->owner, problem, users);
 }
 
 static void on_own_bytes(void *owner, const uint8_t *bytes, size_t size)
@@ -109,9 +109,13 @@ static void tell(struct io_client *client, enum event_kind kind, const uint8_t *
     io_queue_add(&client->thread->events, &record, bytes);
 }
 
-static void on_open(void *owner, const char *problem)
+static void on_open(void *owner, const char *problem, const char *users)
 {
-    tell(owner, EVENT_OPEN, (const uint8_t *)&problem, sizeof problem);
+    uint8_t bytes[sizeof problem + TLS_USERS_BYTES_MAX];
+    const size_t size = strlen(users) + 1;
+    memcpy(bytes, &problem, sizeof problem);
+    memcpy(bytes + sizeof problem, users, size);
+    tell(owner, EVENT_OPEN, bytes, sizeof problem + size);
 }
 
 static void on_bytes(void *owner, const uint8_t *bytes, size_t size)
@@ -227,7 +231,7 @@ static void take_event(struct io_threads *io, const struct io_record *event, con
     switch ((enum event_kind)event->kind) {
     case EVENT_OPEN:
         memcpy(&problem, bytes, sizeof problem);
-        io->events.on_open(client->owner, problem);
+        io->events.on_open(client->owner, problem, (const char *)bytes + sizeof problem);
         return;
     case EVENT_BYTES:
         io->events.on_bytes(client->owner, bytes, event->size);

@@ -122,6 +122,9 @@ static bool arm_timer(struct runtime *runtime)
 {
     uint64_t deadline_ms = replica_deadline_ms(runtime->loop.replica);
 
+    if (runtime->tls != NULL && runtime->tls_files.look_ms < deadline_ms) {
+        deadline_ms = runtime->tls_files.look_ms;
+    }
     if (deadline_ms == UINT64_MAX) {
         (void)event_del(&runtime->timer);
         return true;
@@ -174,6 +177,7 @@ static void turn(struct runtime *runtime)
     runtime_follow_plain_clients(runtime);
     runtime_stay_open_to_administrator(runtime);
     runtime_watch_memory(runtime);
+    runtime_watch_tls(runtime);
     if (runtime->bus != NULL) {
         bus_flush(runtime->bus);
     }

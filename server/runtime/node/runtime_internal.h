@@ -49,6 +49,11 @@ struct runtime {
     struct streams *streams;
     struct tls_context *tls; /* in force; NULL: nothing speaks TLS */
     struct tls_time tls_time;
+    struct {
+        uint64_t read_stamp, seen_stamp; /* when they were last read, and at the last look */
+        uint64_t look_ms;                /* the next one */
+        uint64_t retry_ms;               /* UINT64_MAX: the last reading was a success */
+    } tls_files;
     struct connections connections;
     struct listener listeners[CONFIG_LISTENERS_MAX + 1]; /* the last one is the administrator's */
     uint64_t administrator_looked_ms;                    /* for the socket's place on the disk */
@@ -117,6 +122,8 @@ void runtime_stay_open_to_administrator(struct runtime *runtime);
 /* Certificates and keys, as they are on disk now. False: the old ones stay in force. */
 bool runtime_read_tls(struct runtime *runtime, char *problem, size_t problem_bytes);
 void runtime_reload_tls(struct runtime *runtime);
+/* Each turn. Reads them again when their files have changed. */
+void runtime_watch_tls(struct runtime *runtime);
 /* All that SIGHUP is for. */
 void runtime_reload(struct runtime *runtime);
 

@@ -5,9 +5,13 @@
 
 #include <stdio.h>
 
+enum { TLS_LOOK_MS = 2000, TLS_RETRY_MS = 60 * 1000 };
+
 static bool read_tls(struct runtime *runtime, bool must_be_accepted, char *problem, size_t problem_bytes)
 {
     char reason[TLS_PROBLEM_BYTES_MAX] = "";
+    runtime->tls_files.read_stamp = config_stamp_tls(runtime->config);
+    runtime->tls_files.retry_ms = UINT64_MAX;
     struct tls_context *tls =
         config_uses_tls(runtime->config) ? config_make_tls(runtime->config, reason) : NULL;
 
@@ -15,6 +19,7 @@ static bool read_tls(struct runtime *runtime, bool must_be_accepted, char *probl
         (void)config_check_certificates(runtime->config, tls, reason);
     }
     if (reason[0] != '\0') {
+        runtime->tls_files.retry_ms = runtime->loop.now_ms + TLS_RETRY_MS; /* it may not be valid yet */
         tls_context_unref(tls);
         (void)snprintf(problem, problem_bytes, "%s", reason);
         return false;
@@ -125,6 +130,23 @@ static void reload(struct runtime *runtime, const struct part *part)
 void runtime_reload_tls(struct runtime *runtime)
 {
     reload(runtime, &parts[CERTIFICATES]);
+}
+
+/* A certificate and its key are written one after the other. So they are read when two looks agree. */
+void runtime_watch_tls(struct runtime *runtime)
+{
+    const uint64_t now_ms = runtime->loop.now_ms;
+    if (runtime->tls == NULL || now_ms < runtime->tls_files.look_ms) {
+        return;
+    }
+    const uint64_t stamp = config_stamp_tls(runtime->config);
+    if (stamp == runtime->tls_files.seen_stamp &&
+        (stamp != runtime->tls_files.read_stamp || now_ms >= runtime->tls_files.retry_ms)) {
+        runtime_reload_tls(runtime);
+        runtime_put_in_force(runtime);
+    }
+    runtime->tls_files.seen_stamp = stamp;
+    runtime->tls_files.look_ms = now_ms + TLS_LOOK_MS;
 }
 
 void runtime_reload(struct runtime *runtime)

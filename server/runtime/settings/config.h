@@ -85,8 +85,9 @@ struct config {
     char *tls_client_cert_file, *tls_client_key_file, *tls_client_key_file_pass;
     char *tls_ca_cert_file, *tls_ca_cert_dir;
     char *tls_protocols, *tls_ciphers, *tls_ciphersuites;
-    uint64_t tls_auth_clients; /* enum tls_clients */
-    uint64_t tls_replication;  /* enum config_tls */
+    uint64_t tls_auth_clients;      /* enum tls_clients */
+    uint64_t tls_auth_clients_user; /* enum tls_user_field */
+    uint64_t tls_replication;       /* enum config_tls */
     char *tls_member_name;
     uint64_t tls_prefer_server_ciphers, tls_session_caching;
     uint64_t tls_sessions_max, tls_session_s;

@@ -28,7 +28,6 @@ static const struct replaced {
     {"tls-cluster", "no", "tls-replication yes encrypts all connections between the members"},
     {"tls-dh-params-file", NULL,
      "kvd reads no DH parameters. tls-ciphers and tls-ciphersuites choose the ciphers"},
-    {"tls-auth-clients-user", "off", "A certificate names no user here: clients log in with AUTH"},
     {"bind-source-addr|socket-mark-id", "|0",
      "The system's routes choose how kvd reaches other members. bus-listen is where they reach it"},
     {"unixsocket|unixsocketperm|unixsocketgroup", NULL,

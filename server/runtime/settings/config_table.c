@@ -26,6 +26,8 @@ static const char *const id_words[] = {"auto", NULL}; /* for 0 */
 static const char *const outage_choices[] = {"error", "close", NULL};
 const char *const yes_choices[] = {"no", "yes", NULL};
 static const char *const tls_replication_choices[] = {"no", "optional", "yes", NULL};
+static const char *const tls_user_choices[] = {
+    [TLS_USER_OFF] = "off", [TLS_USER_CN] = "CN", [TLS_USER_URI] = "URI", NULL};
 const char *const tls_auth_clients_choices[] = {"no", "optional", "yes", NULL};
 const char *const log_level_choices[] = {"debug", "info", "warning", "error", NULL};
 const char *const log_format_choices[] = {"text", "json", NULL};
@@ -224,6 +226,10 @@ const struct setting config_settings[] = {
      tls_auth_clients_choices, "yes|no|optional",
      "Whether clients must show a certificate from a trusted CA (mutual TLS). optional: a certificate is "
      "checked only if one is shown."},
+    {GROUP_TLS, "tls-auth-clients-user", LIVE, SETTING_CHOICE, AT(tls_auth_clients_user), "off", 0, 0,
+     tls_user_choices, "off|CN|URI",
+     "Logs a client in as the user that its certificate names: by its common name, or by a URI among its "
+     "alternative names."},
     {GROUP_TLS, "tls-replication", LIVE, SETTING_CHOICE, AT(tls_replication), "no", 0, 0,
      tls_replication_choices, "yes|no|optional",
      "Whether members use mutual TLS with each other. optional: with those that can, while you turn it on."},

@@ -1,9 +1,9 @@
 /* config_tls.c: certificates and keys, as the settings name them. */
 #include "config_internal.h"
 #include "tls_check.h"
+#include "tls_files.h"
 
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
 
 static bool has_encrypted_clients(const struct config *config)
@@ -42,6 +42,7 @@ static struct tls_options get_options(const struct config *config)
         .ciphersuites = config->tls_ciphersuites,
         .clients = has_encrypted_clients(config) ? (enum tls_clients)config->tls_auth_clients
                                                  : TLS_CLIENTS_NEED_NONE,
+        .user_field = (enum tls_user_field)config->tls_auth_clients_user,
         .prefers_server_ciphers = config->tls_prefer_server_ciphers != 0,
         .resumes_sessions = config->tls_session_caching != 0,
         .sessions_max = config->tls_sessions_max,
@@ -60,19 +61,7 @@ uint64_t config_stamp_tls(const struct config *config)
     const char *const paths[] = {config->tls_cert_file,        config->tls_key_file,
                                  config->tls_client_cert_file, config->tls_client_key_file,
                                  config->tls_ca_cert_file,     config->tls_ca_cert_dir};
-    uint64_t stamp = 0;
-    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
-        struct stat status = {0};
-        if (paths[i] != NULL && paths[i][0] != '\0') {
-            (void)stat(paths[i], &status);
-        }
-        const uint64_t parts[] = {(uint64_t)status.st_ino, (uint64_t)status.st_size,
-                                  (uint64_t)status.st_mtim.tv_sec, (uint64_t)status.st_mtim.tv_nsec};
-        for (size_t k = 0; k < sizeof parts / sizeof *parts; k++) {
-            stamp = (stamp ^ parts[k]) * 0x100000001b3 + 1;
-        }
-    }
-    return stamp;
+    return tls_files_stamp(paths, sizeof paths / sizeof *paths);
 }
 
 bool config_check_certificates(const struct config *config, const struct tls_context *tls,

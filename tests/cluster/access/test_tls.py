@@ -354,15 +354,13 @@ def test_certificates_that_members_refuse_do_not_come_into_force(authority, tmp_
         wait_until(lambda: "members refuse the certificate in its file" in kvcli(cluster.nodes, "status").stdout, 20, "the warning")
 
 
-def test_a_replaced_certificate_waits_for_a_signal_and_status_says_so(authority):
+def test_a_replaced_certificate_needs_no_signal_and_leaves_no_warning(authority):
     with Encrypted(1, authority, {"tls-auth-clients": "no"}) as cluster:
         node = cluster.wait_for_leader()
         for new, old in zip(authority.issue("later"), (node.settings["tls-cert-file"], node.settings["tls-key-file"])):
             shutil.copy(new, old)
-        wait_until(lambda: "send it SIGHUP" in kvcli(cluster.nodes, "status").stdout, 20, "the warning")
-        reload_and_wait(node, "event=reloaded .*what=certificates")
-        assert shown_name(node, authority.file) == "later"
-        assert "SIGHUP" not in kvcli(cluster.nodes, "status").stdout
+        wait_until(lambda: shown_name(node, authority.file) == "later", 20, "the new certificate")
+        assert "another certificate" not in kvcli(cluster.nodes, "status").stdout
 
 
 def test_a_bad_certificate_does_not_keep_the_log_level_from_being_read(authority, scratch):

@@ -22,7 +22,7 @@ class Authority:
     def issue(self, name, hosts=("127.0.0.1", "localhost"), has_expired=False, age_days=0):
         """The files with certificate and key. It is good for 30 days."""
         age_days = 60 if has_expired else age_days
-        names = ",".join(("IP:" if host[-1].isdigit() or ":" in host else "DNS:") + host for host in hosts)
+        names = ",".join(("URI:" if "://" in host else "IP:" if host[-1].isdigit() or ":" in host else "DNS:") + host for host in hosts)
         self._make(name, "-CA", self.file, "-CAkey", self.path(self.name, "key"),
                    "-addext", "subjectAltName=" + names, "-addext", "basicConstraints=CA:FALSE",
                    prefix=["faketime", "-f", "-%dd" % age_days] if age_days else [])

@@ -11,6 +11,8 @@
  */
 #include "access.h"
 
+#include "allocate.h"
+#include "audit.h"
 #include "batch.h"
 #include "channels.h"
 #include "checkpoint.h"
@@ -166,9 +168,45 @@ static bool knows_answered_changes(const struct replica *replica)
              meta->applied_index >= raft_get_commit(replica->raft)));
 }
 
+static void forget_certificate(struct replica_client *client)
+{
+    free(client->access->certified_users);
+    client->access->certified_users = NULL;
+}
+
+static bool try_certificate(struct replica_client *client)
+{
+    const struct user_store *store = &client->replica->sessions->access->store;
+    for (const char *at = client->access->certified_users; at != NULL && *at != '\0';
+         at += strcspn(at, " ") + 1) {
+        struct user_account *account = user_store_find(store, at, strcspn(at, " "));
+        if (account == NULL) {
+            continue;
+        }
+        user_account_hold(account);
+        if (user_account_rights(account)->is_enabled) {
+            const struct argument name = argument_of_text(account->name);
+            access_become(client, account);
+            audit_login(client->replica, &client->info, &name, false);
+            return true;
+        }
+        user_account_release(account);
+    }
+    return false;
+}
+
+void replica_client_certify(struct replica *replica, struct replica_client *client, const char *users)
+{
+    client->access->certified_users = allocate_copy(users, strlen(users));
+    access_welcome(replica, client);
+}
+
 void access_welcome(struct replica *replica, struct replica_client *client)
 {
     struct access *access = replica->sessions->access;
+    if (try_certificate(client)) {
+        return;
+    }
     const bool is_let_in = !client->info.is_administrator && !access_needs_password(replica);
     struct user_account *account = is_let_in ? user_store_welcome(&access->store) : NULL;
     become(client, account, account != NULL && knows_answered_changes(replica));
@@ -180,6 +218,7 @@ void access_welcome(struct replica *replica, struct replica_client *client)
 
 void access_become(struct replica_client *client, struct user_account *account)
 {
+    forget_certificate(client);
     become(client, account, true);
 }
 
@@ -368,6 +407,9 @@ static void judge_all(struct replica *replica)
         if (client->access->has_changed_users) { /* it is answered when all members have heard of that */
             client_hold_replies(replica, client, gate);
         }
+        if (!client->access->has_logged_in) { /* this node may have been behind when it came */
+            (void)try_certificate(client);
+        }
         access_look(client);
         judge_monitor(client);
         const bool is_elsewhere = client->kind == CLIENT_REMOTE; /* its own node closes it */
@@ -439,6 +481,12 @@ static void tick(struct replica *replica)
     }
 }
 
+static void on_close(struct replica *replica, struct replica_client *client)
+{
+    forget_certificate(client);
+    log_out(replica, client);
+}
+
 static void start(struct replica *replica)
 {
     user_store_init(&replica->sessions->access->store);
@@ -459,7 +507,7 @@ const struct feature access_feature = {
     .start = start,
     .destroy = destroy,
     .open = access_welcome,
-    .close = log_out,
+    .close = on_close,
     .tick = tick,
     .deadline_ms = deadline_ms,
 };

@@ -31,6 +31,7 @@ struct client_access {
      * behind: see access_look(). */
     bool has_logged_in;
     uint64_t welcomed_ms;   /* when it became the default user without a password */
+    char *certified_users;  /* see replica_client_certify(); NULL: none, or it has logged in */
     bool has_changed_users; /* since access_follow() looked last */
     /* Where a denial within a script goes; NULL: to this node's ACL LOG. */
     void (*log_script_denial)(struct replica_client *client, struct acl_log_event event);
