@@ -145,7 +145,7 @@ $(call folder,server/state/commands/transactions,storage/format storage/map prot
 $(call folder,server/state/commands/table,commands commands/strings commands/types commands/keys commands/node commands/streams \
 	commands/feeds commands/transactions)
 $(call folder,server/state/gateways,storage/format storage/map protocol)
-$(call folder,server/state/rights,storage/format protocol commands commands/types commands/node commands/feeds \
+$(call folder,server/state/rights,storage/format protocol view commands commands/types commands/keys commands/node commands/feeds \
 	commands/transactions)
 $(call folder,server/state/scripts/store,storage/format protocol rdb commands)
 $(call folder,server/state/scripts/lua,storage/format protocol commands scripts/store)

@@ -51,10 +51,11 @@ static void ask(const struct user *user)
     static const struct argument SELECT[] = {{(const uint8_t *)"select", 6}, {(const uint8_t *)"0", 1}};
     struct rights_denial denial;
     uint64_t steps = 0;
-    const bool may_read =
-        rights_check(user, command_find(MGET[0].bytes, MGET[0].size), MGET, 3, &steps, &denial);
-    const bool may_select =
-        rights_check(user, command_find(SELECT[0].bytes, SELECT[0].size), SELECT, 2, &steps, &denial);
+    const bool may_read = rights_check(
+        user, &(struct command_call){command_find(MGET[0].bytes, MGET[0].size), MGET, 3, 0}, &steps, &denial);
+    const bool may_select = rights_check(
+        user, &(struct command_call){command_find(SELECT[0].bytes, SELECT[0].size), SELECT, 2, 0}, &steps,
+        &denial);
     (void)may_read;
     (void)may_select;
 }

@@ -2,6 +2,8 @@
 #ifndef CLIENT_INFO_H
 #define CLIENT_INFO_H
 
+#include "database_set.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -68,6 +70,7 @@ struct client_info {
     const char *user;      /* as whom it is logged in; NULL: nobody told */
     bool is_stranger;      /* it has to log in first */
     bool is_monitor;       /* MONITOR: it sees the commands of others */
+    struct database_set hidden_databases; /* its user must learn nothing of them */
     struct tracking_options tracking;
     bool asking;
     bool no_evict, no_touch;                     /* as CLIENT was told; the first is only shown */

@@ -5,6 +5,7 @@
 
 #include "archive_state.h"
 #include "client_info.h"
+#include "database_set.h"
 #include "import_state.h"
 #include "resp_parser.h"
 #include "sentinel_view.h"
@@ -142,6 +143,7 @@ struct node_view_counts {
     uint64_t keys_found_total, keys_missed_total, keys_expired_total, keys_evicted_total;
     uint64_t cluster_keys_expired_total, cluster_keys_evicted_total; /* also under other leaders */
     uint64_t denied_logins_total, denied_commands_total, denied_keys_total, denied_channels_total;
+    uint64_t denied_databases_total;
     uint64_t slow_readers_total; /* that were closed */
 };
 
@@ -249,6 +251,7 @@ struct node_view {
     struct node_view_database {
         uint64_t keys, expiring_keys;
     } databases[NODE_VIEW_DATABASES];
+    struct database_set hidden_databases; /* from the client that asks */
     const char *queues; /* the setting; their keys are looked up only for those who ask, with `clients` */
     void (*read_queue)(struct replica *replica, const struct queue_name *name, struct queue_state *state);
     enum import_state import_state;

@@ -300,6 +300,7 @@ bool delivery_next(struct delivery *delivery, struct channel_table *table, uint6
         } else {
             const struct head head = read_head(byte_buffer_front(&delivery->queue));
             *handout = (struct handout){.to = delivery->targets[delivery->next_target++],
+                                        .channel = first.channel,
                                         .messages = byte_buffer_front(&delivery->queue),
                                         .count = delivery->run.count,
                                         .index = head.source == FROM_LOG ? head.number : UINT64_MAX,

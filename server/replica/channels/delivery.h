@@ -39,6 +39,7 @@ enum delivery_source {
 /* Messages of one channel that follow each other, for all who have subscribed here to `to`. */
 struct handout {
     const struct channel *to; /* their channel, or a pattern */
+    struct argument channel;
     const uint8_t *messages;
     uint32_t count;
     uint64_t index; /* of the entry that they come from; UINT64_MAX: they are for all subscriptions */

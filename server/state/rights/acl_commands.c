@@ -125,6 +125,11 @@ static void reply_selector(struct reply *reply, const struct user_selector *sele
     reply_bulk_text(reply, "channels");
     user_selector_write_channels(selector, &text);
     reply_buffer(reply, &text);
+    if (selector->is_confined) { /* others are told as Redis tells them */
+        reply_bulk_text(reply, "databases");
+        user_selector_write_databases(selector, &text);
+        reply_buffer(reply, &text);
+    }
     byte_buffer_deinit(&text);
 }
 
@@ -181,7 +186,7 @@ static void acl_getuser(const struct request *request)
         return;
     }
     struct user *user = read_user(request, account);
-    reply_map(reply, 6);
+    reply_map(reply, 6u + user->selectors[0].is_confined);
     reply_flags(reply, user);
     reply_bulk_text(reply, "passwords");
     reply_array(reply, user->passwords_count);
@@ -192,7 +197,7 @@ static void acl_getuser(const struct request *request)
     reply_bulk_text(reply, "selectors");
     reply_array(reply, user->selectors_count - 1);
     for (uint32_t i = 1; i < user->selectors_count; i++) {
-        reply_map(reply, 3);
+        reply_map(reply, 3u + user->selectors[i].is_confined);
         reply_selector(reply, &user->selectors[i]);
     }
     user_destroy(user);
@@ -300,6 +305,9 @@ static void reply_denial(struct reply *reply, const struct rights_denial *denial
     if (denial->reason == RIGHTS_COMMAND) {
         rights_write_name(denial->command, denial->subcommand, name);
         command_text_append(&text, "run the '%s' command", name);
+    } else if (denial->reason == RIGHTS_DATABASE) {
+        command_text_append(&text, "access database ");
+        byte_buffer_append(&text, denial->object.bytes, denial->object.size);
     } else {
         command_text_append(&text, "access the '");
         byte_buffer_append(&text, denial->object.bytes, denial->object.size);
@@ -349,7 +357,8 @@ static void acl_dryrun(const struct request *request)
     struct user *user = user_read(account->rules, account->rules_size);
     struct rights_denial denial;
     uint64_t steps = 0;
-    if (rights_check(user, command, arguments, count, &steps, &denial)) {
+    if (rights_check(user, &(struct command_call){command, arguments, count, request->commands->database},
+                     &steps, &denial)) {
         reply_simple(request->reply, "OK");
     } else {
         reply_denial(request->reply, &denial);

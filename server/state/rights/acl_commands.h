@@ -20,6 +20,7 @@ struct acl_commands {
     const struct user_store *store;
     const struct user_account *account; /* who asks; NULL: nobody */
     const struct client_info *client;   /* ... and by which connection; may be NULL */
+    uint8_t database;                   /* that it has selected */
     const char *growth_refusal;         /* why nothing may be added to the store; NULL: it may */
     /* The hash of a password that this node wants of the default user, who needs none by the store; NULL: it
      * wants none. */

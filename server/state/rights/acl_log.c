@@ -128,6 +128,9 @@ struct acl_log_event acl_log_denial(const struct rights_denial *denial, char nam
     case RIGHTS_CHANNEL:
         event.reason = ACL_LOG_CHANNEL;
         break;
+    case RIGHTS_DATABASE:
+        event.reason = ACL_LOG_DATABASE;
+        break;
     }
     return event;
 }
@@ -144,6 +147,7 @@ void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_m
     static const char *const REASONS[] = {[ACL_LOG_COMMAND] = "command",
                                           [ACL_LOG_KEY] = "key",
                                           [ACL_LOG_CHANNEL] = "channel",
+                                          [ACL_LOG_DATABASE] = "database",
                                           [ACL_LOG_AUTH] = "auth"};
     static const char *const CONTEXTS[] = {
         [ACL_LOG_TOPLEVEL] = "toplevel", [ACL_LOG_MULTI] = "multi", [ACL_LOG_LUA] = "lua"};

@@ -4,6 +4,7 @@
 #include "command_key_use.h"
 #include "command_text.h"
 #include "commands_pubsub.h"
+#include "database_rights.h"
 #include "once.h"
 #include "sort_rows.h"
 #include "wide_commands.h"
@@ -17,6 +18,7 @@ struct question {
     const struct command_subcommand *subcommand;
     const struct argument *arguments;
     uint32_t count;
+    uint8_t database;
     uint64_t *steps;
     uint32_t key;    /* out: the position of the first key or channel that is refused */
     bool is_pattern; /* out: ... it is a pattern of SORT */
@@ -86,14 +88,20 @@ static bool is_allowed(const struct user *user, struct question *question, struc
     const bool is_open = (question->command->flags & COMMAND_NO_AUTH) != 0;
     const bool has_channels = (question->command->flags & COMMAND_PUBSUB) != 0;
     uint32_t refused_key = 0;
-    bool is_pattern = false;
+    uint32_t database_at = 0;
+    bool is_pattern = false, lacks_database = false;
     for (uint32_t i = 0; i < user->selectors_count; i++) {
         const struct user_selector *selector = &user->selectors[i];
         if (!is_open && !command_rights_allow(&selector->commands, question->command, question->subcommand,
                                               question->arguments, question->count)) {
             continue;
         }
-        const struct command_call call = {question->command, question->arguments, question->count, 0};
+        const struct command_call call = {question->command, question->arguments, question->count,
+                                          question->database};
+        if (!database_rights_allow(selector, &call, question->subcommand, &database_at)) {
+            lacks_database = true;
+            continue;
+        }
         if ((question->subcommand == NULL || wide_commands_allow(selector, &call, &question->key)) &&
             (has_channels ? allows_channels(selector, question)
                           : selector->all_keys || !has_keys(question) || allows_keys(selector, question))) {
@@ -112,15 +120,23 @@ static bool is_allowed(const struct user *user, struct question *question, struc
         .subcommand = question->subcommand,
         .object = refused_key == 0 ? (struct argument){0} : question->arguments[refused_key],
     };
+    if (lacks_database && refused_key == 0) {
+        denial->reason = RIGHTS_DATABASE;
+        denial->object =
+            database_at == 0 ? command_name_argument(question->command) : question->arguments[database_at];
+    }
     if (is_pattern) {
         denial->option = command_word_is(&question->arguments[refused_key - 1], "by") ? "BY" : "GET";
     }
     return false;
 }
 
-bool rights_check(const struct user *user, const struct command *command, const struct argument *arguments,
-                  uint32_t count, uint64_t *steps, struct rights_denial *denial)
+bool rights_check(const struct user *user, const struct command_call *call, uint64_t *steps,
+                  struct rights_denial *denial)
 {
+    const struct command *command = call->command;
+    const struct argument *arguments = call->arguments;
+    uint32_t count = call->count;
     enum { ONCE_COMMAND = 3 }; /* ONCE token seconds command ... */
     if (rights_are_full(user)) {
         return true;
@@ -133,6 +149,7 @@ bool rights_check(const struct user *user, const struct command *command, const 
                               : command_find_subcommand(command, &arguments[1]),
             .arguments = arguments,
             .count = count,
+            .database = call->database,
             .steps = steps,
         };
         if (!is_allowed(user, &question, denial)) {
@@ -148,12 +165,13 @@ bool rights_check(const struct user *user, const struct command *command, const 
     return true; /* there is no such command inside of ONCE, which says so */
 }
 
-bool rights_check_reading(const struct user *user, const struct argument *key)
+bool rights_check_reading(const struct user *user, uint8_t database, const struct argument *key)
 {
     uint64_t steps = 0;
     for (uint32_t i = 0; i < user->selectors_count; i++) {
         const struct user_selector *selector = &user->selectors[i];
-        if (selector->all_keys || pattern_list_matches(&selector->keys, key, COMMAND_KEY_READ, &steps)) {
+        if ((!selector->is_confined || database_set_has(&selector->databases, database)) &&
+            (selector->all_keys || pattern_list_matches(&selector->keys, key, COMMAND_KEY_READ, &steps))) {
             return true;
         }
     }
@@ -186,11 +204,13 @@ void rights_write_error(const struct rights_denial *denial, enum rights_place pl
         [RIGHTS_COMMAND] = "no permission to execute the command or subcommand",
         [RIGHTS_KEY] = "no permission to touch the specified keys",
         [RIGHTS_CHANNEL] = "no permission to access one of the channels used as arguments",
+        [RIGHTS_DATABASE] = "no permission to access the database",
     };
     static const char *const IN_SCRIPT[] = {
         [RIGHTS_COMMAND] = "can't run this command or subcommand",
         [RIGHTS_KEY] = "can't access at least one of the keys mentioned in the command arguments",
         [RIGHTS_CHANNEL] = "can't publish to the channel mentioned in the command",
+        [RIGHTS_DATABASE] = "can't access the database",
     };
     char name[RIGHTS_NAME_BYTES_MAX];
     if (denial->option != NULL) {
@@ -203,6 +223,8 @@ void rights_write_error(const struct rights_denial *denial, enum rights_place pl
         if (denial->reason == RIGHTS_COMMAND) {
             rights_write_name(denial->command, denial->subcommand, name);
             command_text_append(to, "NOPERM this user has no permissions to run the '%s' command", name);
+        } else if (denial->reason == RIGHTS_DATABASE) {
+            command_text_append(to, "NOPERM No permissions to access database");
         } else {
             command_text_append(
                 to, "NOPERM this user has no permissions to access one of the %s used as arguments",

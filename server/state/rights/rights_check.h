@@ -7,20 +7,20 @@
 #ifndef RIGHTS_CHECK_H
 #define RIGHTS_CHECK_H
 
-#include "command.h"
+#include "command_call.h"
 #include "user.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-enum rights_reason { RIGHTS_COMMAND, RIGHTS_KEY, RIGHTS_CHANNEL };
+enum rights_reason { RIGHTS_COMMAND, RIGHTS_KEY, RIGHTS_CHANNEL, RIGHTS_DATABASE };
 
 /* What was refused. Valid as long as the arguments. */
 struct rights_denial {
     enum rights_reason reason;
     const struct command *command;
     const struct command_subcommand *subcommand; /* or NULL */
-    struct argument object;                      /* the key or the channel */
+    struct argument object;                      /* the key, the channel, or what names the database */
     const char *option; /* "BY", "GET": the object is its pattern, for which every key has to be readable */
 };
 
@@ -28,18 +28,17 @@ struct rights_denial {
 static inline bool rights_are_full(const struct user *user)
 {
     const struct user_selector *root = &user->selectors[0];
-    return root->all_keys && root->all_channels && root->commands.begins_with_all &&
+    return root->all_keys && !root->is_confined && root->all_channels && root->commands.begins_with_all &&
            root->commands.rules_count == 0;
 }
 
-/* False: *denial says what. `command` is that of arguments[0]. The command inside of ONCE is looked at,
+/* False: *denial says what. The command inside of ONCE is looked at,
  * too. *steps is 0 before the first command of a request (see pattern_list_matches()). */
-bool rights_check(const struct user *user, const struct command *command, const struct argument *arguments,
-                  uint32_t count, uint64_t *steps, struct rights_denial *denial)
-    __attribute__((warn_unused_result));
+bool rights_check(const struct user *user, const struct command_call *call, uint64_t *steps,
+                  struct rights_denial *denial) __attribute__((warn_unused_result));
 
 /* Whether any of its selectors lets the user read this key, whatever the command. */
-bool rights_check_reading(const struct user *user, const struct argument *key)
+bool rights_check_reading(const struct user *user, uint8_t database, const struct argument *key)
     __attribute__((warn_unused_result));
 
 /* For messages: a channel's name, or a pattern, which has to be among the user's as it is. */

@@ -192,6 +192,8 @@ static const char *result_text(enum user_rule_result result)
                "characters";
     case USER_RULE_TOO_MANY:
         return "Too many rules";
+    case USER_RULE_NO_DATABASE:
+        return "The provided database ID is out of range";
     }
     return "";
 }

@@ -3,6 +3,7 @@
 
 #include "command_key_use.h"
 #include "command_text.h"
+#include "number_parse.h"
 #include "quoted_words.h"
 
 #include <string.h>
@@ -104,6 +105,34 @@ static void set_all_channels(struct user_selector *selector, bool are_allowed)
     pattern_list_clear(&selector->channels);
 }
 
+static void set_all_databases(struct user_selector *selector, bool are_allowed)
+{
+    selector->is_confined = !are_allowed;
+    selector->databases = (struct database_set){0};
+}
+
+/* "1,3" */
+static enum user_rule_result set_databases(struct user_selector *selector, const uint8_t *at,
+                                           const uint8_t *end)
+{
+    set_all_databases(selector, false);
+    for (;;) {
+        const uint8_t *comma = memchr(at, ',', (size_t)(end - at));
+        int64_t number;
+        if (!number_parse_int64(at, (size_t)((comma == NULL ? end : comma) - at), &number)) {
+            return USER_RULE_SYNTAX;
+        }
+        if (number < 0 || number >= MAP_DATABASES) {
+            return USER_RULE_NO_DATABASE;
+        }
+        database_set_add(&selector->databases, (uint8_t)number);
+        if (comma == NULL) {
+            return USER_RULE_OK;
+        }
+        at = comma + 1;
+    }
+}
+
 enum user_rule_result user_selector_apply(struct user_selector *selector, const struct argument *rule)
 {
     if (command_word_is(rule, "allkeys") || command_word_is(rule, "~*")) {
@@ -114,6 +143,11 @@ enum user_rule_result user_selector_apply(struct user_selector *selector, const 
         set_all_channels(selector, true);
     } else if (command_word_is(rule, "resetchannels")) {
         set_all_channels(selector, false);
+    } else if (command_word_is(rule, "alldbs") || command_word_is(rule, "resetdbs")) {
+        set_all_databases(selector, command_word_is(rule, "alldbs"));
+    } else if (rule->size > strlen("db=") &&
+               command_word_is(&(struct argument){rule->bytes, strlen("db=")}, "db=")) {
+        return set_databases(selector, rule->bytes + strlen("db="), rule->bytes + rule->size);
     } else if (command_word_is(rule, "allcommands")) {
         return add_command(selector, &(struct argument){.bytes = (const uint8_t *)"+@all", .size = 5});
     } else if (command_word_is(rule, "nocommands")) {
@@ -173,6 +207,20 @@ void user_selector_write_channels(const struct user_selector *selector, struct b
     }
 }
 
+void user_selector_write_databases(const struct user_selector *selector, struct byte_buffer *to)
+{
+    const char *before = "db=";
+    if (database_set_is_empty(&selector->databases)) {
+        append(to, selector->is_confined ? "resetdbs" : "alldbs");
+    }
+    for (unsigned i = 0; i < MAP_DATABASES; i++) {
+        if (database_set_has(&selector->databases, (uint8_t)i)) {
+            command_text_append(to, "%s%u", before, i);
+            before = ",";
+        }
+    }
+}
+
 void user_selector_write(const struct user_selector *selector, struct byte_buffer *to)
 {
     user_selector_write_keys(selector, to);
@@ -180,5 +228,9 @@ void user_selector_write(const struct user_selector *selector, struct byte_buffe
     append(to, selector->all_channels ? "" : "resetchannels ");
     user_selector_write_channels(selector, to);
     append(to, selector->all_channels || selector->channels.count > 0 ? " " : "");
+    if (selector->is_confined) {
+        user_selector_write_databases(selector, to);
+        append(to, " ");
+    }
     command_rights_write(&selector->commands, to);
 }

@@ -5,6 +5,7 @@
 
 #include "byte_buffer.h"
 #include "command_rights.h"
+#include "database_set.h"
 #include "pattern_list.h"
 #include "resp_parser.h"
 
@@ -15,6 +16,8 @@ struct user_selector {
     struct command_rights commands;
     struct pattern_list keys, channels;
     bool all_keys, all_channels; /* then the list is empty */
+    bool is_confined;            /* to these; else it has all databases */
+    struct database_set databases;
 };
 
 enum user_rule_result {
@@ -27,6 +30,7 @@ enum user_rule_result {
     USER_RULE_NO_SUCH_PASSWORD,
     USER_RULE_NO_HASH,
     USER_RULE_TOO_MANY,
+    USER_RULE_NO_DATABASE,
 };
 
 void user_selector_deinit(struct user_selector *selector);
@@ -37,6 +41,8 @@ enum user_rule_result user_selector_apply(struct user_selector *selector, const 
 /* "%R~app:* ~tmp", "&news", as ACL GETUSER tells them; "" if there are none. */
 void user_selector_write_keys(const struct user_selector *selector, struct byte_buffer *to);
 void user_selector_write_channels(const struct user_selector *selector, struct byte_buffer *to);
+/* "db=1,3", "resetdbs" or "alldbs" */
+void user_selector_write_databases(const struct user_selector *selector, struct byte_buffer *to);
 /* The rules that make it, separated by blanks, as ACL LIST tells them. */
 void user_selector_write(const struct user_selector *selector, struct byte_buffer *to);
 

@@ -111,6 +111,11 @@ def try_sharing(cluster, node):
     return sum(other.command("CONFIG", "GET", "slowlog-max-len")[1] == length for other in cluster.nodes)
 
 
+def try_new_forms(node):
+    with plain(node) as client:
+        return client.pipeline([("INCREX", "bounded", "UBOUND", 0), ("ACL", "SETUSER", "team", "db=1")])
+
+
 def try_old_kvcli(released, cluster):
     def run(*arguments):
         return subprocess.run([released + "-cli", *command(cluster.nodes, *arguments)[1:]], capture_output=True, text=True, timeout=60, check=False).stdout
@@ -153,6 +158,7 @@ def test_members_go_up_and_down_and_up_and_act_as_the_last_release_until_the_upg
                 refused = kvcli(cluster.nodes, "finalize")
                 assert refused.returncode == 1 and re.search("member . does not support .*: upgrade it", refused.stderr), refused
                 assert try_streams(changed) == (0, 50000)
+                assert [reply.code for reply in try_new_forms(changed)] == ["ERR"] * 2
                 try_old_kvcli(released, cluster)
 
             moments = []
@@ -168,6 +174,7 @@ def test_members_go_up_and_down_and_up_and_act_as_the_last_release_until_the_upg
             assert finalized.stdout == "the cluster version is %d now; it was %d\n" % (RULES_AFTER, RULES_BEFORE) and "kvcli backup" in finalized.stderr
             wait_for_rules(cluster, RULES_AFTER)
             assert try_streams(cluster.followers()[0]) == (7, 50001)
+            assert try_new_forms(cluster.followers()[0]) == [[0, 0], "OK"]
             assert try_sharing(cluster, cluster.followers()[0]) == 3
             try_old_kvcli(released, cluster)
             with Chat(gateways[1:], pause_s=0.02):

@@ -16,6 +16,7 @@
 #include "batch.h"
 #include "channels.h"
 #include "checkpoint.h"
+#include "database_rights.h"
 #include "forwarding.h"
 #include "lane_rights.h"
 #include "replica.h"
@@ -53,6 +54,8 @@ static void note_rights(struct replica_client *client)
     const struct user *user = account == NULL ? NULL : user_account_rights(account);
     const bool is_administrator = access_is_administrator(client);
     client->access->is_limited = !is_administrator && (user == NULL || !rights_are_full(user));
+    client->access->is_confined = user != NULL && database_rights_confine(user);
+    client->info.hidden_databases = user == NULL ? (struct database_set){0} : database_rights_hidden(user);
     client->access->version = ++client->replica->sessions->access->versions;
     client->info.is_stranger = account == NULL && !is_administrator;
     client->info.user = account != NULL ? account->name : is_administrator ? ADMINISTRATOR : NULL;
@@ -107,7 +110,8 @@ static void judge_monitor(struct replica_client *client)
 {
     const struct argument name = argument_of_text("monitor");
     client->info.is_monitor =
-        client->info.is_monitor && access_allows(client, command_find(name.bytes, name.size), &name, 1);
+        client->info.is_monitor &&
+        access_allows(client, &(struct command_call){command_find(name.bytes, name.size), &name, 1, 0});
 }
 
 static bool may_listen(const struct replica_client *client)
@@ -119,7 +123,8 @@ static bool may_listen(const struct replica_client *client)
             LIST_FIRST(&client->subscribers->subscriber.subscriptions[kind]);
         for (; subscription != NULL; subscription = LIST_NEXT(subscription, of_subscriber)) {
             const struct argument name = channel_name(subscription->channel);
-            if (user == NULL || !rights_check_channel(user, &name, kind == CHANNEL_PATTERN)) {
+            if (user == NULL || !rights_check_channel(user, &name, kind == CHANNEL_PATTERN) ||
+                command_channel_is_hidden(&client->info, name)) {
                 return false;
             }
         }
@@ -239,6 +244,7 @@ void access_log(struct replica_client *client, struct acl_log_event event)
     counts->denied_commands_total += event.reason == ACL_LOG_COMMAND ? count : 0;
     counts->denied_keys_total += event.reason == ACL_LOG_KEY ? count : 0;
     counts->denied_channels_total += event.reason == ACL_LOG_CHANNEL ? count : 0;
+    counts->denied_databases_total += event.reason == ACL_LOG_DATABASE ? count : 0;
     log->entries_max = (uint32_t)replica->options.acl_log_entries_max;
     acl_log_add(log, &event);
     byte_buffer_deinit(&text);
@@ -262,38 +268,37 @@ static void log_denial(struct replica_client *client, const struct rights_denial
 }
 
 /* False: `denial` says what. */
-static bool may_run(const struct user *user, const struct command *command, const struct argument *arguments,
-                    uint32_t count, struct rights_denial *denial)
+static bool may_run(const struct user *user, const struct command_call *call, struct rights_denial *denial)
 {
     uint64_t steps = 0;
-    FOR_EACH_COMMAND (walk, (&(struct command_call){command, arguments, count, 0})) {
-        if (!rights_check(user, walk.call.command, walk.call.arguments, walk.call.count, &steps, denial)) {
+    FOR_EACH_COMMAND (walk, call) {
+        if (!rights_check(user, &walk.call, &steps, denial)) {
             return false;
         }
     }
     return true;
 }
 
-const char *access_refuses(struct replica_client *client, const struct command *command,
-                           const struct argument *arguments, uint32_t count, enum rights_place place)
+const char *access_refuses(struct replica_client *client, const struct command_call *call,
+                           enum rights_place place)
 {
     struct byte_buffer *error = &client->replica->sessions->access->error;
-    if (!client->access->is_limited || sentinel_access_is_free(client, command, arguments, count)) {
+    if (!client->access->is_limited ||
+        sentinel_access_is_free(client, call->command, call->arguments, call->count)) {
         return NULL;
     }
     if (client->access->account == NULL) {
-        return (command->flags & COMMAND_NO_AUTH) != 0 ? NULL : ERROR_STRANGER;
+        return (call->command->flags & COMMAND_NO_AUTH) != 0 ? NULL : ERROR_STRANGER;
     }
     const struct user *user = user_account_rights(client->access->account);
     if (user == NULL) {
         return ERROR_REMOVED;
     }
     struct rights_denial denial;
-    if (may_run(user, command, arguments, count, &denial) ||
-        lane_rights_allow(&client->lane, user, &(struct command_call){command, arguments, count, 0})) {
+    if (may_run(user, call, &denial) || lane_rights_allow(&client->lane, user, call)) {
         return NULL;
     }
-    place = transaction_is(command) ? RIGHTS_AT_EXEC : place;
+    place = transaction_is(call->command) ? RIGHTS_AT_EXEC : place;
     log_denial(client, &denial, place);
     byte_buffer_consume(error, byte_buffer_size(error));
     rights_write_error(&denial, place, error);
@@ -301,24 +306,43 @@ const char *access_refuses(struct replica_client *client, const struct command *
     return (const char *)byte_buffer_front(error);
 }
 
-bool access_allows(const struct replica_client *client, const struct command *command,
-                   const struct argument *arguments, uint32_t count)
+bool access_allows(const struct replica_client *client, const struct command_call *call)
 {
     struct user_account *account = client->access->account;
     const struct user *user = account == NULL ? NULL : user_account_rights(account);
     struct rights_denial denial;
     return !client->access->is_limited ||
-           (user != NULL &&
-            (may_run(user, command, arguments, count, &denial) ||
-             lane_rights_allow(&client->lane, user, &(struct command_call){command, arguments, count, 0}))) ||
-           sentinel_access_is_free(client, command, arguments, count);
+           (user != NULL && (may_run(user, call, &denial) || lane_rights_allow(&client->lane, user, call))) ||
+           sentinel_access_is_free(client, call->command, call->arguments, call->count);
 }
 
-bool access_may_read(const struct replica_client *client, const struct argument *key)
+uint8_t access_guess_database(const struct replica_client *client, struct command_call call)
+{
+    if (client->transaction.has_select) {
+        return client->transaction.selection.database;
+    }
+    const uint8_t selected = client->info.selection.database;
+    if (!client->access->is_confined || client->first_slot == client->end_slot) {
+        return selected;
+    }
+    const struct user *user = user_account_rights(client->access->account);
+    struct rights_denial denial;
+    uint64_t steps = 0;
+    for (unsigned i = 0; user != NULL && i < MAP_DATABASES; i++) {
+        call.database = (uint8_t)(selected + i);
+        if (!database_set_has(&client->info.hidden_databases, call.database) &&
+            rights_check(user, &call, &steps, &denial)) {
+            return call.database;
+        }
+    }
+    return selected;
+}
+
+bool access_may_read(const struct replica_client *client, uint8_t database, const struct argument *key)
 {
     struct user_account *account = client->access->account;
     const struct user *user = account == NULL ? NULL : user_account_rights(account);
-    return !client->access->is_limited || (user != NULL && rights_check_reading(user, key));
+    return !client->access->is_limited || (user != NULL && rights_check_reading(user, database, key));
 }
 
 struct ticket_login access_login(const struct replica_client *client)
@@ -344,17 +368,16 @@ struct user_account *access_find_login(const struct access *access, struct ticke
 bool access_allows_account(struct user_account *account, const struct command_call *call)
 {
     struct rights_denial denial;
-    return may_run(user_account_rights(account), call->command, call->arguments, call->count, &denial);
+    return may_run(user_account_rights(account), call, &denial);
 }
 
-bool access_judge(struct replica_client *client, uint64_t number, const struct argument *arguments,
-                  uint32_t count)
+bool access_judge(struct replica_client *client, uint64_t number, const struct command_call *call)
 {
     struct slot *slot = client_slot(client, number);
     if (slot->judged == client->access->version || client->kind == CLIENT_REMOTE) {
         return true; /* scripts of other nodes are judged when they run */
     }
-    const char *refusal = access_refuses(client, slot->command, arguments, count, RIGHTS_AT_COMMAND);
+    const char *refusal = access_refuses(client, call, RIGHTS_AT_COMMAND);
     slot->judged = client->access->version;
     if (refusal != NULL) {
         client_answer_error(client->replica, client, number, refusal);

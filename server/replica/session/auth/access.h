@@ -26,7 +26,8 @@ struct access {
 struct client_access {
     /* Held. NULL: the client has to log in first, or is the administrator, or is not open. */
     struct user_account *account;
-    bool is_limited; /* it may not do everything: access_refuses() tells */
+    bool is_limited;  /* it may not do everything: access_refuses() tells */
+    bool is_confined; /* ... and that depends on the database, which is known only when a request begins */
     /* It gave a password, or came while none was needed. Otherwise it came while this node may have been
      * behind: see access_look(). */
     bool has_logged_in;
@@ -56,20 +57,21 @@ void access_become(struct replica_client *client, struct user_account *account);
 /* `requirepass`: this node wants a password of the default user though he needs none. */
 bool access_needs_password(const struct replica *replica);
 
-/* Why the client may not do this: the text of an error, valid until the next call. NULL: it may. `command` is
- * that of arguments[0]. Of a transaction all commands are looked at. Only asked for those who are limited. */
-const char *access_refuses(struct replica_client *client, const struct command *command,
-                           const struct argument *arguments, uint32_t count, enum rights_place place);
+/* Why the client may not do this: the text of an error, valid until the next call. NULL: it may. Of a
+ * transaction all commands are looked at. Only asked for those who are limited. */
+const char *access_refuses(struct replica_client *client, const struct command_call *call,
+                           enum rights_place place);
 
 /* The same for a request that begins. False: the client may not do this, and was told so. Nothing is asked
  * again while its rights are the same. */
-bool access_judge(struct replica_client *client, uint64_t number, const struct argument *arguments,
-                  uint32_t count);
+bool access_judge(struct replica_client *client, uint64_t number, const struct command_call *call);
 
 /* Whether it may, for who only asks: nobody is told, and ACL LOG neither. */
-bool access_allows(const struct replica_client *client, const struct command *command,
-                   const struct argument *arguments, uint32_t count);
-bool access_may_read(const struct replica_client *client, const struct argument *key);
+bool access_allows(const struct replica_client *client, const struct command_call *call);
+/* For a request that arrives: the database that it will run on. If earlier requests may still select another,
+ * one in which it is allowed. */
+uint8_t access_guess_database(const struct replica_client *client, struct command_call call);
+bool access_may_read(const struct replica_client *client, uint8_t database, const struct argument *key);
 /* For the ticket of a blocking pop. It is valid while the client stays who it is. */
 struct ticket_login access_login(const struct replica_client *client);
 /* The user of a client with this login, at any node. NULL: it has none any more, or the login is unknown. */

@@ -36,6 +36,20 @@ static bool tells_of_users(const struct argument *subcommand)
     return i < sizeof NAMES / sizeof NAMES[0];
 }
 
+/* An older member would not understand the user. `begin`: of the reply. */
+static void maybe_refuse_change(struct command_context *context, size_t begin)
+{
+    struct byte_buffer *change = context->local->users_change, *out = context->reply->out;
+    const struct argument arguments[] = {context->arguments[0], argument_of_buffer(change)};
+    const struct command_call call = {command_by_opcode(COMMAND_OPCODE_ADD_USERS), arguments, 2, 0};
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    if (versions_refuse_command(context->session.handle->replica, &call, buffer) != NULL) {
+        byte_buffer_consume(change, byte_buffer_size(change));
+        out->end = out->start + begin;
+        reply_error_format(context->reply, "ERR a rule for databases %s", strstr(buffer, "needs"));
+    }
+}
+
 void acl_run(struct command_context *context)
 {
     struct replica_client *client = context->session.handle;
@@ -55,6 +69,7 @@ void acl_run(struct command_context *context)
         .store = is_led ? context->local->users : &replica->sessions->access->store,
         .account = client->access->account,
         .client = &client->info,
+        .database = context->database,
         .growth_refusal = disk_space_refuses_growth(replica),
         .default_password = access_needs_password(replica) && access_is_open(replica->sessions->access)
                                 ? replica->options.default_password
@@ -64,8 +79,12 @@ void acl_run(struct command_context *context)
         .fill_random = fill_random,
         .context = replica,
     };
+    const size_t begin = is_led ? byte_buffer_size(context->reply->out) : 0;
     acl_commands_run(&commands, context->arguments, context->arguments_count, context->reply,
                      context->local->users_change);
+    if (is_led && byte_buffer_size(context->local->users_change) > 0) {
+        maybe_refuse_change(context, begin);
+    }
     if (is_led && byte_buffer_size(context->local->users_change) > 0) {
         audit_order(replica, &client->info, context->command, context->arguments, context->arguments_count);
     }

@@ -30,7 +30,7 @@ static bool restores(const struct lane_grants *grants, const struct command_call
            (grants->subscribes && (call->command->flags & COMMAND_SUBSCRIBES) != 0);
 }
 
-static bool may_pop(const struct user *user, struct argument key)
+static bool may_pop(const struct user *user, uint8_t database, struct argument key)
 {
     static const char *const POPS[] = {"blpop", "brpop", "bzpopmin", "bzpopmax", "blmpop", "bzmpop"};
     enum { FIRST_WITH_COUNT = 4 };
@@ -41,8 +41,10 @@ static bool may_pop(const struct user *user, struct argument key)
         const struct argument name = argument_of_text(POPS[i]), one = argument_of_text("1");
         const struct command *command = command_find(name.bytes, name.size);
         const struct argument simple[] = {name, key, one}, with_count[] = {name, one, one, key, one};
-        may = i < FIRST_WITH_COUNT ? rights_check(user, command, simple, 3, &steps, &denial)
-                                   : rights_check(user, command, with_count, 5, &steps, &denial);
+        may = i < FIRST_WITH_COUNT
+                  ? rights_check(user, &(struct command_call){command, simple, 3, database}, &steps, &denial)
+                  : rights_check(user, &(struct command_call){command, with_count, 5, database}, &steps,
+                                 &denial);
     }
     return may;
 }
@@ -51,5 +53,5 @@ bool lane_rights_allow(const struct client_lane *lane, const struct user *user,
                        const struct command_call *call)
 {
     return lane->receivers != NULL || (lane->grants.are_on && restores(&lane->grants, call)) ||
-           (lane->puts_back && put_back_is_push(call) && may_pop(user, call->arguments[1]));
+           (lane->puts_back && put_back_is_push(call) && may_pop(user, call->database, call->arguments[1]));
 }

@@ -84,14 +84,13 @@ bool old_rights_may_lack_some(const struct replica_client *client, uint64_t sinc
     return true;
 }
 
-bool old_rights_hold(struct replica_client *client, uint64_t number, const struct argument *arguments,
-                     uint32_t count)
+bool old_rights_hold(struct replica_client *client, uint64_t number, const struct command_call *call)
 {
     struct slot *slot = client_slot(client, number);
     if (slot->judged == client->access->version || client->kind == CLIENT_REMOTE) {
         return false;
     }
-    if (access_allows(client, slot->command, arguments, count)) {
+    if (access_allows(client, call)) {
         slot->judged = client->access->version;
         return false;
     }

@@ -22,7 +22,6 @@ bool old_rights_may_mislead(const struct replica_client *client, const struct co
  * it knows of. It asks, and waiting requests are looked at when it knows. */
 bool old_rights_may_lack_some(const struct replica_client *client, uint64_t since_ms);
 /* The same of a request that begins. False: it is allowed, or the refusal counts: access_judge() tells. */
-bool old_rights_hold(struct replica_client *client, uint64_t number, const struct argument *arguments,
-                     uint32_t count);
+bool old_rights_hold(struct replica_client *client, uint64_t number, const struct command_call *call);
 
 #endif

@@ -193,6 +193,9 @@ static const struct channel_table *table_of(const struct command_context *contex
 static uint64_t count_for_client(const struct command_context *context, const struct channel *channel)
 {
     const struct replica_client *client = context->session.handle;
+    if (command_channel_is_hidden(&client->info, channel_name(channel))) {
+        return 0;
+    }
     return client->info.is_plain ? channels_count_subscribers(client->replica, channel) : channel->here_count;
 }
 

@@ -108,10 +108,13 @@ static void hand_to_all(struct replica *replica, const struct handout *handout)
 {
     struct subscribers *subscribers = replica->sessions->subscribers;
     struct parcel *parcels[4] = {NULL}; /* RESP2 and RESP3; the same with places */
+    uint8_t database;
+    const bool is_event = command_channel_database(handout->channel, &database);
     for (uint32_t i = 0; i < handout->to->here_count; i++) {
         struct replica_client *client = subscribers_client_of(handout->to->here[i]);
         if (client->closing || handout->index <= handout->to->here[i]->since_index ||
-            !resuming_takes(client->resuming, handout)) {
+            !resuming_takes(client->resuming, handout) ||
+            (is_event && database_set_has(&client->info.hidden_databases, database))) {
             continue;
         }
         const bool with_places = client->lane.takes_notes && handout->source != FROM_BUS;

@@ -65,7 +65,8 @@ static const char *add(struct transaction *transaction, const struct command *co
     transaction->has_write = transaction->has_write || (command->flags & COMMAND_WRITE) != 0;
     transaction->has_script = transaction->has_script || command_runs_script(command);
     transaction->has_clear = transaction->has_clear || (command->flags & COMMAND_CLEARS) != 0;
-    transaction->has_select = transaction->has_select || command->opcode == OPCODE_select;
+    transaction->has_select |=
+        command_selects(&(struct command_call){command, arguments, count, 0}, &transaction->selection);
     transaction->has_message = transaction->has_message || (command->flags & COMMAND_PUBLISHES) != 0;
     transaction->count++;
     return "+QUEUED";

@@ -17,6 +17,7 @@ struct transaction {
     bool only_publishes;                                            /* at its EXEC: as in struct slot */
     bool is_once;                                                   /* ONCE is the first command */
     bool has_watched;            /* WATCH came, and nothing since that ends it: keys are watched */
+    struct selection selection;  /* with has_select: by the last one */
     uint32_t count;              /* of the commands */
     struct byte_buffer commands; /* encoded, back to back */
     struct byte_buffer watched;  /* keys and their versions: transaction_walk.h */

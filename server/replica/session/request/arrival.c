@@ -75,14 +75,19 @@ static const char *judge_rights(struct replica_client *client, const struct comm
 {
     const char *error = command_validate_form(command, arguments, count, buffer);
     const bool is_login = client->info.is_stranger && (command->flags & COMMAND_NO_AUTH) != 0;
-    if (error != NULL || is_login || access_allows(client, command, arguments, count)) {
+    if (error != NULL || is_login) {
         return error;
+    }
+    struct command_call call = {command, arguments, count, 0};
+    call.database = access_guess_database(client, call);
+    if (access_allows(client, &call)) {
+        return NULL;
     }
     if (users == USERS_OF_NOW && old_rights_may_lack_some(client, client->replica->now_ms)) {
         return COMES_AGAIN;
     }
     return users == USERS_UNKNOWN ? REPLICA_CLUSTERDOWN_ERROR
-                                  : access_refuses(client, command, arguments, count, RIGHTS_AT_COMMAND);
+                                  : access_refuses(client, &call, RIGHTS_AT_COMMAND);
 }
 
 /* As in Redis: a subcommand that is not known counts for nobody. */
@@ -151,8 +156,7 @@ bool arrival_would_begin(struct replica_client *client, const struct command_cal
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
     return !client->transaction.is_open && find_objection(client, call, buffer) == NULL &&
-           (!client->access->is_limited ||
-            access_allows(client, call->command, call->arguments, call->count));
+           (!client->access->is_limited || access_allows(client, call));
 }
 
 /* Why the command is neither carried out nor gathered: the text of an error, or NULL. */

@@ -497,10 +497,13 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
         return WAIT_LEADER;
     }
     if (request->client->access->is_limited) {
-        if (old_rights_hold(request->client, request->number, request->call.arguments, request->call.count)) {
+        if (request->client->access->is_confined && !databases_are_known(request->client, request->number)) {
+            return WAIT_ORDER;
+        }
+        if (old_rights_hold(request->client, request->number, &request->call)) {
             return WAIT_LEADER; /* who knows the newest users */
         }
-        if (!access_judge(request->client, request->number, request->call.arguments, request->call.count)) {
+        if (!access_judge(request->client, request->number, &request->call)) {
             return BEGUN;
         }
     }

@@ -108,7 +108,8 @@ static bool would_differ(const struct replica *replica, const struct request *re
     char buffer[COMMAND_ERROR_BYTES_MAX];
     return replica->has_monitors || replica->batches->is_paused || slot->ends_watch ||
            slot->bytes > BYTES_MAX || slot->bytes > uploads_threshold_bytes(client) || slot->is_uploaded ||
-           (client->access->is_limited && slot->judged != client->access->version) ||
+           (client->access->is_limited && slot->judged != client->access->version &&
+            !access_allows(client, &request->call)) ||
            replica->sessions->has_leavers || admission_refuses(replica, &request->call, buffer) != NULL;
 }
 

@@ -13,6 +13,7 @@
 #include "disk_waits.h"
 #include "gateway_command.h"
 #include "login.h"
+#include "minimum.h"
 #include "peers.h"
 #include "pubsub.h"
 #include "replica_state.h"
@@ -52,6 +53,17 @@ static void release_memory(struct replica_client *client)
     }
 }
 
+static void hide_databases(struct node_view *view, const struct database_set *hidden)
+{
+    view->hidden_databases = *hidden;
+    for (unsigned i = 0; i < NODE_VIEW_DATABASES; i++) {
+        if (database_set_has(hidden, (uint8_t)i)) {
+            view->key_count -= min_u64(view->key_count, view->databases[i].keys);
+            view->databases[i] = (struct node_view_database){0};
+        }
+    }
+}
+
 void local_command_fill(struct replica_client *client, struct command_context *context,
                         struct command_local *local)
 {
@@ -81,6 +93,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
         struct node_view *view = &replica->sessions->view;
 
         replica_fill_view(replica, client->info.listener, view);
+        hide_databases(view, &client->info.hidden_databases);
         view->others = all_clients_answers(client);
         if (client->info.is_plain) {
             const char *port = strrchr(client->info.local_address, ':');

@@ -24,7 +24,8 @@ static void judge_own(struct replica *replica, uint64_t sequence)
         if (blocked != NULL && tickets_is_in_line(blocked)) {
             const struct slot *slot = client_slot(client, client->first_slot);
             const struct argument_list *sent = client_decode(replica, slot->command, slot->encoded);
-            if (!access_allows(client, slot->command, sent->items, sent->count)) {
+            if (!access_allows(client, &(struct command_call){slot->command, sent->items, sent->count,
+                                                              command_codec_database(slot->encoded)})) {
                 tickets_revoke(blocked, sequence);
             }
         }

@@ -77,8 +77,9 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     const bool waits_for_chain =
         (is_pop || client->first_slot < client->blocking->pops_end) && tried_pops_note(client, number);
     client->blocking->pops_end = is_pop ? client->end_slot : client->blocking->pops_end;
-    /* The client may do this: arrival.c has looked. Whether it may do a transaction is still to be judged. */
-    slot->judged = transaction_is(command) ? 0 : client->access->version;
+    /* The client may do this: arrival.c has looked. A transaction is still to be judged, and so is the
+     * database. */
+    slot->judged = transaction_is(command) || client->access->is_confined ? 0 : client->access->version;
     if (client->kind == CLIENT_LOCAL && client->wait == NULL &&
         client->blocking->pops_end <= client->first_slot) {
         writes_in_flight_note(replica, slot, &request.call);

@@ -75,8 +75,10 @@ bool read_run_begin(struct replica *replica, struct read_run *run, struct reader
     const struct slot *slot = client_slot(client, reader.slot);
     const struct command *command = slot->command;
     tracking_begin_run(client, reader.slot, slot);
-    const char *refusal =
-        access_refuses(client, command, arguments->items, arguments->count, RIGHTS_AT_COMMAND);
+    const char *refusal = access_refuses(
+        client,
+        &(struct command_call){command, arguments->items, arguments->count, client->info.selection.database},
+        RIGHTS_AT_COMMAND);
     if (refusal != NULL) {
         client_answer_error(replica, client, reader.slot, refusal);
         return false;

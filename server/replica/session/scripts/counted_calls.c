@@ -166,7 +166,7 @@ static void take_calls(struct replica *replica, const struct sum *sum, struct ar
 static void take_denials(struct replica_client *client, const struct sum *sum, struct argument object)
 {
     const struct user_account *account = client->access->account;
-    if (account != NULL && sum->count > 0 && sum->subject <= ACL_LOG_CHANNEL) {
+    if (account != NULL && sum->count > 0 && sum->subject <= ACL_LOG_DATABASE) {
         access_log(client,
                    (struct acl_log_event){.reason = (enum acl_log_reason)sum->subject,
                                           .context = ACL_LOG_LUA,

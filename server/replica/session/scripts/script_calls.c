@@ -71,8 +71,7 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
     if (scripting->job.is_lost) { /* within its last command: there is no draft */
         return ERROR_ABANDONED;
     }
-    const char *refusal =
-        access_refuses(scripting->client, call->command, call->arguments, call->count, RIGHTS_IN_SCRIPT);
+    const char *refusal = access_refuses(scripting->client, call, RIGHTS_IN_SCRIPT);
     if (refusal == NULL) {
         refusal = versions_refuse_command(replica, call, buffer);
     }
@@ -245,8 +244,9 @@ static void run_call(void *context, const struct script_call *asked)
 static bool allows(void *context, const struct argument *arguments, uint32_t count)
 {
     const struct scripting *scripting = context;
-    return access_allows(scripting->client, command_find(arguments[0].bytes, arguments[0].size), arguments,
-                         count);
+    const struct command_call call = {command_find(arguments[0].bytes, arguments[0].size), arguments, count,
+                                      scripting->script_selection.database};
+    return access_allows(scripting->client, &call);
 }
 
 /* ---- time ---------------------------------------------------------------------------------------- */

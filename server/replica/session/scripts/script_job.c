@@ -171,8 +171,9 @@ void scripting_run_job(void *context)
     scripting->round.draws.seed = script_run_next_seed(scripting);
     scripting->round.draws.of_writes = 0;
     /* All is applied, so these are the newest users. */
-    const char *refusal = access_refuses(scripting->client, job->command, job->arguments.items,
-                                         job->arguments.count, RIGHTS_AT_COMMAND);
+    const struct command_call call = {job->command, job->arguments.items, job->arguments.count,
+                                      scripting->selection.database};
+    const char *refusal = access_refuses(scripting->client, &call, RIGHTS_AT_COMMAND);
     const struct lane_mark mark = client_mark(scripting->client, job->number);
     if (!gateway_table_admits(scripting->replica->gateways, &mark)) { /* before others see its draft */
         client_send_gateway_away(scripting->replica, scripting->client);

@@ -116,10 +116,9 @@ static void run_beside_job(struct replica *replica, struct replica_client *clien
     struct reply reply = {.out = &answer, .protocol = client->info.protocol};
     uint8_t room[SLOT_ROOM_BYTES];
     read_arguments(slot, room, &arguments);
-    const char *refusal =
-        access_refuses(client, slot->command, arguments.items, arguments.count, RIGHTS_AT_COMMAND);
     const struct command_call call = {slot->command, arguments.items, arguments.count,
                                       client->info.selection.database};
+    const char *refusal = access_refuses(client, &call, RIGHTS_AT_COMMAND);
     monitors_tell(replica, client, &call);
     if (refusal != NULL) {
         reply_error(&reply, refusal);

@@ -80,9 +80,6 @@ bool broadcasts_join(struct replica_client *client, const struct prefix_list *ad
     for (uint32_t i = 0; i < added->count; i++) {
         (void)tracking_table_add(prefixes, &added->items[i], client->info.id);
     }
-    if (own.count == 0) {
-        client->tracking->access_version = client->access->version;
-    }
     if (added->count == 0) {
         const struct argument empty = argument_of_text("");
         (void)tracking_table_add(prefixes, &empty, client->info.id);
@@ -103,11 +100,16 @@ void broadcasts_leave(struct replica_client *client)
 
 /* ---- changes ---- */
 
-void broadcasts_note_change(struct tracking *tracking, const struct argument *key, uint64_t writer_id)
+/* A row of changes has the ids of the writers, and behind them one for each database. */
+static const uint64_t FIRST_DATABASE_ID = UINT64_MAX - UINT8_MAX;
+
+void broadcasts_note_change(struct tracking *tracking, uint8_t database, const struct argument *key,
+                            uint64_t writer_id)
 {
     FOR_EACH_TRACKING_ROW (prefix, &tracking->prefixes) {
         if (covers(prefix, *key)) {
             (void)tracking_table_add(&tracking->changed, key, writer_id);
+            (void)tracking_table_add(&tracking->changed, key, FIRST_DATABASE_ID + database);
             return;
         }
     }
@@ -116,8 +118,13 @@ void broadcasts_note_change(struct tracking *tracking, const struct argument *ke
 static bool is_for(const struct replica_client *client, const struct tracking_row *change)
 {
     const struct argument key = tracking_row_name(change);
-    const bool is_own = change->ids_count == 1 && change->ids[0] == client->info.id;
-    return !is_own && access_may_read(client, &key);
+    const bool is_own = change->ids[0] == client->info.id && change->ids[1] >= FIRST_DATABASE_ID;
+    for (uint32_t i = change->ids_count - 1; !is_own && change->ids[i] >= FIRST_DATABASE_ID; i--) {
+        if (access_may_read(client, (uint8_t)(change->ids[i] - FIRST_DATABASE_ID), &key)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* `client`: NULL for all that hear of every key. */
@@ -133,15 +140,6 @@ static struct invalidation gather(const struct tracking *tracking, const struct 
     return invalidation;
 }
 
-/* It is not told of some change. It may have cached that key while it was still allowed to read it. */
-static void flush_after_new_permissions(struct replica_client *client)
-{
-    if (client->access->is_limited && client->tracking->access_version != client->access->version) {
-        client->tracking->access_version = client->access->version;
-        invalidations_send_flush(client);
-    }
-}
-
 static void send_for_prefix(struct replica *replica, const struct tracking_row *prefix)
 {
     const struct tracking *tracking = replica->sessions->tracking;
@@ -154,7 +152,7 @@ static void send_for_prefix(struct replica *replica, const struct tracking_row *
                 invalidation_send(own.keys_count == shared.keys_count ? &shared : &own, client);
             }
             if (own.keys_count < shared.keys_count) {
-                flush_after_new_permissions(client);
+                invalidations_withhold(client);
             }
             invalidation_deinit(&own);
         } else {

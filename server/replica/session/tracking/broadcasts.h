@@ -22,7 +22,8 @@ bool broadcasts_join(struct replica_client *client, const struct prefix_list *ad
 void broadcasts_leave(struct replica_client *client);
 
 /* `writer_id`: 0 unless it is a client with NOLOOP. */
-void broadcasts_note_change(struct tracking *tracking, const struct argument *key, uint64_t writer_id);
+void broadcasts_note_change(struct tracking *tracking, uint8_t database, const struct argument *key,
+                            uint64_t writer_id);
 void broadcasts_send(struct replica *replica);
 
 #define ERROR_TOO_MANY_PREFIXES "ERR too many prefixes: 1024 for a client and 16 MiB for a node are possible"

@@ -1,6 +1,7 @@
 /* invalidations.c: see invalidations.h. */
 #include "invalidations.h"
 
+#include "access.h"
 #include "minimum.h"
 #include "replica.h"
 #include "tickets.h"
@@ -206,4 +207,12 @@ void invalidations_send_flush(struct replica_client *tracker)
     struct invalidation all = {0};
     invalidation_send(&all, tracker);
     invalidation_deinit(&all);
+}
+
+void invalidations_withhold(struct replica_client *tracker)
+{
+    if (tracker->access->is_limited && tracker->tracking->access_version != tracker->access->version) {
+        tracker->tracking->access_version = tracker->access->version;
+        invalidations_send_flush(tracker);
+    }
 }

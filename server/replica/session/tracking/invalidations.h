@@ -24,6 +24,9 @@ void invalidation_add(struct invalidation *invalidation, struct argument key);
 void invalidation_send(struct invalidation *invalidation, struct replica_client *tracker);
 void invalidation_deinit(struct invalidation *invalidation);
 void invalidations_send_flush(struct replica_client *tracker);
+/* It is not told of some change. If its permissions are new, it may have cached that key, and gets a
+ * flush. */
+void invalidations_withhold(struct replica_client *tracker);
 
 /* From now on the client is found by its id. */
 void invalidations_open(struct replica_client *client);

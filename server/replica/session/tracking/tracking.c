@@ -1,6 +1,7 @@
 /* tracking.c: see tracking.h. */
 #include "tracking.h"
 
+#include "access.h"
 #include "apply.h"
 #include "apply_waiters.h"
 #include "broadcasts.h"
@@ -27,6 +28,9 @@ void tracking_turn_on(struct replica_client *client, struct tracking_options opt
         tracking->begun_ms = replica->now_ms;
         replica->key_listeners_count++;
         replica->application->events.note_change = apply_waiters_note_change; /* this may be within EXEC */
+    }
+    if (!client->info.tracking.is_on) {
+        client->tracking->access_version = client->access->version;
     }
     client->info.tracking = options;
     invalidations_open(client);
@@ -96,44 +100,71 @@ void tracking_note_unknown_reads(struct replica_client *client)
 
 /* ---- changes ---- */
 
-/* Tells all who have read the key, but for one, and forgets it. */
-static void invalidate(struct replica *replica, struct tracking_row *row, uint64_t spared_id)
+/* `change`: NULL if it is about all databases. */
+static bool maybe_withhold(struct replica_client *client, const struct key_change *change)
+{
+    const bool is_hidden = change != NULL && change->kind != KEYS_ALL_FLUSHED &&
+                           database_set_has(&client->info.hidden_databases, change->database);
+    if (is_hidden) {
+        invalidations_withhold(client);
+    }
+    return is_hidden;
+}
+
+/* Tells all who have read the key, but for one, and forgets them. Those who may not see the change stay. */
+static void invalidate(struct replica *replica, struct tracking_row *row, const struct key_change *change,
+                       uint64_t spared_id)
 {
     struct invalidation invalidation = {0};
     invalidation_add(&invalidation, tracking_row_name(row));
-    for (uint32_t i = 0; i < row->ids_count; i++) {
-        struct replica_client *client = invalidations_find(replica, row->ids[i]);
-        if (client != NULL && row->ids[i] != spared_id && client->info.tracking.is_on &&
-            !client->info.tracking.is_bcast) {
+    for (uint32_t i = row->ids_count; i > 0; i--) {
+        const uint64_t id = row->ids[i - 1];
+        struct replica_client *client = invalidations_find(replica, id);
+        const bool listens = client != NULL && id != spared_id && client->info.tracking.is_on &&
+                             !client->info.tracking.is_bcast;
+        if (listens && maybe_withhold(client, change)) {
+            continue;
+        }
+        if (listens) {
             invalidation_send(&invalidation, client);
         }
+        tracking_table_remove_id(&replica->sessions->tracking->keys, row, id);
     }
     invalidation_deinit(&invalidation);
-    tracking_table_remove(&replica->sessions->tracking->keys, row);
 }
 
-static void invalidate_all(struct replica *replica)
+static void invalidate_database(struct replica *replica, const struct key_change *change)
 {
     struct invalidation all = {0};
+    bool are_all_told = true;
     FOR_EACH_CLIENT (client, replica) {
-        if (client->info.tracking.is_on) {
+        if (client->info.tracking.is_on && maybe_withhold(client, change)) {
+            are_all_told = false;
+        } else if (client->info.tracking.is_on) {
             invalidation_send(&all, client);
         }
     }
     invalidation_deinit(&all);
-    tracking_table_clear(&replica->sessions->tracking->keys, 0);
+    if (are_all_told) {
+        tracking_table_clear(&replica->sessions->tracking->keys, 0);
+    }
 }
 
-static void invalidate_key(struct replica *replica, const struct argument *key,
-                           const struct replica_client *writer)
+static void invalidate_all(struct replica *replica)
+{
+    invalidate_database(replica, NULL);
+}
+
+static void invalidate_key(struct replica *replica, const struct key_change *change)
 {
     struct tracking *tracking = replica->sessions->tracking;
+    const struct replica_client *writer = change->writer;
     const uint64_t spared_id = writer != NULL && writer->info.tracking.is_noloop ? writer->info.id : 0;
-    struct tracking_row *row = tracking_table_find(&tracking->keys, key);
+    struct tracking_row *row = tracking_table_find(&tracking->keys, change->key);
     if (row != NULL) {
-        invalidate(replica, row, spared_id);
+        invalidate(replica, row, change, spared_id);
     }
-    broadcasts_note_change(tracking, key, spared_id);
+    broadcasts_note_change(tracking, change->database, change->key, spared_id);
 }
 
 static void note_change(struct replica *replica, const struct key_change *change)
@@ -146,9 +177,9 @@ static void note_change(struct replica *replica, const struct key_change *change
     }
     replica->sessions->tracking->writer = change->writer;
     if (change->key != NULL) {
-        invalidate_key(replica, change->key, change->writer);
+        invalidate_key(replica, change);
     } else {
-        invalidate_all(replica);
+        invalidate_database(replica, change);
     }
     replica->sessions->tracking->writer = NULL;
 }
@@ -175,7 +206,7 @@ static void shrink_table(struct replica *replica)
     const uint64_t rows_max = ROWS_PER_TURN + tracking->reads_count;
     tracking->reads_count = 0;
     for (uint64_t i = 0; i < rows_max && is_too_large(replica); i++) {
-        invalidate(replica, TAILQ_FIRST(&tracking->keys.rows), 0);
+        invalidate(replica, TAILQ_FIRST(&tracking->keys.rows), NULL, 0);
         tracking->evicted_total++;
     }
     tracking_table_sweep(&tracking->keys, rows_max);

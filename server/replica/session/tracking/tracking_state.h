@@ -10,9 +10,8 @@ struct client_tracking {
     /* From when it first tracks, or is named by REDIRECT, until it is closed. Else `client` is NULL. */
     struct replica_client *client;
     struct hash_link by_id;
-    uint32_t
-        access_version;   /* with BCAST: all that it caches was read with these permissions or later ones */
-    uint64_t replies_end; /* invalidations wait for the replies to all requests before this one */
+    uint32_t access_version; /* all that it caches was read with these permissions or later ones */
+    uint64_t replies_end;    /* invalidations wait for the replies to all requests before this one */
     struct byte_buffer held; /* those that wait */
     /* While there are some: */
     uint64_t held_fresh_ms; /* tracking_fresh_ms() when the first one came */

@@ -72,6 +72,8 @@ METRIC_ROW(DENIED_KEYS, COUNTER, PLAIN, COUNTED(denied_keys_total), "acl_denied_
            "Commands that an ACL denied because of a key")
 METRIC_ROW(DENIED_CHANNELS, COUNTER, PLAIN, COUNTED(denied_channels_total), "acl_denied_channels_total",
            "Commands that an ACL denied because of a channel")
+METRIC_ROW(DENIED_DATABASES, COUNTER, PLAIN, COUNTED(denied_databases_total), "acl_denied_databases_total",
+           "Commands that an ACL denied because of a database")
 METRIC_ROW(RECEIVED, COUNTER, PLAIN, COUNTED(input_bytes_total), "received_bytes_total",
            "Bytes that came from clients")
 METRIC_ROW(SENT, COUNTER, PLAIN, COUNTED(output_bytes_total), "sent_bytes_total",

@@ -38,6 +38,18 @@ void command_replace_users(struct command_context *context)
     map_replace_row(context->map, MAP_ROW_USERS, context->arguments[1].bytes, context->arguments[1].size);
 }
 
+/* The change has the rules of users as ACL LIST tells them. No name or pattern has a blank. */
+uint32_t command_rules_of_users(const struct argument *arguments, uint32_t count)
+{
+    static const char *const RULES[] = {" db=", " resetdbs "};
+    for (size_t i = 0; i < sizeof RULES / sizeof *RULES && count > 1; i++) {
+        if (memmem(arguments[1].bytes, arguments[1].size, RULES[i], strlen(RULES[i])) != NULL) {
+            return COMMAND_RULES_VERSION_OF_CONFINED_USERS;
+        }
+    }
+    return 0;
+}
+
 const struct command_subcommand COMMAND_ACL_SUBCOMMANDS[] = {
     {"cat", -2, FOR_ALL, command_acl_elsewhere, "Lists the categories, or the commands of one.", "[category]",
      NULL},

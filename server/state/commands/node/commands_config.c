@@ -131,6 +131,9 @@ static bool find_answer(const struct command_context *context, size_t number, st
 
 static bool is_wanted(const struct command_context *context, const char *name)
 {
+    if (strcmp(name, "queues") == 0 && !database_set_is_empty(&context->local->node->hidden_databases)) {
+        return false; /* it names keys */
+    }
     for (uint32_t i = 2; i < context->arguments_count; i++) {
         const struct argument *pattern = &context->arguments[i];
         if (pattern->size <= PATTERN_BYTES_MAX &&

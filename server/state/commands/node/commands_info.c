@@ -285,6 +285,7 @@ static void write_stats(struct byte_buffer *text, const struct node_view *node)
     append(text, node, "acl_access_denied_cmd", METRIC_DENIED_COMMANDS);
     append(text, node, "acl_access_denied_key", METRIC_DENIED_KEYS);
     append(text, node, "acl_access_denied_channel", METRIC_DENIED_CHANNELS);
+    append(text, node, "acl_access_denied_db", METRIC_DENIED_DATABASES);
     append(text, node, "redirects_total", METRIC_REDIRECTS);
     append(text, node, "unknown_outcomes_total", METRIC_UNKNOWN_OUTCOMES);
     append(text, node, "entries_applied_total", METRIC_ENTRIES_APPLIED);
@@ -430,6 +431,9 @@ static void write_queues(struct byte_buffer *text, const struct node_view *node)
     struct queue_state state;
     unsigned number = 0;
     for (const char *names = node->queues; queue_names_next(&names, &queue); number++) {
+        if (database_set_has(&node->hidden_databases, (uint8_t)queue.database)) {
+            continue;
+        }
         node->read_queue(node->replica, &queue, &state);
         command_text_append(text, "queue%u:db=%u,key=", number, queue.database);
         append_escaped(text, queue.key, strlen(queue.key));

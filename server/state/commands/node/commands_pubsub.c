@@ -4,6 +4,7 @@
 #include "command_local.h"
 #include "command_text.h"
 #include "key_events.h"
+#include "number_parse.h"
 #include "pubsub_rows.h"
 
 #include <string.h>
@@ -140,3 +141,27 @@ const struct command_subcommand COMMAND_PUBSUB_SUBCOMMANDS[] = {
      "[shardchannel [shardchannel ...]]", NULL},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},
 };
+
+bool command_channel_database(struct argument channel, uint8_t *database)
+{
+    const size_t head = strlen("__keyspace@");
+    if (channel.size <= head || (memcmp(channel.bytes, "__keyspace@", head) != 0 &&
+                                 memcmp(channel.bytes, "__keyevent@", head) != 0)) {
+        return false;
+    }
+    const uint8_t *digits = channel.bytes + head, *end = memchr(digits, '_', channel.size - head);
+    uint64_t number;
+    if (end == NULL || !number_parse_uint64(digits, (size_t)(end - digits), &number) ||
+        number >= MAP_DATABASES) {
+        return false;
+    }
+    *database = (uint8_t)number;
+    return true;
+}
+
+bool command_channel_is_hidden(const struct client_info *client, struct argument channel)
+{
+    uint8_t database;
+    return command_channel_database(channel, &database) &&
+           database_set_has(&client->hidden_databases, database);
+}

@@ -32,5 +32,9 @@ enum channel_kind command_channel_kind(const struct command *command);
 uint32_t command_count_channels(const struct command *command, uint32_t arguments_count);
 /* Of a PUBLISH or SPUBLISH. True: the name of its channel is no reason to refuse it. */
 bool command_may_publish(const struct command_call *call);
+/* It is a channel of keyspace events, such as __keyspace@3__:name, and they are of *database. */
+bool command_channel_database(struct argument channel, uint8_t *database);
+/* ... of one that is hidden from this client. */
+bool command_channel_is_hidden(const struct client_info *client, struct argument channel);
 
 #endif

@@ -10,6 +10,7 @@
 
 void command_add_users(struct command_context *context);
 void command_replace_users(struct command_context *context);
+uint32_t command_rules_of_users(const struct argument *arguments, uint32_t count); /* of these two */
 COMMAND_CHECK(command_check_ping);
 /* CLIENT SETNAME and HELLO's SETNAME. False: it is no name for a connection, and the error was answered. */
 bool command_check_client_name(struct command_context *context, const struct argument *name);

@@ -65,7 +65,7 @@ const char *rights_ask(const struct user *user, const char *line)
     struct rights_denial denial;
     uint64_t steps = 0;
     assert_non_null(command);
-    if (rights_check(user, command, words.items, words.count, &steps, &denial)) {
+    if (rights_check(user, &(struct command_call){command, words.items, words.count, 0}, &steps, &denial)) {
         return "yes";
     }
     char name[RIGHTS_NAME_BYTES_MAX];

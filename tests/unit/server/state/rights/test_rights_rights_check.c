@@ -174,11 +174,13 @@ static void matching_has_a_limit_for_a_request(void **state)
     struct user *user = rights_user(rules);
     const struct command *command = command_find(arguments[0].bytes, arguments[0].size);
     uint64_t steps = 0;
-    assert_true(rights_check(user, command, arguments, 1 + FEW, &steps, &denial));
-    assert_false(rights_check(user, command, arguments, 1 + KEYS, &steps, &denial));
+    assert_true(rights_check(user, &(struct command_call){command, arguments, 1 + FEW, 0}, &steps, &denial));
+    assert_false(
+        rights_check(user, &(struct command_call){command, arguments, 1 + KEYS, 0}, &steps, &denial));
     assert_int_equal(denial.reason, RIGHTS_KEY);
     assert_in_range(steps, PATTERN_STEPS_MAX, PATTERN_STEPS_MAX / 10 * 11);
-    assert_false(rights_check(user, command, arguments, 1 + FEW, &steps, &denial)); /* of the same request */
+    assert_false(rights_check(user, &(struct command_call){command, arguments, 1 + FEW, 0}, &steps,
+                              &denial)); /* of the same request */
     user_destroy(user);
 }
 
@@ -199,8 +201,10 @@ static void patterns_of_sort_need_every_key(void **state)
     struct rights_denial denial;
     struct byte_buffer text = {0};
     uint64_t steps = 0;
-    assert_false(rights_check(user, command_find(words.items[0].bytes, words.items[0].size), words.items,
-                              words.count, &steps, &denial));
+    assert_false(rights_check(user,
+                              &(struct command_call){command_find(words.items[0].bytes, words.items[0].size),
+                                                     words.items, words.count, 0},
+                              &steps, &denial));
     rights_write_error(&denial, RIGHTS_AT_COMMAND, &text);
     byte_buffer_append(&text, "", 1);
     assert_string_equal((const char *)byte_buffer_front(&text),
