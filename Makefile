@@ -66,7 +66,10 @@ CC := $(CC_$(V))
 AR := $(firstword $(wildcard /usr/bin/gcc-ar) ar)
 
 WARNINGS := -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes \
-	-Wold-style-definition -Wvla -Wcast-qual -Wwrite-strings -Wformat=2 -Wundef -Wpointer-arith -Werror
+	-Wold-style-definition -Wvla -Wcast-qual -Wwrite-strings -Wformat=2 -Wundef -Wpointer-arith
+# Warnings are errors in CI, and with Debian 12's compilers. A newer compiler's warnings must not stop a user's build.
+WERROR ?= $(TESTS_STRICT)$(shell $(CC) --version 2>/dev/null | grep -E 'Debian (12|clang version 14)\.')
+WARNINGS += $(if $(WERROR),-Werror)
 OPTIMISE_release = -O2
 OPTIMISE_clang = -O2
 OPTIMISE_arm64 = -O2
@@ -78,7 +81,7 @@ OPTIMISE_fuzz = -O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-re
 # What sanitizers report names lines, not variables.
 DEBUG := $(if $(filter asan tsan fuzz clang,$(V)),-g1,-g)
 # Without -ffp-contract=off, a * b + c is rounded once on arm64 and twice on x86: members would differ.
-CFLAGS := -std=gnu11 -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread
+CFLAGS := -std=gnu11 -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread $(CPPFLAGS)
 LDFLAGS = $(OPTIMISE_$(V)) -pthread
 # The server is optimised as a whole. Its objects also have plain code, so the other programs link quickly.
 ifneq ($(filter release-gcc release-%-gcc package-gcc,$(V)-$(CC)),)

@@ -13,9 +13,11 @@
 #include "storage_lmdb_error.h"
 #include "table_copy.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum { RESERVES_LEFT = 4 }; /* so many times the reserve stay free on the disk, for the log and the map */
 
@@ -138,20 +140,22 @@ static void echo_checkpoint(void *context, const struct map_store_changes *chang
     note_status(compaction, status == STORAGE_OK ? renew_copy(copy, &compaction->error) : status);
 }
 
-/* Someone may have moved the map's folder to another disk. The rename would fail, and stop the node. */
+/* The map's folder or file may be on another disk, or a bind mount. The rename would fail, and stop the node.
+ * A hard link fails in the same way, and changes nothing. */
 static enum storage_status check_filesystem(const struct map_compaction *compaction,
                                             struct storage_error *error)
 {
-    struct stat old, copy;
-    if (stat(compaction->old->directory, &old) != 0 || stat(compaction->folder, &copy) != 0) {
-        return storage_fail_errno(error, compaction->old->directory, "examine the directory and its copy");
-    }
-    return old.st_dev == copy.st_dev
-               ? STORAGE_OK
-               : storage_fail(
-                     error, STORAGE_FAILED,
-                     "%s is on another filesystem than the data directory, so a copy cannot replace it",
-                     compaction->old->directory);
+    char *old = allocate_format("%s/data.mdb", compaction->old->directory),
+         *trial = allocate_format("%s/trial", compaction->folder);
+    const bool is_apart = link(old, trial) != 0 && errno == EXDEV;
+    (void)unlink(trial);
+    free(old);
+    free(trial);
+    return is_apart ? storage_fail(error, STORAGE_FAILED,
+                                   "%s is on another filesystem or mount than the data directory, so a copy "
+                                   "cannot replace it",
+                                   compaction->old->directory)
+                    : STORAGE_OK;
 }
 
 static enum storage_status begin_copy(struct map_compaction *compaction, struct storage_error *error)

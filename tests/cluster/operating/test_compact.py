@@ -95,12 +95,16 @@ def test_the_other_nodes_are_left_alone_when_one_dies_in_its_turn() -> None:
 
 
 @pytest.mark.skipif(NO_DISKS is not None, reason=f"full disks: {NO_DISKS}")
-def test_a_map_that_was_moved_to_another_filesystem_is_refused() -> None:
+@pytest.mark.parametrize("mounted", [None, ".", "data.mdb"])
+def test_a_map_on_another_filesystem_or_mount_is_refused(mounted: str | None) -> None:
     with SmallDisk(32) as disk, Cluster(1, SMALL) as cluster:
         node = cluster.wait_for_leader()
         node.kill9()
         folder = Path(node.directory, "map-1")
-        folder.symlink_to(shutil.move(folder, disk.path))
+        if mounted is None:
+            folder.symlink_to(shutil.move(folder, disk.path))
+        else:
+            node.prefix = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"', str(folder / mounted)]
         node.start()
         cluster.wait_for_leader()
         result = kvcli([node], "compact")

@@ -192,7 +192,7 @@ static void history_is_kept_without_passwords(void **state)
     end(fixture);
     FILE *stream = fopen(file, "r");
     assert_non_null(stream);
-    (void)fread(content, 1, sizeof content - 1, stream);
+    assert_true(fread(content, 1, sizeof content - 1, stream) > 0);
     fclose(stream);
     assert_non_null(strstr(content, "first"));
     assert_null(strstr(content, "secret"));

@@ -85,7 +85,7 @@ static bool check_aborts(void (*damage)(struct raft *raft))
     assert_true(child >= 0);
     if (child == 0) {
         (void)signal(SIGABRT, SIG_DFL);
-        (void)freopen("/dev/null", "w", stderr);
+        (void)close(STDERR_FILENO);
         if (damage != NULL)
             damage(f.raft);
         raft_check_invariants(f.raft);

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include <cmocka.h>
+#include <sys/time.h>
 
 enum { HOUR_S = 60 * 60, DAY_S = 24 * HOUR_S, PATH_BYTES_MAX = 400 };
 
@@ -36,6 +37,14 @@ time_t time(time_t *to)
         *to = now_s;
     }
     return now_s;
+}
+
+/* OpenSSL 3.2 and later date their sessions by this one. */
+int gettimeofday(struct timeval *restrict to, void *restrict zone)
+{
+    (void)zone;
+    *to = (struct timeval){.tv_sec = time(NULL)};
+    return 0;
 }
 
 static int set_up(void **state)
