@@ -20,6 +20,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -279,4 +280,23 @@ enum storage_status data_directory_check_places(const struct data_directory *dir
         free(path);
     }
     return status;
+}
+
+enum storage_status data_directory_fence(const struct data_directory *directory, struct storage_error *error)
+{
+    char *path = allocate_format("%s/" DATA_DIRECTORY_FENCE, directory->path);
+    const int file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    const enum storage_status status = file < 0 || close(file) != 0
+                                           ? storage_fail_errno(error, path, "create the file")
+                                           : storage_sync_directory(directory->path, error);
+    free(path);
+    return status;
+}
+
+bool data_directory_is_fenced(const struct data_directory *directory)
+{
+    char *path = allocate_format("%s/" DATA_DIRECTORY_FENCE, directory->path);
+    const bool is_there = access(path, F_OK) == 0;
+    free(path);
+    return is_there;
 }

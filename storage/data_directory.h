@@ -47,4 +47,10 @@ enum storage_status data_directory_check_places(const struct data_directory *dir
                                                 const struct log_store *log, const struct map *map,
                                                 struct storage_error *error) STORAGE_MUST_CHECK;
 
+/* No node starts in a directory that has this file. */
+#define DATA_DIRECTORY_FENCE "FENCED"
+enum storage_status data_directory_fence(const struct data_directory *directory,
+                                         struct storage_error *error) STORAGE_MUST_CHECK;
+bool data_directory_is_fenced(const struct data_directory *directory);
+
 #endif

@@ -353,12 +353,23 @@ static void node_judge_data(struct cluster_status_node *node, const struct clust
     }
 }
 
+/* It knows its lag best, if it answers. */
+static void node_note_standby(struct cluster_status_node *node, const struct cluster_status_node *authority)
+{
+    const struct cluster_status_node *teller = node->reachable ? node : authority;
+    const struct node_status_member *member =
+        teller == NULL ? NULL : node_status_find_member(&teller->status, node->id);
+    node->is_standby = member != NULL && member->is_standby;
+    node->standby_lag_ms = node->is_standby ? member->lag_ms : 0;
+}
+
 static void node_judge(struct cluster_status_node *node, const struct cluster_status_node *leader,
                        const struct cluster_status_node *authority)
 {
     bool leads = node->reachable && strcmp(node->status.role, "leader") == 0;
     node->is_leader = node == leader;
     node->lag = 0;
+    node_note_standby(node, authority);
     if (leader != NULL && node->reachable && leader->status.commit_index > node->status.applied_index) {
         node->lag = leader->status.commit_index - node->status.applied_index;
     }
@@ -447,6 +458,8 @@ static void view_add(struct node_view *view, const struct cluster_status *status
     seen->is_leader = node->id == view->leader_id;
     seen->kind = member_kind(authority, member);
     seen->disk_known = member == NULL || strcmp(member->goal, "join") != 0;
+    seen->is_standby = node->is_standby;
+    seen->standby_lag_ms = node->standby_lag_ms;
     seen->low_space = node->low_on_space;
     seen->differs = node->differs;
     seen->is_forgetful = node->is_forgetful;

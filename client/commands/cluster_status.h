@@ -27,6 +27,8 @@ struct cluster_status_node {
     struct node_status status;                  /* when reachable */
     /* judged */
     bool is_leader;
+    bool is_standby;
+    uint64_t standby_lag_ms;
     uint64_t lag; /* entries that the leader has committed and this node has not applied; when reachable and
                    * there is a leader */
     bool damaged, low_on_space; /* by its own word */

@@ -37,11 +37,11 @@ static bool change_take_address(const char *text, struct endpoint *address, char
 
 static bool change_take_role(const char *text, struct member_change *change, char *error, size_t error_bytes)
 {
-    change->stays_learner = strcasecmp(text, "learner") == 0;
+    change->stays_learner = strcasecmp(text, "learner") == 0 || strcasecmp(text, "standby") == 0;
     if (change->stays_learner || strcasecmp(text, "voter") == 0) {
         return true;
     }
-    snprintf(error, error_bytes, "'%.60s' is neither learner nor voter", text);
+    snprintf(error, error_bytes, "'%.60s' is not learner, standby or voter", text);
     return false;
 }
 
@@ -208,8 +208,8 @@ static void judge_add(const struct member_change *change, const struct node_stat
         view_append_voters(view, status);
     } else if (learner && change->kind == MEMBER_CHANGE_ADD && change->stays_learner &&
                has_caught_up(status, member)) {
-        view_set(view, MEMBER_CHANGE_DONE, "done", "node %" PRIu64 " is a learner, and has caught up",
-                 change->id);
+        view_set(view, MEMBER_CHANGE_DONE, "done", "node %" PRIu64 " is a %s, and has caught up", change->id,
+                 member->is_standby ? "standby" : "learner");
         view_append_voters(view, status);
     } else if (learner && change->kind == MEMBER_CHANGE_PROMOTE && member->goal[0] == '\0') {
         view_set(view, MEMBER_CHANGE_NOT_BEGUN, "learner", "node %" PRIu64 " is to stay a learner",

@@ -117,6 +117,8 @@ static void member_parse_field(struct node_status_member *member, struct span ke
 {
     const struct field fields[] = {
         {"rules", .number = &member->rules},
+        {"lag_ms", .number = &member->lag_ms},
+        {"standby", .yes = &member->is_standby},
         {"match", .number = &member->match_index},
         {"snapshot_keys", .number = &member->snapshot_keys},
         {"snapshot_keys_total", .number = &member->snapshot_keys_total},

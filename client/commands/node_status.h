@@ -30,7 +30,8 @@ struct node_status_member {
     bool progress_known;     /* the rest is known to a leader only */
     char progress[NODE_STATUS_WORD_BYTES_MAX];
     uint64_t match_index;
-    bool active;
+    bool active, is_standby;
+    uint64_t lag_ms;                       /* of a standby */
     uint64_t rules;                        /* the highest cluster version that it supports; 0: not known */
     struct endpoint bus;                   /* where the others reach it; port 0: not known */
     char kind[NODE_STATUS_WORD_BYTES_MAX]; /* "voter", "learner", "outgoing", "none" */

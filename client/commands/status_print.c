@@ -76,17 +76,24 @@ static void row_fill(struct row *row, const struct cluster_status_node *node, bo
         snprintf(row->cells[COLUMN_ADDRESS], CELL_BYTES_MAX, "%s", endpoint_format(&node->address, name));
     }
     snprintf(row->cells[COLUMN_STATE], CELL_BYTES_MAX, "%s", node->state);
+    if (node->is_standby) {
+        snprintf(row->cells[COLUMN_ROLE], CELL_BYTES_MAX, "standby");
+        snprintf(row->cells[COLUMN_LAG], CELL_BYTES_MAX, "%.1fs", (double)node->standby_lag_ms / 1000);
+    }
     if (!node->reachable) {
         return;
     }
-    snprintf(row->cells[COLUMN_ROLE], CELL_BYTES_MAX, "%s", node->is_leader ? "LEADER" : node->status.role);
+    snprintf(row->cells[COLUMN_ROLE], CELL_BYTES_MAX, "%s",
+             node->is_leader    ? "LEADER"
+             : node->is_standby ? "standby"
+                                : node->status.role);
     snprintf(row->cells[COLUMN_PRIORITY], CELL_BYTES_MAX, "%" PRIu64, node->status.leader_priority);
     snprintf(row->cells[COLUMN_TERM], CELL_BYTES_MAX, "%" PRIu64, node->status.term);
     snprintf(row->cells[COLUMN_COMMIT], CELL_BYTES_MAX, "%" PRIu64, node->status.commit_index);
     snprintf(row->cells[COLUMN_APPLIED], CELL_BYTES_MAX, "%" PRIu64, node->status.applied_index);
     snprintf(row->cells[COLUMN_KEYS], CELL_BYTES_MAX, "%" PRIu64, node->status.key_count);
     cell_set_uptime(row->cells[COLUMN_UPTIME], node->status.uptime_ms);
-    if (has_leader) {
+    if (has_leader && !node->is_standby) {
         snprintf(row->cells[COLUMN_LAG], CELL_BYTES_MAX, "%" PRIu64, node->lag);
     }
 }
@@ -337,6 +344,9 @@ static cJSON *json_node(const struct cluster_status_node *node, bool has_leader)
     json_add_number(item, "commit_index", status->commit_index, up);
     json_add_number(item, "applied_index", status->applied_index, up);
     json_add_number(item, "lag", node->lag, up && has_leader);
+    if (node->is_standby) {
+        json_add_number(item, "standby_lag_ms", node->standby_lag_ms, true);
+    }
     json_add_number(item, "first_index", status->first_index, up);
     json_add_number(item, "last_index", status->last_index, up);
     json_add_number(item, "durable_index", status->durable_index, up);

@@ -20,7 +20,7 @@ void options_append_help(struct byte_buffer *text)
     text_append(text,
                 "usage: kvcli [options] [command [argument...]]\n"
                 "       kvcli [options] status [--watch] [--interval 1s]\n"
-                "       kvcli [options] add ID HOST:PORT [learner] | promote ID | remove ID\n"
+                "       kvcli [options] add ID HOST:PORT [learner | standby] | promote ID | remove ID\n"
                 "                       | replace OLD-ID NEW-ID HOST:PORT | address ID HOST:PORT\n"
                 "                       | transfer [ID] [--no-wait]\n"
                 "       kvcli [options] backup FILE [--from HOST:PORT] [--stale]\n"

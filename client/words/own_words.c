@@ -4,8 +4,8 @@
 #include <strings.h>
 
 const struct own_word OWN_WORDS[] = {
-    {"add", "id host:port [learner | voter]", "adds a node, and shows how it catches up", OWN_WORD_CHANGE, 2,
-     3},
+    {"add", "id host:port [learner | standby | voter]", "adds a node, and shows how it catches up",
+     OWN_WORD_CHANGE, 2, 3},
     {"address", "id host:port", "tells where the bus of a member is reached", OWN_WORD_CHANGE, 2, 2},
     {"archive", "directory [--find [key]]", "keeps backups and the log, to restore any moment",
      OWN_WORD_ARCHIVE, 1, 2},

@@ -49,6 +49,14 @@ groups:
           summary: "Node {{ $labels.member }} of {{ $labels.job }} has been behind for 10 minutes"
           description: Its disk or its network is too slow for what is written.
 
+      - alert: KvdStandbyBehind
+        expr: max by (job, member) (kvd_standby_lag_seconds) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The standby {{ $labels.member }} of {{ $labels.job }} is {{ $value | humanizeDuration }} behind"
+          description: A takeover would lose the writes of that time. Check the standby, and the link between the sites.
+
       - alert: KvdLowSpace
         expr: kvd_low_space == 1
         for: 30s

@@ -184,6 +184,16 @@ def test_no_backup_for_long(scratch: str) -> None:
         expect(prometheus, "KvdNoBackup")
 
 
+def test_a_standby_that_is_away() -> None:
+    """For 2 s instead of 60."""
+    with watched(rules=rules_at_once().replace("lag_seconds) > 60", "lag_seconds) > 2")) as (cluster, prometheus):
+        assert kvcli(cluster.nodes, "finalize").returncode == 0
+        assert kvcli(cluster.nodes, "add", 4, "127.0.0.1:1", "standby", "--no-wait").returncode == 0
+        expect(prometheus, "KvdStandbyBehind", member="4")
+        assert kvcli(cluster.nodes, "remove", 4).returncode == 0
+        expect_no(prometheus, "KvdStandbyBehind")
+
+
 def test_an_archive_that_stands_still(scratch: str) -> None:
     """For 10 s instead of 300."""
     with watched(rules=rules_at_once().replace("> 0) > 300", "> 0) > 10")) as (cluster, prometheus), Archive(cluster.nodes, scratch) as archive:

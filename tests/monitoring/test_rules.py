@@ -76,6 +76,8 @@ CASES = [
     Case("a day without a backup", "KvdNoBackup",
          three("kvd_last_backup_timestamp_seconds", f"0x{30 * HOUR - 1} {30 * 3600}x{10 * HOUR - 1} 0x{40 * HOUR}"),
          ["10h", "24h", "31h", "41h", "55h"], ["27h", "57h"]),
+    Case("a standby is cut off", "KvdStandbyBehind", {'kvd_standby_lag_seconds{job="kvd",instance="a",member="4"}': "0x9 0+60x9 0x9"},
+         ["9m", "11m", "22m"], ["15m"]),
     Case("no archive", "KvdArchiveBehind", three("kvd_archive_timestamp_seconds", "0x30"), ["20m"], []),
     Case("an archive goes to another node, and stops; then that node restarts", "KvdArchiveBehind",
          three("kvd_archive_timestamp_seconds", "0+60x9 540x30", "0x9 600+60x9 1140x9 0x10", "0x40"), ["17m", "23m"], ["26m", "38m"]),

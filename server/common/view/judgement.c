@@ -243,6 +243,16 @@ static void judge_clock(struct judgement *judgement, const struct node_view *vie
     }
 }
 
+static void judge_standby(struct judgement *judgement, const struct node_view_member *member)
+{
+    if (member->is_standby && member->disk_known && member->standby_lag_ms > JUDGEMENT_STANDBY_LAG_MS_MAX) {
+        advise(complain(judgement, false, "standby-behind", member->node_id,
+                        "The standby, node %" PRIu64 ", is %" PRIu64 " s behind.", member->node_id,
+                        member->standby_lag_ms / 1000),
+               "Check its disk, and the link between the sites.");
+    }
+}
+
 static void judge_import(struct judgement *judgement, const struct node_view *view)
 {
     if (view->import_state == IMPORT_FOLLOWING) {
@@ -382,6 +392,7 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
         judge_damage(judgement, view, &view->members[i]);
         judge_data(judgement, view, &view->members[i]);
         judge_clock(judgement, view, &view->members[i]);
+        judge_standby(judgement, &view->members[i]);
     }
     judge_import(judgement, view);
     judge_writes(judgement, view);
@@ -426,6 +437,9 @@ const char *judgement_obstacle(const struct node_view *view)
     const struct node_view_member *leader = node_view_leader(view);
     if (!view->formed) {
         return "the cluster is not formed yet, or has not taken this node in";
+    }
+    if (view->serves_stale_reads) {
+        return NULL;
     }
     if (leader == NULL) {
         return "this node knows no leader";

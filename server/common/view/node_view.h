@@ -111,7 +111,8 @@ struct node_view_member {
     bool has_failed;    /* ... and that is too long */
     const char *kind;   /* "voter", "learner", "outgoing" (votes until the change is done), "none" */
     bool disk_known;    /* it has been there */
-    bool becomes_voter;
+    bool becomes_voter, is_standby;
+    uint64_t standby_lag_ms;
     uint64_t replaces; /* 0: nobody */
     /* known to the leader only */
     bool progress_known;
@@ -254,6 +255,7 @@ struct node_view {
     struct database_set hidden_databases; /* from the client that asks */
     const char *queues; /* the setting; their keys are looked up only for those who ask, with `clients` */
     void (*read_queue)(struct replica *replica, const struct queue_name *name, struct queue_state *state);
+    bool serves_stale_reads; /* it is a standby that needs no leader for them */
     enum import_state import_state;
     uint32_t rules_version; /* in force */
     uint32_t rules_known;   /* the newest that this node can go by */
@@ -356,5 +358,20 @@ static inline uint64_t node_view_known_index(const struct node_view_member *memb
 const struct node_view_member *node_view_next_member(const struct node_view *view, uint64_t before);
 
 const struct node_view_member *node_view_leader(const struct node_view *view); /* NULL: none is known */
+
+/* Libraries connect to each node that they are told of, so no other node tells them of a standby. */
+static inline bool node_view_is_listed(const struct node_view_member *member)
+{
+    return !member->is_standby || member->is_self;
+}
+
+static inline uint32_t node_view_count_listed(const struct node_view *node)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        count += node_view_is_listed(&node->members[i]) ? 1 : 0;
+    }
+    return count;
+}
 
 #endif

@@ -10,6 +10,7 @@
  *
  * A subscription is confirmed to its client when every member has acknowledged it. So whatever is published
  * afterwards, anywhere, is sent here. A member that is not reachable, or silent, is not *awaited* for that.
+ * Nor is a standby.
  *
  * A publisher is answered in the same way, when the members that its message went to have acknowledged it. So
  * no later message overtakes it. For a message in the log, all members get an AFTER with the entry's index.
@@ -37,8 +38,9 @@
 #include <string.h>
 
 enum {
-    UNHANDED_BYTES_MAX = 1024 * 1024, /* for one member: then publishers wait */
-    PROBE_MS = 100,                   /* after a message that went to nobody */
+    UNHANDED_BYTES_MAX = 1024 * 1024,     /* for one member: then publishers wait */
+    STANDBY_BYTES_MAX = 16 * 1024 * 1024, /* the same for a standby: then its session ends */
+    PROBE_MS = 100,                       /* after a message that went to nobody */
 };
 
 _Static_assert((int)CHANNEL_KINDS == (int)CHANNELS_RECORD_KINDS, "kinds travel as their numbers");
@@ -135,6 +137,11 @@ uint64_t relay_publish(struct replica *replica, struct relay *relay, const struc
         if ((to >> i & 1) == 0 || !link->now.is_known) {
             continue;
         }
+        if (link->is_standby &&
+            relay_stream_end(&link->now.stream) - link->now.stream.handed >= STANDBY_BYTES_MAX) {
+            relay_begin_session(replica, relay, link, link->session + 1);
+            continue;
+        }
         relay_say_after(replica, relay, link);
         relay_say(replica, link, &record);
         relay_mark_as_needed(relay, link);
@@ -200,6 +207,9 @@ bool relay_has_room(const struct relay *relay)
 {
     for (uint32_t i = 0; i < relay->links_end; i++) {
         const struct relay_link *link = &relay->links[i];
+        if (link->is_standby) {
+            continue;
+        }
         /* The first message waits a little, so that the subscribers there need not be dismissed. */
         if (link->now.is_known
                 ? relay_stream_end(&link->now.stream) - link->now.stream.handed >= UNHANDED_BYTES_MAX
@@ -387,7 +397,7 @@ static void maybe_probe(const struct replica *replica, const struct relay *relay
 static uint64_t confirmed_by(const struct relay *relay, const struct relay_link *link)
 {
     const struct relay_session *session = &link->now;
-    if (!link->is_awaited) {
+    if (!link->is_awaited || link->is_standby) {
         return relay->changes;
     }
     return !session->knows_us                      ? 0

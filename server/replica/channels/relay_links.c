@@ -2,6 +2,7 @@
 #include "relay_links.h"
 
 #include "replica_state.h"
+#include "standby.h"
 #include "storage_bytes.h"
 
 enum {
@@ -91,7 +92,7 @@ void relay_begin_session(const struct replica *replica, struct relay *relay, str
     if (!relay_owes_answer(link)) {
         relay_renew_patience(replica, link);
     }
-    if (link->session != 0) {
+    if (link->session != 0 && !link->is_standby) {
         relay_expect_gateways(replica, relay);
     }
     end_session(relay, link);
@@ -102,7 +103,7 @@ void relay_begin_session(const struct replica *replica, struct relay *relay, str
 
 static void give_up(const struct replica *replica, struct relay *relay, struct relay_link *link)
 {
-    if (link->now.is_open) {
+    if (link->now.is_open && !link->is_standby) {
         relay_expect_gateways(replica, relay);
     }
     end_session(relay, link);
@@ -167,6 +168,7 @@ static void follow_peer(const struct replica *replica, struct relay *relay, stru
         give_up(replica, relay, link);
     }
     link->breaks = peer->breaks;
+    link->is_standby = standby_is(peer);
     link->process_id = process_id;
     link->knows_gateways =
         peer->hello_known && peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_GATEWAYS;

@@ -36,6 +36,7 @@ struct relay_link {
     bool is_overdue;     /* that time has come once */
     uint64_t safe;       /* its subscribers have missed no message up to this change, or it was told so */
     bool knows_gateways; /* it knows BUS_PROTOCOL_VERSION_OF_GATEWAYS */
+    bool is_standby;     /* no client waits for it, whatever `is_awaited` says */
     struct relay_session {
         bool is_open;
         bool is_told;  /* our interest is in the stream, and each change follows */

@@ -3,6 +3,9 @@
 
 #include "membership.h"
 
+#include "command.h"
+#include "command_codec.h"
+#include "entry_codec.h"
 #include "storage_bytes.h"
 #include "storage_error.h"
 
@@ -68,23 +71,49 @@ static enum storage_status find_membership(struct log_store *log, const struct m
                               "kvd");
 }
 
-static void count_entry(void *context, const struct log_entry *entry)
+struct entry_walk {
+    uint64_t index, commit;
+    uint64_t log_time_ms; /* of the last committed entry */
+    int64_t clock_offset_ms;
+};
+
+static bool note_clock(void *context, uint16_t opcode, const struct argument *arguments, uint32_t count)
 {
-    *(uint64_t *)context = entry->id.index;
+    struct entry_walk *walk = context;
+    if (opcode == COMMAND_OPCODE_CLOCK && count == 1 && arguments[0].size == sizeof(uint64_t)) {
+        walk->clock_offset_ms = (int64_t)storage_get_u64(arguments[0].bytes);
+    }
+    return true;
+}
+
+/* A write that was acknowledged before a committed entry got its time stands before that entry. */
+static void note_entry(void *context, const struct log_entry *entry)
+{
+    struct entry_walk *walk = context;
+    struct entry_header header;
+    walk->index = entry->id.index;
+    if (walk->index <= walk->commit && entry->type != LOG_ENTRY_MEMBERSHIP &&
+        entry_codec_read_header(entry->bytes, entry->size, &header)) {
+        walk->log_time_ms = header.clock_ms & ~ENTRY_CLOCK_IS_LOG_TIME;
+        (void)command_codec_visit_all(entry->bytes + ENTRY_HEADER_BYTES, entry->size - ENTRY_HEADER_BYTES,
+                                      note_clock, walk);
+    }
 }
 
 /* Checks that all entries which a start would apply are there and undamaged. */
-static enum storage_status check_entries(struct log_store *log, uint64_t applied, uint64_t last,
-                                         struct storage_error *error)
+static enum storage_status check_entries(struct log_store *log, const struct map_meta *meta,
+                                         struct forced_cluster *found, struct storage_error *error)
 {
+    struct entry_walk walk = {found->applied, found->commit, meta->log_time_ms, meta->clock_offset_ms};
     enum storage_status status = STORAGE_OK;
-    for (uint64_t read = applied; status == STORAGE_OK && read < last;) {
-        uint64_t before = read;
-        status = log_store_read(log, read + 1, last, READ_BYTES, count_entry, &read, error);
-        if (status == STORAGE_OK && read == before) {
-            status = storage_fail(error, STORAGE_CORRUPT, "log entry %" PRIu64 " is missing", read + 1);
+    while (status == STORAGE_OK && walk.index < found->last.index) {
+        const uint64_t before = walk.index;
+        status = log_store_read(log, before + 1, found->last.index, READ_BYTES, note_entry, &walk, error);
+        if (status == STORAGE_OK && walk.index == before) {
+            status = storage_fail(error, STORAGE_CORRUPT, "log entry %" PRIu64 " is missing", before + 1);
         }
     }
+    found->complete_ms = walk.log_time_ms == 0 ? 0 : walk.log_time_ms + (uint64_t)walk.clock_offset_ms;
     return status;
 }
 
@@ -154,7 +183,7 @@ enum storage_status forced_cluster_examine(struct log_store *log, const struct m
     if (status == STORAGE_OK) {
         status = check_membership(found, error);
     }
-    return status != STORAGE_OK ? status : check_entries(log, found->applied, found->last.index, error);
+    return status != STORAGE_OK ? status : check_entries(log, meta, found, error);
 }
 
 /* ---- what becomes of it -------------------------------------------------------------------------- */

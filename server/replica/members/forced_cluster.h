@@ -32,6 +32,7 @@ struct forced_cluster {
     struct raft_entry_id last;         /* the end of its log */
     uint64_t commit;                   /* as far as it knows; more may be committed */
     uint64_t applied, key_count;       /* of the map on disk */
+    uint64_t complete_ms; /* Unix time: it has every write that was acknowledged before. 0: it has no write */
 };
 
 /* Reads and checks everything that is needed, also each entry that the map has not applied.

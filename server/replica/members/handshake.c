@@ -22,6 +22,7 @@
 #include "promises.h"
 #include "replica_state.h"
 #include "report.h"
+#include "standby.h"
 #include "versions.h"
 
 #include <inttypes.h>
@@ -88,8 +89,10 @@ static bool check_cluster(const struct replica *replica, const struct bus_hello 
     const struct members_forced *forced =
         members_find_forced(&replica->membership->members, hello->cluster_id);
     if (forced != NULL) {
+        const bool has_taken_over = forced->node_id == replica->options.node_id &&
+                                    hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_STANDBYS;
         return bus_message_refuse(
-            refused, BUS_REFUSAL_CLUSTER,
+            refused, has_taken_over ? BUS_REFUSAL_TAKEN_OVER : BUS_REFUSAL_CLUSTER,
             "node %" PRIu64 " belongs to cluster %016" PRIx64 ", whose majority was given up: "
             "of what node %" PRIu64 " had (entry %" PRIu64 " of term %" PRIu64 ") cluster %016" PRIx64
             " was made. Empty its data directory and start it with "
@@ -444,6 +447,10 @@ static bool is_one_of_two(const struct replica *replica)
 void replica_on_refused(struct replica *replica, uint64_t node_id, enum bus_refusal code, const char *reason)
 {
     struct peer *peer = peers_find(replica, node_id);
+    if (code == BUS_REFUSAL_TAKEN_OVER && peer != NULL) {
+        standby_on_takeover(replica, peer);
+        code = BUS_REFUSAL_CLUSTER;
+    }
     if (join_instead_of_forming(replica, code, reason)) {
         return;
     }

@@ -11,6 +11,7 @@
 #include "peers.h"
 #include "priorities.h"
 #include "replica_state.h"
+#include "rules.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -163,8 +164,14 @@ static bool plan_add(const struct replica *replica, struct plan *plan, const str
 {
     struct replica_member member = {
         .node_id = change->node_id,
-        .goal = change->stays_learner ? MEMBER_GOAL_NONE : MEMBER_GOAL_VOTER,
+        .goal = change->is_standby      ? MEMBER_GOAL_STANDBY
+                : change->stays_learner ? MEMBER_GOAL_NONE
+                                        : MEMBER_GOAL_VOTER,
     };
+    if (change->is_standby && rules_in_force(replica) < COMMAND_RULES_VERSION_OF_STANDBYS) {
+        return fail(plan, "ERR a standby needs cluster version %d: run kvcli finalize first",
+                    COMMAND_RULES_VERSION_OF_STANDBYS);
+    }
     if (members_find_const(&plan->members, change->node_id) != NULL) {
         return fail(plan,
                     "ERR node %" PRIu64 " is a member already: see RAFT STATUS; PROMOTE makes a learner a "
@@ -176,12 +183,13 @@ static bool plan_add(const struct replica *replica, struct plan *plan, const str
         !add_learner(plan, &member)) {
         return false;
     }
-    (void)snprintf(
-        plan->text, sizeof plan->text,
-        "OK node %" PRIu64 " is being added as a learner%s. It begins when it is started with --id %" PRIu64
-        " --join and an empty data directory",
-        change->node_id, change->stays_learner ? "" : ", and becomes a voter when it has caught up",
-        change->node_id);
+    (void)snprintf(plan->text, sizeof plan->text,
+                   "OK node %" PRIu64
+                   " is being added as a learner%s. It begins when it is started with --id %" PRIu64
+                   " --join and an empty data directory",
+                   change->node_id,
+                   member.goal != MEMBER_GOAL_VOTER ? "" : ", and becomes a voter when it has caught up",
+                   change->node_id);
     return true;
 }
 
@@ -249,7 +257,7 @@ static bool check_replaced(const struct replica *replica, struct plan *plan,
     if (!check_known(plan, change->node_id, plan) || !check_place_is_free(plan, change)) {
         return false;
     }
-    if (members_find(&plan->members, change->node_id)->goal == MEMBER_GOAL_NONE &&
+    if (members_find(&plan->members, change->node_id)->goal != MEMBER_GOAL_VOTER &&
         raft_membership_find(&plan->membership, change->node_id) == RAFT_MEMBER_LEARNER) {
         return fail(plan,
                     "ERR node %" PRIu64

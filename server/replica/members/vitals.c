@@ -16,6 +16,7 @@
 #include "priorities.h"
 #include "replica_state.h"
 #include "shared_row.h"
+#include "standby.h"
 #include "statistics.h"
 #include "told_times.h"
 
@@ -89,6 +90,8 @@ static void find_out(struct replica *replica, uint64_t clients)
     }
     vitals->own.second = seconds_ended(replica) - 1;
     vitals->own.clients = clients;
+    vitals->own.standby_lag_ms =
+        standby_is_here(replica) ? standby_lag_ms(replica, peers_find(replica, replica->options.node_id)) : 0;
     fill_state(replica, &vitals->own);
     vitals->own.maxmemory = (struct bus_maxmemory){
         replica->options.data_bytes_max, replica->map == NULL ? 0 : shared_row_changes(replica->map) + 1};
@@ -208,6 +211,7 @@ void vitals_on_message(struct replica *replica, uint64_t node_id, const struct b
     peer->vitals.said.lag_entries = commit > vitals->applied_index ? commit - vitals->applied_index : 0;
     peer->hello.request_bytes_max = vitals->request_bytes_max; /* it may be set at run time */
     peer->vitals.maxmemory = vitals->maxmemory;
+    peer->vitals.standby_lag_ms = vitals->standby_lag_ms;
     peer->vitals.heard_ms = replica->now_ms;
     peer->vitals.clock_ahead_ms = (int64_t)(vitals->wall_clock_ms - replica->now_ms);
 }

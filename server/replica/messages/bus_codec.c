@@ -277,7 +277,7 @@ static bool decode_refused(struct cursor *cursor, struct bus_message *message)
 {
     uint64_t code = take_number(cursor, 2);
 
-    if (cursor->failed || code < BUS_REFUSAL_VERSION || code > BUS_REFUSAL_NOT_YET) {
+    if (cursor->failed || code < BUS_REFUSAL_VERSION || code > BUS_REFUSAL_TAKEN_OVER) {
         return false;
     }
     message->refused.code = (enum bus_refusal)code;

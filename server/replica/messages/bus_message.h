@@ -21,6 +21,7 @@ enum {
     BUS_PROTOCOL_VERSION_OF_CLIENTS = 13,    /* sent to nodes of this version and later */
     BUS_PROTOCOL_VERSION_OF_ROLE_PORTS = 13, /* hellos tell them */
     BUS_PROTOCOL_VERSION_OF_LEASES = 13,     /* in messages of Raft; earlier nodes take only 0 */
+    BUS_PROTOCOL_VERSION_OF_STANDBYS = 13,   /* BUS_REFUSAL_TAKEN_OVER */
     BUS_PROTOCOL_VERSION_MIN = 12,           /* of the last release: older nodes are refused */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
@@ -159,6 +160,8 @@ enum bus_refusal {
     /* you were a member, and are one no more; also since your disk has lost what it had confirmed */
     BUS_REFUSAL_REMOVED = 8,
     BUS_REFUSAL_NOT_YET = 9, /* since version 5: this node waits to be told that it is a member */
+    /* as BUS_REFUSAL_CLUSTER, and this node has made that cluster out of yours */
+    BUS_REFUSAL_TAKEN_OVER = 10,
 };
 
 /* What one that asked to join is to do next. */
@@ -240,6 +243,7 @@ struct bus_vitals {
         uint64_t bytes;    /* above which it refuses writes; 0: no limit */
         uint64_t settings; /* how often shared settings had changed, plus 1; 0: it does not say */
     } maxmemory;
+    uint64_t standby_lag_ms;                        /* 0: it is no standby */
     uint64_t archive_heard_ms, archive_complete_ms; /* see archive_state.h */
 };
 

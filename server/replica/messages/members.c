@@ -270,8 +270,8 @@ static bool read_member(struct cursor *cursor, struct replica_member *member)
     size_t host_size = (size_t)take_number(cursor, 1);
     const uint8_t *host = take_bytes(cursor, host_size);
     member->bus_port = (uint16_t)take_number(cursor, 2);
-    if (cursor->failed || member->node_id == RAFT_NODE_NONE || goal > MEMBER_GOAL_VOTER ||
-        (goal == MEMBER_GOAL_NONE && member->replaces != 0) || (host_size == 0) != (member->bus_port == 0) ||
+    if (cursor->failed || member->node_id == RAFT_NODE_NONE || goal > MEMBER_GOAL_STANDBY ||
+        (goal != MEMBER_GOAL_VOTER && member->replaces != 0) || (host_size == 0) != (member->bus_port == 0) ||
         (host_size > 0 && !is_host(host, host_size))) {
         return false;
     }

@@ -18,8 +18,9 @@
 
 /* What is to become of a learner. On disk and on the wire: never renumber. */
 enum member_goal {
-    MEMBER_GOAL_NONE = 0,  /* it stays what it is */
-    MEMBER_GOAL_VOTER = 1, /* it becomes a voter when it has caught up, by whoever leads then */
+    MEMBER_GOAL_NONE = 0,    /* it stays what it is */
+    MEMBER_GOAL_VOTER = 1,   /* it becomes a voter when it has caught up, by whoever leads then */
+    MEMBER_GOAL_STANDBY = 2, /* it stays a learner, and nobody waits for it. Since rules version 10 */
 };
 
 struct replica_member {

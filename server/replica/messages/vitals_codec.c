@@ -6,7 +6,8 @@
  *   | u8 warnings bytes | warnings
  *   | u32 priority | u8 voters in touch | u64 fit | u64 chosen term
  *   | u64 request-memory | u64 maxmemory | u64 changes of shared settings
- *   | u64 when an archive was heard | u64 until when it is complete | what later versions add
+ *   | u64 when an archive was heard | u64 until when it is complete
+ *   | u64 lag of a standby | what later versions add
  *
  * Answers are: u64 a second | u8 classes | { u8 class | u32 count }*, by class, without those that are 0.
  *
@@ -69,6 +70,7 @@ void vitals_codec_encode(struct byte_buffer *out, const struct bus_vitals *vital
         put_number(out, vitals->maxmemory.settings, 8);
         put_number(out, vitals->archive_heard_ms, 8);
         put_number(out, vitals->archive_complete_ms, 8);
+        put_number(out, vitals->standby_lag_ms, 8);
     }
 }
 
@@ -125,6 +127,7 @@ bool vitals_codec_decode(struct cursor *cursor, struct bus_vitals *vitals)
         vitals->maxmemory.settings = take_number(cursor, 8);
         vitals->archive_heard_ms = take_number(cursor, 8);
         vitals->archive_complete_ms = take_number(cursor, 8);
+        vitals->standby_lag_ms = take_number(cursor, 8);
     }
     cursor->left = 0; /* words of a later version */
     return !cursor->failed;

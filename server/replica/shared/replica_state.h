@@ -64,6 +64,8 @@ struct replica {
     bool is_alone;              /* this node is the only member */
     bool wants_commit_hint;     /* the commit index is written to disk at the end of this turn */
 
+    uint64_t standby_complete_ms; /* on a standby: it has all that was acknowledged before; see standby.h */
+
     bool stopping;          /* io.stop was called: no message or answer leaves any more */
     bool shutting_down;     /* an orderly end has begun: see shutdown.c */
     uint64_t input_ends_ms; /* nothing is read from clients after this; UINT64_MAX: not known yet */

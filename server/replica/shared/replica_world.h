@@ -120,6 +120,8 @@ struct replica_io {
     void (*take_setting)(void *context, const struct argument *pair);
     /* Remove all maps but the live one from the disk. May be NULL. */
     void (*map_replaced)(void *context);
+    /* The node must never start on this data again. May be NULL. */
+    void (*fence)(void *context);
 };
 
 /* The command of the log that is being applied. An index of 0: none is. */

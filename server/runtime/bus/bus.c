@@ -38,6 +38,7 @@ const char *bus_refusal_name(enum bus_refusal code)
     case BUS_REFUSAL_NOT_A_MEMBER:
         return "not-a-member";
     case BUS_REFUSAL_CLUSTER:
+    case BUS_REFUSAL_TAKEN_OVER:
         return "cluster";
     case BUS_REFUSAL_DISK:
         return "disk";

@@ -138,7 +138,7 @@ static void on_refused(struct bus_dial *dial, const struct bus_message *message)
     (void)snprintf(reason, sizeof reason, "%s: %s", bus_refusal_name(code), message->refused.reason);
     end_by_refusal(dial, code == BUS_REFUSAL_SECRET ? BUS_WAY_FAULT_SECRET : BUS_WAY_FAULT_NONE,
                    code == BUS_REFUSAL_NOT_YET ? NULL : "refused-by-peer", reason);
-    if (!is_guess) {
+    if (!is_guess || code == BUS_REFUSAL_TAKEN_OVER) {
         replica_on_refused(replica, node_id, code, message->refused.reason);
     }
 }

@@ -41,6 +41,7 @@ static const char *name_role(const struct node_view *view, const struct node_vie
     const bool stays =
         !view->formed || (strcmp(member->kind, "outgoing") != 0 && strcmp(member->kind, "none") != 0);
     return member->is_leader                      ? "leader"
+           : member->is_standby                   ? "standby"
            : strcmp(member->kind, "learner") == 0 ? "learner"
            : stays                                ? "follower"
                                                   : "leaving";
@@ -118,6 +119,9 @@ static void write_node(struct json_text *json, const struct node_view *view,
     json_text_add_bool(json, "reachable", votes_reaches(member));
     json_text_add_number(json, "silent_ms", member->silent_ms);
     write_lag(json, view, member);
+    if (member->is_standby) {
+        json_text_add_number(json, "lag_ms", member->standby_lag_ms);
+    }
     write_vitals(json, member);
     json_text_add_bool(json, "low_space", member->low_space);
     json_text_add_bool(json, "differs", member->differs);

@@ -11,6 +11,7 @@
 #include "forced_cluster.h"
 #include "startup.h"
 #include "storage_error.h"
+#include "time_text.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -129,6 +130,12 @@ static void close_all(struct forcing *forcing)
 
 /* ---- telling ------------------------------------------------------------------------------------- */
 
+static bool is_standby(const struct forced_cluster *found)
+{
+    const struct replica_member *self = members_find_const(&found->members, found->identity.node_id);
+    return self != NULL && self->goal == MEMBER_GOAL_STANDBY;
+}
+
 static const char *part_of(const struct forced_cluster *found)
 {
     switch (raft_membership_find(&found->membership, found->identity.node_id)) {
@@ -136,7 +143,7 @@ static const char *part_of(const struct forced_cluster *found)
     case RAFT_MEMBER_OUTGOING:
         return "a voter";
     case RAFT_MEMBER_LEARNER:
-        return "a learner: it may lack much";
+        return is_standby(found) ? "a standby" : "a learner: it may lack much";
     case RAFT_MEMBER_NONE:
         break;
     }
@@ -180,6 +187,11 @@ static void print_what_it_means(const struct forced_cluster *found)
     (void)printf("- LOST is what was acknowledged and is not in this log: everything after entry %" PRIu64
                  ".\n",
                  found->last.index);
+    if (found->complete_ms != 0) {
+        char moment[TIME_TEXT_BYTES];
+        (void)printf("- It has every write that was acknowledged before %s, by the leader's clock.\n",
+                     time_text_milliseconds(found->complete_ms, moment));
+    }
     if (found->last.index > found->commit) {
         (void)printf("- What stands after entry %" PRIu64
                      " is taken as committed. Whether it was is not known here: "
@@ -188,9 +200,12 @@ static void print_what_it_means(const struct forced_cluster *found)
     }
     (void)printf("- The other members (");
     print_others(found);
-    (void)printf(
-        ") must never be started again with their present data. They and this\n  node refuse each other, "
-        "but enough of them together would be the old cluster, and serve its data.\n");
+    (void)printf("%s", is_standby(found)
+                           ? ") stop for good as soon as they reach this node. Until then they serve\n  the "
+                             "clients that reach them, and those writes are lost too.\n"
+                           : ") must never be started again with their present data. They and this\n  node "
+                             "refuse each other, "
+                             "but enough of them together would be the old cluster, and serve its data.\n");
     (void)printf(
         "If members that make a majority can still be brought back, do that instead: nothing is lost then. "
         "Where\nseveral survive, ask each of them, and take the one whose log ends with the highest term, "

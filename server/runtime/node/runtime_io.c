@@ -101,6 +101,18 @@ static void io_map_replaced(void *context)
     streams_clean(runtime->streams, log_store_map_generation(runtime->startup.log));
 }
 
+static void io_fence(void *context)
+{
+    const struct runtime *runtime = context;
+    struct storage_error error = {0};
+    struct log_fields fields = {0};
+
+    if (data_directory_fence(runtime->startup.directory, &error) != STORAGE_OK) {
+        log_fields_add_text(&fields, "reason", error.text);
+        log_event(&runtime->log, REPLICA_LOG_ERROR, "fence-not-stored", fields.text);
+    }
+}
+
 static void io_fill_random(void *context, uint8_t *bytes, size_t size)
 {
     (void)context;
@@ -266,5 +278,6 @@ struct replica_io runtime_io(struct runtime *runtime)
         .send_snapshot = io_send_snapshot,
         .start_backup = io_start_backup,
         .map_replaced = io_map_replaced,
+        .fence = io_fence,
     };
 }

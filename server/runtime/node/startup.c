@@ -210,6 +210,13 @@ static bool open_data(struct config *config, bool asks, struct startup *startup,
     if (status != STORAGE_OK) {
         return fail(problem, replica_exit_at_start(status), "%s", error.text);
     }
+    if (data_directory_is_fenced(startup->directory)) {
+        return fail(
+            problem, REPLICA_EXIT_REFUSED,
+            "%s/" DATA_DIRECTORY_FENCE
+            ": this cluster's standby has taken over. Join it with a new id and an empty data directory.",
+            config->data);
+    }
     const struct log_store_options options = {
         .directory = data_directory_log_path(startup->directory),
         .map_bytes = (size_t)config->log_map_bytes,

@@ -179,7 +179,8 @@ const struct setting config_settings[] = {
      "only their memory is limited."},
     {GROUP_CLIENTS, "follower-reads", LIVE, SETTING_CHOICE, AT(replica.follower_reads_stale), "linearizable",
      0, 0, follower_reads_choices, "linearizable|stale",
-     "How a follower answers reads after READONLY. linearizable: after asking the leader. stale: at once, "
+     "How a follower answers reads after READONLY, and a standby at its standalone ports. linearizable: "
+     "after asking the leader. stale: at once, "
      "with what it has."},
     {GROUP_CLIENTS, "leader-reads", LIVE, SETTING_CHOICE, AT(replica.leader_reads_lease), "confirmed", 0, 0,
      leader_reads_choices, "confirmed|lease",

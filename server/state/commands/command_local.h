@@ -27,8 +27,8 @@ struct command_change {
     enum command_change_kind kind;
     uint64_t node_id;
     uint64_t other_id;
-    struct argument address; /* not checked; lives as long as the arguments */
-    bool stays_learner;      /* ADD */
+    struct argument address;        /* not checked; lives as long as the arguments */
+    bool stays_learner, is_standby; /* ADD */
 };
 
 enum command_login {

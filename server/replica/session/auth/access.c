@@ -22,6 +22,7 @@
 #include "replica.h"
 #include "replica_state.h"
 #include "sentinel_access.h"
+#include "standby.h"
 #include "statistics.h"
 #include "subscribers.h"
 #include "transaction_walk.h"
@@ -163,7 +164,8 @@ void access_judge_anew(struct replica_client *client)
 /* A change of users is answered when all members have heard of it, or have been silent for long. */
 static bool knows_answered_changes(const struct replica *replica)
 {
-    if (replica->raft == NULL || delivery_awaits_entry(&replica->channels->delivery)) {
+    if (replica->raft == NULL || standby_is_here(replica) ||
+        delivery_awaits_entry(&replica->channels->delivery)) {
         return false;
     }
     const struct map_meta *meta = map_get_meta(replica->map);

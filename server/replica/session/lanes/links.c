@@ -17,6 +17,7 @@
 #include "sentinel.h"
 #include "shortcut.h"
 #include "snapshot.h"
+#include "standby.h"
 #include "storage_hash.h"
 #include "subscribers.h"
 
@@ -84,6 +85,9 @@ void links_describe_nodes(const struct replica_client *client, struct byte_buffe
                                         replica_leads(replica) ? "leader" : "follower"));
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
+        if (standby_is(peer)) {
+            continue;
+        }
         const struct bus_listener_address *address =
             peers_client_address(replica, peer->member.node_id, client->info.listener);
         const struct bus_plain_address *plain =

@@ -21,6 +21,7 @@
     ROW(held_logins)                                                                                         \
     ROW(old_rights)                                                                                          \
     ROW(old_rules)                                                                                           \
+    ROW(standby_reads)                                                                                       \
     ROW(pause)                                                                                               \
     ROW(shared_settings)                                                                                     \
     ROW(shared_state)                                                                                        \

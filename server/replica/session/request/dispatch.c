@@ -50,6 +50,8 @@
 #include "script_guess.h"
 #include "scripting.h"
 #include "shared_state.h"
+#include "standby.h"
+#include "standby_reads.h"
 #include "statistics.h"
 #include "subscribers.h"
 #include "tracking.h"
@@ -341,8 +343,9 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
     if (slot->awaited_serial != 0 && writes_in_flight_hold(client, slot)) {
         return WAIT_LEADER; /* so its time runs */
     }
-    if (!leads && client->info.readonly && !client->info.is_plain && replica->options.follower_reads_stale &&
-        old_rights_count(client)) {
+    if (!leads && replica->options.follower_reads_stale &&
+        (standby_reads_may_be_stale(client, request->call.command) ||
+         (client->info.readonly && !client->info.is_plain && old_rights_count(client)))) {
         if (request->number != client->first_slot) {
             return WAIT_ORDER;
         }
@@ -493,7 +496,7 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
     if (request->client->chain.begin != 0 && tried_pops_hold(request->client, request->number)) {
         return WAIT_ORDER;
     }
-    if (old_rules_hold(request->client, &request->call)) {
+    if (old_rules_hold(request->client, &request->call) || standby_is_awaited(replica)) {
         return WAIT_LEADER;
     }
     if (request->client->access->is_limited) {

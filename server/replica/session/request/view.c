@@ -22,6 +22,7 @@
 #include "scripting.h"
 #include "scrub.h"
 #include "snapshot.h"
+#include "standby.h"
 #include "statistics.h"
 #include "subscribers.h"
 #include "tracking.h"
@@ -143,6 +144,8 @@ static void fill_member(const struct replica *replica, const struct peer *peer, 
     (void)snprintf(member->bus_host, sizeof member->bus_host, "%s", bus.bus_host);
     member->bus_port = bus.bus_port;
     fill_part(replica, status, member);
+    member->is_standby = standby_is(peer);
+    member->standby_lag_ms = standby_is(peer) ? standby_lag_ms(replica, peer) : 0;
     member->is_self = peer->is_self;
     member->is_leader = status->leader != RAFT_NODE_NONE && status->leader == member->node_id;
     member->connected = peer->is_self || peer->dialled || peer->accepted;
@@ -177,9 +180,10 @@ static void fill_members(const struct replica *replica, uint32_t listener, const
 {
     uint64_t first = status->leader != RAFT_NODE_NONE ? status->leader : replica->last_leader_known;
     const struct peer *leader = peers_find(replica, first);
-    if (leader == NULL) {
+    if (leader == NULL || standby_is(leader)) { /* this node may not know of its promotion yet */
         leader = peers_find(replica, replica->options.node_id);
     }
+    view->serves_stale_reads = standby_serves_stale_reads(replica);
     view->members_count = 0;
     fill_member(replica, leader, listener, status, &view->members[view->members_count++]);
     for (uint32_t i = 0; i < replica->peers->count && view->members_count < NODE_VIEW_MEMBERS_MAX; i++) {

@@ -19,6 +19,7 @@
 #include "peers.h"
 #include "plain_clients.h"
 #include "replica_state.h"
+#include "standby.h"
 
 enum { GUESS_MS = 1000 }; /* for so long one guess is named */
 
@@ -121,7 +122,8 @@ bool sentinel_has_role_port(const struct replica *replica, const struct client_i
 
 bool sentinel_can_name(const struct replica *replica, const struct peer *peer)
 {
-    return listeners_of(replica, peer)->count > 0 && (peer->standing == PEER_MEMBER || peer->is_self);
+    return listeners_of(replica, peer)->count > 0 &&
+           ((peer->standing == PEER_MEMBER && !standby_is(peer)) || peer->is_self);
 }
 
 static bool is_down(const struct replica *replica, const struct peer *peer)
@@ -177,7 +179,7 @@ static const struct peer *guess(const struct replica *replica)
 
 uint64_t sentinel_gives_up_ms(const struct replica *replica)
 {
-    return replica->leaderless_since_ms == 0
+    return replica->leaderless_since_ms == 0 || standby_serves_stale_reads(replica)
                ? UINT64_MAX
                : replica->leaderless_since_ms + PEER_SILENCE_MS + replica->options.election_timeout_ms;
 }

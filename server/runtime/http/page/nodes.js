@@ -1,7 +1,7 @@
 /* nodes.js: a card for each node, and the row of votes that says how many of them may fail. */
 "use strict";
 
-const ROLES = { leader: "Leader", follower: "Follower", learner: "Learner, no vote yet", leaving: "Leaving" };
+const ROLES = { leader: "Leader", follower: "Follower", learner: "Learner, no vote yet", standby: "Standby", leaving: "Leaving" };
 
 class NodeCards {
     constructor() {
@@ -59,7 +59,7 @@ function fillCard(card, node) {
         role: is ? ROLES[node.role] || node.role : "No answer",
         address: node.address,
         trouble: tellTrouble(node),
-        lag: sayLag(node.lag_entries),
+        lag: node.lag_ms === undefined ? sayLag(node.lag_entries) : `${(node.lag_ms / 1000).toFixed(1)} s`,
         room: sayBytes(node.disk_free_bytes),
         reads: sayRate(node.reads_per_second),
         writes: sayRate(node.writes_per_second),

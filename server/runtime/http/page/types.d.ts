@@ -12,11 +12,12 @@ interface ClusterNode {
     id: number;
     address: string;
     http?: string | null;
-    role: "leader" | "follower" | "learner" | "leaving";
+    role: "leader" | "follower" | "learner" | "standby" | "leaving";
     reachable: boolean;
     silent_ms: number;
     version?: string | null;
     lag_entries?: number | null;
+    lag_ms?: number;
     disk_free_bytes?: number | null;
     data_bytes?: number | null;
     low_space?: boolean;

@@ -31,6 +31,8 @@ METRIC_SERIES(GAUGE, metric_series_reachable, "member_reachable",
               "1 if this node has a connection with the member, and hears of it")
 METRIC_SERIES(GAUGE, metric_series_lag, "member_lag_entries",
               "Log entries that the member does not have on its disk yet; only the leader knows")
+METRIC_SERIES(GAUGE, metric_series_standbys, "standby_lag_seconds",
+              "The standby has all writes that were acknowledged longer ago than this")
 METRIC_SERIES(GAUGE, metric_series_differs, "member_differs",
               "1 if the member's data is not what the others have; only the leader knows")
 METRIC_SERIES(GAUGE, metric_series_clock_skew, "member_clock_skew_seconds",

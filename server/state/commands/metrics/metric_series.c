@@ -168,6 +168,15 @@ void metric_series_lag(struct byte_buffer *text, const char *name, const struct 
     }
 }
 
+void metric_series_standbys(struct byte_buffer *text, const char *name, const struct node_view *node)
+{
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        if (node->members[i].is_standby) {
+            write_member(text, name, &node->members[i], node->members[i].standby_lag_ms / 1000);
+        }
+    }
+}
+
 void metric_series_databases(struct byte_buffer *text, const char *name, const struct node_view *node)
 {
     for (unsigned i = 0; i < NODE_VIEW_DATABASES; i++) {

@@ -22,7 +22,7 @@ static uint32_t addressed_members(const struct node_view *node, const struct nod
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < node->members_count; i++) {
-        if (node->members[i].port != 0) {
+        if (node->members[i].port != 0 && node_view_is_listed(&node->members[i])) {
             members[count++] = &node->members[i];
         }
     }
@@ -154,8 +154,10 @@ static void cluster_nodes(struct command_context *context)
 {
     struct byte_buffer text = {0};
     for (uint32_t i = 0; i < context->local->node->members_count; i++) {
-        append_node_line(&text, context->local->node, i);
-        command_text_append(&text, "\n");
+        if (node_view_is_listed(&context->local->node->members[i])) {
+            append_node_line(&text, context->local->node, i);
+            command_text_append(&text, "\n");
+        }
     }
     reply_text(context, &text);
 }
@@ -178,8 +180,11 @@ static void cluster_replicas(struct command_context *context)
         reply_error(context->reply, "ERR The specified node is not a master");
         return;
     }
-    reply_array(context->reply, node->members_count - 1);
+    reply_array(context->reply, node_view_count_listed(node) - 1);
     for (uint32_t i = 1; i < node->members_count; i++) {
+        if (!node_view_is_listed(&node->members[i])) {
+            continue;
+        }
         struct byte_buffer line = {0};
         append_node_line(&line, node, i);
         reply_bulk(context->reply, byte_buffer_front(&line), byte_buffer_size(&line));
@@ -198,7 +203,7 @@ static void cluster_info(struct command_context *context)
     command_text_append(&text, "cluster_slots_ok:%d\r\n", node->state_ok ? KEY_SLOTS_COUNT : 0);
     command_text_append(&text, "cluster_slots_pfail:0\r\n");
     command_text_append(&text, "cluster_slots_fail:%d\r\n", node->state_ok ? 0 : KEY_SLOTS_COUNT);
-    command_text_append(&text, "cluster_known_nodes:%u\r\n", node->members_count);
+    command_text_append(&text, "cluster_known_nodes:%u\r\n", node_view_count_listed(node));
     command_text_append(&text, "cluster_size:1\r\n");
     command_text_append(&text, "cluster_current_epoch:%llu\r\n", (unsigned long long)node->term);
     command_text_append(&text, "cluster_my_epoch:%llu\r\n", (unsigned long long)node->term);

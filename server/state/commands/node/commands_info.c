@@ -298,17 +298,22 @@ static void write_copy(struct byte_buffer *text, uint32_t number, const struct s
                         copy->host, copy->port, (ull)copy->applied_index, (ull)copy->silent_ms / 1000);
 }
 
+static bool is_replica(const struct node_view_member *member)
+{
+    return !member->is_self && member->connected && node_view_is_listed(member);
+}
+
 static void write_replicas(struct byte_buffer *text, const struct node_view *node)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < node->members_count; i++) {
-        count += !node->members[i].is_self && node->members[i].connected ? 1 : 0;
+        count += is_replica(&node->members[i]) ? 1 : 0;
     }
     command_text_append(text, "connected_slaves:%u\r\n", count);
     uint32_t number = 0;
     for (uint32_t i = 0; i < node->members_count; i++) {
         const struct node_view_member *member = &node->members[i];
-        if (!member->is_self && member->connected) {
+        if (is_replica(member)) {
             write_copy(text, number++,
                        &(struct sentinel_view_node){.host = member->host,
                                                     .port = member->port,

@@ -51,7 +51,7 @@
  *   member_<id>:host=,port=,bus_host=,bus_port=,self=yes|no,leader=yes|no,connected=yes|no,
  *               progress=,match=,next=,active=yes|no,kind=voter|learner|outgoing|none,goal=,rules=,
  *               snapshot_keys=,snapshot_keys_total=,snapshot_bytes=,bus_tls=yes|no,bus_secret=yes|old|no
- *                                                            (all in one line)
+ *               and for a standby standby=yes,lag_ms=         (all in one line)
  *   problem_<id>       why this node could not connect to that member the last time; only while it is not
  *                      connected
  *   write_obstacles    if any, a sum: 1 above maxmemory, 2 there is no room, 4 CLIENT PAUSE; not in INFO
@@ -209,6 +209,10 @@ static void write_member(const struct status_writer *writer, const struct node_v
     command_text_append(writer->text, ",bus_tls=%s,bus_secret=%s",
                         member->bus_tls != NULL ? member->bus_tls : "",
                         member->bus_secret != NULL ? member->bus_secret : "");
+    if (member->is_standby) {
+        command_text_append(writer->text, ",standby=yes,lag_ms=%llu",
+                            (unsigned long long)member->standby_lag_ms);
+    }
     command_text_append(writer->text, "%s", writer->line_end);
     if (member->bus_problem != NULL) {
         write_problem(writer, member);
@@ -352,13 +356,14 @@ static bool take_id(struct command_context *context, uint32_t position, uint64_t
     return true;
 }
 
-/* RAFT ADD id host:port [LEARNER | VOTER] */
+/* RAFT ADD id host:port [LEARNER | STANDBY | VOTER] */
 static void raft_add(struct command_context *context)
 {
     struct command_change change = {.kind = COMMAND_CHANGE_ADD};
-    if (context->arguments_count > 5 ||
-        (context->arguments_count == 5 && !command_word_is(&context->arguments[4], "learner") &&
-         !command_word_is(&context->arguments[4], "voter"))) {
+    change.is_standby = context->arguments_count == 5 && command_word_is(&context->arguments[4], "standby");
+    if (context->arguments_count > 5 || (context->arguments_count == 5 && !change.is_standby &&
+                                         !command_word_is(&context->arguments[4], "learner") &&
+                                         !command_word_is(&context->arguments[4], "voter"))) {
         reply_error(context->reply, "ERR syntax error");
         return;
     }
@@ -481,8 +486,8 @@ static void raft_log(struct command_context *context)
 
 const struct command_subcommand COMMAND_RAFT_SUBCOMMANDS[] = {
     {"add", -4, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_add,
-     "Adds a node: a learner, which becomes a voter when it has caught up.", "id host:port [LEARNER | VOTER]",
-     NULL},
+     "Adds a node: a learner, which becomes a voter when it has caught up.",
+     "id host:port [LEARNER | STANDBY | VOTER]", NULL},
     {"address", 4, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_address,
      "Changes where the bus of a member is reached.", "id host:port", NULL},
     {"backup", -2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_backup,

@@ -15,7 +15,7 @@ static void reply_copy(struct reply *reply, const char *host, uint16_t port, uin
 static void reply_master(struct reply *reply, const struct node_view *node)
 {
     const uint32_t count =
-        node->is_plain ? sentinel_view_copies_count(&node->sentinel) : node->members_count - 1;
+        node->is_plain ? sentinel_view_copies_count(&node->sentinel) : node_view_count_listed(node) - 1;
     reply_array(reply, 3);
     reply_bulk_text(reply, "master");
     reply_integer(reply, (int64_t)node->commit_index);
@@ -26,7 +26,7 @@ static void reply_master(struct reply *reply, const struct node_view *node)
     }
     for (uint32_t i = 0; i < node->members_count && !node->is_plain; i++) {
         const struct node_view_member *member = &node->members[i];
-        if (!member->is_self) {
+        if (!member->is_self && node_view_is_listed(member)) {
             reply_copy(reply, member->host, member->port, member->match_index);
         }
     }

@@ -197,13 +197,13 @@ static void test_it_is_remembered_for_ever_by_every_member(void **state)
 }
 
 static void expect_hello_refused(struct cluster_node *judge, const struct cluster_node *other,
-                                 const char *words)
+                                 enum bus_refusal code, const char *words)
 {
     struct bus_hello hello;
     struct bus_message refused;
     replica_fill_hello(other->replica, judge->id, &hello);
     assert_false(replica_check_hello(judge->replica, &hello, &refused));
-    assert_int_equal(refused.refused.code, BUS_REFUSAL_CLUSTER);
+    assert_int_equal(refused.refused.code, code);
     if (strstr(refused.refused.reason, words) == NULL) {
         fail_msg("it said: %s", refused.refused.reason);
     }
@@ -219,9 +219,10 @@ static void test_pitfall_28_old_members_that_come_back_are_refused_with_the_reas
     assert_true(cluster_start_node(survivor));
     assert_true(cluster_start_node(old));
     cluster_run(cluster, 5000);
-    expect_hello_refused(survivor, old, "whose majority was given up: of what node");
-    expect_hello_refused(survivor, old, "Empty its data directory and start it with --join");
-    expect_hello_refused(old, survivor, "its data directory is of another cluster");
+    expect_hello_refused(survivor, old, BUS_REFUSAL_TAKEN_OVER, "whose majority was given up: of what node");
+    expect_hello_refused(survivor, old, BUS_REFUSAL_TAKEN_OVER,
+                         "Empty its data directory and start it with --join");
+    expect_hello_refused(old, survivor, BUS_REFUSAL_CLUSTER, "its data directory is of another cluster");
     /* It does nothing by itself, and disturbs nobody. */
     assert_true(old->running && !old->stopped);
     assert_int_not_equal(cluster_status(old).role, RAFT_LEADER);

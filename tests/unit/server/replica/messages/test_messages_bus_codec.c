@@ -563,7 +563,7 @@ static void states_survive(void **state)
 static void strange_refusals_are_refused(void **state)
 {
     struct bus_message message = {.type = BUS_MESSAGE_REFUSED, .refused = {BUS_REFUSAL_DISK, "because"}};
-    static const uint8_t codes[] = {0, 10, 255};
+    static const uint8_t codes[] = {0, 11, 255};
 
     (void)state;
     for (size_t i = 0; i < sizeof codes; i++) {

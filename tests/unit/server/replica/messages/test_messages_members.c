@@ -206,7 +206,7 @@ static void spoil_id(struct members *members)
 
 static void spoil_goal(struct members *members)
 {
-    members->list[0].goal = (enum member_goal)2;
+    members->list[0].goal = (enum member_goal)3;
 }
 
 static void spoil_replaces(struct members *members)

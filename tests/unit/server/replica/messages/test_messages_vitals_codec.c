@@ -36,7 +36,7 @@ enum {
     AT_CLASSES = AT_READS + 8,
     AT_SECOND_CLASS = AT_CLASSES + 1 + 5,
     PRIORITY_BYTES = 4 + 1 + 8 + 8,
-    MEMORY_BYTES = 5 * 8, /* with the archive */
+    MEMORY_BYTES = 6 * 8, /* with the archive and the standby */
 };
 
 static void vitals_come_back_whole(void **state)

@@ -1,0 +1,33 @@
+/* standby.h: a learner at another site (docs/standby.md).
+ *
+ * No other member waits for it, and no client is sent to it. It asks for a read index several times a second.
+ * So it knows up to which moment it has all acknowledged writes, without comparing clocks.
+ *
+ * When it has been made a cluster of its own (forced_cluster.h), it tells that to each former member that
+ * dials it. That one is *fenced*: it stops, and does not start again.
+ */
+#ifndef STANDBY_H
+#define STANDBY_H
+
+#include "peers.h"
+#include "replica_state.h"
+
+enum { STANDBY_AWAITED_MS_MAX = 1500 };
+
+static inline bool standby_is(const struct peer *peer)
+{
+    return peer->member.goal == MEMBER_GOAL_STANDBY;
+}
+
+bool standby_is_here(const struct replica *replica);
+/* ... and its standalone clients read what it has, also without a leader. */
+bool standby_serves_stale_reads(const struct replica *replica);
+/* It has all writes that were acknowledged longer ago than this. If this node has heard nothing since its
+ * start, it counts from there. */
+uint64_t standby_lag_ms(const struct replica *replica, const struct peer *peer);
+/* This node has just started, and has a standby that may have taken over. Its clients wait for the answer. */
+bool standby_is_awaited(const struct replica *replica);
+/* The peer says that it has become a cluster of its own. Only a standby is obeyed. */
+void standby_on_takeover(struct replica *replica, const struct peer *peer);
+
+#endif

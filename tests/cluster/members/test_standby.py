@@ -1,0 +1,116 @@
+"""A standby at a second site, as docs/standby.md describes it."""
+
+import contextlib
+import datetime
+import re
+import subprocess
+import time
+
+import pytest
+
+from growing import Growing
+from http_port import ask, open_http_ports
+from kvcli import kvcli
+from kvd_cluster import EXIT_REFUSED, wait_until
+from resp import ConnectionLost, ErrorReply
+from upgrades import plain
+
+pytestmark = pytest.mark.without_tls
+
+
+@contextlib.contextmanager
+def two_sites(**settings):
+    with Growing(5, 3, settings, plain=True) as cluster:
+        open_http_ports(cluster)
+        standby, first_site = cluster.node(4), cluster.nodes[:3]
+        standby.settings["follower-reads"] = "stale"
+        cluster.start()
+        assert kvcli(first_site, "finalize").returncode == 0
+        assert kvcli(first_site, "add", 4, "127.0.0.1:%d" % standby.bus_port, "standby", "--no-wait").returncode == 0
+        cluster.join(standby, cluster.node(1))
+        wait_until(lambda: "standby=yes" in (standby.status() or {}).get("member_4", ""), 20, "the standby")
+        yield cluster, first_site, standby
+
+
+def lag_ms(node):
+    return next(one["lag_ms"] for one in ask(node, "/status.json").json()["nodes"] if one["role"] == "standby")
+
+
+def test_nothing_waits_for_it_and_all_show_its_lag():
+    """A member would be awaited for more than an election timeout."""
+    with two_sites(**{"election-timeout": "3s"}) as (cluster, first_site, standby), plain(standby) as far:
+        leader = cluster.leader()
+        assert far.command("SUBSCRIBE", "news")[2] == 1
+        with plain(leader) as client:
+            assert client.command("PUBLISH", "news", "a") == 1 and far.read_reply()[2] == b"a"
+            questions = ["ROLE", "INFO replication", "CLUSTER NODES", "CLUSTER SLOTS", "CLUSTER SHARDS", "SENTINEL SENTINELS mymaster",
+                         "SENTINEL REPLICAS mymaster", "CLUSTER REPLICAS " + leader.command("CLUSTER", "MYID").decode(), "GATEWAY NODES"]
+            told = repr([door.command(*question.split()) for door in (leader, client) for question in questions])
+            assert not re.search(r"\b(%d|%d)\b" % (standby.client_port, standby.plain_port), told)
+            standby.pause()
+            for requests in ([("MULTI",), ("SET", "k", 1), ("PUBLISH", "c", "m"), ("EXEC",)], [("ACL", "SETUSER", "a")],
+                             *[[("PUBLISH", "news", "x" * (1 << 20))]] * 20, [("SUBSCRIBE", "c")]):
+                assert not isinstance(client.pipeline(requests, timeout=2)[-1], ErrorReply)
+        wait_until(lambda: all(lag_ms(node) > 2000 for node in first_site), 10, "the lag")
+        assert re.search(r'kvd_standby_lag_seconds{member="4"} [1-9]', ask(leader, "/metrics").text)
+        standby.resume()
+        far.read_until_closed()  # it has missed messages
+        wait_until(lambda: lag_ms(leader) < 1000, 10, "the end of the lag")
+        assert re.search(r"(?m)^4 .* standby .* \d\.\ds ", kvcli(first_site, "status").stdout)
+
+
+def test_it_serves_reads_while_the_first_site_is_gone():
+    with two_sites(**{"command-timeout": "500ms"}) as (_, first_site, standby):
+        with plain(standby) as client:
+            wait_until(lambda: client.command("ACL", "SETUSER", "shop", "on", ">word", "~*", "+@all") == "OK", 10, "a user")
+            assert client.pipeline([("SADD", "s", "a"), ("SCARD", "s")]) == [1, 1]
+        for node in first_site:
+            node.kill9()
+        standby.terminate()
+        standby.wait_exit()
+        standby.start()
+        wait_until(lambda: standby.status() and lag_ms(standby) > 5500, 20, "the time after which other nodes close their ports")
+        with plain(standby) as client:
+            assert client.pipeline([("AUTH", "shop", "word"), ("SMEMBERS", "s")]) == ["OK", [b"a"]]
+            assert {client.command(*request).code for request in (("SADD", "s", "a"), ("LPOP", "none"), ("WATCH", "s"))} == {"CLUSTERDOWN"}
+        assert ask(standby, "/ready").code == 200
+
+
+@pytest.mark.parametrize("first_site_runs", [False, True])
+def test_a_takeover_and_the_way_back(first_site_runs):
+    with two_sites() as (cluster, first_site, standby):
+        with cluster.leader().connect() as client:
+            def count():
+                return [(client.command("INCR", "n"), time.time()) for _ in range(200)]
+
+            acknowledged = count()
+            wait_until(lambda: standby.read("GET", "n") == b"200", 10, "the standby")
+            standby.terminate()
+            standby.wait_exit()
+            acknowledged += count()
+        for node in () if first_site_runs else first_site:
+            node.kill9()
+        told = subprocess.check_output([standby.arguments()[0], "force-new-cluster", "--id", "4", "--data", standby.directory, "--accept-data-loss"], text=True)
+        moment = datetime.datetime.fromisoformat(re.search(r"acknowledged before (\S+),", told)[1]).timestamp()
+        assert acknowledged[199][1] - 1 < moment < acknowledged[200][1]
+        standby.start()
+        wait_until(lambda: (standby.status() or {}).get("leader_ready") == "yes", 20, "the new cluster")
+        assert standby.command("INCR", "n") == 201
+        if not first_site_runs:
+            standby.pause()  # its answer is slow
+            for node in first_site:
+                node.start()
+            wait_until(lambda: all("event=started" in node.last_log() for node in first_site), 10, "the old nodes")
+            standby.resume()
+            with pytest.raises(ConnectionLost), plain(first_site[0]) as client:
+                client.command("INCR", "n")
+        assert [node.wait_exit() for node in first_site] == [EXIT_REFUSED] * 3
+        standby.pause()
+        first_site[0].start()
+        assert first_site[0].wait_exit() == EXIT_REFUSED and "FENCED" in first_site[0].last_log()
+        standby.resume()
+        cluster.join(cluster.node(5), standby)
+        cluster.wait_for_voters(4, 5)
+        cluster.tell("REMOVE", 4)
+        cluster.expect_removed(standby)
+        assert cluster.wait_for_leader().command("GET", "n") == b"201"
