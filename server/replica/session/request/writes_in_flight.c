@@ -12,12 +12,18 @@
 enum {
     BUCKETS = 2048,
     BUCKET_KEYS = 8,
+    QUEUED_KEYS = 2048,
     SERIALS = 32768,   /* an older write counts as answered */
     WAIT_MS_MAX = 500, /* reads go on beside a long script, or a disk that hangs */
 };
 
 struct written_key {
     uint32_t hash, serial;
+};
+
+struct queued_key {
+    uint64_t hash;
+    uint32_t serial;
 };
 
 struct writes_in_flight {
@@ -27,6 +33,9 @@ struct writes_in_flight {
     uint64_t due_ms;        /* when the reads that wait are looked at again; 0: none waits */
     uint32_t open[SERIALS]; /* the serial number of a write in flight, at its place; else another one, or 0 */
     struct written_key keys[BUCKETS][BUCKET_KEYS];
+    /* A bucket costs a cache miss, so keys wait here until a read looks. Many writes are answered by then. */
+    struct queued_key queue[QUEUED_KEYS];
+    uint32_t queue_begin, queue_end;
 };
 
 static bool is_open(const struct writes_in_flight *all, uint32_t serial)
@@ -34,18 +43,17 @@ static bool is_open(const struct writes_in_flight *all, uint32_t serial)
     return serial != 0 && all->open[serial % SERIALS] == serial;
 }
 
-static struct written_key *bucket_of(struct replica *replica, struct argument key, uint32_t *hash)
+static uint64_t hash_of(const struct replica *replica, struct argument key)
 {
-    const uint64_t whole = storage_hash_key(replica->options.seed, key.bytes, key.size);
-    *hash = (uint32_t)(whole >> 32);
-    return replica->sessions->writes_in_flight->keys[whole % BUCKETS];
+    return storage_hash_key(replica->options.seed, key.bytes, key.size);
 }
 
 /* NULL: the bucket does not have it. */
-static struct written_key *find(struct written_key *bucket, uint32_t hash)
+static struct written_key *find(struct writes_in_flight *all, uint64_t hash)
 {
+    struct written_key *bucket = all->keys[hash % BUCKETS];
     for (struct written_key *one = bucket; one < bucket + BUCKET_KEYS; one++) {
-        if (one->hash == hash) {
+        if (one->hash == (uint32_t)(hash >> 32)) {
             return one;
         }
     }
@@ -61,9 +69,22 @@ static struct written_key *oldest_of(const struct writes_in_flight *all, struct 
     return oldest;
 }
 
+static void shorten_queue(struct writes_in_flight *all, uint32_t size)
+{
+    while (all->queue_end - all->queue_begin > size) {
+        const struct queued_key *key = &all->queue[all->queue_begin++ % QUEUED_KEYS];
+        if (is_open(all, key->serial)) {
+            struct written_key *place = find(all, key->hash);
+            place = place != NULL ? place : oldest_of(all, all->keys[key->hash % BUCKETS]);
+            *place = (struct written_key){(uint32_t)(key->hash >> 32), key->serial};
+        }
+    }
+}
+
 static void add_keys(struct replica *replica, struct command_call call, uint32_t serial)
 {
     enum { ONCE_WORDS = 3 };
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
     struct command room;
     if (once_is(call.command) && call.count > ONCE_WORDS) {
         call.arguments += ONCE_WORDS;
@@ -72,12 +93,11 @@ static void add_keys(struct replica *replica, struct command_call call, uint32_t
     }
     const struct command *command =
         call.command == NULL ? NULL : command_with_named_keys(call.command, &room);
-    for (uint32_t at = 0, hash;
+    for (uint32_t at = 0;
          command != NULL && (at = command_next_key(command, call.arguments, call.count, at)) != 0;) {
-        struct written_key *bucket = bucket_of(replica, call.arguments[at], &hash),
-                           *place = find(bucket, hash);
-        place = place != NULL ? place : oldest_of(replica->sessions->writes_in_flight, bucket);
-        *place = (struct written_key){hash, serial};
+        shorten_queue(all, QUEUED_KEYS - 1);
+        all->queue[all->queue_end++ % QUEUED_KEYS] =
+            (struct queued_key){hash_of(replica, call.arguments[at]), serial};
     }
 }
 
@@ -115,14 +135,13 @@ void writes_in_flight_remove(struct replica *replica, struct slot *slot)
 /* Of the writes in flight to its keys, the latest; 0: there is none. */
 static uint32_t find_latest(struct replica *replica, const struct command_call *call)
 {
-    const struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    shorten_queue(all, 0);
     uint32_t latest = is_open(all, all->clear_serial) ? all->clear_serial : 0;
     FOR_EACH_COMMAND (walk, call) {
         const struct command_call *one = &walk.call;
-        for (uint32_t at = 0, hash;
-             (at = command_next_key(one->command, one->arguments, one->count, at)) != 0;) {
-            struct written_key *bucket = bucket_of(replica, one->arguments[at], &hash);
-            const struct written_key *key = find(bucket, hash);
+        for (uint32_t at = 0; (at = command_next_key(one->command, one->arguments, one->count, at)) != 0;) {
+            const struct written_key *key = find(all, hash_of(replica, one->arguments[at]));
             if (key != NULL && is_open(all, key->serial) &&
                 (latest == 0 || all->last_serial - key->serial < all->last_serial - latest)) {
                 latest = key->serial;
