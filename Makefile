@@ -20,7 +20,7 @@
 #   make mutants    proves that the simulator finds known bugs; rewrites tests/sim/mutants/results.md
 #   make bench      the benchmark of tests/bench, thirty-five to forty-five minutes; BENCH=--quick: three
 #   make test-kubernetes
-#                   what the chart and the manifests say, in containers: needs a Docker engine, and helm or Go 1.26
+#                   the chart under load, on a Kubernetes of four machines: needs root, a Docker engine and Go 1.26
 #   make test-chart each option of the Helm chart, before Kubernetes' API server: needs Go 1.26
 #   make manifests  writes deploy/kubernetes from the chart
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: over an hour; PYTEST="-k RQ"
@@ -447,7 +447,7 @@ pictures:
 	[ ! -e $(CHART) ] || cp $(CHART) docs/pictures/benchmark.svg
 
 # What CI leaves out: tests/long_runs.py.
-queues stream-suites proofs large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart:
+queues stream-suites proofs large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
 applications:
 	@BUILD=$(B) tests/run applications-all
@@ -474,13 +474,11 @@ $(CHART_TOOLS)/helm:
 	@deploy/helm/build-tools $(CHART_TOOLS) helm
 $(CHART_TOOLS)/kinds:
 	@deploy/helm/build-tools $(CHART_TOOLS)
+$(CHART_TOOLS)/coredns:
+	@deploy/helm/build-tools $(CHART_TOOLS) cluster
 
 manifests: $(filter $(CHART_TOOLS)/%,$(HELM))
 	@deploy/helm/make-manifests $(HELM) deploy/kubernetes
-
-test-kubernetes: $(filter $(CHART_TOOLS)/%,$(HELM))
-	@tests/install-packages
-	@deploy/test-kubernetes $(HELM)
 
 arm64:
 	@tests/arm64

@@ -41,7 +41,7 @@ RUN apt-get update \
     && install -d -o kvd -g kvd -m 0750 /var/lib/kvd
 COPY --from=build /src/build/kvd /src/build/kvcli /usr/local/bin/
 ENV KVD_DATA=/var/lib/kvd KVD_LISTEN=0.0.0.0:7000
-USER kvd
+USER 7000:7000
 WORKDIR /var/lib/kvd
 VOLUME /var/lib/kvd
 EXPOSE 7000 17000

@@ -1,4 +1,4 @@
-"""containers.py: what the tests of containers share."""
+"""containers.py: the client and the helpers of test-compose."""
 import os
 import subprocess
 import sys
@@ -36,11 +36,9 @@ class Writer(threading.Thread):
     """One client on the host: numbered keys and a counter, following redirects and failovers, noting every outcome.
     A write of unknown outcome is never sent again."""
 
-    def __init__(self, addresses, password=None, tls=None):
+    def __init__(self, addresses):
         super().__init__(daemon=True)
         self.addresses = list(addresses)
-        self.password = password
-        self.tls = tls
         self.stopping = threading.Event()
         self.connection = None
         self.target = None
@@ -66,9 +64,7 @@ class Writer(threading.Thread):
         try:
             if self.connection is None:
                 target = self.target or self.addresses[self.turn % len(self.addresses)]
-                self.connection = Connection(target, timeout=8.0, connect_timeout=1.0, tls=self.tls)
-                if self.password:
-                    self.connection.command("AUTH", self.password)
+                self.connection = Connection(target, timeout=8.0, connect_timeout=1.0)
             sent = True
             reply = self.connection.command(*words)
         except (ConnectionLost, ReplyTimeout) as failure:

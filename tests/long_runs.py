@@ -18,6 +18,7 @@ PROGRAMS = TREE / "tests" / "applications" / "programs"
 QUEUE_TESTS = [f"tests/applications/test_{name}.py" for name in ("lost_replies", "consumer_groups", "queues", "asynq_suite")]
 STREAM_SUITES = "tests/applications/test_stream_suites.py"
 LARGE, MIGRATION, RANDOM_MOVES = (f"tests/proofs/test_{name}.py" for name in ("large_things", "migration", "random_moves"))
+CHART_TOOLS = os.environ.get("CHART_TOOLS", str(TREE / "build" / "chart-tools"))
 VERSIONS = "redis-6.0 redis-7.0 redis-8.0 redis-8.6 valkey-8.1 valkey-9.1"
 
 
@@ -148,16 +149,25 @@ def package() -> None:
 
 def chart() -> None:
     """each option of the Helm chart, before Kubernetes' API server"""
-    tools = os.environ.get("CHART_TOOLS", str(TREE / "build" / "chart-tools"))
-    prepare("chart", f"{tools}/kinds")
-    pytest("-q", "tests/chart", KVD_TEST_CHART_TOOLS=tools)
+    prepare("chart", f"{CHART_TOOLS}/kinds")
+    pytest("-q", "tests/chart", KVD_TEST_CHART_TOOLS=CHART_TOOLS)
+
+
+def kubernetes() -> None:
+    """the chart under load, on a Kubernetes of four machines"""
+    prepare("kubernetes")
+    step("tests/kubernetes/isolated", "true")  # before the long builds
+    prepare("kubernetes", f"{CHART_TOOLS}/coredns")
+    images = f"{CHART_TOOLS}/images.tar"
+    step("tests/kubernetes/make-images", images)
+    pytest("-vs", "tests/kubernetes", inside=("tests/kubernetes/isolated", "tests/kubernetes/machines.py", CHART_TOOLS, images))
 
 
 LONG_RUNS: dict[str, Callable[[], None]] = {
     "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
     "upgrades": upgrades, "migration": migration,
     "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis,
-    "monitoring": monitoring, "test-package": package, "test-chart": chart}
+    "monitoring": monitoring, "test-package": package, "test-chart": chart, "test-kubernetes": kubernetes}
 
 
 def run(name: str) -> int:

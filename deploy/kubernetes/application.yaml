@@ -1,6 +1,6 @@
 # Made from the chart in deploy/helm/kvd by `make manifests`. docs/install-kubernetes.md tells how to use it.
 ---
-# An application with a gateway as its sidecar (Kubernetes 1.29 or later), in the namespace of the nodes.
+# An application with a gateway as its sidecar (Kubernetes 1.29 or later).
 # The application here only counts. Put yours in its place, and let it connect to 127.0.0.1:6379.
 apiVersion: apps/v1
 kind: Deployment
@@ -31,11 +31,11 @@ spec:
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           args: [gateway]
           env:
-            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-            - name: KVD_GATEWAY_NODES
-              value: "kvd-0.kvd.$(POD_NAMESPACE).svc:7000,kvd-1.kvd.$(POD_NAMESPACE).svc:7000,kvd-2.kvd.$(POD_NAMESPACE).svc:7000"
+            - {name: NODES_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - name: KVD_GATEWAY_NODES # the service keeps its address when all pods have new ones
+              value: "kvd-0.kvd.$(NODES_NAMESPACE).svc:7000,kvd-1.kvd.$(NODES_NAMESPACE).svc:7000,kvd-2.kvd.$(NODES_NAMESPACE).svc:7000,kvd-plain.$(NODES_NAMESPACE).svc:6379"
             - {name: KVD_GATEWAY_PASSWORD, valueFrom: {secretKeyRef: {name: "kvd", key: password}}}
-            - {name: KVD_GATEWAY_HTTP_LISTEN, value: "0.0.0.0:8001"}
+            - {name: KVD_GATEWAY_HTTP_LISTEN, value: "*:8001"}
             - {name: KVD_GATEWAY_CLIENT_MEMORY, value: 192MiB}
           startupProbe:
             httpGet: {path: /ready, port: 8001}

@@ -50,7 +50,7 @@ spec:
   serviceName: kvd
   replicas: 3
   podManagementPolicy: Parallel # the first pods form the cluster together
-  minReadySeconds: 5
+  minReadySeconds: 30
   selector: {matchLabels: {app.kubernetes.io/name: kvd}}
   template:
     metadata:
@@ -91,12 +91,12 @@ spec:
             - {name: KVD_ID, value: auto}
             - name: KVD_CLUSTER
               value: "1=kvd-0.kvd.$(POD_NAMESPACE).svc:17000,2=kvd-1.kvd.$(POD_NAMESPACE).svc:17000,3=kvd-2.kvd.$(POD_NAMESPACE).svc:17000"
-            - {name: KVD_BUS_LISTEN, value: "0.0.0.0:17000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:17000"}
-            - {name: KVD_LISTEN, value: "0.0.0.0:7000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:7000"}
-            - {name: KVD_PLAIN_LISTEN, value: "0.0.0.0:6379"} # these three tell the host of KVD_LISTEN
-            - {name: KVD_ROLE_LISTEN, value: "0.0.0.0:6382"}
-            - {name: KVD_SENTINEL_LISTEN, value: "0.0.0.0:26379"}
-            - {name: KVD_HTTP_LISTEN, value: "0.0.0.0:8000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:8000"}
+            - {name: KVD_BUS_LISTEN, value: "*:17000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:17000"}
+            - {name: KVD_LISTEN, value: "*:7000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:7000"}
+            - {name: KVD_PLAIN_LISTEN, value: "*:6379"} # these three tell the host of KVD_LISTEN
+            - {name: KVD_ROLE_LISTEN, value: "*:6382"}
+            - {name: KVD_SENTINEL_LISTEN, value: "*:26379"}
+            - {name: KVD_HTTP_LISTEN, value: "*:8000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:8000"}
             - {name: KVD_DATA, value: /var/lib/kvd/node} # the top of a volume may have a folder lost+found
             - {name: KVD_SECRET_FILE, value: /etc/kvd/members}
             - {name: KVD_REQUIREPASS, valueFrom: {secretKeyRef: {name: "kvd", key: password}}}
@@ -112,6 +112,11 @@ spec:
             - {name: sentinel, containerPort: 26379}
           lifecycle: # a pod that stops serves on until no service sends it clients any more
             preStop: {exec: {command: [sleep, "5"]}}
+          startupProbe: # a long log on a slow disk takes its time
+            httpGet: {path: /live, port: http, scheme: HTTP}
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 3600
           livenessProbe: # a pod without a leader is alive: a restart would not help it
             httpGet: {path: /live, port: http, scheme: HTTP}
             periodSeconds: 10
@@ -134,7 +139,11 @@ spec:
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: secret
-          secret: {secretName: "kvd", defaultMode: 0440, items: [{key: members, path: members}]}
+          secret:
+            secretName: "kvd"
+            defaultMode: 0440
+            items:
+              - {key: "members", path: members}
         - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:
     - metadata: {name: data}

@@ -29,7 +29,7 @@ spec:
         - {name: KVD_ID, value: auto}
         - name: KVD_CLUSTER
           value: "1=kvd-0.kvd.$(POD_NAMESPACE).svc:17000,2=kvd-1.kvd.$(POD_NAMESPACE).svc:17000,3=kvd-2.kvd.$(POD_NAMESPACE).svc:17000"
-        - {name: KVD_BUS_LISTEN, value: "0.0.0.0:17000@kvd-0.kvd.$(POD_NAMESPACE).svc:17000"}
+        - {name: KVD_BUS_LISTEN, value: "*:17000@kvd-0.kvd.$(POD_NAMESPACE).svc:17000"}
         - {name: KVD_DATA, value: /var/lib/kvd/node}
       resources:
         limits:

@@ -65,7 +65,8 @@ class ApiServer:
         for item in objects:
             group = ("/apis/" if "/" in item["apiVersion"] else "/api/") + item["apiVersion"]
             place = f"{group}/namespaces/{namespace}" if namespace else group
-            path = f"{place}/{item['kind'].lower()}s/{item['metadata']['name']}?fieldManager=test&fieldValidation=Strict"
+            plural = item["kind"].lower().replace("policy", "policie") + "s"
+            path = f"{place}/{plural}/{item['metadata']['name']}?fieldManager=test&fieldValidation=Strict"
             problems += self.problems("PATCH", path, item)
         return problems
 

@@ -20,6 +20,11 @@ OPTIONS: list[Object] = [
     {"image": {"pullPolicy": "Never"}},
     {"image": {"pullSecrets": ["registry"]}},
     {"replicas": 5},
+    {"leaderPriorities": [1000000, 5]},
+    {"minReadySeconds": 5},
+    {"membersKey": "members-2", "oldMembersKey": "members"},
+    {"networkPolicy": {"enabled": True, "clients": [{"namespaceSelector": {}}], "members": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]}},
+    {"hookAnnotations": {"example.org/inject": "false"}},
     {"secret": "123"},
     {"tls": {"secret": "kvd-tls"}},
     {"tls": {"secret": "kvd-tls", "required": False}},
@@ -157,6 +162,17 @@ def test_settings_reach_kvd_as_they_were_meant(server: ApiServer) -> None:
                           ("KVD_LOG_FORMAT", "text"), ("KVD_QUEUES", "a,3=b")}
 
 
+def test_the_number_of_replicas_changes_no_pod(server: ApiServer, with_all_parts: list[Object]) -> None:
+    three, five = ([item["spec"]["template"] for item in objects if item["kind"] in ("StatefulSet", "Deployment")]
+                   for objects in (with_all_parts, render(server, merged(PARTS, {"replicas": 5}))))
+    assert len(three) == 3 and three == five
+
+
+def test_openshift_may_assign_the_ids(server: ApiServer) -> None:
+    text = server.helm("template", "kvd", str(CHART), "--api-versions", "security.openshift.io/v1", values=PARTS).stdout
+    assert "runAsNonRoot: true" in text and not re.search("runAsUser|runAsGroup|fsGroup:", text)
+
+
 def test_a_key_without_entries_is_an_empty_map(server: ApiServer, with_all_parts: list[Object]) -> None:
     """YAML reads `settings:` as null when all lines below it are comments."""
     empty = {"settings": None, "podLabels": None, "podAnnotations": None, "nodeSelector": None,
@@ -207,7 +223,7 @@ def test_a_running_cluster_changes_tls_in_two_steps(server: ApiServer) -> None:
     namespace = server.new_namespace()
     none, optional, required = "tls.secret=", "tls.secret=kvd-tls,tls.required=false", "tls.secret=kvd-tls"
     for values, is_taken in (none, True), (required, False), (optional, True), (required, True), (none, False), (optional, True), (none, True):
-        result = server.helm("upgrade", "--install", "kvd", str(CHART), "--namespace", namespace, "--set", values)
+        result = server.helm("upgrade", "--no-hooks", "--install", "kvd", str(CHART), "--namespace", namespace, "--set", values)
         assert result.returncode == 0 if is_taken else "in two steps" in result.stderr, (values, result.stderr)
 
 
@@ -216,7 +232,7 @@ def test_a_release_is_installed_upgraded_and_removed_and_its_archive_stays(serve
     install = server.helm("install", "kvd", str(CHART), "--namespace", namespace, values=merged(PARTS, {"offline": {"enabled": False}}))
     assert install.returncode == 0 and "create secret generic kvd " in install.stdout, install.stderr
     assert server.apply(namespace, {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "kvd"}}) == []
-    upgrade = server.helm("upgrade", "kvd", str(CHART), "--namespace", namespace, "--reset-then-reuse-values", "--set", "replicas=5")
+    upgrade = server.helm("upgrade", "--no-hooks", "kvd", str(CHART), "--namespace", namespace, "--reset-then-reuse-values", "--set", "replicas=5")
     assert upgrade.returncode == 0 and "create secret" not in upgrade.stdout, upgrade.stderr
     assert server.helm("uninstall", "kvd", "--namespace", namespace).returncode == 0
     assert server.problems("GET", f"/apis/apps/v1/namespaces/{namespace}/statefulsets/kvd") != []
@@ -227,7 +243,7 @@ def test_an_upgrade_as_in_the_manual_removes_a_setting_and_keeps_the_others(serv
     [flag] = set(re.findall(r"^    helm upgrade kvd \S+ (\S+)", (TREE / "docs" / "install-kubernetes.md").read_text(), re.MULTILINE))
     release = "kvd", str(CHART), "--namespace", server.new_namespace()
     assert server.helm("install", *release, "--set", "settings.maxmemory=4GiB,settings.timeout=60").returncode == 0
-    upgrade = server.helm("upgrade", *release, flag, "--set", "settings.maxmemory=null", "--output", "json")
+    upgrade = server.helm("upgrade", "--no-hooks", *release, flag, "--set", "settings.maxmemory=null", "--output", "json")
     assert upgrade.returncode == 0, upgrade.stderr
     manifest = json.loads(upgrade.stdout)["manifest"]
     assert "KVD_TIMEOUT" in manifest and "KVD_MAXMEMORY" not in manifest

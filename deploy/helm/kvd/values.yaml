@@ -6,12 +6,21 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: [] # names of secrets
 
-# 3 or 5. Before you lower it, remove the members with kvcli.
+# 3 or 5. After you have lowered it, delete the volume claims of the pods that went.
 replicas: 3
+
+# The setting leader-priority of each pod, such as [10, 5]. Pods without an entry have 0.
+leaderPriorities: []
+
+# An upgrade waits this long after each pod. Cluster and Sentinel clients need it to be as long as your DNS cache.
+minReadySeconds: 30
 
 # Your secret with the keys `members`, which members prove to each other, and `password`, of the user `default`.
 # Empty: it has the name of the StatefulSet.
 secret: ""
+# To rotate the members' secret: the key of the new one, and for one upgrade that of the old one.
+membersKey: members
+oldMembersKey: ""
 
 tls:
   # Your secret with tls.crt, tls.key and ca.crt. Empty: no TLS.
@@ -45,6 +54,15 @@ service:
   type: ClusterIP # LoadBalancer or NodePort for clients outside Kubernetes
   annotations: {}
 
+# Who may connect to the nodes, besides the pods of this release. Both lists are a `from` of a NetworkPolicy.
+networkPolicy:
+  enabled: false
+  clients: [{podSelector: {}}] # this namespace. Add those of your applications and of Prometheus
+  members: [] # a standby at another site
+
+# Of the pods that prepare an upgrade and run `helm test`. They must be able to end, so keep a service mesh's sidecar out.
+hookAnnotations: {}
+
 # Of the nodes' pods.
 podLabels: {}
 podAnnotations: {}
@@ -53,7 +71,7 @@ priorityClassName: ""
 # Of all pods.
 nodeSelector: {}
 tolerations: []
-podSecurityContext:
+podSecurityContext: # on OpenShift the three ids are left out
   runAsNonRoot: true
   runAsUser: 7000
   runAsGroup: 7000

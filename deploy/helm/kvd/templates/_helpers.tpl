@@ -1,7 +1,7 @@
 {{/*
 The name of the StatefulSet, and the start of all other names. Prometheus' job must start with "kvd" too.
 Pods are selected by this name alone, because the selector of a StatefulSet can never change.
-It has no dot, and the labels of the archive and the example have one. So no other release selects their pods.
+It has no dot, and the labels of the other pods have one. So no other release selects their pods.
 */}}
 {{- define "kvd.name" -}}
 {{- $name := hasPrefix "kvd" .Release.Name | ternary .Release.Name (print "kvd-" .Release.Name) -}}
@@ -36,14 +36,17 @@ It has no dot, and the labels of the archive and the example have one. So no oth
 {{- end -}}
 {{- end }}
 
-{{/* Who a node is, also for `kvd restore`. Takes (list $ "the name of its pod"). */}}
+{{/*
+Who a node is, also for `kvd restore`. Takes (list $ "the name of its pod").
+The first three pods form the cluster, and others join it. So a change of `replicas` restarts no pod.
+*/}}
 {{- define "kvd.memberVariables" -}}
 {{- $root := first . -}}
 {{- $domain := include "kvd.domain" $root -}}
 - {name: KVD_ID, value: auto}
 - name: KVD_CLUSTER
-  value: "{{ range $i := until (int $root.Values.replicas) }}{{ if $i }},{{ end }}{{ add1 $i }}={{ include "kvd.name" $root }}-{{ $i }}.{{ $domain }}:17000{{ end }}"
-- {name: KVD_BUS_LISTEN, value: "0.0.0.0:17000@{{ last . }}.{{ $domain }}:17000"}
+  value: "{{ range $i := until 3 }}{{ if $i }},{{ end }}{{ add1 $i }}={{ include "kvd.name" $root }}-{{ $i }}.{{ $domain }}:17000{{ end }}"
+- {name: KVD_BUS_LISTEN, value: "*:17000@{{ last . }}.{{ $domain }}:17000"}
 {{- end }}
 
 {{/* The ports of a node, as a map from name to number. */}}
@@ -68,7 +71,11 @@ sentinel-tls: 26380
 {{- define "kvd.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
-securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- $context := .Values.podSecurityContext }}
+{{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}{{/* it assigns the ids, and refuses others */}}
+{{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}
+{{- end }}
+securityContext: {{- toYaml $context | nindent 2 }}
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets:
   {{- range . }}

@@ -2,7 +2,7 @@
 {{- $name := print (include "kvd.name" .) "-example" }}
 {{- $label := print (include "kvd.name" .) ".example" }}
 {{- $secret := include "kvd.secret" . | quote -}}
-# An application with a gateway as its sidecar (Kubernetes 1.29 or later), in the namespace of the nodes.
+# An application with a gateway as its sidecar (Kubernetes 1.29 or later).
 # The application here only counts. Put yours in its place, and let it connect to 127.0.0.1:6379.
 apiVersion: apps/v1
 kind: Deployment
@@ -22,11 +22,11 @@ spec:
           {{- include "kvd.container" . | nindent 10 }}
           args: [gateway]
           env:
-            {{- include "kvd.namespaceVariable" . | nindent 12 }}
-            - name: KVD_GATEWAY_NODES
-              value: {{ include "kvd.nodes" . | quote }}
+            - {name: NODES_NAMESPACE, value: {{ quote .Release.Namespace }}}
+            - name: KVD_GATEWAY_NODES # the service keeps its address when all pods have new ones
+              value: "{{ include "kvd.nodes" . | replace "POD_" "NODES_" }},{{ include "kvd.name" . }}-plain.$(NODES_NAMESPACE).svc:{{ if .Values.tls.secret }}6380{{ else }}6379{{ end }}"
             - {name: KVD_GATEWAY_PASSWORD, valueFrom: {secretKeyRef: {name: {{ $secret }}, key: password}}}
-            - {name: KVD_GATEWAY_HTTP_LISTEN, value: "0.0.0.0:8001"}
+            - {name: KVD_GATEWAY_HTTP_LISTEN, value: "*:8001"}
             - {name: KVD_GATEWAY_CLIENT_MEMORY, value: 192MiB}
             {{- if .Values.tls.secret }}
             - {name: KVD_GATEWAY_TLS_NODES, value: "yes"}

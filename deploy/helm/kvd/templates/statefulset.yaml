@@ -16,7 +16,7 @@ spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
   podManagementPolicy: Parallel # the first pods form the cluster together
-  minReadySeconds: 5
+  minReadySeconds: {{ .Values.minReadySeconds | default 30 }}
   selector: {{ $own }}
   template:
     metadata:
@@ -56,7 +56,15 @@ spec:
       containers:
         - name: kvd
           {{- include "kvd.container" . | nindent 10 }}
-          {{- if eq $tls "yes" }}
+          {{- if .Values.leaderPriorities }}
+          command:
+            - sh
+            - -c
+            - |
+              set -- {{ range .Values.leaderPriorities }}{{ int . }} {{ end }}0 0 0 0
+              shift "${POD_NAME##*-}"
+              exec env {{ if eq $tls "yes" }}-u KVD_LISTEN {{ end }}KVD_LEADER_PRIORITY="$1" kvd
+          {{- else if eq $tls "yes" }}
           command: [env, -u, KVD_LISTEN, kvd] # the image sets it, to a port without TLS
           {{- end }}
           env:
@@ -64,17 +72,17 @@ spec:
             {{- include "kvd.namespaceVariable" . | nindent 12 }}
             {{- include "kvd.memberVariables" (list . "$(POD_NAME)") | nindent 12 }}
             {{- if ne $tls "yes" }}
-            - {name: KVD_LISTEN, value: "0.0.0.0:7000@{{ $host }}:7000"}
-            - {name: KVD_PLAIN_LISTEN, value: "0.0.0.0:6379"} # these three tell the host of KVD_LISTEN
-            - {name: KVD_ROLE_LISTEN, value: "0.0.0.0:6382"}
-            - {name: KVD_SENTINEL_LISTEN, value: "0.0.0.0:26379"}
+            - {name: KVD_LISTEN, value: "*:7000@{{ $host }}:7000"}
+            - {name: KVD_PLAIN_LISTEN, value: "*:6379"} # these three tell the host of KVD_LISTEN
+            - {name: KVD_ROLE_LISTEN, value: "*:6382"}
+            - {name: KVD_SENTINEL_LISTEN, value: "*:26379"}
             {{- end }}
-            - {name: KVD_{{ if eq $tls "yes" }}TLS_{{ end }}HTTP_LISTEN, value: "0.0.0.0:8000@{{ $host }}:8000"}
+            - {name: KVD_{{ if eq $tls "yes" }}TLS_{{ end }}HTTP_LISTEN, value: "*:8000@{{ $host }}:8000"}
             {{- if ne $tls "no" }}
-            - {name: KVD_TLS_LISTEN, value: "0.0.0.0:7443@{{ $host }}:7443"}
-            - {name: KVD_TLS_PLAIN_LISTEN, value: "0.0.0.0:6380@{{ $host }}:6380"}
-            - {name: KVD_TLS_ROLE_LISTEN, value: "0.0.0.0:6383@{{ $host }}:6383"}
-            - {name: KVD_TLS_SENTINEL_LISTEN, value: "0.0.0.0:26380@{{ $host }}:26380"}
+            - {name: KVD_TLS_LISTEN, value: "*:7443@{{ $host }}:7443"}
+            - {name: KVD_TLS_PLAIN_LISTEN, value: "*:6380@{{ $host }}:6380"}
+            - {name: KVD_TLS_ROLE_LISTEN, value: "*:6383@{{ $host }}:6383"}
+            - {name: KVD_TLS_SENTINEL_LISTEN, value: "*:26380@{{ $host }}:26380"}
             - {name: KVD_TLS_CERT_FILE, value: /etc/kvd-tls/tls.crt}
             - {name: KVD_TLS_KEY_FILE, value: /etc/kvd-tls/tls.key}
             - {name: KVD_TLS_CA_CERT_FILE, value: /etc/kvd-tls/ca.crt}
@@ -83,6 +91,9 @@ spec:
             {{- end }}
             - {name: KVD_DATA, value: /var/lib/kvd/node} # the top of a volume may have a folder lost+found
             - {name: KVD_SECRET_FILE, value: /etc/kvd/members}
+            {{- if .Values.oldMembersKey }}
+            - {name: KVD_OLD_SECRET_FILE, value: /etc/kvd/old-members}
+            {{- end }}
             - {name: KVD_REQUIREPASS, valueFrom: {secretKeyRef: {name: {{ $secret }}, key: password}}}
             {{- range $setting, $value := merge (dict) (.Values.settings | default dict) (dict "log-format" "json") }}
             - {name: KVD_{{ upper $setting | replace "-" "_" }}, value: {{ include "kvd.settingValue" (list $setting $value) | quote }}}
@@ -99,6 +110,11 @@ spec:
             {{- end }}
           lifecycle: # a pod that stops serves on until no service sends it clients any more
             preStop: {exec: {command: [sleep, "5"]}}
+          startupProbe: # a long log on a slow disk takes its time
+            httpGet: {path: /live, port: http, scheme: {{ $scheme }}}
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 3600
           livenessProbe: # a pod without a leader is alive: a restart would not help it
             httpGet: {path: /live, port: http, scheme: {{ $scheme }}}
             periodSeconds: 10
@@ -119,7 +135,14 @@ spec:
             {{- end }}
       volumes:
         - name: secret
-          secret: {secretName: {{ $secret }}, defaultMode: 0440, items: [{key: members, path: members}]}
+          secret:
+            secretName: {{ $secret }}
+            defaultMode: 0440
+            items:
+              - {key: {{ .Values.membersKey | default "members" | quote }}, path: members}
+              {{- with .Values.oldMembersKey }}
+              - {key: {{ quote . }}, path: old-members}
+              {{- end }}
         - {name: tmp, emptyDir: {}}
         {{- if ne $tls "no" }}
         - name: tls
