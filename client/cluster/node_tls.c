@@ -22,8 +22,9 @@ enum { RECORD_ALERT = 21, RECORD_HANDSHAKE = 22 }; /* the first byte of what a T
 struct node_tls_context {
     pthread_mutex_t mutex; /* of the next two */
     SSL_CTX *openssl;
-    uint64_t stamp;                    /* of the files that it was made of */
-    struct node_tls_settings settings; /* without the password */
+    uint64_t stamp; /* of the files that it was made of */
+    struct node_tls_settings settings;
+    char *key_password; /* the copy that `settings` has */
     BIO_METHOD *socket;
     char *server_name;                     /* NULL: the host's */
     bool has_certificate, has_authorities; /* that were given */
@@ -152,6 +153,13 @@ static uint64_t stamp_files(const struct node_tls_settings *settings)
     return tls_files_stamp(paths, sizeof paths / sizeof *paths);
 }
 
+static bool is_valid_now(const SSL_CTX *openssl)
+{
+    const X509 *own = SSL_CTX_get0_certificate(openssl);
+    return own == NULL || (X509_cmp_current_time(X509_get0_notBefore(own)) < 0 &&
+                           X509_cmp_current_time(X509_get0_notAfter(own)) > 0);
+}
+
 /* An archive outlives its certificates. While the new files are of no use, the old ones stay. */
 static SSL *open_with_newest_files(struct node_tls_context *context)
 {
@@ -159,7 +167,9 @@ static SSL *open_with_newest_files(struct node_tls_context *context)
     (void)pthread_mutex_lock(&context->mutex);
     const uint64_t stamp = stamp_files(&context->settings);
     SSL_CTX *renewed = stamp == context->stamp ? NULL : make_openssl(&context->settings, error);
-    if (renewed != NULL) {
+    if (renewed == NULL || !is_valid_now(renewed)) {
+        SSL_CTX_free(renewed);
+    } else {
         SSL_CTX_free(context->openssl);
         context->openssl = renewed;
         context->stamp = stamp;
@@ -181,7 +191,10 @@ struct node_tls_context *node_tls_context_create(const struct node_tls_settings 
     (void)BIO_meth_set_write(context->socket, socket_write);
     (void)BIO_meth_set_ctrl(context->socket, socket_control);
     context->settings = *settings;
-    context->settings.key_password = NULL;
+    if (settings->key_password != NULL) {
+        context->settings.key_password = context->key_password =
+            allocate_copy(settings->key_password, strlen(settings->key_password));
+    }
     context->stamp = stamp_files(settings);
     context->openssl = make_openssl(settings, error);
     if (context->openssl == NULL) {
@@ -204,6 +217,7 @@ void node_tls_context_destroy(struct node_tls_context *context)
         (void)pthread_mutex_destroy(&context->mutex);
         BIO_meth_free(context->socket);
         free(context->server_name);
+        free(context->key_password);
         free(context);
     }
 }

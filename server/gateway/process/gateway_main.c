@@ -12,6 +12,7 @@
 #include "process_memory.h"
 #include "service_manager.h"
 #include "socket.h"
+#include "tls_check.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -20,6 +21,7 @@
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -41,7 +43,7 @@ struct gateway_process {
     struct admin_socket unix_socket;
     struct event timer, signals[sizeof SIGNALS / sizeof SIGNALS[0]];
     uint64_t timer_ms; /* for which it is set */
-    uint64_t stop_ms, files_ms, tls_stamp;
+    uint64_t stop_ms, files_ms, tls_stamp, refused_tls_stamp;
     bool password_has_failed; /* the last time that its file was read */
 };
 
@@ -52,10 +54,32 @@ static void warn(const struct gateway_process *process, const char *event, const
     log_event(&process->log, REPLICA_LOG_WARNING, event, fields.text);
 }
 
+/* Files that are refused are tried again, because a certificate may not be valid yet. */
+static void maybe_renew_tls(struct gateway_process *process)
+{
+    const uint64_t stamp = config_stamp_tls(&process->settings.config);
+    char problem[TLS_PROBLEM_BYTES_MAX];
+    if (stamp == process->tls_stamp) {
+        return;
+    }
+    struct tls_context *tls = gateway_settings_make_tls(&process->settings, problem);
+    if (tls == NULL || !tls_check_dates(tls, time(NULL), problem)) {
+        if (stamp != process->refused_tls_stamp) {
+            warn(process, "certificates-not-loaded", problem);
+        }
+        process->refused_tls_stamp = stamp;
+        tls_context_unref(tls);
+        return;
+    }
+    tls_context_unref(process->sockets.tls);
+    process->sockets.tls = tls;
+    process->tls_stamp = stamp;
+    log_event(&process->log, REPLICA_LOG_INFO, "reloaded", "what=certificates");
+}
+
 /* Renewed certificates and passwords count for the next connection. */
 static void read_files(struct gateway_process *process)
 {
-    const uint64_t stamp = config_stamp_tls(&process->settings.config);
     char problem[TLS_PROBLEM_BYTES_MAX];
     process->files_ms = process->sockets.loop.now_ms + FILES_LOOK_MS;
     const bool had_failed = process->password_has_failed;
@@ -63,15 +87,8 @@ static void read_files(struct gateway_process *process)
     if (process->password_has_failed && !had_failed) {
         warn(process, "password-not-loaded", problem); /* the old one stays */
     }
-    if (gateway_settings_use_tls(&process->settings) && stamp != process->tls_stamp) {
-        struct tls_context *tls = gateway_settings_make_tls(&process->settings, problem);
-        process->tls_stamp = stamp;
-        if (tls == NULL) {
-            warn(process, "certificates-not-loaded", problem);
-            return;
-        }
-        tls_context_unref(process->sockets.tls);
-        process->sockets.tls = tls;
+    if (gateway_settings_use_tls(&process->settings)) {
+        maybe_renew_tls(process);
     }
 }
 

@@ -2,7 +2,9 @@
 
 import os
 import shutil
+import signal
 import subprocess
+import time
 
 import pytest
 
@@ -48,6 +50,20 @@ def test_nodes_a_gateway_and_an_archive_take_a_new_authority(scratch):
                 archiving.kill()
 
 
+def test_a_gateway_does_not_load_an_expired_certificate(scratch):
+    authority = Authority(scratch)
+    with Encrypted(1, authority, {"tls-auth-clients": "optional"}) as cluster, gateway_with(cluster, authority.issue("client")) as gateway, \
+            Gateway(cluster, nodes=gateway.settings["nodes"], tls_nodes="yes", tls_ca_cert_file=authority.file) as without_one:
+        gateway.process.send_signal(signal.SIGSTOP)
+        authority.issue("client", has_expired=True)
+        os.utime(authority.file)
+        gateway.process.send_signal(signal.SIGCONT)
+        wait_until(lambda: "has expired" in gateway.log_text() and "event=reloaded" in without_one.log_text(), 10, "a look at the files")
+        cluster.nodes[0].kill9()
+        cluster.nodes[0].start()
+        assert [one.command("INCR", "n") for one in (gateway, without_one)] == [1, 2]
+
+
 def test_half_a_renewal_changes_nothing(scratch):
     authority = Authority(scratch)
     with Encrypted(1, authority) as cluster:
@@ -78,6 +94,11 @@ def test_a_client_is_the_user_that_its_certificate_names(scratch, threads):
             with connect(node, make_tls(authority.file, authority.issue("shop"))) as client:
                 assert client.command("DBSIZE").code == "NOPERM"
                 assert client.command("RESET") == "RESET" and client.command("ACL", "WHOAMI").code == "NOAUTH"
+            with connect(node, make_tls(authority.file, authority.issue("late"))) as client:
+                assert client.command("ACL", "WHOAMI").code == "NOAUTH"
+                time.sleep(2.1)
+                assert administrator.command("ACL", "SETUSER", "late", "on", "+@all") == "OK"
+                assert [client.command(*words) for words in (("ACL", "WHOAMI"), ("RESET",), ("ACL", "WHOAMI"))].count(b"late") == 0
             with gateway_with(cluster, authority.issue("shop")) as gateway:
                 assert gateway.command("ACL", "WHOAMI").code == "NOAUTH"
             assert administrator.command("CONFIG", "SET", "tls-auth-clients-user", "URI") == "OK"

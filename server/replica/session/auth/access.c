@@ -181,7 +181,7 @@ static void forget_certificate(struct replica_client *client)
     client->access->certified_users = NULL;
 }
 
-static bool try_certificate(struct replica_client *client)
+static void try_certificate(struct replica_client *client)
 {
     const struct user_store *store = &client->replica->sessions->access->store;
     for (const char *at = client->access->certified_users; at != NULL && *at != '\0';
@@ -195,25 +195,23 @@ static bool try_certificate(struct replica_client *client)
             const struct argument name = argument_of_text(account->name);
             access_become(client, account);
             audit_login(client->replica, &client->info, &name, false);
-            return true;
+            return;
         }
         user_account_release(account);
     }
-    return false;
 }
 
 void replica_client_certify(struct replica *replica, struct replica_client *client, const char *users)
 {
-    client->access->certified_users = allocate_copy(users, strlen(users));
     access_welcome(replica, client);
+    client->access->certified_users = allocate_copy(users, strlen(users));
+    try_certificate(client);
 }
 
 void access_welcome(struct replica *replica, struct replica_client *client)
 {
     struct access *access = replica->sessions->access;
-    if (try_certificate(client)) {
-        return;
-    }
+    forget_certificate(client);
     const bool is_let_in = !client->info.is_administrator && !access_needs_password(replica);
     struct user_account *account = is_let_in ? user_store_welcome(&access->store) : NULL;
     become(client, account, account != NULL && knows_answered_changes(replica));
@@ -423,6 +421,8 @@ static void ask_for_checkpoint(struct replica *replica)
     replica->checkpointing->urgent_index = map_get_meta(replica->map)->applied_index;
 }
 
+enum { CERTIFICATE_MS = 2000 };
+
 static void judge_all(struct replica *replica)
 {
     const uint64_t gate = channels_announce_users(replica);
@@ -432,8 +432,10 @@ static void judge_all(struct replica *replica)
         if (client->access->has_changed_users) { /* it is answered when all members have heard of that */
             client_hold_replies(replica, client, gate);
         }
-        if (!client->access->has_logged_in) { /* this node may have been behind when it came */
-            (void)try_certificate(client);
+        /* This node may have been behind when it came. Later, its CA may no longer be trusted. */
+        if (!client->access->has_logged_in &&
+            replica->now_ms < client->access->welcomed_ms + CERTIFICATE_MS) {
+            try_certificate(client);
         }
         access_look(client);
         judge_monitor(client);
