@@ -70,7 +70,7 @@ struct client_info {
     const char *user;      /* as whom it is logged in; NULL: nobody told */
     bool is_stranger;      /* it has to log in first */
     bool is_monitor;       /* MONITOR: it sees the commands of others */
-    struct database_set hidden_databases; /* its user must learn nothing of them */
+    struct database_set hidden_databases, hidden_events; /* see database_rights.h */
     struct tracking_options tracking;
     bool asking;
     bool no_evict, no_touch;                     /* as CLIENT was told; the first is only shown */

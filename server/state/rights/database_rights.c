@@ -5,6 +5,7 @@
 #include "commands_databases.h"
 #include "commands_pubsub.h"
 #include "key_rows.h"
+#include "minimum.h"
 #include "node_rows.h"
 
 #include <string.h>
@@ -24,7 +25,8 @@ static const struct {
     {"gateway", NULL, SCOPE_NONE}, /* its clients log in for themselves */
     {"lastsave", NULL, SCOPE_NONE},     {"module", NULL, SCOPE_NONE},
     {"role", NULL, SCOPE_NONE},         {"save", NULL, SCOPE_NONE},
-    {"script", "kill", SCOPE_ALL},      {"script", NULL, SCOPE_NONE},
+    {"script", "kill", SCOPE_ALL},      {"script", "flush", SCOPE_ALL},
+    {"script", NULL, SCOPE_NONE},
 };
 
 static enum scope find_scope(const struct command_call *call, const struct command_subcommand *subcommand)
@@ -93,14 +95,17 @@ bool database_rights_confine(const struct user *user)
     return false;
 }
 
-/* A selector without keys, such as (+client|list), has all databases by default. It shows none. */
-struct database_set database_rights_hidden(const struct user *user)
+/* A selector such as (+client|list) has all databases by default, and shows nothing of them. */
+static struct database_set find_hidden(const struct user *user, bool (*shows)(const struct user_selector *))
 {
     struct database_set hidden;
     memset(&hidden, database_rights_confine(user) ? UINT8_MAX : 0, sizeof hidden);
     for (uint32_t i = 0; i < user->selectors_count; i++) {
         const struct user_selector *selector = &user->selectors[i];
-        if (!selector->is_confined && (selector->all_keys || selector->keys.count > 0)) {
+        if (!shows(selector)) {
+            continue;
+        }
+        if (!selector->is_confined) {
             return (struct database_set){0};
         }
         for (size_t k = 0; k < sizeof hidden.bits; k++) {
@@ -108,4 +113,37 @@ struct database_set database_rights_hidden(const struct user *user)
         }
     }
     return hidden;
+}
+
+static bool shows_keys(const struct user_selector *selector)
+{
+    return selector->is_confined || selector->all_keys || selector->keys.count > 0;
+}
+
+static bool has_command(const struct user_selector *selector, const char *name)
+{
+    const struct argument word = argument_of_text(name);
+    return command_rights_allow(&selector->commands, command_find(word.bytes, word.size), NULL, &word, 1);
+}
+
+static bool shows_events(const struct user_selector *selector)
+{
+    static const char PREFIX[] = "__key";
+    bool has_channel = selector->all_channels;
+    for (uint32_t i = 0; i < selector->channels.count; i++) {
+        const struct pattern *pattern = &selector->channels.items[i];
+        has_channel |= memcmp(pattern->bytes, PREFIX, min_u64(pattern->literal_size, strlen(PREFIX))) == 0;
+    }
+    return has_channel && (selector->is_confined || has_command(selector, "subscribe") ||
+                           has_command(selector, "psubscribe"));
+}
+
+struct database_set database_rights_hidden(const struct user *user)
+{
+    return find_hidden(user, shows_keys);
+}
+
+struct database_set database_rights_hidden_events(const struct user *user)
+{
+    return find_hidden(user, shows_events);
 }

@@ -15,7 +15,9 @@ bool database_rights_allow(const struct user_selector *selector, const struct co
                            const struct command_subcommand *subcommand, uint32_t *position);
 /* One of its selectors has `db=` or `resetdbs`. */
 bool database_rights_confine(const struct user *user);
-/* Those whose events, invalidations and statistics it must not see. */
+/* Those whose invalidations and statistics it must not see. */
 struct database_set database_rights_hidden(const struct user *user);
+/* Those whose keyspace events it must not see. */
+struct database_set database_rights_hidden_events(const struct user *user);
 
 #endif

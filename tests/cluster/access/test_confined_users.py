@@ -111,6 +111,14 @@ def test_events_and_invalidations_are_only_of_its_databases(teams):
     assert [list(cache.read_reply()) for cache in caches] == [[b"invalidate", [b"k"]]] * 2
 
 
+@pytest.mark.parametrize("selectors, database", [(["(+@read ~pub:*)", "(+publish &*)", "(+@pubsub &news)"], 1), (["(+@pubsub &*)"], 2)])
+def test_only_selectors_that_may_subscribe_to_events_add_databases(teams, selectors, database):
+    teams.allow(*selectors)
+    subscriber = teams.user(("PSUBSCRIBE", "__keyspace@*"))
+    assert teams.other.command("SET", "k", 1) == "OK" and teams.user(("SET", "k", 1)).command("SCRIPT", "FLUSH") == DENIED
+    assert subscriber.read_reply()[2] == b"__keyspace@%d__:k" % database
+
+
 def test_a_worker_loses_its_database_while_it_waits(teams):
     teams.allow("db=1,2")
     stays, loses = teams.user(), teams.user(database=2)

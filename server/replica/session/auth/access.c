@@ -57,6 +57,8 @@ static void note_rights(struct replica_client *client)
     client->access->is_limited = !is_administrator && (user == NULL || !rights_are_full(user));
     client->access->is_confined = user != NULL && database_rights_confine(user);
     client->info.hidden_databases = user == NULL ? (struct database_set){0} : database_rights_hidden(user);
+    client->info.hidden_events =
+        user == NULL ? (struct database_set){0} : database_rights_hidden_events(user);
     client->access->version = ++client->replica->sessions->access->versions;
     client->info.is_stranger = account == NULL && !is_administrator;
     client->info.user = account != NULL ? account->name : is_administrator ? ADMINISTRATOR : NULL;

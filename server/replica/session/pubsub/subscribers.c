@@ -114,7 +114,7 @@ static void hand_to_all(struct replica *replica, const struct handout *handout)
         struct replica_client *client = subscribers_client_of(handout->to->here[i]);
         if (client->closing || handout->index <= handout->to->here[i]->since_index ||
             !resuming_takes(client->resuming, handout) ||
-            (is_event && database_set_has(&client->info.hidden_databases, database))) {
+            (is_event && database_set_has(&client->info.hidden_events, database))) {
             continue;
         }
         const bool with_places = client->lane.takes_notes && handout->source != FROM_BUS;

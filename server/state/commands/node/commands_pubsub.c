@@ -162,6 +162,5 @@ bool command_channel_database(struct argument channel, uint8_t *database)
 bool command_channel_is_hidden(const struct client_info *client, struct argument channel)
 {
     uint8_t database;
-    return command_channel_database(channel, &database) &&
-           database_set_has(&client->hidden_databases, database);
+    return command_channel_database(channel, &database) && database_set_has(&client->hidden_events, database);
 }
