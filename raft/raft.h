@@ -115,7 +115,7 @@ enum raft_message_type {
  * APPEND             | entry before the first | leader's    | entries; round
  * APPEND_RESPONSE    | accepted: last matching entry; rejected: the `log` of the APPEND
  *                    |                        |             | reject; hint (rejected: where to look next)
- * HEARTBEAT          | the last entry on every member's disk
+ * HEARTBEAT          | the last entry on every member's disk; hint: on every voter's, if that is later
  *                    |                        | min(match of the receiver, commit) | round
  * HEARTBEAT_RESPONSE | -                      | -           | round, echoed
  * TIMEOUT_NOW        | -                      | -           |
@@ -479,6 +479,7 @@ struct raft_status {
     /* Every member's disk holds the log up to here, as far as this node knows: what is beyond may yet be
      * needed by one that is behind, whoever leads. Never goes back; 0 after a start. */
     uint64_t held_by_all;
+    uint64_t held_by_voters; /* without the learners, as the leader last knew it; may be less, or 0 */
     /* Leader: compact nothing above it: a follower that gets a snapshot will need it next, or it would need
      * a snapshot again, and so on for ever (pitfall 14). UINT64_MAX: nobody does. A follower of which
      * nothing is heard for five election timeouts does not count, so that it does not hold the log for

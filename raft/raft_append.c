@@ -117,6 +117,7 @@ void raft_append_on_heartbeat(struct raft *raft, const struct raft_message *mess
     if (message->log.index > raft->held_by_all.index && message->log.index <= raft->log.last_index) {
         raft->held_by_all = message->log;
     }
+    raft->held_by_voters = message->hint.index;
     /* The leader has our acknowledgement up to there; what is beyond our log only a broken peer sends. */
     if (message->commit <= raft->log.last_index) {
         (void)raft_configuration_commit_to(raft, message->commit);

@@ -83,6 +83,7 @@ struct raft {
     uint64_t leader_contact_ms;
     uint64_t noop_index;              /* leader: the entry that started the term */
     struct raft_entry_id held_by_all; /* the last entry that is known to be on every member's disk */
+    uint64_t held_by_voters;
 
     struct raft_log log;
     struct raft_election election;

@@ -101,6 +101,10 @@ static void send_heartbeat(struct raft *raft, uint32_t slot, uint64_t round)
 {
     struct raft_progress *progress = &raft->progress[slot];
     struct raft_message heartbeat = raft_new_message(raft, RAFT_MESSAGE_HEARTBEAT, raft->progress[slot].id);
+    if (raft->held_by_voters > raft->held_by_all.index &&
+        raft_get_entry_term(raft, raft->held_by_voters, &heartbeat.hint.term)) {
+        heartbeat.hint.index = raft->held_by_voters;
+    }
     heartbeat.log = raft->held_by_all;
     /* Beyond its match the follower may hold something else than we do. */
     heartbeat.commit = min_u64(progress->match, raft->log.commit);
@@ -321,10 +325,13 @@ uint64_t raft_replication_deadline_ms(const struct raft *raft)
 /* Members drop old entries only up to here (see raft_status.held_by_all); heartbeats tell them. */
 static void note_held_by_all(struct raft *raft, const uint64_t *matches)
 {
-    uint64_t index = raft->log.durable;
+    const uint32_t voters = raft->quorum.voters | raft->quorum.outgoing;
+    uint64_t index = raft->log.durable, of_voters = index;
     for (uint32_t i = 1; i < raft->slots_count; i++) {
         index = raft->progress[i].left_index != 0 ? index : min_u64(index, matches[i]);
+        of_voters = (voters & raft_quorum_bit(i)) == 0 ? of_voters : min_u64(of_voters, matches[i]);
     }
+    raft->held_by_voters = of_voters;
     uint64_t term;
     if (index > raft->held_by_all.index && raft_get_entry_term(raft, index, &term)) {
         raft->held_by_all = (struct raft_entry_id){.term = term, .index = index};

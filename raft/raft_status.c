@@ -65,6 +65,7 @@ void raft_get_status(const struct raft *raft, struct raft_status *status)
         .commit = log->commit,
         .applied = raft_log_base_is_durable(log) ? log->applied : log->applied_before_install,
         .held_by_all = raft->held_by_all.index,
+        .held_by_voters = raft->held_by_voters,
         .needed_from = raft_snapshot_needed_from(raft),
         .membership = configuration->membership,
         .membership_id = configuration->id,

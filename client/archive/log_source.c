@@ -212,13 +212,14 @@ static int fetch_at(struct log_source *source, const struct endpoint *node, uint
 
 /* ---- which node ---------------------------------------------------------------------------------- */
 
-enum rank { RANK_FOLLOWER, RANK_LEADER, RANK_TROUBLED, RANK_FAILED, RANK_UNREACHABLE };
+enum rank { RANK_FOLLOWER, RANK_LEADER, RANK_STANDBY, RANK_TROUBLED, RANK_FAILED, RANK_UNREACHABLE };
 
 static enum rank rank_of(const struct cluster_status_node *node, const struct endpoint *failed)
 {
     return !node->answered && !node->denied         ? RANK_UNREACHABLE
            : endpoint_equal(&node->address, failed) ? RANK_FAILED
            : node->troubled || !node->reachable     ? RANK_TROUBLED
+           : node->is_standby                       ? RANK_STANDBY
            : node->is_leader                        ? RANK_LEADER
                                                     : RANK_FOLLOWER;
 }

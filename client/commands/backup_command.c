@@ -91,6 +91,9 @@ static bool backup_is_better(const struct cluster_status_node *node, const struc
     if (than == NULL || node->troubled != than->troubled) {
         return than == NULL || than->troubled;
     }
+    if (node->is_standby != than->is_standby) { /* it is far away */
+        return than->is_standby;
+    }
     if (node->is_leader != than->is_leader) {
         return than->is_leader;
     }

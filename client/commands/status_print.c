@@ -78,6 +78,8 @@ static void row_fill(struct row *row, const struct cluster_status_node *node, bo
     snprintf(row->cells[COLUMN_STATE], CELL_BYTES_MAX, "%s", node->state);
     if (node->is_standby) {
         snprintf(row->cells[COLUMN_ROLE], CELL_BYTES_MAX, "standby");
+    }
+    if (node->standby_lag_ms != 0) {
         snprintf(row->cells[COLUMN_LAG], CELL_BYTES_MAX, "%.1fs", (double)node->standby_lag_ms / 1000);
     }
     if (!node->reachable) {
@@ -345,7 +347,7 @@ static cJSON *json_node(const struct cluster_status_node *node, bool has_leader)
     json_add_number(item, "applied_index", status->applied_index, up);
     json_add_number(item, "lag", node->lag, up && has_leader);
     if (node->is_standby) {
-        json_add_number(item, "standby_lag_ms", node->standby_lag_ms, true);
+        json_add_number(item, "standby_lag_ms", node->standby_lag_ms, node->standby_lag_ms != 0);
     }
     json_add_number(item, "first_index", status->first_index, up);
     json_add_number(item, "last_index", status->last_index, up);

@@ -158,7 +158,10 @@ static void judge_presence(struct judgement *judgement, const struct node_view *
     } else if (!member->is_forgetful) { /* such a node is refused: starting it again is no help */
         struct judgement_problem *problem = complain(
             judgement, false, "node-lost", id, "Node %" PRIu64 " does not answer%s%s.", id, colon, reason);
-        if (has_majority(view)) {
+        if (member->is_standby) {
+            advise(problem,
+                   "Check the link between the sites. If the standby is lost, remove it and add a new one.");
+        } else if (has_majority(view)) {
             advise(problem,
                    "Start node %" PRIu64 " again. If its disk is lost, replace it: kvcli replace %" PRIu64
                    " NEW-ID HOST:PORT.",

@@ -112,8 +112,8 @@ struct node_view_member {
     const char *kind;   /* "voter", "learner", "outgoing" (votes until the change is done), "none" */
     bool disk_known;    /* it has been there */
     bool becomes_voter, is_standby;
-    uint64_t standby_lag_ms;
-    uint64_t replaces; /* 0: nobody */
+    uint64_t standby_lag_ms; /* 0: not known */
+    uint64_t replaces;       /* 0: nobody */
     /* known to the leader only */
     bool progress_known;
     const char *progress; /* "probe", "replicate", "snapshot" */

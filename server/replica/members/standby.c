@@ -1,6 +1,7 @@
 /* standby.c: see standby.h. */
 #include "standby.h"
 
+#include "map.h"
 #include "minimum.h"
 
 #include <inttypes.h>
@@ -16,14 +17,32 @@ bool standby_is_here(const struct replica *replica)
 
 bool standby_serves_stale_reads(const struct replica *replica)
 {
-    return replica->options.follower_reads_stale != 0 && standby_is_here(replica);
+    return replica->options.standby_reads_stale != 0 && standby_is_here(replica);
+}
+
+/* Until the leader has answered after a start, only the time of its last write is known. */
+static uint64_t own_lag_ms(const struct replica *replica)
+{
+    const struct map_meta *meta = replica->map == NULL ? NULL : map_get_meta(replica->map);
+    if (replica->standby_complete_ms > replica->started_ms) {
+        return replica->now_ms - replica->standby_complete_ms;
+    }
+    const uint64_t written_ms = meta == NULL || meta->log_time_ms == 0
+                                    ? UINT64_MAX
+                                    : meta->log_time_ms + (uint64_t)meta->clock_offset_ms;
+    return max_u64(replica->now_ms - replica->started_ms,
+                   replica->wall_clock_ms - min_u64(written_ms, replica->wall_clock_ms));
 }
 
 uint64_t standby_lag_ms(const struct replica *replica, const struct peer *peer)
 {
-    const uint64_t heard_ms = peer->is_self ? replica->standby_complete_ms : peer->vitals.heard_ms;
-    const uint64_t age_ms = replica->now_ms - max_u64(heard_ms, replica->started_ms);
-    return peer->is_self ? age_ms : peer->vitals.standby_lag_ms + (age_ms > VITALS_LATE_MS ? age_ms : 0);
+    if (peer->is_self) {
+        return max_u64(1, own_lag_ms(replica));
+    }
+    const uint64_t age_ms = replica->now_ms - peer->vitals.heard_ms;
+    return peer->vitals.standby_lag_ms == 0
+               ? 0
+               : peer->vitals.standby_lag_ms + (age_ms > VITALS_LATE_MS ? age_ms : 0);
 }
 
 bool standby_is_awaited(const struct replica *replica)

@@ -201,7 +201,7 @@ struct replica_options {
     uint64_t pop_room_bytes;   /* for tests: see pop_room.h. 0: kvd's own */
     uint64_t pinned_bytes_max; /* by which the data file may grow during a read; 0: no limit */
     /* Clients that sent READONLY get answers from the local map as it is, without a read index. */
-    uint64_t follower_reads_stale;
+    uint64_t follower_reads_stale, standby_reads_stale;
     uint64_t leader_reads_lease; /* see leases.h */
     uint64_t outage_closes;    /* plain clients get no -CLUSTERDOWN and no -UNKNOWN: their connection ends */
     uint64_t protected_mode;   /* for the clients of gateways. The runtime denies the others */

@@ -120,7 +120,7 @@ static void write_node(struct json_text *json, const struct node_view *view,
     json_text_add_number(json, "silent_ms", member->silent_ms);
     write_lag(json, view, member);
     if (member->is_standby) {
-        json_text_add_number(json, "lag_ms", member->standby_lag_ms);
+        json_text_add_known(json, "lag_ms", member->standby_lag_ms != 0, member->standby_lag_ms);
     }
     write_vitals(json, member);
     json_text_add_bool(json, "low_space", member->low_space);

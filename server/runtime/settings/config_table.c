@@ -179,9 +179,11 @@ const struct setting config_settings[] = {
      "only their memory is limited."},
     {GROUP_CLIENTS, "follower-reads", LIVE, SETTING_CHOICE, AT(replica.follower_reads_stale), "linearizable",
      0, 0, follower_reads_choices, "linearizable|stale",
-     "How a follower answers reads after READONLY, and a standby at its standalone ports. linearizable: "
-     "after asking the leader. stale: at once, "
+     "How a follower answers reads after READONLY. linearizable: after asking the leader. stale: at once, "
      "with what it has."},
+    {GROUP_CLIENTS, "standby-reads", LIVE, SETTING_CHOICE, AT(replica.standby_reads_stale), "linearizable", 0,
+     0, follower_reads_choices, "linearizable|stale",
+     "The same for the standalone ports of this node, if it is a standby."},
     {GROUP_CLIENTS, "leader-reads", LIVE, SETTING_CHOICE, AT(replica.leader_reads_lease), "confirmed", 0, 0,
      leader_reads_choices, "confirmed|lease",
      "How the leader answers reads. confirmed: after a round trip to a majority. lease: at once, while it "

@@ -23,7 +23,7 @@ def two_sites(**settings):
     with Growing(5, 3, settings, plain=True) as cluster:
         open_http_ports(cluster)
         standby, first_site = cluster.node(4), cluster.nodes[:3]
-        standby.settings["follower-reads"] = "stale"
+        standby.settings["standby-reads"] = "stale"
         cluster.start()
         assert kvcli(first_site, "finalize").returncode == 0
         assert kvcli(first_site, "add", 4, "127.0.0.1:%d" % standby.bus_port, "standby", "--no-wait").returncode == 0
@@ -47,11 +47,16 @@ def test_nothing_waits_for_it_and_all_show_its_lag():
                          "SENTINEL REPLICAS mymaster", "CLUSTER REPLICAS " + leader.command("CLUSTER", "MYID").decode(), "GATEWAY NODES"]
             told = repr([door.command(*question.split()) for door in (leader, client) for question in questions])
             assert not re.search(r"\b(%d|%d)\b" % (standby.client_port, standby.plain_port), told)
+            wait_until(lambda: all(lag_ms(node) for node in first_site), 10, "its first report")
             standby.pause()
             for requests in ([("MULTI",), ("SET", "k", 1), ("PUBLISH", "c", "m"), ("EXEC",)], [("ACL", "SETUSER", "a")],
                              *[[("PUBLISH", "news", "x" * (1 << 20))]] * 20, [("SUBSCRIBE", "c")]):
                 assert not isinstance(client.pipeline(requests, timeout=2)[-1], ErrorReply)
-        wait_until(lambda: all(lag_ms(node) > 2000 for node in first_site), 10, "the lag")
+        for node in first_site:
+            with plain(node) as client:
+                assert client.pipeline([("SET", "k", node.id + 1), ("WAITAOF", 1, 2, 0), ("WAIT", 3, 1)])[1:] == [[1, 2], 2]
+        assert "STANDBY" in leader.command("RAFT", "REPLACE", 4, 5, "127.0.0.1:1")
+        wait_until(lambda: all((lag_ms(node) or 0) > 2000 for node in first_site), 10, "the lag")
         assert re.search(r'kvd_standby_lag_seconds{member="4"} [1-9]', ask(leader, "/metrics").text)
         standby.resume()
         far.read_until_closed()  # it has missed messages
@@ -74,6 +79,30 @@ def test_it_serves_reads_while_the_first_site_is_gone():
             assert client.pipeline([("AUTH", "shop", "word"), ("SMEMBERS", "s")]) == ["OK", [b"a"]]
             assert {client.command(*request).code for request in (("SADD", "s", "a"), ("LPOP", "none"), ("WATCH", "s"))} == {"CLUSTERDOWN"}
         assert ask(standby, "/ready").code == 200
+
+
+def test_a_restart_does_not_make_its_lag_small():
+    with two_sites() as (cluster, first_site, standby):
+        assert cluster.leader().command("SET", "k", 1) == "OK"
+        wait_until(lambda: standby.read("GET", "k") == b"1", 10, "the standby")
+        for node in (standby, *first_site):
+            node.terminate() if node is standby else node.kill9()
+        standby.wait_exit()
+        time.sleep(2)
+        for node, is_right in (first_site[0], lambda lag: lag is None), (standby, lambda lag: lag > 2000):
+            node.start()
+            wait_until(node.status, 10, "its start")
+            assert is_right(lag_ms(node))
+            node.kill9()
+
+
+def test_a_backup_does_not_cross_the_link(scratch):
+    with two_sites() as (cluster, first_site, _):
+        leader = cluster.leader()
+        for node in set(first_site) - {leader}:
+            cluster.tell("REMOVE", node.id)
+            cluster.expect_removed(node)
+        assert "by node %d " % leader.id in kvcli([leader], "backup", scratch + "/backup.kvd").stdout
 
 
 @pytest.mark.parametrize("first_site_runs", [False, True])

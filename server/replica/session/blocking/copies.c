@@ -16,14 +16,20 @@ static int64_t others_count(const struct replica *replica)
     return (int64_t)replica->membership->members.count - 1;
 }
 
-/* How many others must have a committed entry, for it to have a majority. */
-static int64_t others_of_majority(const struct replica *replica, bool may_be_local)
+static int64_t voters_count(const struct replica *replica)
 {
     const struct members *members = &replica->membership->members;
     int64_t voters = 0;
     for (uint32_t i = 0; i < members->count; i++) {
         voters += membership_is_voter(replica, members->list[i].node_id);
     }
+    return voters;
+}
+
+/* How many others must have a committed entry, for it to have a majority. */
+static int64_t others_of_majority(const struct replica *replica, bool may_be_local)
+{
+    const int64_t voters = voters_count(replica);
     return voters / 2 + (!may_be_local && voters > 1 && membership_is_settled(replica) ? 1 : 0);
 }
 
@@ -47,7 +53,9 @@ struct command_copies copies_count(const struct replica *replica, uint64_t index
     const int64_t others = holders - is_local;
     /* Of its own disk a node knows for sure that it lacks the entry. */
     const bool may_be_local = is_local || node_id != replica->options.node_id || status.commit < index;
-    const int64_t least = others_of_majority(replica, may_be_local);
+    const int64_t least = status.held_by_voters >= index && membership_is_settled(replica)
+                              ? voters_count(replica) - membership_is_voter(replica, node_id)
+                              : others_of_majority(replica, may_be_local);
     return (struct command_copies){is_local, others > least ? others : least};
 }
 

@@ -343,9 +343,9 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
     if (slot->awaited_serial != 0 && writes_in_flight_hold(client, slot)) {
         return WAIT_LEADER; /* so its time runs */
     }
-    if (!leads && replica->options.follower_reads_stale &&
-        (standby_reads_may_be_stale(client, request->call.command) ||
-         (client->info.readonly && !client->info.is_plain && old_rights_count(client)))) {
+    if (!leads && (standby_reads_may_be_stale(client, request->call.command) ||
+                   (replica->options.follower_reads_stale && client->info.readonly &&
+                    !client->info.is_plain && old_rights_count(client)))) {
         if (request->number != client->first_slot) {
             return WAIT_ORDER;
         }

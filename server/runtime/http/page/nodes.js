@@ -59,7 +59,7 @@ function fillCard(card, node) {
         role: is ? ROLES[node.role] || node.role : "No answer",
         address: node.address,
         trouble: tellTrouble(node),
-        lag: node.lag_ms === undefined ? sayLag(node.lag_entries) : `${(node.lag_ms / 1000).toFixed(1)} s`,
+        lag: node.lag_ms ? `${(node.lag_ms / 1000).toFixed(1)} s` : sayLag(node.lag_entries),
         room: sayBytes(node.disk_free_bytes),
         reads: sayRate(node.reads_per_second),
         writes: sayRate(node.writes_per_second),

@@ -17,7 +17,7 @@ interface ClusterNode {
     silent_ms: number;
     version?: string | null;
     lag_entries?: number | null;
-    lag_ms?: number;
+    lag_ms?: number | null;
     disk_free_bytes?: number | null;
     data_bytes?: number | null;
     low_space?: boolean;

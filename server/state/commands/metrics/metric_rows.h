@@ -32,7 +32,8 @@ METRIC_SERIES(GAUGE, metric_series_reachable, "member_reachable",
 METRIC_SERIES(GAUGE, metric_series_lag, "member_lag_entries",
               "Log entries that the member does not have on its disk yet; only the leader knows")
 METRIC_SERIES(GAUGE, metric_series_standbys, "standby_lag_seconds",
-              "The standby has all writes that were acknowledged longer ago than this")
+              "The standby has all writes that were acknowledged longer ago than this. A node that has not "
+              "heard from it gives its own uptime")
 METRIC_SERIES(GAUGE, metric_series_differs, "member_differs",
               "1 if the member's data is not what the others have; only the leader knows")
 METRIC_SERIES(GAUGE, metric_series_clock_skew, "member_clock_skew_seconds",

@@ -172,7 +172,8 @@ void metric_series_standbys(struct byte_buffer *text, const char *name, const st
 {
     for (uint32_t i = 0; i < node->members_count; i++) {
         if (node->members[i].is_standby) {
-            write_member(text, name, &node->members[i], node->members[i].standby_lag_ms / 1000);
+            const uint64_t lag_ms = node->members[i].standby_lag_ms;
+            write_member(text, name, &node->members[i], (lag_ms != 0 ? lag_ms : node->uptime_ms) / 1000);
         }
     }
 }

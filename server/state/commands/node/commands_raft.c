@@ -51,7 +51,7 @@
  *   member_<id>:host=,port=,bus_host=,bus_port=,self=yes|no,leader=yes|no,connected=yes|no,
  *               progress=,match=,next=,active=yes|no,kind=voter|learner|outgoing|none,goal=,rules=,
  *               snapshot_keys=,snapshot_keys_total=,snapshot_bytes=,bus_tls=yes|no,bus_secret=yes|old|no
- *               and for a standby standby=yes,lag_ms=         (all in one line)
+ *               and for a standby standby=yes,lag_ms= (0: not known)   (all in one line)
  *   problem_<id>       why this node could not connect to that member the last time; only while it is not
  *                      connected
  *   write_obstacles    if any, a sum: 1 above maxmemory, 2 there is no room, 4 CLIENT PAUSE; not in INFO
