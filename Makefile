@@ -335,8 +335,8 @@ UNIT_INCLUDES := $(addprefix -iquote ,$(FOLDERS) $(sort $(dir $(shell find tests
 UNIT_MAINS := $(foreach source,$(UNIT_SOURCES),$(if $(filter test_%,$(notdir $(source))),$(source)))
 UNIT_TESTS := $(addprefix $(B)/tests/,$(basename $(notdir $(UNIT_MAINS))))
 $(B)/objects/tests/unit/%.o: INCLUDES = $(UNIT_INCLUDES)
-# The time of a test is spent in the product, so its own code is not worth optimising.
-$(call objects,$(UNIT_MAINS)): CFLAGS += $(if $(filter release,$(V)),-O1,-O0)
+# The time of a test is spent in the product, so its own code is not worth optimising. It is fortified, as Ubuntu does it.
+$(call objects,$(UNIT_MAINS)): CFLAGS += $(if $(filter release,$(V)),-O1 -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3,-O0)
 $(foreach main,$(UNIT_MAINS),$(eval $(B)/tests/$(basename $(notdir $(main))): $(call objects,$(main))))
 $(B)/libhelpers.a: $(call objects,$(filter-out $(UNIT_MAINS),$(UNIT_SOURCES)))
 
