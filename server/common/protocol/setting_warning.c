@@ -25,16 +25,15 @@ const struct setting_warning setting_warnings[] = {
     {"only-this-machine", "only its own machine reaches the node at the name or address in its settings: "
                           "the log of the node says more"},
     {"certificate-is-not-valid", "the certificate has expired, is not good yet, or cannot be read: put "
-                                 "another one into its file, and send the node SIGHUP"},
+                                 "another one into its file"},
     {"certificate-is-refused",
      "members refuse the certificate in its file: its authority is not in "
      "tls-ca-cert-file, or it is not made for members (kvd --check-config says more)"},
     {"certificate-may-be-refused", "clients may refuse the certificate: that of whoever signed it is not "
                                    "behind it in tls-cert-file, or it is not made for servers"},
-    {"certificate-is-not-loaded", "another certificate is in the file than the one that the node shows: send "
-                                  "it SIGHUP"},
-    {"certificate-expires-soon", "the certificate expires soon: put a new one into its file, and send "
-                                 "the node SIGHUP"},
+    {"certificate-is-not-loaded",
+     "another certificate is in the file than the one that the node shows: its log says why"},
+    {"certificate-expires-soon", "the certificate expires soon: put a new one into its file"},
     {"file-size-limited", "no file may grow beyond a limit (ulimit -f), and all data is in one file: lift "
                           "it, or writes will be refused"},
     {"little-memory",

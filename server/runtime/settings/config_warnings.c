@@ -207,7 +207,7 @@ static void find_bad_certificate(const struct config *config, const struct tls_c
     }
     if (in_force != NULL && !tls_check_same(tls, in_force)) {
         warn(context, "certificate-is-not-loaded",
-             "the files have another certificate than the one that this node shows: send it SIGHUP");
+             "the files have another certificate than the one that this node shows");
     }
     tls_context_unref(tls);
 }
