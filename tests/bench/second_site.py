@@ -30,9 +30,10 @@ IDLE = "chrt", "--idle", "0"
 class Standby:
     def __init__(self, stack: contextlib.ExitStack, build: str, cluster: Cluster) -> None:
         link, bus, self.port = stack.enter_context(ports(3))
-        self.leader = cluster.leader()
-        self.program, self.data = os.path.join(build, "kvd"), ("--id", "4", "--data", self.leader.directory + "-standby")
-        self.command = (self.program, *self.data, "--listen", f"127.0.0.1:{self.port}", "--bus-listen", f"127.0.0.1:{bus}@127.0.0.1:{link}",
+        self.leader = cluster.wait_for_leader()
+        self.program = "env", "-i", os.path.join(build, "kvd")  # it would take the harness' variables for settings
+        self.data = ("--id", "4", "--data", self.leader.directory + "-standby")
+        self.command = (*self.program, *self.data, "--listen", f"127.0.0.1:{self.port}", "--bus-listen", f"127.0.0.1:{bus}@127.0.0.1:{link}",
                         "--join", f"127.0.0.1:{self.leader.bus_port}", "--log-level", "error", "--disk-reserve", "4MiB")
         self.link = stack.enter_context(process(*IDLE, os.path.join(build, "bench", "long_link"), "50000", f"{link}:{bus}"))
         assert self.leader.command("RAFT", "ADD", 4, f"127.0.0.1:{link}", "STANDBY").startswith("OK")
@@ -41,7 +42,11 @@ class Standby:
 
     def catch_up(self) -> None:
         index = self.leader.status()["commit_index"]
-        wait_until("the standby", 120, lambda: int(re.findall(r"applied_index:(\d+)", ask(self.port, "RAFT", "STATUS"))[0]) >= index)
+        wait_until("the standby", 30, lambda: self.read("applied_index") >= index)
+
+    def read(self, field: str) -> int:
+        found = re.search(field + r"[:=](\d+)", ask(self.port, "RAFT", "STATUS") or "")
+        return int(found[1]) if found else -1
 
     @contextlib.contextmanager
     def cut_off(self) -> Iterator[None]:
@@ -56,17 +61,19 @@ def compare(alone: Cluster, standby: Standby, options: argparse.Namespace) -> No
     def rate(port: int) -> float:
         return float(own_load(options.build, port, Load("set", options.clients), seconds=options.seconds).rps)
 
-    own, other = standby.leader.client_port, alone.leader().client_port
+    own, other = standby.leader.client_port, alone.wait_for_leader().client_port
     before, rounds = [rate(own), rate(other)][1], []
     for _ in range(options.rounds):
         rates = {"works": rate(own)}
         with standby.cut_off():
             rates["is cut"] = rate(own)
         rates["is restored"] = rate(own)
+        lag_ms = standby.read("lag_ms")
         standby.catch_up()
         after = rate(other)
         rounds.append({state: 2 * value / (before + after) for state, value in rates.items()})
-        print(f"without a standby {after:.0f}/s;", ", ".join(f"{state} {value:.0f}/s" for state, value in rates.items()), flush=True)
+        print(f"without a standby {after:.0f}/s;", ", ".join(f"{state} {value:.0f}/s" for state, value in rates.items()),
+              f"with a lag of {lag_ms} ms at its end", flush=True)
         before = after
     for state in rounds[0]:
         ratios = [one[state] for one in rounds]
@@ -85,7 +92,7 @@ def take_over(cluster: Cluster, standby: Standby) -> None:
     began = time.monotonic()
     standby.node.terminate()
     standby.node.wait()
-    told = subprocess.check_output([standby.program, "force-new-cluster", *standby.data, "--accept-data-loss"], text=True)
+    told = subprocess.check_output([*standby.program, "force-new-cluster", *standby.data, "--accept-data-loss"], text=True)
     moment = datetime.datetime.fromisoformat(re.findall(r"acknowledged before (\S+),", told)[0]).timestamp()
     with process(*standby.command):
         wait_until("the first write", 120, lambda: ask(standby.port, "SET", "k", "v") == "OK")
