@@ -56,14 +56,19 @@ def test_unsafe_changes_are_refused(kvd):
     kvd.install("replicas=5,tolerations[0].key=applications")
     kvd.wait_until_whole(5)
 
-    def refusal(values):
+    def refusal(values, **pod):
         """As Argo CD does it: the chart is rendered without a look at the cluster."""
         objects = load(kvd.run(f"helm template kvd deploy/helm/kvd --set {IMAGE},{values}"))
-        kvd.apply([item for item in objects if item["kind"] == "Job"])
+        [job] = [item for item in objects if item["kind"] == "Job"]
+        job["spec"]["template"]["spec"].update(pod)
+        kvd.apply([job])
         kvd.run("kubectl wait --for=condition=Failed job/kvd-prepare --timeout=2m")
-        return kvd.run("kubectl logs job/kvd-prepare")
+        return kvd.run("kubectl logs job/kvd-prepare; kubectl delete job kvd-prepare")
 
     assert "in two steps" in refusal("replicas=5,tls.secret=kvd-tls")
+    assert "cannot look up names" in refusal("replicas=3", dnsPolicy="None", dnsConfig={"nameservers": ["127.0.0.1"]})
+    kvd.run("kubectl create secret generic other --from-literal=password=other")
+    assert "refuses the login" in refusal("replicas=3,secret=other")
     kvd.run("kubectl set image pod/kvd-1 kvd=kvd-test-pods:pause")
     wait_for("kvd-1 is down", lambda: kvd.ask("PING", pod="kvd-1") is None)
     assert kvd.attempt("helm upgrade kvd deploy/helm/kvd --reset-then-reuse-values --set replicas=3").returncode != 0

@@ -2,8 +2,10 @@
 
 import os
 import shutil
+import select
 import signal
 import subprocess
+import termios
 import time
 
 import pytest
@@ -28,17 +30,24 @@ def test_nodes_a_gateway_and_an_archive_take_a_new_authority(scratch):
     certificate = authority.issue("client")
     with Encrypted(3, authority, {"tls-replication": "yes"}) as cluster, gateway_with(cluster, certificate) as gateway:
         directory = os.path.join(scratch, "archive")
-        archive = [KVCLI, "--cluster", gateway.settings["nodes"], "--tls", "--cacert", authority.file, "--cert", certificate[0],
-                   "--key", certificate[1], "archive", directory]
-        with subprocess.Popen([*archive, "--interval=1s"]) as archiving:
+        key, (keyboard, terminal) = os.path.join(scratch, "encrypted.key"), os.openpty()
+        encrypt = ["openssl", "pkey", "-in", certificate[1], "-out", key, "-aes128", "-passout", "pass:word"]
+        subprocess.check_call(encrypt)
+        archive = ["setsid", "--ctty", KVCLI, "--cluster", gateway.settings["nodes"], "--tls", "--cacert", authority.file,
+                   "--cert", certificate[0], "--key", key, "archive", directory, "--interval=1s"]
+        with subprocess.Popen(archive, stdin=terminal, stderr=terminal) as archiving:
             def is_archived():
-                return b"FLUSHALL" in subprocess.run([*archive, "--find"], capture_output=True).stdout.upper()
+                return b"FLUSHALL" in subprocess.run([KVCLI, "archive", directory, "--find"], capture_output=True).stdout.upper()
 
             try:
+                assert select.select([keyboard], [], [], 10)[0], "it does not ask for the password"
+                wait_until(lambda: not termios.tcgetattr(terminal)[3] & termios.ECHO, 10, "the prompt")
+                os.write(keyboard, b"word\n")
                 wait_until(lambda: os.path.isdir(directory) and any(name.endswith(".kvd") for name in os.listdir(directory)), 10, "a backup")
                 Authority(scratch)
                 for name in ("client", "node-1", "node-2", "node-3"):
                     authority.issue(name)
+                subprocess.check_call(encrypt)
                 wait_until(lambda: all("event=reloaded" in node.log_text() for node in cluster.nodes), 10, "the new files")
                 for node in cluster.nodes:
                     with connect(node, make_tls(authority.file, certificate)) as client:
