@@ -79,6 +79,17 @@ static bool goes_back(const struct pop_waiter *waiter, const struct pop_content 
            (fate == TICKET_ABANDONED && content->pop.destination == NULL);
 }
 
+/* Another client has taken the item from the destination of this move. So the move has happened, and a
+ * gateway must not send it again. */
+static void maybe_keep_move(const struct settling *settling, const struct pop_waiter *waiter,
+                            const struct pop_content *content)
+{
+    if (content->pop.destination != NULL && !content->is_once && content->mark.gateway != 0 &&
+        map_get_meta(settling->context->map)->rules_version >= COMMAND_RULES_VERSION_OF_KEPT_MOVES) {
+        gateway_table_keep(settling->waiters->gateways, &content->mark, argument_of_buffer(&waiter->reply));
+    }
+}
+
 static void maybe_put_back(struct settling *settling, const struct pop_waiter *waiter, enum ticket_fate fate)
 {
     struct pop_content content;
@@ -88,6 +99,8 @@ static void maybe_put_back(struct settling *settling, const struct pop_waiter *w
         settling->put_back_count += count;
         if (count > 0) {
             gateway_table_take_back(settling->waiters->gateways, &content.mark);
+        } else if (waiter->state == POP_OFFERED && fate != TICKET_WITHDRAWN) {
+            maybe_keep_move(settling, waiter, &content);
         }
     }
     pop_ticket_end(&content);

@@ -47,6 +47,21 @@ def test_clients_see_no_fault_of_their_node(fault):
         assert gateway.metric("failovers_total") >= 2
 
 
+def test_a_move_whose_item_has_gone_on_is_not_repeated(steady):
+    """Its node has not claimed the item yet, and it cannot go back either."""
+    leader, node = steady.wait_for_leader(), steady.followers()[0]
+    leader.command("FLUSHALL")
+    with lossy_gateway(steady, node) as (gateway, proxy), gateway.connect() as worker:
+        worker.send("BLMOVE", "{q}new", "{q}taken", "LEFT", "LEFT", 0)
+        wait_until_blocked(node, 1)
+        time.sleep(0.3)
+        with frozen(node):
+            assert leader.command("RPUSH", "{q}new", "a", "b") == 2 and leader.command("BLPOP", "{q}taken", 5)[1] == b"a"
+            proxy.cut()
+            assert worker.read_reply() == b"a"
+        assert leader.command("LRANGE", "{q}new", 0, -1) == [b"b"]
+
+
 def test_clients_see_no_partition():
     if network.why_not():
         pytest.skip(network.why_not())
