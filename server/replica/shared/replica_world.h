@@ -88,6 +88,8 @@ struct replica_io {
     /* The client has output to send, or another state (wants input, closing). At most once in a turn for each
      * client. */
     void (*client_ready)(void *context, struct replica_client *client, void *connection);
+    /* Its client has closed this socket, although that has not been read yet. May be NULL. */
+    bool (*has_hung_up)(int file_descriptor);
     /* Stop the process with this code after this turn. */
     void (*stop)(void *context, enum replica_exit code, const char *reason);
     /* Logs one event. `event` is a word; `fields` is "key=value key=value", or "". */

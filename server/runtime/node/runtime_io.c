@@ -5,6 +5,7 @@
 #include "minimum.h"
 #include "process_memory.h"
 #include "process_usage.h"
+#include "socket.h"
 
 #include <malloc.h>
 #include <stdio.h>
@@ -279,5 +280,6 @@ struct replica_io runtime_io(struct runtime *runtime)
         .start_backup = io_start_backup,
         .map_replaced = io_map_replaced,
         .fence = io_fence,
+        .has_hung_up = socket_has_hung_up,
     };
 }

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -241,4 +242,9 @@ void socket_format_peer_ip(int file, char to[SOCKET_IP_BYTES_MAX])
     const int bracket = address[0] == '[';
     const int size = colon == NULL ? 0 : (int)(colon - address) - 2 * bracket;
     (void)snprintf(to, SOCKET_IP_BYTES_MAX, "%.*s", size, address + bracket);
+}
+
+bool socket_has_hung_up(int file)
+{
+    return poll(&(struct pollfd){.fd = file, .events = POLLRDHUP}, 1, 0) > 0;
 }

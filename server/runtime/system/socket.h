@@ -35,5 +35,7 @@ enum { SOCKET_IP_BYTES_MAX = 64 };
 void socket_format_peer_ip(int file, char to[SOCKET_IP_BYTES_MAX]);
 /* The other side has a loopback address, so it is on this machine. */
 bool socket_is_from_here(int file);
+/* The other side has closed or reset it. What it has sent may still be unread. */
+bool socket_has_hung_up(int file);
 
 #endif

@@ -72,6 +72,13 @@ static bool may_try(const struct replica *replica, const struct replica_client *
            !pop_room_is_full(replica) && !ticket_reports_has_kept(replica);
 }
 
+/* The end of a connection is read after its last requests. By then a chain would have taken a job. */
+static bool has_just_left(const struct replica *replica, const struct replica_client *client)
+{
+    return client->chain.begin == 0 && client->connection != NULL && replica->io.has_hung_up != NULL &&
+           replica->io.has_hung_up(client->info.file_descriptor);
+}
+
 static bool has_any_key(struct replica *replica, const struct pop_content *content)
 {
     if (replica->is_within_command) {
@@ -101,7 +108,7 @@ bool tried_pops_begin(struct requester requester, struct ticket_login login, con
     struct pop_content content = {.database = call->database};
     /* Behind a write it shares that entry. Otherwise a try that finds nothing would cost one. */
     if (pop_content_read_command(&content, call) != NULL || content.pop.keys_count > KEYS_MAX ||
-        (client->proposed_count == 0 && !has_any_key(replica, &content))) {
+        (client->proposed_count == 0 && !has_any_key(replica, &content)) || has_just_left(replica, client)) {
         return false;
     }
     const uint64_t ends_ms =
