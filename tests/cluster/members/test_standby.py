@@ -119,7 +119,8 @@ def test_a_takeover_and_the_way_back(first_site_runs):
             acknowledged += count()
         for node in () if first_site_runs else first_site:
             node.kill9()
-        told = subprocess.check_output([standby.arguments()[0], "force-new-cluster", "--id", "4", "--data", standby.directory, "--accept-data-loss"], text=True)
+        told = subprocess.check_output([standby.arguments()[0], "force-new-cluster", "--id", "4", "--data", standby.directory, "--accept-data-loss"],
+                                       text=True, env={})
         moment = datetime.datetime.fromisoformat(re.search(r"acknowledged before (\S+),", told)[1]).timestamp()
         assert acknowledged[199][1] - 1 < moment < acknowledged[200][1]
         standby.start()
