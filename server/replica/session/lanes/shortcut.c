@@ -73,7 +73,8 @@ static bool read_messages(struct attempt *attempt)
 /* A message must not overtake what the subscriber has yet to get. */
 static bool can_take(const struct attempt *attempt, const struct replica_client *client, size_t size)
 {
-    if (!client->lane.takes_notes || client == attempt->publisher->client) {
+    if (!client->lane.takes_notes || client == attempt->publisher->client ||
+        client->subscribers->skipped_index != 0) {
         return false;
     }
     const struct node_lane *lane = client->lane.own;

@@ -112,12 +112,18 @@ static void hand_to_all(struct replica *replica, const struct handout *handout)
     const bool is_event = command_channel_database(handout->channel, &database);
     for (uint32_t i = 0; i < handout->to->here_count; i++) {
         struct replica_client *client = subscribers_client_of(handout->to->here[i]);
-        if (client->closing || handout->index <= handout->to->here[i]->since_index ||
-            !resuming_takes(client->resuming, handout) ||
+        if (handout->index <= handout->to->here[i]->since_index) {
+            client->subscribers->skipped_index = handout->index;
+            continue;
+        }
+        if (client->closing || !resuming_takes(client->resuming, handout) ||
             (is_event && database_set_has(&client->info.hidden_events, database))) {
             continue;
         }
         const bool with_places = client->lane.takes_notes && handout->source != FROM_BUS;
+        if (with_places && handout->index > client->subscribers->skipped_index) {
+            client->subscribers->skipped_index = 0;
+        }
         if (client->lane.state_end != 0) {
             replica->sessions->end_lane_request(client->lane.own);
         }

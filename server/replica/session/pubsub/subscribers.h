@@ -30,6 +30,9 @@ struct client_subscribers {
     bool has_relayed;       /* it has sent a message that other nodes may not have yet */
     uint64_t relays_end;    /* the number behind its last request that may send one */
     struct channels_share published;
+    /* Of a message that is older than its subscription; 0: it has got a later one from the log since. Until
+     * then a failover would bring it, so nothing may overtake it by the shortcut. */
+    uint64_t skipped_index;
 };
 
 static inline struct replica_client *subscribers_client_of(const struct subscription *subscription)
