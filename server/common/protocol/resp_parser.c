@@ -141,24 +141,11 @@ static enum line_result resp_parser_find_line(struct resp_parser *parser, const 
 enum header_result { HEADER_READ, HEADER_NEED_MORE, HEADER_TOO_LONG, HEADER_INVALID, HEADER_WRONG_MARK };
 
 /* Reads "<mark><number>\r" and one more byte at parser->position and steps over it. `mark` 0: any. */
-static enum header_result resp_parser_read_header(struct resp_parser *parser, const uint8_t *bytes,
-                                                  size_t size, char mark, int64_t *number)
+static enum header_result resp_parser_read_any_header(struct resp_parser *parser, const uint8_t *bytes,
+                                                      size_t size, char mark, int64_t *number)
 {
     const uint8_t *line = bytes + parser->position;
     size_t rest = size - parser->position;
-    /* What nearly every header looks like: one or two digits, all there. */
-    if (rest >= 4 && line[0] == (uint8_t)mark && line[1] >= '1' && line[1] <= '9') {
-        if (line[2] == '\r' && line[3] == '\n') {
-            *number = line[1] - '0';
-            parser->position += 4;
-            return HEADER_READ;
-        }
-        if (rest >= 5 && line[2] >= '0' && line[2] <= '9' && line[3] == '\r' && line[4] == '\n') {
-            *number = (line[1] - '0') * 10 + (line[2] - '0');
-            parser->position += 5;
-            return HEADER_READ;
-        }
-    }
     size_t line_size;
     switch (resp_parser_find_line(parser, bytes, size, '\r', &line_size)) {
     case LINE_NEED_MORE:
@@ -181,6 +168,27 @@ static enum header_result resp_parser_read_header(struct resp_parser *parser, co
     parser->position += line_size + 2;
     parser->scanned = 0;
     return HEADER_READ;
+}
+
+/* The same, without a call for what nearly every header looks like: one or two digits, all there. */
+static inline enum header_result resp_parser_read_header(struct resp_parser *parser, const uint8_t *bytes,
+                                                         size_t size, char mark, int64_t *number)
+{
+    const uint8_t *line = bytes + parser->position;
+    size_t rest = size - parser->position;
+    if (rest >= 4 && line[0] == (uint8_t)mark && line[1] >= '1' && line[1] <= '9') {
+        if (line[2] == '\r' && line[3] == '\n') {
+            *number = line[1] - '0';
+            parser->position += 4;
+            return HEADER_READ;
+        }
+        if (rest >= 5 && line[2] >= '0' && line[2] <= '9' && line[3] == '\r' && line[4] == '\n') {
+            *number = (line[1] - '0') * 10 + (line[2] - '0');
+            parser->position += 5;
+            return HEADER_READ;
+        }
+    }
+    return resp_parser_read_any_header(parser, bytes, size, mark, number);
 }
 
 /* ---- arrays of bulks ---- */
