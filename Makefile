@@ -12,6 +12,8 @@
 #   make unit       unit tests only          make unit V=asan   under address/leak/UB sanitizers
 #   make fuzz       the fuzzers, FUZZ_SECONDS (60) each
 #   make coverage   lines of raft/ and storage/ that the tests run
+#   make report     kvd, Valkey and etcd under faults, as root; half an hour. It writes docs/fault-report.md
+#   make demo       one counter and one partition, on Valkey and on kvd; as root
 #   make sim        build/kvsim, the simulator (tests/sim)
 #   make soak       the simulator with new seeds for MINUTES (30); seeds that fail stay in build/failed-seeds;
 #                   SOAK="--set snapshots=1": each with members that come and go
@@ -225,7 +227,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto -lm
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications queues stream-suites proofs large upgrades migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications report demo queues stream-suites proofs large upgrades migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
 
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
@@ -410,9 +412,11 @@ $(B)/bench/%: $(B)/objects/tests/bench/%.o $(call libraries,$(SEES_tests/bench))
 	$(Q)$(link) -Wl,--as-needed -levent_core -llmdb -lm
 
 $(B)/bench/long_sync.so: tests/bench/preload/long_sync.c
+$(B)/report/jumping_clock.so: tests/report/preload/jumping_clock.c
+$(B)/bench/long_sync.so $(B)/report/jumping_clock.so:
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
-	$(Q)$(CC) $(CFLAGS) -shared -fPIC -o $@ $<
+	$(Q)$(CC) $(CFLAGS) -shared -fPIC -o $@ $^
 
 bench-programs: $(B)/kvd $(addprefix $(B)/bench/,fan_out ceiling floor load long_link long_sync.so steps)
 
@@ -447,7 +451,7 @@ pictures:
 	[ ! -e $(CHART) ] || cp $(CHART) docs/pictures/benchmark.svg
 
 # What CI leaves out: tests/long_runs.py.
-queues stream-suites proofs large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
+report demo queues stream-suites proofs large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
 applications:
 	@BUILD=$(B) tests/run applications-all

@@ -88,6 +88,20 @@ def proofs() -> None:
     pytest("-vs", "tests/proofs", f"--ignore={MIGRATION}", f"--ignore={LARGE}")
 
 
+def report() -> None:
+    """kvd, Valkey and etcd under faults; writes docs/fault-report.md"""
+    prepare("report", "build/kvd")
+    step("tests/report/prepare", "all")
+    step("build/report/report", *shlex.split(os.environ.get("REPORT", "")), "all")
+
+
+def demo() -> None:
+    """one counter and one partition, on Valkey and on kvd"""
+    prepare("demo", "build/kvd")
+    step("tests/report/prepare", "demo")
+    step("build/report/report", "demo")
+
+
 def large() -> None:
     """large values, reads and results, beside Redis"""
     prepare("test", "programs")
@@ -165,7 +179,7 @@ def kubernetes() -> None:
 
 LONG_RUNS: dict[str, Callable[[], None]] = {
     "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
-    "upgrades": upgrades, "migration": migration,
+    "upgrades": upgrades, "migration": migration, "report": report, "demo": demo,
     "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis,
     "monitoring": monitoring, "test-package": package, "test-chart": chart, "test-kubernetes": kubernetes}
 

@@ -5,12 +5,10 @@ import time
 import pytest
 
 import network as network_module
-from catching_up import report, wait_until_caught_up
-from kvd_cluster import STEADY, rounds, wait_until
-from linearizability import check_history
+from catching_up import wait_until_caught_up
+from kvd_cluster import STEADY, wait_until
 from network import Network, networked_cluster
 from resp import ErrorReply
-from workload import HistoryLoad, WriterLoad
 
 REASON = network_module.why_not()
 pytestmark = [pytest.mark.skipif(REASON is not None, reason="partition tests: %s" % REASON)]
@@ -110,31 +108,3 @@ def test_a_leader_that_one_follower_cannot_reach_stays_leader():
         network.heal()
         wait_until_caught_up(cluster, behind)
         cluster.wait_until_equal()
-
-
-@pytest.mark.seconds(300)
-def test_histories_beside_partitions_are_linearizable(capsys):
-    """Isolations, one-way cuts and healing under clients that read and write everywhere: the history is
-    linearizable and nothing acknowledged is lost."""
-    with Network() as network, networked_cluster(network) as cluster:
-        with HistoryLoad(cluster.addresses()).start(followers=5, pinned_per_node=1) as load, \
-                WriterLoad(cluster.addresses(), clients=2, reply_timeout=10).start() as writes:
-            for number in range(rounds(6)):
-                load.label = writes.label = number
-                leader = cluster.wait_for_leader()
-                time.sleep(0.3)
-                others = [node.id for node in cluster.nodes if node is not leader]
-                kind = number % 3
-                if kind == 0:
-                    network.isolate(leader.id)
-                elif kind == 1:
-                    for other in others:
-                        network.cut_one_way(leader.id, other)
-                else:
-                    network.cut(leader.id, others[0])
-                time.sleep(3)
-                network.heal()
-                writes.wait_for_success(time.monotonic(), wait_until)
-                time.sleep(0.3)
-        writes.verify_everywhere(cluster)
-        report(capsys, "%d operations checked" % check_history(load.history))

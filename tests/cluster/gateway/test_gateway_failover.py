@@ -1,4 +1,4 @@
-"""No fault of a node shows through a gateway. tests/proofs/test_gateway_faults.py repeats these many times."""
+"""No fault of a node shows through a gateway. `make report` has many more faults."""
 
 import os
 import re

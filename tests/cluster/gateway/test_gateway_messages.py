@@ -1,4 +1,4 @@
-"""A subscriber behind a gateway gets each acknowledged message once, or is disconnected. tests/proofs/test_gateway_faults.py has many faults."""
+"""A subscriber behind a gateway gets each acknowledged message once, or is disconnected. `make report` has many more faults."""
 
 import time
 

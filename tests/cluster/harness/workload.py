@@ -13,7 +13,6 @@ import statistics
 import threading
 import time
 
-from linearizability import Operation
 from resp import Connection, ConnectionLost, ErrorReply, ReplyTimeout
 
 DONE, NOT_DONE, UNKNOWN = "done", "not done", "unknown"
@@ -261,108 +260,6 @@ class WriterLoad(Workload):
             self.verify_on(node)
         errors = [error for client in self.clients for error in client.other_errors]
         assert not errors, "unexpected answers: %r" % errors[:5]
-
-
-class HistoryLoad(Workload):
-    """Clients whose every operation goes into a history for the linearizability checker.
-
-    `label` is part of the keys: set it anew after each fault and the histories stay short."""
-
-    def __init__(self, addresses, registers=3, counters=1):
-        super().__init__()
-        self.addresses = addresses
-        self.history = []
-        self.label = 0
-        self.registers = registers
-        self.counters = counters
-        self._values = 0
-        self._lock = threading.Lock()
-        self.success_times = []
-        self.clients = []
-        self.reads_by_address = {}
-
-    def start(self, followers=4, pinned_per_node=1):
-        for i in range(followers):
-            self.run(self._follow, "client-%d" % i, i)
-        for address in self.addresses:
-            for i in range(pinned_per_node):
-                self.run(self._read_one_node, "reader-%s-%d" % (address, i), address)
-        return self
-
-    def new_value(self):
-        with self._lock:
-            self._values += 1
-            return b"v%d" % self._values
-
-    def keys(self):
-        label = self.label
-        return (["register:%d:%d" % (label, i) for i in range(self.registers)],
-                ["counter:%d:%d" % (label, i) for i in range(self.counters)])
-
-    def record(self, client, key, kind, value, call, outcome):
-        """Reads without a result and writes that were not done are no part of a history."""
-        if outcome == NOT_DONE or (outcome == UNKNOWN and kind == "get"):
-            return
-        operation = Operation(client, key, kind, value, call)
-        if outcome == DONE:
-            operation.end = time.monotonic_ns()
-        self.history.append(operation)
-
-    def _follow(self, name, seed):
-        client = FollowingClient(self.addresses, reply_timeout=8.0, seed=seed)
-        self.clients.append(client)
-        source = random.Random(seed)
-        while not self.stopping:
-            registers, counters = self.keys()
-            draw = source.random()
-            call = time.monotonic_ns()
-            if draw < 0.35:
-                key, value = source.choice(registers), self.new_value()
-                outcome, _ = client.execute("SET", key, value)
-                self.record(name, key, "set", value, call, outcome)
-            elif draw < 0.6 and counters:
-                key = source.choice(counters)
-                outcome, reply = client.execute("INCR", key)
-                self.record(name, key, "incr", reply if outcome == DONE else None, call, outcome)
-            else:
-                key = source.choice(registers + counters)
-                outcome, reply = client.execute("GET", key)
-                self.record(name, key, "get", self.read_value(key, reply), call, outcome)
-            if outcome == DONE:
-                self.success_times.append(time.monotonic())
-            time.sleep(source.random() * 0.006)
-        client.close()
-
-    @staticmethod
-    def read_value(key, reply):
-        if key.startswith("counter") and isinstance(reply, bytes):
-            return int(reply)
-        return reply if isinstance(reply, bytes) else None
-
-    def _read_one_node(self, name, address):
-        """Reads from one node, whether it leads or not; waits patiently while it is paused."""
-        source = random.Random(name)
-        connection = None
-        while not self.stopping:
-            try:
-                if connection is None:
-                    connection = Connection(address, 8.0, connect_timeout=2.0)
-                    connection.command("READONLY")
-                registers, counters = self.keys()
-                key = source.choice(registers + counters)
-                call = time.monotonic_ns()
-                reply = connection.command("GET", key)
-                if not isinstance(reply, ErrorReply):
-                    self.record(name, key, "get", self.read_value(key, reply), call, DONE)
-                    self.reads_by_address[address] = self.reads_by_address.get(address, 0) + 1
-            except (ConnectionLost, ReplyTimeout):
-                if connection:
-                    connection.close()
-                connection = None
-                time.sleep(0.02)
-            time.sleep(source.random() * 0.01)
-        if connection:
-            connection.close()
 
 
 def describe_times(name, seconds):

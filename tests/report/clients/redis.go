@@ -1,0 +1,129 @@
+package clients
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/gomodule/redigo/redis"
+
+	"report/history"
+)
+
+// Command is a name and its arguments.
+type Command []any
+
+// Redis is a client of the Redis protocol. It connects again after each error.
+type Redis struct {
+	Via string
+	// Dial gets the address of the last MOVED, if that ended the last connection.
+	Dial        func(moved string) (redis.Conn, error)
+	WaitsForAOF bool
+
+	conn        redis.Conn
+	moved       string
+	connections int
+}
+
+// Dial gives up on a silent machine early, so that the client can ask again where to go.
+func Dial(address string, timeout time.Duration) (redis.Conn, error) {
+	return redis.Dial("tcp", address, redis.DialConnectTimeout(connectTimeout), redis.DialReadTimeout(timeout), redis.DialWriteTimeout(timeout))
+}
+
+// Ask sends one command of an operator.
+func Ask(address, name string, arguments ...any) (any, error) {
+	conn, err := Dial(address, time.Second)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return conn.Do(name, arguments...)
+}
+
+func (c *Redis) Route() string { return c.Via }
+
+func (c *Redis) Connection() int { return c.connections }
+
+func (c *Redis) Close() {
+	if c.conn != nil {
+		c.conn.Close()
+		c.conn = nil
+	}
+}
+
+// Pipeline sends the commands together. It returns all replies, and the error of the last one.
+func (c *Redis) Pipeline(writes bool, commands ...Command) ([]any, error) {
+	if c.conn == nil {
+		conn, err := c.Dial(c.moved)
+		if c.moved = ""; err != nil {
+			return nil, notDone(err)
+		}
+		c.conn = conn
+		c.connections++
+	}
+	for _, command := range commands {
+		_ = c.conn.Send(command[0].(string), command[1:]...) // Do returns this error too
+	}
+	replies, err := redis.Values(c.conn.Do(""))
+	for _, reply := range replies {
+		if err = Classify(reply); err != nil && strings.Contains(err.Error(), "MOVED") {
+			c.moved = strings.Fields(fmt.Sprint(reply))[2]
+		}
+	}
+	if err == nil && writes && c.WaitsForAOF {
+		err = c.waitForAOF()
+	}
+	if err != nil {
+		c.Close()
+	}
+	return replies, err
+}
+
+// Classify turns an error reply into an error that tells the outcome.
+func Classify(reply any) error {
+	refusal, isError := reply.(redis.Error)
+	if !isError {
+		return nil
+	}
+	switch code, _, _ := strings.Cut(string(refusal), " "); code {
+	case "MOVED", "CLUSTERDOWN", "OOM", "EXECABORT", "READONLY", "NOREPLICAS", "LOADING", "MASTERDOWN", "MISCONF", "UNBLOCKED":
+		return notDone(refusal)
+	case "UNKNOWN":
+		return refusal
+	}
+	return fmt.Errorf("%w: %v", history.ErrUnexpected, refusal)
+}
+
+// waitForAOF waits until two of three disks have the write.
+func (c *Redis) waitForAOF() error {
+	counts, err := redis.Ints(c.conn.Do("WAITAOF", 1, 1, 2000))
+	if err == nil && (counts[0] < 1 || counts[1] < 1) {
+		return errors.New("WAITAOF timed out")
+	}
+	return err
+}
+
+func last(replies []any, err error) (any, error) {
+	if err != nil {
+		return nil, err
+	}
+	return replies[len(replies)-1], nil
+}
+
+func (c *Redis) Read(command ...any) (any, error) { return last(c.Pipeline(false, command)) }
+
+func (c *Redis) Write(command ...any) (any, error) { return last(c.Pipeline(true, command)) }
+
+// Receive waits for the next message of a subscription.
+func (c *Redis) Receive(timeout time.Duration) (any, error) {
+	return redis.ReceiveWithTimeout(c.conn, timeout)
+}
+
+// Number reads nil as 0.
+func Number(reply any, err error) (int, error) {
+	if reply == nil {
+		return 0, err
+	}
+	return redis.Int(reply, err)
+}

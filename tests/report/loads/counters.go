@@ -1,0 +1,48 @@
+package loads
+
+import (
+	"errors"
+	"fmt"
+	"math/rand"
+
+	"github.com/gomodule/redigo/redis"
+
+	"report/clients"
+	"report/history"
+)
+
+// counters gives each client a counter of its own. It sends pipelines of INCR and of scripts, with reads in between.
+type counters struct{ needsNoData }
+
+func (counters) work(w *worker) {
+	for w.rests(200) {
+		w.do(history.Op{Kind: "count", Key: fmt.Sprint("counter:", w.number), Value: 1 + rand.Intn(5)}, w.count)
+	}
+}
+
+// count adds 1, op.Value times. op.List gets the replies in pairs: an increment's, and that of the read behind it.
+func (w *worker) count(op *history.Op) error {
+	ways := []clients.Command{{"INCR", op.Key}, {"INCR", op.Key}, {"EVAL", "return redis.call('INCR', KEYS[1])", 1, op.Key}}
+	var commands []clients.Command
+	for i := 0; i < op.Value; i++ {
+		commands = append(commands, ways[rand.Intn(len(ways))], clients.Command{"GET", op.Key})
+	}
+	replies, err := w.redis().Pipeline(true, commands...)
+	if op.List, err = redis.Ints(replies, err); err == nil || replies == nil {
+		return err
+	}
+	w.Close()
+	for _, reply := range replies {
+		if err := clients.Classify(reply); errors.Is(err, history.ErrUnexpected) {
+			return err
+		}
+	}
+	for i := 0; i < len(replies); i += 2 {
+		if !errors.Is(clients.Classify(replies[i]), history.ErrNotDone) {
+			return fmt.Errorf("%w: %v in %v", history.ErrPartly, err, replies)
+		}
+	}
+	return clients.Classify(replies[0])
+}
+
+func (counters) finish(w *worker) error { return w.final(numbered("counter:", Clients), w.get) }
