@@ -156,6 +156,7 @@ uint64_t relay_announce_entry(struct replica *replica, struct relay *relay, uint
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
         if (!link->now.is_known) {
+            gate = link->shortcuts_end_ms != 0 ? ++relay->changes : gate;
             continue;
         }
         if (early > relay->early.taken_back && early > link->now.ready && link->knows_gateways) {
@@ -397,6 +398,9 @@ static void maybe_probe(const struct replica *replica, const struct relay *relay
 static uint64_t confirmed_by(const struct relay *relay, const struct relay_link *link)
 {
     const struct relay_session *session = &link->now;
+    if (link->shortcuts_end_ms != 0) {
+        return 0;
+    }
     if (!link->is_awaited || link->is_standby) {
         return relay->changes;
     }
@@ -446,6 +450,8 @@ uint64_t relay_deadline_ms(const struct relay *relay)
         const struct relay_link *link = &relay->links[i];
         const uint64_t answer_ms = link->now.stream.answer_ms;
         deadline_ms = relay_owes_answer(link) && link->due_ms < deadline_ms ? link->due_ms : deadline_ms;
+        deadline_ms =
+            link->shortcuts_end_ms != 0 ? min_u64(deadline_ms, link->shortcuts_end_ms) : deadline_ms;
         deadline_ms = link->now.probe_ms != 0 ? min_u64(deadline_ms, link->now.probe_ms) : deadline_ms;
         deadline_ms = answer_ms != 0 && answer_ms < deadline_ms ? answer_ms : deadline_ms;
     }

@@ -1,6 +1,7 @@
 /* relay_links.c: see relay_links.h. */
 #include "relay_links.h"
 
+#include "gateway_table.h"
 #include "replica_state.h"
 #include "standby.h"
 #include "storage_bytes.h"
@@ -165,6 +166,10 @@ static void follow_peer(const struct replica *replica, struct relay *relay, stru
     const struct peer *peer = peers_find(replica, link->node_id);
     const uint64_t process_id = peer->hello_known ? peer->hello.process_id : link->process_id;
     if (peer->breaks != link->breaks || (link->process_id != 0 && process_id != link->process_id)) {
+        if (link->is_awaited && link->now.is_told && !link->is_standby) {
+            link->shortcuts_end_ms =
+                replica->now_ms + SILENCE_MS + replica->options.election_timeout_ms + GRACE_MS;
+        }
         give_up(replica, relay, link);
     }
     link->breaks = peer->breaks;
@@ -236,8 +241,22 @@ static void allow_for_slow_link(const struct replica *replica, struct relay_link
     }
 }
 
+/* After a crash they leave within milliseconds. */
+static bool has_gateways(const struct replica *replica, const struct relay_link *link)
+{
+    FOR_EACH_GATEWAY (gateway, replica->gateways) {
+        if (gateway->is.process_id == link->process_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void relay_look_at_time(struct replica *replica, struct relay *relay, struct relay_link *link)
 {
+    if (replica->now_ms >= link->shortcuts_end_ms || link->now.knows_us || !has_gateways(replica, link)) {
+        link->shortcuts_end_ms = 0;
+    }
     if (!relay_owes_answer(link)) {
         return;
     }

@@ -37,6 +37,9 @@ struct relay_link {
     uint64_t safe;       /* its subscribers have missed no message up to this change, or it was told so */
     bool knows_gateways; /* it knows BUS_PROTOCOL_VERSION_OF_GATEWAYS */
     bool is_standby;     /* no client waits for it, whatever `is_awaited` says */
+    /* Our end of the connection broke, but it may live and not know. Until then its gateways may still take
+     * shortcuts there, so nothing is confirmed here. 0: they cannot. */
+    uint64_t shortcuts_end_ms;
     struct relay_session {
         bool is_open;
         bool is_told;  /* our interest is in the stream, and each change follows */

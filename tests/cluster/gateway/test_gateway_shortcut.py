@@ -5,6 +5,7 @@ import time
 
 import pytest
 
+import network
 from gateways import Gateway, lossy_gateway
 from kvd_cluster import STEADY, Cluster, wait_until
 from resp import ErrorReply, encode_command
@@ -172,3 +173,24 @@ def test_subscribers_outlive_the_waking_of_their_old_node():
         cluster.wait_until_all_follow()
         time.sleep(1)
         assert take_all(subscriber) == list(range(31))
+
+
+@pytest.mark.skipif(network.why_not() is not None, reason="it needs network namespaces")
+@pytest.mark.parametrize("later", ["message", "subscriber"])
+def test_a_leader_that_only_seems_dead_takes_no_shortcut_past_a_later(later):
+    """Its followers see their connections break, and elect another one at once. It notices nothing, and keeps its gateway."""
+    with (network.Network() as links, network.networked_cluster(links, STEADY) as cluster, Gateway(cluster) as gateway,
+          gateway.connect() as publisher, subscribed(gateway, "SUBSCRIBE", "news") as subscriber):
+        wait_for_shortcut(cluster, publisher)
+        old = gateway.node()
+        links.isolate(old.id)
+        links.break_connections_to(old.id)
+        new = wait_until(lambda: (leader := cluster.find_leader()) is not old and leader, 30, "another leader")
+        if later == "message":
+            assert isinstance(new.command("PUBLISH", "news", 1), int)
+            publish(publisher, "news", [2])
+            assert [subscriber.read_reply()[2] for _ in range(2)] == [b"1", b"2"]
+            return
+        with Gateway(cluster, nodes=new.address) as other, subscribed(other, "SUBSCRIBE", "news") as late:
+            publish(publisher, "news", [1])
+            assert late.read_reply(10)[2] == b"1"

@@ -123,6 +123,11 @@ class Network:
             if other != node_id:
                 self.cut(node_id, other)
 
+    def break_connections_to(self, node_id):
+        """The other nodes lose their ends."""
+        for name in self.names:
+            ip("netns", "exec", name, "ss", "--kill", "--tcp", "dst", self.bus_address(node_id))
+
     def pull_cable(self, node_id):
         self._in(self.hub, "link", "set", "port%d" % node_id, "down")
 
