@@ -58,7 +58,7 @@ static const struct replaced {
     {"cluster-allow-reads-when-down", "no",
      "With follower-reads stale, clients that sent READONLY read without a majority"},
     {"dir", NULL,
-     "data names kvd's directory. Give it a new one: kvd reads neither dump.rdb nor append-only files"},
+     "data names kvd's directory. Give it a new one: kvcli import reads dump.rdb and append-only files"},
     {"include", NULL, "kvd reads one file: copy the lines into it, or use flags or environment variables"},
     {"daemonize", "no", "kvd stays in the foreground: run it as a service, or in a container"},
     {"logfile|syslog-enabled", "|no",
@@ -75,7 +75,7 @@ static const struct replaced {
      "client-pending-bytes and pending-bytes limit the replies that clients do not take"},
     {"maxmemory-clients", "0", "pending-bytes, client-memory and pipeline-memory limit what clients take"},
     {"client-query-buffer-limit", NULL, "client-memory limits the requests that are arriving"},
-    {"proto-max-bulk-len", "8mb|8388608", "A value has up to 8 MiB"},
+    {"proto-max-bulk-len", "8mb|8388608", "request-memory limits the size of a value"},
     {"commandlog-execution-slower-than|commandlog-slow-execution-max-len", NULL,
      "Use slowlog-log-slower-than and slowlog-max-len"},
     {"oom-score-adj", "no", "Set OOMScoreAdjust in the service's unit"},
@@ -172,7 +172,7 @@ void config_take_of_redis(struct config *config, struct config_errors *errors, c
     if (replaced == NULL || matches(replaced->harmless, value)) {
         pass_over(config, name);
     } else {
-        config_error_add(errors, "%s: \"%.60s\" is a setting of Redis. %s.", origin, name, replaced->advice);
+        config_error_add(errors, "%s: \"%.60s\" cannot be set here. %s.", origin, name, replaced->advice);
     }
 }
 
