@@ -5,6 +5,7 @@ global:
 
 rule_files:
   - alerts.yml
+  - gateway-alerts.yml
 
 scrape_configs:
   - job_name: kvd
@@ -14,3 +15,6 @@ scrape_configs:
     # basic_auth:
     #   username: prometheus
     #   password_file: /etc/prometheus/kvd.password
+  - job_name: gateway-kvd
+    static_configs:
+      - targets: ["10.0.1.1:8001", "10.0.1.2:8001"]

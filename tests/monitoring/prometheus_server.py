@@ -11,23 +11,24 @@ from http_port import open_http_ports
 from kvd_cluster import REPOSITORY, Cluster, free_ports, release_ports, spawn, wait_until
 
 RULES = Path(REPOSITORY) / "deploy" / "prometheus" / "alerts.yml"
+GATEWAY_RULES = RULES.with_name("gateway-alerts.yml")
 __all__ = ["Prometheus", "open_http_ports"]
 
 
-def rules_at_once() -> str:
+def rules_at_once(file: Path = RULES) -> str:
     """The rules, but alerts fire after 2 s of their cause. test_rules.py looks at the real times."""
-    return re.sub(r"^(\s+for:) \w+$", r"\1 2s", RULES.read_text(encoding="utf-8"), flags=re.MULTILINE)
+    return re.sub(r"^(\s+for:) \w+$", r"\1 2s", file.read_text(encoding="utf-8"), flags=re.MULTILINE)
 
 
 class Prometheus:
     """Use it in a `with` statement. `seconds`: between two looks at the nodes."""
 
-    def __init__(self, cluster: Cluster, rules: str, seconds: int = 1, job: str = "kvd") -> None:
+    def __init__(self, cluster: Cluster, rules: str, seconds: int = 1, job: str = "kvd", targets: list[str] | None = None) -> None:
         self.directory = Path(cluster.directory) / "prometheus"
         self.directory.mkdir()
         self.ports = free_ports(1)
         self.address = f"127.0.0.1:{self.ports[0]}"
-        targets = [f"{node.host}:{node.http_port}" for node in cluster.nodes]
+        targets = targets or [f"{node.host}:{node.http_port}" for node in cluster.nodes]
         (self.directory / "alerts.yml").write_text(rules, encoding="utf-8")
         (self.directory / "prometheus.yml").write_text(json.dumps({  # which is YAML, too
             "global": {"scrape_interval": f"{seconds}s", "scrape_timeout": f"{seconds}s", "evaluation_interval": f"{seconds}s"},

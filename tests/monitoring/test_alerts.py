@@ -13,9 +13,10 @@ import pytest
 from archives import Archive
 from certificates import Authority
 from data_damage import SETTINGS as SCRUBBED, fill, flip
+from gateways import Gateway
 from kvcli import kvcli
 from kvd_cluster import STEADY, Cluster, Node, free_ports, release_ports, wait_until
-from prometheus_server import Prometheus, open_http_ports, rules_at_once
+from prometheus_server import GATEWAY_RULES, Prometheus, open_http_ports, rules_at_once
 from resp import ConnectionLost
 from small_disk import SmallDisk, why_not
 
@@ -266,3 +267,24 @@ def test_slow_disks(scratch: str) -> None:
         for _ in range(3):
             assert leader.command("SET", "k", "v") == "OK"
         expect(prometheus, "KvdSlow")
+
+
+def test_a_gateway_that_loses_its_login_its_leader_and_its_life() -> None:
+    with Cluster(3, STEADY) as cluster, Gateway(cluster, outage_timeout="2s") as gateway, gateway.connect() as client, \
+            Prometheus(cluster, rules_at_once(GATEWAY_RULES), job="gateway-kvd", targets=[f"127.0.0.1:{gateway.ports[1]}"]) as prometheus:
+        prometheus.wait_for_nodes(1)
+        assert not prometheus.firing()
+        assert client.command("ACL", "SETUSER", "default", ">secret") == "OK"
+        expect(prometheus, "KvdGatewayLockedOut")
+        assert client.command("ACL", "SETUSER", "default", "nopass") == "OK"
+        expect_no(prometheus, "KvdGatewayLockedOut")
+        for node in cluster.nodes:
+            node.pause()
+        assert client.command("INCR", "n").code == "UNKNOWN"
+        expect(prometheus, "KvdGatewayUnknownWrites")
+        expect(prometheus, "KvdGatewayNotReady")
+        for node in cluster.nodes:
+            node.resume()
+        expect_no(prometheus, "KvdGatewayNotReady")
+        gateway.kill9()
+        expect(prometheus, "KvdGatewayDown")

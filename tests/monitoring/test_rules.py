@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import pytest
 
-from prometheus_server import RULES
+from prometheus_server import GATEWAY_RULES, RULES
 
 
 class Case(NamedTuple):
@@ -32,6 +32,10 @@ def queue(*values: str, is_sorted: int = 0) -> dict[str, str]:
 def group(metric: str, *values: str, name: str = "mail") -> dict[str, str]:
     series = three("kvd_queue_group_" + metric, *values)
     return {labels.replace("}", f',database="0",key="jobs",group="{name}"}}'): value for labels, value in series.items()}
+
+
+def gateway(name: str, values: str) -> dict[str, str]:
+    return {f'{name}{{job="gateway-kvd",instance="a"}}': values}
 
 
 HOUR = 60
@@ -97,6 +101,11 @@ CASES = [
     Case("nobody claims an entry", "KvdEntryStaysPending", group("idle_seconds", "0x2 60+60x29 0x9"), ["15m", "35m"], ["20m"]),
     Case("jobs take ten minutes", "KvdEntryStaysPending", group("idle_seconds", "0+60x10 0+60x10 0+60x10"), ["20m", "32m"], []),
     Case("a node that is cut off remembers an entry", "KvdEntryStaysPending", group("idle_seconds", "0+60x60", "0x60", "0x60"), ["30m"], []),
+    Case("a gateway stays away", "KvdGatewayDown", gateway("up", "1x3 0x9"), ["4m"], ["6m"]),
+    Case("a gateway is no node", "KvdNodeDown", gateway("up", "0x9"), ["6m"], []),
+    Case("a gateway finds no leader", "KvdGatewayNotReady", gateway("kvd_gateway_ready", "1x3 0x3 1x9"), ["4m", "9m"], ["5m"]),
+    Case("a gateway has an old password", "KvdGatewayLockedOut", gateway("kvd_gateway_locked_out", "0x3 1x9"), ["4m"], ["6m"]),
+    Case("a gateway gives up writes", "KvdGatewayUnknownWrites", gateway("kvd_gateway_unknown_total", "0x3 2x30"), ["2m", "20m"], ["5m"]),
     Case("slow writes", "KvdSlow",
          {'kvd_write_duration_seconds_bucket{job="kvd",instance="a",le="1"}': "0x30",
           'kvd_write_duration_seconds_bucket{job="kvd",instance="a",le="2.5"}': "0+10x30",
@@ -116,7 +125,7 @@ def test_when_an_alert_fires(case: Case, tmp_path: Path) -> None:
         "promql_expr_test": [at(time, 0) for time in case.quiet] + [at(time, 1) for time in case.firing],
     }
     file = tmp_path / "rules.yml"
-    file.write_text(json.dumps({"rule_files": [str(RULES)], "evaluation_interval": "15s", "tests": [test]}), encoding="utf-8")
+    file.write_text(json.dumps({"rule_files": [str(RULES), str(GATEWAY_RULES)], "evaluation_interval": "15s", "tests": [test]}), encoding="utf-8")
     result = subprocess.run(["promtool", "test", "rules", file], capture_output=True, text=True, check=False)
     assert result.returncode == 0, result.stdout + result.stderr
 
@@ -128,7 +137,7 @@ def test_the_example_is_valid() -> None:
 
 def test_no_alert_is_forgotten() -> None:
     """Each fires here, and from its real cause in test_alerts.py."""
-    alerts = set(re.findall(r"- alert: (\w+)", RULES.read_text(encoding="utf-8")))
+    alerts = set(re.findall(r"- alert: (\w+)", RULES.read_text(encoding="utf-8") + GATEWAY_RULES.read_text(encoding="utf-8")))
     causes = Path(__file__).with_name("test_alerts.py").read_text(encoding="utf-8")
     assert alerts == {case.alert for case in CASES if case.firing}
     assert alerts == set(re.findall(r'expect\(prometheus, "(\w+)"', causes))
