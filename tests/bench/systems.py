@@ -274,6 +274,19 @@ class Redis(System):
         return resources.thread_seconds(self.pids()[0])
 
 
+class DefaultRedis(System):
+    """As most people run it: no write waits for a disk."""
+
+    def __init__(self, directory, options):
+        need("redis-server", "redis-server")
+        super().__init__("redis-defaults", "Redis, defaults", directory, options)
+
+    def start(self):
+        self.client_port, = self.take_ports(1)
+        self.launch(["redis-server", "--port", str(self.client_port), "--bind", "127.0.0.1", "--dir", self.directory])
+        self.wait_for_port(self.client_port)
+
+
 def find_valkey(options):
     """(program, its name and version): the first that knows WAITAOF."""
     programs = [options.valkey] if options.valkey else [
@@ -437,6 +450,7 @@ class Etcd(System):
 SYSTEMS = {
     "kvd": Kvd,
     "redis": Redis,
+    "redis-defaults": DefaultRedis,
     "valkey": Valkey,
     "etcd": Etcd,
     "ceiling": Ceiling,
