@@ -39,7 +39,7 @@
 #   make newer-redis
 #                   streams, migrations and fields that expire, beside Debian 13's Redis 8, or beside the server that NEWER_REDIS names
 #   make arm64      builds for arm64 in build-arm64/, and tries it in an emulator
-#   make pictures   the pictures of the manual; the chart only after `make bench`
+#   make pictures   the pictures of the manual
 #   make clean
 #
 # V=<variant>: release (default, in build/), asan, tsan, clang, coverage, fuzz, package, arm64 (each in build-<variant>/).
@@ -442,13 +442,12 @@ packages-for-tests:
 
 check: test
 
-CHART := $(B)/bench-results/cells-set.svg
 pictures:
 	@tests/install-packages pictures
 	@$(MAKE) --no-print-directory -j2 programs
-	for name in cluster write floors; do dot -Tsvg -o docs/pictures/$$name.svg docs/pictures/$$name.dot || exit 1; done
+	for name in cluster write floors gateway migration archive; do dot -Tsvg -o docs/pictures/$$name.svg docs/pictures/$$name.dot || exit 1; done
 	tests/page/failover_picture.py docs/pictures/web-ui.png
-	[ ! -e $(CHART) ] || cp $(CHART) docs/pictures/benchmark.svg
+	tests/bench/headline.py --draw
 
 # What CI leaves out: tests/long_runs.py.
 report demo queues stream-suites proofs large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
