@@ -32,9 +32,11 @@ RUN tools=$(cat /tools-prefix) \
     && "${tools}strip" build/kvd build/kvcli
 
 FROM --platform=${PLATFORM} ${BASE_IMAGE}
+# Compose adds telnet, for a first try.
+ARG EXTRA_PACKAGES=
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libcjson1 libedit2 libevent-core-2.1-7 libevent-extra-2.1-7 \
-        libevent-openssl-2.1-7 libevent-pthreads-2.1-7 liblmdb0 libsodium23 libssl3 libxxhash0 \
+        libevent-openssl-2.1-7 libevent-pthreads-2.1-7 liblmdb0 libsodium23 libssl3 libxxhash0 ${EXTRA_PACKAGES} \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old \
     && groupadd --gid 7000 kvd \
     && useradd --uid 7000 --gid 7000 --home-dir /var/lib/kvd --no-create-home --shell /usr/sbin/nologin kvd \

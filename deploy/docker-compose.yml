@@ -24,6 +24,7 @@ x-node: &node
     dockerfile: deploy/Dockerfile
     args:
       BUILD_NAME: ${COMPOSE_KVD_BUILD:-unknown}
+      EXTRA_PACKAGES: telnet
   restart: unless-stopped # ... also of one that ended with code 2, 4 or 6: see docs/install-docker.md
   stop_grace_period: 20s
   # kvd writes to its volume only. /tmp is for backups on their way out: `docker cp` reads volumes, but no tmpfs.
@@ -36,12 +37,14 @@ services:
     <<: *node
     environment:
       KVD_ID: "1"
+      KVD_LEADER_PRIORITY: "1" # so `telnet node1 7000` reaches the leader
       KVD_CLUSTER: &cluster "1=node1:17000,2=node2:17000,3=node3:17000"
       KVD_BUS_LISTEN: "0.0.0.0:17000"
       KVD_LISTEN: "inside=0.0.0.0:7000@node1:7000,outside=0.0.0.0:7100@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_PORT:-7001}"
       KVD_PLAIN_LISTEN: "0.0.0.0:6379@node1:6379,0.0.0.0:6479@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_PLAIN_PORT:-7011}"
       KVD_ROLE_LISTEN: "0.0.0.0:6382@node1:6382,0.0.0.0:6482@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_ROLE_PORT:-7051}"
       KVD_SENTINEL_LISTEN: "0.0.0.0:26379"
+      KVD_LEADER_PRIORITY_DELAY: 2s
       KVD_SKIP_COMMAND:
       KVD_HTTP_LISTEN: "0.0.0.0:8000@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_HTTP_PORT:-7021}"
     ports:
@@ -61,6 +64,7 @@ services:
       KVD_PLAIN_LISTEN: "0.0.0.0:6379@node2:6379,0.0.0.0:6479@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE2_PLAIN_PORT:-7012}"
       KVD_ROLE_LISTEN: "0.0.0.0:6382@node2:6382,0.0.0.0:6482@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE2_ROLE_PORT:-7052}"
       KVD_SENTINEL_LISTEN: "0.0.0.0:26379"
+      KVD_LEADER_PRIORITY_DELAY: 2s
       KVD_SKIP_COMMAND:
       KVD_HTTP_LISTEN: "0.0.0.0:8000@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE2_HTTP_PORT:-7022}"
     ports:
@@ -80,6 +84,7 @@ services:
       KVD_PLAIN_LISTEN: "0.0.0.0:6379@node3:6379,0.0.0.0:6479@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_PLAIN_PORT:-7013}"
       KVD_ROLE_LISTEN: "0.0.0.0:6382@node3:6382,0.0.0.0:6482@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_ROLE_PORT:-7053}"
       KVD_SENTINEL_LISTEN: "0.0.0.0:26379"
+      KVD_LEADER_PRIORITY_DELAY: 2s
       KVD_SKIP_COMMAND:
       KVD_HTTP_LISTEN: "0.0.0.0:8000@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_HTTP_PORT:-7023}"
     ports:
