@@ -1,7 +1,7 @@
 /* answer_print.h: answers as text: for people, for pipes, and as JSON. Pure; the form for people is that of
  * redis-cli.
  *
- * JSON (stable; docs/kvcli.md): strings as JSON strings, or as {"base64": "..."} when they are not text in
+ * JSON (stable; docs/status.md): strings as JSON strings, or as {"base64": "..."} when they are not text in
  * UTF-8 without zero bytes; integers and doubles as numbers (infinite ones and NaN as strings), nil as null,
  * maps with text keys as objects, other maps and pairs as arrays of [key, value].
  */

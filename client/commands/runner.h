@@ -1,7 +1,7 @@
 /* runner.h: executes a command and says what came of it: the reply on one stream, trouble on the other, and
  * an exit code.
  *
- * JSON (stable, see docs/kvcli.md) always goes to `out`, one line per command, whatever came of it.
+ * JSON (stable, see docs/status.md) always goes to `out`, one line per command, whatever came of it.
  */
 #ifndef RUNNER_H
 #define RUNNER_H

@@ -11,7 +11,7 @@
  * `columns`: lines are cut there; 0: never. */
 void status_print_table(struct byte_buffer *text, const struct cluster_status *status, bool colours,
                         size_t columns);
-/* One line; stable, see docs/kvcli.md. */
+/* One line; stable, see docs/status.md. */
 void status_print_json(struct byte_buffer *text, const struct cluster_status *status);
 
 #endif

@@ -22,7 +22,7 @@ def test_the_last_release_is_upgraded_and_gets_a_new_secret(kvd):
     secret = "kubectl exec kvd-0 -- sh -c 'cat /etc/kvd/*'"
     before = kvd.run(secret)
     with application.running("the members' secret is rotated"):
-        kvd.follow("Rotate the members' secret")
+        kvd.follow("Rotate the cluster secret")
         kvd.wait_until_whole()
     assert before not in kvd.run(secret)
 

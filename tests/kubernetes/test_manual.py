@@ -70,7 +70,9 @@ def test_tls_in_two_steps_and_the_archive(kvd):
     wait_for("FLUSHALL in the archive", lambda: "FLUSHALL" in kvd.attempt(find).stdout)
     kvd.run(restore.replace("48213", re.findall(r"--before (\d+)", kvd.run(find))[0]))
     kvd.follow("The offline pod")
-    kvd.follow("Replace the data with it")
+    [copy] = manual("Replace the data with it")
+    for command in manual("Restore in Kubernetes", "backup.md"):
+        kvd.run(copy if " kvd restore " in command else command)
     kvd.wait_until_whole()
     assert jobs and kvd.ask("LRANGE", "done", 0, -1) == jobs
     expect_archive_follows(kvd)

@@ -79,7 +79,7 @@ static uint64_t choose_request_bytes(uint64_t memory_bytes)
 }
 
 /* One request gets its share first. Clients get parts of the rest, and pending-bytes counts several times:
- * docs/memory.md has the sum. */
+ * server/replica/README.md has the sum. */
 void config_fit_memory(struct config *config, uint64_t memory_bytes)
 {
     enum { MEMORY_PARTS = 32, PIPELINE_PARTS = 8, PENDING_PARTS = 20, INPUT_PARTS = 10 };

@@ -227,7 +227,7 @@ static void find_file_limit(config_warn *warn, void *context)
     }
 }
 
-/* docs/memory.md has the measurement. */
+/* tests/proofs/test_little_memory.py measures it. */
 static void find_little_memory(config_warn *warn, void *context)
 {
     enum { MIB_NEEDED = 256 };
