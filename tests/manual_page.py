@@ -1,8 +1,10 @@
 """manual_page.py: runs the commands of a page of the manual as they stand there, and compares what they print."""
+import contextlib
 import os
 import pty
 import re
 import select
+import shlex
 import subprocess
 import tempfile
 import time
@@ -32,10 +34,44 @@ def steps(page: Path) -> Iterator[tuple[str, list[str]]]:
 
 
 def plain(text: str) -> str:
-    """Without what differs from run to run."""
+    """Without what differs from run to run. Addresses and values in quotes stay."""
     text = re.sub(r"\b(\d+[dhm])?\d+[hms]\b", "time", text)
-    text = re.sub(r"(127\.0\.0\.1:\d+)|\d+", lambda match: match[1] or "0", text)
+    text = re.sub(r'(127\.0\.0\.1:\d+|"\d+")|\d+', lambda match: match[1] or "0", text)
     return " ".join(re.sub(r"LEADER|follower", "role", text).split())
+
+
+def converse(command: str, lines: list[str], directory: str, environment: dict[str, str] | None = None) -> str:
+    """Runs it on a terminal. Lines that begin with a word in capitals are typed, and the others must appear. Returns what went wrong."""
+    ours, theirs = pty.openpty()
+    process = subprocess.Popen(shlex.split(command), cwd=directory, env=environment, stdin=theirs, stdout=theirs, stderr=theirs)
+    os.close(theirs)
+    printed = bytearray()
+    is_telnet = "telnet" in command.split()
+
+    def read() -> bool:
+        size = len(printed)
+        with contextlib.suppress(OSError):  # it has ended
+            if select.select([ours], [], [], SECONDS_MAX)[0]:
+                printed.extend(os.read(ours, 65536))
+        return len(printed) > size
+
+    try:
+        for line in ["Escape character", *lines] if is_telnet else lines:
+            if re.match(r"[A-Z]+( |$)", line):
+                os.write(ours, line.encode() + b"\n")
+                continue
+            while line.encode() not in printed:
+                if not read():
+                    return f"no {line} in: {printed.decode(errors='replace')}"
+            del printed[:printed.index(line.encode()) + len(line)]
+        while read():
+            pass
+        code = process.wait(SECONDS_MAX)  # telnet may end with 1 when the server closes the connection
+        return "" if code == 0 or is_telnet else f"exit code {code}: {printed.decode(errors='replace')}"
+    finally:
+        process.kill()
+        process.wait()
+        os.close(ours)
 
 
 class Shell:
