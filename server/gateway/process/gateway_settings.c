@@ -45,19 +45,19 @@ static const struct setting ROWS[] = {
     ROW("password", SETTING_SECRET, AT(gateway.password), "", 0, 0, NULL, "TEXT",
         "The password itself, instead of the file."),
     ROW("outage-timeout", SETTING_DURATION, AT(gateway.outage_timeout_ms), "60s", 500, DAY_MS, NULL, "TIME",
-        "How long a command waits while no leader can be reached. Then its connection is closed. If this is "
-        "set, the command gets an error instead, and "
-        "the value should be below the timeout of your client library."),
+        "How long a command waits while no leader can be reached. Then its connection is closed. If you set "
+        "this yourself, even to 60s, the command gets an error instead. Keep it below your client library's "
+        "timeout."),
     ROW("node-timeout", SETTING_DURATION, AT(gateway.node_timeout_ms), "500ms", 200, DAY_MS, NULL, "TIME",
-        "After so much silence of its node, the gateway looks for another one."),
+        "If its node is silent for this long, the gateway looks for another."),
     ROW("keep-subscribers", SETTING_CHOICE, AT(gateway.keeps_subscribers), "yes", 0, 0, yes_choices, "yes|no",
         "Whether subscribers stay connected at a failover. no: they are disconnected."),
     ROW("max-clients", SETTING_NUMBER, AT(clients_max), "10000", 1, 60000, NULL, "NUMBER",
         "Further clients get an error."),
     ROW("client-memory", SETTING_SIZE, AT(client_memory_bytes), "1GiB", 1 << 20, INT64_MAX, NULL, "SIZE",
-        "For all requests and replies in the gateway. Above a third of it, large ones wait for their turn. "
-        "Above all "
-        "of it, the client that takes the most is disconnected. Not set: at most half of the memory."),
+        "Memory for all requests and replies in the gateway. Above a third of it, large ones wait for their "
+        "turn. Above all of it, the client that takes the most is disconnected. Not set: at most half of the "
+        "memory."),
     ROW("tls-nodes", SETTING_CHOICE, AT(gateway.has_tls_to_nodes), "no", 0, 0, yes_choices, "yes|no",
         "Whether the ports of `nodes` use TLS."),
     ROW("tls-node-name", SETTING_TEXT, AT(gateway.node_name), "", 0, 0, NULL, "NAME",
@@ -74,7 +74,7 @@ static const struct setting ROWS[] = {
     ROW("tls-key-file-pass", SETTING_SECRET, AT(tls_key_file_pass), "", 0, 0, NULL, "TEXT",
         "The password of encrypted keys."),
     ROW("tls-client-cert-file", SETTING_PATH, AT(tls_client_cert_file), "", 0, 0, NULL, "FILE",
-        "Another certificate for the nodes."),
+        "A separate certificate to show to the nodes."),
     ROW("tls-client-key-file", SETTING_PATH, AT(tls_client_key_file), "", 0, 0, NULL, "FILE", "Its key."),
     ROW("log-level", SETTING_CHOICE, AT(log_level), "info", 0, 0, log_level_choices,
         "debug|info|warning|error", "As for a node."),

@@ -53,7 +53,8 @@ const struct setting config_settings[] = {
      "auto: the cluster assigns it."},
     {GROUP_CLUSTER, "cluster", FIXED, SETTING_LIST, AT(cluster), "", 0, 0, NULL, "ID=HOST:PORT,...",
      "The ids and bus addresses of the members that form a new cluster; the same on every node. Empty: this "
-     "node alone. Later it changes no members, but `id auto` and the default of `bus-listen` still use it."},
+     "node alone. Once the cluster exists, editing it changes no members, but `id auto` and the default of "
+     "`bus-listen` still use it."},
     {GROUP_CLUSTER, "join", FIXED, SETTING_LIST, AT(join), "", 0, 0, NULL, "HOST:PORT,...",
      "Instead of `cluster`: bus addresses of members through which this node joins. It may stay in the "
      "settings afterwards."},
@@ -85,13 +86,13 @@ const struct setting config_settings[] = {
     {GROUP_CLIENTS, "listen", FIXED, SETTING_LIST, AT(listen), "127.0.0.1:7000", 0, 0, NULL,
      "[NAME=]HOST:PORT[@HOST:PORT]",
      "The cluster ports, for Redis Cluster clients and kvcli; up to 4. After @: the address to use in "
-     "redirects. Without it, that is the address itself, or the machine's name if it listens on every "
+     "redirects. The default is the listening address, or the machine's name if it listens on every "
      "interface. A redirect names the leader's port of the same NAME (\"client\" by default)."},
     {GROUP_CLIENTS, "plain-listen", FIXED, SETTING_LIST, AT(plain_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
      "The standalone ports, where each node acts as one Redis server with all the data. After @: the address "
-     "that Sentinel clients are told. Without it, that is the address itself; for every interface, the host "
-     "of `listen` or the machine's name."},
+     "that Sentinel clients are told. The default is the listening address. If that is every interface, it "
+     "is the host of `listen` or the machine's name."},
     {GROUP_CLIENTS, "plain-outage", LIVE, SETTING_CHOICE, AT(replica.outage_closes), "error", 0, 0,
      outage_choices, "error|close",
      "What a standalone client gets if its command finds no majority in time. error: -CLUSTERDOWN or "
@@ -109,8 +110,8 @@ const struct setting config_settings[] = {
     {GROUP_CLIENTS, "replica-listen", FIXED, SETTING_LIST, AT(replica_listen), "auto", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]|auto|no",
      "Standalone ports that report the role of a replica, for Sentinel clients that read from replicas. They "
-     "pair up with the ports of `plain-listen`, in order. auto: free ports if all standalone ports are for "
-     "this machine only and there is no `role-listen`, otherwise none."},
+     "pair up with the ports of `plain-listen`, in order. auto: kvd picks free ports if all standalone ports "
+     "are on loopback and there is no `role-listen`."},
     {GROUP_CLIENTS, "sentinel-master-name", FIXED, SETTING_TEXT, AT(sentinel_master_name), "mymaster", 0, 0,
      NULL, "NAME", "The master name that Sentinel clients ask for; the same on all nodes."},
     {GROUP_CLIENTS, "sentinel-login", FIXED, SETTING_CHOICE, AT(sentinel_login), "yes", 0, 0, yes_choices,
@@ -156,13 +157,13 @@ const struct setting config_settings[] = {
      "kvd stops reading from a client while this much of its requests and replies is in flight."},
     {GROUP_CLIENTS, "pending-bytes", LIVE, SETTING_SIZE, AT(replica.pending_bytes_max), "256MiB", 1 * MIB,
      64 * GIB, NULL, "SIZE",
-     "The same for all clients together, for requests and for replies each; replies to writes may reach "
-     "twice this. Clients that do not read their replies are disconnected when others need this memory. Not "
-     "set: at most a 20th of the memory beside request-memory."},
+     "The same for all clients together. Requests and replies count separately, and replies to writes may "
+     "reach twice this. Clients that do not read their replies are disconnected when others need this "
+     "memory. Not set: at most a 20th of the memory left after request-memory."},
     {GROUP_CLIENTS, "client-memory", LIVE, SETTING_SIZE, AT(client_memory_bytes), "256MiB", 1 * MIB, 64 * GIB,
      NULL, "SIZE",
      "Memory for the incomplete requests of all clients. With less than 32MiB, the largest requests may not "
-     "fit even alone. Not set: at most a tenth of the memory beside request-memory, or 32MiB if that is "
+     "fit even alone. Not set: at most a tenth of the memory left after request-memory, or 32MiB if that is "
      "more."},
     {GROUP_CLIENTS, "pipeline-memory", LIVE, SETTING_SIZE, AT(pipeline_memory_bytes), "1GiB", 1 * MIB,
      1024 * GIB, NULL, "SIZE",
@@ -170,9 +171,9 @@ const struct setting config_settings[] = {
      "of the memory."},
     {GROUP_CLIENTS, "request-memory", LIVE, SETTING_SIZE, AT(replica.request_bytes_max), "4GiB", 32 * MIB,
      64 * GIB, NULL, "SIZE",
-     "Memory that one command, transaction or script may take for its reply and its changes. It also "
-     "limits the size of values. Not set: it follows the memory, from 32MiB with 256MiB to 1152MiB with "
-     "2GiB. Writes keep to the smallest member's."},
+     "Memory that one command, transaction or script may take for its reply and its changes. It also limits "
+     "the size of values. Not set: 32MiB on a machine with 256MiB, 1152MiB with 2GiB, and at most 4GiB. For "
+     "writes, the lowest value of all members applies."},
     {GROUP_CLIENTS, "tracking-table-max-keys", LIVE, SETTING_NUMBER, AT(replica.tracked_keys_max), "1000000",
      0, INT64_MAX, NULL, "NUMBER",
      "How many keys this node tracks for client-side caches. Beyond that, the oldest are invalidated. 0: "
@@ -252,7 +253,7 @@ const struct setting config_settings[] = {
      yes_choices, "yes|no", "Whether clients may resume TLS sessions."},
     {GROUP_TLS, "tls-session-cache-size", LIVE, SETTING_NUMBER, AT(tls_sessions_max), "20480", 0, 10000000,
      NULL, "NUMBER",
-     "How many sessions this node remembers, of clients that cannot keep them themselves. 0: without limit."},
+     "How many TLS sessions this node stores for clients that cannot store their own. 0: without limit."},
     {GROUP_TLS, "tls-session-cache-timeout", LIVE, SETTING_NUMBER, AT(tls_session_s), "300", 1, 100000000,
      NULL, "SECONDS", "How long a session can be resumed."},
 
@@ -265,14 +266,14 @@ const struct setting config_settings[] = {
      "How often the leader sends a heartbeat. At most a third of the election timeout."},
     {GROUP_TIMING, "unreachable-delay", FIXED, SETTING_DURATION, AT(unreachable_delay_ms), "50ms", 1, MINUTE,
      NULL, "TIME",
-     "An election starts within this time after the connection with the leader broke. One that brought no "
-     "leader is repeated after about this time."},
+     "An election starts within this time after the connection with the leader broke. If it elects no "
+     "leader, it is repeated after about this time."},
     {GROUP_TIMING, "parking-time", LIVE, SETTING_DURATION, AT(replica.parking_ms), "1750ms", 0, MINUTE, NULL,
      "TIME", "How long a command waits for a leader to be elected before it is answered -CLUSTERDOWN."},
     {GROUP_TIMING, "command-timeout", LIVE, SETTING_DURATION, AT(replica.command_timeout_ms), "1750ms", 100,
      10 * MINUTE, NULL, "TIME",
-     "How long a command normally waits at most. It then gets -UNKNOWN if it may have been executed, and "
-     "-CLUSTERDOWN if not. Keep it at least 500ms above 1.2 times election-timeout."},
+     "How long a command may wait for a leader and a majority. It then gets -UNKNOWN if it may have been "
+     "executed, and -CLUSTERDOWN if not. Keep it at least 500ms above 1.2 times election-timeout."},
     {GROUP_TIMING, "script-timeout", LIVE, SETTING_DURATION, AT(replica.script_timeout_ms), "60s", 10,
      10 * MINUTE, NULL, "TIME",
      "How long a script, or an EXEC with scripts, may run. Then it is stopped, and none of its writes are "
@@ -299,7 +300,8 @@ const struct setting config_settings[] = {
     {GROUP_STORAGE, "checkpoint-replay-time", FIXED, SETTING_DURATION, AT(checkpoint_replay_ms), "750ms", 10,
      10 * MINUTE, NULL, "TIME",
      "A checkpoint is also due when replaying the changes would take about this long, or this long for each "
-     "800 MB of data. More of it means fewer disk writes, more memory, and a slower start after a crash."},
+     "800 MB of data. A higher value means fewer disk writes, more memory, and a slower start after a "
+     "crash."},
     {GROUP_STORAGE, "log-tail-bytes", LIVE, SETTING_SIZE, AT(replica.log_tail_bytes), "1GiB", 1 * MIB,
      1 * TIB, NULL, "SIZE",
      "How much log is kept for members that were down; up to four times this while one lags a little. A "
@@ -313,8 +315,8 @@ const struct setting config_settings[] = {
      "starts over and a backup fails."},
     {GROUP_STORAGE, "write-buffer-bytes", FIXED, SETTING_SIZE, AT(write_buffer_bytes), "1GiB", 1 * MIB,
      64 * GIB, NULL, "SIZE",
-     "Memory for writes that are not in the data file yet; twice this during a checkpoint. More of it makes "
-     "writes to a large data set faster. Not set: at most a 32nd of the memory."},
+     "Memory for writes that are not in the data file yet; twice this during a checkpoint. A higher value "
+     "makes writes to a large data set faster. Not set: at most a 32nd of the memory."},
     {GROUP_STORAGE, "disk-reserve", FIXED, SETTING_SIZE, AT(disk_reserve_bytes), "32MiB", 1 * MIB, 1 * TIB,
      NULL, "SIZE",
      "Extra disk space that is kept allocated, for the log and for the data each. If the disk cannot provide "
@@ -330,17 +332,17 @@ const struct setting config_settings[] = {
      "died-at-command, and give it to all nodes."},
     {GROUP_STORAGE, "log-map-size", FIXED, SETTING_SIZE, AT(log_map_bytes), "64GiB", 16 * MIB, 16 * TIB, NULL,
      "SIZE",
-     "The most that the log may grow to. It takes address space, not disk space. At least four times "
-     "log-tail-bytes and checkpoint-log-bytes."},
+     "The most that the log may grow to. It takes address space, not disk space. At least four times the "
+     "larger of log-tail-bytes and checkpoint-log-bytes."},
     {GROUP_STORAGE, "data-map-size", FIXED, SETTING_SIZE, AT(data_map_bytes), "1TiB", 16 * MIB, 64 * TIB,
      NULL, "SIZE",
      "The most that the data file may grow to; the same on all members. It takes address space, not disk "
      "space. The data may fill a third of it."},
     {GROUP_STORAGE, "maxmemory", LIVE, SETTING_BYTES, AT(replica.data_bytes_max), "0", 0, INT64_MAX, NULL,
      "SIZE",
-     "While the stored data is larger than this, keys of caches are evicted. If there are none, commands "
-     "that may add to the data are answered -OOM. It limits the data, and not the node's memory. The same "
-     "on all members. 0: no limit."},
+     "While the stored data is larger than this, keys of cache databases are evicted. If there are none, "
+     "commands that may add to the data are answered -OOM. It limits the data, and not the node's memory. "
+     "The same on all members. 0: no limit."},
     {GROUP_STORAGE, "maxmemory-policy", LIVE, SETTING_CHOICE, AT(replica.eviction_policy), "noeviction", 0, 0,
      EVICTION_POLICY_NAMES, "POLICY",
      "Which keys are evicted above maxmemory: noeviction, allkeys-lru, allkeys-lfu, allkeys-random, "
@@ -349,22 +351,23 @@ const struct setting config_settings[] = {
 
     {GROUP_FORMS, "hash-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.hash.entries), "512", 0,
      INT64_MAX, NULL, "NUMBER",
-     "OBJECT ENCODING calls a hash with up to so many fields a listpack. No setting of this group changes "
+     "OBJECT ENCODING calls a hash with up to this many fields a listpack. No setting of this group changes "
      "how data is stored."},
     {GROUP_FORMS, "hash-max-listpack-value", LIVE, SETTING_NUMBER, AT(encodings.hash.value_bytes), "64", 0,
-     INT64_MAX, NULL, "BYTES", "A hash with a longer field or value is no listpack."},
+     INT64_MAX, NULL, "BYTES", "A hash with a longer field or value is not a listpack."},
     {GROUP_FORMS, "set-max-intset-entries", LIVE, SETTING_NUMBER, AT(encodings.intset_entries), "512", 0,
-     INT64_MAX, NULL, "NUMBER", "OBJECT ENCODING calls a set of up to so many integers an intset."},
+     INT64_MAX, NULL, "NUMBER", "OBJECT ENCODING calls a set of up to this many integers an intset."},
     {GROUP_FORMS, "set-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.set.entries), "0", 0,
      INT64_MAX, NULL, "NUMBER",
-     "OBJECT ENCODING calls another set with up to so many members a listpack. Redis 7.0 has no such sets."},
+     "OBJECT ENCODING calls any other set with up to this many members a listpack. Redis 7.0 has no such "
+     "sets."},
     {GROUP_FORMS, "set-max-listpack-value", LIVE, SETTING_NUMBER, AT(encodings.set.value_bytes), "64", 0,
-     INT64_MAX, NULL, "BYTES", "A set with a longer member is no listpack."},
+     INT64_MAX, NULL, "BYTES", "A set with a longer member is not a listpack."},
     {GROUP_FORMS, "zset-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.sorted_set.entries), "128",
      0, INT64_MAX, NULL, "NUMBER",
-     "OBJECT ENCODING calls a sorted set with up to so many members a listpack."},
+     "OBJECT ENCODING calls a sorted set with up to this many members a listpack."},
     {GROUP_FORMS, "zset-max-listpack-value", LIVE, SETTING_NUMBER, AT(encodings.sorted_set.value_bytes), "64",
-     0, INT64_MAX, NULL, "BYTES", "A sorted set with a longer member is no listpack."},
+     0, INT64_MAX, NULL, "BYTES", "A sorted set with a longer member is not a listpack."},
     {GROUP_FORMS, "list-max-listpack-size", LIVE, SETTING_SIGNED, AT(list_listpack_size), "-2", 0, INT32_MAX,
      NULL, "NUMBER", "Has no effect: OBJECT ENCODING calls every list a quicklist, as Redis 7.0 does."},
     {GROUP_FORMS, "list-compress-depth", LIVE, SETTING_NUMBER, AT(list_compress_depth), "0", 0, INT32_MAX,

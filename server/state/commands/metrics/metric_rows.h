@@ -26,14 +26,14 @@ METRIC_ROW(ELECTIONS, COUNTER, PLAIN, node->elections_total, "elections_won_tota
            "Times that this node became the leader")
 METRIC_ROW(TERM, GAUGE, PLAIN, node->term, "term", "Raft's term, which rises with each election")
 METRIC_ROW(CAN_LOSE, GAUGE, PLAIN, votes_can_lose(node), "failures_tolerated",
-           "How many more nodes may fail until nothing can be written")
+           "How many more nodes can fail without stopping writes")
 METRIC_SERIES(GAUGE, metric_series_reachable, "member_reachable",
-              "1 if this node has a connection with the member, and hears of it")
+              "1 if this node is connected to the member, and hears from it")
 METRIC_SERIES(GAUGE, metric_series_lag, "member_lag_entries",
               "Log entries that the member does not have on its disk yet; only the leader knows")
 METRIC_SERIES(GAUGE, metric_series_standbys, "standby_lag_seconds",
               "The standby has all writes that were acknowledged longer ago than this. A node that has not "
-              "heard from it gives its own uptime")
+              "heard from the standby reports its own uptime")
 METRIC_SERIES(GAUGE, metric_series_differs, "member_differs",
               "1 if the member's data is not what the others have; only the leader knows")
 METRIC_SERIES(GAUGE, metric_series_clock_skew, "member_clock_skew_seconds",
@@ -101,7 +101,7 @@ METRIC_ROW(REQUESTS_WAITING, GAUGE, PLAIN, node->commands_parked, "requests_wait
            "Requests that have not begun: they wait for a leader, or for earlier ones")
 METRIC_ROW(ERRORS, COUNTER, PLAIN, COUNTED(error_replies_total), "error_replies_total",
            "All errors that were answered")
-METRIC_SERIES(COUNTER, metric_series_errors, "errors_total", "Errors that were answered, by their codes")
+METRIC_SERIES(COUNTER, metric_series_errors, "errors_total", "Error replies, by error code")
 
 /* ---- commands ---- */
 METRIC_SERIES(COUNTER, metric_series_calls, "commands_total", "Commands that this node ran for clients")
@@ -178,9 +178,9 @@ METRIC_ROW(LOG_LIMIT, GAUGE, PLAIN, node->log_limit_bytes, "log_limit_bytes",
 METRIC_ROW(LOG_FILE, GAUGE, PLAIN, node->log_file_bytes, "log_file_bytes", "Size of the log's files")
 METRIC_ROW(DATA_BYTES, GAUGE, PLAIN, node->data_bytes, "data_bytes",
            "Size of the stored data, without the empty parts of its pages; as of the last checkpoint, unless "
-           "there are caches")
+           "there are cache databases")
 METRIC_ROW(DATA_LIMIT, GAUGE, PLAIN, node->data_limit_bytes, "data_limit_bytes",
-           "With more data, writes that make it grow are refused")
+           "Above this size, writes that add data are refused")
 METRIC_ROW(MAP_FILE, GAUGE, PLAIN, node->map_file_bytes, "data_file_bytes", "Size of the data's file")
 METRIC_ROW(CHECKPOINT_RUNNING, GAUGE, PLAIN, node->checkpoint_running, "checkpoint_running",
            "1 while a checkpoint is being written")
@@ -204,7 +204,7 @@ METRIC_ROW(BACKUPS, COUNTER, PLAIN, node->backups_total, "backups_total", "Backu
 METRIC_ROW(BACKUPS_FAILED, COUNTER, PLAIN, node->backups_failed_total, "backups_failed_total",
            "Backups that broke off")
 METRIC_ROW(LAST_BACKUP, GAUGE, MILLISECONDS, node->last_backup_ms, "last_backup_timestamp_seconds",
-           "When any member's last whole backup was begun, as Unix time; 0 if nobody knows of one")
+           "Unix time at which the last complete backup of any member began; 0 if none is known")
 METRIC_ROW(ARCHIVED, GAUGE, MILLISECONDS, node->archived_ms, "archive_timestamp_seconds",
            "Unix time up to which kvcli archive has all writes, as it last told this node; 0 if it never "
            "did, and 1 if it has lost them")
