@@ -54,11 +54,13 @@ bool logged_way_is_needed(struct replica *replica, const struct published *messa
             (message == NULL || channels_may_reach_gateway(replica, message)));
 }
 
-/* What this node has yet to hand out must not be overtaken. */
+/* What this node has yet to hand out must not be overtaken. A follower hears of that in time only from
+ * members that reach it. */
 bool logged_way_has_shortcut(struct replica *replica)
 {
     const struct channels *channels = replica->channels;
-    if (!is_in_force(replica)) {
+    if (!is_in_force(replica) ||
+        (!replica_is_leader(replica) && !relay_knows_all(replica, &channels->relay))) {
         return false;
     }
     look(replica);

@@ -156,7 +156,7 @@ uint64_t relay_announce_entry(struct replica *replica, struct relay *relay, uint
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
         if (!link->now.is_known) {
-            gate = link->shortcuts_end_ms != 0 ? ++relay->changes : gate;
+            gate = relay_awaits_gateways(replica, link) ? ++relay->changes : gate;
             continue;
         }
         if (early > relay->early.taken_back && early > link->now.ready && link->knows_gateways) {
@@ -398,9 +398,6 @@ static void maybe_probe(const struct replica *replica, const struct relay *relay
 static uint64_t confirmed_by(const struct relay *relay, const struct relay_link *link)
 {
     const struct relay_session *session = &link->now;
-    if (link->shortcuts_end_ms != 0) {
-        return 0;
-    }
     if (!link->is_awaited || link->is_standby) {
         return relay->changes;
     }
@@ -436,7 +433,7 @@ void relay_end_turn(struct replica *replica, struct relay *relay, bool is_handed
         if (link->now.is_open && !replica->stopping) {
             send_frames(replica, link, is_handed);
         }
-        confirmed = min_u64(confirmed, confirmed_by(relay, link));
+        confirmed = relay_awaits_gateways(replica, link) ? 0 : min_u64(confirmed, confirmed_by(relay, link));
         safe = link->node_id != 0 ? min_u64(safe, link->safe) : safe;
     }
     recent_channels_forget(&relay->recent, safe);

@@ -111,6 +111,16 @@ static void give_up(const struct replica *replica, struct relay *relay, struct r
     link->is_awaited = false;
 }
 
+/* Gives it up without the silence by which it would notice. */
+static void lose(const struct replica *replica, struct relay *relay, struct relay_link *link)
+{
+    if (link->is_awaited && !link->is_standby) {
+        link->shortcuts_end_ms =
+            replica->now_ms + SILENCE_MS + replica->options.election_timeout_ms + GRACE_MS;
+    }
+    give_up(replica, relay, link);
+}
+
 void relay_deinit(struct relay *relay)
 {
     for (uint32_t i = 0; i < relay->links_end; i++) {
@@ -135,7 +145,7 @@ struct relay_link *relay_find_link(struct relay *relay, uint64_t node_id)
 static void add_link(const struct replica *replica, struct relay *relay, const struct peer *peer)
 {
     struct relay_link *link = relay_find_link(relay, 0);
-    if (link == NULL) {
+    if (link == NULL || (link->shortcuts_end_ms != 0 && relay->links_end < PEERS_MAX)) {
         assert(relay->links_end < PEERS_MAX);
         link = &relay->links[relay->links_end++];
     }
@@ -149,7 +159,7 @@ static void follow_members(const struct replica *replica, struct relay *relay)
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
         if (link->node_id != 0 && peers_find(replica, link->node_id) == NULL) {
-            give_up(replica, relay, link);
+            lose(replica, relay, link);
             link->node_id = 0;
         }
     }
@@ -166,11 +176,7 @@ static void follow_peer(const struct replica *replica, struct relay *relay, stru
     const struct peer *peer = peers_find(replica, link->node_id);
     const uint64_t process_id = peer->hello_known ? peer->hello.process_id : link->process_id;
     if (peer->breaks != link->breaks || (link->process_id != 0 && process_id != link->process_id)) {
-        if (link->is_awaited && link->now.is_told && !link->is_standby) {
-            link->shortcuts_end_ms =
-                replica->now_ms + SILENCE_MS + replica->options.election_timeout_ms + GRACE_MS;
-        }
-        give_up(replica, relay, link);
+        lose(replica, relay, link);
     }
     link->breaks = peer->breaks;
     link->is_standby = standby_is(peer);
@@ -241,11 +247,14 @@ static void allow_for_slow_link(const struct replica *replica, struct relay_link
     }
 }
 
-/* After a crash they leave within milliseconds. */
-static bool has_gateways(const struct replica *replica, const struct relay_link *link)
+bool relay_awaits_gateways(const struct replica *replica, const struct relay_link *link)
 {
+    if (link->shortcuts_end_ms == 0) {
+        return false;
+    }
     FOR_EACH_GATEWAY (gateway, replica->gateways) {
-        if (gateway->is.process_id == link->process_id) {
+        if (gateway->is.node_id != 0 && (link->process_id != 0 ? gateway->is.process_id == link->process_id
+                                                               : gateway->is.node_id == link->node_id)) {
             return true;
         }
     }
@@ -254,7 +263,7 @@ static bool has_gateways(const struct replica *replica, const struct relay_link 
 
 void relay_look_at_time(struct replica *replica, struct relay *relay, struct relay_link *link)
 {
-    if (replica->now_ms >= link->shortcuts_end_ms || link->now.knows_us || !has_gateways(replica, link)) {
+    if (replica->now_ms >= link->shortcuts_end_ms || link->now.knows_us) {
         link->shortcuts_end_ms = 0;
     }
     if (!relay_owes_answer(link)) {

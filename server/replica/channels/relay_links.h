@@ -37,9 +37,7 @@ struct relay_link {
     uint64_t safe;       /* its subscribers have missed no message up to this change, or it was told so */
     bool knows_gateways; /* it knows BUS_PROTOCOL_VERSION_OF_GATEWAYS */
     bool is_standby;     /* no client waits for it, whatever `is_awaited` says */
-    /* Our end of the connection broke, but it may live and not know. Until then its gateways may still take
-     * shortcuts there, so nothing is confirmed here. 0: they cannot. */
-    uint64_t shortcuts_end_ms;
+    uint64_t shortcuts_end_ms; /* when it must have noticed that we lost it; 0: it has */
     struct relay_session {
         bool is_open;
         bool is_told;  /* our interest is in the stream, and each change follows */
@@ -116,6 +114,9 @@ void relay_say_index(const struct replica *replica, struct relay_link *link, uin
 void relay_say_after(const struct replica *replica, const struct relay *relay, struct relay_link *link);
 bool relay_owes_answer(const struct relay_link *link);
 void relay_renew_patience(const struct replica *replica, struct relay_link *link);
+/* We have lost this member, but it may live and not know. Its gateways may still take shortcuts there, so
+ * nothing is confirmed here. After a crash they leave it within milliseconds. */
+bool relay_awaits_gateways(const struct replica *replica, const struct relay_link *link);
 /* Gives the member up if its answer is overdue. */
 void relay_look_at_time(struct replica *replica, struct relay *relay, struct relay_link *link);
 
