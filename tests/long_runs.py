@@ -90,14 +90,14 @@ def proofs() -> None:
 
 def report() -> None:
     """kvd, Valkey and etcd under faults; writes docs/fault-report.md"""
-    prepare("report", "build/kvd")
+    prepare("report")
     step("tests/report/prepare", "all")
     step("build/report/report", *shlex.split(os.environ.get("REPORT", "")), "all")
 
 
 def demo() -> None:
     """one counter and one partition, on Valkey and on kvd"""
-    prepare("demo", "build/kvd")
+    prepare("demo")
     step("tests/report/prepare", "demo")
     step("build/report/report", "demo")
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -19,7 +20,7 @@ const (
 	mixedRounds    = 3
 	upgradeRuns    = 2
 	comparedRuns   = 2
-	plantedRunsMax = 8
+	plantedRunsMax = 12
 )
 
 // runner carries out runs, several at a time.
@@ -110,9 +111,9 @@ func (r *runner) hunt(bug *page.Bug) {
 
 func (r *runner) all() {
 	r.say("seed %d. Each run takes some minutes, and keeps its files in %s", r.seed, r.folder(runs.Plan{}))
-	report := page.Report{Seed: r.seed, Parallel: cap(r.slots), Bugs: plantedBugs}
+	report := page.Report{Seed: r.seed, Began: r.began, Cores: runtime.NumCPU(), Parallel: cap(r.slots), Bugs: plantedBugs}
 	systems := []string{runs.Kvd, runs.Valkey, runs.ValkeyWaitAOF, runs.Etcd}
-	report.Compared = r.startAll(comparedRuns*len(systems), func(n int) runs.Plan { return r.compared(systems[n%len(systems)], n/len(systems)) })
+	report.Compared = r.startAll(comparedRuns*len(systems), func(n int) runs.Plan { return r.compared(systems[n/comparedRuns], n%comparedRuns) })
 	report.Clocks = r.startAll(1, func(int) runs.Plan { return r.alone("clocks", runs.ValkeyWaitAOF, faults.Clock) })
 	r.running.Wait() // times are compared, so the busier runs come later
 	for i := range report.Bugs {
@@ -127,12 +128,24 @@ func (r *runner) all() {
 	})
 	r.running.Wait()
 	if report.Took = time.Since(r.began); r.only.String() == "" {
-		if err := report.Write("docs"); err != nil {
-			r.fail("no page: %v", err)
-			return
-		}
-		r.say("docs/fault-report.md is written")
+		runs.Save(r.resultsPath(), report)
+		r.page()
 	}
+}
+
+func (r *runner) resultsPath() string { return filepath.Join(r.build, "report", "runs", "all.json") }
+
+func (r *runner) page() {
+	var report page.Report
+	err := runs.Load(r.resultsPath(), &report)
+	if err == nil {
+		err = report.Write("docs")
+	}
+	if err != nil {
+		r.fail("no page: %v", err)
+		return
+	}
+	r.say("docs/fault-report.md is written")
 }
 
 func (r *runner) short() {
@@ -152,11 +165,12 @@ func (r *runner) again(folder string) {
 }
 
 func (r *runner) demo() {
-	fmt.Println("One client counts for 8 s. The leader is cut off from the other two nodes for 5 s.")
+	fmt.Println("One client counts for 9 s. The leader is cut off from the other two nodes for 6 s.")
+	fmt.Println("Valkey has appendfsync always and min-replicas-to-write 1. The client sends no WAITAOF.")
 	var results [2]runs.Result
 	for i, system := range []string{runs.Valkey, runs.Kvd} {
 		plan, result := r.alone("demo", system, faults.Isolate), &results[i]
-		plan.Loads, plan.Clients, plan.LoadTime = []string{"counters"}, 1, 8*time.Second
+		plan.Loads, plan.Clients, plan.LoadTime = []string{"counters"}, 1, 9*time.Second
 		r.start(plan.Name, func() { *result = r.run(plan) })
 	}
 	if r.running.Wait(); r.hasFailed.Load() {

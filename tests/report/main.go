@@ -14,9 +14,10 @@ import (
 	"report/runs"
 )
 
-const usage = `usage: report [OPTION...] all|short|demo|again FOLDER
+const usage = `usage: report [OPTION...] all|page|short|demo|again FOLDER
 
   all           all runs; writes docs/fault-report.md
+  page          writes that page again, from the last results
   short         one run of kvd, with each kind of fault once
   demo          one counter and one partition, on Valkey and on kvd
   again FOLDER  the plan of an earlier run, from its folder
@@ -39,7 +40,7 @@ func main() {
 	folder, err := filepath.Abs(*build)
 	lab.Must(err)
 	pattern, err := regexp.Compile(*only)
-	commands := map[string]func(*runner){"all": (*runner).all, "short": (*runner).short, "demo": (*runner).demo,
+	commands := map[string]func(*runner){"all": (*runner).all, "page": (*runner).page, "short": (*runner).short, "demo": (*runner).demo,
 		"again " + flag.Arg(1): func(r *runner) { r.again(flag.Arg(1)) }}
 	command := commands[strings.Join(flag.Args(), " ")]
 	if command == nil || err != nil || *parallel < 1 {

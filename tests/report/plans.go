@@ -98,7 +98,7 @@ func (p planner) compared(system string, number int) runs.Plan {
 // alone is one fault of the leader.
 func (p planner) alone(name, system, fault string) runs.Plan {
 	plan := p.plan(fileName(name, system), system)
-	plan.Steps, plan.Rest = []faults.Step{{Names: []string{fault}, HitsLeader: true, Duration: 5 * time.Second, Seed: p.seed}}, 2*time.Second
+	plan.Steps, plan.Rest = []faults.Step{{Names: []string{fault}, HitsLeader: true, Duration: 6 * time.Second, Seed: p.seed}}, 2*time.Second
 	return plan
 }
 

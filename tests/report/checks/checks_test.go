@@ -33,6 +33,8 @@ func parse(load, text string) (ops []history.Op) {
 				op.Outcome = map[string]history.Outcome{"?": history.Unknown, "!": history.Failed}[word]
 			case word == history.Gateway:
 				op.Route = word
+			case word == "timeout" || word == "EOF":
+				op.Error = word
 			case word[1] == '+':
 				op.Steps = append(op.Steps, history.Step{Key: int(word[0] - '0'), Value: numbers(word[2:])[0]})
 			case word[1] == ':':
@@ -66,6 +68,7 @@ var cases = map[string][][2]string{
 	"locks": {
 		{"", "0-1 lock v=1; 2-3 lock v=2 s=1; 4-5 unlock v=1 s=1; 6-7 lock v=3; 26-27 lock v=4; 28-29 unlock v=3 s=4"},
 		{"", "0-1 lock v=1; 2-3 unlock v=1 ?; 4-5 lock v=2 ?; 6-7 lock v=3 s=2"},
+		{"not linearizable", "0-1 lock v=1; 2-30 lock v=2; 3-4 lock v=3 s=2"},
 		{"not linearizable", "0-1 lock v=1; 18-19 lock v=2"},
 		{"not linearizable", "0-1 lock v=1; 2-3 lock v=2 ?; 4-5 lock v=3 s=2"},
 		{"not linearizable", "0-1 lock v=1; 21-22 unlock v=1; 23-24 lock v=2 s=1"},
@@ -108,13 +111,18 @@ var cases = map[string][][2]string{
 		{"a missing increment", "0-1 count v=2 l=1,1,2,2; 8-9 final s=1"},
 		{"a repeated increment", "0-1 count v=1 ?; 2-3 count v=1 !; 8-9 final s=2"},
 		{"an unknown outcome", "0-1 count v=1 ? gateway"},
+		{"an unknown outcome", "0-600 count v=1 ? gateway"},
 	},
 	"jobs": {
 		{"", "0-1 push v=1; 0-1 push v=2; 0-1 push v=3; 2-3 pop s=1; 2-3 move k=w ?; 8-9 final k=w l=2; 8-9 final k=jobs l=3"},
 		{"", "0-1 push v=1; 2-3 pop ?"},
 		{"a lost job", "0-1 push v=1; 2-3 move k=w ?"},
 		{"a lost job", "0-1 push v=1; 0-1 push v=2; 2-3 pop ?"},
-		{"a lost job", "0-1 pop ?; 90-91 push v=1"},
+		{"a lost job", "0-1 pop ?; 900-901 push v=1"},
+		{"a lost job", "0-1 push v=1; 800-801 pop; 900-901 pop ?"},
+		{"", "0-1 push v=1; 900-901 pop ?"},
+		{"", "0-900 pop ?; 10-12 pop ?; 11-12 push v=1; 898-899 push v=2"},
+		{"a stuck job", "0-1 push v=1; 800-801 pop; 900-901 final k=jobs l=1"},
 		{"a repeated job", "0-1 push v=1; 2-3 pop s=1; 8-9 final k=jobs l=1"},
 		{"a refused job", "0-1 push v=1 !; 2-3 pop s=1"},
 		{"a job that its worker was not told of", "0-1 push v=1; 8-9 final k=w l=1"},
@@ -122,6 +130,7 @@ var cases = map[string][][2]string{
 	"groups": {
 		{"", "0-1 add v=1; 0-1 add v=2; 2-3 take k=c l=1; 4-5 ack v=1 ?; 6-7 take k=c ?; 8-9 final k=c l=2"},
 		{"a lost job", "0-1 add v=1; 2-3 take k=c l=1; 4-5 ack v=1 s=0"},
+		{"a job that was not pending", "0-1 add v=1; 2-3 take k=c l=1; 4-5 ack v=1 s=0; 8-9 final k=c l=1"},
 		{"a repeated job", "0-1 add v=1; 2-3 take k=c l=1; 4-5 ack v=1 s=1; 8-9 final k=c l=1"},
 		{"a repeated job", "0-1 add v=1; 2-3 take k=c l=1; 4-5 take k=d l=1; 8-9 final k=d l=1"},
 	},
@@ -130,6 +139,10 @@ var cases = map[string][][2]string{
 		{"a lost message", "0-9 listen l=2 gateway; 1-2 publish k=all v=1; 3-4 publish k=all v=2"},
 		{"a repeated message", "0-9 listen l=1,1; 1-2 publish k=all v=1"},
 		{"messages out of order", "0-9 listen l=2,1; 1-2 publish k=all v=1; 3-4 publish k=all v=2"},
+		{"an overtaken message", "0-9 listen l=1,2 gateway; 1-2 publish k=all v=2; 3-4 publish k=all v=1"},
+		{"a lost message", "0-200 listen gateway timeout; 1-2 publish k=all v=1"},
+		{"a lost subscription", "0-9 listen gateway EOF"},
+		{"a message of another channel", "0-9 listen l=1; 1-2 publish k=other v=1"},
 		{"a refused message", "0-9 listen l=1; 1-2 publish k=all v=1 !"},
 	},
 }
@@ -206,8 +219,8 @@ func randomAppends(random *rand.Rand) (ops []history.Op) {
 }
 
 func TestALostWriteIsNeitherServiceNorAStaleRead(t *testing.T) {
-	f := Measure(parse("appends", "0-1 txn 1+1; 2-3 txn 1:; 4-5 txn 1+2; 6-7 txn 1:1; 10-11 txn 1+3; 11-12 txn 1+4; 20-21 final 1:1,3,4"))
-	if len(f.Kept) != 3 || len(f.Lost) != 1 || f.StaleReads != 1 || f.Outage(0, time.Hour) != time.Second {
+	f := Measure(parse("appends", "0-1 txn 1+1; 2-3 txn 1:; 4-5 txn 1+2; 6-7 txn 1:1; 10-11 txn 1+3; 11-12 txn 1+4; 22-23 txn 1+5 !; 30-31 final 1:1,3,4"))
+	if len(f.Kept) != 3 || len(f.Lost) != 1 || f.StaleReads != 1 || f.Outage(0, time.Hour) != 2*time.Second {
 		t.Errorf("%+v", f)
 	}
 }

@@ -10,7 +10,7 @@ import (
 // Figures compare systems. They come from the appends, where the final lists show the fate of each write.
 type Figures struct {
 	Kept, Lost []time.Duration // when each write was acknowledged, in order
-	Reads      int
+	LastTry    time.Duration   // when the last transaction began
 	// StaleReads lack a write that was acknowledged before they began, and was kept. So no loss counts twice.
 	StaleReads int
 	// Counted is the acknowledged increments of the counters, and Sum is what they hold in the end.
@@ -20,6 +20,9 @@ type Figures struct {
 func Measure(ops []history.Op) (f Figures) {
 	l := newLists(ops)
 	for _, op := range ops {
+		if op.Kind == "txn" {
+			f.LastTry = op.Begin
+		}
 		if op.Outcome != history.OK {
 			continue
 		}
@@ -32,10 +35,8 @@ func Measure(ops []history.Op) (f Figures) {
 				f.Kept = append(f.Kept, op.End)
 			case step.Value != 0:
 				f.Lost = append(f.Lost, op.End)
-			default:
-				if f.Reads++; l.isStale(step, op.Begin) {
-					f.StaleReads++
-				}
+			case l.isStale(step, op.Begin):
+				f.StaleReads++
 			}
 		}
 	}
@@ -58,13 +59,14 @@ func (l *lists) isStale(read history.Step, begin time.Duration) bool {
 	return false
 }
 
-// ShortestOutage is well above the pauses of the clients.
-const ShortestOutage = 250 * time.Millisecond
+// shortestOutage is well above the pauses of the clients.
+const shortestOutage = 250 * time.Millisecond
 
 // Outage adds up the gaps between kept writes that end in this time.
 func (f Figures) Outage(from, to time.Duration) (sum time.Duration) {
-	for i := 1; i < len(f.Kept); i++ {
-		if gap := f.Kept[i] - f.Kept[i-1]; gap >= ShortestOutage && f.Kept[i] > from && f.Kept[i] <= to {
+	times := append(append([]time.Duration(nil), f.Kept...), f.LastTry)
+	for i := 1; i < len(times); i++ {
+		if gap := times[i] - times[i-1]; gap >= shortestOutage && times[i] > from && times[i] <= to {
 			sum += gap
 		}
 	}

@@ -15,6 +15,8 @@ func checkGroups(v *Verdict, ops []history.Op) {
 		case op.Kind == "take" && op.Outcome == history.Unknown:
 			l.doubts[op.Key]++
 		case op.Outcome != history.OK:
+		case op.Kind == "take" && op.List == nil:
+			l.empty = append(l.empty, op.Begin)
 		case op.Kind == "take":
 			note(l.delivered, op.Key, op.List...)
 		default:
@@ -22,7 +24,9 @@ func checkGroups(v *Verdict, ops []history.Op) {
 		}
 	}
 	for _, op := range acks {
-		if op.Outcome == history.OK && op.Seen == 1 || op.Outcome == history.Unknown && l.places[op.Value] == nil {
+		if op.Outcome == history.OK && op.Seen != 1 {
+			v.add("a job that was not pending", "%+v", op)
+		} else if op.Outcome == history.OK || op.Outcome == history.Unknown && l.places[op.Value] == nil {
 			note(l.places, l.delivered[op.Value][0], op.Value)
 		}
 	}

@@ -80,12 +80,13 @@ func settle(ops []history.Op) []history.Op {
 	}
 	var settled []history.Op
 	for _, op := range ops {
-		if op.Outcome == history.Unknown && op.Kind != "unlock" {
-			at, isSeen := seenBy[op.Value]
+		if at, isSeen := seenBy[op.Value]; op.Outcome == history.Unknown && op.Kind != "unlock" {
 			if !isSeen || at < op.Begin {
 				continue
 			}
 			op.Outcome, op.End, op.Seen = history.OK, at, op.Expected
+		} else if op.Kind == "lock" && isSeen && at >= op.Begin && at < op.End {
+			op.End = at // a slow reply must not hide an early expiry
 		}
 		settled = append(settled, op)
 	}

@@ -2,13 +2,14 @@ package checks
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"report/history"
 )
 
 // checkMessages: a subscription gets a message at most once, and those of one connection in order. Behind a gateway
-// it also has no gap: it gets each message that was acknowledged between its start and the sending of its last message.
+// no message overtakes an acknowledged one. There is no gap either, from the start of the subscription to its last message.
 func checkMessages(v *Verdict, ops []history.Op) {
 	published := map[int]history.Op{}
 	for _, op := range ops {
@@ -33,15 +34,22 @@ func checkSubscription(v *Verdict, listen history.Op, published map[int]history.
 		switch {
 		case !exists:
 			v.add("a refused message", "%s: %d", who, value)
+		case op.Key != "all" && op.Key != listen.Route:
+			v.add("a message of another channel", "%s: %+v", who, op)
 		case got[value]:
 			v.add("a repeated message", "%s: %+v", who, op)
 		case value < newest[sender]:
 			v.add("messages out of order", "%s: %+v came after %d", who, op, newest[sender])
+		case listen.Route == history.Gateway && op.Outcome == history.OK && op.End < until:
+			v.add("an overtaken message", "%s: %+v", who, op)
 		}
 		got[value], newest[sender] = true, value
 		if op.Begin > until {
 			until = op.Begin
 		}
+	}
+	if strings.HasSuffix(listen.Error, "timeout") {
+		until = listen.End - 12*time.Second // by then it is served or disconnected
 	}
 	for _, op := range published {
 		isOwed := op.Outcome == history.OK && (op.Key == "all" || op.Key == listen.Route) && op.Begin > listen.Begin && op.End < until

@@ -19,6 +19,10 @@ const (
 	Clock   = "clock jumps"
 	Gateway = "kill the gateways"
 	Upgrade = "upgrade"
+
+	killMajority = "kill a majority"
+	cutAllPower  = "power cut of all"
+	reset        = "connections reset"
 )
 
 // scene is where one fault happens.
@@ -40,11 +44,11 @@ type kind struct {
 // ofProcesses end, freeze or start processes, so only one happens at a time.
 var ofProcesses = []kind{
 	{"kill", func(s *scene) { s.stop(syscall.SIGKILL, s.victim()) }},
-	{"kill a majority", func(s *scene) { s.stop(syscall.SIGKILL, s.majority()) }},
+	{killMajority, func(s *scene) { s.stop(syscall.SIGKILL, s.majority()) }},
 	{"stop", func(s *scene) { s.stop(syscall.SIGTERM, s.victim()) }},
 	{"freeze", (*scene).freeze},
 	{"power cut", func(s *scene) { s.cutPower(s.victim()) }},
-	{"power cut of all", func(s *scene) { s.cutPower(s.nodes) }},
+	{cutAllPower, func(s *scene) { s.cutPower(s.nodes) }},
 	{"fall behind", func(s *scene) { s.nodes[0].Stop(syscall.SIGKILL); s.writeMuch() }},
 	{"full disk", func(s *scene) { s.fill(s.victim()) }},
 	{"all disks full", func(s *scene) { s.fill(s.nodes) }},
@@ -58,12 +62,12 @@ var ofProcesses = []kind{
 var ofSurroundings = []kind{
 	{Isolate, partition(func(s *scene) { s.cut(s.victim(), s.others()) })},
 	{"unplug", partition(func(s *scene) { s.cut(s.victim(), s.others()); s.cut(s.victim(), s.clients()) })},
-	{"halves", partition(func(s *scene) { s.cut(s.majority(), s.nodes[len(s.majority()):]) })},
+	{"isolate two", partition(func(s *scene) { s.cut(s.nodes[:2], s.nodes[2:]) })},
 	{"bridge", partition(func(s *scene) { s.cut(s.nodes[:len(s.nodes)/2], s.nodes[len(s.majority()):]) })},
 	{"all apart", partition(func(s *scene) { s.cut(s.nodes, s.nodes) })},
 	{"cannot send", partition(func(s *scene) { s.set(s.victim(), s.others(), lab.Link{Loss: 1}) })},
 	{"cannot receive", partition(func(s *scene) { s.set(s.others(), s.victim(), lab.Link{Loss: 1}) })},
-	{"connections reset", partition(func(s *scene) { s.set(s.others(), s.victim(), lab.Link{Resets: true}) })},
+	{reset, partition(func(s *scene) { s.set(s.others(), s.victim(), lab.Link{Resets: true}) })},
 	{"replies vanish", partition(func(s *scene) { s.set(s.victim(), s.clients(), lab.Link{Loss: 1}) })},
 	{"random cuts", partition((*scene).cutAtRandom)},
 	{"slow links", partition(func(s *scene) { s.setAll(lab.Link{Delay: s.upTo(100), Jitter: s.upTo(100)}) })},
@@ -127,10 +131,11 @@ func (s *scene) damage() {
 	node := s.nodes[0]
 	node.Stop(syscall.SIGKILL)
 	node.Disk.Damage(s.random)
-	node.MayExit = true
+	node.IsDamaged = true
 	s.system.Start(node)
 	time.Sleep(s.duration)
 	node.Stop(syscall.SIGKILL)
+	node.IsDamaged = false
 	s.replace()
 }
 
@@ -177,11 +182,13 @@ func (s *scene) cutAtRandom() {
 	}
 }
 
-// jumpClocks sets some clocks ahead or back, by 2 seconds to 18 hours.
+// jumpClocks sets some clocks ahead and back in turns, by 2 seconds to 18 hours.
 func (s *scene) jumpClocks() {
-	for _, node := range s.nodes[:1+s.random.Intn(len(s.nodes))] {
-		node.SetClock(time.Duration(1-2*s.random.Intn(2)) * time.Second << (1 + s.random.Intn(16)))
-		defer node.SetClock(0)
+	nodes := s.nodes[:1+s.random.Intn(len(s.nodes))]
+	for _, direction := range []time.Duration{1, -1, 1, -1, 0} {
+		for _, node := range nodes {
+			node.SetClock(direction * time.Second << (1 + s.random.Intn(16)))
+		}
+		time.Sleep(s.duration / 5)
 	}
-	time.Sleep(s.duration)
 }

@@ -35,7 +35,7 @@ func OneByOne(seed int64) []Step {
 	random := rand.New(rand.NewSource(seed))
 	var steps []Step
 	for _, name := range shuffled(random, all()) {
-		steps = append(steps, Step{[]string{name}, true, 4 * time.Second, random.Int63()})
+		steps = append(steps, Step{[]string{name}, true, 6 * time.Second, random.Int63()})
 	}
 	return steps
 }
@@ -49,13 +49,13 @@ func Mixed(seed int64, rounds int) []Step {
 		if len(steps)%20 == 19 {
 			ms = 4000 + random.Intn(12000) // past the timeouts after which kvd gives up on workers and subscribers
 		}
-		steps = append(steps, Step{names, random.Intn(3) > 0, time.Duration(ms) * time.Millisecond, random.Int63()})
+		steps = append(steps, Step{names, random.Intn(3) > 0 || names[0] == reset, time.Duration(ms) * time.Millisecond, random.Int63()})
 	}
 	for round := 0; round < rounds; round++ {
 		surroundings := shuffled(random, ofSurroundings)
 		for i, name := range shuffled(random, ofProcesses) {
 			// While all nodes are down, only the wall clock can tell when a lock expires.
-			if i%3 == 0 || surroundings[i] == Clock && name == "power cut of all" {
+			if i%3 == 0 || surroundings[i] == Clock && name == cutAllPower {
 				add(name)
 				add(surroundings[i])
 			} else {
@@ -109,7 +109,7 @@ func (p *Player) Play(step Step) error {
 		running.Add(1)
 		go func(name string, isLast bool) {
 			defer running.Done()
-			p.cause(name, s)
+			p.cause(name, s, len(step.Names) > 1)
 			if isLast {
 				p.startAll()
 			}
@@ -135,9 +135,10 @@ func (p *Player) newScene(step Step, seed int64) *scene {
 	return s
 }
 
-func (p *Player) cause(name string, s *scene) {
+func (p *Player) cause(name string, s *scene, overlaps bool) {
 	fault := history.Fault{Name: name, Node: s.nodes[0].Number, HitsLeader: s.nodes[0] == p.leader, Begin: p.Recorder.Now(),
-		HitsGateway: name == Gateway || name == Upgrade && p.upgraded == len(s.nodes)}
+		HitsGateway: name == Gateway || name == Upgrade && p.upgraded == len(s.nodes),
+		IsSevere:    overlaps || name == killMajority || name == cutAllPower || s.duration > 6*time.Second}
 	fmt.Printf("%s %.3f s: %s, machine %d, leader %d, %v\n",
 		time.Now().UTC().Format("15:04:05.000"), fault.Begin.Seconds(), name, fault.Node, p.leader.Number, s.duration)
 	for _, k := range append(all(), kind{Upgrade, p.upgrade}) {

@@ -63,6 +63,7 @@ type Fault struct {
 	Node        int
 	HitsLeader  bool
 	HitsGateway bool
+	IsSevere    bool // it lasts long, ends a majority, or overlaps another fault
 	Begin, End  time.Duration
 }
 

@@ -95,10 +95,10 @@ func (d *Disk) Damage(random *rand.Rand) {
 		content, err := os.ReadFile(paths[i])
 		Must(err)
 		used := len(bytes.TrimRight(content, "\x00"))
-		if used < 2*blockBytes {
+		if used == 0 {
 			continue
 		}
-		switch at := random.Intn(used/blockBytes) * blockBytes; random.Intn(4) {
+		switch at := random.Intn(1+(used-1)/blockBytes) * blockBytes; random.Intn(4) {
 		case 0:
 			content = content[:at]
 		case 1:

@@ -16,11 +16,12 @@ const firstHost = 10
 
 // Machine runs processes, which it knows by name. Only one goroutine at a time may start or end them.
 type Machine struct {
-	Number  int    // 0 for the clients' machine
-	Folder  string // for files that no fault touches
-	Disk    *Disk  // nil on the clients' machine
-	Crashes []string
-	MayExit bool // an exit is no crash now
+	Number    int    // 0 for the clients' machine
+	Folder    string // for files that no fault touches
+	Disk      *Disk  // nil on the clients' machine
+	Crashes   []string
+	MayExit   bool // an exit code is no crash now
+	IsDamaged bool // ... and neither is a signal
 
 	logs        string
 	environment []string
@@ -42,8 +43,9 @@ func newMachine(number int, scratch, logs, clockLibrary string) *Machine {
 	var err error
 	m.clock, err = os.Create(filepath.Join(m.Folder, "clock"))
 	Must(err)
-	m.SetClock(0)
-	m.environment = []string{"PATH=" + os.Getenv("PATH"), "LD_PRELOAD=" + clockLibrary, "CLOCK_OFFSET=" + m.clock.Name()}
+	Must(os.Symlink(clockLibrary, filepath.Join(m.Folder, "clock.so"))) // LD_PRELOAD takes no path with a blank
+	m.environment = []string{"PATH=" + os.Getenv("PATH"), "LD_PRELOAD=./clock.so", "CLOCK_OFFSET=clock"}
+	m.checkClock()
 	if number > 0 {
 		m.Disk = newDisk(m.Folder)
 	}
@@ -75,6 +77,16 @@ func (m *Machine) SetClock(offset time.Duration) {
 	Must(err)
 }
 
+func (m *Machine) checkClock() {
+	m.SetClock(time.Until(time.Date(2000, 6, 1, 0, 0, 0, 0, time.UTC)))
+	defer m.SetClock(0)
+	date := exec.Command("date", "+%Y")
+	date.Dir, date.Env = m.Folder, m.environment
+	if output, _ := date.CombinedOutput(); string(output) != "2000\n" {
+		panic("the clock cannot be set: " + string(output))
+	}
+}
+
 // IsRunning also notes a crash.
 func (m *Machine) IsRunning(name string) bool {
 	p := m.processes[name]
@@ -91,8 +103,9 @@ func (m *Machine) IsRunning(name string) bool {
 }
 
 func (m *Machine) forget(name string, isExpected bool) {
-	if !isExpected && !m.MayExit {
-		m.Crashes = append(m.Crashes, fmt.Sprintf("%s on machine %d: %v", name, m.Number, m.processes[name].command.ProcessState))
+	state := m.processes[name].command.ProcessState
+	if !isExpected && !m.IsDamaged && !(m.MayExit && state.Exited()) {
+		m.Crashes = append(m.Crashes, fmt.Sprintf("%s on machine %d: %v", name, m.Number, state))
 	}
 	delete(m.processes, name)
 }

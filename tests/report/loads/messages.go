@@ -49,7 +49,7 @@ func (l *messages) subscribe(w *worker) {
 	}
 	w.do(history.Op{Kind: "listen"}, func(op *history.Op) error {
 		for {
-			message, err := redis.Values(w.redis().Receive(15 * time.Second))
+			message, err := redis.Values(w.redis().Receive(20 * time.Second))
 			if err != nil {
 				op.Error = err.Error()
 				return nil

@@ -9,7 +9,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"runtime"
 	"sort"
 	"strings"
 	"text/template"
@@ -34,6 +33,8 @@ type Bug struct {
 type Report struct {
 	Seed                    int64
 	Parallel                int
+	Began                   time.Time
+	Cores                   int
 	Took                    time.Duration
 	Compared, Clocks, Mixed Runs
 	Bugs                    []Bug
@@ -167,15 +168,14 @@ func withCommas(number int) string {
 func (r Report) Write(folder string) error {
 	for _, all := range []Runs{r.Compared, r.Clocks, r.Mixed} {
 		for _, result := range all {
-			if result.Version == "" {
-				return errors.New("a run has no result")
+			if len(result.Kept) == 0 {
+				return errors.New("a run has no figures: " + result.Name)
 			}
 		}
 	}
-	settings := map[string][]string{"valkey": systems.ValkeySettings, "sentinel": systems.SentinelSettings, "etcd": systems.EtcdSettings}
+	settings := map[string][]string{"valkey": systems.ValkeySettings, "sentinel": systems.SentinelSettings}
 	var text bytes.Buffer
-	err := template.Must(template.New("").Funcs(template.FuncMap{"n": withCommas, "cores": runtime.NumCPU,
-		"today":    func() string { return time.Now().Format("2006-01-02") },
+	err := template.Must(template.New("").Funcs(template.FuncMap{"n": withCommas,
 		"settings": func(name string) string { return "`" + strings.Join(settings[name], "`, `") + "`" },
 	}).Parse(pageTemplate)).Execute(&text, r)
 	for name, content := range map[string][]byte{"fault-report.md": text.Bytes(),

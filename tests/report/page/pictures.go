@@ -48,7 +48,7 @@ func (p *picture) end() []byte { return append(p.Bytes(), "</svg>\n"...) }
 
 // drawTimeline shows each system's first isolation of the leader, with a line for each acknowledged write.
 func drawTimeline(systems []Runs) []byte {
-	const from, to, top, lane = -time.Second, 6 * time.Second, 60, 44
+	const from, to, top, lane = -time.Second, 8 * time.Second, 60, 44
 	x := func(at time.Duration) float64 { return left + (right-left)*float64(at-from)/float64(to-from) }
 	p := newPicture(top+lane*len(systems)+28, "One failover: each line is an acknowledged write")
 	p.legend(left, blue, "kept")
@@ -92,7 +92,7 @@ func drawOutages(systems []Runs) []byte {
 		}
 	}
 	sort.Strings(names)
-	p := newPicture(top+row*len(names)+10, "Seconds without service, for each kind of fault at the leader")
+	p := newPicture(top+row*len(names)+10, "Seconds of downtime, for each kind of fault at the leader")
 	for i, all := range systems {
 		x := first + column*float64(i)
 		p.text(x, 48, "start", strings.Replace(all.System(), " with", ",", 1))

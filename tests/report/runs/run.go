@@ -59,13 +59,13 @@ type Result struct {
 }
 
 // loggedEvents show that the faults have had an effect.
-var loggedEvents = map[string]string{"elections": " role=leader ", "snapshots": "event=snapshot-installed", "full": "event=low-space"}
+var loggedEvents = map[string]string{"elections": " role=leader ", "snapshots": "event=snapshot-installed"}
 
 // Run carries out a plan in a process of its own, which calls Inside. The folder gets the histories and the logs.
 func Run(plan Plan, folder string) (result Result, err error) {
 	lab.Must(os.RemoveAll(folder))
 	lab.Must(os.MkdirAll(folder, 0o755))
-	save(filepath.Join(folder, "plan.json"), plan)
+	Save(filepath.Join(folder, "plan.json"), plan)
 	log, err := os.Create(filepath.Join(folder, "faults.log"))
 	lab.Must(err)
 	defer log.Close()
@@ -98,7 +98,7 @@ func Inside(folder string) {
 	write(filepath.Join(folder, "appends.edn"), history.EDN(ops))
 	result.judge(ops, unread, folder)
 	result.countEvents(folder)
-	save(filepath.Join(folder, "result.json"), result)
+	Save(filepath.Join(folder, "result.json"), result)
 }
 
 func (p Plan) newSystem(machines *lab.Lab, recorder *history.Recorder) systems.System {
@@ -171,13 +171,14 @@ func (r *Result) countEvents(folder string) {
 
 func write(path string, content []byte) { lab.Must(os.WriteFile(path, content, 0o644)) }
 
-func save(path string, value any) {
+// Save writes JSON.
+func Save(path string, value any) {
 	text, err := json.MarshalIndent(value, "", " ")
 	lab.Must(err)
 	write(path, text)
 }
 
-// Load reads a run's plan.json or result.json.
+// Load reads what Save has written.
 func Load(path string, value any) error {
 	text, err := os.ReadFile(path)
 	if err != nil {

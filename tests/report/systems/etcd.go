@@ -2,6 +2,7 @@ package systems
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"syscall"
 	"time"
@@ -14,9 +15,6 @@ const (
 	etcdPort     = 2379
 	etcdPeerPort = 2380
 )
-
-// EtcdSettings add what older versions leave off, and the check for damaged data at the start.
-var EtcdSettings = []string{"--pre-vote", "--experimental-initial-corrupt-check"}
 
 // Etcd has a member on each node.
 type Etcd struct {
@@ -45,10 +43,12 @@ func (e *Etcd) Start(machine *lab.Machine) {
 		members = append(members, node.Host()+"="+peerURL(node))
 	}
 	url := "http://" + machine.Address(etcdPort)
-	machine.Start("etcd", append([]string{e.program, "--name", machine.Host(), "--data-dir", machine.Disk.Data,
+	machine.Start("etcd", e.program, "--name", machine.Host(), "--data-dir", machine.Disk.Data,
 		"--listen-client-urls", url, "--advertise-client-urls", url,
 		"--listen-peer-urls", peerURL(machine), "--initial-advertise-peer-urls", peerURL(machine),
-		"--initial-cluster", strings.Join(members, ","), "--initial-cluster-state", e.state}, EtcdSettings...)...)
+		"--initial-cluster", strings.Join(members, ","), "--initial-cluster-state", e.state, "--pre-vote",
+		// This check delays members that start together by 14 s. So etcd gets it only where it helps.
+		fmt.Sprint("--experimental-initial-corrupt-check=", machine.IsDamaged))
 }
 
 func askEtcd(node *lab.Machine, path string, request clients.Object, reply any) error {

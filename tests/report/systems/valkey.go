@@ -26,8 +26,8 @@ var (
 	// ValkeySettings are the safest ones with which three nodes survive the loss of one.
 	ValkeySettings = []string{"appendonly yes", "appendfsync always", "min-replicas-to-write 1", "min-replicas-max-lag 1",
 		"replica-serve-stale-data no", "repl-diskless-sync-delay 0"}
-	// SentinelSettings give up on a leader after a second, as kvd and etcd do.
-	SentinelSettings = []string{"down-after-milliseconds 1000", "failover-timeout 3000"}
+	// SentinelSettings are as quick as is safe. With 1 s, the timeout of kvd and etcd, Sentinels replaced healthy primaries.
+	SentinelSettings = []string{"down-after-milliseconds 2000", "failover-timeout 4000"}
 )
 
 // Valkey has a server and a Sentinel on each node. Its clients are as well informed as clients can be: they poll all
@@ -136,15 +136,22 @@ func (v *Valkey) Leader() (*lab.Machine, error) {
 	return primary, nil
 }
 
-// Replace never lets an empty node start as the primary.
+// Replace lets a live primary hand over first, if this version can. An empty node never starts as the primary.
 func (v *Valkey) Replace(node *lab.Machine) error {
-	node.Stop(syscall.SIGTERM)
-	err := lab.Retry(Patience, func() error {
+	hasSuccessor := func() error {
 		if v.currentPrimary() == node {
 			return errors.New("the Sentinels choose no other primary")
 		}
 		return nil
-	})
+	}
+	if node.IsRunning("valkey") && hasSuccessor() != nil {
+		if _, err := clients.Ask(node.Address(sentinelPort), "SENTINEL", "FAILOVER", "main", "COORDINATED"); err == nil {
+			_ = lab.Retry(10*time.Second, hasSuccessor) // else the stop causes a failover
+			_ = lab.Retry(Patience, func() error { _, err := v.Leader(); return err })
+		}
+	}
+	node.Stop(syscall.SIGTERM)
+	err := lab.Retry(Patience, hasSuccessor)
 	if err == nil {
 		node.Disk.Wipe()
 		v.configure(node)
