@@ -217,6 +217,9 @@ void node_tls_context_destroy(struct node_tls_context *context)
         (void)pthread_mutex_destroy(&context->mutex);
         BIO_meth_free(context->socket);
         free(context->server_name);
+        if (context->key_password != NULL) {
+            OPENSSL_cleanse(context->key_password, strlen(context->key_password));
+        }
         free(context->key_password);
         free(context);
     }
