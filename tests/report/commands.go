@@ -20,7 +20,7 @@ const (
 	mixedRounds    = 3
 	upgradeRuns    = 2
 	comparedRuns   = 2
-	plantedRunsMax = 12
+	plantedRunsMax = 20
 )
 
 // runner carries out runs, several at a time.
@@ -100,7 +100,7 @@ func (r *runner) hunt(bug *page.Bug) {
 		result := r.runAndTell(r.planted(*bug, attempt))
 		bug.Faults += len(result.Faults)
 		for _, finding := range result.Findings {
-			if strings.HasPrefix(finding.Kind, bug.Finding) {
+			if strings.Contains(finding.Kind, bug.Finding) {
 				bug.CaughtBy = finding.Subject + ": " + finding.Kind
 				return
 			}

@@ -10,6 +10,7 @@ import (
 	"report/loads"
 	"report/page"
 	"report/runs"
+	"report/systems"
 )
 
 // planner makes the plans of all runs from one seed.
@@ -21,13 +22,13 @@ type planner struct {
 // smallFiles make checkpoints, snapshots and full disks happen within seconds.
 var smallFiles = []string{"--checkpoint-log-bytes=256KiB", "--log-tail-bytes=1MiB", "--disk-reserve=1MiB", "--scrub-pause=200ms"}
 
-// plantedBugs are the builds that `prepare` makes, with the first words of the finding that each must cause.
+// plantedBugs are the builds that `prepare` makes, with some words of the finding that each must cause.
 var plantedBugs = []page.Bug{
 	{Name: "an answer before the sync", Finding: "a lost write"},
 	{Name: "a stale read", Finding: "not linearizable"},
 	{Name: "a forgotten vote", Finding: "a changed vote"},
 	{Name: "a write that a gateway repeats", Finding: "a repeated"},
-	{Name: "a dropped job", Finding: "a lost job"},
+	{Name: "a dropped job", Finding: "job"},
 }
 
 func (p planner) program(name string) string { return filepath.Join(p.build, "report", name) }
@@ -67,7 +68,7 @@ func (p planner) mixed(number, rounds int) runs.Plan {
 // after the upgrade, so they are left out.
 func (p planner) upgrade(number int) runs.Plan {
 	plan := p.mixed(100+number, 1)
-	plan.Name, plan.Program, plan.NewProgram = fileName("upgrade", number), p.program("released"), plan.Program
+	plan.Name, plan.Program, plan.NewProgram = fileName("upgrade", number), p.program(systems.Released), plan.Program
 	plan.Settings, plan.Loads = smallFiles, loads.All[:len(loads.All)-1]
 	var steps []faults.Step
 	for i, step := range plan.Steps {

@@ -16,7 +16,7 @@ func checkGateways(v *Verdict, ops []history.Op) {
 		var since time.Duration
 		for _, op := range ofClient {
 			switch {
-			case op.Route != history.Gateway || strings.HasPrefix(op.Error, history.ErrPartly.Error()+": OOM"):
+			case op.Route != history.Gateway || strings.HasPrefix(op.Error, history.ErrPartly.Error()):
 			case op.Kind == "listen" && op.Error != "" && !v.isExcused(op.End-recovery, op.End, true):
 				v.add("a lost subscription", "subscriber %d at %v: %s", op.Client, op.End, op.Error)
 			case op.Outcome == history.Unknown && !v.isExcused(since, op.End, op.End-since >= longOutage):

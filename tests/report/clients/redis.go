@@ -86,6 +86,9 @@ func Classify(reply any) error {
 	if !isError {
 		return nil
 	}
+	if strings.HasPrefix(string(refusal), "ERR the command was refused") {
+		return notDone(refusal) // as by OOM, but a failover has lost the reason
+	}
 	switch code, _, _ := strings.Cut(string(refusal), " "); code {
 	case "MOVED", "CLUSTERDOWN", "OOM", "EXECABORT", "READONLY", "NOREPLICAS", "LOADING", "MASTERDOWN", "MISCONF", "UNBLOCKED":
 		return notDone(refusal)

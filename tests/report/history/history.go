@@ -20,7 +20,7 @@ const (
 var (
 	// ErrNotDone marks the errors of Failed operations. Any other error makes the outcome Unknown.
 	ErrNotDone = errors.New("not done")
-	// ErrPartly marks a pipeline in which only some commands got an error.
+	// ErrPartly marks a pipeline in which only some commands were refused.
 	ErrPartly = errors.New("partly done")
 	// ErrUnexpected marks a reply that no fault explains.
 	ErrUnexpected = errors.New("unexpected reply")

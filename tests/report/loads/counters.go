@@ -33,13 +33,13 @@ func (w *worker) count(op *history.Op) error {
 	}
 	w.Close()
 	for _, reply := range replies {
-		if err := clients.Classify(reply); errors.Is(err, history.ErrUnexpected) {
+		if err := clients.Classify(reply); err != nil && !errors.Is(err, history.ErrNotDone) {
 			return err
 		}
 	}
 	for i := 0; i < len(replies); i += 2 {
-		if !errors.Is(clients.Classify(replies[i]), history.ErrNotDone) {
-			return fmt.Errorf("%w: %v in %v", history.ErrPartly, err, replies)
+		if clients.Classify(replies[i]) == nil {
+			return fmt.Errorf("%w: %v", history.ErrPartly, err)
 		}
 	}
 	return clients.Classify(replies[0])

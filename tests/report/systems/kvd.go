@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -22,6 +23,9 @@ const (
 	gatewayPort    = 7040 // and the next one
 	busPort        = 17000
 )
+
+// Released is the file name of the last release.
+const Released = "released"
 
 // Kvd has a node on each machine, and two gateways beside the clients.
 type Kvd struct {
@@ -63,9 +67,12 @@ func (k *Kvd) Version() string {
 
 func (k *Kvd) Start(machine *lab.Machine) {
 	if machine == k.lab.Clients {
-		nodes := k.listOthers(nil, (*lab.Machine).Host)
+		words := []string{k.programs[machine], "gateway", "--nodes", k.listOthers(nil, (*lab.Machine).Host)}
+		if filepath.Base(words[0]) == Released {
+			words = append(words, "--outage-timeout=60s") // today's default
+		}
 		for i := 0; i < 2; i++ {
-			machine.Start(fmt.Sprint("gateway-", i), k.programs[machine], "gateway", "--nodes", nodes, "--listen", fmt.Sprint(gatewayPort+i))
+			machine.Start(fmt.Sprint("gateway-", i), append(words, "--listen", fmt.Sprint(gatewayPort+i))...)
 		}
 		return
 	}
