@@ -230,6 +230,7 @@ void replica_on_join_answer(struct replica *replica, const struct bus_join_answe
         replica->membership->asked_anew || replica->identity.formation == LOG_FORMATION_FORMED;
     switch (answer->step) {
     case BUS_JOIN_ADDED:
+        ask_another(replica); /* while DNS is stale, the leader finds this node only when it is asked */
         join->again = false;
         join->next_ms = replica->now_ms + JOIN_MEMBER_RETRY_MS;
         if (replica->identity.formation != LOG_FORMATION_FORMED) {

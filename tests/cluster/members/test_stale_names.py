@@ -56,7 +56,9 @@ def test_all_nodes_move_one_after_the_other_while_their_names_stay(secret):
 
 def test_a_node_that_lost_its_disk_returns_at_a_new_address():
     with NamedCluster(id="auto") as cluster:
-        leader, node = cluster.wait_for_leader(), cluster.followers()[0]
+        leader, node = cluster.node(3), cluster.node(1)  # so it asks a follower first
+        cluster.wait_for_leader().command("RAFT", "TRANSFER", leader.id)
+        wait_until(lambda: cluster.find_leader() is leader, 20, "the transfer")
         assert leader.command("SET", "k", "v") == "OK"
         node.pause()
         shutil.rmtree(node.directory)
