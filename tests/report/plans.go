@@ -81,7 +81,7 @@ func (p planner) upgrade(number int) runs.Plan {
 	return plan
 }
 
-// compared has the same faults for each system. So it has none of gateways, and no clock jumps: those cannot reach etcd.
+// compared has the same faults for each system. Only kvd has gateways, and etcd's clock cannot be set, so those are left out.
 func (p planner) compared(system string, number int) runs.Plan {
 	plan := p.plan(fileName("compared", system, number), system)
 	plan.Rest = 2 * time.Second

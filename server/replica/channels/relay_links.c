@@ -20,6 +20,12 @@ uint32_t relay_place_of(const struct relay *relay, const struct relay_link *link
 
 /* ---- patience ------------------------------------------------------------------------------------ */
 
+/* After this long without an answer, both ends stop relying on each other. */
+static uint64_t silence_ms(const struct replica *replica)
+{
+    return SILENCE_MS + replica->options.election_timeout_ms;
+}
+
 void relay_mark(const struct relay *relay, struct relay_link *link)
 {
     link->now.last = (struct relay_mark){relay->changes, relay_stream_end(&link->now.stream)};
@@ -59,7 +65,7 @@ bool relay_owes_answer(const struct relay_link *link)
 void relay_renew_patience(const struct replica *replica, struct relay_link *link)
 {
     link->asked_ms = replica->now_ms;
-    link->due_ms = replica->now_ms + SILENCE_MS + replica->options.election_timeout_ms;
+    link->due_ms = replica->now_ms + silence_ms(replica);
     link->is_overdue = false;
 }
 
@@ -111,12 +117,11 @@ static void give_up(const struct replica *replica, struct relay *relay, struct r
     link->is_awaited = false;
 }
 
-/* Gives it up without the silence by which it would notice. */
+/* Gives the member up at once. It may not notice before its own timeout. */
 static void lose(const struct replica *replica, struct relay *relay, struct relay_link *link)
 {
     if (link->is_awaited && !link->is_standby) {
-        link->shortcuts_end_ms =
-            replica->now_ms + SILENCE_MS + replica->options.election_timeout_ms + GRACE_MS;
+        link->shortcuts_end_ms = replica->now_ms + silence_ms(replica) + GRACE_MS;
     }
     give_up(replica, relay, link);
 }
@@ -205,8 +210,7 @@ void relay_follow_peers(struct replica *replica, struct relay *relay)
 static bool is_known(const struct replica *replica, const struct relay_link *link)
 {
     const struct peer *peer = link->node_id == 0 ? NULL : peers_find(replica, link->node_id);
-    return peer == NULL || (link->now.is_known && replica->now_ms - peer->heard_ms <
-                                                      SILENCE_MS + replica->options.election_timeout_ms);
+    return peer == NULL || (link->now.is_known && replica->now_ms - peer->heard_ms < silence_ms(replica));
 }
 
 bool relay_knows(const struct replica *replica, const struct relay *relay, uint64_t node_id)
@@ -239,8 +243,7 @@ static void allow_for_slow_link(const struct replica *replica, struct relay_link
         return;
     }
     const bool sends_much = replica->io.queued_bytes(replica->io.context, link->node_id) > BUSY_LINK_BYTES;
-    const uint64_t due_ms =
-        (sends_much ? peer->heard_ms : peer->part_ms) + SILENCE_MS + replica->options.election_timeout_ms;
+    const uint64_t due_ms = (sends_much ? peer->heard_ms : peer->part_ms) + silence_ms(replica);
     if (due_ms > link->due_ms) {
         link->due_ms = due_ms;
         link->is_overdue = false;
