@@ -164,7 +164,8 @@ static void on_claimed(void *owner, uint32_t number, const struct sim_queue_item
     const struct sim_queue_items items = *claimed;
     struct fate *fate = fate_of(replay, number);
     const bool may_return = pop->token == 0;
-    if (fate->index != 0 && pop->token == 0 && !fate->is_returned) {
+    const bool is_undone = fate->is_returned && (fate->is_back || pop->destination[0] == '\0');
+    if (fate->index != 0 && pop->token == 0 && !is_undone) {
         blame(replay, number, "one pop takes items in entry %" PRIu64 " and in entry %" PRIu64, fate->index,
               replay->index);
     }

@@ -263,21 +263,27 @@ static struct sim_waiter *take_chosen(const struct sim_waiters *table, bool take
     return best;
 }
 
-static void remove_chosen(struct sim_waiters *table)
+/* `keeps_claimed`: their node may still send a reply. */
+static void remove_chosen(struct sim_waiters *table, bool keeps_claimed)
 {
     struct sim_waiter *waiter;
     while ((waiter = take_chosen(table, true)) != NULL) {
         const bool may_return =
             !waiter->is_once && (is_in_doubt(waiter) || waiter->fate == TICKET_WITHDRAWN ||
                                  (waiter->fate == TICKET_ABANDONED && !waiter->is_move));
-        const bool returns_claimed = waiter->state == POP_CLAIMED && may_return;
-        if (returns_claimed || waiter->state == POP_OFFERED) {
+        if (waiter->state == POP_OFFERED || (waiter->state == POP_CLAIMED && may_return)) {
             waiter->is_back = return_items(waiter);
         }
-        if (returns_claimed) {
+        const bool stays_moved = waiter->state == POP_OFFERED && waiter->is_move && !waiter->is_back;
+        if (stays_moved) {
+            claim(table, waiter);
+        }
+        if (waiter->state == POP_CLAIMED && may_return) {
             waiter->functions->on_returned(waiter->owner, waiter);
         }
-        remove_in_state(table, waiter, waiter->state);
+        if (!stays_moved || !keeps_claimed) {
+            remove_in_state(table, waiter, waiter->state);
+        }
     }
 }
 
@@ -296,7 +302,7 @@ static void follow_report(struct sim_waiters *table, uint64_t process_id, uint64
             waiter->fate = report->bytes[at];
         }
     }
-    remove_chosen(table);
+    remove_chosen(table, false);
     note_seen(table, process_id, seen);
     while ((waiter = oldest_offer(table, process_id)) != NULL && waiter->taken <= seen) {
         claim(table, waiter);
@@ -325,7 +331,7 @@ static void follow_verdict(struct sim_waiters *table, const struct sim_waiter *a
         }
     }
     if (verdict != SETTLEMENT_LATE) {
-        remove_chosen(table);
+        remove_chosen(table, verdict != SETTLEMENT_DEAD);
     }
     while ((waiter = take_chosen(table, false)) != NULL) {
         if (is_wanted(table, waiter) && return_items(waiter)) {
@@ -359,7 +365,7 @@ static void drop_gateway(struct sim_waiters *table, uint32_t gateway)
             table->all[i].fate = TICKET_OPEN;
         }
     }
-    remove_chosen(table);
+    remove_chosen(table, false);
 }
 
 bool sim_waiters_skip(struct sim_waiters *table, const struct sim_logged *logged)

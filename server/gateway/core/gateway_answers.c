@@ -101,6 +101,7 @@ static void end_request(struct gateway_lane *lane)
         lane->hidden_count--;
     }
     retries_note_reply(lane);
+    polls_note_reply(lane);
     lane->gateway->numbers.requests_total++;
     lane->mode = request->mode;
     lane->is_worker = (request->traits & REQUEST_TAKES_JOB) != 0;

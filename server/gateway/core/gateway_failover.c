@@ -65,9 +65,11 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
     if (!frame_take_fixed(&body, &number, sizeof number)) {
         return false;
     }
+    const bool is_awaited =
+        number == flight->head.number ? flight->stage == FLIGHT_HAS_LEFT : polls_go_on_since(lane, number);
     while (frame_take_kept(&body, &place, &reply)) {
-        while (number == flight->head.number && flight->stage == FLIGHT_HAS_LEFT &&
-               place < flight->head.count && flight->answered_count <= place && !locals_are_asked(lane)) {
+        while (is_awaited && place < flight->head.count && flight->answered_count <= place &&
+               !locals_are_asked(lane)) {
             lane->gateway->numbers.recovered_total++;
             if (flight->answered_count < place) {
                 answer_passed(lane);

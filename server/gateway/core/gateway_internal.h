@@ -89,6 +89,12 @@ struct gateway_lane {
     struct abandoned_writes *abandoned; /* of its flight, if they may be retried; else NULL */
     uint64_t waiting_since_ms;          /* of its first unanswered request; 0: it has none */
 
+    /* Since that flight, all its requests were the same, and have timed out: see gateway_polls.c. */
+    struct lane_poll {
+        uint64_t hash; /* 0: the last one has not */
+        uint64_t first_flight;
+    } poll;
+
     struct byte_buffer replies; /* from the node, and not passed on yet */
     struct reply_scanner scanner;
     size_t whole_bytes;    /* of those: whole ones, which wait for their note */
@@ -385,6 +391,13 @@ void flights_pack(struct gateway *gateway);
 void returns_note_pop(struct gateway_lane *lane, struct argument request);
 /* Nothing more of its flight will run. True: the lane now returns items. */
 bool returns_maybe_begin(struct gateway_lane *lane);
+
+/* ---- gateway_polls.c ---- */
+
+/* Its whole bytes answer its first request. */
+void polls_note_reply(struct gateway_lane *lane);
+/* True: its first request repeats that of this earlier flight, with nothing but timeouts in between. */
+bool polls_go_on_since(const struct gateway_lane *lane, uint64_t flight);
 
 /* ---- gateway_answers.c ---- */
 

@@ -25,6 +25,7 @@ struct settling {
     struct leaver *leavers;
     uint32_t leavers_count, leavers_capacity;
     uint64_t put_back_count;
+    bool node_may_return; /* and send the replies of leavers that are claimed */
 };
 
 void settlement_begin(struct byte_buffer *bytes, enum settlement_kind kind, uint64_t process_id,
@@ -49,6 +50,74 @@ void settlement_add_flight(struct byte_buffer *bytes, uint64_t number, uint64_t 
     settlement_add(bytes, TICKET_OPEN, flight);
 }
 
+/* ---- an item goes back, or is claimed ---- */
+
+static bool goes_back(const struct pop_waiter *waiter, const struct pop_content *content,
+                      enum ticket_fate fate)
+{
+    if (waiter->state != POP_CLAIMED) {
+        return waiter->state == POP_OFFERED;
+    }
+    if (content->is_once || byte_buffer_front(&waiter->reply)[0] == '-') {
+        return false;
+    }
+    return waiter->is_in_doubt || fate == TICKET_WITHDRAWN ||
+           (fate == TICKET_ABANDONED && content->pop.destination == NULL);
+}
+
+/* False: nothing has gone back. */
+static bool maybe_put_back(struct settling *settling, const struct pop_waiter *waiter, enum ticket_fate fate)
+{
+    struct pop_content content;
+    uint64_t count = 0;
+    waiters_read(waiter, &content);
+    if (!waiter->is_flushed && goes_back(waiter, &content, fate)) {
+        count = put_back(settling->context, &content, &waiter->reply);
+        settling->put_back_count += count;
+        if (count > 0) {
+            gateway_table_take_back(settling->waiters->gateways, &content.mark);
+        }
+    }
+    pop_ticket_end(&content);
+    return count > 0;
+}
+
+/* If a retry with the same token was quicker, its answer counts. */
+static void keep_answer(struct settling *settling, const struct pop_waiter *waiter,
+                        const struct pop_content *content, struct byte_buffer *answer)
+{
+    struct reply reply = {answer, content->news.protocol};
+    struct command_context pop = command_call_caused_by(settling->context, &content->walk.call, &reply);
+    const struct once once = {.token = content->once.token, .milliseconds = content->once.milliseconds};
+    pop.write.may_block = true;
+    if (once_answer(&pop, &once)) {
+        (void)maybe_put_back(settling, waiter, TICKET_OPEN);
+    } else {
+        once_keep(&pop, &once, &waiter->reply, true);
+    }
+}
+
+static void claim(struct settling *settling, struct pop_waiter *waiter)
+{
+    assert(waiter->state == POP_OFFERED);
+    struct waiters *waiters = settling->waiters;
+    struct pop_content content;
+    struct byte_buffer answer = {0};
+    waiters_read(waiter, &content);
+    if (content.is_once &&
+        waiters->bytes >= waiters->bytes_max) { /* the answer may be larger than the offer */
+        (void)maybe_put_back(settling, waiter, TICKET_OPEN);
+        waiters_remove(waiters, waiter);
+    } else if (content.is_once) {
+        keep_answer(settling, waiter, &content, &answer);
+        waiters_set_state(waiters, waiter, &content, POP_CLAIMED, &answer);
+    } else {
+        waiters_set_state(waiters, waiter, &content, POP_CLAIMED, NULL);
+    }
+    waiters->note_ticket(waiters->listener, content.ticket);
+    pop_ticket_end(&content);
+}
+
 /* ---- waiters that leave ---- */
 
 static void add_leaver(struct settling *settling, const struct pop_waiter *waiter, enum ticket_fate fate)
@@ -66,46 +135,6 @@ static int last_taken_first(const void *left, const void *right)
     return (of_left < of_right) - (of_left > of_right);
 }
 
-static bool goes_back(const struct pop_waiter *waiter, const struct pop_content *content,
-                      enum ticket_fate fate)
-{
-    if (waiter->state != POP_CLAIMED) {
-        return waiter->state == POP_OFFERED;
-    }
-    if (content->is_once || byte_buffer_front(&waiter->reply)[0] == '-') {
-        return false;
-    }
-    return waiter->is_in_doubt || fate == TICKET_WITHDRAWN ||
-           (fate == TICKET_ABANDONED && content->pop.destination == NULL);
-}
-
-/* Another client has taken the item from the destination of this move. So the move has happened, and a
- * gateway must not send it again. */
-static void maybe_keep_move(const struct settling *settling, const struct pop_waiter *waiter,
-                            const struct pop_content *content)
-{
-    if (content->pop.destination != NULL && !content->is_once && content->mark.gateway != 0 &&
-        map_get_meta(settling->context->map)->rules_version >= COMMAND_RULES_VERSION_OF_KEPT_MOVES) {
-        gateway_table_keep(settling->waiters->gateways, &content->mark, argument_of_buffer(&waiter->reply));
-    }
-}
-
-static void maybe_put_back(struct settling *settling, const struct pop_waiter *waiter, enum ticket_fate fate)
-{
-    struct pop_content content;
-    waiters_read(waiter, &content);
-    if (!waiter->is_flushed && goes_back(waiter, &content, fate)) {
-        const uint64_t count = put_back(settling->context, &content, &waiter->reply);
-        settling->put_back_count += count;
-        if (count > 0) {
-            gateway_table_take_back(settling->waiters->gateways, &content.mark);
-        } else if (waiter->state == POP_OFFERED && fate != TICKET_WITHDRAWN) {
-            maybe_keep_move(settling, waiter, &content);
-        }
-    }
-    pop_ticket_end(&content);
-}
-
 /* The log has none of the requests of a consumer that has polled until now. */
 static void note_last_poll(const struct settling *settling, const struct pop_waiter *waiter)
 {
@@ -120,61 +149,50 @@ static void note_last_poll(const struct settling *settling, const struct pop_wai
     pop_ticket_end(&content);
 }
 
-static void remove_leavers(struct settling *settling)
+/* For a waiter whose item could not go back, mostly because another client has taken it from the
+ * destination. The move has happened then, and neither its node, its gateway nor a retry may repeat it. */
+static bool stays_moved(const struct settling *settling, const struct pop_waiter *waiter)
+{
+    if (waiter->state != POP_OFFERED ||
+        map_get_meta(settling->context->map)->rules_version < COMMAND_RULES_VERSION_OF_KEPT_MOVES) {
+        return false;
+    }
+    struct pop_content content;
+    waiters_read(waiter, &content);
+    const bool is_move = content.pop.destination != NULL;
+    pop_ticket_end(&content);
+    return is_move;
+}
+
+static void remove_leaver(struct settling *settling, const struct leaver *leaver)
 {
     struct waiters *waiters = settling->waiters;
+    struct pop_waiter *waiter = waiters_find(waiters, leaver->ticket);
+    if (waiter == NULL) {
+        return;
+    }
+    note_last_poll(settling, waiter);
+    if (!maybe_put_back(settling, waiter, leaver->fate) && stays_moved(settling, waiter)) {
+        claim(settling, waiter);
+        if (settling->node_may_return || waiters_find(waiters, leaver->ticket) == NULL) {
+            return;
+        }
+    }
+    waiters_remove(waiters, waiter);
+    waiters->note_ticket(waiters->listener, leaver->ticket);
+}
+
+static void remove_leavers(struct settling *settling)
+{
     if (settling->leavers_count > 1) {
         qsort(settling->leavers, settling->leavers_count, sizeof *settling->leavers, last_taken_first);
     }
     for (uint32_t i = 0; i < settling->leavers_count; i++) {
-        const struct ticket ticket = settling->leavers[i].ticket;
-        struct pop_waiter *waiter = waiters_find(waiters, ticket);
-        if (waiter != NULL) {
-            note_last_poll(settling, waiter);
-            maybe_put_back(settling, waiter, settling->leavers[i].fate);
-            waiters_remove(waiters, waiter);
-            waiters->note_ticket(waiters->listener, ticket);
-        }
+        remove_leaver(settling, &settling->leavers[i]);
     }
 }
 
 /* ---- reports ---- */
-
-/* If a retry with the same token was quicker, its answer counts. */
-static void keep_answer(struct settling *settling, const struct pop_waiter *waiter,
-                        const struct pop_content *content, struct byte_buffer *answer)
-{
-    struct reply reply = {answer, content->news.protocol};
-    struct command_context pop = command_call_caused_by(settling->context, &content->walk.call, &reply);
-    const struct once once = {.token = content->once.token, .milliseconds = content->once.milliseconds};
-    pop.write.may_block = true;
-    if (once_answer(&pop, &once)) {
-        maybe_put_back(settling, waiter, TICKET_OPEN);
-    } else {
-        once_keep(&pop, &once, &waiter->reply, true);
-    }
-}
-
-static void claim(struct settling *settling, struct pop_waiter *waiter)
-{
-    assert(waiter->state == POP_OFFERED && waiter->process->seen >= waiter->taken);
-    struct waiters *waiters = settling->waiters;
-    struct pop_content content;
-    struct byte_buffer answer = {0};
-    waiters_read(waiter, &content);
-    if (content.is_once &&
-        waiters->bytes >= waiters->bytes_max) { /* the answer may be larger than the offer */
-        maybe_put_back(settling, waiter, TICKET_OPEN);
-        waiters_remove(waiters, waiter);
-    } else if (content.is_once) {
-        keep_answer(settling, waiter, &content, &answer);
-        waiters_set_state(waiters, waiter, &content, POP_CLAIMED, &answer);
-    } else {
-        waiters_set_state(waiters, waiter, &content, POP_CLAIMED, NULL);
-    }
-    waiters->note_ticket(waiters->listener, content.ticket);
-    pop_ticket_end(&content);
-}
 
 static void apply_fate(struct settling *settling, uint8_t fate, uint64_t number)
 {
@@ -272,6 +290,7 @@ static void apply_verdict(struct settling *settling, struct pop_process *process
         pass_offers_on(settling, process);
         return;
     }
+    settling->node_may_return = kind != SETTLEMENT_DEAD;
     FOR_EACH_WAITER (waiter, settling->waiters) {
         const uint8_t removed_by = waiter->state != POP_CLAIMED ? SETTLEMENT_ABSENT
                                    : waiter->is_in_doubt        ? SETTLEMENT_FAILED

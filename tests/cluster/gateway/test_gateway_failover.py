@@ -47,12 +47,16 @@ def test_clients_see_no_fault_of_their_node(fault):
         assert gateway.metric("failovers_total") >= 2
 
 
-def test_a_move_whose_item_has_gone_on_is_not_repeated(steady):
-    """Its node has not claimed the item yet, and it cannot go back either."""
+@pytest.mark.parametrize("timeouts, protocol", [(0, 2), (2, 2), (2, 3)])
+def test_a_move_whose_item_has_gone_on_is_not_repeated(steady, timeouts, protocol):
+    """Its node has not claimed the item yet, and it cannot go back either. After two timeouts, the log does not have the request."""
     leader, node = steady.wait_for_leader(), steady.followers()[0]
     leader.command("FLUSHALL")
     with lossy_gateway(steady, node) as (gateway, proxy), gateway.connect() as worker:
-        worker.send("BLMOVE", "{q}new", "{q}taken", "LEFT", "LEFT", 0)
+        worker.command("HELLO", protocol)
+        move = ("BLMOVE", "{q}new", "{q}taken", "LEFT", "LEFT", 1 if timeouts else 0)
+        assert [worker.command(*move) for _ in range(timeouts)] == [None] * timeouts
+        worker.send(*move)
         wait_until_blocked(node, 1)
         time.sleep(0.3)
         with frozen(node):

@@ -204,18 +204,36 @@ static bool finds_idle_entry(const struct blocked *blocked)
     return finds || nobody_waits.stop != TASK_GOES_ON;
 }
 
+/* It is a move, and somebody waits for its destination. So it could not be undone after a nil. */
+static bool feeds_waiter(const struct blocked *blocked)
+{
+    const struct replica *replica = blocked->client->replica;
+    const struct pop_waiter *waiter = ticket_reports_waiter(replica, blocked->ticket);
+    if (waiter == NULL) {
+        return false;
+    }
+    struct pop_content content;
+    waiters_read(waiter, &content);
+    const bool feeds =
+        content.pop.destination != NULL &&
+        waiting_lines_of_key(&replica->waiters->lines, content.database, content.pop.destination) != NULL;
+    pop_ticket_end(&content);
+    return feeds;
+}
+
 void tickets_on_due(struct blocked *blocked)
 {
     struct replica_client *client = blocked->client;
     struct replica *replica = client->replica;
     assert(tickets_is_in_line(blocked));
     const bool is_cancelled = blocked->ticket->fate == TICKET_CANCELLED;
+    const bool can_be_undone = !feeds_waiter(blocked);
     /* A gateway could change its node before the log has the withdrawal, and an item would be lost. */
-    const bool may_skip_log = !client_is_lane(client);
+    const bool may_skip_log = can_be_undone && !client_is_lane(client);
     if (blocked->awaits_idle && !is_cancelled && !blocked_time_is_over(blocked) &&
         !blocked_is_misplaced(blocked) && !finds_idle_entry(blocked)) {
         blocked_sleep_on(blocked);
-    } else if (polling_may_keep_ticket(blocked)) {
+    } else if (can_be_undone && polling_may_keep_ticket(blocked)) {
         polling_time_out(blocked);
     } else if (may_skip_log && !tickets_has_offer(blocked) &&
                (is_cancelled || blocked->unblocking != BLOCKED_GOES_ON)) {

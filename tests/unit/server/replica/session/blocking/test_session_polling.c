@@ -86,6 +86,17 @@ static void a_move_for_a_worker_that_has_stopped_is_undone(void **state)
     end_with(cluster, "a");
 }
 
+static void a_move_that_feeds_a_waiter_does_not_outlast_its_timeout(void **state)
+{
+    struct cluster *cluster = create(state, 12);
+    struct cluster_client *next = waiting(cluster_find_leader(cluster), "BLPOP taken 0");
+    (void)polling(cluster_follower(cluster, 0), "BLMOVE q taken LEFT LEFT 0.3");
+    pipeline(cluster, LINES("RPUSH q a"), ":1\r\n");
+    cluster_expect_nothing(next, 100);
+    cluster_disconnect(next);
+    end_with(cluster, "a");
+}
+
 static void a_leader_that_dies_has_taken_nothing_for_a_worker_that_has_stopped(void **state)
 {
     struct cluster *cluster = create(state, 9);
@@ -200,6 +211,7 @@ int main(void)
         cmocka_unit_test(a_single_timeout_leaves_nothing_in_line),
         cmocka_unit_test(a_worker_that_stops_asking_takes_no_job),
         cmocka_unit_test(a_move_for_a_worker_that_has_stopped_is_undone),
+        cmocka_unit_test(a_move_that_feeds_a_waiter_does_not_outlast_its_timeout),
         cmocka_unit_test(a_leader_that_dies_has_taken_nothing_for_a_worker_that_has_stopped),
         cmocka_unit_test(a_move_at_its_node_serves_no_worker_that_has_stopped),
         cmocka_unit_test(a_follower_that_lags_answers_no_nil_for_a_job_that_was_there_before),

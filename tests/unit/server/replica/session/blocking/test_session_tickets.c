@@ -169,6 +169,45 @@ static void a_move_is_undone_that_was_claimed_unseen_after_its_nil(void **state)
     end_with(cluster, "x");
 }
 
+static void a_move_whose_item_is_taken_is_answered_by_a_node_that_comes_back(void **state)
+{
+    struct cluster *cluster = create(state, 27);
+    struct cluster_client *client = waiting(cluster_follower(cluster, 0), "BLMOVE q p LEFT LEFT 0");
+    cluster_pause(client->node);
+    pipeline(cluster, LINES("RPUSH q x y", "LPOP p"), ":2\r\n$1\r\nx\r\n");
+    cluster_run(cluster, SILENCE_MS);
+    cluster_resume(client->node);
+    cluster_expect(client, "$1\r\nx\r\n");
+    end_with(cluster, "y");
+}
+
+static void a_move_whose_item_is_taken_is_not_repeated_with_its_token(void **state)
+{
+    static const char MOVE[] = "ONCE t 600 BLMOVE q p LEFT LEFT 0";
+    struct cluster *cluster = create(state, 28);
+    struct cluster_node *node = waiting(cluster_follower(cluster, 0), MOVE)->node;
+    cluster_crash(node);
+    pipeline(cluster, LINES("RPUSH q x y", "LPOP p"), ":2\r\n$1\r\nx\r\n");
+    cluster_run(cluster, SILENCE_MS);
+    pipeline(cluster, LINES(MOVE), "$1\r\nx\r\n");
+    assert_true(cluster_start_node(node));
+    end_with(cluster, "y");
+}
+
+static void the_timeout_of_a_move_that_feeds_a_waiter_waits_for_the_log(void **state)
+{
+    struct cluster *cluster = create(state, 29);
+    struct cluster_client *next = waiting(cluster_find_leader(cluster), "BLPOP p 0");
+    struct cluster_client *client = waiting(cluster_follower(cluster, 0), "BLMOVE q p LEFT LEFT 0.1");
+    cluster_hold_links_to(cluster, client->node->id);
+    pipeline(cluster, LINES("RPUSH q x"), ":1\r\n");
+    cluster_expect(next, POPPED("p", "x"));
+    cluster_expect_nothing(client, 500);
+    cluster_heal(cluster);
+    cluster_expect(client, "$1\r\nx\r\n");
+    end_with(cluster, "");
+}
+
 static void a_node_that_is_disconnected_soon_gets_no_offers(void **state)
 {
     struct cluster *cluster = create(state, 25);
@@ -296,6 +335,9 @@ int main(void)
         cmocka_unit_test(a_waiter_that_may_have_missed_its_signal_does_not_wait_for_ever),
         cmocka_unit_test(an_item_goes_back_if_the_timeout_could_not_wait_for_the_log),
         cmocka_unit_test(a_move_is_undone_that_was_claimed_unseen_after_its_nil),
+        cmocka_unit_test(a_move_whose_item_is_taken_is_answered_by_a_node_that_comes_back),
+        cmocka_unit_test(a_move_whose_item_is_taken_is_not_repeated_with_its_token),
+        cmocka_unit_test(the_timeout_of_a_move_that_feeds_a_waiter_waits_for_the_log),
         cmocka_unit_test(a_node_that_is_disconnected_soon_gets_no_offers),
         cmocka_unit_test(an_offer_that_was_withdrawn_unseen_does_not_make_its_node_late),
         cmocka_unit_test(only_as_many_offers_are_passed_on_as_others_ask_for),
