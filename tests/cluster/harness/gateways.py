@@ -153,9 +153,9 @@ class Clients:
 class Load(Clients):
     """A client of each kind. Any other reply than the right one fails the `with` statement."""
 
-    def __init__(self, address, tls=None, login=(), pause_s=0.0, database=3):
+    def __init__(self, address, tls=None, login=(), database=3):
         self.counts, self.problems, self.longest_s, self.is_over = dict.fromkeys(KINDS, 0), [], 0.0, False
-        self.pause_s, self.connections = pause_s, [Connection(address, 60, tls=tls) for _ in KINDS]
+        self.connections = [Connection(address, 60, tls=tls) for _ in KINDS]
         for number, (kind, connection) in enumerate(zip(KINDS, self.connections)):
             connection.command("HELLO", 2 + number % 2, *(("AUTH", *login) if login else ()))
             assert connection.pipeline([("SELECT", database), ("SET", kind, 0)]) == ["OK", "OK"]
@@ -169,7 +169,6 @@ class Load(Clients):
                 replies = connection.pipeline(requests) if n % 2 else [connection.command(*request) for request in requests]
                 assert replies == list(wanted), (replies, wanted)
                 self.counts[kind], self.longest_s = n, max(self.longest_s, time.monotonic() - begun)
-                time.sleep(self.pause_s)
         except Exception as error:
             self.problems += [] if self.is_over else [(kind, error)]
 
