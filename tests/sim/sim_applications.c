@@ -153,8 +153,8 @@ static void plan_next(struct application *it, struct sim *sim)
         return;
     }
     if (all->phase == WORKING && polls(it)) {
-        /* Sidekiq shuffles its keys, too. */
-        const char *pop = sim->now_us % 2 == 0 ? "BLPOP qjobs qnone 0.02" : "BLPOP qnone qjobs 0.02";
+        /* Sidekiq shuffles its keys, too. sim_job_lists.c follows only the first. */
+        const char *pop = sim->now_us % 2 == 0 ? "BLPOP qjobs qa qb 0.02" : "BLPOP qjobs qb qa 0.02";
         plan(it, JOB, "%s", it->key % 2 == 0 ? pop : "BLMOVE qjobs qtaken LEFT LEFT 0.05");
     } else if (all->phase == WORKING && it->key % 3 == 0 && it->user == 0 &&
                !sim_workload_may_lack_room(sim) &&
