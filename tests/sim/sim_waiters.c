@@ -102,6 +102,17 @@ static void claim(struct sim_waiters *table, struct sim_waiter *waiter)
     }
 }
 
+static void claim_for_retry(struct sim_waiters *table, const struct sim_waiter *retry)
+{
+    for (size_t i = 0; i < table->count && retry->is_once && retry->is_move; i++) {
+        struct sim_waiter *waiter = &table->all[i];
+        if (waiter->state == POP_OFFERED && waiter->is_once && !waiter->is_flushed &&
+            strcmp(waiter->keys[waiter->keys_count - 1], retry->keys[retry->keys_count - 1]) == 0) {
+            claim(table, waiter);
+        }
+    }
+}
+
 static void note_seen(struct sim_waiters *table, uint64_t process_id, uint64_t seen)
 {
     for (size_t i = 0; i < table->count; i++) {
@@ -155,6 +166,7 @@ void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const 
     if (lacks_room(table, &waiter)) {
         return;
     }
+    claim_for_retry(table, &waiter);
     waiter.state = has_token(&waiter) ? POP_CLAIMED : waiter.functions->take(waiter.owner, &waiter);
     const bool has_items = waiter.state == POP_OFFERED && waiter.is_only_in_reply;
     waiter.is_flushed = waiter.state != POP_WAITING && !has_items;
@@ -197,6 +209,7 @@ static void serve_key(struct sim_waiters *table, const char *key, bool takes_lat
             continue;
         }
         waiter->taken = ++table->sequence;
+        claim_for_retry(table, waiter);
         waiter->state = has_token(waiter) ? POP_CLAIMED : waiter->functions->take(waiter->owner, waiter);
         if (waiter->state == POP_OFFERED && waiter->news.led_term == term && !waiter->is_once) {
             claim(table, waiter);

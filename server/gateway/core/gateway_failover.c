@@ -142,6 +142,7 @@ void failover_end(struct gateway *gateway, bool is_known)
         gateway->numbers.resent_total +=
             flight->stage == FLIGHT_HAS_LEFT ? flight->head.count - flight->answered_count : 0;
         lane_drop_flight(lane);
+        lane->poll = (struct lane_poll){0};
         lane->needs_restore = true;
         flights_open_lane(lane); /* all before any flight: CLIENT TRACKING may name another one */
         lane_mark_due(lane);

@@ -2,6 +2,7 @@
 #include "hand_over.h"
 
 #include "group_delivery.h"
+#include "held_items.h"
 #include "key_access.h"
 #include "map_pace.h"
 #include "minimum.h"
@@ -48,9 +49,11 @@ enum pop_admission hand_over_admit(struct waiters *waiters, struct command_conte
         reply_error(context->reply, "TRYAGAIN another blocking command has the same id");
         return POP_IS_REFUSED;
     }
-    return waiters_have_room(waiters_find_process(waiters, content->ticket.process_id), room_bytes)
-               ? POP_RUNS
-               : POP_COMES_AGAIN;
+    if (!waiters_have_room(waiters_find_process(waiters, content->ticket.process_id), room_bytes)) {
+        return POP_COMES_AGAIN;
+    }
+    held_items_claim_for_retry(waiters, context, content);
+    return POP_RUNS;
 }
 
 /* A pop that finds nothing has been ready to take an item. So it claims one for an older waiter of its
@@ -271,6 +274,9 @@ static bool serve_one(struct waiters *waiters, const struct command_context *con
     bool is_too_large = waiters->bytes >= waiters->bytes_max ||
                         !waiters_have_room(waiter->process, content.news.room_bytes) ||
                         takes_too_much(context, &content);
+    if (!is_too_large) {
+        held_items_claim_for_retry(waiters, context, &content);
+    }
     enum pop_state state = is_too_large ? POP_WAITING : run_pop(context, &content, &reply, &is_too_large);
     if (is_too_large) {
         byte_buffer_deinit(&reply);
@@ -320,7 +326,9 @@ static bool serve_on_draft(const struct command_context *context, struct pop_wai
     struct byte_buffer reply = {0};
     waiters_read(waiter, &content);
     const uint64_t room_bytes = content.news.room_bytes;
-    const bool is_served = (room_bytes == 0 || waiter->process->reply_bytes + draft->bytes < room_bytes) &&
+    const bool may_claim = content.is_once && held_items_may_stay_moved(context, &content);
+    const bool is_served = !may_claim &&
+                           (room_bytes == 0 || waiter->process->reply_bytes + draft->bytes < room_bytes) &&
                            content.pop.count <= *items_left && !takes_too_much(context, &content) &&
                            run_pop(context, &content, &reply, &(bool){false}) != POP_WAITING;
     *items_left -= is_served ? content.pop.count : 0;

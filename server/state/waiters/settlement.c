@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "group_delivery.h"
 #include "hand_over.h"
+#include "held_items.h"
 #include "map_pace.h"
 #include "minimum.h"
 #include "put_back.h"
@@ -50,74 +51,6 @@ void settlement_add_flight(struct byte_buffer *bytes, uint64_t number, uint64_t 
     settlement_add(bytes, TICKET_OPEN, flight);
 }
 
-/* ---- an item goes back, or is claimed ---- */
-
-static bool goes_back(const struct pop_waiter *waiter, const struct pop_content *content,
-                      enum ticket_fate fate)
-{
-    if (waiter->state != POP_CLAIMED) {
-        return waiter->state == POP_OFFERED;
-    }
-    if (content->is_once || byte_buffer_front(&waiter->reply)[0] == '-') {
-        return false;
-    }
-    return waiter->is_in_doubt || fate == TICKET_WITHDRAWN ||
-           (fate == TICKET_ABANDONED && content->pop.destination == NULL);
-}
-
-/* False: nothing has gone back. */
-static bool maybe_put_back(struct settling *settling, const struct pop_waiter *waiter, enum ticket_fate fate)
-{
-    struct pop_content content;
-    uint64_t count = 0;
-    waiters_read(waiter, &content);
-    if (!waiter->is_flushed && goes_back(waiter, &content, fate)) {
-        count = put_back(settling->context, &content, &waiter->reply);
-        settling->put_back_count += count;
-        if (count > 0) {
-            gateway_table_take_back(settling->waiters->gateways, &content.mark);
-        }
-    }
-    pop_ticket_end(&content);
-    return count > 0;
-}
-
-/* If a retry with the same token was quicker, its answer counts. */
-static void keep_answer(struct settling *settling, const struct pop_waiter *waiter,
-                        const struct pop_content *content, struct byte_buffer *answer)
-{
-    struct reply reply = {answer, content->news.protocol};
-    struct command_context pop = command_call_caused_by(settling->context, &content->walk.call, &reply);
-    const struct once once = {.token = content->once.token, .milliseconds = content->once.milliseconds};
-    pop.write.may_block = true;
-    if (once_answer(&pop, &once)) {
-        (void)maybe_put_back(settling, waiter, TICKET_OPEN);
-    } else {
-        once_keep(&pop, &once, &waiter->reply, true);
-    }
-}
-
-static void claim(struct settling *settling, struct pop_waiter *waiter)
-{
-    assert(waiter->state == POP_OFFERED);
-    struct waiters *waiters = settling->waiters;
-    struct pop_content content;
-    struct byte_buffer answer = {0};
-    waiters_read(waiter, &content);
-    if (content.is_once &&
-        waiters->bytes >= waiters->bytes_max) { /* the answer may be larger than the offer */
-        (void)maybe_put_back(settling, waiter, TICKET_OPEN);
-        waiters_remove(waiters, waiter);
-    } else if (content.is_once) {
-        keep_answer(settling, waiter, &content, &answer);
-        waiters_set_state(waiters, waiter, &content, POP_CLAIMED, &answer);
-    } else {
-        waiters_set_state(waiters, waiter, &content, POP_CLAIMED, NULL);
-    }
-    waiters->note_ticket(waiters->listener, content.ticket);
-    pop_ticket_end(&content);
-}
-
 /* ---- waiters that leave ---- */
 
 static void add_leaver(struct settling *settling, const struct pop_waiter *waiter, enum ticket_fate fate)
@@ -135,6 +68,34 @@ static int last_taken_first(const void *left, const void *right)
     return (of_left < of_right) - (of_left > of_right);
 }
 
+static bool goes_back(const struct pop_waiter *waiter, const struct pop_content *content,
+                      enum ticket_fate fate)
+{
+    if (waiter->state != POP_CLAIMED) {
+        return waiter->state == POP_OFFERED;
+    }
+    if (content->is_once || byte_buffer_front(&waiter->reply)[0] == '-') {
+        return false;
+    }
+    return waiter->is_in_doubt || fate == TICKET_WITHDRAWN ||
+           (fate == TICKET_ABANDONED && content->pop.destination == NULL);
+}
+
+/* True: it is a move that had to be undone, and could not be. */
+static bool maybe_put_back(struct settling *settling, const struct pop_waiter *waiter, enum ticket_fate fate)
+{
+    struct pop_content content;
+    bool stays_moved = false;
+    waiters_read(waiter, &content);
+    if (goes_back(waiter, &content, fate)) {
+        const uint64_t count = held_items_return(settling->waiters, settling->context, waiter, &content);
+        settling->put_back_count += count;
+        stays_moved = count == 0 && held_items_may_stay_moved(settling->context, &content);
+    }
+    pop_ticket_end(&content);
+    return stays_moved;
+}
+
 /* The log has none of the requests of a consumer that has polled until now. */
 static void note_last_poll(const struct settling *settling, const struct pop_waiter *waiter)
 {
@@ -149,21 +110,6 @@ static void note_last_poll(const struct settling *settling, const struct pop_wai
     pop_ticket_end(&content);
 }
 
-/* For a waiter whose item could not go back, mostly because another client has taken it from the
- * destination. The move has happened then, and neither its node, its gateway nor a retry may repeat it. */
-static bool stays_moved(const struct settling *settling, const struct pop_waiter *waiter)
-{
-    if (waiter->state != POP_OFFERED ||
-        map_get_meta(settling->context->map)->rules_version < COMMAND_RULES_VERSION_OF_KEPT_MOVES) {
-        return false;
-    }
-    struct pop_content content;
-    waiters_read(waiter, &content);
-    const bool is_move = content.pop.destination != NULL;
-    pop_ticket_end(&content);
-    return is_move;
-}
-
 static void remove_leaver(struct settling *settling, const struct leaver *leaver)
 {
     struct waiters *waiters = settling->waiters;
@@ -172,11 +118,15 @@ static void remove_leaver(struct settling *settling, const struct leaver *leaver
         return;
     }
     note_last_poll(settling, waiter);
-    if (!maybe_put_back(settling, waiter, leaver->fate) && stays_moved(settling, waiter)) {
-        claim(settling, waiter);
+    const bool stays_moved = maybe_put_back(settling, waiter, leaver->fate);
+    if (stays_moved && waiter->state == POP_OFFERED) { /* so that nobody repeats it */
+        (void)held_items_claim(waiters, settling->context, waiter);
         if (settling->node_may_return || waiters_find(waiters, leaver->ticket) == NULL) {
             return;
         }
+    }
+    if (stays_moved) {
+        waiters->note_move(waiters->listener, waiter);
     }
     waiters_remove(waiters, waiter);
     waiters->note_ticket(waiters->listener, leaver->ticket);
@@ -240,7 +190,7 @@ static void apply_report(struct settling *settling, const struct argument *repor
         if (offered == NULL || offered->taken > settling->sequence) {
             return;
         }
-        claim(settling, offered);
+        settling->put_back_count += held_items_claim(settling->waiters, settling->context, offered);
         (void)map_yield(settling->context->map);
     }
 }

@@ -2,6 +2,8 @@
 #include "waiters.h"
 
 #include "allocate.h"
+#include "node_bytes.h"
+#include "storage_hash.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -36,6 +38,37 @@ void waiters_read(const struct pop_waiter *waiter, struct pop_content *content)
     assert(error == NULL);
     content->mark = command_codec_mark(waiter->encoded);
     argument_list_deinit(&arguments);
+}
+
+/* Never 0. */
+static uint64_t hash_token(const struct waiters *waiters, const struct pop_content *content)
+{
+    return storage_hash_key(waiters->lines.seed, content->once.token.bytes, content->once.token.size) |
+           1ull << 63;
+}
+
+static bool has_same_token(const struct pop_waiter *waiter, const struct pop_content *other)
+{
+    struct pop_content content;
+    waiters_read(waiter, &content);
+    const bool is_same =
+        content.database == other->database && argument_compare(content.once.token, other->once.token) == 0;
+    pop_ticket_end(&content);
+    return is_same;
+}
+
+struct pop_waiter *waiters_find_offer(const struct waiters *waiters, const struct pop_content *retry)
+{
+    struct pop_waiter *oldest = NULL;
+    for (struct hash_link *link = hash_chains_first(&waiters->offers_by_token, hash_token(waiters, retry));
+         link != NULL; link = link->next) {
+        struct pop_waiter *offered = HASH_CHAINS_ITEM(link, struct pop_waiter, by_token);
+        if (!offered->is_flushed && (oldest == NULL || offered->taken < oldest->taken) &&
+            has_same_token(offered, retry)) {
+            oldest = offered;
+        }
+    }
+    return oldest;
 }
 
 struct pop_process *waiters_add_process(struct waiters *waiters, uint64_t id, uint64_t node_id)
@@ -97,6 +130,10 @@ static void leave_state(struct waiters *waiters, struct pop_waiter *waiter)
     if (waiter->state == POP_OFFERED) {
         TAILQ_REMOVE(&waiter->process->offers, waiter, of_offers);
     }
+    if (waiter->by_token.hash != 0) {
+        hash_chains_remove(&waiters->offers_by_token, &waiter->by_token);
+        waiter->by_token.hash = 0;
+    }
     waiting_lines_leave(&waiters->lines, &waiter->member);
 }
 
@@ -134,6 +171,9 @@ void waiters_set_state(struct waiters *waiters, struct pop_waiter *waiter, const
     }
     assert((state == POP_WAITING) == (byte_buffer_size(&waiter->reply) == 0));
     waiter->state = state;
+    if (state == POP_OFFERED && content->is_once) {
+        hash_chains_add(&waiters->offers_by_token, &waiter->by_token, hash_token(waiters, content));
+    }
     if (state == POP_CLAIMED && content->mark.gateway != 0) {
         gateway_table_keep(waiters->gateways, &content->mark, argument_of_buffer(&waiter->reply));
     }

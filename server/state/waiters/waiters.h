@@ -36,8 +36,9 @@ struct pop_waiter {
     /* Nothing of it goes back: its database was flushed since, or its reply only takes room. */
     bool is_flushed;
     TAILQ_ENTRY(pop_waiter) of_offers;
-    uint64_t draft;    /* not replicated: it was served on this draft (hand_over.h) */
-    uint8_t encoded[]; /* its COMMAND_OPCODE_POP */
+    struct hash_link by_token; /* of an offer with ONCE; else its hash is 0 */
+    uint64_t draft;            /* not replicated: it was served on this draft (hand_over.h) */
+    uint8_t encoded[];         /* its COMMAND_OPCODE_POP */
 };
 
 /* A process of a node. It is in the table while it has waiters. */
@@ -67,13 +68,16 @@ struct waiters {
     uint64_t bytes_max;             /* WAITERS_BYTES_MAX; tests lower it */
     struct gateway_table *gateways; /* keeps the claimed replies of marked pops */
                                     /* Not replicated: */
-    struct ready_keys ready;        /* empty between two commands */
-    uint64_t recoveries;            /* how often a process has stopped being late */
-    bool has_changed;               /* since the row was written */
-    uint64_t look_ms;               /* when the leader has looked at the processes last */
+    struct hash_chains offers_by_token;
+    struct ready_keys ready; /* empty between two commands */
+    uint64_t recoveries;     /* how often a process has stopped being late */
+    bool has_changed;        /* since the row was written */
+    uint64_t look_ms;        /* when the leader has looked at the processes last */
     /* A waiter was claimed, waits again, or may be gone. It must not use the map, nor change the table. */
     void (*note_ticket)(struct replica *listener, struct ticket ticket);
     bool asks_again; /* within that call: it is gone because its reply would be too large */
+    /* The same for a move that could not be undone, before it is removed. */
+    void (*note_move)(struct replica *listener, const struct pop_waiter *waiter);
     struct replica *listener;
 };
 
@@ -102,6 +106,8 @@ uint64_t waiters_command_bytes_of(const struct pop_waiter *waiter);
 /* Both: NULL if there is none. */
 struct pop_waiter *waiters_find(const struct waiters *waiters, struct ticket ticket);
 struct pop_process *waiters_find_process(const struct waiters *waiters, uint64_t id);
+/* The oldest offer with the token of this ONCE, unless it was flushed. NULL: there is none. */
+struct pop_waiter *waiters_find_offer(const struct waiters *waiters, const struct pop_content *retry);
 /* Its command. pop_ticket_end() follows. */
 void waiters_read(const struct pop_waiter *waiter, struct pop_content *content);
 

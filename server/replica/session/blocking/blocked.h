@@ -18,6 +18,7 @@ struct blocked {
     bool only_reads;           /* XREAD: see blocked_reads.h. It has no ticket */
     bool awaits_idle;          /* XREADGROUP CLAIM: time alone may give it entries */
     bool was_dropped;          /* from its lines, so it may have missed an item */
+    bool is_move;              /* without ONCE: see missed_moves.h */
     bool polls;                /* see polling.h */
     uint64_t command_hash;     /* for that */
     struct own_ticket *ticket; /* NULL: it has none (tickets.h) */

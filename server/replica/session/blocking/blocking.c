@@ -131,6 +131,9 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
         return BLOCKING_AWAITS_CLUSTER;
     }
     const enum polling_start start = polling_begin(blocked, call);
+    if (start == POLLING_IS_OVER || start == POLLING_AWAITS_LOG) {
+        return start == POLLING_IS_OVER ? BLOCKING_IS_OVER : BLOCKING_AWAITS_CLUSTER;
+    }
     if (start == POLLING_RESUMES && replica->has_monitors) {
         blocked_tell_monitors(client, client->first_slot);
     }

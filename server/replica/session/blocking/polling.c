@@ -4,6 +4,7 @@
 #include "clocks.h"
 #include "group_delivery.h"
 #include "map_pace.h"
+#include "missed_moves.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "storage_hash.h"
@@ -72,11 +73,17 @@ static struct own_ticket *take_kept(const struct replica_client *client)
     return number == 0 ? NULL : ticket_reports_find_kept(client->replica, number);
 }
 
-static bool is_poll(const struct blocked *blocked)
+/* Its last request was the same, and has timed out. */
+static bool asks_again(const struct blocked *blocked)
 {
     const struct last_timeout *last = &blocked->client->blocking->last_timeout;
-    return blocked->command_hash == last->command_hash && blocked->client->first_slot == last->slot + 1 &&
-           blocked->wait.begun_ms <= last->ms + ASK_AGAIN_MS;
+    return blocked->command_hash == last->command_hash && blocked->client->first_slot == last->slot + 1;
+}
+
+static bool is_poll(const struct blocked *blocked)
+{
+    return asks_again(blocked) &&
+           blocked->wait.begun_ms <= blocked->client->blocking->last_timeout.ms + ASK_AGAIN_MS;
 }
 
 enum polling_start polling_begin(struct blocked *blocked, const struct command_call *call)
@@ -89,9 +96,11 @@ enum polling_start polling_begin(struct blocked *blocked, const struct command_c
         return POLLING_POPS;
     }
     blocked->command_hash = hash_command(replica, call, &content.pop);
+    blocked->is_move = content.pop.destination != NULL;
     blocked->polls = blocked->ends_ms != UINT64_MAX && is_poll(blocked);
     struct own_ticket *ticket = take_kept(client);
     if (ticket != NULL && may_resume(blocked, ticket, &content)) {
+        missed_moves_forget(replica, client);
         ticket_reports_resume(ticket, blocked, client_mark(client, client->first_slot).flight);
         blocked->wait.was_sent = true;
         blocked_sleep_for_items(blocked);
@@ -100,8 +109,15 @@ enum polling_start polling_begin(struct blocked *blocked, const struct command_c
     if (ticket != NULL) {
         ticket_reports_set_fate(replica, ticket, TICKET_WITHDRAWN);
     }
+    if (asks_again(blocked) && missed_moves_are_possible(client)) {
+        return POLLING_AWAITS_LOG;
+    }
+    if (asks_again(blocked) && missed_moves_answer(client)) {
+        return POLLING_IS_OVER;
+    }
+    missed_moves_forget(replica, client);
     /* A move pushes. But workers that poll with moves would withdraw each other's tickets for ever. */
-    if (content.pop.destination != NULL && !blocked->polls && ticket_reports_has_kept(replica)) {
+    if (blocked->is_move && !blocked->polls && ticket_reports_has_kept(replica)) {
         ticket_reports_withdraw_kept(replica);
         replica_wake(replica);
         return POLLING_WAITS;
@@ -135,6 +151,7 @@ void polling_time_out(struct blocked *blocked)
     struct replica *replica = client->replica;
     if (is_up_to_date(blocked)) {
         client->polling->ticket = blocked->ticket->link.hash;
+        missed_moves_expect(blocked);
         ticket_reports_keep(replica, blocked->ticket, replica->now_ms + ASK_AGAIN_MS);
         blocked_time_out(client);
         return;

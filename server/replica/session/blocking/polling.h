@@ -13,8 +13,10 @@
 
 enum polling_start {
     POLLING_POPS,
-    POLLING_RESUMES, /* it has the ticket of its last command, and sleeps */
-    POLLING_WAITS,   /* for the withdrawals of others */
+    POLLING_RESUMES,    /* it has the ticket of its last command, and sleeps */
+    POLLING_WAITS,      /* for the withdrawals of others */
+    POLLING_AWAITS_LOG, /* for its own withdrawal: see missed_moves.h */
+    POLLING_IS_OVER,
 };
 
 /* Its command is about to get a ticket. */

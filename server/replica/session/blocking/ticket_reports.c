@@ -65,6 +65,9 @@ struct own_ticket *ticket_reports_find(const struct replica *replica, uint64_t n
 void ticket_reports_remove(struct replica *replica, struct own_ticket *ticket)
 {
     assert(ticket->blocked == NULL);
+    if (ticket->timed_out != NULL) {
+        replica_wake(replica);
+    }
     move_to(ticket, NULL);
     hash_chains_remove(&replica->sessions->ticket_reports->by_number, &ticket->link);
     free(ticket);

@@ -19,13 +19,14 @@ struct own_ticket {
     /* With `blocked`: its pop was applied, and has found nothing. Its client sleeps. The table has it, and
      * not as claimed. */
     bool is_in_line;
-    bool is_revoked;          /* its user has lost the right to it, ... */
-    uint64_t allowed_until;   /* ... so it gets only what was taken for it up to this sequence */
-    enum ticket_fate fate;    /* with `blocked`: TICKET_OPEN or TICKET_CANCELLED. The others are final */
-    uint64_t reply_end;       /* its reply has left when its client's sent_bytes have come so far */
-    uint64_t kept_until_ms;   /* if it is kept: then it is withdrawn */
-    uint64_t flight;          /* of a gateway, that has resumed it; 0: none */
-    struct own_tickets *list; /* that it is on; NULL: none */
+    bool is_revoked;        /* its user has lost the right to it, ... */
+    uint64_t allowed_until; /* ... so it gets only what was taken for it up to this sequence */
+    enum ticket_fate fate;  /* with `blocked`: TICKET_OPEN or TICKET_CANCELLED. The others are final */
+    uint64_t reply_end;     /* its reply has left when its client's sent_bytes have come so far */
+    uint64_t kept_until_ms; /* if it is kept: then it is withdrawn */
+    uint64_t flight;        /* of a gateway, that has resumed it; 0: none */
+    struct replica_client *timed_out; /* its client, after a nil: see missed_moves.h; else NULL */
+    struct own_tickets *list;         /* that it is on; NULL: none */
     TAILQ_ENTRY(own_ticket) of_list;
 };
 

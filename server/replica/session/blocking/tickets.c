@@ -6,6 +6,7 @@
 #include "map_pace.h"
 #include "membership.h"
 #include "minimum.h"
+#include "missed_moves.h"
 #include "patience.h"
 #include "polling.h"
 #include "pop_room.h"
@@ -204,8 +205,15 @@ static bool finds_idle_entry(const struct blocked *blocked)
     return finds || nobody_waits.stop != TASK_GOES_ON;
 }
 
-/* It is a move, and somebody waits for its destination. So it could not be undone after a nil. */
-static bool feeds_waiter(const struct blocked *blocked)
+static bool others_wait_in(const struct waiting_line *line, const struct pop_waiter *waiter)
+{
+    const struct waiting_place *first = line == NULL ? NULL : TAILQ_FIRST(&line->places);
+    return first != NULL && (first->member != &waiter->member || TAILQ_NEXT(first, of_line) != NULL);
+}
+
+/* True: it must have left the line before its client gets nil. It is a move, and either a retry could claim
+ * it, or its item would go straight on to another waiter. */
+static bool needs_exact_timeout(const struct blocked *blocked)
 {
     const struct replica *replica = blocked->client->replica;
     const struct pop_waiter *waiter = ticket_reports_waiter(replica, blocked->ticket);
@@ -214,11 +222,13 @@ static bool feeds_waiter(const struct blocked *blocked)
     }
     struct pop_content content;
     waiters_read(waiter, &content);
-    const bool feeds =
-        content.pop.destination != NULL &&
-        waiting_lines_of_key(&replica->waiters->lines, content.database, content.pop.destination) != NULL;
+    const struct argument *destination = content.pop.destination;
+    const bool needs = destination != NULL &&
+                       (content.is_once || others_wait_in(waiting_lines_of_key(&replica->waiters->lines,
+                                                                               content.database, destination),
+                                                          waiter));
     pop_ticket_end(&content);
-    return feeds;
+    return needs;
 }
 
 void tickets_on_due(struct blocked *blocked)
@@ -227,16 +237,19 @@ void tickets_on_due(struct blocked *blocked)
     struct replica *replica = client->replica;
     assert(tickets_is_in_line(blocked));
     const bool is_cancelled = blocked->ticket->fate == TICKET_CANCELLED;
-    const bool can_be_undone = !feeds_waiter(blocked);
+    const bool is_exact = needs_exact_timeout(blocked);
     /* A gateway could change its node before the log has the withdrawal, and an item would be lost. */
-    const bool may_skip_log = can_be_undone && !client_is_lane(client);
+    const bool may_skip_log = !is_exact && !client_is_lane(client);
     if (blocked->awaits_idle && !is_cancelled && !blocked_time_is_over(blocked) &&
         !blocked_is_misplaced(blocked) && !finds_idle_entry(blocked)) {
         blocked_sleep_on(blocked);
-    } else if (can_be_undone && polling_may_keep_ticket(blocked)) {
+    } else if (!is_exact && polling_may_keep_ticket(blocked)) {
         polling_time_out(blocked);
     } else if (may_skip_log && !tickets_has_offer(blocked) &&
                (is_cancelled || blocked->unblocking != BLOCKED_GOES_ON)) {
+        if (blocked_time_is_over(blocked)) {
+            missed_moves_expect(blocked);
+        }
         tickets_abandon(blocked);
         leave_line(blocked);
     } else if (!is_cancelled) {

@@ -97,6 +97,43 @@ static void a_move_that_feeds_a_waiter_does_not_outlast_its_timeout(void **state
     end_with(cluster, "a");
 }
 
+static void a_move_between_two_polls_answers_the_second_one(void **state)
+{
+    static const char MOVE[] = "BLMOVE q taken LEFT LEFT 0.3";
+    for (uint64_t ms = 0; ms <= 1000; ms += 1000) {
+        struct cluster *cluster = create(state, 13);
+        struct cluster_client *worker = polling(cluster_follower(cluster, 0), MOVE);
+        pipeline(cluster, LINES("RPUSH q a b", "LPOP taken"), ":2\r\n$1\r\na\r\n");
+        cluster_run(cluster, ms);
+        cluster_send(worker, MOVE);
+        cluster_expect(worker, "$1\r\na\r\n");
+        cluster_send(worker, MOVE);
+        cluster_expect(worker, "$1\r\nb\r\n");
+        end_with(cluster, "");
+    }
+}
+
+static void a_move_after_a_poll_answers_no_other_command(void **state)
+{
+    struct cluster *cluster = create(state, 14);
+    struct cluster_client *worker = polling(cluster_follower(cluster, 0), "BLMOVE q taken LEFT LEFT 0.3");
+    pipeline(cluster, LINES("RPUSH q a", "LPOP taken"), ":1\r\n$1\r\na\r\n");
+    cluster_run(cluster, 50);
+    time_out(worker, "BLMOVE r taken LEFT LEFT 0.3");
+    time_out(worker, "BLMOVE r taken LEFT LEFT 0.3");
+    end_with(cluster, "");
+}
+
+static void a_worker_that_rotates_an_empty_list_writes_nothing(void **state)
+{
+    struct cluster *cluster = create(state, 15);
+    struct cluster_client *worker = polling(cluster_follower(cluster, 0), "BRPOPLPUSH q q 0.3");
+    const uint64_t index = last_index(cluster);
+    time_out(worker, "BRPOPLPUSH q q 0.3");
+    assert_int_equal(last_index(cluster), index);
+    end_with(cluster, "");
+}
+
 static void a_leader_that_dies_has_taken_nothing_for_a_worker_that_has_stopped(void **state)
 {
     struct cluster *cluster = create(state, 9);
@@ -212,6 +249,9 @@ int main(void)
         cmocka_unit_test(a_worker_that_stops_asking_takes_no_job),
         cmocka_unit_test(a_move_for_a_worker_that_has_stopped_is_undone),
         cmocka_unit_test(a_move_that_feeds_a_waiter_does_not_outlast_its_timeout),
+        cmocka_unit_test(a_move_between_two_polls_answers_the_second_one),
+        cmocka_unit_test(a_move_after_a_poll_answers_no_other_command),
+        cmocka_unit_test(a_worker_that_rotates_an_empty_list_writes_nothing),
         cmocka_unit_test(a_leader_that_dies_has_taken_nothing_for_a_worker_that_has_stopped),
         cmocka_unit_test(a_move_at_its_node_serves_no_worker_that_has_stopped),
         cmocka_unit_test(a_follower_that_lags_answers_no_nil_for_a_job_that_was_there_before),

@@ -184,13 +184,49 @@ static void a_move_whose_item_is_taken_is_answered_by_a_node_that_comes_back(voi
 static void a_move_whose_item_is_taken_is_not_repeated_with_its_token(void **state)
 {
     static const char MOVE[] = "ONCE t 600 BLMOVE q p LEFT LEFT 0";
-    struct cluster *cluster = create(state, 28);
-    struct cluster_node *node = waiting(cluster_follower(cluster, 0), MOVE)->node;
-    cluster_crash(node);
+    for (uint64_t ms = 0; ms <= SILENCE_MS; ms += SILENCE_MS) {
+        struct cluster *cluster = create(state, 28);
+        struct cluster_node *node = waiting(cluster_follower(cluster, 0), MOVE)->node;
+        cluster_crash(node);
+        pipeline(cluster, LINES("RPUSH q x y", "LPOP p"), ":2\r\n$1\r\nx\r\n");
+        cluster_run(cluster, ms);
+        pipeline(cluster, LINES(MOVE), "$1\r\nx\r\n");
+        assert_true(cluster_start_node(node));
+        end_with(cluster, "y");
+    }
+}
+
+static void two_moves_that_wait_with_one_token_take_one_item(void **state)
+{
+    static const char MOVE[] = "ONCE t 600 BLMOVE q p LEFT LEFT 0";
+    static const char *const PUSHES[] = {"RPUSH q x y",
+                                         "EVAL \"return redis.call('rpush', 'q', 'x', 'y')\" 0"};
+    for (int i = 0; i < 2; i++) {
+        struct cluster *cluster = create(state, 30);
+        struct cluster_client *first = waiting(cluster_follower(cluster, 0), MOVE);
+        cluster_pause(first->node);
+        struct cluster_client *retry = waiting(cluster_follower(cluster, 1), MOVE);
+        pipeline(cluster, LINES(PUSHES[i], "EVAL \"return redis.call('llen', 'p')\" 0", "DEL p"),
+                 ":2\r\n:1\r\n:1\r\n");
+        cluster_expect(retry, "$1\r\nx\r\n");
+        cluster_resume(first->node);
+        cluster_expect(first, "$1\r\nx\r\n");
+        end_with(cluster, "y");
+    }
+}
+
+static void a_move_that_has_happened_after_its_nil_answers_the_next_request(void **state)
+{
+    static const char MOVE[] = "BLMOVE q p LEFT LEFT 0.1";
+    struct cluster *cluster = create(state, 31);
+    struct cluster_client *client = waiting(cluster_follower(cluster, 0), MOVE);
+    cluster_hold_links_to(cluster, client->node->id);
     pipeline(cluster, LINES("RPUSH q x y", "LPOP p"), ":2\r\n$1\r\nx\r\n");
-    cluster_run(cluster, SILENCE_MS);
-    pipeline(cluster, LINES(MOVE), "$1\r\nx\r\n");
-    assert_true(cluster_start_node(node));
+    cluster_expect(client, NIL);
+    cluster_send(client, MOVE);
+    cluster_expect_nothing(client, 50);
+    cluster_heal(cluster);
+    cluster_expect(client, "$1\r\nx\r\n");
     end_with(cluster, "y");
 }
 
@@ -202,6 +238,19 @@ static void the_timeout_of_a_move_that_feeds_a_waiter_waits_for_the_log(void **s
     cluster_hold_links_to(cluster, client->node->id);
     pipeline(cluster, LINES("RPUSH q x"), ":1\r\n");
     cluster_expect(next, POPPED("p", "x"));
+    cluster_expect_nothing(client, 500);
+    cluster_heal(cluster);
+    cluster_expect(client, "$1\r\nx\r\n");
+    end_with(cluster, "");
+}
+
+static void the_timeout_of_a_move_with_a_token_waits_for_the_log(void **state)
+{
+    struct cluster *cluster = create(state, 32);
+    struct cluster_client *client =
+        waiting(cluster_follower(cluster, 0), "ONCE t 600 BLMOVE q p LEFT LEFT 0.1");
+    cluster_hold_links_to(cluster, client->node->id);
+    pipeline(cluster, LINES("RPUSH q x", "DEL p"), ":1\r\n:1\r\n");
     cluster_expect_nothing(client, 500);
     cluster_heal(cluster);
     cluster_expect(client, "$1\r\nx\r\n");
@@ -337,7 +386,10 @@ int main(void)
         cmocka_unit_test(a_move_is_undone_that_was_claimed_unseen_after_its_nil),
         cmocka_unit_test(a_move_whose_item_is_taken_is_answered_by_a_node_that_comes_back),
         cmocka_unit_test(a_move_whose_item_is_taken_is_not_repeated_with_its_token),
+        cmocka_unit_test(two_moves_that_wait_with_one_token_take_one_item),
+        cmocka_unit_test(a_move_that_has_happened_after_its_nil_answers_the_next_request),
         cmocka_unit_test(the_timeout_of_a_move_that_feeds_a_waiter_waits_for_the_log),
+        cmocka_unit_test(the_timeout_of_a_move_with_a_token_waits_for_the_log),
         cmocka_unit_test(a_node_that_is_disconnected_soon_gets_no_offers),
         cmocka_unit_test(an_offer_that_was_withdrawn_unseen_does_not_make_its_node_late),
         cmocka_unit_test(only_as_many_offers_are_passed_on_as_others_ask_for),
