@@ -53,7 +53,7 @@ static const struct setting ROWS[] = {
     ROW("keep-subscribers", SETTING_CHOICE, AT(gateway.keeps_subscribers), "yes", 0, 0, yes_choices, "yes|no",
         "Whether subscribers stay connected at a failover. no: they are disconnected."),
     ROW("max-clients", SETTING_NUMBER, AT(clients_max), "10000", 1, 60000, NULL, "NUMBER",
-        "Further clients get an error."),
+        "The maximum number of clients. Further ones get an error."),
     ROW("client-memory", SETTING_SIZE, AT(client_memory_bytes), "1GiB", 1 << 20, INT64_MAX, NULL, "SIZE",
         "Memory for all requests and replies in the gateway. Above a third of it, large ones wait for their "
         "turn. Above all of it, the client that takes the most is disconnected. Not set: at most half of the "

@@ -62,7 +62,7 @@ const struct setting config_settings[] = {
      "HOST:PORT[@HOST:PORT]",
      "Where this node listens for other members; 0.0.0.0:PORT or [::]:PORT for every interface. After @: the "
      "address that it announces when it joins or is alone. Empty: its address in `cluster`; with `join`, the "
-     "first port of `listen` plus 10000; otherwise nowhere."},
+     "first port of `listen` plus 10000; otherwise no bus port is opened."},
     {GROUP_CLUSTER, "leader-priority", LIVE, SETTING_NUMBER, AT(replica.leader_priority), "0", 0, 1000000,
      NULL, "NUMBER",
      "The leader hands over to a healthy voter whose priority is higher than its own. Any voter can still "
@@ -147,8 +147,8 @@ const struct setting config_settings[] = {
      "Lists, sorted sets and streams to report in INFO, the metrics and the web UI. The default database is "
      "0."},
     {GROUP_CLIENTS, "max-clients", LIVE, SETTING_NUMBER, AT(clients_max), "10000", 1, 1000000, NULL, "NUMBER",
-     "Further clients get an error; the admin socket takes 16 more. It is lowered, with a warning, if the "
-     "system allows fewer open files."},
+     "The maximum number of clients. Further ones get an error; the admin socket takes 16 more. It is "
+     "lowered, with a warning, if the system allows fewer open files."},
     {GROUP_CLIENTS, "io-threads", FIXED, SETTING_NUMBER, AT(io_threads), "0", 0, 64, NULL, "NUMBER",
      "Threads that read from clients and write to them. 0: the main thread does it. Not set: 0 with up to 3 "
      "processors; otherwise half of them, and at most 4."},
@@ -243,7 +243,7 @@ const struct setting config_settings[] = {
     {GROUP_TLS, "tls-protocols", LIVE, SETTING_TEXT, AT(tls_protocols), "", 0, 0, NULL, "TEXT",
      "The versions that are allowed, of TLSv1.2 and TLSv1.3, separated by blanks. Empty: both."},
     {GROUP_TLS, "tls-ciphers", LIVE, SETTING_TEXT, AT(tls_ciphers), "", 0, 0, NULL, "TEXT",
-     "The ciphers of TLS 1.2, as OpenSSL writes them. Empty: its own choice."},
+     "The ciphers of TLS 1.2, as OpenSSL writes them. Empty: OpenSSL's default."},
     {GROUP_TLS, "tls-ciphersuites", LIVE, SETTING_TEXT, AT(tls_ciphersuites), "", 0, 0, NULL, "TEXT",
      "The ciphers of TLS 1.3, likewise."},
     {GROUP_TLS, "tls-prefer-server-ciphers", LIVE, SETTING_CHOICE, AT(tls_prefer_server_ciphers), "no", 0, 0,
@@ -299,9 +299,9 @@ const struct setting config_settings[] = {
      60 * MINUTE, NULL, "TIME", "A checkpoint is also due when there were no writes for this time."},
     {GROUP_STORAGE, "checkpoint-replay-time", FIXED, SETTING_DURATION, AT(checkpoint_replay_ms), "750ms", 10,
      10 * MINUTE, NULL, "TIME",
-     "A checkpoint is also due when replaying the changes would take about this long, or this long for each "
-     "800 MB of data. A higher value means fewer disk writes, more memory, and a slower start after a "
-     "crash."},
+     "A checkpoint is also due when replaying the changes would take about this long. Above 800 MB of "
+     "data, the limit grows in proportion. A higher value means fewer disk writes, more memory, and a "
+     "slower start after a crash."},
     {GROUP_STORAGE, "log-tail-bytes", LIVE, SETTING_SIZE, AT(replica.log_tail_bytes), "1GiB", 1 * MIB,
      1 * TIB, NULL, "SIZE",
      "How much log is kept for members that were down; up to four times this while one lags a little. A "

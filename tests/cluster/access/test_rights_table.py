@@ -152,7 +152,7 @@ def test_each_command_at_each_port(secured, port, column, user):
 
 WHO = {"anonymous": None, "a user": "shop", "the administrator": "default", "a member": None}
 LOGS_IN, FOLLOWS_RULES, DOES_ALL, STAYS_OUT, GETS_DATA, SEES_READINESS, SEES_STATE = (
-    "may log in", "may do what its rules allow", "may do everything", "is not let in", "gets all data", "sees if a node is ready",
+    "may log in", "may do what its rules allow", "may do everything", "is refused", "gets all data", "sees if a node is ready",
     "may see the state of the cluster")
 ASKS = "may ask for the master"
 

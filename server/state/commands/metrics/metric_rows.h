@@ -32,8 +32,8 @@ METRIC_SERIES(GAUGE, metric_series_reachable, "member_reachable",
 METRIC_SERIES(GAUGE, metric_series_lag, "member_lag_entries",
               "Log entries that the member does not have on its disk yet; only the leader knows")
 METRIC_SERIES(GAUGE, metric_series_standbys, "standby_lag_seconds",
-              "The standby has all writes that were acknowledged longer ago than this. A node that has not "
-              "heard from the standby reports its own uptime")
+              "How far the standby is behind: it has every acknowledged write older than this. A node "
+              "that has not heard from the standby reports its own uptime")
 METRIC_SERIES(GAUGE, metric_series_differs, "member_differs",
               "1 if the member's data is not what the others have; only the leader knows")
 METRIC_SERIES(GAUGE, metric_series_clock_skew, "member_clock_skew_seconds",
@@ -206,8 +206,8 @@ METRIC_ROW(BACKUPS_FAILED, COUNTER, PLAIN, node->backups_failed_total, "backups_
 METRIC_ROW(LAST_BACKUP, GAUGE, MILLISECONDS, node->last_backup_ms, "last_backup_timestamp_seconds",
            "Unix time at which the last complete backup of any member began; 0 if none is known")
 METRIC_ROW(ARCHIVED, GAUGE, MILLISECONDS, node->archived_ms, "archive_timestamp_seconds",
-           "Unix time up to which kvcli archive has all writes, as it last told this node; 0 if it never "
-           "did, and 1 if it has lost them")
+           "Unix time up to which kvcli archive has all writes, as it last told this node. 0: it has "
+           "never reported. 1: the archive cannot be restored")
 
 /* ---- the process ---- */
 METRIC_ROW(MEMORY, GAUGE, PLAIN, node->memory_resident_bytes, "memory_resident_bytes",
@@ -225,6 +225,6 @@ METRIC_ROW(CPU_USER, COUNTER, MICROSECONDS, node->usage.user_us, "cpu_user_secon
 METRIC_ROW(CPU_SYSTEM, COUNTER, MICROSECONDS, node->usage.system_us, "cpu_system_seconds_total",
            "Processor time that the system took for this process")
 METRIC_ROW(LOOP_USER, COUNTER, MICROSECONDS, node->usage.loop_user_us, "loop_cpu_user_seconds_total",
-           "Processor time of the thread that runs commands; it has one processor at most")
+           "Processor time of the thread that runs commands. That thread can use at most one core")
 METRIC_ROW(LOOP_SYSTEM, COUNTER, MICROSECONDS, node->usage.loop_system_us, "loop_cpu_system_seconds_total",
            "Processor time that the system took for the thread that runs commands")
