@@ -162,7 +162,7 @@ def test_removal_keeps_the_data_and_purge_leaves_nothing(start: Start) -> None:
     node, = start(1)
     node.run("apt-get", "install", "-y", "--no-download", "--download-only", "/kvd.deb")
     before, users = files(node), names(node)
-    install(node)
+    install(node, "/kvd.deb", "--no-install-recommends")  # apt would keep what systemd recommends too
     eventually(lambda: kvcli(node, "set", "k", "v") == "OK", "the node does not serve")
     node.run("apt-get", "remove", "-y", "kvd")
     assert node.run("systemctl", "is-active", "kvd", check=False).returncode != 0
