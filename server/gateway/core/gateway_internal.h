@@ -89,9 +89,9 @@ struct gateway_lane {
     struct abandoned_writes *abandoned; /* of its flight, if they may be retried; else NULL */
     uint64_t waiting_since_ms;          /* of its first unanswered request; 0: it has none */
 
-    /* Since that flight, all its requests were the same, and have timed out: see gateway_polls.c. */
+    /* The request that has timed out in every flight since `first_flight`: see gateway_polls.c. */
     struct lane_poll {
-        uint64_t hash; /* 0: the last one has not */
+        uint64_t hash; /* 0: its last request did not time out */
         uint64_t first_flight;
     } poll;
 

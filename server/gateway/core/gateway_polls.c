@@ -1,6 +1,6 @@
 /* gateway_polls.c: which earlier flights may have the reply to a worker that polls.
  *
- * The log has only one of its requests (server/replica/session/blocking/polling.h). A node names the present
+ * Repeated polls are not in the log (server/replica/session/blocking/polling.h). A node names the present
  * flight when it claims an item. But a move that cannot be undone is claimed without its node, so its reply
  * is kept for a flight that has timed out.
  */

@@ -326,7 +326,7 @@ static bool serve_on_draft(const struct command_context *context, struct pop_wai
     struct byte_buffer reply = {0};
     waiters_read(waiter, &content);
     const uint64_t room_bytes = content.news.room_bytes;
-    const bool may_claim = content.is_once && held_items_may_stay_moved(context, &content);
+    const bool may_claim = held_items_may_be_retried(context, &content); /* a draft cannot claim */
     const bool is_served = !may_claim &&
                            (room_bytes == 0 || waiter->process->reply_bytes + draft->bytes < room_bytes) &&
                            content.pop.count <= *items_left && !takes_too_much(context, &content) &&

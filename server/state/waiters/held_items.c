@@ -58,12 +58,16 @@ bool held_items_may_stay_moved(const struct command_context *context, const stru
            map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_KEPT_MOVES;
 }
 
+bool held_items_may_be_retried(const struct command_context *context, const struct pop_content *content)
+{
+    return content->is_once && held_items_may_stay_moved(context, content);
+}
+
 void held_items_claim_for_retry(struct waiters *waiters, const struct command_context *context,
                                 const struct pop_content *retry)
 {
-    struct pop_waiter *offered = retry->is_once && held_items_may_stay_moved(context, retry)
-                                     ? waiters_find_offer(waiters, retry)
-                                     : NULL;
+    struct pop_waiter *offered =
+        held_items_may_be_retried(context, retry) ? waiters_find_offer(waiters, retry) : NULL;
     if (offered != NULL) {
         (void)held_items_claim(waiters, context, offered);
     }

@@ -26,7 +26,7 @@ struct settling {
     struct leaver *leavers;
     uint32_t leavers_count, leavers_capacity;
     uint64_t put_back_count;
-    bool node_may_return; /* and send the replies of leavers that are claimed */
+    bool node_may_return; /* so a move that cannot be undone stays in the table for that node */
 };
 
 void settlement_begin(struct byte_buffer *bytes, enum settlement_kind kind, uint64_t process_id,

@@ -76,7 +76,7 @@ struct waiters {
     /* A waiter was claimed, waits again, or may be gone. It must not use the map, nor change the table. */
     void (*note_ticket)(struct replica *listener, struct ticket ticket);
     bool asks_again; /* within that call: it is gone because its reply would be too large */
-    /* The same for a move that could not be undone, before it is removed. */
+    /* A move that could not be undone is about to be removed. The limits of note_ticket() apply. */
     void (*note_move)(struct replica *listener, const struct pop_waiter *waiter);
     struct replica *listener;
 };
