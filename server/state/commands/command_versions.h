@@ -6,7 +6,7 @@ enum {
     /* Of the state machine, and of what members have to understand alike. Entries carry the version that they
      * were made for (server/replica/members/versions.c). docs/internals/formats.md says what each one
      * adds. */
-    COMMAND_RULES_VERSION = 10,
+    COMMAND_RULES_VERSION = 11,
     COMMAND_RULES_VERSION_OF_MEMORY = 2,
     COMMAND_RULES_VERSION_OF_DURATIONS = 4,
     COMMAND_RULES_VERSION_OF_DATABASES = 7,
@@ -36,6 +36,8 @@ enum {
     COMMAND_RULES_VERSION_OF_CONFINED_USERS = 10, /* the ACL rule db= */
     COMMAND_RULES_VERSION_OF_STANDBYS = 10,
     COMMAND_RULES_VERSION_OF_KEPT_MOVES = 10, /* see settlement.c */
+    COMMAND_RULES_VERSION_OF_EXACT_TIMEOUTS = 11, /* a pop that has answered nil takes nothing */
+    COMMAND_RULES_VERSION_OF_KEPT_EXPIRIES = 11, /* of a key whose last item goes back */
     COMMAND_RULES_VERSION_SERVED = 9, /* of the last release: clients are not served under older ones */
     COMMAND_RULES_VERSION_MIN = 1,    /* the oldest whose entries this kvd can apply */
 };
