@@ -38,7 +38,6 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
     TAILQ_INIT(&gateway->sending);
     TAILQ_INIT(&gateway->lines[LINE_OF_REPLIES].waiting);
     TAILQ_INIT(&gateway->lines[LINE_OF_REQUESTS].waiting);
-    TAILQ_INIT(&gateway->retries.settled);
     TAILQ_INIT(&gateway->cached.by_age);
     seen_flights_init(&gateway->seen);
     resp_parser_init(&gateway->parser, &REQUEST_LIMITS);
@@ -51,7 +50,6 @@ void gateway_destroy(struct gateway *gateway)
     while (!TAILQ_EMPTY(&gateway->all)) {
         lane_free(TAILQ_FIRST(&gateway->all));
     }
-    retries_deinit(gateway);
     seen_flights_clear(&gateway->seen);
     resp_parser_deinit(&gateway->parser);
     free(gateway->slots);
@@ -256,7 +254,6 @@ void gateway_end_turn(struct gateway *gateway)
         gateway->outage_ms = gateway->now_ms + OUTAGE_LOOK_MS;
         failover_time_out(gateway);
     }
-    retries_tick(gateway);
     caches_shrink(gateway);
     memory_tick(gateway);
     for (struct gateway_lane *lane; (lane = find_next(gateway)) != NULL;) {

@@ -59,7 +59,7 @@ struct gateway_numbers {
     uint64_t is_ready, clients, memory_bytes;
     uint64_t clients_total, requests_total, failovers_total;
     uint64_t recovered_total, resent_total; /* requests that were in flight at a failover */
-    uint64_t taken_over_total, unknown_total, refused_total, dropped_clients_total;
+    uint64_t unknown_total, refused_total, dropped_clients_total;
 };
 
 struct gateway *gateway_create(const struct gateway_options *options, const struct gateway_io *io,

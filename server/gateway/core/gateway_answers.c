@@ -93,14 +93,6 @@ static void end_request(struct gateway_lane *lane)
     if (lane->has_error && lane->repeat.count > 0) {
         doubt_refusal(lane);
     }
-    if (lane->hidden_count > 0 && lane->has_error) { /* its state is not what the application expects */
-        lane_drop(lane);
-        return;
-    }
-    if (lane->hidden_count > 0) {
-        lane->hidden_count--;
-    }
-    retries_note_reply(lane);
     polls_note_reply(lane);
     lane->gateway->numbers.requests_total++;
     lane->mode = request->mode;
@@ -161,7 +153,7 @@ void answers_give(struct gateway_lane *lane, struct argument reply)
         lane_state_end_exec(lane, reply.size > 1 && reply.bytes[0] == '*' && reply.bytes[1] != '-');
     }
     lane->has_error = reply.bytes[0] == '-';
-    lane->whole_bytes = (traits & REQUEST_IS_SILENT) != 0 || lane->hidden_count > 0 ? 0 : reply.size;
+    lane->whole_bytes = (traits & REQUEST_IS_SILENT) != 0 ? 0 : reply.size;
     byte_buffer_append(&lane->replies, reply.bytes, lane->whole_bytes);
     end_request(lane);
     lane_mark_due(lane);
@@ -245,10 +237,6 @@ static void take_reply(struct gateway_lane *lane, struct argument reply)
     const struct flight *flight = &lane->flight;
     const bool has_place = lane->messages.next.subscription != 0;
     if (has_place && !messages_is_new(lane)) {
-        cut_out(lane, reply.size);
-        return;
-    }
-    if (lane->hidden_count > 0 && flight_is_on(flight) && !flight_restores(flight) && reply.bytes[0] == '+') {
         cut_out(lane, reply.size);
         return;
     }

@@ -154,7 +154,7 @@ static bool has_write_in_doubt(const struct gateway_lane *lane)
     return flight_is_on(&lane->flight) && lane->flight.stage == FLIGHT_HAS_LEFT && lane->flight.has_write;
 }
 
-/* A write in flight is kept until its outcome is known: it may be retried, or its job must be put back. */
+/* A write in flight is kept until its outcome is known: its job may have to be put back. */
 static void send_away(struct gateway_lane *lane)
 {
     if (!has_write_in_doubt(lane) || lane->gateway->life != GATEWAY_RUNS) {

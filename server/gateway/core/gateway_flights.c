@@ -118,8 +118,6 @@ static void gather(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
     bool takes_writes = true;
-    const bool may_retry = lane->gateway->retries.by_first.count > 0 && lane->repeat.count == 0;
-    struct request_chain chain = may_retry ? retries_begin_chain(lane) : (struct request_chain){0};
     size_t size;
     const uint32_t count_max = lane->repeat.count > 0 ? lane->repeat.count : GATEWAY_FLIGHT_REQUESTS_MAX;
     while (flight->head.count < count_max && (size = parse_next(lane)) > 0) {
@@ -131,17 +129,6 @@ static void gather(struct gateway_lane *lane)
             ((request.traits & REQUEST_WRITES) != 0 &&
              (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
             return;
-        }
-        const enum retry retry = may_retry ? retries_look(lane, &chain, &request) : RETRY_NONE;
-        if (retry == RETRY_WAITS) {
-            lane->awaits_original = true;
-            lane->waiting_since_ms =
-                lane->waiting_since_ms != 0 ? lane->waiting_since_ms : lane->gateway->now_ms;
-            return;
-        }
-        if (retry == RETRY_IS_ANSWERED) {
-            lane->waiting_since_ms = 0;
-            continue;
         }
         add(lane, request);
         if (request_ends_flight(request.traits)) {
@@ -163,6 +150,14 @@ static void gather_state(struct gateway_lane *lane)
     flight->setup_count = flight->head.count - lane->prepared_count;
 }
 
+/* Its remaining requests are dropped: they could undo what the application has written since. */
+static bool has_left_in_outage(const struct gateway_lane *lane)
+{
+    const struct gateway *gateway = lane->gateway;
+    return lane->given_up_wait_ms != 0 &&
+           (!gateway->numbers.is_ready || lane->given_up_wait_ms <= gateway->unready_ms);
+}
+
 void flights_maybe_begin(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
@@ -176,14 +171,13 @@ void flights_maybe_begin(struct gateway_lane *lane)
     if (flight_is_on(flight)) {
         return;
     }
-    lane->awaits_original = false;
-    if (lane->puts_back || !retries_are_likely(lane)) { /* else the rest comes again, on another connection */
+    if (lane->puts_back || !has_left_in_outage(lane)) {
         gather(lane);
     }
     if (flight_is_on(flight) && lane->waiting_since_ms == 0) {
         lane->waiting_since_ms = lane->gateway->now_ms;
     }
-    if (!flight_is_on(flight) && lane->has_left && (lane->has_given_up || !lane->awaits_original)) {
+    if (!flight_is_on(flight) && lane->has_left) {
         lane_end(lane);
     }
 }

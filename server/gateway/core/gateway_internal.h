@@ -65,8 +65,6 @@ struct gateway_lane {
     bool puts_back;        /* ... and `input` returns what was popped for it */
     bool is_over;          /* no request is carried out any more: it has no input and no flight */
     bool is_sent_away;     /* it has waited too long, and its connection is to be closed. Its flight stays */
-    bool awaits_original;  /* its next request may be a retry, of writes that are still in flight */
-    uint32_t hidden_count; /* so many of its first requests are the gateway's own */
     bool needs_login;      /* the node has said so, and has served no ordinary request since */
     bool has_logged_in;    /* with a password */
     bool needs_restore;    /* its state is not at the node yet */
@@ -86,7 +84,6 @@ struct gateway_lane {
         uint64_t number;
     } repeat;
     uint64_t given_up_wait_ms; /* what waiting_since_ms was when it gave up; 0: it has not, or gets errors */
-    struct abandoned_writes *abandoned; /* of its flight, if they may be retried; else NULL */
     uint64_t waiting_since_ms;          /* of its first unanswered request; 0: it has none */
 
     /* The request that has timed out in every flight since `first_flight`: see gateway_polls.c. */
@@ -182,14 +179,6 @@ struct cached_keys {
     uint64_t bytes;
 };
 
-/* See gateway_retries.c. */
-struct retries {
-    struct hash_chains by_first;
-    TAILQ_HEAD(, abandoned_writes) settled; /* the oldest first */
-    uint64_t bytes;
-    bool is_awaited, has_news;
-};
-
 /* See gateway_probe.c. */
 struct gateway_probe {
     uint64_t begun_ms, ended_ms; /* the first is 0 between two of them */
@@ -220,7 +209,6 @@ struct gateway {
     struct gateway_probe probe;
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
     uint64_t last_flight, released_flight;   /* the second is what the first was at the last release */
-    struct retries retries;
     struct cached_keys cached;
     struct seen_flights seen;
     struct frame_receipt receipt, last_receipt; /* of now, and as the node knows it */
@@ -337,31 +325,6 @@ void foreseen_describe(const struct gateway_lane *lane, const struct command_cal
 void foreseen_note_change(struct gateway_lane *lane, const struct command_call *call);
 /* For the lane's first request, which is foreseen. */
 void foreseen_write_reply(struct gateway_lane *lane, struct byte_buffer *out);
-
-/* ---- gateway_retries.c ---- */
-
-/* Tells whether requests are the same, from the first unanswered one of a lane on. */
-struct request_chain {
-    uint64_t of_sender, hash;
-};
-
-enum retry { RETRY_NONE, RETRY_WAITS, RETRY_IS_ANSWERED };
-
-void retries_note_login(struct gateway_lane *lane, const struct argument *words, uint32_t count);
-/* Its application has given up while there was no leader. */
-bool retries_are_likely(const struct gateway_lane *lane);
-/* Its application gives up now. */
-void retries_expect(struct gateway_lane *lane);
-/* Its whole bytes answer its first request. */
-void retries_note_reply(struct gateway_lane *lane);
-/* The rest of its flight has not run, and will not. */
-void retries_settle(struct gateway_lane *lane);
-struct request_chain retries_begin_chain(struct gateway_lane *lane);
-/* At the request that would join the lane's new flight next. One that is answered has left the input. */
-enum retry retries_look(struct gateway_lane *lane, struct request_chain *chain,
-                        const struct flight_request *request);
-void retries_tick(struct gateway *gateway);
-void retries_deinit(struct gateway *gateway);
 
 /* ---- gateway_caches.c ---- */
 

@@ -93,7 +93,7 @@ void gateway_client_end_of_input(struct gateway_lane *lane)
     if (!lane->has_left && gateway->life == GATEWAY_RUNS && lane->waiting_since_ms != 0 &&
         gateway->now_ms - lane->waiting_since_ms >= TIMEOUT_MS_MIN) {
         lane->has_given_up = true;
-        retries_expect(lane);
+        lane->given_up_wait_ms = gateway->options.close_after_ms != 0 ? lane->waiting_since_ms : 0;
     }
     lane->has_left = true;
     lane_mark_due(lane);
@@ -138,7 +138,6 @@ void lane_leave_node(struct gateway_lane *lane)
 
 void lane_drop_flight(struct gateway_lane *lane)
 {
-    retries_settle(lane);
     free(lane->flight.requests);
     lane->flight = (struct flight){0};
     resp_parser_deinit(&lane->parser);

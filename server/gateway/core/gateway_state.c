@@ -6,6 +6,7 @@
 #include "gateway_internal.h"
 #include "node_rows.h"
 #include "storage_bytes.h"
+#include "storage_hash.h"
 #include "transaction_rows.h"
 #include "transaction_walk.h"
 
@@ -16,7 +17,10 @@ static void keep_login(struct gateway_lane *lane, const struct argument *words, 
     struct reply request = {&lane->login, 2};
     byte_buffer_deinit(&lane->login);
     lane->has_logged_in = true;
-    retries_note_login(lane, words, count);
+    lane->login_hash = storage_get_u64(lane->gateway->options.secret);
+    for (uint32_t i = 0; i < count; i++) {
+        lane->login_hash = storage_hash_key(lane->login_hash, words[i].bytes, words[i].size);
+    }
     if (byte_buffer_size(&lane->token) > 0) {
         return;
     }

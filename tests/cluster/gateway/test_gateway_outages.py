@@ -1,4 +1,4 @@
-"""With default settings, an outage gives no errors, and a library that retries after its own timeout doubles no write."""
+"""With default settings, commands wait through an outage. What a client sends again is a new command."""
 
 import contextlib
 import threading
@@ -6,7 +6,7 @@ import time
 
 import pytest
 import redis
-from redis.backoff import ConstantBackoff
+from redis.backoff import NoBackoff
 from redis.retry import Retry
 
 from gateways import Gateway, lossy_gateway
@@ -43,63 +43,30 @@ def given_up(cluster, *requests, first=(), is_run=True):
 
 
 @pytest.mark.parametrize("is_run", [True, False])
-def test_a_retry_during_the_outage_counts_once(cluster, is_run):
+def test_an_equal_write_of_another_connection_runs(cluster, is_run):
     with given_up(cluster, ("INCRBY", "count", 5), is_run=is_run) as gateway:
-        assert gateway.pooled.read_reply() == 5 and gateway.metric("taken_over_total") == is_run
-        assert gateway.pooled.command("INCRBY", "count", 5) == 10
+        assert gateway.pooled.read_reply() == 5 + 5 * is_run and gateway.metric("taken_over_total") == 0
 
 
-def test_a_pipeline_with_a_transaction_gets_its_first_replies(cluster):
-    requests = [("RPUSH", "jobs", "a"), ("RPUSH", "jobs", "a"), ("MULTI",), ("INCR", "n"), ("LLEN", "jobs"), ("EXEC",), ("INCR", "n")]
-    with given_up(cluster, *requests, first=[("SELECT", 2)]) as gateway, gateway.connect() as again:
-        assert again.pipeline([("SELECT", 2), *requests, ("GET", "n")]) == ["OK", 1, 2, "OK", "QUEUED", "QUEUED", [1, 2], 2, b"2"]
-        assert again.pipeline(requests) == [3, 4, "OK", "QUEUED", "QUEUED", [3, 4], 4]
-
-
-def test_a_retry_goes_on_in_the_database_that_its_writes_have_selected(cluster):
-    requests = [("SELECT", 1), ("INCR", "n"), ("PING",), ("SELECT", 2), ("ECHO", "e"), ("INCRBY", "n", 7)]
-    with given_up(cluster, *requests, first=[("SELECT", 1), ("SELECT", 2), ("SELECT", 0)]) as gateway, gateway.connect() as again:
-        assert again.pipeline([*requests, ("GET", "n")]) == ["OK", 1, "PONG", "OK", b"e", 7, b"7"]
-        assert again.pipeline([("SELECT", 1), ("GET", "n")]) == ["OK", b"1"]
-
-
-def test_the_pops_of_a_retry_run_again_and_the_writes_between_them_do_not(cluster):
-    requests = [("RPUSH", "jobs", "a", "b", "c"), ("BLPOP", "jobs", 0), ("INCR", "n"), ("BLPOP", "jobs", 0), ("INCRBY", "n", 2)]
-    with given_up(cluster, *requests, first=[("BLPOP", "jobs", 0.01)]) as gateway, gateway.connect() as again:
-        wait_until(lambda: again.command("LLEN", "jobs") == 3, 10, "the jobs to go back")
-        assert again.pipeline([*requests, ("GET", "n"), ("LLEN", "jobs")]) == [3, [b"jobs", b"a"], 1, [b"jobs", b"b"], 3, b"3", 1]
-
-
-def test_other_users_and_databases_take_nothing_over(cluster):
-    assert cluster.wait_for_leader().command("ACL", "SETUSER", "shop", "on", ">secret", "~*", "+@all") == "OK"
-    with given_up(cluster, ("INCR", "n"), first=[("AUTH", "shop", "secret")]) as gateway, gateway.connect() as other:
-        assert other.pipeline([("INCR", "n"), ("AUTH", "shop", "secret"), ("SELECT", 1), ("INCR", "n"), ("INCR", "n")]) == [2, "OK", "OK", 1, 2]
-        assert other.pipeline([("SELECT", 0), ("INCR", "n"), ("INCR", "n")]) == ["OK", 1, 3]
-
-
-@pytest.mark.parametrize("requests", [[("HSET", "route", "method", "GET")], [("MULTI",), ("HSET", "route", "method", "GET"), ("EXEC",)]])
-def test_writes_that_only_overwrite_run_again(cluster, requests):
-    with given_up(cluster, *requests) as gateway, gateway.connect() as other:
-        assert other.pipeline([("HSET", "route", "method", "POST"), *requests, ("HGET", "route", "method")])[-1] == b"GET"
-
-
-def test_a_pipeline_is_taken_over_as_a_whole(cluster):
-    requests = [("DEL", "list"), ("RPUSH", "list", "a", "b"), ("SET", "n", 10), ("INCR", "n")]
+def test_a_pipeline_that_is_sent_again_runs_again(cluster):
+    requests = [("RPUSH", "jobs", "a"), ("MULTI",), ("INCR", "n"), ("SET", "lock", 1, "NX"), ("EXEC",)]
     with given_up(cluster, *requests) as gateway, gateway.connect() as again:
-        assert again.pipeline([*requests, ("LLEN", "list"), ("GET", "n")]) == [0, 2, "OK", 11, 2, b"11"]
-    with given_up(cluster, *requests) as gateway, gateway.connect() as other:
-        assert [other.command("DEL", "list"), other.command("LLEN", "list"), other.command("INCR", "n")] == [1, 0, 12]
+        assert again.pipeline(requests) == [2, "OK", "QUEUED", "QUEUED", [2, None]]
 
 
-def test_a_client_that_gives_up_before_the_gateway_notices_counts_once(cluster):
+def test_the_jobs_of_an_abandoned_pipeline_go_back(cluster):
+    requests = [("RPUSH", "jobs", "a", "b", "c"), ("BLPOP", "jobs", 0)]
+    with given_up(cluster, *requests, first=[("BLPOP", "jobs", 0.01)]) as gateway, gateway.connect() as again:
+        wait_until(lambda: again.command("LRANGE", "jobs", 0, -1) == [b"a", b"b", b"c"], 10, "the job to go back")
+
+
+def test_unsent_writes_are_dropped_if_their_client_leaves_before_the_gateway_notices_the_outage(cluster):
     node = cluster.wait_for_leader()
     node.command("FLUSHALL")
-    with Gateway(cluster, outage_timeout=None) as gateway, gateway.connect() as first, gateway.connect() as unsent, gateway.connect() as again:
+    with Gateway(cluster, outage_timeout=None) as gateway, gateway.connect() as unsent, gateway.connect() as again:
         with frozen(node):
-            first.send("INCR", "n")
             unsent.send_raw(encode_command("CLIENT", "GETNAME") + encode_command("INCR", "unsent"))
             time.sleep(0.1)
-            first.close()
             unsent.close()
             wait_until(lambda: gateway.metric("ready") == 0, 10, "the outage")
             again.send("INCR", "n")
@@ -138,7 +105,7 @@ def test_counters_of_redis_py_are_exact():
             replies[number].append(client.incr("count:%d" % (number % 2)))
 
     with Cluster() as cluster, Gateway(cluster, outage_timeout=None) as gateway:
-        client = redis.Redis(gateway.host, gateway.client_port, socket_timeout=1.5, retry_on_timeout=True, retry=Retry(ConstantBackoff(0.01), 100))
+        client = redis.Redis(gateway.host, gateway.client_port, socket_timeout=70, retry=Retry(NoBackoff(), 0))
         is_over, replies = threading.Event(), [[] for _ in range(8)]
         threads = [threading.Thread(target=count, args=(client, number), daemon=True) for number in range(len(replies))]
         for thread in threads:
