@@ -115,6 +115,7 @@ struct command_draws versions_begin_draws(const struct replica *replica, uint32_
     return (struct command_draws){.are_counted = rules >= COMMAND_RULES_VERSION_OF_DRAWS,
                                   .has_whole_streams =
                                       in_force >= COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES,
+                                  .follows_memory = in_force >= COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES,
                                   .seed = map_digest(replica->map)};
 }
 

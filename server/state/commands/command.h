@@ -147,6 +147,7 @@ struct command_items {
 struct command_draws {
     bool are_counted;       /* false: the entry draws as before COMMAND_RULES_VERSION_OF_DRAWS */
     bool has_whole_streams; /* the same for COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES */
+    bool follows_memory;    /* the same for COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES */
     uint64_t seed;          /* the map's digest before the entry, or that of COMMAND_OPCODE_SEED */
     uint64_t of_writes, of_kept_reads;
 };
