@@ -113,7 +113,11 @@ static void run_request(struct command_context *context, struct argument encoded
         inner.arguments = call.arguments;
         inner.arguments_count = call.count;
         inner.write.upload = upload;
-        command_run(&inner);
+        if ((call.command->flags & COMMAND_LOCAL) != 0 && context->session.run_inside != NULL) {
+            context->session.run_inside(&inner); /* PUBLISH needs its node to count the subscribers */
+        } else {
+            command_run(&inner);
+        }
     }
     argument_list_deinit(&arguments);
 }

@@ -186,12 +186,19 @@ enum upload_step uploads_continue(struct replica_client *client, const struct co
 
 /* ---- sending ---- */
 
+/* Cluster clients publish at any node. */
+static bool is_forwarded(const struct replica_client *client)
+{
+    const struct slot *slot = client_slot(client, client->first_slot);
+    return client->info.is_plain || (slot->command->flags & COMMAND_PUBLISHES) != 0 || slot->only_publishes;
+}
+
 bool uploads_hold(const struct replica_client *client)
 {
     const struct upload *upload = client->uploads->upload;
     return is_current(upload) && upload->is_sending &&
            (replica_leads(client->replica) ||
-            (client->info.is_plain && replica_has_fresh_leader(client->replica)));
+            (is_forwarded(client) && replica_has_fresh_leader(client->replica)));
 }
 
 /* Lanes go by the node's place among the members. If two nodes take the same one, an upload begins again. */
