@@ -101,7 +101,7 @@ def test_jobs_run_through_failovers(name, doubts, scratch):
 @pytest.mark.seconds(1500)
 @pytest.mark.parametrize("name", WITH_DEFAULTS)
 def test_an_outage_behind_a_gateway_fails_no_job(name, scratch):
-    """All settings are the defaults. All nodes are away for 3 to 30 s."""
+    """All settings are the defaults, but for the timeout of redis-rb. All nodes are away for 3 to 30 s."""
     outages_s = OUTAGES_S if JOBS > 1000 else [3, 11]
     library = WITH_DEFAULTS[name]._replace(environment={"TEST_DEFAULTS": "1"})
     with Cluster() as cluster, Gateway(cluster, outage_timeout=None) as gateway:
@@ -117,7 +117,7 @@ def test_an_outage_behind_a_gateway_fails_no_job(name, scratch):
             run.wait_until_all_work()
             run.finish()
             run.work_until(time.monotonic() + 2)
-        print("\n%s through %d outages, %d retries taken over: %s" % (name, len(outages_s), gateway.metric("taken_over_total"), run))
+        print("\n%s through %d outages: %s" % (name, len(outages_s), run))
         assert (run.lost(), run.ends()) == (set(), 0)
         # In a long outage, Celery returns the jobs that it could not acknowledge, and BullMQ's locks expire. So they do with Redis.
         assert len(run.twice()) <= library.at_once * sum(seconds > 10 for seconds in outages_s)
@@ -128,7 +128,7 @@ def test_an_outage_behind_a_gateway_fails_no_job(name, scratch):
 
 @pytest.mark.parametrize("name", WITH_DEFAULTS)
 def test_a_gateway_loses_and_repeats_no_job(name, scratch):
-    """All settings are the defaults. The gateway's node is killed, and at least every second time it leads."""
+    """All settings are the defaults, but for the timeout of redis-rb. The gateway's node is killed, and at least every second time it leads."""
     library = WITH_DEFAULTS[name]._replace(environment={"TEST_DEFAULTS": "1"})
     with Cluster() as cluster, Gateway(cluster, outage_timeout=None) as gateway:
         address = types.SimpleNamespace(port=gateway.client_port, plain_port=gateway.client_port)

@@ -4,6 +4,7 @@ import os
 import re
 import threading
 import time
+from unittest import mock
 
 import pytest
 
@@ -20,6 +21,14 @@ def retry_loop_of_the_manual():
     names = {}
     exec(code, names)  # pylint: disable=exec-used
     return names["write_once"]
+
+
+def test_the_retry_loop_goes_on_after_each_error_of_an_outage():
+    """redis-py 8 takes the prefix out of the text of a ClusterDownError."""
+    client = mock.Mock()
+    client.execute_command.side_effect = [redis.exceptions.ClusterDownError("The cluster is down"), redis.ResponseError("CLUSTERDOWN"),
+                                          redis.ResponseError("UNKNOWN"), redis.TimeoutError(), 1]
+    assert retry_loop_of_the_manual()(client, "shop", "INCR", "n") == 1
 
 
 COMMANDS = [("INCR",), ("INCRBY",), ("EVAL", "return redis.call('INCR', KEYS[1])", 1)]
