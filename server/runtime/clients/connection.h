@@ -77,6 +77,9 @@ struct connections {
 
 void connections_init(struct connections *connections, struct loop *loop, uint32_t io_threads,
                       uint32_t clients_max, uint64_t input_bytes_max, uint64_t backlog_bytes_max);
+/* Ends all clients, and runs the loop for a moment, until they have closed too or *is_urgent. A client that
+ * sends to a closed socket gets a reset, and may lose the replies that it has not read. */
+void connections_finish(struct connections *connections, const bool *is_urgent);
 /* Closes all. While the replica still lives. */
 void connections_deinit(struct connections *connections);
 

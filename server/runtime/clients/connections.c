@@ -221,6 +221,31 @@ void connections_init(struct connections *connections, struct loop *loop, uint32
     }
 }
 
+void connections_finish(struct connections *connections, const bool *is_urgent)
+{
+    enum { FINISH_MS_MAX = 3 * IO_LINGER_MS, LOOK_US = 2000 };
+    struct loop *loop = connections->loop;
+
+    loop_read_clocks(loop);
+    const uint64_t end_ms = loop->now_ms + FINISH_MS_MAX;
+
+    while (connections->clients.count + connections->ending.count > 0 && loop->now_ms < end_ms &&
+           !*is_urgent) {
+        while (connections->clients.count > 0) {
+            connection_end(TAILQ_FIRST(&connections->clients.all), io_client_finish);
+        }
+        for (struct connection *connection = TAILQ_FIRST(&connections->ending.all); connection != NULL;
+             connection = TAILQ_NEXT(connection, in_group)) {
+            connection_give_up_backup(connection, "this node is being stopped");
+        }
+        io_threads_send_orders(connections->io);
+        (void)event_base_loopexit(loop->base, &(struct timeval){.tv_usec = LOOK_US});
+        (void)event_base_dispatch(loop->base);
+        io_threads_take_events(connections->io);
+        loop_read_clocks(loop);
+    }
+}
+
 void connections_deinit(struct connections *connections)
 {
     connections_deinit_opening(connections);

@@ -508,6 +508,11 @@ void runtime_destroy(struct runtime *runtime)
     }
     close_doors(runtime);
     http_port_destroy(runtime->http);
+    runtime->http = NULL;
+    if (runtime->stopping && !replica_lives_again(runtime->code)) {
+        runtime->shutting_down = true; /* so a signal ends the wait */
+        connections_finish(&runtime->connections, &runtime->at_once);
+    }
     if (runtime->clients_exist) {
         connections_deinit(&runtime->connections);
     }
