@@ -3,7 +3,7 @@
  * The node sends frames back to back. The gateway packs whole frames into requests of one argument. All
  * structs travel as they are in memory.
  *
- * What is marked "2" needs GATEWAY_LEVEL 2 at both ends; 0.4.0 has level 1. The node says its level in
+ * What is marked "2" or "3" needs that GATEWAY_LEVEL at both ends. The node says its level in
  * FRAME_ATTACHED, and the gateway by using FRAME_OPEN_FROM. Both skip what follows the fields that they know.
  */
 #ifndef GATEWAY_FRAMES_H
@@ -17,7 +17,9 @@
 #define GATEWAY_PROTOCOL "1" /* the first argument of GATEWAY ATTACH */
 
 enum {
-    GATEWAY_LEVEL = 2,
+    GATEWAY_LEVEL = 3,
+    GATEWAY_LEVEL_OF_ORIGINS = 2,
+    GATEWAY_LEVEL_OF_APPENDING = 3,
     GATEWAY_LANES_MAX = UINT16_MAX + 1,
     GATEWAY_NAME_BYTES_MAX = 64, /* with its terminator */
     GATEWAY_SECRET_BYTES = 32,
@@ -62,6 +64,8 @@ enum frame_kind {
      * for the same bytes again. The frame's own lane is the publisher's, at its gateway */
     FRAME_MESSAGES,
     FRAME_RECEIPT, /* 2, to the node: struct frame_receipt */
+    /* 3, to the node: one more request for a small flight with FLIGHT_ASKS_STATE, which stays small */
+    FRAME_APPEND,
 };
 
 /* Among the replies of a lane. Those with content have the form of a bulk string, but for NOTE_PLACE. */

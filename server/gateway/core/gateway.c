@@ -38,6 +38,8 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
     TAILQ_INIT(&gateway->sending);
     TAILQ_INIT(&gateway->lines[LINE_OF_REPLIES].waiting);
     TAILQ_INIT(&gateway->lines[LINE_OF_REQUESTS].waiting);
+    TAILQ_INIT(&gateway->order.subscribing);
+    TAILQ_INIT(&gateway->order.held);
     TAILQ_INIT(&gateway->cached.by_age);
     seen_flights_init(&gateway->seen);
     resp_parser_init(&gateway->parser, &REQUEST_LIMITS);
@@ -245,6 +247,20 @@ static struct gateway_lane *find_next(const struct gateway *gateway)
                                                                     : TAILQ_FIRST(&gateway->due);
 }
 
+/* No flight leaves before all subscriptions of this turn are known. */
+static void advance_all(struct gateway *gateway)
+{
+    for (struct gateway_lane *lane = TAILQ_FIRST(&gateway->due); lane != NULL;
+         lane = TAILQ_NEXT(lane, of_list)) {
+        flights_maybe_begin(lane);
+    }
+    do {
+        for (struct gateway_lane *lane; (lane = find_next(gateway)) != NULL;) {
+            advance(gateway, lane);
+        }
+    } while (order_release(gateway));
+}
+
 void gateway_end_turn(struct gateway *gateway)
 {
     gateway->unready_ms = gateway->numbers.is_ready ? gateway->unready_ms : gateway->now_ms;
@@ -256,9 +272,7 @@ void gateway_end_turn(struct gateway *gateway)
     }
     caches_shrink(gateway);
     memory_tick(gateway);
-    for (struct gateway_lane *lane; (lane = find_next(gateway)) != NULL;) {
-        advance(gateway, lane);
-    }
+    advance_all(gateway);
     shortcut_send_receipt(gateway);
     if (gateway->life == GATEWAY_STOPS && TAILQ_EMPTY(&gateway->all) &&
         (gateway->node == NULL || gateway_is_attached(gateway))) {

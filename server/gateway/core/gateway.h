@@ -37,7 +37,7 @@ struct gateway_options {
     struct gateway_address nodes[GATEWAY_NODES_MAX];
     uint64_t node_timeout_ms, outage_timeout_ms, memory_bytes_max, clients_max;
     /* After outage_timeout_ms, commands get errors. Unless this is set: then they wait on, and their
-     * connection is closed after so long. */
+     * connection is closed after so long. Writes in flight get -UNKNOWN first. */
     uint64_t close_after_ms;
     bool keeps_subscribers;
 };
@@ -74,12 +74,16 @@ uint64_t gateway_deadline_ms(const struct gateway *gateway);
 const struct gateway_numbers *gateway_numbers(const struct gateway *gateway);
 /* It answers what has arrived, ends its clients, and has the cluster forget it. */
 void gateway_begin_stop(struct gateway *gateway);
+/* After that: it waits for no more replies. Writes in flight get -UNKNOWN. */
+void gateway_give_up(struct gateway *gateway);
 bool gateway_has_stopped(const struct gateway *gateway);
 
 /* NULL: there are too many. */
 struct gateway_lane *gateway_client_open(struct gateway *gateway, const struct gateway_peer *peer,
                                          void *connection);
 bool gateway_client_wants_input(const struct gateway_lane *lane);
+/* It runs no more requests. Its application may still have to send some before it reads. */
+bool gateway_client_drops_input(const struct gateway_lane *lane);
 void gateway_client_input(struct gateway_lane *lane, const uint8_t *bytes, size_t size);
 void gateway_client_end_of_input(struct gateway_lane *lane);
 struct argument gateway_client_output(const struct gateway_lane *lane);

@@ -108,17 +108,20 @@ static void end_request(struct gateway_lane *lane)
     if ((request->traits & REQUEST_BLOCKS) != 0) {
         returns_note_pop(lane, bytes);
     }
-    if (lane->puts_back || returns_are_due(lane)) {
+    if (lane->is_sent_away || lane->puts_back || returns_are_due(lane)) {
         drop_whole(lane);
     } else {
         pass_whole(lane);
     }
     byte_buffer_consume(&lane->input, request->size);
     flight->unanswered_bytes -= request->size;
+    flight->subscriptions_count -= request->subscribes;
+    order_end_subscriptions(lane, request->subscribes);
     flight->answered_count++;
     lane->repeat.count -= lane->repeat.count > 0;
     lane->waiting_since_ms = flight_is_on(flight) ? lane->gateway->now_ms : 0;
     if (!flight_is_on(flight)) {
+        order_stop_holding(lane);
         (void)returns_maybe_begin(lane);
     }
 }
@@ -218,7 +221,11 @@ static bool take_note(struct gateway_lane *lane, struct argument note)
     } else if (locals_are_asked(lane) && !locals_complete(lane)) {
         lane_drop(lane);
     } else {
+        const size_t before = lane->subscriptions.by_name.count;
         end_request(lane);
+        if (kind == NOTE_ANSWERED) { /* only the last subscription of a flight comes with the state */
+            lane->state.subscriptions_count += (uint32_t)(lane->subscriptions.by_name.count - before);
+        }
     }
     byte_buffer_consume(&lane->replies, lane->is_over ? 0 : note.size);
     return true;

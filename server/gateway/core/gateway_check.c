@@ -8,7 +8,9 @@ static void check_requests(const struct gateway_lane *lane)
     uint64_t bytes = 0;
     assert(flight->head.count <= flight->capacity && flight->head.count <= GATEWAY_FLIGHT_REQUESTS_MAX);
     for (uint32_t i = flight->answered_count; i < flight->head.count; i++) {
-        assert(!request_ends_flight(flight->requests[i].traits) || i + 1 == flight->head.count);
+        assert(!request_ends_flight(flight->requests[i].traits) || i + 1 == flight->head.count ||
+               flight->requests[i].subscribes);
+        assert(flight->requests[i].subscribes == (i + flight->subscriptions_count >= flight->head.count));
         bytes += flight->requests[i].size;
     }
     assert(lane->repeat.count == 0 || lane->repeat.count == flight->head.count - flight->answered_count);
@@ -23,7 +25,9 @@ static void check_flight(const struct gateway_lane *lane)
 {
     const struct flight *flight = &lane->flight;
     assert(flight->answered_count <= flight->head.count && flight->unsent_bytes <= flight->head.bytes);
+    assert(flight->subscriptions_count <= order_subscriptions_count(lane));
     if (!flight_is_on(flight)) {
+        assert(order_subscriptions_count(lane) == 0 && flight->order != FLIGHT_IS_HELD);
         return;
     }
     assert((flight->stage == FLIGHT_IS_NEW) == (flight->head.number == 0));
@@ -58,7 +62,8 @@ static void check_lane(const struct gateway_lane *lane)
     assert(!locals_are_asked(lane) || (lane->mode.of_exec & REQUEST_HAS_LOCALS) != 0);
     /* No flight is forgotten. */
     assert(!gateway_is_attached(gateway) || !flight_is_on(&lane->flight) || lane->flight.unsent_bytes == 0 ||
-           lane->flight.stage == FLIGHT_AWAITS_GO || lane->list == &gateway->sending);
+           lane->flight.stage == FLIGHT_AWAITS_GO || lane->flight.order == FLIGHT_IS_HELD ||
+           lane->list == &gateway->sending);
     check_flight(lane);
 }
 

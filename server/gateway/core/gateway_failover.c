@@ -29,14 +29,18 @@ void failover_begin(struct gateway *gateway)
 }
 
 /* A request that only prepares another one is repeated with it. So it need not fail. */
+static struct argument choose_reply(unsigned traits, const char *error)
+{
+    return argument_of_text((traits & REQUEST_PREPARES) == 0 ? error
+                            : (traits & REQUEST_IS_IGNORED) != 0
+                                ? "-ERR MULTI and WATCH are not allowed inside MULTI\r\n"
+                            : (traits & REQUEST_IS_QUEUED) != 0 ? "+QUEUED\r\n"
+                                                                : "+OK\r\n");
+}
+
 static void answer_or_fail(struct gateway_lane *lane, const char *error)
 {
-    const unsigned traits = flight_next_traits(&lane->flight);
-    answers_give(lane, argument_of_text((traits & REQUEST_PREPARES) == 0 ? error
-                                        : (traits & REQUEST_IS_IGNORED) != 0
-                                            ? "-ERR MULTI and WATCH are not allowed inside MULTI\r\n"
-                                        : (traits & REQUEST_IS_QUEUED) != 0 ? "+QUEUED\r\n"
-                                                                            : "+OK\r\n"));
+    answers_give(lane, choose_reply(flight_next_traits(&lane->flight), error));
 }
 
 /* A later write has run, but no reply to this request is kept. A pop has timed out then. */
@@ -81,6 +85,50 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
     return body.size == 0;
 }
 
+/* Its unanswered requests, up to the last write that may have run. A popped job goes back instead. */
+static uint32_t count_in_doubt(const struct gateway_lane *lane)
+{
+    const struct flight *flight = &lane->flight;
+    uint32_t count = lane->repeat.count;
+    for (uint32_t i = flight->answered_count;
+         i < flight->head.count && flight->stage == FLIGHT_HAS_LEFT && flight->has_write; i++) {
+        if ((flight->requests[i].traits & (REQUEST_WRITES | REQUEST_TAKES_JOB)) == REQUEST_WRITES) {
+            count = i + 1 - flight->answered_count;
+        }
+    }
+    return count;
+}
+
+/* Before its connection is closed, since libraries resend what has no reply. Some resend a whole pipeline if
+ * a reply is missing, or if the first is -CLUSTERDOWN. The requests stay in the lane. */
+static void answer_doubts(struct gateway_lane *lane)
+{
+    struct gateway *gateway = lane->gateway;
+    const uint32_t count = count_in_doubt(lane);
+    if (count == 0 || lane->is_sent_away || lane->connection == NULL || lane->state.is_silent ||
+        lane->puts_back || returns_are_due(lane) || locals_are_asked(lane)) {
+        return;
+    }
+    struct argument rest = argument_of_buffer(&lane->input);
+    struct request_mode mode = lane->mode;
+    struct command_call call;
+    for (uint32_t i = 0; request_traits_try_parse(&gateway->parser, &rest, &call); i++) {
+        const unsigned traits = request_traits_find(&mode, &call);
+        const struct argument reply = choose_reply(traits, i < count ? REPLY_UNKNOWN : REPLY_DOWN);
+        byte_buffer_append(&lane->output, reply.bytes, (traits & REQUEST_IS_SILENT) != 0 ? 0 : reply.size);
+        gateway->numbers.unknown_total += i < count && (traits & REQUEST_WRITES) != 0;
+        gateway->numbers.refused_total += i >= count && (traits & REQUEST_PREPARES) == 0;
+    }
+}
+
+void gateway_give_up(struct gateway *gateway)
+{
+    FOR_EACH_LANE (lane, gateway) {
+        answer_doubts(lane);
+        lane_drop(lane);
+    }
+}
+
 /* Later requests must not run in a state that they do not expect, as in another database. */
 static void fail_request(struct gateway_lane *lane)
 {
@@ -95,6 +143,7 @@ static void fail_request(struct gateway_lane *lane)
     lane->gateway->numbers.refused_total += !is_in_doubt && (traits & REQUEST_PREPARES) == 0;
     answer_or_fail(lane, is_in_doubt ? REPLY_UNKNOWN : REPLY_DOWN);
     if ((traits & (REQUEST_CHANGES_STATE | REQUEST_SELECTS)) != 0) {
+        answer_doubts(lane);
         lane_drop(lane);
     }
 }
@@ -105,7 +154,7 @@ static bool can_go_on(const struct gateway_lane *lane)
 {
     const struct flight *flight = &lane->flight;
     const bool was_sent = flight_is_on(flight) && flight->stage == FLIGHT_HAS_LEFT;
-    return lane_state_can_move(lane) && (!(lane->has_given_up || lane->is_sent_away) || lane->puts_back) &&
+    return lane_state_can_move(lane) && (!lane->has_given_up || lane->puts_back) &&
            !(was_sent && (flight->requests[flight->head.count - 1].traits & REQUEST_IS_NOT_REPEATED) != 0);
 }
 
@@ -133,7 +182,7 @@ void failover_end(struct gateway *gateway, bool is_known)
             lane_drop(lane);
         }
         shortcut_prepare_repeat(lane);
-        if (gateway->node->level < GATEWAY_LEVEL) {
+        if (gateway->node->level < GATEWAY_LEVEL_OF_ORIGINS) {
             messages_forget(lane);
         }
         if (!is_known) {
@@ -157,11 +206,12 @@ static bool has_write_in_doubt(const struct gateway_lane *lane)
 /* A write in flight is kept until its outcome is known: its job may have to be put back. */
 static void send_away(struct gateway_lane *lane)
 {
-    if (!has_write_in_doubt(lane) || lane->gateway->life != GATEWAY_RUNS) {
+    answer_doubts(lane);
+    if (!has_write_in_doubt(lane) || locals_are_asked(lane) || lane->gateway->life != GATEWAY_RUNS) {
         lane_drop(lane);
     } else if (!lane->is_sent_away) {
         lane->gateway->numbers.dropped_clients_total += !lane->has_left;
-        lane->is_sent_away = true;
+        lane->is_sent_away = lane->has_left = lane->has_given_up = true;
         lane_mark_due(lane);
     }
 }

@@ -4,7 +4,7 @@
  * write behind it has run. So whatever stands before a write in its flight must go through the log, or be
  * foreseen (gateway_foreseen.c). Any other request is followed by no write. Nothing follows one that changes
  * the state of its connection, or blocks and is no pop, or an EXEC that may have to be completed at the next
- * node (gateway_locals.c).
+ * node (gateway_locals.c). But subscriptions follow each other, even into a flight that has left.
  */
 #include "allocate.h"
 #include "gateway_internal.h"
@@ -26,8 +26,8 @@ enum {
 static size_t parse_next(struct gateway_lane *lane)
 {
     size_t at, size = 0;
-    lane->parser.is_stranger = lane->needs_login && !lane->has_logged_in;
-    while ((at = lane->flight.head.bytes) < byte_buffer_size(&lane->input)) {
+    lane->parser.is_stranger = lane_is_stranger(lane);
+    while ((at = lane->flight.unanswered_bytes) < byte_buffer_size(&lane->input)) {
         const enum resp_parser_result result = resp_parser_feed(
             &lane->parser, byte_buffer_front(&lane->input) + at, byte_buffer_size(&lane->input) - at, &size);
         if (result == RESP_PARSER_NEED_MORE ||
@@ -59,6 +59,7 @@ static struct flight_request describe(const struct gateway_lane *lane, size_t si
                                       lane->parser.arguments_count, 0};
     struct flight_request request = {
         .size = (uint32_t)size,
+        .subscribes = request_subscribes(call.command),
         .mode = flight->head.count == 0 ? lane->mode : flight->requests[flight->head.count - 1].mode};
     request.traits = request_traits_find(&request.mode, &call);
     foreseen_describe(lane, &call, &request);
@@ -71,19 +72,18 @@ static struct flight_request describe(const struct gateway_lane *lane, size_t si
     return request;
 }
 
-static bool is_publish(const struct flight_request *request)
-{
-    return (request->traits & (REQUEST_PUBLISHES | REQUEST_IS_EXEC)) == REQUEST_PUBLISHES;
-}
-
 static void add(struct gateway_lane *lane, struct flight_request request)
 {
     struct flight *flight = &lane->flight;
     const bool only_publishes =
         (flight->head.count == 0 ? lane->repeat.count == 0
                                  : (flight->head.flags & FLIGHT_ONLY_PUBLISHES) != 0) &&
-        is_publish(&request);
-    assert(flight->stage == FLIGHT_IS_NEW && flight->answered_count == 0 && !flight_restores(flight));
+        request_is_publish(request.traits);
+    assert((flight->stage == FLIGHT_IS_NEW || request.subscribes) && !flight_restores(flight));
+    flight->subscriptions_count += request.subscribes;
+    if (flight->subscriptions_count > order_subscriptions_count(lane)) {
+        order_note_subscription(lane, &lane->parser);
+    }
     if ((request.traits & REQUEST_WRITES) != 0) {
         flight->has_write = true;
         flight->head.logged_count =
@@ -100,7 +100,20 @@ static void add(struct gateway_lane *lane, struct flight_request request)
                              ? FLIGHT_ASKS_STATE | FLIGHT_TAKES_MORE_STATE
                          : only_publishes ? FLIGHT_ONLY_PUBLISHES
                                           : 0;
-    flight->unanswered_bytes = flight->unsent_bytes = flight->head.bytes += request.size;
+    flight->head.bytes += request.size;
+    flight->unanswered_bytes += request.size;
+    flight->unsent_bytes += request.size;
+}
+
+/* It is well-formed, not in a transaction, and its reply tells whether it has succeeded. */
+static bool is_plain_subscription(const struct flight_request *request)
+{
+    return request->subscribes && request->traits == REQUEST_CHANGES_STATE;
+}
+
+static bool may_follow_subscription(const struct flight *flight, const struct flight_request *request)
+{
+    return is_plain_subscription(&flight->requests[flight->head.count - 1]) && is_plain_subscription(request);
 }
 
 /* The jobs of a flight must fit among the replies that nodes keep. A large flight would hold memory at the
@@ -111,7 +124,7 @@ static bool may_follow_pop(const struct gateway_lane *lane, const struct flight_
     return lane->job_bytes != 0 && lane->flight.blocking_count * lane->job_bytes < GATEWAY_CHUNK_BYTES &&
            lane->flight.head.bytes + request->size <= GATEWAY_SMALL_FLIGHT_BYTES &&
            (request->traits & (REQUEST_CHANGES_STATE | REQUEST_SELECTS | REQUEST_HAS_LOCALS)) == 0 &&
-           gateway_is_attached(lane->gateway) && lane->gateway->node->level >= GATEWAY_LEVEL;
+           gateway_is_attached(lane->gateway) && lane->gateway->node->level >= GATEWAY_LEVEL_OF_ORIGINS;
 }
 
 static void gather(struct gateway_lane *lane)
@@ -125,13 +138,14 @@ static void gather(struct gateway_lane *lane)
         const size_t bytes_max =
             (flight->head.flags & FLIGHT_ONLY_PUBLISHES) != 0 ? GATEWAY_SHORTCUT_BYTES_MAX : FLIGHT_BYTES_MAX;
         if ((flight->head.count > 0 && flight->head.bytes + size > bytes_max) ||
+            (flight->subscriptions_count > 0 && !may_follow_subscription(flight, &request)) ||
             (flight_blocks(flight) && !may_follow_pop(lane, &request)) ||
             ((request.traits & REQUEST_WRITES) != 0 &&
              (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
             return;
         }
         add(lane, request);
-        if (request_ends_flight(request.traits)) {
+        if (request_ends_flight(request.traits) && !request.subscribes) {
             return;
         }
         takes_writes =
@@ -158,12 +172,9 @@ static bool has_left_in_outage(const struct gateway_lane *lane)
            (!gateway->numbers.is_ready || lane->given_up_wait_ms <= gateway->unready_ms);
 }
 
-void flights_maybe_begin(struct gateway_lane *lane)
+static void begin(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
-    if (flight_is_on(flight) || lane->is_over) {
-        return;
-    }
     *flight = (struct flight){.requests = flight->requests, .capacity = flight->capacity};
     if (lane->needs_restore) {
         gather_state(lane);
@@ -180,6 +191,14 @@ void flights_maybe_begin(struct gateway_lane *lane)
     if (!flight_is_on(flight) && lane->has_left) {
         lane_end(lane);
     }
+}
+
+void flights_maybe_begin(struct gateway_lane *lane)
+{
+    if (!flight_is_on(&lane->flight) && !lane->is_over) {
+        begin(lane);
+    }
+    order_look_ahead(lane);
 }
 
 /* ---- sending ---- */
@@ -220,7 +239,7 @@ void flights_open_lane(struct gateway_lane *lane)
     if (lane->at_node != LANE_CLOSED || lane->is_over) {
         return;
     }
-    const bool has_origin = lane->gateway->node->level >= GATEWAY_LEVEL;
+    const bool has_origin = lane->gateway->node->level >= GATEWAY_LEVEL_OF_ORIGINS;
     struct lane_origin origin = {.age_ms = lane->gateway->now_ms - lane->created_ms,
                                  .place = lane->messages.place,
                                  .token_bytes = (uint32_t)byte_buffer_size(&lane->token),
@@ -282,6 +301,29 @@ static void send_some(struct gateway_lane *lane)
     }
 }
 
+/* The reply to a subscription waits for all nodes, and behind the messages that its client has not read. */
+static void append_subscriptions(struct gateway_lane *lane)
+{
+    struct flight *flight = &lane->flight;
+    size_t size;
+    while (flight->subscriptions_count > 0 && flight->subscriptions_count < order_subscriptions_count(lane) &&
+           flight->unsent_bytes == 0 && flight->head.count < GATEWAY_FLIGHT_REQUESTS_MAX &&
+           lane->gateway->node->level >= GATEWAY_LEVEL_OF_APPENDING && (size = parse_next(lane)) > 0) {
+        const struct flight_request request = describe(lane, size);
+        if (!may_follow_subscription(flight, &request) || size > PACKED_BYTES ||
+            flight->head.bytes + size > GATEWAY_SMALL_FLIGHT_BYTES) {
+            return;
+        }
+        if (!flights_have_room(lane->gateway)) {
+            lane_move_to(lane, &lane->gateway->sending);
+            return;
+        }
+        send_bytes(lane, FRAME_APPEND, byte_buffer_front(&lane->input) + flight->unanswered_bytes, size);
+        add(lane, request);
+        flight->unsent_bytes = 0;
+    }
+}
+
 /* The node gets whole requests only. Without this, its `timeout` would take a slow sender for idle. */
 static void maybe_tell_of_input(struct gateway_lane *lane)
 {
@@ -305,9 +347,10 @@ void flights_advance(struct gateway_lane *lane)
         send_bytes(lane, FRAME_CLOSE, NULL, 0);
         return;
     }
-    if (flight->unsent_bytes > 0) {
+    if (flight->unsent_bytes > 0 && !order_holds(lane)) {
         send_some(lane);
     }
+    append_subscriptions(lane);
     maybe_tell_of_input(lane);
     /* When the gateway stops, applications still wait for their replies. Only their blocking commands end. */
     const bool gives_up = lane->gateway->life == GATEWAY_RUNS ? flight_is_on(flight) : flight_blocks(flight);

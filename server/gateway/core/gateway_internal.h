@@ -20,6 +20,7 @@ struct flight_request {
     uint16_t traits;
     struct request_mode mode; /* after it */
     uint8_t database;         /* with REQUEST_SELECTS */
+    bool subscribes;          /* see request_subscribes() */
 };
 
 /* Requests that go to the node together. The next flight begins when all are answered. */
@@ -33,7 +34,9 @@ struct flight {
     uint32_t blocking_end;                   /* the place behind its last request that blocks */
     uint32_t blocking_count;
     enum { FLIGHT_IS_NEW, FLIGHT_AWAITS_GO, FLIGHT_HAS_LEFT } stage;
-    bool has_write; /* unless it is new, it is then the `kept_flight` of its slot */
+    enum { FLIGHT_IS_UNCHECKED, FLIGHT_IS_HELD, FLIGHT_MAY_LEAVE } order; /* see gateway_order.c */
+    uint32_t subscriptions_count; /* among the unanswered requests, of which they are the last */
+    bool has_write;               /* unless it is new, it is then the `kept_flight` of its slot */
 };
 
 /* How far a subscriber has come: see gateway_messages.c. */
@@ -47,6 +50,20 @@ struct lane_messages {
     uint64_t lost_ms;           /* until when its subscriptions surely were at a node; 0: they are */
 };
 
+/* See gateway_order.c. */
+struct lane_order {
+    struct byte_buffer numbers; /* of its unanswered subscriptions, u64 each */
+    bool may_hear_of_writes;    /* by one of them */
+    size_t unseen_bytes;        /* at the end of its input: not searched for subscriptions yet */
+    struct resp_parser parser;  /* stands before these */
+    bool is_broken;             /* they are no request */
+    /* While its flight is held: */
+    uint64_t awaited_end; /* lower numbers have arrived before it */
+    uint16_t traits;      /* of all its requests */
+    bool changes_data;
+    TAILQ_ENTRY(gateway_lane) of_subscribing, of_held;
+};
+
 struct gateway_lane {
     struct gateway *gateway;
     void *connection; /* NULL: the application is gone */
@@ -58,25 +75,26 @@ struct gateway_lane {
         LANE_CLOSED,
         LANE_OPEN,
         LANE_CLOSING
-    } at_node;             /* closed without a node; closing only if it is over */
-    bool has_left;         /* nothing more comes from the application */
-    bool has_given_up;     /* ... because it has waited for a reply in vain */
-    bool has_hung_up;      /* ... and the node knows that */
-    bool puts_back;        /* ... and `input` returns what was popped for it */
-    bool is_over;          /* no request is carried out any more: it has no input and no flight */
-    bool is_sent_away;     /* it has waited too long, and its connection is to be closed. Its flight stays */
-    bool needs_login;      /* the node has said so, and has served no ordinary request since */
-    bool has_logged_in;    /* with a password */
-    bool needs_restore;    /* its state is not at the node yet */
-    bool has_lost_state;   /* it has changed in a way that the gateway does not know */
-    bool hears_of_caches;  /* it gets invalidations */
-    bool is_worker;        /* its last answered request had REQUEST_TAKES_JOB */
+    } at_node;            /* closed without a node; closing only if it is over */
+    bool has_left;        /* nothing more comes from the application */
+    bool has_given_up;    /* ... because it has waited for a reply in vain */
+    bool has_hung_up;     /* ... and the node knows that */
+    bool puts_back;       /* ... and `input` returns what was popped for it */
+    bool is_over;         /* no request is carried out any more: it has no input and no flight */
+    bool is_sent_away;    /* it has waited too long, and its connection is to be closed. Its flight stays */
+    bool needs_login;     /* the node has said so, and has served no ordinary request since */
+    bool has_logged_in;   /* with a password */
+    bool needs_restore;   /* its state is not at the node yet */
+    bool has_lost_state;  /* it has changed in a way that the gateway does not know */
+    bool hears_of_caches; /* it gets invalidations */
+    bool is_worker;       /* its last answered request had REQUEST_TAKES_JOB */
 
     struct byte_buffer input;  /* unanswered requests, as they came */
     struct resp_parser parser; /* stands behind the flight */
     uint64_t told_of_input_ms; /* when the node last heard that a request is arriving */
 
     struct flight flight;
+    struct lane_order order;
     struct byte_buffer restore; /* the requests of a flight that restores */
     /* Its first so many requests may have taken the shortcut, and are the flight of this number. */
     struct {
@@ -84,7 +102,7 @@ struct gateway_lane {
         uint64_t number;
     } repeat;
     uint64_t given_up_wait_ms; /* what waiting_since_ms was when it gave up; 0: it has not, or gets errors */
-    uint64_t waiting_since_ms;          /* of its first unanswered request; 0: it has none */
+    uint64_t waiting_since_ms; /* of its first unanswered request; 0: it has none */
 
     /* The request that has timed out in every flight since `first_flight`: see gateway_polls.c. */
     struct lane_poll {
@@ -179,6 +197,12 @@ struct cached_keys {
     uint64_t bytes;
 };
 
+/* See gateway_order.c. */
+struct gateway_order {
+    struct lanes subscribing, held;
+    uint64_t next_number;
+};
+
 /* See gateway_probe.c. */
 struct gateway_probe {
     uint64_t begun_ms, ended_ms; /* the first is 0 between two of them */
@@ -207,6 +231,7 @@ struct gateway {
     uint64_t linked_ms;   /* when its node last surely had its subscriptions */
     uint64_t woken_ms;    /* when this process last went on after it stood still */
     struct gateway_probe probe;
+    struct gateway_order order;
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
     uint64_t last_flight, released_flight;   /* the second is what the first was at the last release */
     struct cached_keys cached;
@@ -259,6 +284,11 @@ static inline bool returns_are_due(const struct gateway_lane *lane)
     return byte_buffer_size(&lane->returns) > 0;
 }
 
+static inline bool lane_is_stranger(const struct gateway_lane *lane)
+{
+    return lane->needs_login && !lane->has_logged_in;
+}
+
 static inline bool lane_needs_credit(const struct gateway_lane *lane)
 {
     return (lane->is_narrow && lane->narrow_bytes >= GATEWAY_NARROW_BYTES) ||
@@ -272,6 +302,26 @@ void lane_move_to(struct gateway_lane *lane, struct lanes *list);
 void lane_mark_due(struct gateway_lane *lane);
 /* Of the list that it is in. */
 void lane_move_to_front(struct gateway_lane *lane);
+
+/* ---- gateway_order.c ---- */
+
+static inline size_t order_subscriptions_count(const struct gateway_lane *lane)
+{
+    return byte_buffer_size(&lane->order.numbers) / sizeof(uint64_t);
+}
+/* The parser has just found the lane's next one. */
+void order_note_subscription(struct gateway_lane *lane, const struct resp_parser *parser);
+/* Notes those behind its flight. */
+void order_look_ahead(struct gateway_lane *lane);
+/* The first ones are answered. */
+void order_end_subscriptions(struct gateway_lane *lane, size_t count);
+void order_forget_input(struct gateway_lane *lane);
+/* Of a new flight. True: it waits until order_release() makes its lane due. */
+bool order_holds(struct gateway_lane *lane);
+/* Before its flight is dropped. */
+void order_stop_holding(struct gateway_lane *lane);
+/* False: no flight was released. */
+bool order_release(struct gateway *gateway);
 
 /* ---- gateway_lane.c ---- */
 
@@ -339,7 +389,7 @@ void caches_forget(struct gateway_lane *lane);
 
 /* ---- gateway_flights.c ---- */
 
-/* Makes a flight of the lane's input, if it has none. */
+/* Makes a flight of the lane's input, if it has none, and looks at the rest. */
 void flights_maybe_begin(struct gateway_lane *lane);
 void flights_open_lane(struct gateway_lane *lane);
 /* Sends what the lane has for the node. */

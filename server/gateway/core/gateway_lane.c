@@ -61,6 +61,7 @@ struct gateway_lane *gateway_client_open(struct gateway *gateway, const struct g
     gateway->first_free = gateway->slots[lane->number].next_free;
     gateway->numbers.clients++;
     resp_parser_init(&lane->parser, &REQUEST_LIMITS);
+    resp_parser_init(&lane->order.parser, &REQUEST_LIMITS);
     TAILQ_INSERT_TAIL(&gateway->all, lane, of_all);
     lane_mark_due(lane);
     return lane;
@@ -78,10 +79,16 @@ bool gateway_client_wants_input(const struct gateway_lane *lane)
             byte_buffer_size(&lane->input) < (size_t)lane->flight.unanswered_bytes + INPUT_AHEAD_BYTES);
 }
 
+bool gateway_client_drops_input(const struct gateway_lane *lane)
+{
+    return lane->is_over || lane->has_left;
+}
+
 void gateway_client_input(struct gateway_lane *lane, const uint8_t *bytes, size_t size)
 {
-    if (!lane->is_over && !lane->has_left) {
+    if (!gateway_client_drops_input(lane)) {
         byte_buffer_append(&lane->input, bytes, size);
+        lane->order.unseen_bytes += size;
         lane->arrival_ms = lane->client_moved_ms = lane->gateway->now_ms;
         lane_mark_due(lane);
     }
@@ -138,6 +145,7 @@ void lane_leave_node(struct gateway_lane *lane)
 
 void lane_drop_flight(struct gateway_lane *lane)
 {
+    order_stop_holding(lane);
     free(lane->flight.requests);
     lane->flight = (struct flight){0};
     resp_parser_deinit(&lane->parser);
@@ -154,6 +162,7 @@ void lane_end(struct gateway_lane *lane)
     lane->whole_bytes = lane->repeat.count = 0;
     lane->state = (struct lane_state){0};
     lane_drop_flight(lane);
+    order_forget_input(lane);
     byte_buffer_deinit(&lane->input);
     byte_buffer_deinit(&lane->replies);
     byte_buffer_deinit(&lane->returns);
@@ -187,6 +196,7 @@ void lane_count_memory(struct gateway_lane *lane)
         lane->flight = (struct flight){0};
     }
     size_t bytes = lane->subscriptions.bytes + resp_parser_memory_bytes(&lane->parser) +
+                   resp_parser_memory_bytes(&lane->order.parser) + byte_buffer_size(&lane->order.numbers) +
                    lane->flight.capacity * sizeof *lane->flight.requests;
     for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++) {
         if (buffers[i]->capacity > IDLE_BUFFER_BYTES) {

@@ -46,6 +46,7 @@ bool returns_maybe_begin(struct gateway_lane *lane)
         return false;
     }
     lane_drop_flight(lane);
+    order_forget_input(lane);
     byte_buffer_deinit(&lane->input);
     if (lane->mode.of_exec != 0) {
         request_write_discard(&lane->input);

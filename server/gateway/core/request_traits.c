@@ -8,6 +8,7 @@
 #include "node_rows.h"
 #include "once.h"
 #include "pop_ticket.h"
+#include "pubsub_rows.h"
 #include "request_sizes.h"
 #include "transaction_rows.h"
 
@@ -76,9 +77,16 @@ static unsigned traits_alone(const struct command_call *call)
         is_not_repeated(call)) { /* CONFIG SET and ACL may write */
         return REQUEST_IS_NOT_REPEATED | REQUEST_WRITES | REQUEST_CHANGES_STATE;
     }
+    if (command_runs_script(command) && (subcommand_flags(call) & COMMAND_ALLOW_BUSY) != 0) {
+        return REQUEST_WRITES; /* SCRIPT KILL uses no data */
+    }
     if ((command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0 &&
         !command_is_local(command, call->arguments, call->count)) {
-        return REQUEST_WRITES | REQUEST_MAY_BE_LOGGED | waits;
+        const bool runs_others = command_runs_script(command) || once_is(command);
+        return REQUEST_WRITES | REQUEST_MAY_BE_LOGGED | waits | (runs_others ? REQUEST_SEES_SUBSCRIBERS : 0);
+    }
+    if (command->opcode == OPCODE_pubsub) {
+        return REQUEST_SEES_SUBSCRIBERS;
     }
     if ((command->flags & COMMAND_PUBLISHES) != 0) {
         return REQUEST_WRITES | REQUEST_MAY_BE_LOGGED | REQUEST_PUBLISHES;
@@ -116,7 +124,7 @@ static unsigned traits_inside(struct request_mode *mode, const struct command_ca
     }
     mode->of_exec |=
         (uint16_t)((own & REQUEST_WRITES) != 0 ? own & ~(unsigned)(REQUEST_BLOCKS | REQUEST_TAKES_JOB)
-                                               : own & REQUEST_CHANGES_STATE);
+                                               : own & (REQUEST_CHANGES_STATE | REQUEST_SEES_SUBSCRIBERS));
     mode->of_exec |= request_needs_its_node(call) ? REQUEST_HAS_LOCALS : 0;
     return REQUEST_PREPARES | REQUEST_IS_QUEUED;
 }

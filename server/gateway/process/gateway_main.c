@@ -25,7 +25,8 @@
 #include <unistd.h>
 
 enum {
-    STOP_MS_MAX = 5000,
+    STOP_MS_MAX = 5000,         /* for the replies of the node */
+    LAST_REPLIES_MS_MAX = 3000, /* after that, for the applications to read them */
     FILES_LOOK_MS = 5000,
     OWN_FILES = 160,
     UNIX_PORT = GATEWAY_PORTS_MAX,
@@ -211,6 +212,11 @@ static void serve(struct gateway_process *process)
     service_manager_tell_ready();
     while (!gateway_has_stopped(process->sockets.gateway) &&
            process->sockets.loop.now_ms < process->stop_ms) {
+        turn(process);
+    }
+    gateway_give_up(process->sockets.gateway);
+    while (!gateway_sockets_are_closed(&process->sockets) &&
+           process->sockets.loop.now_ms < process->stop_ms + LAST_REPLIES_MS_MAX) {
         turn(process);
     }
     (void)pthread_sigmask(SIG_BLOCK, &handled, NULL); /* so late ones cannot change the exit code */

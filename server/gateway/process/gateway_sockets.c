@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { HANDSHAKE_S_MAX = 10, LINGER_S_MAX = 2 };
+enum { HANDSHAKE_S_MAX = 10, LINGER_S = 2, LINGERS_MAX = 5 };
 
 struct gateway_socket {
     struct gateway_sockets *owner;
@@ -29,6 +29,8 @@ struct gateway_socket {
     struct event event, timer;
     short watched; /* EV_READ, EV_WRITE */
     bool is_ready, is_full, is_deaf, has_ended;
+    bool still_sends; /* while it lingers, in the present LINGER_S */
+    uint8_t lingers_count;
     TAILQ_ENTRY(gateway_socket) of_all, of_ready;
 };
 
@@ -260,6 +262,18 @@ static void read_some(struct gateway_socket *socket)
         gateway_node_input(socket->node, bytes, (size_t)size);
     } else if (socket->lane != NULL) {
         gateway_client_input(socket->lane, bytes, (size_t)size);
+    } else {
+        socket->still_sends = true;
+    }
+}
+
+static void on_timeout(struct gateway_socket *socket)
+{
+    if (socket->still_sends && ++socket->lingers_count < LINGERS_MAX) {
+        socket->still_sends = false;
+        (void)event_add(&socket->timer, &(struct timeval){.tv_sec = LINGER_S});
+    } else {
+        fail(socket, "it did not finish the handshake in time");
     }
 }
 
@@ -269,7 +283,7 @@ static void on_event(evutil_socket_t file, short what, void *context)
     (void)file;
     begin_turn(socket->owner);
     if ((what & EV_TIMEOUT) != 0) {
-        fail(socket, "it did not finish the handshake in time");
+        on_timeout(socket);
         return;
     }
     if (socket->stage < SOCKET_IS_OPEN) {
@@ -303,11 +317,17 @@ static void linger(struct gateway_socket *socket)
     gateway_client_close(socket->lane);
     socket->lane = NULL;
     socket->stage = SOCKET_LINGERS;
-    if (socket->has_ended || socket->is_full || transport_end_output(&socket->transport) != TRANSPORT_READY) {
+    const enum transport_state state =
+        socket->has_ended || socket->is_deaf ? TRANSPORT_BROKEN : transport_end_output(&socket->transport);
+    if (state == TRANSPORT_BROKEN) {
         free_socket(socket->owner, socket);
         return;
     }
-    (void)event_add(&socket->timer, &(struct timeval){.tv_sec = LINGER_S_MAX});
+    if (state == TRANSPORT_AWAITS_ROOM) {
+        (void)shutdown(socket->transport.file, SHUT_WR);
+    }
+    transport_strip(&socket->transport);
+    (void)event_add(&socket->timer, &(struct timeval){.tv_sec = LINGER_S});
     watch(socket, EV_READ);
 }
 
@@ -334,8 +354,9 @@ static void flush(struct gateway_socket *socket)
             return;
         }
     }
-    watch(socket, (short)((socket->node != NULL || gateway_client_wants_input(socket->lane) ? EV_READ : 0) |
-                          (socket->is_full ? EV_WRITE : 0)));
+    const bool reads = socket->node != NULL || gateway_client_wants_input(socket->lane) ||
+                       (gateway_client_drops_input(socket->lane) && !socket->has_ended);
+    watch(socket, (short)((reads ? EV_READ : 0) | (socket->is_full ? EV_WRITE : 0)));
 }
 
 void gateway_sockets_end_turn(struct gateway_sockets *sockets)
@@ -398,6 +419,17 @@ void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway
     sockets->names = (struct gateway_names){
         .loop = &sockets->loop, .resolver = sockets->resolver, .on_lookup = on_lookup, .context = sockets};
     sockets->gateway = gateway_create(options, &io, sockets->loop.now_ms);
+}
+
+bool gateway_sockets_are_closed(const struct gateway_sockets *sockets)
+{
+    for (const struct gateway_socket *socket = TAILQ_FIRST(&sockets->all); socket != NULL;
+         socket = TAILQ_NEXT(socket, of_all)) {
+        if (socket->node == NULL) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void gateway_sockets_stop(struct gateway_sockets *sockets)

@@ -27,6 +27,8 @@ struct gateway_sockets {
 /* Makes the core, too. The other fields are set. */
 void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway_options *options);
 void gateway_sockets_stop(struct gateway_sockets *sockets);
+/* Those of the applications. */
+bool gateway_sockets_are_closed(const struct gateway_sockets *sockets);
 /* Takes over the connection of an application. */
 void gateway_sockets_accept(struct gateway_sockets *sockets, int file, bool is_encrypted);
 /* After the events of a turn. */

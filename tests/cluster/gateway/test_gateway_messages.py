@@ -1,5 +1,6 @@
 """A subscriber behind a gateway gets each acknowledged message once, or is disconnected. `make report` has many more faults."""
 
+import select
 import time
 
 import pytest
@@ -93,3 +94,40 @@ def test_other_messages_stay_out_of_the_log(steady):
         subscriber.command("PSUBSCRIBE", "behind:*")
         wait_until(lambda: stays_out("direct"), 30, "the nodes to stop expecting gateways", 0.5)
         assert not stays_out("behind:the gateway")
+
+
+@pytest.mark.parametrize("leads", [True, False])
+def test_a_message_does_not_pass_subscriptions_that_nobody_has_waited_for(steady, leads):
+    node = steady.wait_for_leader() if leads else steady.followers()[0]
+    with Gateway(steady, nodes=node.address) as gateway, gateway.connect() as subscriber, gateway.connect() as publisher:
+        assert subscriber.command("PING") == publisher.command("PING")
+        for number in range(50):
+            for name in "abc":
+                subscriber.send("SUBSCRIBE", "%s%d" % (name, number))
+            assert publisher.command("PUBLISH", "c%d" % number, "hello") == 1
+            assert [subscriber.read_reply()[0] for _ in range(4)] == [b"subscribe"] * 3 + [b"message"]
+
+
+def test_subscriptions_reach_the_node_while_an_earlier_one_is_not_confirmed():
+    with Cluster(3, STEADY) as cluster, Gateway(cluster, nodes=cluster.wait_for_leader().address) as gateway, gateway.connect() as subscriber:
+        leader = cluster.wait_for_leader()
+        subscriber.command("SUBSCRIBE", "old")
+        with frozen(cluster.followers()[0]):
+            for name in b"first", b"second":
+                subscriber.send("SUBSCRIBE", name)
+                assert gateway.command("SET", "k", name) == "OK" and leader.command("PUBSUB", "NUMSUB", name) == [name, 1]
+            assert not select.select([subscriber.socket], [], [], 0)[0]
+        assert [subscriber.read_reply()[2] for _ in range(2)] == [2, 3]
+
+
+def test_a_message_that_goes_into_the_log_in_pieces_is_answered():
+    message = b"m" * (9 << 20)
+    with Cluster(3, STEADY, plain=True) as cluster, Gateway(cluster) as gateway, gateway.connect() as subscriber:
+        subscriber.command("SUBSCRIBE", "news")
+        follower = cluster.followers()[0]
+        for address in gateway.address, follower.address, "127.0.0.1:%d" % follower.plain_port:
+            with Connection(address) as publisher:
+                assert publisher.command("PUBLISH", "news", message) == 1 and len(subscriber.read_reply()[2]) == len(message)
+        with follower.connect() as publisher:
+            assert publisher.pipeline([("MULTI",), ("PUBLISH", "news", message), ("EXEC",)])[2] == [1]
+        assert len(subscriber.read_reply()[2]) == len(message)

@@ -277,12 +277,33 @@ static bool take_data(struct node_lane *lane, struct argument data)
     return true;
 }
 
+/* The request that was the last may be answered already. Then it still ends with the state. */
+static bool append_request(struct node_lane *lane, struct argument request)
+{
+    struct frame_flight *flight = &lane->flight;
+    if ((flight->flags & (FLIGHT_ASKS_STATE | FLIGHT_RESTORES | FLIGHT_ONLY_PUBLISHES)) !=
+            FLIGHT_ASKS_STATE ||
+        lane->missing_bytes > 0 || flight->count >= GATEWAY_FLIGHT_REQUESTS_MAX ||
+        flight->bytes + request.size > GATEWAY_SMALL_FLIGHT_BYTES) {
+        return false;
+    }
+    lanes_maybe_send_state(lane);
+    lane->missing_bytes = (uint32_t)request.size;
+    flight->bytes += lane->missing_bytes;
+    flight->count++;
+    lane->client->lane.state_end = lane->client->lane.first_slot + flight->count;
+    return take_data(lane, request);
+}
+
 bool lanes_take_frame(struct gateway_link *link, struct frame frame)
 {
     struct node_lane *lane = frame.lane < link->lanes_capacity ? link->lanes[frame.lane] : NULL;
     uint32_t credit;
     if (frame.kind == FRAME_OPEN || frame.kind == FRAME_OPEN_FROM) {
         return lane == NULL && open_lane(link, frame);
+    }
+    if (frame.kind == FRAME_APPEND) {
+        return lane == NULL || lane->client->closing || append_request(lane, frame.body);
     }
     if (lane == NULL) {
         return frame.kind >= FRAME_DATA && frame.kind <= FRAME_HANG_UP; /* it has crossed our FRAME_CLOSE */

@@ -1,0 +1,365 @@
+/* test_gateway.c: the core of a gateway in virtual time. The test plays its node. */
+#include "gateway.h"
+
+#include "request_sizes.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { FIRST, SECOND, THIRD, CLIENTS, MINUTE_MS = 60000, TURN_MS = 100 };
+
+struct scene {
+    struct gateway *gateway;
+    struct gateway_node *node;
+    struct gateway_lane *clients[CLIENTS];
+    uint64_t now_ms, flights[CLIENTS];
+    struct byte_buffer sent; /* the requests that the node has got */
+};
+
+static void *on_connect(void *context, struct gateway_node *node, const struct gateway_address *address)
+{
+    (void)address;
+    return ((struct scene *)context)->node = node;
+}
+
+static void ignore(void *context, void *connection)
+{
+    (void)context, (void)connection;
+}
+
+static void on_log(void *context, bool is_warning, const char *event, const struct gateway_address *node,
+                   const char *reason)
+{
+    (void)context, (void)is_warning, (void)event, (void)node, (void)reason;
+}
+
+static void turn(const struct scene *scene)
+{
+    gateway_end_turn(scene->gateway);
+    gateway_check(scene->gateway);
+}
+
+static void pass_time(struct scene *scene, uint64_t ms)
+{
+    for (uint64_t passed = 0; passed < ms; passed += TURN_MS) {
+        scene->now_ms += TURN_MS;
+        gateway_set_time(scene->gateway, scene->now_ms);
+        turn(scene);
+    }
+}
+
+/* ---- the node ---- */
+
+static void send_frame(const struct scene *scene, enum frame_kind kind, uint16_t client, const void *body,
+                       size_t size)
+{
+    struct byte_buffer frame = {0};
+    frame_write(&frame, kind, client, body, size);
+    gateway_node_input(scene->node, byte_buffer_front(&frame), byte_buffer_size(&frame));
+    byte_buffer_deinit(&frame);
+    turn(scene);
+}
+
+/* A '.' ends each reply. */
+static void answer(const struct scene *scene, uint16_t client, const char *replies)
+{
+    send_frame(scene, FRAME_DATA, client, replies, strlen(replies));
+}
+
+static void begin_attaching(struct scene *scene)
+{
+    static const char *const LINES[] = {"+cluster leader\r\n", "+OK\r\n"};
+    pass_time(scene, TURN_MS);
+    for (size_t i = 0; i < sizeof LINES / sizeof *LINES; i++) {
+        gateway_node_input(scene->node, (const uint8_t *)LINES[i], strlen(LINES[i]));
+        turn(scene);
+    }
+    byte_buffer_deinit(gateway_node_output(scene->node));
+}
+
+static void send_kept(const struct scene *scene, uint16_t client, const char *reply)
+{
+    struct byte_buffer body = {0};
+    byte_buffer_append(&body, &scene->flights[client], sizeof(uint64_t));
+    byte_buffer_append(&body, &(struct kept_reply){0, (uint32_t)strlen(reply)}, sizeof(struct kept_reply));
+    byte_buffer_append(&body, reply, strlen(reply));
+    send_frame(scene, FRAME_KEPT, client, byte_buffer_front(&body), byte_buffer_size(&body));
+    byte_buffer_deinit(&body);
+}
+
+static void end_attaching(const struct scene *scene, uint32_t level)
+{
+    send_frame(scene, FRAME_ATTACHED, 0, (const uint32_t[]){1, level}, 2 * sizeof(uint32_t));
+}
+
+static void fail_over(struct scene *scene, uint32_t level)
+{
+    gateway_node_broken(scene->node, "");
+    begin_attaching(scene);
+    end_attaching(scene, level);
+}
+
+/* Since the last call. */
+static const char *sent(struct scene *scene)
+{
+    struct byte_buffer *output = gateway_node_output(scene->node);
+    struct resp_parser parser;
+    struct frame frame;
+    resp_parser_init(&parser, &REQUEST_LIMITS);
+    byte_buffer_deinit(&scene->sent);
+    for (size_t size = 0; byte_buffer_size(output) > 0; byte_buffer_consume(output, size)) {
+        assert_int_equal(
+            resp_parser_feed(&parser, byte_buffer_front(output), byte_buffer_size(output), &size),
+            RESP_PARSER_REQUEST);
+        for (struct argument rest = parser.arguments[0]; frame_take(&rest, &frame);) {
+            if (frame.kind == FRAME_FLIGHT) {
+                memcpy(&scene->flights[frame.lane], frame.body.bytes, sizeof(uint64_t));
+            } else if (frame.kind == FRAME_DATA || frame.kind == FRAME_APPEND) {
+                byte_buffer_append(&scene->sent, frame.body.bytes, frame.body.size);
+            }
+        }
+    }
+    resp_parser_deinit(&parser);
+    byte_buffer_append(&scene->sent, "", 1);
+    return (const char *)byte_buffer_front(&scene->sent);
+}
+
+/* ---- the applications ---- */
+
+static void ask(const struct scene *scene, uint16_t client, const char *requests)
+{
+    gateway_client_input(scene->clients[client], (const uint8_t *)requests, strlen(requests));
+    turn(scene);
+}
+
+/* Its next replies are lines that begin with these words, and it has no others. */
+static void expect(const struct scene *scene, uint16_t client, const char *words)
+{
+    for (size_t size; (size = strcspn(words, " ")) > 0; words += size + (words[size] == ' ')) {
+        const struct argument output = gateway_client_output(scene->clients[client]);
+        assert_true(output.size > size);
+        assert_memory_equal(output.bytes, words, size);
+        const uint8_t *end = memchr(output.bytes, '\n', output.size);
+        gateway_client_sent(scene->clients[client], (size_t)(end - output.bytes) + 1);
+    }
+    assert_int_equal(gateway_client_output(scene->clients[client]).size, 0);
+}
+
+static int set_up(void **state)
+{
+    struct scene *scene = *state = calloc(1, sizeof *scene);
+    const struct gateway_options options = {.name = "test",
+                                            .user = "",
+                                            .password = "",
+                                            .nodes_count = 1,
+                                            .node_timeout_ms = 500,
+                                            .outage_timeout_ms = 2500,
+                                            .close_after_ms = MINUTE_MS,
+                                            .memory_bytes_max = 1 << 30,
+                                            .clients_max = CLIENTS,
+                                            .keeps_subscribers = true};
+    scene->gateway =
+        gateway_create(&options, &(struct gateway_io){scene, on_connect, ignore, ignore, ignore, on_log}, 0);
+    begin_attaching(scene);
+    end_attaching(scene, GATEWAY_LEVEL);
+    for (int i = 0; i < CLIENTS; i++) {
+        scene->clients[i] = gateway_client_open(scene->gateway, &(struct gateway_peer){0}, scene);
+    }
+    turn(scene);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    struct scene *scene = *state;
+    for (int i = 0; i < CLIENTS; i++) {
+        gateway_client_close(scene->clients[i]);
+    }
+    gateway_destroy(scene->gateway);
+    byte_buffer_deinit(&scene->sent);
+    free(scene);
+    return 0;
+}
+
+/* ---- outages ---- */
+
+static void a_write_runs_although_an_equal_one_was_abandoned(void **state)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "INCR n\n");
+    assert_string_equal(sent(scene), "INCR n\n");
+    gateway_node_broken(scene->node, "");
+    ask(scene, FIRST, "INCR dropped\n");
+    begin_attaching(scene);
+    gateway_client_end_of_input(scene->clients[FIRST]);
+    ask(scene, SECOND, "INCR n\n");
+    send_kept(scene, FIRST, ":1\r\n");
+    end_attaching(scene, GATEWAY_LEVEL);
+    assert_string_equal(sent(scene), "INCR n\n");
+    expect(scene, SECOND, "");
+}
+
+static void writes_in_flight_get_unknown_before_their_connection_closes(void **state)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "GET n\nMULTI\nINCR n\nEXEC\nGET n\n");
+    ask(scene, SECOND, "GET n\n");
+    gateway_node_broken(scene->node, "");
+    ask(scene, FIRST, "INCR unsent\n");
+    ask(scene, THIRD, "INCR unsent\n");
+    pass_time(scene, MINUTE_MS - TURN_MS);
+    expect(scene, FIRST, "");
+    pass_time(scene, 1000);
+    expect(scene, FIRST, "-UNKNOWN +OK +QUEUED -UNKNOWN -CLUSTERDOWN -CLUSTERDOWN");
+    for (int i = 0; i < CLIENTS; i++) {
+        assert_true(gateway_client_is_over(scene->clients[i]));
+    }
+    assert_int_equal(gateway_numbers(scene->gateway)->unknown_total, 1);
+}
+
+static void no_second_reply_follows_unknown(void **state)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "INCR n\nINCR m\n");
+    (void)sent(scene);
+    gateway_node_broken(scene->node, "");
+    pass_time(scene, MINUTE_MS);
+    begin_attaching(scene);
+    send_kept(scene, FIRST, ":1\r\n");
+    end_attaching(scene, GATEWAY_LEVEL);
+    expect(scene, FIRST, "-UNKNOWN -UNKNOWN");
+    assert_string_equal(sent(scene), "");
+}
+
+static void a_gateway_that_has_to_stop_answers_unknown(void **state)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "PUBLISH c m\n");
+    fail_over(scene, GATEWAY_LEVEL);
+    ask(scene, SECOND, "EVAL slow 0\n");
+    gateway_begin_stop(scene->gateway);
+    gateway_give_up(scene->gateway);
+    turn(scene);
+    expect(scene, FIRST, "-UNKNOWN");
+    expect(scene, SECOND, "-UNKNOWN");
+}
+
+/* ---- subscriptions ---- */
+
+static void what_may_publish_waits_for_earlier_subscriptions_only(void **state)
+{
+    static const char *const CASES[][2] = {
+        {"PUBLISH b m\n", "."},     {"SPUBLISH b m\n", "."},      {"EVAL x 0\n", "."},
+        {"PUBSUB NUMSUB b\n", "."}, {"ONCE t 1 EVAL x 0\n", "."}, {"MULTI\nPUBLISH b m\nEXEC\n", "..."}};
+    struct scene *scene = *state;
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        ask(scene, FIRST, "SUBSCRIBE a\nSUBSC");
+        ask(scene, FIRST, "RIBE b\n");
+        ask(scene, SECOND, CASES[i][0]);
+        ask(scene, FIRST, "SUBSCRIBE later\n");
+        answer(scene, FIRST, ".");
+        assert_string_equal(sent(scene), "SUBSCRIBE a\nSUBSCRIBE b\nSUBSCRIBE later\n");
+        answer(scene, FIRST, ".");
+        assert_string_equal(sent(scene), CASES[i][0]);
+        answer(scene, FIRST, ".");
+        answer(scene, SECOND, CASES[i][1]);
+    }
+}
+
+static void other_requests_wait_only_until_it_is_sent(void **state)
+{
+    struct scene *scene = *state;
+    fail_over(scene, GATEWAY_LEVEL_OF_ORIGINS);
+    ask(scene, FIRST, "SUBSCRIBE a\n");
+    ask(scene, FIRST, "SUBSCRIBE b\nSUBSCRIBE c\n");
+    ask(scene, SECOND, "LPUSH jobs j\n");
+    ask(scene, THIRD, "SCRIPT KILL\n");
+    assert_string_equal(sent(scene), "SUBSCRIBE a\nSCRIPT KILL\n");
+    answer(scene, FIRST, ".");
+    assert_string_equal(sent(scene), "SUBSCRIBE b\nSUBSCRIBE c\nLPUSH jobs j\n");
+}
+
+static void a_write_waits_for_a_subscription_to_events_and_is_not_passed(void **state)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "PSUBSCRIBE __key*\n");
+    ask(scene, THIRD, "SET k v\n");
+    ask(scene, SECOND, "GET k\n");
+    assert_string_equal(sent(scene), "PSUBSCRIBE __key*\n");
+    answer(scene, FIRST, ".");
+    assert_string_equal(sent(scene), "SET k v\nGET k\n");
+}
+
+static void the_order_holds_through_a_failover(void **state)
+{
+    struct scene *scene = *state;
+    ask(scene, SECOND, "SUBSCRIBE a\nSUBSCRIBE b\n");
+    answer(scene, SECOND, ".");
+    ask(scene, FIRST, "PUBLISH b m\n");
+    fail_over(scene, GATEWAY_LEVEL);
+    assert_string_equal(sent(scene), "*2\r\n$9\r\nsubscribe\r\n$1\r\na\r\n");
+    answer(scene, SECOND, ".");
+    assert_string_equal(sent(scene), "SUBSCRIBE b\n");
+    answer(scene, SECOND, ".");
+    assert_string_equal(sent(scene), "PUBLISH b m\n");
+}
+
+static void two_clients_do_not_wait_for_each_other(void **state)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "TIME\nPUBLISH b m\nSUBSCRIBE a\n");
+    ask(scene, SECOND, "TIME\nPUBLISH a m\nSUBSCRIBE b\n");
+    answer(scene, SECOND, ".");
+    answer(scene, FIRST, ".");
+    assert_string_equal(sent(scene), "TIME\nTIME\nPUBLISH b m\nSUBSCRIBE a\n");
+    answer(scene, FIRST, "..");
+    assert_string_equal(sent(scene), "PUBLISH a m\nSUBSCRIBE b\n");
+}
+
+static void a_subscriber_that_does_not_read_holds_up_nobody(void **state)
+{
+    static const char MESSAGE[] = ">3\r\n+message\r\n+a\r\n+text\r\n";
+    struct scene *scene = *state;
+    for (size_t bytes = 0; bytes < (size_t)2 * GATEWAY_WINDOW_BYTES; bytes += strlen(MESSAGE)) {
+        answer(scene, FIRST, MESSAGE);
+    }
+    ask(scene, FIRST, "SUBSCRIBE b\n");
+    ask(scene, FIRST, "SUBSCRIBE c\n");
+    ask(scene, SECOND, "PUBLISH c m\n");
+    assert_string_equal(sent(scene), "SUBSCRIBE b\nSUBSCRIBE c\nPUBLISH c m\n");
+}
+
+static void nor_does_one_that_is_blocked_or_not_logged_in(void **state)
+{
+    struct scene *scene = *state;
+    send_frame(scene, FRAME_NEEDS_LOGIN, SECOND, NULL, 0);
+    ask(scene, FIRST, "BLPOP jobs 0\nSUBSCRIBE a\n");
+    ask(scene, SECOND, "AUTH wrong\nSUBSCRIBE a\n");
+    ask(scene, THIRD, "PUBLISH a m\n");
+    assert_string_equal(sent(scene), "BLPOP jobs 0\nAUTH wrong\nPUBLISH a m\n");
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(a_write_runs_although_an_equal_one_was_abandoned),
+        CASE(writes_in_flight_get_unknown_before_their_connection_closes),
+        CASE(no_second_reply_follows_unknown),
+        CASE(a_gateway_that_has_to_stop_answers_unknown),
+        CASE(what_may_publish_waits_for_earlier_subscriptions_only),
+        CASE(other_requests_wait_only_until_it_is_sent),
+        CASE(a_write_waits_for_a_subscription_to_events_and_is_not_passed),
+        CASE(the_order_holds_through_a_failover),
+        CASE(two_clients_do_not_wait_for_each_other),
+        CASE(a_subscriber_that_does_not_read_holds_up_nobody),
+        CASE(nor_does_one_that_is_blocked_or_not_logged_in),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
