@@ -508,6 +508,8 @@ raft_node_id raft_transferee(const struct raft *raft);
  * message. */
 void raft_await_commit(struct raft *raft, uint64_t index);
 uint64_t raft_leader_contact_ms(const struct raft *raft);
+/* Leader: the latest moment at which a majority, this node included if it votes, was in contact. */
+uint64_t raft_quorum_contact_ms(const struct raft *raft);
 uint64_t raft_first_index(const struct raft *raft);
 enum raft_role raft_get_role(const struct raft *raft);
 uint64_t raft_get_term(const struct raft *raft);

@@ -252,8 +252,7 @@ void raft_replication_send(struct raft *raft)
 
 /* ---- time ------------------------------------------------------------------------------------ */
 
-/* The latest moment at which a majority, this node included if it votes, was in contact. */
-static uint64_t quorum_contact_ms(const struct raft *raft)
+uint64_t raft_quorum_contact_ms(const struct raft *raft)
 {
     uint64_t contacts[RAFT_SLOTS_MAX] = {[RAFT_SLOT_SELF] = raft->now_ms};
     for (uint32_t i = 1; i < raft->slots_count; i++) {
@@ -278,7 +277,7 @@ void raft_replication_tick(struct raft *raft)
 {
     raft_assert(raft->role == RAFT_LEADER);
     if (raft->now_ms >= raft->quorum_deadline_ms) {
-        raft->quorum_deadline_ms = quorum_contact_ms(raft) + raft->config.election_timeout_ms;
+        raft->quorum_deadline_ms = raft_quorum_contact_ms(raft) + raft->config.election_timeout_ms;
         if (raft->now_ms >= raft->quorum_deadline_ms) { /* check-quorum: thesis 6.2 (pitfall 4) */
             raft_become_follower(raft, raft->hard_state.term);
             raft_election_hurry(raft); /* who still hears this node learns that it leads no more */

@@ -160,13 +160,14 @@ static struct forwarded take_out(struct forwarding *forwarding, uint64_t number)
     return forwarded;
 }
 
-/* A change of users gives other commands back, but not scripts. One that nobody waits for would be sent again
- * and again, and hold up all others. If the leader has it already, the log still brings what it did. */
-static void keep_only_place(struct replica *replica, struct forwarded *script)
+/* A command that nobody waits for is not sent again. Its client may have gone on at another node, and a script
+ * would hold up all others after a change of users. If the leader has it already, the log still brings it. */
+static void keep_only_place(struct replica *replica, struct forwarded *forwarded)
 {
-    replica->forwarding->bytes -= command_codec_whole_size(script->encoded) - sizeof PLACE;
-    free(script->encoded);
-    script->encoded = memcpy(allocate(sizeof PLACE), PLACE, sizeof PLACE);
+    replica->forwarding->bytes -= command_codec_whole_size(forwarded->encoded);
+    replica->forwarding->bytes += sizeof PLACE;
+    free(forwarded->encoded);
+    forwarded->encoded = memcpy(allocate(sizeof PLACE), PLACE, sizeof PLACE);
     replica_wake(replica);
 }
 
@@ -187,7 +188,8 @@ static void expire(struct replica *replica)
         if (due_ms <= replica->now_ms) {
             forwarded->requester.client = NULL;
             replica->requesters->leave_unknown(replica, requester, forwarded->is_read, forwarded->encoded);
-            if (forwarded->is_script) {
+            /* The commands of a gateway must leave no gap. The log refuses them once it has moved on. */
+            if (forwarded->is_script || command_codec_mark(forwarded->encoded).gateway == 0) {
                 keep_only_place(replica, forwarded);
             }
         } else {

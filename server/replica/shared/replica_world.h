@@ -90,6 +90,8 @@ struct replica_io {
     void (*client_ready)(void *context, struct replica_client *client, void *connection);
     /* Its client has closed this socket, although that has not been read yet. May be NULL. */
     bool (*has_hung_up)(int file_descriptor);
+    /* Clients have connected that replica_client_open() is still to be called for. May be NULL. */
+    bool (*has_unaccepted)(void *context);
     /* Stop the process with this code after this turn. */
     void (*stop)(void *context, enum replica_exit code, const char *reason);
     /* Logs one event. `event` is a word; `fields` is "key=value key=value", or "". */

@@ -42,6 +42,17 @@ static void io_submit(void *context, struct disk_job *job)
     disk_workers_submit(((struct runtime *)context)->workers, job);
 }
 
+static bool io_has_unaccepted(void *context)
+{
+    const struct runtime *runtime = context;
+    bool has = runtime->connections.opening.count > 0;
+
+    for (uint32_t i = 0; i <= CONFIG_LISTENERS_MAX && !has; i++) {
+        has = listener_has_unaccepted(&runtime->listeners[i]);
+    }
+    return has;
+}
+
 static void io_client_ready(void *context, struct replica_client *client, void *connection)
 {
     (void)context;
@@ -281,5 +292,6 @@ struct replica_io runtime_io(struct runtime *runtime)
         .map_replaced = io_map_replaced,
         .fence = io_fence,
         .has_hung_up = socket_has_hung_up,
+        .has_unaccepted = io_has_unaccepted,
     };
 }

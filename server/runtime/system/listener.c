@@ -5,6 +5,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -97,6 +98,12 @@ bool listener_open_door(struct listener *listener)
         abort();
     }
     return true;
+}
+
+bool listener_has_unaccepted(const struct listener *listener)
+{
+    return listener->file >= 0 && !listener->is_closed &&
+           poll(&(struct pollfd){.fd = listener->file, .events = POLLIN}, 1, 0) > 0;
 }
 
 void listener_stop(struct listener *listener)

@@ -29,6 +29,7 @@ void listener_start(struct listener *listener, struct loop *loop, int file, uint
  * again. */
 bool listener_close_door(struct listener *listener);
 bool listener_open_door(struct listener *listener);
+bool listener_has_unaccepted(const struct listener *listener);
 void listener_stop(struct listener *listener); /* {.file = -1} and twice are allowed */
 
 #endif

@@ -1,6 +1,7 @@
 """Clients that send requests and go without reading. Every whole request that has arrived is carried out; only a blocking command ends
-that, and takes nothing."""
+that, and takes nothing. But a node that was out of touch with the cluster drops their writes."""
 
+import contextlib
 import fcntl
 import os
 import socket
@@ -10,7 +11,7 @@ import uuid
 
 import pytest
 
-from kvd_cluster import STEADY, Cluster, wait_until
+from kvd_cluster import STEADY, Cluster, standalone, wait_until
 from resp import Connection, encode_command
 from silent_leader import frozen
 
@@ -113,3 +114,24 @@ def test_a_connection_that_is_reset_before_it_is_accepted_comes_from_this_machin
         connection.send("SET", "early", 1)
         connection.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     wait_until(lambda: leader.command("GET", "early"), 10, "the write")
+
+
+def test_a_leader_that_wakes_undoes_no_later_write():
+    with Cluster(plain=True, settings={"io-threads": 2, "command-timeout": "10s"}) as cluster, contextlib.ExitStack() as stack:
+        old, other = cluster.wait_for_leader(), cluster.followers()[0]
+        patient, half_closed, closed, elsewhere = clients = [stack.enter_context(standalone(node)) for node in (old, old, old, other)]
+        assert [client.command("SET", "order", "new") for client in clients] == ["OK"] * 4
+        with frozen(old):
+            patient.send("INCR", "count")
+            for client in half_closed, closed:
+                client.send("SET", "order", "pending")
+            socket.socket.shutdown(half_closed.socket, socket.SHUT_WR)  # below TLS, if there is any
+            closed.close()
+            for _ in range(300):  # more than the node accepts in one turn
+                with socket.create_connection((old.host, old.plain_port), 10) as unaccepted:
+                    unaccepted.sendall(encode_command("SET", "order", "pending"))
+            assert elsewhere.command("SET", "order", "paid") == "OK"
+        assert patient.read_reply() == 1
+        assert half_closed.read_reply().code in ("CLUSTERDOWN", "UNKNOWN")
+        wait_until(lambda: b"cmd=set" not in old.command("CLIENT", "LIST"), 10, "the end of the closed connections")
+        assert patient.pipeline([("INCR", "count"), ("GET", "order")]) == [2, b"paid"]

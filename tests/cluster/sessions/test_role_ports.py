@@ -113,12 +113,15 @@ def handed_over(node):
 def test_the_story_holds_through_a_failover(cluster, fault):
     old = wait_for_story(cluster.nodes)
     others = [node for node in cluster.nodes if node is not old]
-    with Connection(others[0].sentinel_address) as events, Connection(others[0].role_address) as client:
+    with Connection(others[0].sentinel_address) as events, standalone(others[0]) as plain, contextlib.ExitStack() as stack:
+        clients = {node: stack.enter_context(Connection(node.role_address)) for node in cluster.nodes}
+        assert [client.command("PING") for client in clients.values()] == ["PONG"] * 3
         events.command("SUBSCRIBE", "+switch-master")
         with fault(old):
             new = wait_for_story(cluster.nodes if fault is handed_over else others)
             assert switch_of(events) == (old.role_address, new.role_address)
-        assert client.command("SET", "k", "v") == "OK"
+        assert [clients.pop(node).read_until_closed() for node in (old, new)] == [b""] * 2
+        assert [client.command("SET", "k", "v") for client in (plain, *clients.values())] == ["OK"] * 2
     cluster.wait_until_all_follow()
     wait_for_story(cluster.nodes)
 
@@ -142,7 +145,7 @@ def test_a_single_node_lists_no_copy():
 
 def test_a_pattern_behind_a_gateway_or_at_a_role_port_gets_no_events(cluster):
     leader = wait_for_story(cluster.nodes)
-    with Gateway(cluster) as gateway, gateway.connect() as behind, Connection(leader.role_address) as direct:
+    with Gateway(cluster) as gateway, gateway.connect() as behind, Connection(cluster.followers()[1].role_address) as direct:
         for listener in (behind, direct):
             listener.pipeline([("CLIENT", "SETINFO", "lib-name", "Lettuce"), ("PSUBSCRIBE", "*")])
         with handed_over(leader):

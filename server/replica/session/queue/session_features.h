@@ -17,6 +17,7 @@
 
 #define SESSION_FEATURES(ROW)                                                                                \
     ROW(links)                                                                                               \
+    ROW(late_writes)                                                                                         \
     ROW(access)                                                                                              \
     ROW(held_logins)                                                                                         \
     ROW(old_rights)                                                                                          \
@@ -39,6 +40,7 @@
     ROW(write_preflight)                                                                                     \
     ROW(sentinel) /* before plain clients are sent away */                                                   \
     ROW(plain_clients)                                                                                       \
+    ROW(role_ports)                                                                                          \
     ROW(idle_clients)                                                                                        \
     ROW(remote_scripts)                                                                                      \
     ROW(scripting)                                                                                           \

@@ -31,6 +31,7 @@
 #include "dry_runs.h"
 #include "gateway_frames.h"
 #include "held_logins.h"
+#include "late_writes.h"
 #include "local_command.h"
 #include "log_export.h"
 #include "membership_change.h"
@@ -46,6 +47,7 @@
 #include "replica_state.h"
 #include "request_memory.h"
 #include "riding_reads.h"
+#include "role_ports.h"
 #include "running_ahead.h"
 #include "script_guess.h"
 #include "scripting.h"
@@ -253,9 +255,16 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
     if (client_is_fenced(replica, client) || client_output_is_full(replica, client, false)) {
         return WAIT_ORDER;
     }
+    struct slot *slot = client_slot(client, request->number);
     if ((request->call.command->flags & COMMAND_MAY_CHANGE_NOTHING) != 0 &&
         dry_runs_are_worth_it(client, request->number, &request->call)) {
-        return client_output_is_full(replica, client, true) ? WAIT_ORDER : await_read_index(replica, request);
+        if (writes_in_flight_hold_dry_run(client, slot)) {
+            return WAIT_LEADER; /* so its time runs */
+        }
+        if (!slot->needs_entry) {
+            return client_output_is_full(replica, client, true) ? WAIT_ORDER
+                                                                : await_read_index(replica, request);
+        }
     }
     if (client->reading_count > 0 && request->number != client->first_slot) {
         riding_reads_take_back(replica, request);
@@ -263,6 +272,9 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
     }
     if (!replica_leads(replica) && !may_travel(request)) {
         return redirect(replica, request);
+    }
+    if (writes_in_flight_hold_write(client, request->number)) {
+        return WAIT_LEADER;
     }
     enum begin_result result;
     return write_preflight_holds(replica, request, &result) ? result : dispatch_write(replica, request);
@@ -317,6 +329,7 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
     } else if (transaction_watches(request->call.command)) {
         read_rounds_add_watch(replica, client, request->number);
     } else {
+        writes_in_flight_note_reading(replica, slot);
         read_rounds_add(replica, client, request->number);
     }
     return BEGUN;
@@ -340,7 +353,7 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
     if (!leads && !client->info.readonly && !client->info.is_plain && names_keys(&request->call)) {
         return redirect(replica, request);
     }
-    if (slot->awaited_serial != 0 && writes_in_flight_hold(client, slot)) {
+    if (slot->awaited_serial != 0 && writes_in_flight_hold_read(client, slot)) {
         return WAIT_LEADER; /* so its time runs */
     }
     if (!leads && (standby_reads_may_be_stale(client, request->call.command) ||
@@ -407,6 +420,9 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
     if (request->number != request->client->first_slot &&
         !scripting_may_follow(replica, request->client, request->number)) {
         return WAIT_ORDER;
+    }
+    if (writes_in_flight_hold_script(request->client, request->number)) {
+        return WAIT_LEADER;
     }
     if (replica->caches->holds_writes && request->client->kind != CLIENT_REMOTE &&
         (request->call.command->flags & COMMAND_ONLY_READS) == 0 && !command_shares(request->call.command)) {
@@ -491,8 +507,27 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
                                                : begin_read(replica, request);
 }
 
+/* The clients of a gateway end with its connection. */
+static enum begin_result drop(struct replica *replica, const struct request *request)
+{
+    struct replica_client *client = request->client;
+    if (request->number != client->first_slot || client_is_lane(client)) {
+        return WAIT_ORDER;
+    }
+    if (late_writes_are_dropped(client)) {
+        client_answer_error(replica, client, request->number, REPLICA_CLUSTERDOWN_ERROR);
+    } else {
+        role_ports_drop_request(client);
+    }
+    return BEGUN;
+}
+
 enum begin_result dispatch_begin(struct replica *replica, const struct request *request)
 {
+    if (late_writes_forbid(request->client, request->call.command) ||
+        role_ports_is_outdated(request->client)) {
+        return drop(replica, request);
+    }
     if (request->client->chain.begin != 0 && tried_pops_hold(request->client, request->number)) {
         return WAIT_ORDER;
     }

@@ -17,6 +17,7 @@
 #include "read_rounds.h"
 #include "replica_state.h"
 #include "scripting.h"
+#include "writes_in_flight.h"
 
 #include <stdlib.h>
 
@@ -95,6 +96,11 @@ static bool run(struct replica *replica, struct reader *reader)
     }
     if (client_output_is_full(replica, client, true)) {
         client_requeue_slot(replica, client, number, NULL); /* until the client has taken its replies */
+        return true;
+    }
+    if ((slot->command->flags & COMMAND_WRITE) != 0 && writes_in_flight_are_ahead(replica, slot)) {
+        client_slot(client, number)->needs_entry = true; /* the dry run before it has met a change */
+        client_requeue_slot(replica, client, number, NULL);
         return true;
     }
     const uint64_t work_before = map_work_bytes(replica->map);

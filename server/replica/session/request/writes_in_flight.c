@@ -12,7 +12,6 @@
 enum {
     BUCKETS = 2048,
     BUCKET_KEYS = 8,
-    QUEUED_KEYS = 2048,
     SERIALS = 32768,   /* an older write counts as answered */
     WAIT_MS_MAX = 500, /* reads go on beside a long script, or a disk that hangs */
 };
@@ -21,27 +20,55 @@ struct written_key {
     uint32_t hash, serial;
 };
 
-struct queued_key {
-    uint64_t hash;
-    uint32_t serial;
+/* How a write gets its answer, as far as that is known. */
+enum way {
+    WAY_NONE, /* it has one */
+    WAY_LOG,
+    WAY_DRY_RUN,
+    WAY_HELD,
+    WAY_SCRIPT,
+    WAY_READING_SCRIPT, /* it waits for a read index: see script_guess.h */
 };
 
 struct writes_in_flight {
     uint32_t last_serial; /* writes are numbered from 1, and the numbers wrap */
     uint32_t count;
-    uint32_t clear_serial;  /* of the last write that is about all keys */
-    uint64_t due_ms;        /* when the reads that wait are looked at again; 0: none waits */
+    uint32_t clear_serial;     /* of the last write that is about all keys */
+    uint32_t aside_serial;     /* of the last one that does not go straight into the log */
+    uint32_t urgent_serial;    /* of the last one that was held on its way into the log */
+    uint32_t forgotten_serial; /* of the last one that has lost a key's place in the table */
+    uint64_t due_ms;           /* when the requests that wait are looked at again; 0: none waits */
     uint32_t open[SERIALS]; /* the serial number of a write in flight, at its place; else another one, or 0 */
+    uint8_t ways[SERIALS];
     struct written_key keys[BUCKETS][BUCKET_KEYS];
-    /* A bucket costs a cache miss, so keys wait here until a read looks. Many writes are answered by then. */
-    struct queued_key queue[QUEUED_KEYS];
-    uint32_t queue_begin, queue_end;
 };
 
 static bool is_open(const struct writes_in_flight *all, uint32_t serial)
 {
     return serial != 0 && all->open[serial % SERIALS] == serial;
 }
+
+static enum way way_of(const struct writes_in_flight *all, uint32_t serial)
+{
+    return is_open(all, serial) ? (enum way)all->ways[serial % SERIALS] : WAY_NONE;
+}
+
+/* It may yet go into the log, behind writes that came later. */
+static bool is_aside(enum way way)
+{
+    return way != WAY_NONE && way != WAY_LOG;
+}
+
+/* Of those that are in flight; 0: neither is. */
+static uint32_t later_of(const struct writes_in_flight *all, uint32_t one, uint32_t other)
+{
+    if (!is_open(all, one)) {
+        return is_open(all, other) ? other : 0;
+    }
+    return is_open(all, other) && all->last_serial - other < all->last_serial - one ? other : one;
+}
+
+/* ---- arrival ------------------------------------------------------------------------------------- */
 
 static uint64_t hash_of(const struct replica *replica, struct argument key)
 {
@@ -69,23 +96,54 @@ static struct written_key *oldest_of(const struct writes_in_flight *all, struct 
     return oldest;
 }
 
-static void shorten_queue(struct writes_in_flight *all, uint32_t size)
+/* A request waits for one write only. So behind several it makes no dry run. */
+static void await(const struct writes_in_flight *all, struct slot *slot, uint32_t serial)
 {
-    while (all->queue_end - all->queue_begin > size) {
-        const struct queued_key *key = &all->queue[all->queue_begin++ % QUEUED_KEYS];
-        if (is_open(all, key->serial)) {
-            struct written_key *place = find(all, key->hash);
-            place = place != NULL ? place : oldest_of(all, all->keys[key->hash % BUCKETS]);
-            *place = (struct written_key){(uint32_t)(key->hash >> 32), key->serial};
+    const uint32_t known = slot->awaited_serial;
+    if (!is_open(all, serial) || serial == slot->write_serial || serial == known) {
+        return;
+    }
+    slot->awaited_serial = later_of(all, known, serial);
+    if (known != 0 && way_of(all, slot->write_serial) == WAY_LOG) {
+        slot->needs_entry = (slot->command->flags & COMMAND_MAY_CHANGE_NOTHING) != 0;
+        if (is_aside(way_of(all, known)) != is_aside(way_of(all, serial))) {
+            slot->awaited_serial = is_aside(way_of(all, known)) ? known : serial;
         }
     }
 }
 
-static void add_keys(struct replica *replica, struct command_call call, uint32_t serial)
+static void note_key(struct writes_in_flight *all, struct slot *slot, uint64_t hash, bool is_written)
+{
+    struct written_key *place = find(all, hash);
+    if (place != NULL) {
+        await(all, slot, place->serial);
+    }
+    if (!is_written) {
+        return;
+    }
+    if (place == NULL) {
+        place = oldest_of(all, all->keys[hash % BUCKETS]);
+        all->forgotten_serial = later_of(all, all->forgotten_serial, place->serial);
+    }
+    *place = (struct written_key){(uint32_t)(hash >> 32), slot->write_serial};
+}
+
+static bool may_write(const struct command *command)
+{
+    return (command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0;
+}
+
+static void note_command(struct replica *replica, struct slot *slot, struct command_call call)
 {
     enum { ONCE_WORDS = 3 };
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    const bool writes = may_write(call.command) && (call.command->flags & COMMAND_ONLY_READS) == 0;
     struct command room;
+    if ((call.command->flags & COMMAND_CLEARS) != 0) {
+        await(all, slot, all->aside_serial);
+        all->clear_serial = slot->write_serial;
+        return;
+    }
     if (once_is(call.command) && call.count > ONCE_WORDS) {
         call.arguments += ONCE_WORDS;
         call.count -= ONCE_WORDS;
@@ -95,26 +153,43 @@ static void add_keys(struct replica *replica, struct command_call call, uint32_t
         call.command == NULL ? NULL : command_with_named_keys(call.command, &room);
     for (uint32_t at = 0;
          command != NULL && (at = command_next_key(command, call.arguments, call.count, at)) != 0;) {
-        shorten_queue(all, QUEUED_KEYS - 1);
-        all->queue[all->queue_end++ % QUEUED_KEYS] =
-            (struct queued_key){hash_of(replica, call.arguments[at]), serial};
+        note_key(all, slot, hash_of(replica, call.arguments[at]), writes);
     }
 }
 
-static void add_write(struct replica *replica, struct slot *slot, const struct command_call *call)
+void writes_in_flight_note(struct replica *replica, struct slot *slot, const struct command_call *call)
 {
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
-    all->last_serial += all->last_serial == UINT32_MAX ? 2 : 1;
-    all->open[all->last_serial % SERIALS] = slot->write_serial = all->last_serial;
-    all->count++;
-    FOR_EACH_COMMAND (walk, call) {
-        const uint32_t flags = (uint32_t)walk.call.command->flags;
-        if ((flags & COMMAND_CLEARS) != 0) {
-            all->clear_serial = slot->write_serial;
-        } else if ((flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0 &&
-                   (flags & COMMAND_ONLY_READS) == 0) {
-            add_keys(replica, walk.call, slot->write_serial);
+    if (may_write(call->command)) {
+        all->last_serial += all->last_serial == UINT32_MAX ? 2 : 1;
+        const uint32_t at = all->last_serial % SERIALS;
+        if (all->open[at] != 0) {
+            all->forgotten_serial = all->last_serial;
         }
+        all->open[at] = slot->write_serial = all->last_serial;
+        all->ways[at] = command_runs_script(call->command) ? WAY_SCRIPT : WAY_LOG;
+        all->count++;
+    }
+    if (all->count == 0) {
+        return;
+    }
+    slot->read_begun_ms = replica->now_ms;
+    await(all, slot, all->clear_serial);
+    FOR_EACH_COMMAND (walk, call) {
+        note_command(replica, slot, walk.call);
+    }
+    if (command_runs_script(call->command)) {
+        all->aside_serial = slot->write_serial;
+    }
+}
+
+/* ---- waiting ------------------------------------------------------------------------------------- */
+
+static void wake_held(struct replica *replica)
+{
+    if (replica->sessions->writes_in_flight->due_ms != 0) {
+        replica->sessions->writes_in_flight->due_ms = 0;
+        replica_wake(replica);
     }
 }
 
@@ -126,42 +201,27 @@ void writes_in_flight_remove(struct replica *replica, struct slot *slot)
     }
     slot->write_serial = 0;
     all->count--;
-    if (all->due_ms != 0) {
-        all->due_ms = 0;
-        replica_wake(replica);
-    }
+    wake_held(replica);
 }
 
-/* Of the writes in flight to its keys, the latest; 0: there is none. */
-static uint32_t find_latest(struct replica *replica, const struct command_call *call)
+static void set_way(struct replica *replica, const struct slot *slot, enum way way)
 {
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
-    shorten_queue(all, 0);
-    uint32_t latest = is_open(all, all->clear_serial) ? all->clear_serial : 0;
-    FOR_EACH_COMMAND (walk, call) {
-        const struct command_call *one = &walk.call;
-        for (uint32_t at = 0; (at = command_next_key(one->command, one->arguments, one->count, at)) != 0;) {
-            const struct written_key *key = find(all, hash_of(replica, one->arguments[at]));
-            if (key != NULL && is_open(all, key->serial) &&
-                (latest == 0 || all->last_serial - key->serial < all->last_serial - latest)) {
-                latest = key->serial;
-            }
+    if (is_open(all, slot->write_serial) && way_of(all, slot->write_serial) != way) {
+        all->ways[slot->write_serial % SERIALS] = (uint8_t)way;
+        if (is_aside(way)) {
+            all->aside_serial = later_of(all, all->aside_serial, slot->write_serial);
         }
+        wake_held(replica);
     }
-    return latest;
 }
 
-void writes_in_flight_note(struct replica *replica, struct slot *slot, const struct command_call *call)
+bool writes_in_flight_are_ahead(const struct replica *replica, const struct slot *slot)
 {
-    if ((call->command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0) {
-        add_write(replica, slot, call);
-    } else if (replica->sessions->writes_in_flight->count > 0) {
-        slot->awaited_serial = find_latest(replica, call);
-        slot->read_begun_ms = replica->now_ms;
-    }
+    return is_open(replica->sessions->writes_in_flight, slot->awaited_serial);
 }
 
-bool writes_in_flight_hold(const struct replica_client *client, const struct slot *slot)
+bool writes_in_flight_hold_read(const struct replica_client *client, const struct slot *slot)
 {
     const struct replica *replica = client->replica;
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
@@ -175,12 +235,59 @@ bool writes_in_flight_hold(const struct replica_client *client, const struct slo
     return true;
 }
 
+void writes_in_flight_note_reading(struct replica *replica, const struct slot *slot)
+{
+    if (command_runs_script(slot->command)) {
+        set_way(replica, slot, WAY_READING_SCRIPT);
+    }
+}
+
+bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t number)
+{
+    const struct slot *slot = client_slot(client, number);
+    const enum way ahead = way_of(client->replica->sessions->writes_in_flight, slot->awaited_serial);
+    const bool follows = ahead == WAY_SCRIPT || (ahead == WAY_READING_SCRIPT && slot->only_reads);
+    const bool holds = !follows && number == client->first_slot && writes_in_flight_hold_read(client, slot);
+    set_way(client->replica, slot, holds ? WAY_HELD : WAY_SCRIPT);
+    return holds;
+}
+
+bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t number)
+{
+    struct writes_in_flight *all = client->replica->sessions->writes_in_flight;
+    const struct slot *slot = client_slot(client, number);
+    const enum way ahead = way_of(all, slot->awaited_serial);
+    const bool holds = is_aside(ahead) && (ahead != WAY_SCRIPT || number == client->first_slot) &&
+                       writes_in_flight_hold_read(client, slot);
+    if (holds) {
+        all->urgent_serial = later_of(all, all->urgent_serial, slot->write_serial);
+    }
+    set_way(client->replica, slot, holds ? WAY_HELD : WAY_LOG);
+    return holds;
+}
+
+/* It could always go into the log instead. But then so would the next one, and clients that poll a key would
+ * keep each other there. So it does that only if a later write waits. */
+bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct slot *slot)
+{
+    const struct writes_in_flight *all = client->replica->sessions->writes_in_flight;
+    const enum way ahead = way_of(all, slot->awaited_serial);
+    const bool must_wait = ahead != WAY_NONE && ahead != WAY_DRY_RUN;
+    const bool is_in_the_way = slot->awaited_serial != 0 &&
+                               later_of(all, slot->write_serial, all->urgent_serial) != slot->write_serial;
+    if (is_in_the_way || is_open(all, all->forgotten_serial) ||
+        (must_wait && !writes_in_flight_hold_read(client, slot))) {
+        slot->needs_entry = true;
+        return false;
+    }
+    set_way(client->replica, slot, must_wait ? WAY_HELD : WAY_DRY_RUN);
+    return must_wait;
+}
+
 static void tick(struct replica *replica)
 {
-    struct writes_in_flight *all = replica->sessions->writes_in_flight;
-    if (all->due_ms != 0 && replica->now_ms >= all->due_ms) {
-        all->due_ms = 0;
-        replica_wake(replica);
+    if (replica->now_ms >= replica->sessions->writes_in_flight->due_ms) {
+        wake_held(replica);
     }
 }
 

@@ -1,9 +1,16 @@
-/* writes_in_flight.h: a read does not pass a write to its key that has reached this node before.
+/* writes_in_flight.h: a request does not pass a write to its key that has reached this node before.
  *
  * Linearizability would allow that, but one Redis never does it. Spring evicts from its caches on one
  * connection, does not wait for the reply, and reads on another one.
  *
- * The table has hashes of the keys of the latest writes. With many thousands in flight it forgets some.
+ * The log keeps the order of the writes that go straight into it. All else takes another way, and waits:
+ * - a read, a script, or a write that seems to change nothing (dry_runs.c), until that write is answered;
+ * - any write behind such a script or write, until that one is answered or goes into the log.
+ * Scripts keep their order among themselves, and so do dry runs. In the middle of a pipeline, scripts and
+ * writes do not wait for each other here: they share a round (joined_commands.h).
+ *
+ * The table has hashes of the keys of the latest writes. With many thousands in flight it forgets some, and
+ * then there are no dry runs.
  */
 #ifndef WRITES_IN_FLIGHT_H
 #define WRITES_IN_FLIGHT_H
@@ -14,7 +21,16 @@
 void writes_in_flight_note(struct replica *replica, struct slot *slot, const struct command_call *call);
 /* A slot with `write_serial` is answered, or dropped. */
 void writes_in_flight_remove(struct replica *replica, struct slot *slot);
-/* Of a read with `awaited_serial` that is about to begin. True: it has to wait, and its client is woken. */
-bool writes_in_flight_hold(const struct replica_client *client, const struct slot *slot);
+
+/* Of a request that is about to begin. True: it has to wait, and its client is woken. */
+bool writes_in_flight_hold_read(const struct replica_client *client, const struct slot *slot);
+bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t number);
+bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t number);
+/* This one may set `needs_entry` instead. */
+bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct slot *slot);
+/* The request waits for a read index now. */
+void writes_in_flight_note_reading(struct replica *replica, const struct slot *slot);
+/* The write that came before this request is not answered yet. */
+bool writes_in_flight_are_ahead(const struct replica *replica, const struct slot *slot);
 
 #endif

@@ -1,4 +1,4 @@
-/* test_session_writes_in_flight.c: a read waits for a write to its key, however many keys came after it. */
+/* test_session_writes_in_flight.c: a request does not pass a write to its key on another connection. */
 #include "replica_cluster.h"
 
 #include <setjmp.h>
@@ -25,8 +25,131 @@ static void a_read_waits_behind_thousands_of_other_keys(void **state)
     cluster_destroy(cluster);
 }
 
+struct step {
+    const char *line, *reply;
+};
+
+/* Each on a connection of its own, all in one turn. A node reads its newest connection first. */
+static void send_together(struct cluster_node *node, const struct step *steps, int count,
+                          struct cluster_client **clients)
+{
+    for (int i = count - 1; i >= 0; i--) {
+        clients[i] = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+        cluster_send(clients[i], steps[i].line);
+    }
+    cluster_settle(node->cluster);
+}
+
+static void expect_all(const struct step *steps, int count, struct cluster_client **clients)
+{
+    for (int i = 0; i < count; i++) {
+        cluster_expect(clients[i], steps[i].reply);
+    }
+}
+
+#define YES ":1\r\n"
+#define NO  ":0\r\n"
+
+static void requests_run_in_the_order_of_their_arrival(void **state)
+{
+    (void)state;
+    static const struct step STORIES[][3] = {
+        {{"SREM s m", YES}, {"SADD s m", YES}, {"SCARD s", YES}},
+        {{"SREM s m", YES}, {"SADD s m", YES}, {"SREM s m", YES}},
+        {{"SADD s m", NO}, {"SREM s m", YES}, {"SCARD s", NO}},
+        {{"RPUSH l a", YES}, {"LPOP l", "$1\r\na\r\n"}, {"LPOP l", "$-1\r\n"}},
+        {{"RPUSH l a", YES}, {"LPOP t", "$-1\r\n"}, {"RPOPLPUSH l t", "$1\r\na\r\n"}},
+        {{"HSET h f 1", YES}, {"HDEL h f", YES}, {"HSETNX h f 2", YES}},
+        {{"FLUSHALL", "+OK\r\n"}, {"SADD s m", YES}, {"SCARD s", YES}},
+        {{"EVAL \"return redis.call('del','s')\" 1 s", YES}, {"SADD s m", YES}, {"SCARD s", YES}},
+        {{"SREM s m", YES}, {"EVAL \"return redis.call('sadd','s','m')\" 1 s", YES}, {"SCARD s", YES}},
+        {{"EVAL \"return redis.call('incr','k')\" 1 k", YES}, {"INCR k", ":2\r\n"}, {"DEL k", YES}},
+        {{"INCR k", YES}, {"EVAL \"return redis.call('del','k')\" 1 k", YES}, {"INCR k", YES}},
+        {{"SREM s m", YES}, {"EVAL_RO \"return redis.call('scard','s')\" 1 s", NO}, {"SCARD s", NO}},
+    };
+    struct cluster *cluster = cluster_create_led(3, 2);
+    struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
+    for (size_t i = 0; i < 2 * (sizeof STORIES / sizeof STORIES[0]); i++) {
+        struct cluster_client *clients[3];
+        cluster_tell_leader(cluster, "FLUSHALL", "+OK");
+        cluster_tell_leader(cluster, "SADD s m", YES);
+        cluster_assert_equal(cluster);
+        send_together(nodes[i % 2], STORIES[i / 2], 3, clients);
+        expect_all(STORIES[i / 2], 3, clients);
+    }
+    cluster_destroy(cluster);
+}
+
+static void a_dry_run_that_meets_a_change_is_not_passed(void **state)
+{
+    (void)state;
+    static const struct step STORIES[][2] = {
+        {{"SREM s m", YES}, {"SADD s m", YES}},
+        {{"RPOPLPUSH l t", "$1\r\na\r\n"}, {"LPOP t", "$1\r\na\r\n"}},
+        {{"SREM s m", YES}, {"FLUSHALL", "+OK\r\n"}},
+    };
+    struct cluster *cluster = cluster_create_led(3, 3);
+    struct cluster_node *behind = cluster_follower(cluster, 0);
+    for (size_t i = 0; i < sizeof STORIES / sizeof STORIES[0]; i++) {
+        struct cluster_client *clients[2];
+        cluster_tell_leader(cluster, "FLUSHALL", "+OK");
+        cluster_assert_equal(cluster);
+        cluster_hold_links_to(cluster, behind->id);
+        cluster_tell_leader(cluster, "SADD s m", YES);
+        cluster_tell_leader(cluster, "RPUSH l a", YES);
+        send_together(behind, STORIES[i], 2, clients);
+        cluster_heal(cluster);
+        expect_all(STORIES[i], 2, clients);
+    }
+    cluster_destroy(cluster);
+}
+
+static void a_write_does_not_pass_one_that_takes_long(void **state)
+{
+    (void)state;
+    static const struct step STORY[] = {{"SADD s m", YES}, {"SREM s m", YES}};
+    struct cluster *cluster = cluster_create_led(3, 4);
+    struct cluster_client *clients[2];
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, true);
+    }
+    send_together(cluster_find_leader(cluster), STORY, 2, clients);
+    cluster_expect_nothing(clients[1], 800);
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, false);
+    }
+    expect_all(STORY, 2, clients);
+    cluster_destroy(cluster);
+}
+
+static void clients_that_poll_one_key_leave_the_log_again(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 5);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    cluster->delay_ms_min = cluster->delay_ms_max = 3;
+    for (int i = 0; i < 8; i++) {
+        struct cluster_client *poller = cluster_connect(leader, 0);
+        poller->repeats = "HSETNX lock owner me";
+        cluster_send(poller, poller->repeats);
+        cluster_run(cluster, 1);
+    }
+    cluster_tell_leader(cluster, "DEL lock", YES);
+    cluster_run(cluster, 100);
+    const uint64_t index = cluster_last_index(leader);
+    cluster_run(cluster, 200);
+    assert_int_equal(cluster_last_index(leader), index);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_read_waits_behind_thousands_of_other_keys)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_read_waits_behind_thousands_of_other_keys),
+        cmocka_unit_test(requests_run_in_the_order_of_their_arrival),
+        cmocka_unit_test(a_dry_run_that_meets_a_change_is_not_passed),
+        cmocka_unit_test(a_write_does_not_pass_one_that_takes_long),
+        cmocka_unit_test(clients_that_poll_one_key_leave_the_log_again),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,25 @@
+/* late_writes.h: a node that was out of touch passes on no write of a connection that has closed meanwhile.
+ *
+ * Its client may have given up, and gone on at another node. The old write would undo what was acknowledged
+ * there. But it may also have closed only its sending side, so it gets an answer: -CLUSTERDOWN, or -UNKNOWN
+ * for a write that was forwarded already.
+ *
+ * A node is out of touch when it has not heard of the leader, or as the leader of a majority, for half an
+ * election timeout. A leader that keeps its term drops nothing: no other node can have acknowledged a write.
+ */
+#ifndef LATE_WRITES_H
+#define LATE_WRITES_H
+
+#include "client.h"
+
+static inline bool late_writes_include(const struct command *command)
+{
+    return (command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT | COMMAND_PUBLISHES)) != 0;
+}
+
+/* Of a request that is about to begin. True: it must not. */
+bool late_writes_forbid(struct replica_client *client, const struct command *command);
+/* The client was found to have left in such a time. */
+bool late_writes_are_dropped(const struct replica_client *client);
+
+#endif

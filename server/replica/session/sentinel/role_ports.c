@@ -1,0 +1,69 @@
+/* role_ports.c: see role_ports.h. */
+#include "role_ports.h"
+
+#include "replica_state.h"
+
+struct role_ports {
+    bool is_master;
+};
+
+struct client_role_ports {
+    bool knows_master; /* the role when it connected */
+    bool is_outdated;  /* also if that role has come back */
+};
+
+/* A gateway does not care about the role of the port that it uses. */
+bool role_ports_is_outdated(const struct replica_client *client)
+{
+    return client->info.expects_role && client->connection != NULL && client->link == NULL &&
+           (client->role_ports->is_outdated ||
+            client->role_ports->knows_master != replica_is_leader(client->replica));
+}
+
+static bool has_begun_later_request(const struct replica_client *client)
+{
+    bool has = client->proposed_count + client->reading_count > 0;
+    for (uint64_t number = client->first_slot + 1; number < client->end_slot && !has; number++) {
+        const struct slot *slot = client_slot(client, number);
+        has = slot->state == SLOT_DONE && slot->was_begun;
+    }
+    return has;
+}
+
+/* An error would reach the application, whereas a library may get over the end of a connection. So there is
+ * one only if a later reply has to follow. */
+void role_ports_drop_request(struct replica_client *client)
+{
+    client->closing = true;
+    if (has_begun_later_request(client)) {
+        client_answer_error(client->replica, client, client->first_slot, REPLICA_CLUSTERDOWN_ERROR);
+    } else {
+        client_drop_behind(client->replica, client, client->first_slot);
+        client_finish_slot(client->replica, client, client->first_slot);
+    }
+}
+
+static void tick(struct replica *replica)
+{
+    struct role_ports *ports = replica->sessions->role_ports;
+    if (ports->is_master == replica_is_leader(replica)) {
+        return;
+    }
+    ports->is_master = !ports->is_master;
+    FOR_EACH_CLIENT (client, replica) {
+        if (role_ports_is_outdated(client)) {
+            client->role_ports->is_outdated = client->closing = true;
+            client_mark_ready(replica, client);
+        }
+    }
+}
+
+static void open_client(struct replica *replica, struct replica_client *client)
+{
+    client->role_ports->knows_master = replica_is_leader(replica);
+}
+
+const struct feature role_ports_feature = {.node_bytes = sizeof(struct role_ports),
+                                           .client_bytes = sizeof(struct client_role_ports),
+                                           .open = open_client,
+                                           .tick = tick};

@@ -1,0 +1,70 @@
+/* test_session_role_ports.c: a role port closes its connections when its node's role changes. */
+#include "sentinel_cluster.h"
+
+static struct cluster_client *connect_and_send(struct cluster_node *node, const char *line)
+{
+    struct cluster_client *client = cluster_connect(node, PLAIN);
+    replica_client_info(client->client)->expects_role = true;
+    cluster_send(client, line);
+    cluster_settle(node->cluster);
+    return client;
+}
+
+static void expect_end(struct cluster_client *client, const char *replies)
+{
+    assert_true(client->ended_by_node);
+    assert_string_equal(cluster_received(client), replies);
+}
+
+static void a_handover_answers_what_has_begun_and_runs_nothing_else(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(3, 1, sentinel_listen);
+    struct cluster_node *old = cluster_find_leader(cluster), *next = cluster_follower(cluster, 0);
+    struct cluster_client *unchanged = connect_and_send(cluster_follower(cluster, 1), "PING");
+    struct cluster_client *standalone = cluster_connect(old, PLAIN), *idle = connect_and_send(next, "PING");
+    struct cluster_client *subscriber = connect_and_send(old, "SUBSCRIBE news");
+    struct cluster_client *worker = connect_and_send(next, "BLPOP jobs 0\r\nINCR n");
+    cluster_run(cluster, 100);
+    cluster->delay_ms_min = cluster->delay_ms_max = 5;
+    struct cluster_client *writer = connect_and_send(old, "INCR n");
+    assert_true(replica_transfer_leadership(old->replica, next->id));
+    cluster_send(writer, "INCR n\r\nPING");
+    cluster_run(cluster, 300);
+    expect_end(writer, ":1\r\n");
+    expect_end(idle, "+PONG\r\n");
+    expect_end(worker, "");
+    assert_true(subscriber->ended_by_node);
+    assert_false(unchanged->ended_by_node);
+    cluster_send(standalone, "INCR n\r\nRPUSH jobs a\r\nLLEN jobs");
+    cluster_expect(standalone, ":2\r\n:1\r\n:1\r\n");
+    cluster_expect(connect_and_send(old, "INCR n"), ":3\r\n");
+    cluster_destroy(cluster);
+}
+
+static void a_deposed_leader_forwards_nothing_of_an_open_connection(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 2; seed++) {
+        struct cluster *cluster = sentinel_cluster(3, seed + 2, sentinel_listen);
+        struct cluster_client *client = connect_and_send(cluster_find_leader(cluster), "PING");
+        cluster->clients_first = seed == 0;
+        cluster_pause(client->node);
+        cluster_send(client, "SET k old\r\nGET k\r\nDEL k");
+        cluster_tell_leader(cluster, "SET k new", "+OK");
+        cluster_resume(client->node);
+        cluster_run(cluster, 500);
+        expect_end(client, "+PONG\r\n");
+        cluster_tell_leader(cluster, "GET k", "$3\r\nnew");
+        cluster_destroy(cluster);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_handover_answers_what_has_begun_and_runs_nothing_else),
+        cmocka_unit_test(a_deposed_leader_forwards_nothing_of_an_open_connection),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
