@@ -146,6 +146,7 @@ static void fill_view(void *context, struct node_view *view)
 {
     (void)context;
     view->clients_max = 10000;
+    view->bind = "";
 }
 
 static enum storage_status open_map(void *context, uint64_t hash_seed, struct map **map,
