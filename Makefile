@@ -30,7 +30,7 @@
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
 #   make large      large values, reads and results on nodes of 2 GiB, beside Redis; 40 minutes
 #   make migration  imports at full size, and Sidekiq there and back; 15 minutes, 50 GB. SAMPLES=DIRECTORY adds RDB files
-#   make upgrades   upgrades from every release, the two oldest too
+#   make upgrades   upgrades from every release, the three oldest too
 #   make move-versions
 #                   migrations from six versions of Redis and Valkey, also with random commands; VERSIONS=valkey-9.1
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
@@ -102,7 +102,7 @@ say = $(info $()  $(1)$(if $(filter CC AR LD,$(1)),  ) $(2))
 endif
 
 # Only what shows the version is compiled with it, and anew when it changes.
-RELEASE := 0.5.0
+RELEASE := 0.6.0
 BUILD_NAME ?= $(shell git describe --always --dirty 2>/dev/null || echo unknown)
 VERSION_FLAGS = -DKVD_VERSION='"$(RELEASE)"' -DKVD_BUILD='"$(BUILD_NAME)"'
 VERSIONED := $(shell grep -rlE 'KVD_VERSION|KVD_BUILD' --include='*.c' server client)

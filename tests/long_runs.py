@@ -117,9 +117,10 @@ def migration() -> None:
 
 
 def upgrades() -> None:
-    """upgrades from every release, the two oldest too"""
+    """upgrades from every release, the three oldest too"""
     prepare("test", "programs", "build/kvd-newer")
-    pytest("-v", "tests/cluster/members/test_upgrade.py", "tests/cluster/members/test_last_upgrade.py", KVD_TEST_LONG="1")
+    pytest("-v", "tests/cluster/members/test_upgrade.py", "tests/cluster/members/test_last_upgrade.py", "tests/cluster/sessions/test_workers.py",
+           KVD_TEST_LONG="1")
 
 
 def move_versions() -> None:

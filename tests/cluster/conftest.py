@@ -23,8 +23,14 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "tls: belongs to the short selection that also runs by TLS")
     config.addinivalue_line("markers", "without_tls: speaks with nodes in its own way, so KVD_TEST_TLS skips it")
     config.addinivalue_line("markers", "seconds(n): a time limit other than the usual one")
+    config.addinivalue_line("markers", "oldest_releases: builds a release before 0.4.0, so it runs only with KVD_TEST_LONG")
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
+
+
+def pytest_collection_modifyitems(items):
+    if not os.environ.get("KVD_TEST_LONG"):
+        items[:] = [item for item in items if not item.get_closest_marker("oldest_releases")]
 
 
 def pytest_runtest_setup(item):

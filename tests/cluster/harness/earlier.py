@@ -14,7 +14,8 @@ from kvd_cluster import PATIENCE, REPOSITORY
 FIRST_RELEASE = "146d653"
 SECOND_RELEASE = "05271df"
 THIRD_RELEASE = "c43f43a2"
-LAST_RELEASE = "bc410ea1"
+FOURTH_RELEASE = "bc410ea1"  # 0.4.0
+LAST_RELEASE = "eaefe2ce"  # 0.5.0
 
 
 def git(*arguments):
@@ -57,7 +58,7 @@ def released(name):
     os.makedirs(os.path.dirname(path), exist_ok=True)  # a clone may have only another variant
     with open(path + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # another test file may be building it
-        if not os.path.exists(path) or name == LAST_RELEASE and not os.path.exists(path + "-cli"):
+        if not os.path.exists(path) or name in (FOURTH_RELEASE, LAST_RELEASE) and not os.path.exists(path + "-cli"):
             commit = find_commit(name)
             if commit is None:
                 pytest.skip("this clone does not have the released commit " + name)

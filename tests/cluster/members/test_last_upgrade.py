@@ -1,10 +1,11 @@
-"""The upgrade from the last release, the way back, and finalizing, while all kinds of clients work."""
+"""The upgrade from the last two releases, the way back, and finalizing, while all kinds of clients work."""
 
 import contextlib
 import itertools
 import re
 import subprocess
 import time
+import uuid
 
 import pytest
 
@@ -15,12 +16,12 @@ from growing import Growing
 from job_flow import Jobs
 from kvcli import command, kvcli
 from kvd_cluster import kvd_binary, wait_until
-from resp import Connection, ConnectionLost
-from test_upgrade import PlainLoad, check_all, finalize_with_a_member_down, roll, start_rolling, tell_gaps, wait_for_rules
+from resp import Connection, ConnectionLost, encode_command
+from test_upgrade import LAST_RULES, SERVED_RULES, PlainLoad, check_all, finalize_with_a_member_down, roll, start_rolling, tell_gaps, wait_for_rules
 from upgrades import expect_no_way_back, let_lead, plain, restart_with, rules
 from workload import Workload
 
-RULES_BEFORE, RULES_AFTER = 9, 10
+RULES_AFTER = 11
 SETTINGS = {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "256KiB", "command-timeout": "10s"}
 LENGTHS = itertools.count(200)
 DOCUMENT = "d" * 5000
@@ -90,6 +91,56 @@ class MessageLoad(Workload):
             time.sleep(0.05)
 
 
+class QueueLoad(Workload):
+    """A worker at each address, with a producer. Those at a `lasting` one keep their connections. Others begin anew with another queue."""
+
+    def __init__(self, addresses, lasting):
+        super().__init__()
+        self.counts = dict.fromkeys(addresses, 0)
+        for address in addresses:
+            self.run(self._work, address, lasting[0], () if address in lasting else (ConnectionLost,))
+
+    def _work(self, address, of_producer, expected):
+        while not self.stopping:
+            queue = uuid.uuid4().hex.encode()
+            with contextlib.suppress(*expected), Connection(address, 60) as worker, Connection(of_producer, 60) as producer:
+                for number in itertools.takewhile(lambda _: not self.stopping, itertools.count()):
+                    self._round(worker, producer, queue, number)
+                    self.counts[address] += 1
+            time.sleep(0.02)
+
+
+class PollingLoad(QueueLoad):
+    """The worker times out and asks again. A job comes between two pops, or during one."""
+
+    def _round(self, worker, producer, queue, number):
+        job, pop = b"%d" % number, ("BLPOP", queue, 0.02)
+        assert [worker.command(*pop) for _ in range(3)] == [None] * 3
+        if number % 2:
+            worker.send(*pop)
+        assert producer.command("RPUSH", queue, job) == 1
+        reply = worker.read_reply() if number % 2 else None
+        assert (reply or wait_until(lambda: worker.command(*pop), 30, "the job")) == [queue, job]
+
+
+class PipelineLoad(QueueLoad):
+    """Pops in the middle of a pipeline: one finds its job, one waits for it, and one times out."""
+
+    def _round(self, worker, producer, queue, number):
+        count, late = ("INCR", queue + b":count"), queue + b":late"
+        requests = [("RPUSH", queue, "near"), ("BLPOP", queue, 0), count, ("BLPOP", late, 0), count, ("BLPOP", queue + b":empty", 0.02), count]
+        worker.send_raw(b"".join(encode_command(*request) for request in requests))
+        assert [worker.read_reply() for _ in range(3)] == [1, [queue, b"near"], 3 * number + 1]
+        assert producer.pipeline([("GET", count[1]), ("RPUSH", late, "far")]) == [b"%d" % (3 * number + 1), 1]
+        assert [worker.read_reply() for _ in range(4)] == [[late, b"far"], 3 * number + 2, None, 3 * number + 3]
+
+
+def expect_a_nil_to_take_nothing(of_producer, of_worker):
+    with Connection(of_worker) as worker, Connection(of_producer) as producer:
+        assert [worker.command("BLPOP", "polled", 0.02) for _ in range(3)] == [None] * 3
+        assert producer.pipeline([("RPUSH", "polled", "job"), ("LREM", "polled", 0, "job")]) == [1, 1]
+
+
 def try_streams(node):
     """What a trim removes, and what a group delivers of 50,001 entries."""
     with plain(node) as client:
@@ -131,18 +182,22 @@ def begin_gateway(cluster, binary):
 
 
 @pytest.mark.seconds(400)
-def test_members_go_up_and_down_and_up_and_act_as_the_last_release_until_the_upgrade_is_finalized(capsys):
-    released = earlier.released(earlier.LAST_RELEASE)
+@pytest.mark.parametrize("release, rules_before", [(earlier.LAST_RELEASE, LAST_RULES), (earlier.FOURTH_RELEASE, SERVED_RULES)], ids=["0.5.0", "0.4.0"])
+def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgrade_is_finalized(release, rules_before, capsys):
+    released, is_last = earlier.released(release), release == earlier.LAST_RELEASE
+    streams_before = (7, 50001) if is_last else (0, 50000)
     with Growing(3, 3, {**SETTINGS, "script-timeout": "60s"}, plain=True) as cluster:
         with contextlib.ExitStack() as stack:
             load = stack.enter_context(start_rolling(cluster, released))
             load.wait_for_success(0, wait_until)
-            wait_for_rules(cluster, RULES_BEFORE)
+            wait_for_rules(cluster, rules_before)
             fill = "for i = 1, 50001 do redis.call('XADD', KEYS[1], i, 'f', 'v') end return redis.call('XGROUP', 'CREATE', KEYS[1], 'g', 0)"
             assert cluster.leader().command("EVAL", fill, 1, "events") == "OK"
             gateways = [stack.enter_context(begin_gateway(cluster, binary)) for binary in (released, kvd_binary())]
             addresses = ["%s:%d" % (node.host, node.plain_port) for node in cluster.nodes] + [gateway.address for gateway in gateways]
             loads = [stack.enter_context(one) for one in (PlainLoad(cluster), GatewayLoad(gateways), MessageLoad(addresses))]
+            if is_last:
+                loads += [stack.enter_context(kind(addresses, lasting=addresses[3:])) for kind in (PollingLoad, PipelineLoad)]
             jobs = stack.enter_context(Jobs(cluster))
 
             def all_go_on():
@@ -157,31 +212,37 @@ def test_members_go_up_and_down_and_up_and_act_as_the_last_release_until_the_upg
                 let_lead(cluster, changed)
                 refused = kvcli(cluster.nodes, "finalize")
                 assert refused.returncode == 1 and re.search("member . does not support .*: upgrade it", refused.stderr), refused
-                assert try_streams(changed) == (0, 50000)
-                assert [reply.code for reply in try_new_forms(changed)] == ["ERR"] * 2
+                assert try_streams(changed) == streams_before
+                assert is_last or [reply.code for reply in try_new_forms(changed)] == ["ERR"] * 2
                 try_old_kvcli(released, cluster)
 
             moments = []
             for binary in (kvd_binary(), released, kvd_binary()):
                 moments += roll(cluster, load, binary, while_mixed)
                 all_go_on()
-                assert try_streams(cluster.followers()[0]) == (0, 50000)
-                assert binary == released or try_sharing(cluster, cluster.followers()[0]) == 1
-                assert rules(cluster) == [RULES_BEFORE] * 3
+                assert try_streams(cluster.followers()[0]) == streams_before
+                assert binary == released or try_sharing(cluster, cluster.followers()[0]) == (3 if is_last else 1)
+                assert rules(cluster) == [rules_before] * 3
             finalize_with_a_member_down(cluster)
             assert cluster.leader().command("FEED", "CREATE", "changes", "PREFIX", "nothing:") == "OK"
             finalized = kvcli(cluster.nodes, "finalize")
-            assert finalized.stdout == "the cluster version is %d now; it was %d\n" % (RULES_AFTER, RULES_BEFORE) and "kvcli backup" in finalized.stderr
+            assert finalized.stdout == "the cluster version is %d now; it was %d\n" % (RULES_AFTER, rules_before)
+            assert "kvcli backup" in finalized.stderr
             wait_for_rules(cluster, RULES_AFTER)
             assert try_streams(cluster.followers()[0]) == (7, 50001)
             assert try_new_forms(cluster.followers()[0]) == [[0, 0], "OK"]
             assert try_sharing(cluster, cluster.followers()[0]) == 3
             try_old_kvcli(released, cluster)
+            all_go_on()
             with Chat(gateways[1:], pause_s=0.02):
                 restart_with(cluster, gateways[1].node(), kvd_binary())
                 restart_with(cluster, cluster.leader(), kvd_binary())  # both gateways go through a failover by the new rules
             all_go_on()
             jobs.check()
+            for one in loads:
+                one.stop()
+            for pair in itertools.pairwise(addresses):
+                expect_a_nil_to_take_nothing(*pair)
         check_all(cluster, load)
         tell_gaps(capsys, "9 restarts", load, moments)
-        expect_no_way_back(cluster, cluster.followers()[0], released, RULES_BEFORE)
+        expect_no_way_back(cluster, cluster.followers()[0], released, rules_before)

@@ -25,9 +25,8 @@ from resp import ConnectionLost, ReplyTimeout
 from upgrades import end_cleanly, let_lead, plain, pretender, restart_with, rules
 from workload import WriterLoad, Workload, describe_times
 
-LAST_RULES = 9  # of the last release. Older ones rise to these unasked
-# Each release takes half a minute to build. So only `make upgrades` runs the two oldest.
-FIRST, SECOND = (earlier.FIRST_RELEASE, earlier.SECOND_RELEASE) if os.environ.get("KVD_TEST_LONG") else (earlier.THIRD_RELEASE,) * 2
+LAST_RULES = 10  # of the last release
+SERVED_RULES = 9  # of 0.4.0. Older ones rise to these unasked
 
 
 # ---- rolling ----------------------------------------------------------------------------------------
@@ -163,10 +162,11 @@ def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
         assert "start it with a newer kvd" in guest.last_log()
 
 
+@pytest.mark.oldest_releases
 @pytest.mark.seconds(100)
 def test_members_that_are_too_old_are_refused_with_advice_and_their_data_opens():
     """All are stopped, and one stays away. A SCAN that was begun before goes on."""
-    older = earlier.released(FIRST)
+    older = earlier.released(earlier.FIRST_RELEASE)
     with Growing(3, 3) as cluster:
         for node in cluster.nodes:
             node.binary = older
@@ -195,7 +195,7 @@ def test_members_that_are_too_old_are_refused_with_advice_and_their_data_opens()
         second.binary = leader.binary = kvd_binary()
         second.start()
         wait_until(second.status, 40, "the node")
-        wait_for_rules(cluster, LAST_RULES)
+        wait_for_rules(cluster, SERVED_RULES)
         assert cluster.leader().command("COPY", "moment", "copy") == 1 and cluster.leader().command("GET", "meanwhile") == b"v"
         scan_on(first, 1000)
         leader.start()
@@ -266,11 +266,12 @@ class DrawingLoad(PlainLoad):
         self.counts[name] += 1
 
 
+@pytest.mark.oldest_releases
 @pytest.mark.seconds(300)
-@pytest.mark.parametrize("release, first", [(SECOND, "leads"), (earlier.THIRD_RELEASE, "follows")])
-def test_an_older_release_is_upgraded_by_way_of_the_last_one_which_was_never_finalized(release, first, capsys):
+@pytest.mark.parametrize("release, first", [(earlier.SECOND_RELEASE, "leads"), (earlier.THIRD_RELEASE, "follows")])
+def test_an_older_release_is_upgraded_by_way_of_0_4_0_which_was_never_finalized(release, first, capsys):
     """Under load, at all kinds of listeners. The first new node has the rules raised, and the way back stays open."""
-    last = earlier.released(earlier.LAST_RELEASE)
+    last = earlier.released(earlier.FOURTH_RELEASE)
     with Growing(3, 3, {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "64KiB"}, plain=True) as cluster:
         with start_rolling(cluster, earlier.released(release)) as load:
             load.wait_for_success(0, wait_until)
@@ -292,25 +293,26 @@ def test_an_older_release_is_upgraded_by_way_of_the_last_one_which_was_never_fin
                     restart_with(cluster, node, kvd_binary())
                     assert rules(cluster) == [before] * 2 or cluster.leader() is node
                     let_lead(cluster, node)
-                    wait_for_rules(cluster, LAST_RULES)
+                    wait_for_rules(cluster, SERVED_RULES)
                     away.start()
                     wait_until_caught_up(cluster, away)
                 else:
                     restart_with(cluster, node, kvd_binary())
-                    wait_for_rules(cluster, LAST_RULES)
+                    wait_for_rules(cluster, SERVED_RULES)
                     assert cluster.leader() is leader
                 restart_with(cluster, node, last)
                 for binary in (kvd_binary(), last):
                     moments += roll(cluster, load, binary, all_go_on)
                     all_go_on()
-                    assert rules(cluster) == [LAST_RULES] * 3
+                    assert rules(cluster) == [SERVED_RULES] * 3
             load.wait_for_success(time.monotonic(), wait_until)
         check_all(cluster, load)
         tell_gaps(capsys, "9 restarts", load, moments)
 
 
+@pytest.mark.oldest_releases
 @pytest.mark.seconds(200)
-def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_the_last_release_alone():
+def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_0_4_0_alone():
     """That leader cannot raise the rules while a member is away. It would hand over at each command that needs them."""
     with Growing(5, 5, STEADY, plain=True) as cluster:
         for node in cluster.nodes:
@@ -318,7 +320,7 @@ def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_the_last
         cluster.start()
         wait_until(lambda: cluster.leader().command("SADD", "set", 1) in (0, 1) and rules(cluster) == [8] * 5, 40, "rules 8")
         for node in cluster.nodes:
-            restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
+            restart_with(cluster, node, earlier.released(earlier.FOURTH_RELEASE))
         leader, (away, new, *_) = cluster.leader(), cluster.followers()
         term = leader.status()["term"]
         end_cleanly(away)
@@ -333,7 +335,7 @@ def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_the_last
             assert leader.status()["term"] == term and rules(cluster) == [8] * 4
             away.start()
             wait_until(away.status, 40, "the node")
-            wait_for_rules(cluster, LAST_RULES)
+            wait_for_rules(cluster, SERVED_RULES)
             with plain(new) as client:
                 assert client.command("SCARD", "set") == 1
 

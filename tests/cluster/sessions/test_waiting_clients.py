@@ -62,9 +62,9 @@ def test_a_message_that_follows_the_change_is_not_delivered(place):
             assert subscriber.read_until_closed() == b""
 
 
-def test_workers_wait_and_lose_their_rights_beside_the_last_release():
+def test_workers_wait_and_lose_their_rights_beside_0_4_0():
     """That release stops at a ticket with a login, so none may be written."""
-    released = earlier.released("bc410ea1")
+    released = earlier.released(earlier.FOURTH_RELEASE)
 
     def configure(cluster):
         cluster.nodes[0].binary = released

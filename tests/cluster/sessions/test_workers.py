@@ -14,9 +14,11 @@ from upgrades import let_lead, restart_with
 
 @pytest.mark.seconds(300)
 @pytest.mark.parametrize("in_doubt", ["lose", "put-back"])
-def test_a_rolling_upgrade_loses_no_job(in_doubt):
-    """From 0.4.0 at version 8, where blocked clients ask again by themselves. Their pops then meet the rise."""
-    released = earlier.released(earlier.THIRD_RELEASE)
+@pytest.mark.parametrize("first, second, rules", [
+    pytest.param(earlier.THIRD_RELEASE, earlier.FOURTH_RELEASE, 8, marks=pytest.mark.oldest_releases), (earlier.FOURTH_RELEASE, earlier.LAST_RELEASE, 9)])
+def test_a_rolling_upgrade_loses_no_job(first, second, rules, in_doubt):
+    """By way of a release that was never finalized. At version 8 blocked clients ask again by themselves, and their pops meet the rise."""
+    released = earlier.released(first)
     with Growing(3, 3, {"pops-in-doubt": in_doubt, "command-timeout": "10s"}, plain=True) as cluster:
         for node in cluster.nodes:
             node.binary = released
@@ -24,8 +26,8 @@ def test_a_rolling_upgrade_loses_no_job(in_doubt):
         with Jobs(cluster) as jobs:
             for node in cluster.nodes:
                 jobs.go_on()
-                restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
-            assert cluster.leader().status()["rules_version"] == 8
+                restart_with(cluster, node, earlier.released(second))
+            assert cluster.leader().status()["rules_version"] == rules
             for node in cluster.nodes:
                 jobs.go_on()
                 restart_with(cluster, node, kvd_binary())
