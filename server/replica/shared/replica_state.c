@@ -67,7 +67,7 @@ bool replica_leads(const struct replica *replica)
  * The Raft core forgets a leader whose connection broke until it hears of it again. */
 bool replica_has_fresh_leader(const struct replica *replica)
 {
-    raft_node_id leader = raft_leader(replica->raft);
+    raft_node_id leader = replica->raft == NULL ? RAFT_NODE_NONE : raft_leader(replica->raft);
     if (leader == RAFT_NODE_NONE || leader == replica->options.node_id) {
         return false;
     }
