@@ -33,6 +33,15 @@ void pipeline_keep_waiting(struct replica *replica, struct replica_client *clien
     client_mark_parked(replica, client);
 }
 
+/* A stale XREAD that blocks is back in the queue already. */
+void pipeline_note_begun(struct replica_client *client, uint64_t number)
+{
+    if (client->next_slot == number &&
+        (number < client->first_slot || client_slot(client, number)->state != SLOT_QUEUED)) {
+        client->next_slot = number + 1;
+    }
+}
+
 /* It would use up pending-bytes, and so stop all other clients. Its connection counts its memory instead, and
  * is not read until it is answered. */
 static void keep_large(struct replica *replica, struct slot *slot, const struct request *request)
@@ -99,9 +108,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     }
     enum begin_result result = is_next ? dispatch_begin(replica, &request) : WAIT_ORDER;
     if (result == BEGUN) {
-        if (client->next_slot == number) {
-            client->next_slot = number + 1;
-        }
+        pipeline_note_begun(client, number);
         return;
     }
     slot = client_slot(client, number);

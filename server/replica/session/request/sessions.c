@@ -117,9 +117,7 @@ static void begin_requests(struct replica *replica, struct replica_client *clien
         enum begin_result result = dispatch_begin(replica, &request);
         free(held);
         if (result == BEGUN) {
-            if (client->next_slot == number) {
-                client->next_slot = number + 1;
-            }
+            pipeline_note_begun(client, number);
             continue;
         }
         if (result == WAIT_LEADER && patience_with_leader_is_over(replica, client)) {
