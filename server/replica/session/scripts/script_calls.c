@@ -267,6 +267,11 @@ static uint64_t read_clock_ns(void *context)
     return statistics_clock_ns(((const struct scripting *)context)->replica);
 }
 
+static uint64_t read_used_ns(void *context)
+{
+    return ((const struct scripting *)context)->job.counted_ns;
+}
+
 /* ---- the rest ------------------------------------------------------------------------------------ */
 
 static void log_text(void *context, enum script_log_level level, const char *text, size_t size)
@@ -311,6 +316,7 @@ struct script_host script_calls_host(struct scripting *scripting)
         .reply_bytes_max = script_output_bytes_max(scripting->replica),
         .time_over = SCRIPT_TIME_OVER,
         .clock_ns = read_clock_ns,
+        .used_ns = read_used_ns,
         .allows = allows,
         .log = log_text,
     };

@@ -44,6 +44,8 @@ struct script_host {
     const char *time_over;    /* told of a run that took too long; NULL: that it did */
     /* os.clock(): nanoseconds since some moment; NULL: there is no clock */
     uint64_t (*clock_ns)(void *context);
+    /* Processor time since some moment, which limits the loading of a library; NULL: it is not counted */
+    uint64_t (*used_ns)(void *context);
     /* redis.acl_check_cmd(): whether the client may run a command that there is; NULL: it may. */
     bool (*allows)(void *context, const struct argument *arguments, uint32_t count);
     /* redis.log(); NULL: nobody listens */

@@ -20,6 +20,7 @@ struct script_machine {
     const struct script_host *host;
     lua_State *running; /* the coroutine, or the main thread; NULL: nothing runs */
     uint64_t steps;
+    uint64_t begun_ns;      /* by the host's used_ns() */
     uint64_t next_question; /* as a number of steps */
     size_t largest_bytes;   /* of the blocks of this run */
     size_t large_bytes;     /* that large blocks took since the last question */

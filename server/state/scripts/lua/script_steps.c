@@ -57,13 +57,26 @@ static void collect_garbage(lua_State *L, struct script_machine *machine)
     }
 }
 
+static uint64_t read_used_ns(const struct script_host *host)
+{
+    return host->used_ns == NULL ? 0 : host->used_ns(host->context);
+}
+
+/* A library only has to register its functions. Redis allows half as much, so its libraries load here. */
+static bool loads_for_too_long(const struct script_machine *machine)
+{
+    enum { LOAD_NS_MAX = 1000 * 1000 * 1000 };
+    return machine->library != NULL && read_used_ns(machine->host) - machine->begun_ns > LOAD_NS_MAX;
+}
+
 void script_steps_ask(lua_State *L)
 {
     struct script_machine *machine = script_machine_of(L);
     collect_garbage(L, machine);
     if (machine->verdict == SCRIPT_GOES_ON) {
         const struct script_host *host = machine->host;
-        machine->verdict = host->may_go_on(host->context, machine->steps);
+        machine->verdict =
+            loads_for_too_long(machine) ? SCRIPT_TIMED_OUT : host->may_go_on(host->context, machine->steps);
         machine->next_question = machine->steps + SCRIPT_STEPS_BETWEEN_QUESTIONS;
     }
     if (machine->verdict != SCRIPT_GOES_ON) {
@@ -82,6 +95,7 @@ void script_steps_check_end(lua_State *L)
 void script_steps_begin(struct script_machine *machine)
 {
     machine->steps = 0;
+    machine->begun_ns = machine->library == NULL ? 0 : read_used_ns(machine->host);
     machine->next_question = SCRIPT_STEPS_BETWEEN_QUESTIONS;
     machine->verdict = SCRIPT_GOES_ON;
     machine->large_bytes = machine->largest_bytes = 0;

@@ -192,6 +192,21 @@ static struct cluster_client *begin_long_script(struct cluster *cluster, struct 
     return client;
 }
 
+static void test_a_library_has_a_second_to_load(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_client *client = begin_long_script(cluster, cluster_follower(cluster, 0));
+    cluster_expect(client, ":1\r\n");
+    const uint64_t begun_ms = cluster->now_ms;
+    cluster_send(client, "FUNCTION LOAD \"#!lua name=a\\nwhile true do end\"");
+    cluster_expect_prefix(client, "-ERR Error registering functions: ");
+    assert_in_range(cluster->now_ms - begun_ms, 300, 1500);
+    cluster_send(client, "FUNCTION LOAD \"#!lua name=a\\nredis.register_function('f', function() end)\"");
+    cluster_expect(client, "$1\r\na\r\n");
+    cluster_destroy(cluster);
+}
+
 #define COUNTING_SCRIPT "EVAL \"return redis.call('INCR', 'n')\" 0"
 
 /* From now on each script of the returned client gets an entry of its own, and none is committed. */
@@ -572,6 +587,7 @@ int main(void)
         cmocka_unit_test(test_a_former_leader_does_not_tell_the_next_one_to_wait),
         cmocka_unit_test(test_a_script_that_waited_at_a_former_leader_goes_to_the_new_one),
         cmocka_unit_test(test_a_script_whose_client_has_gone_runs_to_its_end),
+        cmocka_unit_test(test_a_library_has_a_second_to_load),
         cmocka_unit_test(test_a_node_may_end_in_the_middle_of_a_script),
         cmocka_unit_test(test_scripts_wait_for_each_other_as_long_as_it_takes),
         cmocka_unit_test(test_many_scripts_wait_for_each_other_as_long_as_it_takes),
