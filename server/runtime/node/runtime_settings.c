@@ -56,20 +56,22 @@ static void read_tls_if_changed(struct runtime *runtime, const struct config_cha
 }
 
 /* Where there is a requirepass that would not count, as ACL has given the user "default" other passwords: who
- * sets it thinks that he changes those. `count`: nowhere. */
+ * sets it thinks that he changes or removes those. `count`: nowhere. */
 static uint32_t find_idle_password(const struct runtime *runtime, const struct config_change *changes,
                                    uint32_t count)
 {
     char hidden[CONFIG_HIDDEN_PASSWORD_BYTES + 1] = "";
     uint32_t i = 0;
 
-    while (i < count && (strcmp(changes[i].name, "requirepass") != 0 || changes[i].value[0] == '\0')) {
+    while (i < count && strcmp(changes[i].name, "requirepass") != 0) {
         i++;
     }
     if (i < count) {
         config_hide_password(changes[i].value, hidden);
     }
-    return i < count && replica_has_other_password(runtime->loop.replica, hidden + 1) ? i : count;
+    return i < count && replica_has_other_password(runtime->loop.replica, hidden + (hidden[0] == '#'))
+               ? i
+               : count;
 }
 
 /* Each of the next four takes changes. False: `problem` says why not, and *wrong which one it is about. */
@@ -134,12 +136,12 @@ static bool take_change(struct runtime *runtime, const struct config_change *cha
     if (!config_change(runtime->config, change, count, wrong, problem, problem_bytes)) {
         return false;
     }
+    runtime_put_in_force(runtime); /* even an equal text is a new copy, and the old one is freed */
     config_write_value(runtime->config, place, after);
     if (strcmp(before, after) == 0 && strcmp(password, runtime->config->requirepass) == 0) {
         return true;
     }
     const char *origin = runtime->config->origins[place];
-    runtime_put_in_force(runtime);
     log_fields_add_text(&fields, "name", change->name);
     log_fields_add_text(&fields, "value", after);
     log_fields_add_text(&fields, "reason", "CONFIG SET: for the cluster");

@@ -87,11 +87,14 @@ def test_a_node_that_has_missed_a_password_lets_no_stranger_publish():
         assert owner.command("PUBLISH", "orders", "true") == 1 and subscriber.read_reply()[2] == b"true"
 
 
-def test_a_setting_of_one_machine_names_its_node(cluster):
+def test_only_a_shared_setting_that_stays_on_one_node_names_it(cluster):
     node = cluster.followers()[0]
     with standalone(node) as client:
         for level in ("debug", "debug", "info"):
-            assert client.command("CONFIG", "SET", "log-level", level) == "OK on node %d only" % node.id
+            assert client.command("CONFIG", "SET", "log-level", level) == "OK"
+        for clients, length in ((500, 5), (10000, 128)):
+            assert client.command("CONFIG", "SET", "maxclients", clients) == "OK"
+            assert client.command("CONFIG", "SET", "log-level", "info", "acllog-max-len", length) == "OK on node %d only" % node.id
     assert node.command("CONFIG", "SET", "log-level", "info") == "OK"
 
 

@@ -97,15 +97,19 @@ bool replica_wants_login(const struct replica *replica)
     return access_needs_password(replica) || !access_is_open(replica->sessions->access);
 }
 
+/* An empty hash stands for no password. */
 bool replica_has_other_password(const struct replica *replica, const char *hash)
 {
     const struct user_store *store = &replica->sessions->access->store;
     const struct user_account *account = user_store_find(store, USER_DEFAULT_NAME, strlen(USER_DEFAULT_NAME));
     const struct argument password = argument_of_text(hash);
     struct user *user = user_read(account->rules, account->rules_size);
-    const bool has_passwords = user->is_enabled && !user->needs_no_password && user->passwords_count > 0;
+    const bool is_closed = user->is_enabled && !user->needs_no_password;
+    const bool has_passwords = is_closed && user->passwords_count > 0;
     user_destroy(user);
-    return has_passwords && !user_rules_accept(account->rules, account->rules_size, &password);
+    return password.size == 0
+               ? is_closed
+               : has_passwords && !user_rules_accept(account->rules, account->rules_size, &password);
 }
 
 /* Who sees what others send may have lost the right to. */

@@ -6,6 +6,7 @@
  *
  * A SET of the cluster's settings (cluster_settings.h) is a write, with an opcode of its own.
  */
+#include "allocate.h"
 #include "cluster_settings.h"
 #include "command_call.h"
 #include "command_local.h"
@@ -19,9 +20,10 @@
 
 #include <assert.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-enum { PATTERN_BYTES_MAX = 1024, ANSWERS_MAX = 128, SHOWN_BYTES_MAX = 128 };
+enum { PATTERN_BYTES_MAX = 1024, SHOWN_BYTES_MAX = 128 };
 
 /* ---- names of Redis ---- */
 
@@ -129,6 +131,17 @@ static bool find_answer(const struct command_context *context, size_t number, st
                           &answer->value);
 }
 
+/* The first one from *number on. False: there are no more. */
+static bool next_answer(const struct command_context *context, size_t *number, struct config_answer *answer)
+{
+    while (!find_answer(context, *number, answer)) {
+        if (++*number > ANSWERS_COUNT + RENAMED_SETTINGS_COUNT) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static bool is_wanted(const struct command_context *context, const char *name)
 {
     if (strcmp(name, "queues") == 0 && !database_set_is_empty(&context->local->node->hidden_databases)) {
@@ -146,20 +159,17 @@ static bool is_wanted(const struct command_context *context, const char *name)
 
 static void config_get(struct command_context *context)
 {
-    bool wanted[ANSWERS_MAX] = {false};
+    const size_t begin = reply_mark(context->reply);
     struct config_answer answer;
     size_t count = 0;
-    for (size_t i = 0; i < ANSWERS_MAX; i++) {
-        wanted[i] = find_answer(context, i, &answer) && is_wanted(context, answer.name);
-        count += wanted[i] ? 1 : 0;
-    }
-    reply_map(context->reply, count);
-    for (size_t i = 0; i < ANSWERS_MAX; i++) {
-        if (wanted[i] && find_answer(context, i, &answer)) {
+    for (size_t i = 0; next_answer(context, &i, &answer); i++) {
+        if (is_wanted(context, answer.name)) {
             reply_bulk_text(context->reply, answer.name);
             reply_bulk_text(context->reply, answer.value);
+            count++;
         }
     }
+    reply_insert(context->reply, begin, reply_map, count);
 }
 
 /* ---- SET ---- */
@@ -182,23 +192,23 @@ static bool is_twice(const struct argument *pairs, uint32_t pair)
     return false;
 }
 
-/* The place of this name among all answers; ANSWERS_MAX: there is none. */
+/* The place of this name among all answers; SIZE_MAX: there is none. */
 static size_t find_name(const struct command_context *context, const struct argument *name,
                         struct config_answer *answer)
 {
-    for (size_t i = 0; i < ANSWERS_MAX; i++) {
-        if (find_answer(context, i, answer) && command_word_is(name, answer->name)) {
+    for (size_t i = 0; next_answer(context, &i, answer); i++) {
+        if (command_word_is(name, answer->name)) {
             return i;
         }
     }
-    return ANSWERS_MAX;
+    return SIZE_MAX;
 }
 
 static bool check_name(struct command_context *context, const struct argument *pairs, uint32_t pair)
 {
     const struct argument *name = &pairs[pair];
     struct config_answer answer;
-    if (find_name(context, name, &answer) == ANSWERS_MAX) {
+    if (find_name(context, name, &answer) == SIZE_MAX) {
         const int size = name->size > SHOWN_BYTES_MAX ? SHOWN_BYTES_MAX : (int)name->size;
         reply_error_format(context->reply,
                            "ERR Unknown option or number of arguments for CONFIG SET - '%.*s'", size,
@@ -261,7 +271,8 @@ static bool check_value(struct command_context *context, const struct argument *
     if (cluster_setting_find(name) < CLUSTER_SETTINGS_COUNT) {
         return check_cluster_value(context, name, value);
     }
-    if (is_in_force(place, &answer, value)) {
+    /* An empty requirepass does not show whether ACL has set a password. */
+    if (is_in_force(place, &answer, value) && !command_word_is(name, "requirepass")) {
         return true;
     }
     /* An application that asks for eviction has to learn that it would get -OOM instead. */
@@ -300,52 +311,36 @@ static void share(struct command_context *context)
     }
 }
 
-static bool is_of_one_node(const struct command_context *context, const struct argument *name)
-{
-    struct config_answer answer;
-    return find_name(context, name, &answer) >= ANSWERS_COUNT && shared_setting_name(name) == NULL &&
-           cluster_setting_find(name) == CLUSTER_SETTINGS_COUNT;
-}
-
-/* A standalone client cannot know which node it has changed. */
-static void confirm(struct command_context *context, bool has_changed_node)
+/* A standalone client expects a shared setting to change on all nodes. Beside a setting of one node, it does not. */
+static void confirm(struct command_context *context, bool is_partial)
 {
     const struct node_view *node = context->local->node;
     char text[sizeof "OK on node  only" + NUMBER_TEXT_BYTES_MAX] = "OK";
     const uint32_t rules = context->map == NULL ? 0 : map_get_meta(context->map)->rules_version;
     const bool is_older = rules > COMMAND_RULES_VERSION_MIN && rules < COMMAND_RULES_VERSION_OF_SHARED_STATE;
-    if (has_changed_node && !is_older && node->is_plain && node->members_count > 1 &&
-        !context->local->client->is_administrator) {
+    if (is_partial && !is_older && node->is_plain && node->members_count > 1 &&
+        !context->local->client->is_administrator && !context->local->client->expects_replica) {
         (void)snprintf(text, sizeof text, "OK on node %llu only", (unsigned long long)node->node_id);
     }
     reply_simple(context->reply, text);
 }
 
-static void set_for_nodes(struct command_context *context)
+/* `own` has room for all names and values. */
+static void set_values(struct command_context *context, struct argument *own)
 {
     const struct argument *pairs = context->arguments + 2;
     const uint32_t count = context->arguments_count - 2;
     const struct node_view_settings *settings = &context->local->node->settings;
-    struct argument own[2 * ANSWERS_MAX];
     uint32_t own_count = 0, wrong = 0;
-    bool is_of_machine = false;
+    bool changes_shared = false;
     char problem[COMMAND_ERROR_BYTES_MAX];
-    if (count % 2 != 0 || count > 2 * ANSWERS_MAX) {
-        reply_error(context->reply, ERROR_SYNTAX);
-        return;
-    }
-    for (uint32_t i = 0; i < count; i += 2) {
-        if (!check_name(context, pairs, i)) {
-            return;
-        }
-    }
     for (uint32_t i = 0; i < count; i += 2) {
         bool is_own;
         if (!check_value(context, &pairs[i], &pairs[i + 1], &is_own)) {
             return;
         }
-        is_of_machine |= is_of_one_node(context, &pairs[i]);
         if (is_own) {
+            changes_shared |= shared_setting_name(&pairs[i]) != NULL;
             own[own_count++] = own_name(context, &pairs[i]);
             own[own_count++] = pairs[i + 1];
         }
@@ -359,7 +354,24 @@ static void set_for_nodes(struct command_context *context)
     if (is_shared) {
         share(context);
     }
-    confirm(context, !is_shared && (own_count > 0 || is_of_machine));
+    confirm(context, !is_shared && changes_shared);
+}
+
+static void set_for_nodes(struct command_context *context)
+{
+    const uint32_t count = context->arguments_count - 2;
+    if (count % 2 != 0) {
+        reply_error(context->reply, ERROR_SYNTAX);
+        return;
+    }
+    for (uint32_t i = 0; i < count; i += 2) {
+        if (!check_name(context, context->arguments + 2, i)) {
+            return;
+        }
+    }
+    struct argument *own = allocate_zeroed(count, sizeof *own);
+    set_values(context, own);
+    free(own);
 }
 
 /* ---- SET, for the cluster ---- */
