@@ -9,6 +9,7 @@
 #include "batch.h"
 #include "clocks.h"
 #include "import_row.h"
+#include "least_memory.h"
 #include "map_pace.h"
 #include "page_reads.h"
 #include "replica_state.h"
@@ -37,7 +38,7 @@ void leader_commands_set_clock(struct replica *replica)
 void leader_commands_store_memory(struct replica *replica)
 {
     enum { AGAIN_MS = 1000 };
-    const uint64_t bytes = replica->least_request_bytes;
+    const uint64_t bytes = least_memory_to_store(replica);
     if (bytes != shared_row_least_memory(replica->map) && replica_leads(replica) &&
         rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_BUDGETS &&
         replica->now_ms >= replica->batches->memory_again_ms) {

@@ -7,6 +7,7 @@
 #include "key_events.h"
 #include "large_replies.h"
 #include "map_pace.h"
+#include "minimum.h"
 #include "number_parse.h"
 #include "request_memory.h"
 #include "request_sizes.h"
@@ -274,8 +275,9 @@ static void reply_refusal(struct command_context *context, size_t begin)
                                     "use a smaller COUNT, or its form that does not block, such as LPOP");
     } else if (context->write.met_limit && command_may_be_large(context->map) &&
                (context->command->flags & COMMAND_REPEATS) != 0) {
-        reply_error(context->reply,
-                    "ERR the reply would have more than 64 MiB: name fewer fields or entries");
+        reply_error_format(context->reply,
+                           "ERR the reply would have more than %u MiB: name fewer fields or entries",
+                           (unsigned)(max_u64(items_reply_room(context), ITEMS_BYTES_MAX) >> 20));
     } else {
         reply_error(context->reply, context->refusal);
     }

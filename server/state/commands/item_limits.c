@@ -5,6 +5,20 @@
 #include "map_pace.h"
 #include "minimum.h"
 #include "request_memory.h"
+#include "shared_row.h"
+
+uint64_t items_reply_room(const struct command_context *context)
+{
+    const bool follows_memory = context->write.draws != NULL ? context->write.draws->follows_memory
+                                                             : map_get_meta(context->map)->rules_version >=
+                                                                   COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES;
+    if (!follows_memory || context->write.keeps_reply || context->mode == COMMAND_AS_ESTIMATE) {
+        return 0;
+    }
+    const uint64_t bytes = shared_row_least_memory(context->map) / ITEMS_MEMORY_PARTS;
+    /* The row of blocked clients has to hold the reply. */
+    return context->write.may_block ? min_u64(bytes, 2 * COMMAND_REPLY_BYTES_MAX) : bytes;
+}
 
 bool items_are_limited(const struct command_context *context)
 {
@@ -61,7 +75,8 @@ bool items_may_look_up(struct command_context *context, uint64_t count)
 bool items_may_read(struct command_context *context, uint64_t bytes)
 {
     _Static_assert(ITEMS_BYTES_MAX == 64 << 20, "as the text says");
-    return may_add(context, &context->items.bytes, bytes, ITEMS_BYTES_MAX,
+    const uint64_t room = (context->command->flags & COMMAND_REPEATS) != 0 ? items_reply_room(context) : 0;
+    return may_add(context, &context->items.bytes, bytes, max_u64(room, ITEMS_BYTES_MAX),
                    "ERR the command would read more than 64 MiB of elements: "
                    "use a smaller range, or HSCAN, SSCAN or ZSCAN") &&
            items_may_work(context, PACE_STEP + bytes) &&

@@ -4,7 +4,7 @@
  *
  * Mostly only memory limits the work (request_memory.h). The fixed limits hold where the reply becomes a part
  * of the replicated state, as that of a blocking pop or of a read under ONCE. They also hold for writes with
- * COMMAND_REPEATS. Under older rules they hold for all writes, and those of a transaction share them. All
+ * COMMAND_REPEATS, unless there is more room. Under older rules they hold for all writes, and those of a transaction share them. All
  * nodes count alike.
  */
 #ifndef ITEM_LIMITS_H
@@ -22,6 +22,12 @@ enum {
     ITEMS_REMOVED_BYTES_MAX = 512 << 20,
     ITEMS_OF_LIST_PER_REMOVED = 16, /* neighbours in a list go together */
 };
+
+/* The reply of a write may take a part of the members' least request-memory, as the map has it. Up to
+ * ITEMS_MEMORY_BYTES_MIN, that is no more than the fixed limits allow. */
+enum { ITEMS_MEMORY_PARTS = 8, ITEMS_MEMORY_BYTES_MIN = 256 << 20 };
+/* 0: only the fixed limits count. */
+uint64_t items_reply_room(const struct command_context *context);
 
 bool items_are_limited(const struct command_context *context);
 /* Any other work, as pace.h counts it. */

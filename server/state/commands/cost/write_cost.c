@@ -357,7 +357,8 @@ static void add_memory_of_reply(struct guess *guess, const struct command_call *
     }
     if (call->command->cost == COST_DELIVERY) {
         guess->cost.memory +=
-            min_u64(keys_of(guess, call)->memory + guess->moved + guess->added, COMMAND_REPLY_BYTES_MAX);
+            min_u64(keys_of(guess, call)->memory + guess->moved + guess->added,
+                    COMMAND_REPLY_BYTES_MAX + guess->budget->bytes_max / ITEMS_MEMORY_PARTS);
     }
 }
 

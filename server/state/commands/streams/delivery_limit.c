@@ -1,6 +1,7 @@
 /* delivery_limit.c: see delivery_limit.h. It passes the entries in the order of group_delivery.c. */
 #include "delivery_limit.h"
 
+#include "item_limits.h"
 #include "item_list.h"
 #include "minimum.h"
 #include "stream_replies.h"
@@ -11,10 +12,15 @@
 #define ERROR_TOO_LARGE                                                                                      \
     "ERR XREADGROUP would deliver more than 250000 entries or 32 MiB, so it has delivered nothing: use a "   \
     "smaller COUNT"
+#define ERROR_BEYOND_MEMORY                                                                                  \
+    "ERR XREADGROUP would deliver more than request-memory allows (128 KiB or 1000 entries for each MiB; "   \
+    "with BLOCK, 128 MiB at most), so it has delivered nothing: use a smaller COUNT"
+enum { ENTRIES_PER_MIB = 1000 * ITEMS_MEMORY_PARTS }; /* of the reply's room */
 
 struct measure {
     struct open_stream *open;
     struct stream_budget *budget;
+    const char *refusal; /* when the budget is used up */
     struct stream_group group;
     uint64_t wanted; /* entries that COUNT still allows */
 };
@@ -28,7 +34,7 @@ static bool wants_more(const struct measure *measure)
 static void add(struct measure *measure, const struct stream_entry *entry)
 {
     measure->wanted--;
-    if (stream_budget_is_left(measure->budget) || stream_refuse(measure->open->context, ERROR_TOO_LARGE)) {
+    if (stream_budget_is_left(measure->budget) || stream_refuse(measure->open->context, measure->refusal)) {
         stream_budget_spend(measure->budget, entry);
     }
 }
@@ -114,12 +120,16 @@ bool delivery_limit_check(struct command_context *context, const struct stream_r
                           const struct stream_id *ids)
 {
     const bool repeats = read->keys_count > 1 && names_key_twice(context, read);
-    struct stream_budget budget = DELIVERY_LIMIT;
+    const uint64_t room = items_reply_room(context);
+    const bool has_more = room > DELIVERY_LIMIT.bytes;
+    struct stream_budget budget =
+        has_more ? (struct stream_budget){room * ENTRIES_PER_MIB >> 20, room} : DELIVERY_LIMIT;
     bool has_delivered = false;
     for (uint32_t i = 0; i < read->keys_count && context->refusal == NULL; i++) {
         const bool wants_next = stream_id_is(ids[i], STREAM_ID_MAX);
         OPEN_STREAM(open);
-        struct measure measure = {&open, &budget, .wanted = read->count};
+        struct measure measure = {&open, &budget, has_more ? ERROR_BEYOND_MEMORY : ERROR_TOO_LARGE,
+                                  .wanted = read->count};
         if (!open_stream_begin(&open, context, &read->keys[i]) ||
             !stream_find_group(&open.it, read->wish.group, &measure.group)) {
             continue; /* it is damaged */

@@ -1,7 +1,7 @@
 /* delivery_limit.h: XREADGROUP finds out whether its reply fits before it changes anything.
  *
  * Every node makes the pending entries, and may have to keep the reply for a blocked client, a gateway or
- * ONCE. So the limit is the same on all nodes, and the smallest one can bear it.
+ * ONCE. So the limit is the same on all nodes, and follows the memory of the smallest one.
  */
 #ifndef DELIVERY_LIMIT_H
 #define DELIVERY_LIMIT_H
