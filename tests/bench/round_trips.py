@@ -60,7 +60,7 @@ UNITS = [
     Row("100 commands: EVAL, GET", [[SCRIPT, GET] * 50]),
     Row("100 commands: SET, PING", [[SET, ("PING",)] * 50]),
     Row("100 commands: SET, SELECT", [[SET, ("SELECT", 0)] * 50]),
-    Row("100 commands: LPUSH, BLPOP", [[("LPUSH", "jobs", "j"), ("BLPOP", "jobs", 1)] * 50]),
+    Row("100 commands: LPUSH, and BLPOP at the end", [[("LPUSH", "jobs", "j")] * 99 + [("BLPOP", "jobs", 1)]]),
     Row("a page: a script, 12 GETs, a SET", [[SCRIPT], *[[GET]] * 12, [SET]]),
 ]
 # With the number of steps that count as one.

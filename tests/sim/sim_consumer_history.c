@@ -432,7 +432,7 @@ static void check_result(struct sim_consumer_history *replay, const struct resul
     if (was_told(request, result->answer) && result->index <= request->committed_after &&
         !fate->is_explained) {
         fate->is_explained = true;
-    } else if (!result->may_be_kept && (result->has_waited ? !request->has_node_ended
+    } else if (!result->may_be_kept && (result->has_waited ? !request->has_node_ended || request->told != NULL
                                                            : request->told != NULL || request->is_refused)) {
         sim_consumer_fail(request, "entry %" PRIu64 " gives out %s%s, which neither arrives nor goes back",
                           result->index, result->answer, result->has_waited ? "after a wait" : "at once");

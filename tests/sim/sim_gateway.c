@@ -29,7 +29,7 @@ struct sim_gateway {
     size_t flights_count;
     uint64_t applied; /* the most that a node had when it sent something that has arrived */
     uint64_t attached_us, timer, wake_us, woken_us;
-    bool has_lost_item, is_destroyed;
+    bool is_destroyed;
 };
 
 struct sim_gateways {
@@ -157,7 +157,6 @@ static void write_log(void *context, bool is_warning, const char *event, const s
     struct sim_gateway *gateway = context;
     (void)is_warning;
     gateway->attached_us = strcmp(event, "attached") == 0 ? gateway->sim->now_us : gateway->attached_us;
-    gateway->has_lost_item |= strcmp(event, "item-lost") == 0;
     sim_trace(gateway->sim, NULL, SIM_TRACE_COMMANDS, "a gateway says %s of node %d: %s", event,
               node == NULL ? 0 : node->port + 1, reason == NULL ? "" : reason);
 }
@@ -340,11 +339,6 @@ bool sim_gateway_is_quiet(const struct sim_connection *connection)
 uint64_t sim_gateway_timeout_ms(const struct sim_gateway *gateway)
 {
     return gateway->core->options.node_timeout_ms;
-}
-
-bool sim_gateway_has_lost_item(const struct sim_gateway *gateway)
-{
-    return gateway->has_lost_item;
 }
 
 /* ---- both of them ---- */

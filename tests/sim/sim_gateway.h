@@ -26,8 +26,6 @@ uint64_t sim_gateway_unready_us(const struct sim_gateway *gateway);
 bool sim_gateway_is_quiet(const struct sim_connection *connection);
 /* The longest time that it bears the silence of its node. */
 uint64_t sim_gateway_timeout_ms(const struct sim_gateway *gateway);
-/* It has logged that a push which returns a job was refused. */
-bool sim_gateway_has_lost_item(const struct sim_gateway *gateway);
 
 /* ---- for the connections of its clients ---- */
 

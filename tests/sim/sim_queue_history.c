@@ -24,6 +24,7 @@ struct item_fate {
 struct fate {
     uint64_t index; /* where it pushed, or got its items; 0: nowhere */
     uint64_t step;
+    uint64_t waited_until; /* the last entry that has found this very request waiting */
     struct sim_queue_items got;
     struct item_fate items[SIM_QUEUE_ITEMS_MAX]; /* of a push */
     bool is_overtaken;                           /* what was sent behind it has happened */
@@ -143,6 +144,16 @@ static void replay_pop(struct sim_queue_history *replay, const struct sim_logged
         sim_queue_model_pop(&replay->model, number, &content, logged);
     }
     pop_ticket_end(&content);
+}
+
+static void on_taken(void *owner, uint32_t number)
+{
+    const struct sim_queue_history *replay = owner;
+    const struct sim_queue_request *request = &replay->requests[number];
+    if ((request->told == SIM_QUEUE_NOTHING && replay->index > request->committed_after) ||
+        (replay->index > request->pause_begin && replay->index <= request->pause_end)) {
+        blame(replay, number, "a pop takes items in entry %" PRIu64 ", after its answer", replay->index);
+    }
 }
 
 static void on_returned(void *owner, uint32_t number, const struct sim_queue_items *items, bool is_back)
@@ -312,7 +323,13 @@ static void replay_part(struct sim_queue_history *replay, const struct sim_logge
 
 void sim_queue_history_go_to(struct sim_queue_history *replay, struct sim_place place)
 {
+    const struct sim_waiters *table = replay->model.waiters;
     replay->index = place.index;
+    for (size_t i = 0; i < table->count; i++) {
+        if (table->all[i].owner == &replay->model && table->all[i].state == POP_WAITING) {
+            replay->fates[table->all[i].request].waited_until = place.index;
+        }
+    }
 }
 
 void sim_queue_history_follow(struct sim_queue_history *replay, const struct sim_logged *logged)
@@ -353,11 +370,13 @@ static void check_nothing_is_lost(const struct sim_queue_history *replay, uint32
 {
     const struct sim_queue_request *request = &replay->requests[number];
     const struct fate *fate = &replay->fates[number];
-    const bool may_be_lost = request->told == SIM_QUEUE_DONE || request->may_be_lost;
-    const bool stays_moved = request->pop.destination[0] != '\0' &&
-                             (request->told != SIM_QUEUE_NOTHING || request->has_node_failed);
+    const bool may_be_lost =
+        request->told == SIM_QUEUE_DONE || (request->may_be_lost && request->told != SIM_QUEUE_NOTHING);
+    const bool is_move = request->pop.destination[0] != '\0';
+    const bool stays_moved = is_move && request->told != SIM_QUEUE_NOTHING;
     for (uint32_t i = 0; i < fate->got.count; i++) {
-        const bool is_back = fate_of_item(replay, fate->got.numbers[i])->put_back_step > fate->step;
+        const bool is_back = fate_of_item(replay, fate->got.numbers[i])->put_back_step > fate->step &&
+                             (!is_move || fate->is_back);
         if (request->pop.token != 0 ? !fate->is_heard : !is_back && !may_be_lost && !stays_moved) {
             blame(replay, number, "i%" PRIu32 " is lost, which entry %" PRIu64 " takes out",
                   fate->got.numbers[i], fate->index);
@@ -394,6 +413,7 @@ struct sim_queue_history *sim_queue_history_begin(struct sim *sim, struct sim_wa
                                          .fates = sim_allocate(count * sizeof *replay->fates),
                                          .model = {.requests = requests,
                                                    .owner = replay,
+                                                   .on_taken = on_taken,
                                                    .on_claimed = on_claimed,
                                                    .on_returned = on_returned,
                                                    .waiters = waiters}};
@@ -406,8 +426,13 @@ void sim_queue_history_end(struct sim_queue_history *replay)
     if (offered != 0) {
         blame(replay, offered, "items are held for ever");
     }
+    sim_queue_history_go_to(replay, (struct sim_place){.index = UINT64_MAX});
     for (uint32_t number = 1; number < replay->count; number++) {
-        if (replay->requests[number].told == SIM_QUEUE_DONE) {
+        const struct sim_queue_request *request = &replay->requests[number];
+        if (request->has_timed_out && replay->fates[number].waited_until <= request->pause_end) {
+            blame(replay, number, "a pop times out, and has not found its keys empty");
+        }
+        if (request->told == SIM_QUEUE_DONE) {
             check_answer(replay, number);
         }
     }

@@ -7,6 +7,8 @@
  * - A push behind WATCH finds as many items as its client counted.
  * - A pop gets items once at most, however often it is in the log, and its client is told just these. Under
  *   ONCE that holds for all requests with one token together.
+ * - A pop that was answered without items takes nothing afterwards, and has kept nothing from before. If it has
+ *   timed out, its keys were empty at some moment after it was asked.
  * - Items whose reply did not leave are put back, once, at the same end and in their old order. They may be
  *   lost only if the client's node has died.
  * - With pops-in-doubt put-back they are never lost. They may come again, but only after a failure.
@@ -59,9 +61,11 @@ struct sim_queue_request {
     struct sim_connection *connection;
     uint64_t asked_us;
     uint64_t committed_before, committed_after; /* when it was asked, and answered */
+    /* A poll has the same words, and so the same record. What was committed between the last two: */
+    uint64_t pause_begin, pause_end;
     enum sim_queue_told told;
+    bool has_timed_out;
     bool is_heard;
-    bool has_node_failed;
     bool may_be_lost;             /* with its node */
     bool may_be_doubted;          /* by other nodes: its own may be silent for long */
     struct sim_queue_items items; /* of the answer */

@@ -75,7 +75,11 @@ static enum pop_state take_items(void *owner, struct sim_waiter *waiter)
     waiter->got = model->taken_count++;
     model->taken[waiter->got] = items;
     memcpy(waiter->got_key, items.key, sizeof items.key);
-    return items.count > 0 ? POP_OFFERED : POP_WAITING;
+    if (items.count == 0) {
+        return POP_WAITING;
+    }
+    model->on_taken(model->owner, waiter->request);
+    return POP_OFFERED;
 }
 
 /* False: the item of a move has gone on. */

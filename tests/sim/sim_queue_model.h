@@ -11,6 +11,7 @@ struct sim_queue_model {
     struct data_model data;
     const struct sim_queue_request *requests;
     void *owner;
+    void (*on_taken)(void *owner, uint32_t request);
     /* The node of this request may send these items now; they are back in their queue. */
     void (*on_claimed)(void *owner, uint32_t request, const struct sim_queue_items *items, bool has_waited);
     void (*on_returned)(void *owner, uint32_t request, const struct sim_queue_items *items, bool is_back);

@@ -3,7 +3,6 @@
 
 #include "sim_check.h"
 #include "sim_client.h"
-#include "sim_gateway.h"
 #include "sim_workload.h"
 
 #include <inttypes.h>
@@ -44,16 +43,14 @@ void sim_queue_note_lives(struct sim *sim)
         const struct sim_node *own = request->connection->node;
         const struct sim_gateway *gateway = request->connection->gateway;
         const bool has_ended = sim_connection_has_lost_node(request->connection);
-        if (gateway != NULL) { /* the push that returns a job needs room, as any other */
+        if (gateway != NULL) {
             request->may_be_doubted = false;
-            request->may_be_lost = sim_gateway_has_lost_item(gateway) && sim_workload_may_lack_room(sim);
             continue;
         }
         /* A removal may end after the last fault. */
         request->may_be_doubted = !is_calm && (request->may_be_doubted ||
                                                (sim->knobs.doubts != 0 && (own->was_cut_off || has_ended)));
-        request->has_node_failed = has_ended && !is_calm;
-        request->may_be_lost = request->has_node_failed && sim->knobs.doubts == 0;
+        request->may_be_lost = has_ended && !is_calm && sim->knobs.doubts == 0;
     }
 }
 
@@ -267,4 +264,18 @@ uint32_t sim_queue_send_pop(struct sim_caller *caller, struct sim_queue_pop pop,
         sim->queue_requests->all[behind].behind = number;
     }
     return number;
+}
+
+void sim_queue_poll_again(struct sim_caller *caller, uint32_t number)
+{
+    struct sim *sim = caller->sim;
+    struct sim_queue_request *request = &sim->queue_requests->all[number];
+    assert(request->has_timed_out && request->pop.token == 0 && request->connection == caller->connection);
+    request->pause_begin = request->committed_after;
+    request->pause_end = sim_check_committed(sim);
+    request->asked_us = sim->now_us;
+    request->told = SIM_QUEUE_UNANSWERED;
+    request->is_heard = request->has_timed_out = false;
+    sim->counts.commands++;
+    sim_caller_send(caller, number, "%s", request->text);
 }

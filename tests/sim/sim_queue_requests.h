@@ -23,6 +23,8 @@ struct sim_queue_pop sim_queue_draw_pop(struct sim *sim, uint32_t worker);
 /* Returns its number. `has_push`: one is sent behind it. */
 uint32_t sim_queue_send_pop(struct sim_caller *caller, struct sim_queue_pop pop, uint64_t timeout_ms,
                             bool has_push);
+/* That pop has timed out, and is sent again. */
+void sim_queue_poll_again(struct sim_caller *caller, uint32_t number);
 
 /* Fails the run for an error that this request cannot get. */
 const struct sim_queue_request *sim_queue_record(struct sim *sim, uint32_t number,

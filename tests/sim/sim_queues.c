@@ -13,6 +13,8 @@ enum {
     REQUESTS_MAX = 2000, /* a longer run would show little more */
     PUSHES_OPEN_MAX = 6,
     TIMEOUT_MS_MAX = 2000,
+    POLL_MS_MAX = 60,
+    POLLS_MAX = 12,
     PATIENCE_US = 3000000,
     AGAIN_US = 40000,
     PUT_BACK_TIMEOUTS = 3, /* election time-outs */
@@ -23,10 +25,11 @@ struct worker {
     struct sim_caller caller;
     struct sim_caller unblocker;
     uint32_t number;
-    uint32_t request;  /* its last pop; 0: none */
-    bool is_waiting;   /* that is not answered */
-    bool has_token;    /* it stands under ONCE, and is asked again until items come */
-    uint32_t unblocks; /* on this connection: that were sent, and may still end a wait */
+    uint32_t request;    /* its last pop; 0: none */
+    bool is_waiting;     /* that is not answered */
+    bool has_token;      /* it stands under ONCE, and is asked again until items come */
+    uint32_t unblocks;   /* on this connection: that were sent, and may still end a wait */
+    uint64_t polls_left; /* so many times it repeats that pop after a timeout */
     uint64_t step;
 };
 
@@ -37,6 +40,7 @@ struct sim_queues {
 };
 
 static void on_worker_step(void *target, uint64_t step);
+static void on_push_for(void *target, uint64_t pusher);
 
 static uint64_t below(struct sim *sim, uint64_t limit)
 {
@@ -147,7 +151,11 @@ static void on_worker_answer(void *owner, uint32_t number, const struct answer *
         worker->has_token = worker->has_token && request->told != SIM_QUEUE_DONE;
     }
     if (answer->type == ANSWER_NIL || sim_queue_is_unblocked(answer)) {
+        sim->queue_requests->all[number].has_timed_out = worker->unblocks == 0;
         check_end_of_wait(worker, request, answer);
+        if (request->pause_end != 0 && percent(sim, 20)) {
+            sim_after(sim, 1, on_push_for, worker, below(sim, PUSHERS));
+        }
     } else if (answer->type == ANSWER_ERROR) {
         check_was_patient(worker, request, answer);
         leave(worker);
@@ -220,6 +228,26 @@ static void send_pipeline(struct worker *worker)
     }
 }
 
+/* False: it does not poll now. */
+static bool try_poll(struct worker *worker)
+{
+    struct sim *sim = worker->caller.sim;
+    const struct sim_queue_request *last = &sim->queue_requests->all[worker->request];
+    if (worker->polls_left > 0 && last->has_timed_out && last->connection == worker->caller.connection) {
+        worker->polls_left--;
+        sim_queue_poll_again(&worker->caller, worker->request);
+        return true;
+    }
+    worker->polls_left =
+        !worker->has_token && worker->number % 2 == 0 && percent(sim, 50) ? 1 + below(sim, POLLS_MAX) : 0;
+    if (worker->polls_left > 0) {
+        const struct sim_queue_pop pop = sim_queue_draw_pop(sim, worker->number);
+        worker->request = sim_queue_send_pop(
+            &worker->caller, pop, sim_random_scale(&sim->queue_requests->random, 1, POLL_MS_MAX), false);
+    }
+    return worker->polls_left > 0;
+}
+
 static void ask(struct worker *worker)
 {
     struct sim *sim = worker->caller.sim;
@@ -235,7 +263,6 @@ static void ask(struct worker *worker)
         send_pipeline(worker);
     }
     worker->request = sim_queue_send_pop(&worker->caller, pop, timeout_ms, !is_over(sim) && percent(sim, 15));
-    worker->is_waiting = true;
 }
 
 /* ---- pushers ------------------------------------------------------------------------------------- */
@@ -338,7 +365,10 @@ static void on_worker_step(void *target, uint64_t step)
         step_in(worker, around(sim, AGAIN_US));
         return;
     }
-    ask(worker);
+    if (!try_poll(worker)) {
+        ask(worker);
+    }
+    worker->is_waiting = true;
     step_in(worker, PATIENCE_US);
     if (percent(sim, 20)) {
         const uint64_t pusher = below(sim, PUSHERS); /* by itself: compilers order arguments as they like */

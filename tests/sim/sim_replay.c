@@ -17,9 +17,6 @@ struct replay {
 static void replay_command(void *context, const struct sim_logged *logged)
 {
     struct replay *replay = context;
-    if (sim_waiters_skip(&replay->waiters, logged)) {
-        return;
-    }
     if (replay->consumers != NULL) {
         sim_consumer_history_go_to(replay->consumers, logged->place);
     }

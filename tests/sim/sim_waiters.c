@@ -4,6 +4,7 @@
 #include "sim.h"
 
 #include "minimum.h"
+#include "poll_changes.h"
 #include "settlement.h"
 #include "storage_bytes.h"
 
@@ -76,6 +77,32 @@ static void remove_in_state(struct sim_waiters *table, struct sim_waiter *waiter
     if (waiter != NULL && waiter->state == state) {
         memmove(waiter, waiter + 1, (--table->count - (size_t)(waiter - table->all)) * sizeof *waiter);
     }
+}
+
+static int by_rank(const void *left, const void *right)
+{
+    const struct sim_waiter *one = left, *other = right;
+    const uint64_t pairs[][2] = {{one->rank.order, other->rank.order},
+                                 {one->rank.poll, other->rank.poll},
+                                 {one->ticket.process_id, other->ticket.process_id},
+                                 {one->ticket.number, other->ticket.number}};
+    for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
+        if (pairs[i][0] != pairs[i][1]) {
+            return pairs[i][0] < pairs[i][1] ? -1 : 1;
+        }
+    }
+    return 0;
+}
+
+/* NULL: none has joined after this sequence. */
+static const struct sim_waiter *next_to_join(const struct sim_waiters *table, uint64_t after)
+{
+    const struct sim_waiter *next = NULL;
+    for (size_t i = 0; i < table->count; i++) {
+        const struct sim_waiter *waiter = &table->all[i];
+        next = waiter->joined > after && (next == NULL || waiter->joined < next->joined) ? waiter : next;
+    }
+    return next;
 }
 
 static bool has_token(const struct sim_waiter *waiter)
@@ -162,7 +189,6 @@ void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const 
     if (waiter.news.confirmed != 0) {
         remove_in_state(table, find(table, waiter.ticket.process_id, waiter.news.confirmed), POP_CLAIMED);
     }
-    table->has_tried_well &= !waiter.news.only_tries;
     if (lacks_room(table, &waiter)) {
         return;
     }
@@ -173,19 +199,18 @@ void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const 
     if (waiter.state == POP_OFFERED) {
         claim(table, &waiter);
     }
-    if (waiter.news.only_tries) {
-        table->has_tried_well = waiter.state != POP_WAITING;
-        if (waiter.state == POP_WAITING || waiter.news.is_final) {
-            return;
-        }
+    if (waiter.news.only_tries && waiter.state == POP_WAITING) {
+        return;
     }
     if (waiter.state == POP_WAITING || has_items || has_room_for_one(&waiter)) {
         const struct sim_waiter *sibling = find(table, waiter.ticket.process_id, 0);
-        waiter.taken = ++table->sequence;
+        waiter.taken = waiter.joined = ++table->sequence;
+        waiter.rank = waiter.news.rank.order != 0 ? waiter.news.rank : (struct wait_rank){waiter.joined, 0};
         waiter.seen = sibling == NULL ? table->sequence : sibling->seen;
         waiter.late = sibling == NULL ? 0 : sibling->late;
         table->all = sim_grow(table->all, table->count, &table->capacity, sizeof waiter);
         table->all[table->count++] = waiter;
+        qsort(table->all, table->count, sizeof waiter, by_rank);
     }
     struct sim_waiter *offered = oldest_offer(table, waiter.ticket.process_id);
     if (waiter.state == POP_WAITING && offered != NULL && !is_late(offered) && !offered->is_once &&
@@ -203,7 +228,7 @@ static void serve_key(struct sim_waiters *table, const char *key, bool takes_lat
             !waiter->functions->is_due(waiter->owner, waiter, key)) {
             continue;
         }
-        if (lacks_room(table, waiter)) {
+        if (waiter->is_paused || lacks_room(table, waiter)) {
             remove_in_state(table, waiter, POP_WAITING);
             i--;
             continue;
@@ -231,10 +256,11 @@ static void serve_ready(struct sim_waiters *table, uint64_t term)
 void sim_waiters_serve(struct sim_waiters *table, uint64_t term)
 {
     serve_ready(table, term);
-    for (size_t i = 0; i < table->count && table->are_all_ready; i++) {
-        for (uint32_t k = 0; k < table->all[i].keys_count; k++) {
-            const char *key = table->all[i].keys[k];
-            if (first_for(table, key) == &table->all[i]) {
+    for (const struct sim_waiter *waiter = next_to_join(table, 0); waiter != NULL && table->are_all_ready;
+         waiter = next_to_join(table, waiter->joined)) {
+        for (uint32_t k = 0; k < waiter->keys_count; k++) {
+            const char *key = waiter->keys[k];
+            if (first_for(table, key) == waiter) {
                 sim_waiters_note_change(table, key);
             }
         }
@@ -306,9 +332,7 @@ static void follow_report(struct sim_waiters *table, uint64_t process_id, uint64
     struct sim_waiter *waiter;
     for (size_t at = SETTLEMENT_HEAD_BYTES; at < report->size; at += SETTLEMENT_TICKET_BYTES) {
         waiter = find(table, process_id, storage_get_u64(report->bytes + at + 1));
-        if (report->bytes[at] == TICKET_RESUMED) {
-            at += SETTLEMENT_TICKET_BYTES;
-        } else if (report->bytes[at] < TICKET_ABANDONED) {
+        if (report->bytes[at] < TICKET_ABANDONED) {
             remove_in_state(table, waiter, report->bytes[at] == TICKET_CONFIRMED ? POP_CLAIMED : POP_WAITING);
         } else if (waiter != NULL) {
             waiter->is_chosen = true;
@@ -357,6 +381,20 @@ static void follow_verdict(struct sim_waiters *table, const struct sim_waiter *a
     }
 }
 
+static void follow_polls(struct sim_waiters *table, struct argument changes)
+{
+    struct poll_change change;
+    const uint8_t *command;
+    while (poll_changes_take(&changes, &change, &command)) {
+        struct sim_waiter *waiter = find(table, change.ticket.process_id, change.ticket.number);
+        if (waiter != NULL) {
+            waiter->is_paused = change.is_paused != 0;
+            waiter->rank = !waiter->is_paused && waiter->state == POP_WAITING ? change.rank : waiter->rank;
+            qsort(table->all, table->count, sizeof *waiter, by_rank);
+        }
+    }
+}
+
 static void settle(struct sim_waiters *table, const struct argument *settlement, uint64_t term)
 {
     const uint64_t process_id = storage_get_u64(settlement->bytes + 1),
@@ -364,6 +402,9 @@ static void settle(struct sim_waiters *table, const struct argument *settlement,
     const struct sim_waiter *any = find(table, process_id, 0);
     if (settlement->bytes[0] == SETTLEMENT_REPORT) {
         follow_report(table, process_id, sequence, settlement);
+    } else if (settlement->bytes[0] == SETTLEMENT_POLLS) {
+        follow_polls(table, (struct argument){settlement->bytes + SETTLEMENT_HEAD_BYTES,
+                                              settlement->size - SETTLEMENT_HEAD_BYTES});
     } else if (any != NULL && any->seen < sequence) {
         follow_verdict(table, any, settlement->bytes[0], term);
     }
@@ -379,16 +420,6 @@ static void drop_gateway(struct sim_waiters *table, uint32_t gateway)
         }
     }
     remove_chosen(table, false);
-}
-
-bool sim_waiters_skip(struct sim_waiters *table, const struct sim_logged *logged)
-{
-    const struct command_call *call = &logged->call;
-    if (logged->place.command == 0 ||
-        (call->command->opcode == COMMAND_OPCODE_ORIGIN && call->arguments[1].size > 0)) {
-        table->has_tried_well = false;
-    }
-    return (logged->mark.flags & LANE_MARK_IS_CHAINED) != 0 && !table->has_tried_well;
 }
 
 void sim_waiters_follow(struct sim_waiters *table, const struct sim_logged *logged)

@@ -31,7 +31,10 @@ struct sim_waiter {
     struct ticket ticket;
     struct ticket_news news;
     enum pop_state state;
+    struct wait_rank rank;
+    bool is_paused;
     uint64_t taken;      /* 0: it has not joined the table */
+    uint64_t joined;     /* the sequence at that time */
     uint64_t seen, late; /* of its process: the same in all its waiters */
     bool is_flushed, is_chosen;
     bool is_back; /* for on_returned(); false: the item of a move had gone on, or was flushed */
@@ -51,18 +54,15 @@ struct sim_waiter_functions {
 
 /* {0} is empty. Waiters in different databases have different keys. */
 struct sim_waiters {
-    struct sim_waiter *all; /* the oldest first */
+    struct sim_waiter *all; /* by rank */
     size_t count, capacity;
     char (*ready)[SIM_WAITER_KEY_BYTES];
     size_t ready_count, ready_capacity;
     bool are_all_ready;
-    bool has_tried_well; /* the last pop of this entry that only tried has found something */
     uint64_t sequence;
 };
 
 void sim_waiters_note_change(struct sim_waiters *table, const char *key);
-/* True: the command is chained to a pop, and does nothing. */
-bool sim_waiters_skip(struct sim_waiters *table, const struct sim_logged *logged);
 /* Before the models see a command: settlements, gateways that move, flushes and SWAPDB. */
 void sim_waiters_follow(struct sim_waiters *table, const struct sim_logged *logged);
 /* A blocking command of the log. */

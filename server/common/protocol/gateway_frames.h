@@ -13,6 +13,7 @@
 #include "lane_mark.h"
 #include "message_place.h"
 #include "resp_parser.h"
+#include "wait_rank.h"
 
 #define GATEWAY_PROTOCOL "1" /* the first argument of GATEWAY ATTACH */
 
@@ -76,6 +77,7 @@ enum {
     NOTE_REWRITTEN = '^',  /* the next request waits. After a failover, send this one instead */
     NOTE_TOKEN = '/',      /* 2: at the next node, this proves the lane's login. Empty: it has none */
     NOTE_PLACE = '`',      /* 2: a struct place_note follows at once */
+    NOTE_RANK = '<',       /* the next request waits with this struct wait_rank: see FLIGHT_HAS_RANK */
 };
 
 struct frame_head {
@@ -135,6 +137,9 @@ enum {
     FLIGHT_TAKES_MORE_STATE = 8, /* the gateway knows NOTE_MORE_STATE, which that of 0.4.0 does not */
     FLIGHT_PUTS_BACK = 16,       /* it returns what was popped for an application that has left */
     FLIGHT_ONLY_PUBLISHES = 32,  /* 2: and it is no repeat. So it may take the shortcut */
+    /* 3: the struct wait_rank of its blocking command follows, and the gateway knows NOTE_RANK. Nodes use both from
+     * rules version 11 on. */
+    FLIGHT_HAS_RANK = 64,
 };
 
 struct frame_flight {

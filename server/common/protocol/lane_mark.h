@@ -10,6 +10,7 @@ enum {
     LANE_MARK_REPLIES_ALONE = 1, /* a transaction that stands for one command */
     LANE_MARK_WAS_CHECKED = 2,   /* a script: the leader checked the generation before it ran */
     LANE_MARK_IS_CHAINED = 4,    /* to a blocking pop (apply_chains.h); also without a gateway */
+    LANE_MARK_PUTS_BACK = 8,     /* it returns what its lane has popped last. From rules version 11 on */
 };
 
 /* In the log as it is in memory. */

@@ -36,6 +36,7 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
     TAILQ_INIT(&gateway->all);
     TAILQ_INIT(&gateway->due);
     TAILQ_INIT(&gateway->sending);
+    TAILQ_INIT(&gateway->blocked.all);
     TAILQ_INIT(&gateway->lines[LINE_OF_REPLIES].waiting);
     TAILQ_INIT(&gateway->lines[LINE_OF_REQUESTS].waiting);
     TAILQ_INIT(&gateway->order.subscribing);
@@ -97,9 +98,6 @@ static bool take_for_lane(struct gateway_lane *lane, struct frame frame)
         if (!flight_is_on(&lane->flight)) {
             lane_drop_flight(lane);
         }
-    } else if (frame.kind == FRAME_CLOSE && lane_state_can_move(lane) && returns_maybe_begin(lane)) {
-        lane_leave_node(lane); /* which has ended it at a later pop. It opens again */
-        lane->needs_restore = true;
     } else if (frame.kind == FRAME_CLOSE) {
         lane->at_node = LANE_CLOSED;
         answers_pass_rest(lane);
@@ -204,8 +202,10 @@ static void release_replies(struct gateway *gateway)
     size_t count = 0;
     for (uint32_t i = 0; i < gateway->slots_count; i++) {
         struct lane_slot *slot = &gateway->slots[i];
-        const bool is_awaited = slot->lane != NULL && flight_is_on(&slot->lane->flight) &&
-                                slot->lane->flight.head.number == slot->kept_flight;
+        const bool is_awaited =
+            slot->lane != NULL &&
+            (slot->lane->puts_back ||
+             (flight_is_on(&slot->lane->flight) && slot->lane->flight.head.number == slot->kept_flight));
         if (slot->kept_flight != 0 && slot->kept_flight <= gateway->released_flight && !is_awaited) {
             list[count++] = (struct frame_release){slot->kept_flight, i};
             slot->kept_flight = 0;
@@ -272,6 +272,7 @@ void gateway_end_turn(struct gateway *gateway)
     }
     caches_shrink(gateway);
     memory_tick(gateway);
+    blocked_lanes_tick(gateway);
     advance_all(gateway);
     shortcut_send_receipt(gateway);
     if (gateway->life == GATEWAY_STOPS && TAILQ_EMPTY(&gateway->all) &&

@@ -93,7 +93,6 @@ static void end_request(struct gateway_lane *lane)
     if (lane->has_error && lane->repeat.count > 0) {
         doubt_refusal(lane);
     }
-    polls_note_reply(lane);
     lane->gateway->numbers.requests_total++;
     lane->mode = request->mode;
     lane->is_worker = (request->traits & REQUEST_TAKES_JOB) != 0;
@@ -106,9 +105,13 @@ static void end_request(struct gateway_lane *lane)
     }
     lane->has_error = false;
     if ((request->traits & REQUEST_BLOCKS) != 0) {
-        returns_note_pop(lane, bytes);
+        blocked_lanes_remove(lane);
     }
-    if (lane->is_sent_away || lane->puts_back || returns_are_due(lane)) {
+    if (lane->has_left && lane->is_worker && returns_maybe_begin(lane, bytes)) {
+        drop_whole(lane);
+        return;
+    }
+    if (lane->is_sent_away || lane->puts_back) {
         drop_whole(lane);
     } else {
         pass_whole(lane);
@@ -122,7 +125,6 @@ static void end_request(struct gateway_lane *lane)
     lane->waiting_since_ms = flight_is_on(flight) ? lane->gateway->now_ms : 0;
     if (!flight_is_on(flight)) {
         order_stop_holding(lane);
-        (void)returns_maybe_begin(lane);
     }
 }
 
@@ -258,6 +260,14 @@ static void take_reply(struct gateway_lane *lane, struct argument reply)
     }
 }
 
+static bool take_rank(struct gateway_lane *lane, struct argument note)
+{
+    struct argument content = reply_scanner_content(note);
+    const bool is_sound = frame_take_fixed(&content, &lane->rank, sizeof lane->rank);
+    cut_out(lane, note.size);
+    return is_sound;
+}
+
 static bool take_whole(struct gateway_lane *lane, struct argument next)
 {
     switch (next.bytes[0]) {
@@ -270,6 +280,8 @@ static bool take_whole(struct gateway_lane *lane, struct argument next)
         messages_take_note(lane, next);
         cut_out(lane, next.size);
         return true;
+    case NOTE_RANK:
+        return take_rank(lane, next);
     case NOTE_TOKEN:
         lane_state_take_token(lane, reply_scanner_content(next));
         cut_out(lane, next.size);

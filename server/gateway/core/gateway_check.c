@@ -47,7 +47,6 @@ static void check_lane(const struct gateway_lane *lane)
     assert(lane->number < gateway->slots_count && gateway->slots[lane->number].lane == lane);
     assert(lane->has_left ||
            (lane->connection != NULL && !lane->has_given_up && !lane->has_hung_up && !lane->puts_back));
-    assert(!returns_are_due(lane) || (lane->has_left && flight_is_on(&lane->flight)));
     assert(lane->at_node == LANE_CLOSED || gateway_is_attached(gateway));
     assert(lane->at_node != LANE_CLOSING || lane->is_over);
     assert(lane->whole_bytes <= byte_buffer_size(&lane->replies));

@@ -43,15 +43,13 @@ static void answer_or_fail(struct gateway_lane *lane, const char *error)
     answers_give(lane, choose_reply(flight_next_traits(&lane->flight), error));
 }
 
-/* A later write has run, but no reply to this request is kept. A pop has timed out then. */
+/* A later write has run, but no reply to this request is kept. */
 static void answer_passed(struct gateway_lane *lane)
 {
     const unsigned traits = flight_next_traits(&lane->flight);
     struct byte_buffer reply = {0};
     if ((traits & REQUEST_IS_FORESEEN) != 0) {
         foreseen_write_reply(lane, &reply);
-    } else if ((traits & REQUEST_BLOCKS) != 0) {
-        reply_null_array(&(struct reply){&reply, lane->state.protocol == 3 ? 3 : 2});
     } else {
         answer_or_fail(lane, (traits & REQUEST_IS_EXEC) != 0 ? REPLY_ABORTED : REPLY_REFUSED);
         return;
@@ -69,8 +67,7 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
     if (!frame_take_fixed(&body, &number, sizeof number)) {
         return false;
     }
-    const bool is_awaited =
-        number == flight->head.number ? flight->stage == FLIGHT_HAS_LEFT : polls_go_on_since(lane, number);
+    const bool is_awaited = number == flight->head.number && flight->stage == FLIGHT_HAS_LEFT;
     while (frame_take_kept(&body, &place, &reply)) {
         while (is_awaited && place < flight->head.count && flight->answered_count <= place &&
                !locals_are_asked(lane)) {
@@ -106,7 +103,7 @@ static void answer_doubts(struct gateway_lane *lane)
     struct gateway *gateway = lane->gateway;
     const uint32_t count = count_in_doubt(lane);
     if (count == 0 || lane->is_sent_away || lane->connection == NULL || lane->state.is_silent ||
-        lane->puts_back || returns_are_due(lane) || locals_are_asked(lane)) {
+        lane->puts_back || locals_are_asked(lane)) {
         return;
     }
     struct argument rest = argument_of_buffer(&lane->input);
@@ -177,7 +174,6 @@ void failover_end(struct gateway *gateway, bool is_known)
                flight->answered_count <= flight->head.logged_count) {
             fail_request(lane);
         }
-        (void)returns_maybe_begin(lane);
         if (!can_go_on(lane) || (!is_known && needs_old_cluster(lane))) {
             lane_drop(lane);
         }
@@ -187,15 +183,16 @@ void failover_end(struct gateway *gateway, bool is_known)
         }
         if (!is_known) {
             byte_buffer_deinit(&lane->token);
+            lane->rank = (struct wait_rank){0};
         }
         gateway->numbers.resent_total +=
             flight->stage == FLIGHT_HAS_LEFT ? flight->head.count - flight->answered_count : 0;
         lane_drop_flight(lane);
-        lane->poll = (struct lane_poll){0};
         lane->needs_restore = true;
         flights_open_lane(lane); /* all before any flight: CLIENT TRACKING may name another one */
         lane_mark_due(lane);
     }
+    blocked_lanes_send_again(gateway);
 }
 
 static bool has_write_in_doubt(const struct gateway_lane *lane)

@@ -3,7 +3,7 @@
  * After a failover, a request is either found in the log or sent again. It can be sent again only if no
  * write behind it has run. So whatever stands before a write in its flight must go through the log, or be
  * foreseen (gateway_foreseen.c). Any other request is followed by no write. Nothing follows one that changes
- * the state of its connection, or blocks and is no pop, or an EXEC that may have to be completed at the next
+ * the state of its connection, or blocks, or an EXEC that may have to be completed at the next
  * node (gateway_locals.c). But subscriptions follow each other, even into a flight that has left.
  */
 #include "allocate.h"
@@ -92,10 +92,6 @@ static void add(struct gateway_lane *lane, struct flight_request request)
     flight->requests = allocate_reserve(flight->requests, &flight->capacity, flight->head.count + 1,
                                         sizeof *flight->requests);
     flight->requests[flight->head.count++] = request;
-    if ((request.traits & REQUEST_BLOCKS) != 0) {
-        flight->blocking_end = flight->head.count;
-        flight->blocking_count++;
-    }
     flight->head.flags = (request.traits & REQUEST_CHANGES_STATE) != 0
                              ? FLIGHT_ASKS_STATE | FLIGHT_TAKES_MORE_STATE
                          : only_publishes ? FLIGHT_ONLY_PUBLISHES
@@ -116,17 +112,6 @@ static bool may_follow_subscription(const struct flight *flight, const struct fl
     return is_plain_subscription(&flight->requests[flight->head.count - 1]) && is_plain_subscription(request);
 }
 
-/* The jobs of a flight must fit among the replies that nodes keep. A large flight would hold memory at the
- * node while the pop waits. The pushes that return its items need the state that it had. A node of 0.4.0
- * might return them although a later write has run. */
-static bool may_follow_pop(const struct gateway_lane *lane, const struct flight_request *request)
-{
-    return lane->job_bytes != 0 && lane->flight.blocking_count * lane->job_bytes < GATEWAY_CHUNK_BYTES &&
-           lane->flight.head.bytes + request->size <= GATEWAY_SMALL_FLIGHT_BYTES &&
-           (request->traits & (REQUEST_CHANGES_STATE | REQUEST_SELECTS | REQUEST_HAS_LOCALS)) == 0 &&
-           gateway_is_attached(lane->gateway) && lane->gateway->node->level >= GATEWAY_LEVEL_OF_ORIGINS;
-}
-
 static void gather(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
@@ -139,7 +124,6 @@ static void gather(struct gateway_lane *lane)
             (flight->head.flags & FLIGHT_ONLY_PUBLISHES) != 0 ? GATEWAY_SHORTCUT_BYTES_MAX : FLIGHT_BYTES_MAX;
         if ((flight->head.count > 0 && flight->head.bytes + size > bytes_max) ||
             (flight->subscriptions_count > 0 && !may_follow_subscription(flight, &request)) ||
-            (flight_blocks(flight) && !may_follow_pop(lane, &request)) ||
             ((request.traits & REQUEST_WRITES) != 0 &&
              (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
             return;
@@ -185,6 +169,7 @@ static void begin(struct gateway_lane *lane)
     if (lane->puts_back || !has_left_in_outage(lane)) {
         gather(lane);
     }
+    (flight_blocks(flight) ? blocked_lanes_add : blocked_lanes_remove)(lane);
     if (flight_is_on(flight) && lane->waiting_since_ms == 0) {
         lane->waiting_since_ms = lane->gateway->now_ms;
     }
@@ -277,9 +262,11 @@ static void announce(struct gateway_lane *lane)
     lane->narrow_bytes = 0;
     flight->head.flags =
         (uint16_t)((flight->head.flags & ~FLIGHT_IS_NARROW) | (lane->is_narrow ? FLIGHT_IS_NARROW : 0) |
-                   (lane->puts_back ? FLIGHT_PUTS_BACK : 0));
+                   (lane->puts_back ? FLIGHT_PUTS_BACK : 0) | (flight_blocks(flight) ? FLIGHT_HAS_RANK : 0));
     flight->stage = flight->head.bytes > GATEWAY_SMALL_FLIGHT_BYTES ? FLIGHT_AWAITS_GO : FLIGHT_HAS_LEFT;
-    send_bytes(lane, FRAME_FLIGHT, &flight->head, sizeof flight->head);
+    send_frame(
+        lane, FRAME_FLIGHT, (struct argument){(const uint8_t *)&flight->head, sizeof flight->head},
+        (struct argument){(const uint8_t *)&lane->rank, flight_blocks(flight) ? sizeof lane->rank : 0});
 }
 
 static void send_some(struct gateway_lane *lane)
@@ -347,7 +334,7 @@ void flights_advance(struct gateway_lane *lane)
         send_bytes(lane, FRAME_CLOSE, NULL, 0);
         return;
     }
-    if (flight->unsent_bytes > 0 && !order_holds(lane)) {
+    if (flight->unsent_bytes > 0 && !blocked_lanes_hold(lane) && !order_holds(lane)) {
         send_some(lane);
     }
     append_subscriptions(lane);

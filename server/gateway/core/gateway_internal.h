@@ -31,8 +31,6 @@ struct flight {
     uint32_t answered_count;
     uint32_t unanswered_bytes, unsent_bytes; /* the last ones of the flight; the former begin `input` */
     uint32_t setup_count;                    /* if it restores: so many requests must succeed */
-    uint32_t blocking_end;                   /* the place behind its last request that blocks */
-    uint32_t blocking_count;
     enum { FLIGHT_IS_NEW, FLIGHT_AWAITS_GO, FLIGHT_HAS_LEFT } stage;
     enum { FLIGHT_IS_UNCHECKED, FLIGHT_IS_HELD, FLIGHT_MAY_LEAVE } order; /* see gateway_order.c */
     uint32_t subscriptions_count; /* among the unanswered requests, of which they are the last */
@@ -103,12 +101,8 @@ struct gateway_lane {
     } repeat;
     uint64_t given_up_wait_ms; /* what waiting_since_ms was when it gave up; 0: it has not, or gets errors */
     uint64_t waiting_since_ms; /* of its first unanswered request; 0: it has none */
-
-    /* The request that has timed out in every flight since `first_flight`: see gateway_polls.c. */
-    struct lane_poll {
-        uint64_t hash; /* 0: its last request did not time out */
-        uint64_t first_flight;
-    } poll;
+    bool is_blocked;           /* an unanswered request of its flight blocks, also while it is restored */
+    struct wait_rank rank;     /* of that request */
 
     struct byte_buffer replies; /* from the node, and not passed on yet */
     struct reply_scanner scanner;
@@ -118,8 +112,6 @@ struct gateway_lane {
     bool is_narrow;        /* see FLIGHT_IS_NARROW */
     uint32_t narrow_bytes; /* that have come since */
     struct byte_buffer output;
-    size_t job_bytes;           /* of the largest recent reply to a pop; 0: it has had none */
-    struct byte_buffer returns; /* pushes for the end of its flight: see gateway_returns.c */
 
     /* What the answered requests have left: */
     struct request_mode mode;
@@ -149,7 +141,7 @@ struct gateway_lane {
     bool is_in_line[MEMORY_LINES];
     TAILQ_ENTRY(gateway_lane) of_line[MEMORY_LINES];
     struct lanes *list; /* `due` or `sending`; NULL: neither */
-    TAILQ_ENTRY(gateway_lane) of_list, of_all;
+    TAILQ_ENTRY(gateway_lane) of_list, of_all, of_blocked;
 };
 
 TAILQ_HEAD(lanes, gateway_lane);
@@ -242,6 +234,11 @@ struct gateway {
 
     struct lanes all, due, sending; /* none is due after a turn; the last ones wait for room at the node */
     struct line_of_lanes lines[MEMORY_LINES];
+    struct {                                 /* see gateway_blocked.c */
+        struct lanes all;                    /* as they came */
+        struct gateway_lane *next;           /* to be sent again; NULL: none is left */
+        uint64_t until_ms;                   /* other requests wait no longer for that */
+    } blocked;
     uint64_t promised_bytes; /* the windows of flights that are not narrow */
     struct lane_slot *slots;
     uint32_t slots_count, slots_capacity, first_free;
@@ -276,12 +273,8 @@ static inline unsigned flight_next_traits(const struct flight *flight)
 
 static inline bool flight_blocks(const struct flight *flight)
 {
-    return flight->answered_count < flight->blocking_end;
-}
-
-static inline bool returns_are_due(const struct gateway_lane *lane)
-{
-    return byte_buffer_size(&lane->returns) > 0;
+    return flight_is_on(flight) && !flight_restores(flight) &&
+           (flight->requests[flight->head.count - 1].traits & REQUEST_BLOCKS) != 0;
 }
 
 static inline bool lane_is_stranger(const struct gateway_lane *lane)
@@ -398,19 +391,19 @@ bool flights_have_room(const struct gateway *gateway);
 /* Moves the frames to the node's output. */
 void flights_pack(struct gateway *gateway);
 
+/* ---- gateway_blocked.c ---- */
+
+void blocked_lanes_add(struct gateway_lane *lane);
+void blocked_lanes_remove(struct gateway_lane *lane);
+void blocked_lanes_send_again(struct gateway *gateway);
+/* Its flight is about to leave. True: it has to wait. */
+bool blocked_lanes_hold(struct gateway_lane *lane);
+void blocked_lanes_tick(struct gateway *gateway);
+
 /* ---- gateway_returns.c ---- */
 
-/* The whole bytes answer this blocking command. */
-void returns_note_pop(struct gateway_lane *lane, struct argument request);
-/* Nothing more of its flight will run. True: the lane now returns items. */
-bool returns_maybe_begin(struct gateway_lane *lane);
-
-/* ---- gateway_polls.c ---- */
-
-/* Its whole bytes answer its first request. */
-void polls_note_reply(struct gateway_lane *lane);
-/* True: its first request repeats that of this earlier flight, with nothing but timeouts in between. */
-bool polls_go_on_since(const struct gateway_lane *lane, uint64_t flight);
+/* The whole bytes answer this pop of an application that has left. True: the lane now returns its items. */
+bool returns_maybe_begin(struct gateway_lane *lane, struct argument request);
 
 /* ---- gateway_answers.c ---- */
 

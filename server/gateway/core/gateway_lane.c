@@ -163,9 +163,9 @@ void lane_end(struct gateway_lane *lane)
     lane->state = (struct lane_state){0};
     lane_drop_flight(lane);
     order_forget_input(lane);
+    blocked_lanes_remove(lane);
     byte_buffer_deinit(&lane->input);
     byte_buffer_deinit(&lane->replies);
-    byte_buffer_deinit(&lane->returns);
     byte_buffer_deinit(&lane->state_bytes);
     byte_buffer_deinit(&lane->login);
     byte_buffer_deinit(&lane->token);
@@ -188,8 +188,8 @@ void lane_drop(struct gateway_lane *lane)
 void lane_count_memory(struct gateway_lane *lane)
 {
     struct byte_buffer *const buffers[] = {
-        &lane->input,    &lane->restore,   &lane->replies,  &lane->output, &lane->state_bytes, &lane->login,
-        &lane->prepared, &lane->kept_exec, &lane->is_asked, &lane->token,  &lane->returns};
+        &lane->input, &lane->restore,  &lane->replies,   &lane->output,   &lane->state_bytes,
+        &lane->login, &lane->prepared, &lane->kept_exec, &lane->is_asked, &lane->token};
     const bool is_idle = !flight_is_on(&lane->flight);
     if (is_idle && lane->flight.capacity > IDLE_REQUESTS) {
         free(lane->flight.requests);

@@ -27,6 +27,7 @@ static bool read_line(struct reply_scanner *scanner, uint8_t type, struct argume
     case NOTE_MORE_STATE:
     case NOTE_REWRITTEN:
     case NOTE_TOKEN:
+    case NOTE_RANK:
         scanner->at += (size_t)number + 2;
         return true;
     case '*':

@@ -174,12 +174,6 @@ struct command_call request_traits_parse(struct resp_parser *parser, struct argu
     return call;
 }
 
-void request_write_discard(struct byte_buffer *to)
-{
-    const struct argument name = argument_of_text("discard");
-    reply_bulks(&(struct reply){to, 2}, &name, 1);
-}
-
 void request_write_select(struct byte_buffer *to, uint8_t database)
 {
     struct reply request = {to, 2};

@@ -34,11 +34,9 @@ static inline bool request_subscribes(const struct command *command)
     return command != NULL && (command->flags & COMMAND_SUBSCRIBES) != 0;
 }
 
-/* A pop is the only blocking command that others may follow. */
 static inline bool request_ends_flight(unsigned traits)
 {
-    return (traits & (REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS)) != 0 ||
-           (traits & (REQUEST_BLOCKS | REQUEST_WRITES)) == REQUEST_BLOCKS;
+    return (traits & (REQUEST_BLOCKS | REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS)) != 0;
 }
 
 /* What earlier requests mean for the next one. */
@@ -57,8 +55,7 @@ uint16_t request_traits_find(struct request_mode *mode, const struct command_cal
 struct command_call request_traits_parse(struct resp_parser *parser, struct argument *bytes);
 /* The same for bytes that a node has written. False: no whole request is left. */
 bool request_traits_try_parse(struct resp_parser *parser, struct argument *bytes, struct command_call *call);
-/* Both append that request. */
-void request_write_discard(struct byte_buffer *to);
+/* Appends a SELECT. */
 void request_write_select(struct byte_buffer *to, uint8_t database);
 
 #endif

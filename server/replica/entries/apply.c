@@ -59,11 +59,6 @@ static const uint8_t *riding_read(const struct application *application, uint32_
 
 static void run_read(struct replica *replica, struct requester requester, const uint8_t *encoded)
 {
-    const struct lane_mark mark = replica->requesters->mark(requester);
-    if (apply_chains_skip(&replica->application->chain, &mark)) {
-        replica->requesters->give_back(replica, requester, encoded);
-        return;
-    }
     const struct command_call call = command_call_read_own(encoded, &replica->application->read_arguments);
     apply_command(replica, &call, requester, 0, true);
 }
@@ -251,9 +246,7 @@ static void apply_next_command(struct replica *replica)
             replica->requesters->refuse(replica, requester);
         }
     } else if (apply_chains_skip(&application->chain, &application->mark)) {
-        if (requester.client != NULL) {
-            replica->requesters->give_back(replica, requester, encoded);
-        }
+        assert(requester.client == NULL);
     } else if (!own.is_read) {
         application->running = call.command;
         note_running(replica, application->running);

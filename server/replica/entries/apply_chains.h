@@ -1,4 +1,5 @@
-/* apply_chains.h: commands that must not run if the blocking pop before them has found nothing.
+/* apply_chains.h: commands that must not run if the blocking pop before them has found nothing. Only nodes of
+ * 0.5.0 write them.
  *
  * A *chain* is a part of one client's pipeline: a pop that only tries (pop_ticket.h), and directly behind it
  * commands with LANE_MARK_IS_CHAINED. It breaks at a pop that finds nothing, when its pops have answered

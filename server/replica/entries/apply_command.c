@@ -64,7 +64,11 @@ static void run_on_map(struct replica *replica, struct command_context *context,
     application->events.fed.has_first_ids = 0;
     application->events.note_change =
         replica->key_listeners_count > 0 || replica->waiters->bytes > 0 ? apply_waiters_note_change : NULL;
-    if (pop == NULL || apply_waiters_begin_pop(replica, context, pop)) {
+    if (pop == NULL && (application->mark.flags & LANE_MARK_PUTS_BACK) != 0) {
+        const struct returned_key returned = apply_waiters_begin_return(replica, context);
+        run_counted(replica, context, info, is_counted);
+        held_items_end_return(replica->waiters, context, &returned);
+    } else if (pop == NULL || apply_waiters_begin_pop(replica, context, pop)) {
         run_counted(replica, context, info, is_counted);
     }
     if (!application->is_skipped || pop != NULL) { /* a skipped pop still has a ticket to settle */

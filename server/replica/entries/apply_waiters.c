@@ -3,6 +3,7 @@
 
 #include "application.h"
 #include "hand_over.h"
+#include "put_back.h"
 #include "replica_state.h"
 #include "requester.h"
 #include "rules.h"
@@ -46,6 +47,25 @@ bool apply_waiters_begin_pop(struct replica *replica, struct command_context *co
         pop->is_void = admission == POP_COMES_AGAIN;
     }
     return pop->runs;
+}
+
+struct returned_key apply_waiters_begin_return(const struct replica *replica,
+                                               const struct command_context *context)
+{
+    struct command_call push = command_call_of(context);
+    struct argument_list arguments = {0};
+    struct returned_key returned = {.database = push.database};
+    const bool is_known =
+        push.command->opcode != COMMAND_OPCODE_UPLOADED ||
+        (push.count > 2 &&
+         command_call_read(push.arguments[2].bytes, push.arguments[2].size, &arguments, &push) > 0);
+    if (is_known && push.count > 1 && put_back_is_push(&push)) {
+        returned.key = push.arguments[1];
+        returned.expiry_ms = gateway_table_find_expiry(replica->gateways, &replica->application->mark);
+        held_items_begin_return(context, &returned);
+    }
+    argument_list_deinit(&arguments);
+    return returned;
 }
 
 static void note_try(struct application *application, const struct applied_pop *pop)

@@ -2,6 +2,7 @@
 #ifndef APPLY_WAITERS_H
 #define APPLY_WAITERS_H
 
+#include "held_items.h"
 #include "pop_ticket.h"
 
 struct key_change;
@@ -31,5 +32,9 @@ void apply_waiters_end_command(struct replica *replica, const struct command_con
 /* For `read.is_polling` of a context that has `session.replica`. */
 bool apply_waiters_is_polling(const struct command_context *context, const struct argument *key,
                               struct argument group, struct argument consumer);
+
+/* Before a command with LANE_MARK_PUTS_BACK. held_items_end_return() follows it. */
+struct returned_key apply_waiters_begin_return(const struct replica *replica,
+                                               const struct command_context *context);
 
 #endif

@@ -341,12 +341,6 @@ void batch_add_read(struct replica *replica, struct requester requester, const s
                (struct waiter){.requester = requester, .offset = (uint32_t)offset, .is_read = true});
 }
 
-struct requester batch_last_requester(const struct replica *replica)
-{
-    const struct batch *batch = replica->batches->unsealed.last;
-    return batch == NULL ? (struct requester){0} : batch->waiters[batch->waiters_count - 1].requester;
-}
-
 /* ---- sealing ------------------------------------------------------------------------------------- */
 
 uint32_t batch_commands_bytes(const struct batch *batch)

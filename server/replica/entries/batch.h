@@ -97,8 +97,6 @@ bool batch_have_left(const struct replica *replica, uint64_t number);
 void batch_note_users_change(struct replica *replica);
 /* A read that is run at this place of the log. */
 void batch_add_read(struct replica *replica, struct requester requester, const struct command_call *call);
-/* Of the command that the next one would follow. Nobody, if that has left. */
-struct requester batch_last_requester(const struct replica *replica);
 uint64_t batch_bytes_on_way(const struct replica *replica); /* of entries that are not applied */
 uint32_t batch_commands_bytes(const struct batch *batch);   /* without the header of an entry */
 /* Nobody sends again in this term what a leader has taken from other nodes. */

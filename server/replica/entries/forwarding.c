@@ -105,14 +105,6 @@ void forwarding_add(struct replica *replica, struct requester requester, const s
     forwarding->look_ms = due_ms < forwarding->look_ms ? due_ms : forwarding->look_ms;
 }
 
-struct requester forwarding_last_requester(const struct replica *replica)
-{
-    const struct forwarding *forwarding = replica->forwarding;
-    return forwarding->sent_end == forwarding->end
-               ? (struct requester){0}
-               : find_forwarded(forwarding, forwarding->end - 1)->requester;
-}
-
 /* One message of those from `number` on. Returns the number behind it. */
 static uint64_t send(struct replica *replica, uint64_t number)
 {

@@ -40,8 +40,6 @@ bool forwarding_has_room(const struct replica *replica);
 /* Sends a command with the end of the turn. */
 void forwarding_add(struct replica *replica, struct requester requester, const struct command_call *call,
                     bool is_read);
-/* Of the command that the next one would follow. Nobody, if that has left. */
-struct requester forwarding_last_requester(const struct replica *replica);
 void forwarding_tick(struct replica *replica);
 uint64_t forwarding_deadline_ms(const struct replica *replica);
 /* Leader: takes those that it has not taken yet. */

@@ -8,6 +8,7 @@
 
 #include "batch.h"
 #include "clocks.h"
+#include "entry_codec.h"
 #include "import_row.h"
 #include "least_memory.h"
 #include "map_pace.h"
@@ -25,6 +26,26 @@ static void propose(struct replica *replica, uint16_t opcode, uint64_t number)
     const struct argument arguments[] = {command_name_argument(command),
                                          {.bytes = (const uint8_t *)&bytes, .size = sizeof bytes}};
     batch_add_write(replica, (struct requester){0}, &(struct command_call){command, arguments, 2, 0});
+}
+
+bool leader_commands_propose_alone(struct replica *replica, uint16_t opcode, struct argument argument,
+                                   uint32_t rules, struct raft_entry_id *id)
+{
+    const struct command *command = command_by_opcode(opcode);
+    const struct argument arguments[] = {command_name_argument(command), argument};
+    const struct command_call call = {command, arguments, 2, 0};
+    const struct entry_header header = {.rules_version = (uint16_t)rules,
+                                        .commands_count = 1,
+                                        .clock_ms = map_get_meta(replica->map)->log_time_ms |
+                                                    ENTRY_CLOCK_IS_LOG_TIME};
+    const uint32_t size = (uint32_t)(ENTRY_HEADER_BYTES + command_call_size(&call));
+    struct raft_payload *payload = raft_payload_create(size);
+    payload->size = size;
+    entry_codec_write_header(payload->bytes, &header);
+    command_call_write(payload->bytes + ENTRY_HEADER_BYTES, &call);
+    const bool is_proposed = raft_propose(replica->raft, payload, id) == RAFT_PROPOSE_OK;
+    raft_payload_unref(payload);
+    return is_proposed;
 }
 
 void leader_commands_set_clock(struct replica *replica)

@@ -6,6 +6,7 @@
 #include "channels.h"
 #include "clocks.h"
 #include "commit_times.h"
+#include "deferred_polls.h"
 #include "entry_codec.h"
 #include "link_time.h"
 #include "map.h"
@@ -113,6 +114,9 @@ void sealing_propose(struct replica *replica)
                 (void)raft_transfer_leadership(replica->raft, RAFT_NODE_NONE); /* whose term gets them anew */
             }
             batch_return_unsealed(replica);
+            return;
+        }
+        if (!deferred_polls_precede(replica, batch)) {
             return;
         }
         struct entry_header header = {

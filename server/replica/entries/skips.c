@@ -2,6 +2,7 @@
 #include "skips.h"
 
 #include "checkpoint.h"
+#include "leader_commands.h"
 #include "minimum.h"
 #include "peers.h"
 #include "persist.h"
@@ -177,22 +178,10 @@ static void propose(struct replica *replica, enum message message, const struct 
 {
     char text[1 + SKIP_RULE_BYTES_MAX] = {END_SIGN};
     skip_rule_write(rule, message == MESSAGE_END ? text + 1 : text);
-    const struct command *command = command_by_opcode(COMMAND_OPCODE_SKIP);
-    const struct argument arguments[] = {command_name_argument(command), argument_of_text(text)};
-    const struct command_call call = {command, arguments, 2, 0};
-    const struct entry_header header = {.rules_version = (uint16_t)rules,
-                                        .commands_count = 1,
-                                        .clock_ms = map_get_meta(replica->map)->log_time_ms |
-                                                    ENTRY_CLOCK_IS_LOG_TIME};
-    const uint32_t size = (uint32_t)(ENTRY_HEADER_BYTES + command_call_size(&call));
-    struct raft_payload *payload = raft_payload_create(size);
-    payload->size = size;
-    entry_codec_write_header(payload->bytes, &header);
-    command_call_write(payload->bytes + ENTRY_HEADER_BYTES, &call);
-    if (raft_propose(replica->raft, payload, &replica->skips->proposed) == RAFT_PROPOSE_OK) {
+    if (leader_commands_propose_alone(replica, COMMAND_OPCODE_SKIP, argument_of_text(text), rules,
+                                      &replica->skips->proposed)) {
         raft_await_commit(replica->raft, replica->skips->proposed.index);
     }
-    raft_payload_unref(payload);
 }
 
 /* A leader decides only when it has read all decisions that its log has. So no command gets two. */

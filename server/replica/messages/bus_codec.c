@@ -17,6 +17,7 @@
  *   CHANNELS   see channels_codec.c
  *   USES       { u32 tag | u8 frequency }*
  *   CLIENTS    see all_clients.c
+ *   POLLS      see deferred_polls.h
  *
  * Entries carry no index: they follow log.index one by one, so that a gap cannot be said.
  *
@@ -211,6 +212,7 @@ static void encode_body(struct byte_buffer *out, const struct bus_message *messa
         return;
     case BUS_MESSAGE_USES:
     case BUS_MESSAGE_CLIENTS:
+    case BUS_MESSAGE_POLLS:
         byte_buffer_append(out, message->bytes->bytes, message->bytes->size);
         return;
     case BUS_MESSAGE_COMMANDS:
@@ -501,6 +503,7 @@ static bool decode_body(struct cursor *cursor, uint64_t type, struct bus_message
         return channels_codec_decode(cursor, &message->channels);
     case BUS_MESSAGE_USES:
     case BUS_MESSAGE_CLIENTS:
+    case BUS_MESSAGE_POLLS:
         return take_rest(cursor, &message->bytes);
     case BUS_MESSAGE_COMMANDS:
         return decode_commands(cursor, type, &message->commands);
@@ -573,7 +576,8 @@ void bus_message_deinit(struct bus_message *message)
         raft_payload_unref(message->commands.payload);
     } else if (message->type == BUS_MESSAGE_CHANNELS) {
         raft_payload_unref(message->channels.payload);
-    } else if (message->type == BUS_MESSAGE_USES || message->type == BUS_MESSAGE_CLIENTS) {
+    } else if (message->type == BUS_MESSAGE_USES || message->type == BUS_MESSAGE_CLIENTS ||
+               message->type == BUS_MESSAGE_POLLS) {
         raft_payload_unref(message->bytes);
     } else if (message->type == BUS_MESSAGE_SNAPSHOT_BEGIN) {
         raft_payload_unref(message->snapshot_begin.membership);

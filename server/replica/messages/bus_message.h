@@ -15,7 +15,7 @@
 
 enum {
     /* docs/internals/formats.md says what each version adds. */
-    BUS_PROTOCOL_VERSION = 13,
+    BUS_PROTOCOL_VERSION = 14,
     BUS_PROTOCOL_VERSION_OF_MEMORY = 13,     /* hellos and vitals tell request-memory */
     BUS_PROTOCOL_VERSION_OF_GATEWAYS = 13,   /* members tell which subscribers are behind one */
     BUS_PROTOCOL_VERSION_OF_CLIENTS = 13,    /* sent to nodes of this version and later */
@@ -60,7 +60,8 @@ enum {
     ROW(BUS_MESSAGE_VITALS, 13, BUS_FOR_REPLICA)                                                             \
     ROW(BUS_MESSAGE_CHANNELS, 14, BUS_FOR_REPLICA)                                                           \
     ROW(BUS_MESSAGE_USES, 15, BUS_FOR_REPLICA)                                                               \
-    ROW(BUS_MESSAGE_CLIENTS, 16, BUS_FOR_REPLICA)
+    ROW(BUS_MESSAGE_CLIENTS, 16, BUS_FOR_REPLICA)                                                            \
+    ROW(BUS_MESSAGE_POLLS, 17, BUS_FOR_REPLICA)
 
 enum bus_message_type {
 #define BUS_MESSAGE_NUMBER(type, number, taker) type = number,

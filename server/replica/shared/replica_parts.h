@@ -25,6 +25,7 @@
     ROW(sessions, sessions, sessions_start, sessions_deadline_ms, sessions_destroy)                          \
     ROW(forwarding, forwarding, NO_STEP, forwarding_deadline_ms, forwarding_destroy)                         \
     ROW(batches, batches, NO_STEP, batch_deadline_ms, batches_destroy)                                       \
+    ROW(deferred_polls, deferred_polls, NO_STEP, NEVER, deferred_polls_destroy)                              \
     ROW(skips, skips, NO_STEP, NEVER, skips_deinit)                                                          \
     ROW(application, application, NO_STEP, NEVER, apply_destroy)                                             \
     ROW(backups, backups, NO_STEP, NEVER, NO_STEP)                                                           \

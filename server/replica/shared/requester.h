@@ -53,7 +53,7 @@ struct answer {
 struct requester_functions {
     /* When the request must be answered, whatever is known by then. */
     uint64_t (*due_ms)(const struct replica *replica, struct requester requester);
-    /* Zeros unless it came through a gateway, or is chained to a pop. */
+    /* Zeros unless it came through a gateway. */
     struct lane_mark (*mark)(struct requester requester);
     /* The command is about to run. */
     struct answer (*begin_answer)(struct replica *replica, struct requester requester);

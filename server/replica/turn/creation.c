@@ -12,6 +12,7 @@
 #include "client.h"
 #include "clocks.h"
 #include "compaction.h"
+#include "deferred_polls.h"
 #include "disk_space.h"
 #include "formation.h"
 #include "forwarding.h"

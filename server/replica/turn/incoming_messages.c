@@ -3,6 +3,7 @@
 #include "caches.h"
 #include "channels.h"
 #include "clocks.h"
+#include "deferred_polls.h"
 #include "formation.h"
 #include "forwarding.h"
 #include "leader_story.h"
@@ -108,6 +109,9 @@ void replica_on_message(struct replica *replica, uint64_t peer, const struct bus
         return;
     case BUS_MESSAGE_CLIENTS:
         all_clients_on_message(replica, peer, message->bytes);
+        return;
+    case BUS_MESSAGE_POLLS:
+        deferred_polls_on_message(replica, peer, message->bytes);
         return;
     case BUS_MESSAGE_HELLO: /* the connection took them: see BUS_MESSAGES */
     case BUS_MESSAGE_REFUSED:

@@ -9,6 +9,7 @@
 #include "clocks.h"
 #include "commit_times.h"
 #include "compaction.h"
+#include "deferred_polls.h"
 #include "disk_space.h"
 #include "eviction.h"
 #include "finished_jobs.h"
@@ -141,6 +142,7 @@ static void work(struct replica *replica)
         caches_follow(replica);
         eviction_propose(replica);
         late_nodes_tick(replica);
+        deferred_polls_tick(replica);
         if (!replica->returning_clients->are_awaited) {
             if (batch_has_scripts(replica)) {
                 reads_serve(replica); /* scripts that came meanwhile share the entry */
@@ -164,6 +166,7 @@ static void work(struct replica *replica)
         finished_jobs_catch_up(replica);
         access_follow(replica);
         shared_state_follow(replica);
+        deferred_polls_tick(replica); /* between two rounds of scripts */
         reads_serve(replica);
         const bool has_scripts = batch_has_scripts(replica); /* which ran as reads, and write */
         if (!applied && !has_scripts && !replica->is_woken && !raft_has_ready(replica->raft)) {

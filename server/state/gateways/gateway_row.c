@@ -7,6 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
+struct kept_expiry {
+    uint64_t flight, expiry_ms;
+};
+
 void gateway_row_write_flights(const struct known_gateway *gateway, struct byte_buffer *to)
 {
     FOR_EACH_FLIGHT (flight, gateway) {
@@ -28,6 +32,7 @@ static size_t find_row_size(const struct gateway_table *table)
         size += sizeof(struct frame_head) + sizeof gateway->is + key_of(gateway).size;
         FOR_EACH_FLIGHT (flight, gateway) {
             size += sizeof(struct frame_head) + sizeof flight->number + byte_buffer_size(&flight->replies);
+            size += flight->expiry_ms == 0 ? 0 : sizeof(struct frame_head) + sizeof(struct kept_expiry);
         }
     }
     return size;
@@ -48,6 +53,12 @@ void gateway_row_store(struct gateway_table *table, struct map *map)
                         (struct argument){(const uint8_t *)&gateway->is, sizeof gateway->is},
                         key_of(gateway));
         gateway_row_write_flights(gateway, &row);
+        FOR_EACH_FLIGHT (flight, gateway) {
+            const struct kept_expiry kept = {flight->number, flight->expiry_ms};
+            if (kept.expiry_ms != 0) {
+                frame_write(&row, FRAME_DATA, flight->lane, &kept, sizeof kept);
+            }
+        }
     }
     assert(row.end == size && row.capacity == size);
 }
@@ -68,6 +79,12 @@ static bool read_flight(struct gateway_table *table, struct frame frame, uint32_
     struct lane_mark mark = {.gateway = gateway, .lane = frame.lane};
     struct argument reply;
     uint32_t place;
+    struct kept_expiry kept;
+    if (frame.kind == FRAME_DATA && frame_take_fixed(&frame.body, &kept, sizeof kept)) {
+        mark.flight = kept.flight;
+        gateway_table_keep_expiry(table, &mark, kept.expiry_ms);
+        return frame.body.size == 0;
+    }
     if (frame.kind != FRAME_KEPT || !frame_take_fixed(&frame.body, &mark.flight, sizeof mark.flight)) {
         return false;
     }
@@ -107,8 +124,8 @@ uint64_t gateway_row_digest(const struct gateway_table *table)
     FOR_EACH_GATEWAY (gateway, table) {
         hash = storage_hash_chain(hash, &gateway->is, sizeof gateway->is);
         FOR_EACH_FLIGHT (flight, gateway) {
-            hash +=
-                storage_hash_chain(flight->number << 16 | flight->count, &flight->end, sizeof flight->end);
+            hash += flight->expiry_ms + storage_hash_chain(flight->number << 16 | flight->count, &flight->end,
+                                                           sizeof flight->end);
         }
     }
     return hash;

@@ -110,6 +110,7 @@ static struct kept_flight *open_flight(struct gateway_table *table, struct known
         byte_buffer_trim(&room, IDLE_FLIGHT_BYTES);
         flight->replies = room;
         flight->number = mark->flight;
+        flight->expiry_ms = (mark->flags & LANE_MARK_PUTS_BACK) != 0 ? flight->expiry_ms : 0;
     }
     return flight->number == mark->flight ? flight : NULL;
 }
@@ -268,6 +269,20 @@ void gateway_table_keep(struct gateway_table *table, const struct lane_mark *mar
     }
     add_reply(table, flight, mark->place, reply);
     note_use(table, gateway);
+}
+
+void gateway_table_keep_expiry(struct gateway_table *table, const struct lane_mark *mark, uint64_t expiry_ms)
+{
+    struct kept_flight *flight = find_flight(table, mark->gateway, mark->lane);
+    if (flight != NULL && flight->number == mark->flight) {
+        flight->expiry_ms = expiry_ms;
+    }
+}
+
+uint64_t gateway_table_find_expiry(const struct gateway_table *table, const struct lane_mark *mark)
+{
+    const struct kept_flight *flight = find_flight(table, mark->gateway, mark->lane);
+    return flight == NULL ? 0 : flight->expiry_ms;
 }
 
 void gateway_table_take_back(struct gateway_table *table, const struct lane_mark *mark)

@@ -20,6 +20,7 @@ struct kept_flight {
     uint32_t count;             /* of its replies: one at least */
     uint32_t end;               /* behind the place of its last reply */
     struct byte_buffer replies; /* each struct kept_reply with its bytes, by rising place */
+    uint64_t expiry_ms;         /* of the key from which its pop has taken; 0: none */
     LIST_ENTRY(kept_flight) of_gateway;
     TAILQ_ENTRY(kept_flight) by_age; /* while it has any bytes of replies */
 };
@@ -89,6 +90,9 @@ bool gateway_table_keeps_any(const struct gateway_table *table, uint32_t id, str
 bool gateway_table_admits(const struct gateway_table *table, const struct lane_mark *mark);
 /* The command has run. An empty reply counts as dropped. Nothing happens without a mark, or a second time. */
 void gateway_table_keep(struct gateway_table *table, const struct lane_mark *mark, struct argument reply);
+/* After that, for a pop. Its gateway may push the items back in the lane's next flight, and that push asks. */
+void gateway_table_keep_expiry(struct gateway_table *table, const struct lane_mark *mark, uint64_t expiry_ms);
+uint64_t gateway_table_find_expiry(const struct gateway_table *table, const struct lane_mark *mark);
 /* The last command of a flight was undone: a pop whose items went back. */
 void gateway_table_take_back(struct gateway_table *table, const struct lane_mark *mark);
 

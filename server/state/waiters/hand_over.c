@@ -21,7 +21,7 @@ enum {
 /* ---- a pop of a client ---- */
 
 enum pop_admission hand_over_admit(struct waiters *waiters, struct command_context *context,
-                                   const struct pop_content *content)
+                                   struct pop_content *content)
 {
     const uint64_t room_bytes = content->news.room_bytes;
     const struct ticket confirmed = {content->ticket.process_id, content->news.confirmed};
@@ -53,11 +53,12 @@ enum pop_admission hand_over_admit(struct waiters *waiters, struct command_conte
         return POP_COMES_AGAIN;
     }
     held_items_claim_for_retry(waiters, context, content);
+    content->expiry_ms = held_items_find_expiry(context, content);
     return POP_RUNS;
 }
 
 /* A pop that finds nothing has been ready to take an item. So it claims one for an older waiter of its
- * process. Whether one that polls still asks, only a report can tell. */
+ * process. One that polls always needs a report. */
 static void claim_oldest_offer(struct waiters *waiters, struct pop_process *process)
 {
     struct pop_waiter *offered = TAILQ_FIRST(&process->offers);
@@ -94,7 +95,11 @@ const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct c
         return reply;
     }
     struct pop_waiter *waiter = waiters_add(waiters, &call, content);
+    waiter->expiry_ms = content->expiry_ms;
     waiters_set_state(waiters, waiter, content, waits ? POP_WAITING : POP_CLAIMED, reply);
+    if (waits && content->news.rank.order != 0) {
+        waiters_set_rank(waiters, waiter, content->news.rank);
+    }
     if (waits) {
         claim_oldest_offer(waiters, waiter->process);
     } else {
@@ -123,13 +128,14 @@ static const struct waiting_place *skip_late(const struct waiters *waiters, stru
     return place;
 }
 
-/* From this place on. `draft`: passes over those that were served on it; 0: none. */
+/* From this place on. `draft`: passes over those that were served on it; 0: none. A paused one is
+ * found whatever the type is: its next poll has to get the error. */
 static struct pop_waiter *search(const struct waiting_place *place, enum map_value_type type, uint64_t draft,
                                  bool takes_late)
 {
     for (; place != NULL; place = TAILQ_NEXT(place, of_line)) {
         struct pop_waiter *waiter = (struct pop_waiter *)place->member;
-        if (place->type == type && (draft == 0 || waiter->draft != draft) &&
+        if ((place->type == type || waiter->is_paused) && (draft == 0 || waiter->draft != draft) &&
             (takes_late || !is_late(place))) {
             return waiter;
         }
@@ -271,14 +277,15 @@ static bool serve_one(struct waiters *waiters, const struct command_context *con
     struct pop_content content;
     struct byte_buffer reply = {0};
     waiters_read(waiter, &content);
-    bool is_too_large = waiters->bytes >= waiters->bytes_max ||
-                        !waiters_have_room(waiter->process, content.news.room_bytes) ||
-                        takes_too_much(context, &content);
-    if (!is_too_large) {
+    bool asks_again = waiter->is_paused || waiters->bytes >= waiters->bytes_max ||
+                      !waiters_have_room(waiter->process, content.news.room_bytes) ||
+                      takes_too_much(context, &content);
+    if (!asks_again) {
         held_items_claim_for_retry(waiters, context, &content);
+        waiter->expiry_ms = held_items_find_expiry(context, &content);
     }
-    enum pop_state state = is_too_large ? POP_WAITING : run_pop(context, &content, &reply, &is_too_large);
-    if (is_too_large) {
+    enum pop_state state = asks_again ? POP_WAITING : run_pop(context, &content, &reply, &asks_again);
+    if (asks_again) {
         byte_buffer_deinit(&reply);
         pop_ticket_end(&content);
         waiters_remove(waiters, waiter); /* its node asks again, and so meets the limits of a new request */
@@ -327,7 +334,7 @@ static bool serve_on_draft(const struct command_context *context, struct pop_wai
     waiters_read(waiter, &content);
     const uint64_t room_bytes = content.news.room_bytes;
     const bool may_claim = held_items_may_be_retried(context, &content); /* a draft cannot claim */
-    const bool is_served = !may_claim &&
+    const bool is_served = !may_claim && !waiter->is_paused &&
                            (room_bytes == 0 || waiter->process->reply_bytes + draft->bytes < room_bytes) &&
                            content.pop.count <= *items_left && !takes_too_much(context, &content) &&
                            run_pop(context, &content, &reply, &(bool){false}) != POP_WAITING;

@@ -15,7 +15,7 @@ enum pop_admission {
 
 /* Before a pop runs. */
 enum pop_admission hand_over_admit(struct waiters *waiters, struct command_context *context,
-                                   const struct pop_content *content);
+                                   struct pop_content *content);
 /* After it has run. Returns its reply, which the table may have taken from the context. NULL: it waits. */
 const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct command_context *context,
                                          const struct pop_content *content);

@@ -4,6 +4,23 @@
 
 #include "waiters.h"
 
+/* Before a pop runs: the expiry of the key from which it will take. 0: none. */
+uint64_t held_items_find_expiry(const struct command_context *context, const struct pop_content *content);
+
+/* A key to which items return. If that creates it, it gets the expiry that it had when they were taken. */
+struct returned_key {
+    uint8_t database;
+    struct argument key;
+    uint64_t expiry_ms; /* 0: it gets none */
+};
+/* Before and after their push. */
+void held_items_begin_return(const struct command_context *context, struct returned_key *returned);
+void held_items_end_return(const struct waiters *waiters, const struct command_context *context,
+                           const struct returned_key *returned);
+
+/* True: their key has expired since, and nobody else waits for it. So they cannot go back. */
+bool held_items_have_expired(const struct waiters *waiters, const struct command_context *context,
+                             const struct pop_waiter *waiter, const struct pop_content *content);
 /* Puts the items back, and returns their number. */
 uint64_t held_items_return(struct waiters *waiters, const struct command_context *context,
                            const struct pop_waiter *waiter, const struct pop_content *content);

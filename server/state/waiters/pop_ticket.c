@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
-enum { FLAG_POLLS = 1, FLAG_ONLY_TRIES = 2, FLAG_IS_FINAL = 4 };
+enum { FLAG_POLLS = 1, FLAG_ONLY_TRIES = 2, FLAG_IS_FINAL = 4, FLAG_HAS_RANK = 8 };
 
 static bool is_once_alone(const struct command_call *call)
 {
@@ -26,7 +26,7 @@ bool pop_ticket_is_needed_inside(const struct command_call *call)
     return is_needed;
 }
 
-/* What version 10 adds. Returns the size of the ticket. */
+/* What versions 10 and 11 add. Returns the size of the ticket. */
 static size_t write_rest(uint8_t *ticket, const struct ticket_news *news)
 {
     const struct argument name = news->login.name;
@@ -37,16 +37,25 @@ static size_t write_rest(uint8_t *ticket, const struct ticket_news *news)
     storage_put_u32(ticket + POP_TICKET_BYTES, news->room_bytes);
     ticket[POP_TICKET_LOGIN_AT - 1] =
         (uint8_t)((news->polls ? FLAG_POLLS : 0) | (news->only_tries ? FLAG_ONLY_TRIES : 0) |
-                  (news->is_final ? FLAG_IS_FINAL : 0));
+                  (news->has_rank ? FLAG_HAS_RANK : 0));
     ticket[POP_TICKET_LOGIN_AT] = (uint8_t)news->login.kind;
     if (name.size > 0) {
         memcpy(ticket + POP_TICKET_LOGIN_AT + 1, name.bytes, name.size);
     }
-    return POP_TICKET_LOGIN_AT + 1 + name.size;
+    const size_t size = POP_TICKET_LOGIN_AT + 1 + name.size;
+    memcpy(ticket + size, &news->rank, sizeof news->rank);
+    return size + (news->has_rank ? sizeof news->rank : 0);
+}
+
+static bool has_rank(const uint8_t *ticket, size_t size)
+{
+    return size > POP_TICKET_LOGIN_AT + sizeof(struct wait_rank) &&
+           (ticket[POP_TICKET_LOGIN_AT - 1] & FLAG_HAS_RANK) != 0;
 }
 
 struct ticket_login pop_ticket_login(struct argument ticket)
 {
+    ticket.size -= has_rank(ticket.bytes, ticket.size) ? sizeof(struct wait_rank) : 0;
     if (ticket.size <= POP_TICKET_LOGIN_AT || ticket.bytes[POP_TICKET_LOGIN_AT] > TICKET_LOGIN_USER) {
         return (struct ticket_login){.kind = TICKET_LOGIN_UNKNOWN};
     }
@@ -91,6 +100,10 @@ static struct ticket_news read_news(const uint8_t *ticket, size_t size)
         news.polls = (flags & FLAG_POLLS) != 0;
         news.only_tries = (flags & FLAG_ONLY_TRIES) != 0;
         news.is_final = (flags & FLAG_IS_FINAL) != 0;
+    }
+    news.has_rank = has_rank(ticket, size);
+    if (news.has_rank) {
+        memcpy(&news.rank, ticket + size - sizeof news.rank, sizeof news.rank);
     }
     return news;
 }

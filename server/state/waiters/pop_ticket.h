@@ -1,7 +1,8 @@
 /* pop_ticket.h: a blocking command as it goes into the log, with its ticket (blocking_pop.h).
  *
  * The ticket's size tells its form. Numbers are little-endian:
- * - from rules version 10 on: that of version 9 | u32 room | u8 flags | u8 kind of login | the user's name;
+ * - from rules version 11 on: that of version 10 | struct wait_rank. A flag says so;
+ * - under version 10: that of version 9 | u32 room | u8 flags | u8 kind of login | the user's name;
  * - under version 9: u64 process id | u64 number | u64 led_term | u64 confirmed |
  *   u8 puts_back | u8 protocol | u64 node id;
  * - under version 8: 33 bytes, which are only applied. Such a pop takes what is there, and never waits. It
@@ -16,6 +17,7 @@
 #include "once.h"
 #include "stream_read.h"
 #include "transaction_walk.h"
+#include "wait_rank.h"
 
 enum {
     POP_TICKET_BYTES = 42,
@@ -52,15 +54,18 @@ struct ticket_news {
     uint32_t room_bytes;       /* for the replies that the table holds for its process */
     bool polls;                /* it may stay in line for later requests of its client */
     bool only_tries;           /* if it finds nothing, it does not wait, and its node sends it again */
-    bool is_final;             /* ... and what it finds is not held: only its gateway can return that */
+    bool is_final;             /* ... and what it finds is not held. Only 0.5.0 writes this */
     struct ticket_login login; /* only to write it: see pop_ticket_login() */
+    /* From version 11 on: */
+    bool has_rank;
+    struct wait_rank rank; /* zeros: it goes to the end of its lines */
 };
 
 /* `call` borrows the rest, and the arguments that it was made of. It must not move. */
 struct ticketed_pop {
     struct command_call call;
     struct argument arguments[TRANSACTION_FIRST_COMMAND + 2];
-    uint8_t ticket[POP_TICKET_LOGIN_AT + 1 + POP_TICKET_NAME_BYTES_MAX];
+    uint8_t ticket[POP_TICKET_LOGIN_AT + 1 + POP_TICKET_NAME_BYTES_MAX + sizeof(struct wait_rank)];
 };
 
 /* What is in one. It borrows the bytes of its arguments. */
@@ -69,6 +74,7 @@ struct pop_content {
     struct ticket_news news;
     uint8_t database;
     struct lane_mark mark;   /* pop_ticket_read() leaves it empty */
+    uint64_t expiry_ms;      /* ... and this, too: see held_items_find_expiry() */
     struct blocking_pop pop; /* of a stream: only keys, type and timeout */
     struct stream_read read; /* of a stream; else zeros */
     bool is_once;

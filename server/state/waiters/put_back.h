@@ -1,5 +1,4 @@
 /* put_back.h: undoes a pop by its reply. The items return to the end that they came from, in their old order.
- * If the pop has emptied the key, its expiry does not return: a waiter may still need the item.
  *
  * The reply is the one record of what was taken: the table of waiters stores it, and a gateway has nothing
  * else. So its form is a part of the rules.

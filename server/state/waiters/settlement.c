@@ -7,7 +7,7 @@
 #include "held_items.h"
 #include "map_pace.h"
 #include "minimum.h"
-#include "put_back.h"
+#include "poll_changes.h"
 #include "storage_bytes.h"
 
 #include <stdlib.h>
@@ -26,7 +26,7 @@ struct settling {
     struct leaver *leavers;
     uint32_t leavers_count, leavers_capacity;
     uint64_t put_back_count;
-    bool node_may_return; /* so a move that cannot be undone stays in the table for that node */
+    bool node_may_return; /* so what cannot go back stays in the table for that node */
 };
 
 void settlement_begin(struct byte_buffer *bytes, enum settlement_kind kind, uint64_t process_id,
@@ -43,12 +43,6 @@ void settlement_add(struct byte_buffer *bytes, enum ticket_fate fate, uint64_t n
     uint8_t ticket[SETTLEMENT_TICKET_BYTES] = {(uint8_t)fate};
     storage_put_u64(ticket + 1, number);
     byte_buffer_append(bytes, ticket, sizeof ticket);
-}
-
-void settlement_add_flight(struct byte_buffer *bytes, uint64_t number, uint64_t flight)
-{
-    settlement_add(bytes, TICKET_RESUMED, number);
-    settlement_add(bytes, TICKET_OPEN, flight);
 }
 
 /* ---- waiters that leave ---- */
@@ -81,19 +75,23 @@ static bool goes_back(const struct pop_waiter *waiter, const struct pop_content 
            (fate == TICKET_ABANDONED && content->pop.destination == NULL);
 }
 
-/* True: it is a move that had to be undone, and could not be. */
-static bool maybe_put_back(struct settling *settling, const struct pop_waiter *waiter, enum ticket_fate fate)
+/* True: its items had to go back, but have expired or were moved for good. So they stay its own. */
+static bool maybe_put_back(struct settling *settling, struct pop_waiter *waiter, enum ticket_fate fate)
 {
     struct pop_content content;
-    bool stays_moved = false;
+    bool stays_out = false;
     waiters_read(waiter, &content);
     if (goes_back(waiter, &content, fate)) {
         const uint64_t count = held_items_return(settling->waiters, settling->context, waiter, &content);
         settling->put_back_count += count;
-        stays_moved = count == 0 && held_items_may_stay_moved(settling->context, &content);
+        stays_out = count == 0 && held_items_may_stay_moved(settling->context, &content);
+        if (held_items_have_expired(settling->waiters, settling->context, waiter, &content)) {
+            waiter->expiry_ms = WAITER_HAS_EXPIRED;
+            stays_out = true;
+        }
     }
     pop_ticket_end(&content);
-    return stays_moved;
+    return stays_out;
 }
 
 /* The log has none of the requests of a consumer that has polled until now. */
@@ -118,15 +116,12 @@ static void remove_leaver(struct settling *settling, const struct leaver *leaver
         return;
     }
     note_last_poll(settling, waiter);
-    const bool stays_moved = maybe_put_back(settling, waiter, leaver->fate);
-    if (stays_moved && waiter->state == POP_OFFERED) { /* so that nobody repeats it */
+    const bool stays_out = maybe_put_back(settling, waiter, leaver->fate);
+    if (stays_out && waiter->state == POP_OFFERED) { /* so that its client gets them, and nobody repeats it */
         (void)held_items_claim(waiters, settling->context, waiter);
         if (settling->node_may_return || waiters_find(waiters, leaver->ticket) == NULL) {
             return;
         }
-    }
-    if (stays_moved) {
-        waiters->note_move(waiters->listener, waiter);
     }
     waiters_remove(waiters, waiter);
     waiters->note_ticket(waiters->listener, leaver->ticket);
@@ -204,7 +199,7 @@ static void pass_on(const struct settling *settling, struct pop_waiter *waiter)
     struct waiters *waiters = settling->waiters;
     struct pop_content content;
     waiters_read(waiter, &content);
-    if (put_back(settling->context, &content, &waiter->reply) > 0) {
+    if (held_items_return(waiters, settling->context, waiter, &content) > 0) {
         waiters_set_state(waiters, waiter, &content, POP_WAITING, NULL);
         for (uint32_t i = 0; i < waiter->member.places_count; i++) { /* its other keys may have items */
             ready_keys_add(&waiters->ready, waiter->member.places[i].line);
@@ -267,6 +262,9 @@ uint64_t settlement_apply(struct waiters *waiters, const struct command_context 
     waiters->has_changed |= process != NULL;
     if (head[0] == SETTLEMENT_REPORT) {
         apply_report(&settling, &context->arguments[1]);
+    } else if (head[0] == SETTLEMENT_POLLS) {
+        poll_changes_apply(waiters, (struct argument){head + SETTLEMENT_HEAD_BYTES,
+                                                      context->arguments[1].size - SETTLEMENT_HEAD_BYTES});
     } else if (process != NULL) {
         apply_verdict(&settling, process, head[0]);
     }

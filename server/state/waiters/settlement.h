@@ -17,6 +17,7 @@ enum settlement_kind {
     SETTLEMENT_ABSENT, /* its waiters are removed, and their offers go back */
     SETTLEMENT_FAILED, /* with put-back, what it has claimed goes back */
     SETTLEMENT_DEAD,   /* all else that it has claimed is forgotten */
+    SETTLEMENT_POLLS,  /* no verdict, and of no process: changes follow the head (poll_changes.h) */
 };
 
 enum ticket_fate {
@@ -24,8 +25,8 @@ enum ticket_fate {
     TICKET_CANCELLED, /* it is removed if it still waits */
     TICKET_CONFIRMED, /* its reply has left */
     TICKET_ABANDONED, /* its reply will never leave: its items go back */
-    TICKET_WITHDRAWN, /* the same, and its client may have been told nil: a claimed move is undone, too */
-    /* From rules version 10 on. A later flight of its gateway has resumed it. The next item is
+    TICKET_WITHDRAWN, /* the same, known before the item was: a claimed move is undone, too */
+    /* Only from nodes of 0.5.0. A later flight of its gateway has resumed it. The next item is
      * TICKET_OPEN, with the number of that flight. */
     TICKET_RESUMED,
 };
@@ -36,7 +37,6 @@ enum { SETTLEMENT_HEAD_BYTES = 17, SETTLEMENT_TICKET_BYTES = 9 };
 void settlement_begin(struct byte_buffer *bytes, enum settlement_kind kind, uint64_t process_id,
                       uint64_t sequence);
 void settlement_add(struct byte_buffer *bytes, enum ticket_fate fate, uint64_t number);
-void settlement_add_flight(struct byte_buffer *bytes, uint64_t number, uint64_t flight);
 
 /* `term` is that of its entry. hand_over_serve() follows. Returns how many items were put back. */
 uint64_t settlement_apply(struct waiters *waiters, const struct command_context *context, uint64_t term);

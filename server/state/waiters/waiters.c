@@ -2,6 +2,7 @@
 #include "waiters.h"
 
 #include "allocate.h"
+#include "minimum.h"
 #include "node_bytes.h"
 #include "storage_hash.h"
 
@@ -12,6 +13,7 @@ void waiters_init(struct waiters *waiters, uint64_t seed)
 {
     waiting_lines_init(&waiters->lines, seed);
     TAILQ_INIT(&waiters->processes);
+    TAILQ_INIT(&waiters->deferred);
     waiters->bytes_max = WAITERS_BYTES_MAX;
 }
 
@@ -83,7 +85,8 @@ struct pop_process *waiters_add_process(struct waiters *waiters, uint64_t id, ui
 
 uint64_t waiters_bytes_of(const struct pop_waiter *waiter)
 {
-    return WAITER_HEAD_BYTES + command_codec_whole_size(waiter->encoded) + byte_buffer_size(&waiter->reply);
+    return WAITER_HEAD_BYTES + command_codec_whole_size(waiter->encoded) + byte_buffer_size(&waiter->reply) +
+           (waiter->has_rank ? WAITER_TAIL_BYTES : 0);
 }
 
 uint64_t waiters_command_bytes_of(const struct pop_waiter *waiter)
@@ -142,9 +145,10 @@ struct pop_waiter *waiters_add(struct waiters *waiters, const struct command_cal
 {
     struct pop_waiter *waiter =
         allocate(sizeof *waiter + command_call_size(call) + command_codec_mark_size(&content->mark));
-    *waiter = (struct pop_waiter){.member = {.ticket = content->ticket, .order = ++waiters->sequence},
+    *waiter = (struct pop_waiter){.member = {.ticket = content->ticket, .rank.order = ++waiters->sequence},
+                                  .has_rank = content->news.has_rank,
                                   .process = waiters_find_process(waiters, content->ticket.process_id)};
-    waiter->taken = waiter->member.order;
+    waiter->taken = waiters->sequence;
     if (waiter->process == NULL) {
         waiter->process = waiters_add_process(waiters, content->ticket.process_id, content->news.node_id);
     }
@@ -176,10 +180,31 @@ void waiters_set_state(struct waiters *waiters, struct pop_waiter *waiter, const
     }
     if (state == POP_CLAIMED && content->mark.gateway != 0) {
         gateway_table_keep(waiters->gateways, &content->mark, argument_of_buffer(&waiter->reply));
+        gateway_table_keep_expiry(waiters->gateways, &content->mark, waiter->expiry_ms);
     }
     waiter->is_in_doubt = state == POP_CLAIMED && content->news.puts_back &&
+                          waiter->expiry_ms != WAITER_HAS_EXPIRED &&
                           pop_ticket_reply_has_items(content, byte_buffer_front(&waiter->reply));
     enter_state(waiters, waiter);
+}
+
+void waiters_set_rank(struct waiters *waiters, struct pop_waiter *waiter, struct wait_rank rank)
+{
+    assert(waiter->state == POP_WAITING && waiter->has_rank);
+    struct pop_content content;
+    waiters_read(waiter, &content);
+    waiter->member.rank = (struct wait_rank){min_u64(rank.order, waiters->sequence), rank.poll};
+    waiters_set_state(waiters, waiter, &content, POP_WAITING, NULL);
+    waiters->recoveries++;
+    pop_ticket_end(&content);
+}
+
+void waiters_drop_deferred(struct waiters *waiters, struct pop_waiter *waiter)
+{
+    if (byte_buffer_size(&waiter->deferred.change) > 0) {
+        byte_buffer_deinit(&waiter->deferred.change);
+        TAILQ_REMOVE(&waiters->deferred, waiter, deferred.link);
+    }
 }
 
 void waiters_note_flush(struct waiters *waiters, uint8_t first, uint8_t last)
@@ -203,6 +228,7 @@ static void maybe_remove_process(struct waiters *waiters, struct pop_process *pr
 void waiters_remove(struct waiters *waiters, struct pop_waiter *waiter)
 {
     leave_state(waiters, waiter);
+    waiters_drop_deferred(waiters, waiter);
     waiting_lines_remove(&waiters->lines, &waiter->member);
     maybe_remove_process(waiters, waiter->process);
     byte_buffer_deinit(&waiter->reply);

@@ -14,6 +14,8 @@ enum {
     WAITERS_PLACE_BYTES = 160,     /* that each key of a command takes in the lines */
 };
 
+enum { WAITER_HAS_EXPIRED = 1 }; /* as its expiry: its items were claimed because they could not go back */
+
 /* On-disk numbers. */
 enum pop_state {
     POP_WAITING, /* it stands in its lines */
@@ -24,21 +26,29 @@ enum pop_state {
 
 /* waiters_check() asserts what the comments say. */
 struct pop_waiter {
-    /* First. Its `order` is the table's sequence when it came. It has places exactly in POP_WAITING. */
+    /* First. It has places exactly in POP_WAITING. */
     struct line_member member;
     struct pop_process *process;
     enum pop_state state; /* an offer may wait again; POP_CLAIMED is final */
-    uint64_t taken;       /* the table's sequence when it got its reply; at least its `order` */
+    uint64_t taken;       /* the table's sequence when it came, or got its reply */
     /* Empty exactly in POP_WAITING. In its client's protocol; of ONCE, REPLY_PROTOCOL_KEPT until it is
      * claimed. */
     struct byte_buffer reply;
     bool is_in_doubt; /* it is claimed, and its items go back if its node fails */
     /* Nothing of it goes back: its database was flushed since, or its reply only takes room. */
     bool is_flushed;
+    bool has_rank;      /* in its ticket. Otherwise the next two are 0 */
+    bool is_paused;     /* its client may be between two polls. So it is removed instead of being served */
+    uint64_t expiry_ms; /* of the key from which its items were taken; 0: none */
     TAILQ_ENTRY(pop_waiter) of_offers;
-    struct hash_link by_token; /* of an offer with ONCE; else its hash is 0 */
-    uint64_t draft;            /* not replicated: it was served on this draft (hand_over.h) */
-    uint8_t encoded[];         /* its COMMAND_OPCODE_POP */
+    struct hash_link by_token;     /* of an offer with ONCE; else its hash is 0 */
+    uint64_t draft;                /* not replicated: it was served on this draft (hand_over.h) */
+    struct {                       /* not replicated: what the leader knows of its polls (poll_changes.h) */
+        uint64_t serial;           /* of the last message about it */
+        struct byte_buffer change; /* empty: the log has it. Otherwise it is in the list `deferred` */
+        TAILQ_ENTRY(pop_waiter) link;
+    } deferred;
+    uint8_t encoded[]; /* its COMMAND_OPCODE_POP */
 };
 
 /* A process of a node. It is in the table while it has waiters. */
@@ -69,19 +79,18 @@ struct waiters {
     struct gateway_table *gateways; /* keeps the claimed replies of marked pops */
                                     /* Not replicated: */
     struct hash_chains offers_by_token;
+    TAILQ_HEAD(, pop_waiter) deferred;
     struct ready_keys ready; /* empty between two commands */
-    uint64_t recoveries;     /* how often a process has stopped being late */
+    uint64_t recoveries;     /* how often a prompt waiter may have come to stand before late ones */
     bool has_changed;        /* since the row was written */
     uint64_t look_ms;        /* when the leader has looked at the processes last */
     /* A waiter was claimed, waits again, or may be gone. It must not use the map, nor change the table. */
     void (*note_ticket)(struct replica *listener, struct ticket ticket);
-    bool asks_again; /* within that call: it is gone because its reply would be too large */
-    /* A move that could not be undone is about to be removed. The limits of note_ticket() apply. */
-    void (*note_move)(struct replica *listener, const struct pop_waiter *waiter);
+    bool asks_again; /* within that call: it is gone because it was paused, or its reply would be too large */
     struct replica *listener;
 };
 
-enum { WAITER_HEAD_BYTES = 21 }; /* in the row */
+enum { WAITER_HEAD_BYTES = 21, WAITER_TAIL_BYTES = 17 }; /* in the row */
 
 #define FOR_EACH_WAITER(waiter, waiters)                                                                     \
     for (struct pop_waiter *waiter = (struct pop_waiter *)TAILQ_FIRST(&(waiters)->lines.all);                \
@@ -134,6 +143,9 @@ struct pop_waiter *waiters_add(struct waiters *waiters, const struct command_cal
 /* `reply` is moved into the waiter; NULL: it keeps its own, unless it waits again. */
 void waiters_set_state(struct waiters *waiters, struct pop_waiter *waiter, const struct pop_content *content,
                        enum pop_state state, struct byte_buffer *reply);
+/* It waits, and moves to this place in its lines. */
+void waiters_set_rank(struct waiters *waiters, struct pop_waiter *waiter, struct wait_rank rank);
+void waiters_drop_deferred(struct waiters *waiters, struct pop_waiter *waiter);
 /* The databases from `first` to `last` were flushed. */
 void waiters_note_flush(struct waiters *waiters, uint8_t first, uint8_t last);
 /* Frees it, and its process with its last waiter. */

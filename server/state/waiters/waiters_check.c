@@ -10,9 +10,10 @@ static void check_waiter(const struct waiters *waiters, const struct pop_waiter 
     assert(waiter->state < POP_STATES);
     assert(waiters_find(waiters, waiter->member.ticket) == waiter);
     assert(waiters_find_process(waiters, waiter->member.ticket.process_id) == waiter->process);
-    assert(waiter->member.order <= waiter->taken && waiter->taken <= waiters->sequence);
+    assert(waiter->member.rank.order <= waiters->sequence && waiter->taken <= waiters->sequence);
     assert(waits == (byte_buffer_size(&waiter->reply) == 0));
     assert(waits == (waiter->member.places != NULL));
+    assert(waiter->has_rank || (!waiter->is_paused && waiter->expiry_ms == 0));
     assert(!waits || !waiter->is_flushed);
     assert(!waiter->is_in_doubt || waiter->state == POP_CLAIMED);
 }
@@ -50,12 +51,10 @@ static void check_process(const struct waiters *waiters, const struct pop_proces
 void waiters_check(const struct waiters *waiters)
 {
     struct lines_tally tally = {0};
-    uint64_t count = 0, bytes = 0, command_bytes = 0, order = 0;
+    uint64_t count = 0, bytes = 0, command_bytes = 0;
     FOR_EACH_WAITER (waiter, waiters) {
         check_waiter(waiters, waiter);
         waiting_lines_check_member(&waiters->lines, &waiter->member, &tally);
-        assert(waiter->member.order > order);
-        order = waiter->member.order;
         bytes += waiters_bytes_of(waiter);
         command_bytes += waiters_command_bytes_of(waiter);
         count++;

@@ -38,7 +38,7 @@ void waiters_row_write(const struct waiters *waiters, uint8_t *bytes)
     }
     FOR_EACH_WAITER (waiter, waiters) {
         const size_t reply_size = byte_buffer_size(&waiter->reply);
-        storage_put_u64(at, waiter->member.order);
+        storage_put_u64(at, waiter->member.rank.order);
         storage_put_u64(at + 8, waiter->taken);
         at[16] = (uint8_t)(waiter->state + (waiter->is_flushed ? IS_FLUSHED : 0));
         storage_put_u32(at + 17, (uint32_t)reply_size);
@@ -47,6 +47,12 @@ void waiters_row_write(const struct waiters *waiters, uint8_t *bytes)
             at = mempcpy(at, byte_buffer_front(&waiter->reply), reply_size);
         }
         at = mempcpy(at, waiter->encoded, command_codec_whole_size(waiter->encoded));
+        if (waiter->has_rank) {
+            storage_put_u64(at, waiter->member.rank.poll);
+            storage_put_u64(at + 8, waiter->expiry_ms);
+            at[16] = waiter->is_paused;
+            at += WAITER_TAIL_BYTES;
+        }
     }
     assert(at == bytes + waiters_row_size(waiters));
 }
@@ -64,23 +70,31 @@ static bool read_process(struct waiters *waiters, struct storage_reader *reader)
     return true;
 }
 
-/* `head` is followed by the reply and the command. */
-static bool add_waiter(struct waiters *waiters, const uint8_t *head, const struct command_call *call)
+/* `head` is followed by the reply and the command. The reader stands behind these. */
+static bool add_waiter(struct waiters *waiters, const uint8_t *head, const struct command_call *call,
+                       struct storage_reader *reader)
 {
     const uint32_t reply_size = storage_get_u32(head + 17);
     const uint8_t state = head[16] % IS_FLUSHED;
     struct pop_content content;
-    const bool is_sound = pop_ticket_read(&content, call) == NULL && !content.news.is_v8 &&
-                          state < POP_STATES && (state == POP_WAITING) == (reply_size == 0) &&
-                          waiters_find(waiters, content.ticket) == NULL &&
-                          waiters_find_process(waiters, content.ticket.process_id) != NULL;
+    bool is_sound = pop_ticket_read(&content, call) == NULL && !content.news.is_v8 && state < POP_STATES &&
+                    (state == POP_WAITING) == (reply_size == 0) &&
+                    waiters_find(waiters, content.ticket) == NULL &&
+                    waiters_find_process(waiters, content.ticket.process_id) != NULL;
+    const uint8_t *tail = content.news.has_rank ? storage_read_bytes(reader, WAITER_TAIL_BYTES) : NULL;
+    is_sound = is_sound && !reader->failed && (tail == NULL || tail[16] <= 1);
     if (is_sound) {
         content.mark = command_codec_mark(head + WAITER_HEAD_BYTES + reply_size);
         struct pop_waiter *waiter = waiters_add(waiters, call, &content);
         struct byte_buffer reply = {0};
-        waiter->member.order = storage_get_u64(head);
+        waiter->member.rank.order = storage_get_u64(head);
         waiter->taken = storage_get_u64(head + 8);
         waiter->is_flushed = head[16] >= IS_FLUSHED;
+        if (tail != NULL) {
+            waiter->member.rank.poll = storage_get_u64(tail);
+            waiter->expiry_ms = storage_get_u64(tail + 8);
+            waiter->is_paused = tail[16] != 0;
+        }
         byte_buffer_append(&reply, head + WAITER_HEAD_BYTES, reply_size);
         waiters_set_state(waiters, waiter, &content, state, &reply);
         byte_buffer_deinit(&reply);
@@ -99,9 +113,9 @@ static bool read_waiter(struct waiters *waiters, struct storage_reader *reader)
     struct command_call call;
     const size_t size =
         command_call_read(reader->bytes + reader->offset, reader->size - reader->offset, &arguments, &call);
-    const bool is_sound =
-        size > 0 && call.command->opcode == COMMAND_OPCODE_POP && add_waiter(waiters, head, &call);
     reader->offset += size;
+    const bool is_sound =
+        size > 0 && call.command->opcode == COMMAND_OPCODE_POP && add_waiter(waiters, head, &call, reader);
     argument_list_deinit(&arguments);
     return is_sound;
 }
@@ -155,10 +169,14 @@ uint64_t waiters_row_digest(const struct waiters *waiters)
         digest = storage_hash_chain(digest, facts, sizeof facts);
     }
     FOR_EACH_WAITER (waiter, waiters) {
-        const uint64_t facts[] = {waiter->process->id, waiter->member.order,
+        const uint64_t facts[] = {waiter->process->id, waiter->member.rank.order,
                                   waiter->taken,       waiter->state,
                                   waiter->is_flushed,  byte_buffer_size(&waiter->reply)};
         digest = storage_hash_chain(digest, facts, sizeof facts);
+        if (waiter->has_rank) {
+            const uint64_t more[] = {waiter->member.rank.poll, waiter->expiry_ms, waiter->is_paused};
+            digest = storage_hash_chain(digest, more, sizeof more);
+        }
     }
     return digest;
 }

@@ -5,7 +5,8 @@
  *     a process: u64 id | u64 node id | u64 seen | u64 late
  *     a waiter:  u64 order | u64 taken | u8 state | u32 size of the reply | reply | command (command_codec.h)
  *
- * The state has 128 added if the waiter `is_flushed`.
+ * The state has 128 added if the waiter `is_flushed`. If its ticket has a rank, the command is followed
+ * by u64 poll of the rank | u64 expiry | u8 is_paused.
  */
 #ifndef WAITERS_ROW_H
 #define WAITERS_ROW_H

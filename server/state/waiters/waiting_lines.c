@@ -49,19 +49,32 @@ static struct waiting_line *create_line(struct waiting_lines *lines, uint8_t dat
     return line;
 }
 
-/* A new member belongs at the end, and one that comes back near the front. */
+static bool stands_before(const struct line_member *one, const struct line_member *other)
+{
+    return one->rank.order != other->rank.order ? one->rank.order < other->rank.order
+           : one->rank.poll != other->rank.poll ? one->rank.poll < other->rank.poll
+           : one->ticket.process_id != other->ticket.process_id
+               ? one->ticket.process_id < other->ticket.process_id
+               : one->ticket.number < other->ticket.number;
+}
+
+/* A new member belongs near the end, and one that comes back near the front. So both ends are searched. */
 static void insert(struct waiting_line *line, struct waiting_place *place)
 {
-    const struct waiting_place *last = TAILQ_LAST(&line->places, waiting_places);
-    if (last == NULL || last->member->order <= place->member->order) {
-        TAILQ_INSERT_TAIL(&line->places, place, of_line);
-        return;
+    struct waiting_place *front = TAILQ_FIRST(&line->places),
+                         *back = TAILQ_LAST(&line->places, waiting_places);
+    for (; front != NULL;
+         front = TAILQ_NEXT(front, of_line), back = TAILQ_PREV(back, waiting_places, of_line)) {
+        if (!stands_before(place->member, back->member)) {
+            TAILQ_INSERT_AFTER(&line->places, back, place, of_line);
+            return;
+        }
+        if (stands_before(place->member, front->member)) {
+            TAILQ_INSERT_BEFORE(front, place, of_line);
+            return;
+        }
     }
-    struct waiting_place *later = TAILQ_FIRST(&line->places);
-    while (later->member->order <= place->member->order) {
-        later = TAILQ_NEXT(later, of_line);
-    }
-    TAILQ_INSERT_BEFORE(later, place, of_line);
+    TAILQ_INSERT_TAIL(&line->places, place, of_line);
 }
 
 static uint64_t hash_consumer(const struct waiting_lines *lines, struct argument consumer)
@@ -167,13 +180,13 @@ void waiting_lines_remove(struct waiting_lines *lines, struct line_member *membe
 static void check_line(const struct waiting_lines *lines, const struct waiting_line *line,
                        struct lines_tally *tally)
 {
-    uint64_t order = 0, streams_count = 0;
+    uint64_t streams_count = 0;
     assert(waiting_lines_of_key(lines, line->database, &line->key) == line);
     assert(line->skipped == NULL || line->skipped->line == line);
     for (const struct waiting_place *place = TAILQ_FIRST(&line->places); place != NULL;
          place = TAILQ_NEXT(place, of_line)) {
-        assert(place->line == line && place->member->order >= order);
-        order = place->member->order;
+        const struct waiting_place *next = TAILQ_NEXT(place, of_line);
+        assert(place->line == line && (next == NULL || !stands_before(next->member, place->member)));
         streams_count += place->type == MAP_VALUE_STREAM;
         tally->places_in_lines++;
     }

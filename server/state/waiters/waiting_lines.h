@@ -16,7 +16,7 @@ struct waiting_place {
     enum map_value_type type; /* that it waits for */
 };
 
-/* Those who wait for one key, by their `order`. It is freed when the last one leaves. */
+/* Those who wait for one key, by their rank. It is freed when the last one leaves. */
 struct waiting_line {
     struct argument key;
     uint8_t database;
@@ -31,7 +31,7 @@ struct waiting_line {
 
 struct line_member {
     struct ticket ticket;
-    uint64_t order;               /* the lowest stands first; equal ones stand as they came */
+    struct wait_rank rank;        /* equal ones stand by their tickets, or else as they came */
     struct waiting_place *places; /* NULL: it stands in no line */
     uint32_t places_count;
     struct stream_wish wish; /* of XREADGROUP, while it has places */

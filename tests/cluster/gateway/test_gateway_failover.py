@@ -4,6 +4,7 @@ import os
 import re
 import socket
 import time
+from contextlib import ExitStack
 
 import pytest
 
@@ -11,7 +12,7 @@ import network
 from gateways import ADD, Gateway, Load, hit, killed, lossy_gateway, stopped
 from kvd_cluster import STEADY, Cluster, rounds, wait_until
 from left_behind import SHORT_LOG
-from resp import ErrorReply, encode_command, make_tls
+from resp import Connection, ErrorReply, encode_command, make_tls
 from secured import PASSWORD, SecuredCluster
 from silent_leader import cut_off_in, frozen
 from upgrades import pretender
@@ -64,6 +65,31 @@ def test_a_move_whose_item_has_gone_on_is_not_repeated(steady, timeouts, protoco
             proxy.cut()
             assert worker.read_reply() == b"a"
         assert leader.command("LRANGE", "{q}new", 0, -1) == [b"b"]
+
+
+def test_blocked_clients_keep_their_order_through_a_failover():
+    """Two gateways and a node take turns. Some workers poll, some have a state to restore, and two block in the outage."""
+    with Cluster(3, plain=True) as cluster, Gateway(cluster) as one, Gateway(cluster) as other, ExitStack() as stack:
+        leader = cluster.wait_for_leader()
+        wait_until(lambda: one.node() is leader and other.node() is leader, 10, "both gateways at the leader")
+        follower = cluster.followers()[0]
+        addresses = [one.address] * 2 + [follower.settings["plain-listen"], other.address, one.address] * 3
+        workers = [stack.enter_context(Connection(address)) for address in addresses][::-1]
+        for worker in workers[1::2]:
+            worker.command("CLIENT", "SETNAME", "worker")
+        pop = ("BLPOP", "q", 4)
+        for worker in workers[:5]:
+            send_all(worker, [pop, pop])
+        assert [worker.read_reply() for worker in workers[:5] * 2] == [None] * 10
+        for worker in workers:
+            if worker is workers[-2]:
+                stack.enter_context(frozen(leader))
+            worker.send(*pop)
+            time.sleep(0.03)
+        wait_until(lambda: one.metric("failovers_total") > 0 and other.metric("failovers_total") > 0, 10, "both failovers")
+        assert other.command("SET", "after", "its workers") == "OK"
+        assert one.command("RPUSH", "q", *range(len(workers))) == len(workers)
+        assert [int(worker.read_reply()[1]) for worker in workers] == list(range(len(workers)))
 
 
 def test_clients_see_no_partition():
@@ -351,68 +377,75 @@ def test_a_long_outage_gives_errors_and_workers_wait_on():
         assert worker.read_reply() == [b"jobs", b"1"]
 
 
-def take_a_small_job(worker):
-    """From then on the gateway sends its pops together with what follows them."""
-    assert worker.pipeline([("RPUSH", "small", "j"), ("BLPOP", "small", 0)]) == [1, [b"small", b"j"]]
-
-
 def test_pops_among_writes_keep_their_replies(lossy):
     gateway, proxy, leader = lossy
     requests = [("RPUSH", "q", "a", "b", "c"), ("BLPOP", "q", 0), ("BLPOP", "empty", 0.01), ("BLPOP", "q", 0), ("INCR", "n"), ("BLPOP", "late", 0),
                 ("INCR", "n")]
     with gateway.connect() as client:
-        take_a_small_job(client)
         proxy.loses_replies = True
         send_all(client, requests)
-        wait_until(lambda: leader.command("GET", "n") == b"1", 10, "the write")
+        wait_until(lambda: leader.command("LLEN", "q") == 2, 10, "the first pop")
         proxy.cut()
         assert [client.read_reply() for _ in range(5)] == [3, [b"q", b"a"], None, [b"q", b"b"], 1]
         assert leader.command("GET", "n") == b"1" and leader.command("RPUSH", "late", "x") == 1
         assert [client.read_reply(), client.read_reply(), client.command("LRANGE", "q", 0, -1)] == [[b"late", b"x"], 2, [b"c"]]
 
 
-@pytest.mark.parametrize("last", [("BLPOP", "q", 0), ("BLPOP", "empty", 0), ("MULTI",)])
-def test_all_jobs_of_a_pipeline_go_back_if_its_worker_leaves(steady, last):
+def test_the_job_of_a_pipeline_goes_back_if_its_worker_leaves(steady):
     leader = steady.wait_for_leader()
     leader.command("FLUSHALL")
     with lossy_gateway(steady, leader) as (gateway, _), gateway.connect() as worker, leader.connect() as other:
         assert worker.command("SELECT", 1) == other.command("SELECT", 1) == "OK"
-        take_a_small_job(worker)
         index, followers = leader.status()["last_index"], steady.followers()
         with frozen(followers[0]), frozen(followers[1]):
-            send_all(worker, [("RPUSH", "q", "a", "b", "c", "d"), ("BLPOP", "q", 0), ("BLPOP", "q", 0), ("INCR", "n"), last])
+            send_all(worker, [("RPUSH", "q", "a", "b", "c", "d"), ("BLPOP", "q", 0), ("BLPOP", "q", 0), ("INCR", "n")])
             wait_until(lambda: leader.status()["last_index"] > index, 10, "the entry")
             time.sleep(0.1)
             worker.close()
             assert gateway.metric("ready") == 1  # by then it has also seen the worker leave
-        wait_until(lambda: other.pipeline([("GET", "n"), ("LRANGE", "q", 0, -1)]) == [b"1", [b"a", b"b", b"c", b"d"]], 10, "the jobs to go back")
+        wait_until(lambda: other.pipeline([("GET", "n"), ("LRANGE", "q", 0, -1)]) == [None, [b"a", b"b", b"c", b"d"]], 10, "the job to go back")
 
 
-def test_a_gateway_that_stops_answers_a_pop_and_the_writes_behind_it(steady):
+@pytest.mark.parametrize("size", [1, 9 << 20])
+def test_a_job_that_the_gateway_returns_keeps_its_expiry(lossy, size):
+    gateway, proxy, leader = lossy
+    assert leader.command("RPUSH", "q", b"j" * size) == leader.command("EXPIREAT", "q", 9000000000) == 1
+    with gateway.connect() as worker:
+        assert worker.command("PING") == "PONG"
+        proxy.loses_replies = True
+        worker.send("BLPOP", "q", 0)
+        wait_until(lambda: leader.command("EXISTS", "q") == 0, 10, "the pop")
+        proxy.holds_requests = True
+    assert gateway.metric("ready") == 1  # by then it has also seen the worker leave
+    proxy.cut()
+    wait_until(lambda: leader.command("LLEN", "q") == 1, 10, "the job to go back")
+    assert leader.command("EXPIRETIME", "q") == 9000000000
+
+
+def test_a_gateway_that_stops_returns_a_job_and_runs_nothing_behind_its_pop(steady):
     leader = steady.wait_for_leader()
     leader.command("FLUSHALL")
     with lossy_gateway(steady, leader) as (gateway, _), gateway.connect() as worker:
-        take_a_small_job(worker)
         index, followers = leader.status()["last_index"], steady.followers()
         with frozen(followers[0]), frozen(followers[1]):
             send_all(worker, [("RPUSH", "q", "a", "b"), ("BLPOP", "q", 0), ("LPOP", "q")])
             wait_until(lambda: leader.status()["last_index"] > index, 10, "the entry")
             gateway.process.terminate()
             time.sleep(0.1)
-        assert [worker.read_reply() for _ in range(3)] == [2, [b"q", b"a"], b"b"]
-        assert gateway.process.wait(10) == 0
+        assert worker.read_until_closed() == b":2\r\n"
+        worker.close()
+        assert gateway.process.wait(10) == 0 and leader.command("LRANGE", "q", 0, -1) == [b"a", b"b"]
 
 
-@pytest.mark.parametrize("was_large, taken_max", [(True, 1), (False, 4)])
-def test_few_large_jobs_are_taken_ahead_of_the_gateway(lossy, was_large, taken_max):
+def test_one_job_at_most_is_taken_ahead_of_the_gateway(lossy):
     gateway, proxy, leader = lossy
     job = b"j" * 100000
     with gateway.connect() as worker:
-        leader.command("RPUSH", "q", job if was_large else "j", *[job] * 30)
+        leader.command("RPUSH", "q", "j", *[job] * 30)
         worker.command("BLPOP", "q", 0)
         proxy.loses_replies = True
         send_all(worker, [("BLPOP", "q", 0)] * 30)
         time.sleep(0.3)
-        assert leader.command("LLEN", "q") >= 30 - taken_max
+        assert leader.command("LLEN", "q") >= 29
         proxy.cut()
         assert [worker.read_reply() for _ in range(30)] == [[b"q", job]] * 30

@@ -12,6 +12,11 @@ bool blocked_time_is_over(const struct blocked *blocked)
     return blocked->client->replica->now_ms >= blocked->ends_ms || blocked->unblocking != BLOCKED_GOES_ON;
 }
 
+bool blocked_may_time_out(const struct blocked *blocked)
+{
+    return blocked_time_is_over(blocked) && (!blocked->needs_pop || blocked->unblocking != BLOCKED_GOES_ON);
+}
+
 bool blocked_is_misplaced(const struct blocked *blocked)
 {
     return !blocked->client->info.is_plain && !replica_leads(blocked->client->replica) &&
@@ -61,6 +66,12 @@ void blocked_fall_asleep(struct blocked *blocked)
     blocked_sleep_for_items(blocked);
 }
 
+void blocked_set_rank(struct blocked *blocked, struct wait_rank rank)
+{
+    blocked->rank = rank;
+    client_note_rank(blocked->client, rank);
+}
+
 void blocked_tell_monitors(const struct replica_client *client, uint64_t number)
 {
     const struct slot *slot = client_slot(client, number);
@@ -87,6 +98,12 @@ void blocked_answer(struct replica_client *client, uint64_t number, const struct
 void blocked_time_out(struct replica_client *client)
 {
     const uint64_t number = client->first_slot;
+    if (blocked_of(client)->unblocking == BLOCKED_IS_SHED) {
+        client_answer_error(
+            client->replica, client, number,
+            "UNBLOCKED too many requests wait on this node: send fewer behind a blocking command");
+        return;
+    }
     if (blocked_of(client)->unblocking == BLOCKED_ENDS_WITH_ERROR) {
         struct byte_buffer error = {0};
         reply_error(&(struct reply){&error, 2}, "UNBLOCKED client unblocked via CLIENT UNBLOCK");

@@ -14,13 +14,14 @@ struct blocked {
     struct replica_client *client;
     struct timer timer; /* set while it sleeps, unless it has no timeout */
     uint64_t ends_ms;   /* its timeout; UINT64_MAX: none */
-    enum { BLOCKED_GOES_ON, BLOCKED_ENDS_WITH_NIL, BLOCKED_ENDS_WITH_ERROR } unblocking;
-    bool only_reads;           /* XREAD: see blocked_reads.h. It has no ticket */
-    bool awaits_idle;          /* XREADGROUP CLAIM: time alone may give it entries */
-    bool was_dropped;          /* from its lines, so it may have missed an item */
-    bool is_move;              /* without ONCE: see missed_moves.h */
-    bool polls;                /* see polling.h */
-    uint64_t command_hash;     /* for that */
+    enum { BLOCKED_GOES_ON, BLOCKED_ENDS_WITH_NIL, BLOCKED_ENDS_WITH_ERROR, BLOCKED_IS_SHED } unblocking;
+    bool only_reads;  /* XREAD: see blocked_reads.h. It has no ticket */
+    bool awaits_idle; /* XREADGROUP CLAIM: time alone may give it entries */
+    bool was_dropped; /* from its lines, so it may have missed an item */
+    bool polls;       /* see polling.h */
+    bool needs_pop;   /* without its ticket, nothing would show that its keys have been empty */
+    uint64_t command_hash;
+    struct wait_rank rank;     /* which it keeps if it has to ask again */
     struct own_ticket *ticket; /* NULL: it has none (tickets.h) */
     uint64_t index;            /* WAITS_FOR_DISKS: the entry that members are to have */
 };
@@ -60,6 +61,8 @@ static inline bool blocked_has_pop_in_flight(const struct blocked *blocked)
 }
 
 bool blocked_time_is_over(const struct blocked *blocked);
+/* ... and it may be answered without another pop. */
+bool blocked_may_time_out(const struct blocked *blocked);
 /* A cluster client waits only at the leader, unless it has asked to read elsewhere. */
 bool blocked_is_misplaced(const struct blocked *blocked);
 
@@ -74,6 +77,8 @@ void blocked_sleep_for_items(struct blocked *blocked);
 /* Its pop has found nothing. */
 void blocked_fall_asleep(struct blocked *blocked);
 
+/* Also tells its gateway. */
+void blocked_set_rank(struct blocked *blocked, struct wait_rank rank);
 void blocked_tell_monitors(const struct replica_client *client, uint64_t number);
 void blocked_answer(struct replica_client *client, uint64_t number, const struct byte_buffer *reply);
 /* Both end the client's first request. The second ends the connection there, without an answer. */

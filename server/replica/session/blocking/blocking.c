@@ -4,7 +4,7 @@
  * the reply. XREAD is a read: see blocked_reads.h.
  *
  * - A blocking command begins when all before it are answered, and nothing behind it begins until it is.
- *   A pop in a pipeline first tries without that (tried_pops.h).
+ *   But a pop first tries along with the requests before it (tried_pops.h).
  * - Its time ends only while no pop or claim is in flight.
  * - A client that has closed its side is gone. What was taken for it goes back.
  */
@@ -73,6 +73,7 @@ static struct blocked *begin_wait(struct replica *replica, struct replica_client
     *blocked = (struct blocked){
         .wait = {.begun_ms = replica->now_ms, .end = end_wait},
         .client = client,
+        .rank = client->lane.rank,
         .ends_ms = timeout_ms == 0 ? UINT64_MAX : replica->now_ms + left_ms + 1, /* now is rounded down */
     };
     client->wait = &blocked->wait;
@@ -119,7 +120,7 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
     }
     struct blocked *blocked = blocked_of(client);
     assert(!tickets_is_in_line(blocked));
-    if (client_is_blocked(client) && blocked_time_is_over(blocked)) { /* its pop was lost, or held up */
+    if (client_is_blocked(client) && blocked_may_time_out(blocked)) { /* its pop was lost, or held up */
         blocked_time_out(client);
         return BLOCKING_IS_OVER;
     }
@@ -130,18 +131,12 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
         replica->sessions->blocking->holds_pops = true;
         return BLOCKING_AWAITS_CLUSTER;
     }
-    const enum polling_start start = polling_begin(blocked, call);
-    if (start == POLLING_IS_OVER || start == POLLING_AWAITS_LOG) {
-        return start == POLLING_IS_OVER ? BLOCKING_IS_OVER : BLOCKING_AWAITS_CLUSTER;
-    }
-    if (start == POLLING_RESUMES && replica->has_monitors) {
-        blocked_tell_monitors(client, client->first_slot);
-    }
-    if (start != POLLING_POPS || pop_room_holds(replica)) {
+    if (polling_try_resume(blocked, call) || pop_room_holds(replica)) {
         return BLOCKING_WAITS;
     }
     const uint64_t number = tickets_draw(blocked);
-    const struct ticket_news news = tickets_describe(client, login, blocked->polls);
+    struct ticket_news news = tickets_describe(client, login, blocked->polls);
+    news.rank = blocked->rank;
     pop_ticket_write(pop, (struct ticket){replica->process_id, number}, &news, call,
                      client_slot(client, client->first_slot)->encoded);
     return BLOCKING_POPS;
@@ -219,10 +214,10 @@ static void on_due(struct blocked *blocked)
 {
     const bool ends_here =
         blocked->wait.kind == WAITS_FOR_ITEMS ||
-        (blocked->wait.kind == WAITS_FOR_DISKS && blocked->unblocking == BLOCKED_ENDS_WITH_ERROR);
+        (blocked->wait.kind == WAITS_FOR_DISKS && blocked->unblocking >= BLOCKED_ENDS_WITH_ERROR);
     if (tickets_is_in_line(blocked)) {
         tickets_on_due(blocked);
-    } else if (ends_here && blocked_time_is_over(blocked) && !blocked_has_pop_in_flight(blocked) &&
+    } else if (ends_here && blocked_may_time_out(blocked) && !blocked_has_pop_in_flight(blocked) &&
                !blocked->client->is_paused) {
         blocked_time_out(blocked->client);
     } else {
@@ -260,9 +255,9 @@ static void look_at_all(struct replica *replica, bool sheds, bool has_other_user
             send_away(replica, client);
         } else if (sheds && blocked->wait.is_asleep && client->pending_bytes > bytes_max &&
                    !tickets_has_offer(blocked)) {
-            client_answer_error(replica, client, client->first_slot,
-                                "UNBLOCKED too many requests wait on this node: send fewer behind a "
-                                "blocking command");
+            blocked->unblocking = BLOCKED_IS_SHED;
+            client->patient_until_ms = 0;
+            blocked_look_at(blocked, replica->now_ms);
         } else if (blocked_is_misplaced(blocked)) {
             blocked_look_at(blocked, replica->now_ms);
         } else if (has_other_users && blocked->only_reads) {

@@ -2,23 +2,32 @@
 #include "polling.h"
 
 #include "clocks.h"
+#include "deferred_polls.h"
 #include "group_delivery.h"
 #include "map_pace.h"
-#include "missed_moves.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "storage_hash.h"
 #include "ticket_reports.h"
 
-enum { ASK_AGAIN_MS = 200, READ_INDEX_MS_MAX = 100 };
+enum { ASK_AGAIN_MS = 200 };
 
 struct polling {
-    uint64_t asked_ms; /* for a read index, last */
+    uint64_t term; /* whose leader was told of all that poll */
+    TAILQ_HEAD(, client_polling) pausing;
 };
 
 struct client_polling {
     uint64_t ticket; /* the number of the one that was kept at its last timeout; 0: none */
+    uint64_t serial; /* of the message with its last change */
+    bool has_several_keys;
+    uint64_t pausing; /* the number of the ticket that is being paused; 0: it is not in that list */
+    uint64_t index;   /* of the receipt for that; UINT64_MAX: none has come */
+    struct replica_client *client;
+    TAILQ_ENTRY(client_polling) of_pausing;
 };
+
+/* ---- its next request ---- */
 
 /* The order of the keys does not count: Sidekiq shuffles them. Never 0. */
 static uint64_t hash_command(const struct replica *replica, const struct command_call *call,
@@ -73,120 +82,221 @@ static struct own_ticket *take_kept(const struct replica_client *client)
     return number == 0 ? NULL : ticket_reports_find_kept(client->replica, number);
 }
 
-/* Its last request was the same, and has timed out. */
-static bool asks_again(const struct blocked *blocked)
-{
-    const struct last_timeout *last = &blocked->client->blocking->last_timeout;
-    return blocked->command_hash == last->command_hash && blocked->client->first_slot == last->slot + 1;
-}
-
+/* Its last request was the same, and has just timed out. */
 static bool is_poll(const struct blocked *blocked)
 {
-    return asks_again(blocked) &&
-           blocked->wait.begun_ms <= blocked->client->blocking->last_timeout.ms + ASK_AGAIN_MS;
+    const struct last_timeout *last = &blocked->client->blocking->last_timeout;
+    return blocked->command_hash == last->command_hash && blocked->client->first_slot == last->slot + 1 &&
+           blocked->wait.begun_ms <= last->ms + ASK_AGAIN_MS;
 }
 
-enum polling_start polling_begin(struct blocked *blocked, const struct command_call *call)
+static struct ticket name_of(const struct blocked *blocked)
+{
+    return (struct ticket){blocked->client->replica->process_id, blocked->ticket->link.hash};
+}
+
+static void send_resume(const struct blocked *blocked)
+{
+    struct replica_client *client = blocked->client;
+    const uint8_t *command = client_slot(client, client->first_slot)->encoded;
+    const struct poll_change change = {
+        .ticket = name_of(blocked),
+        .rank = blocked->rank,
+        .flight = client_mark(client, client->first_slot).flight,
+        .command_bytes = client->polling->has_several_keys ? (uint32_t)command_codec_whole_size(command) : 0,
+    };
+    client->polling->serial = deferred_polls_send(client->replica, &change, command);
+}
+
+bool polling_try_resume(struct blocked *blocked, const struct command_call *call)
 {
     struct replica_client *client = blocked->client;
     struct replica *replica = client->replica;
     struct pop_content content = {.database = call->database};
-    if (transaction_is(call->command) || rules_in_force(replica) < COMMAND_RULES_VERSION_OF_POLLING ||
+    if (transaction_is(call->command) || rules_in_force(replica) < COMMAND_RULES_VERSION_OF_EXACT_TIMEOUTS ||
         pop_content_read_command(&content, call) != NULL) {
-        return POLLING_POPS;
+        return false;
     }
     blocked->command_hash = hash_command(replica, call, &content.pop);
-    blocked->is_move = content.pop.destination != NULL;
     blocked->polls = blocked->ends_ms != UINT64_MAX && is_poll(blocked);
+    client->polling->has_several_keys = content.pop.keys_count > 1;
     struct own_ticket *ticket = take_kept(client);
-    if (ticket != NULL && may_resume(blocked, ticket, &content)) {
-        missed_moves_forget(replica, client);
-        ticket_reports_resume(ticket, blocked, client_mark(client, client->first_slot).flight);
-        blocked->wait.was_sent = true;
-        blocked_sleep_for_items(blocked);
-        return POLLING_RESUMES;
+    if (ticket == NULL) {
+        return false;
     }
-    if (ticket != NULL) {
+    if (!may_resume(blocked, ticket, &content)) {
         ticket_reports_set_fate(replica, ticket, TICKET_WITHDRAWN);
+        return false;
     }
-    if (asks_again(blocked) && missed_moves_are_possible(client)) {
-        return POLLING_AWAITS_LOG;
+    ticket_reports_resume(ticket, blocked);
+    blocked->wait.was_sent = blocked->needs_pop = true;
+    blocked_sleep_for_items(blocked);
+    send_resume(blocked);
+    if (replica->has_monitors) {
+        blocked_tell_monitors(client, client->first_slot);
     }
-    if (asks_again(blocked) && missed_moves_answer(client)) {
-        return POLLING_IS_OVER;
-    }
-    missed_moves_forget(replica, client);
-    /* A move pushes. But workers that poll with moves would withdraw each other's tickets for ever. */
-    if (blocked->is_move && !blocked->polls && ticket_reports_has_kept(replica)) {
-        ticket_reports_withdraw_kept(replica);
-        replica_wake(replica);
-        return POLLING_WAITS;
-    }
-    return POLLING_POPS;
+    return true;
 }
 
-/* Otherwise a push that was acknowledged before the request may still be unknown here. */
-static bool is_up_to_date(const struct blocked *blocked)
-{
-    return blocked->client->replica->sessions->freshness.known_ms > blocked->wait.begun_ms;
-}
+/* ---- its timeout ---- */
 
-bool polling_may_keep_ticket(const struct blocked *blocked)
+/* Nothing is taken for it, and nothing but its timeout ends its wait. */
+static bool only_waits(const struct blocked *blocked)
 {
-    const struct replica_client *client = blocked->client;
-    const struct replica *replica = client->replica;
+    const struct replica *replica = blocked->client->replica;
     const struct own_ticket *ticket = blocked->ticket;
     const struct pop_waiter *waiter = ticket_reports_waiter(replica, ticket);
-    return blocked->polls && replica->now_ms >= blocked->ends_ms && blocked->unblocking == BLOCKED_GOES_ON &&
-           !blocked_is_gone(client) && client->end_slot == client->first_slot + 1 &&
+    return blocked->unblocking == BLOCKED_GOES_ON && !blocked_is_gone(blocked->client) &&
            ticket->fate == TICKET_OPEN && !ticket->is_revoked && waiter != NULL &&
-           waiter->state == POP_WAITING && !replica->shutting_down &&
-           (replica_leads(replica) || replica_has_fresh_leader(replica)) &&
-           (is_up_to_date(blocked) || replica->now_ms < blocked->ends_ms + READ_INDEX_MS_MAX);
+           waiter->state == POP_WAITING;
 }
 
-void polling_time_out(struct blocked *blocked)
+static bool is_pausing(const struct blocked *blocked)
+{
+    return blocked != NULL && blocked->ticket != NULL &&
+           blocked->ticket->link.hash == blocked->client->polling->pausing;
+}
+
+bool polling_may_pause(const struct blocked *blocked)
+{
+    const struct replica *replica = blocked->client->replica;
+    return blocked->polls && replica->now_ms >= blocked->ends_ms && !is_pausing(blocked) &&
+           only_waits(blocked) && !replica->shutting_down;
+}
+
+static void end_pause(struct replica *replica, struct client_polling *own)
+{
+    if (own->pausing != 0) {
+        own->pausing = 0;
+        TAILQ_REMOVE(&replica->sessions->polling->pausing, own, of_pausing);
+    }
+}
+
+static void send_pause(const struct blocked *blocked)
 {
     struct replica_client *client = blocked->client;
-    struct replica *replica = client->replica;
-    if (is_up_to_date(blocked)) {
-        client->polling->ticket = blocked->ticket->link.hash;
-        missed_moves_expect(blocked);
-        ticket_reports_keep(replica, blocked->ticket, replica->now_ms + ASK_AGAIN_MS);
-        blocked_time_out(client);
-        return;
-    }
-    if (replica->sessions->polling->asked_ms <= blocked->wait.begun_ms ||
-        replica->sessions->polling->asked_ms + READ_INDEX_MS_MAX <= replica->now_ms) {
-        replica->sessions->polling->asked_ms = replica->now_ms;
-        replica->sessions->freshness.wants_to_know = replica->sessions->freshness.is_awaited = true;
-    }
-    blocked_look_at(blocked, replica->now_ms + 1);
+    client->polling->index = UINT64_MAX;
+    client->polling->serial = deferred_polls_send(
+        client->replica, &(struct poll_change){name_of(blocked), .is_paused = true}, NULL);
+    client->replica->sessions->freshness.wants_to_know = true;
 }
 
-static void withdraw_own(struct replica *replica, struct replica_client *client)
+void polling_pause(struct blocked *blocked)
+{
+    struct replica *replica = blocked->client->replica;
+    struct client_polling *own = blocked->client->polling;
+    end_pause(replica, own);
+    own->client = blocked->client;
+    own->pausing = blocked->ticket->link.hash;
+    TAILQ_INSERT_TAIL(&replica->sessions->polling->pausing, own, of_pausing);
+    send_pause(blocked);
+    blocked_look_at(blocked, replica->now_ms + replica->options.election_timeout_ms / 2);
+}
+
+static void maybe_time_out(struct replica *replica, struct client_polling *own)
+{
+    struct blocked *blocked = blocked_of(own->client);
+    if (!is_pausing(blocked) || blocked->ticket->fate != TICKET_OPEN) {
+        end_pause(replica, own);
+    } else if (replica->sessions->freshness.known_ms >= blocked->ends_ms &&
+               map_get_meta(replica->map)->applied_index >= own->index && only_waits(blocked)) {
+        own->ticket = own->pausing;
+        end_pause(replica, own);
+        ticket_reports_keep(replica, blocked->ticket, replica->now_ms + ASK_AGAIN_MS);
+        blocked_time_out(own->client);
+    }
+}
+
+/* ---- the leader ---- */
+
+static void take_receipt(const struct replica *replica, const struct polls_head *head,
+                         const struct poll_change *change)
+{
+    const struct own_ticket *ticket = change->ticket.process_id == replica->process_id
+                                          ? ticket_reports_find(replica, change->ticket.number)
+                                          : NULL;
+    if (ticket == NULL || ticket->blocked == NULL ||
+        ticket->blocked->client->polling->serial != head->serial) {
+        return;
+    }
+    if (change->is_paused) {
+        ticket->blocked->client->polling->index = head->index;
+    } else {
+        blocked_set_rank(ticket->blocked, change->rank);
+    }
+}
+
+static void take_receipts(struct replica *replica)
+{
+    struct argument rest = argument_of_buffer(&replica->deferred_polls->receipts), changes;
+    struct polls_head head;
+    struct poll_change change;
+    const uint8_t *command;
+    while (deferred_polls_read(&rest, &head, &changes)) {
+        while (poll_changes_take(&changes, &change, &command)) {
+            take_receipt(replica, &head, &change);
+        }
+    }
+    byte_buffer_deinit(&replica->deferred_polls->receipts);
+}
+
+static void tell_new_leader(struct replica *replica)
+{
+    FOR_EACH_CLIENT (client, replica) {
+        const struct blocked *blocked = blocked_of(client);
+        if (blocked != NULL && blocked->polls && blocked->ticket != NULL && blocked->ticket->is_in_line &&
+            blocked->ticket->fate == TICKET_OPEN) {
+            (is_pausing(blocked) ? send_pause : send_resume)(blocked);
+        }
+    }
+}
+
+static void tick(struct replica *replica)
+{
+    struct polling *polling = replica->sessions->polling;
+    if (replica->raft == NULL) {
+        return;
+    }
+    take_receipts(replica);
+    if (polling->term != raft_get_term(replica->raft) && raft_leader(replica->raft) != RAFT_NODE_NONE) {
+        polling->term = raft_get_term(replica->raft);
+        tell_new_leader(replica);
+    }
+    for (struct client_polling *own = TAILQ_FIRST(&polling->pausing), *next; own != NULL; own = next) {
+        next = TAILQ_NEXT(own, of_pausing);
+        maybe_time_out(replica, own);
+    }
+}
+
+/* Changes and receipts may come up at the very end of a turn. */
+static bool is_busy(const struct replica *replica)
+{
+    const struct deferred_polls *polls = replica->deferred_polls;
+    return byte_buffer_size(&polls->receipts) > 0 ||
+           (byte_buffer_size(&polls->unsent) > 0 && raft_leader(replica->raft) != RAFT_NODE_NONE);
+}
+
+static void start(struct replica *replica)
+{
+    TAILQ_INIT(&replica->sessions->polling->pausing);
+}
+
+static void on_close(struct replica *replica, struct replica_client *client)
 {
     struct own_ticket *ticket = take_kept(client);
     if (ticket != NULL) {
         ticket_reports_set_fate(replica, ticket, TICKET_WITHDRAWN);
     }
+    end_pause(replica, client->polling);
 }
 
-/* The withdrawals come before the write in the log, so it serves nobody who has stopped asking. */
-void polling_note_request(struct replica_client *client, const struct command_call *call)
-{
-    if (!ticket_reports_has_kept(client->replica) || client->kind == CLIENT_INTERNAL ||
-        pop_ticket_may_wait(call)) {
-        return;
-    }
-    if ((call->command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0) {
-        ticket_reports_withdraw_kept(client->replica);
-    } else {
-        withdraw_own(client->replica, client);
-    }
-}
-
-const struct feature polling_feature = {.node_bytes = sizeof(struct polling),
-                                        .client_bytes = sizeof(struct client_polling),
-                                        .close = withdraw_own,
-                                        .note_users = ticket_reports_withdraw_kept};
+const struct feature polling_feature = {
+    .node_bytes = sizeof(struct polling),
+    .client_bytes = sizeof(struct client_polling),
+    .start = start,
+    .close = on_close,
+    .tick = tick,
+    .end_turn = tick,
+    .is_busy = is_busy,
+    .note_users = ticket_reports_withdraw_kept,
+};

@@ -1,31 +1,22 @@
 /* polling.h: a worker that times out and asks the same again costs no write.
  *
- * A client polls if it has just done that. At its next timeout it gets nil without the log, and its ticket
- * stays in line for a moment. The same command then resumes the ticket. Anything else withdraws it: another
- * request, a write at this node, a change of users, an item for it, or the end of that moment.
+ * A client polls if it has just done that. At its next timeout the leader pauses its ticket
+ * (deferred_polls.h). The client gets nil when all of this holds:
+ * - This node has applied the log up to the leader's receipt, and the ticket still waits. So it takes nothing.
+ * - A read index has shown that its keys were empty at its timeout.
  *
- * Such a ticket always needs a claim, also at the leader. So no item is lost while nobody asks for it.
+ * If that takes too long, the ticket is cancelled through the log, as any other. After a nil, the same command
+ * resumes the ticket, at the end of its lines. If none comes soon, the ticket is withdrawn.
  */
 #ifndef POLLING_H
 #define POLLING_H
 
 #include "blocked.h"
 
-enum polling_start {
-    POLLING_POPS,
-    POLLING_RESUMES,    /* it has the ticket of its last command, and sleeps */
-    POLLING_WAITS,      /* for the withdrawals of others */
-    POLLING_AWAITS_LOG, /* for its own withdrawal: see missed_moves.h */
-    POLLING_IS_OVER,
-};
-
-/* Its command is about to get a ticket. */
-enum polling_start polling_begin(struct blocked *blocked, const struct command_call *call);
-/* Of one that is in line: its timer is due. */
-bool polling_may_keep_ticket(const struct blocked *blocked);
-/* After that. It may first have to wait for a read index. */
-void polling_time_out(struct blocked *blocked);
-/* Before any request begins. */
-void polling_note_request(struct replica_client *client, const struct command_call *call);
+/* Its command is about to get a ticket. True: it has that of its last command, and sleeps. */
+bool polling_try_resume(struct blocked *blocked, const struct command_call *call);
+/* Both are for one that is in line, and whose timer is due. */
+bool polling_may_pause(const struct blocked *blocked);
+void polling_pause(struct blocked *blocked);
 
 #endif

@@ -65,9 +65,6 @@ struct own_ticket *ticket_reports_find(const struct replica *replica, uint64_t n
 void ticket_reports_remove(struct replica *replica, struct own_ticket *ticket)
 {
     assert(ticket->blocked == NULL);
-    if (ticket->timed_out != NULL) {
-        replica_wake(replica);
-    }
     move_to(ticket, NULL);
     hash_chains_remove(&replica->sessions->ticket_reports->by_number, &ticket->link);
     free(ticket);
@@ -108,23 +105,17 @@ void ticket_reports_keep(struct replica *replica, struct own_ticket *ticket, uin
     move_to(ticket, &replica->sessions->ticket_reports->kept);
 }
 
-bool ticket_reports_has_kept(const struct replica *replica)
-{
-    return !TAILQ_EMPTY(&replica->sessions->ticket_reports->kept);
-}
-
 struct own_ticket *ticket_reports_find_kept(const struct replica *replica, uint64_t number)
 {
     struct own_ticket *ticket = ticket_reports_find(replica, number);
     return ticket != NULL && ticket->list == &replica->sessions->ticket_reports->kept ? ticket : NULL;
 }
 
-void ticket_reports_resume(struct own_ticket *ticket, struct blocked *blocked, uint64_t flight)
+void ticket_reports_resume(struct own_ticket *ticket, struct blocked *blocked)
 {
     assert(ticket->blocked == NULL && blocked->ticket == NULL);
     move_to(ticket, NULL);
     ticket->blocked = blocked;
-    ticket->flight = flight;
     blocked->ticket = ticket;
 }
 
@@ -153,7 +144,7 @@ void ticket_reports_await_reply(struct replica_client *client, struct own_ticket
     client->tells_of_sent = true;
 }
 
-/* A gateway could not repeat a pop once a write behind it has run. So that item stays out, and the gateway
+/* A gateway of 0.5.0 sends writes behind a pop, and could not repeat it once they have run. So that item stays out, and the gateway
  * finds it among its kept replies. */
 void ticket_reports_await_socket(struct replica_client *client, const struct slot *slot)
 {
@@ -270,21 +261,6 @@ static uint64_t deadline_ms(const struct replica *replica)
     return min_u64(kept == NULL ? UINT64_MAX : kept->kept_until_ms, report_ms(replica));
 }
 
-/* Nothing is claimed between two requests, and a gateway's reply is kept for the right flight. */
-static void prepare_claims(struct replica *replica, struct byte_buffer *report)
-{
-    const struct pop_process *own = waiters_find_process(replica->waiters, replica->process_id);
-    for (const struct pop_waiter *offered = TAILQ_FIRST(&own->offers); offered != NULL;
-         offered = TAILQ_NEXT(offered, of_offers)) {
-        struct own_ticket *ticket = ticket_reports_find(replica, offered->member.ticket.number);
-        if (ticket != NULL && ticket->list == &replica->sessions->ticket_reports->kept) {
-            ticket_reports_set_fate(replica, ticket, TICKET_WITHDRAWN);
-        } else if (ticket != NULL && ticket->flight != 0) {
-            settlement_add_flight(report, ticket->link.hash, ticket->flight);
-        }
-    }
-}
-
 static void add_all(struct byte_buffer *report, const struct own_tickets *list)
 {
     for (const struct own_ticket *ticket = TAILQ_FIRST(list);
@@ -310,9 +286,6 @@ static void send_report(struct replica *replica)
     struct byte_buffer report = {0};
     reports->seen = claims ? replica->waiters->sequence : reports->seen;
     settlement_begin(&report, SETTLEMENT_REPORT, replica->process_id, claims ? reports->seen : 0);
-    if (claims) {
-        prepare_claims(replica, &report);
-    }
     if (repeats || claims) { /* nothing is claimed for those who have left, even if their report was lost */
         add_all(&report, &reports->ended_on_way);
     }

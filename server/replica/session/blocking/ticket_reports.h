@@ -19,14 +19,12 @@ struct own_ticket {
     /* With `blocked`: its pop was applied, and has found nothing. Its client sleeps. The table has it, and
      * not as claimed. */
     bool is_in_line;
-    bool is_revoked;        /* its user has lost the right to it, ... */
-    uint64_t allowed_until; /* ... so it gets only what was taken for it up to this sequence */
-    enum ticket_fate fate;  /* with `blocked`: TICKET_OPEN or TICKET_CANCELLED. The others are final */
-    uint64_t reply_end;     /* its reply has left when its client's sent_bytes have come so far */
-    uint64_t kept_until_ms; /* if it is kept: then it is withdrawn */
-    uint64_t flight;        /* of a gateway, that has resumed it; 0: none */
-    struct replica_client *timed_out; /* its client, after a nil: see missed_moves.h; else NULL */
-    struct own_tickets *list;         /* that it is on; NULL: none */
+    bool is_revoked;          /* its user has lost the right to it, ... */
+    uint64_t allowed_until;   /* ... so it gets only what was taken for it up to this sequence */
+    enum ticket_fate fate;    /* with `blocked`: TICKET_OPEN or TICKET_CANCELLED. The others are final */
+    uint64_t reply_end;       /* its reply has left when its client's sent_bytes have come so far */
+    uint64_t kept_until_ms;   /* if it is kept: then it is withdrawn */
+    struct own_tickets *list; /* that it is on; NULL: none */
     TAILQ_ENTRY(own_ticket) of_list;
 };
 
@@ -42,11 +40,10 @@ void ticket_reports_set_fate(struct replica *replica, struct own_ticket *ticket,
 void ticket_reports_await_reply(struct replica_client *client, struct own_ticket *ticket);
 /* That reply is the last one in the client's output. */
 void ticket_reports_await_socket(struct replica_client *client, const struct slot *slot);
-/* It loses its request, and stays in line for the next one (polling.h). */
+/* It loses its request, and stays paused for the next one (polling.h). */
 void ticket_reports_keep(struct replica *replica, struct own_ticket *ticket, uint64_t until_ms);
-bool ticket_reports_has_kept(const struct replica *replica);
 struct own_ticket *ticket_reports_find_kept(const struct replica *replica, uint64_t number); /* NULL: none */
-void ticket_reports_resume(struct own_ticket *ticket, struct blocked *blocked, uint64_t flight);
+void ticket_reports_resume(struct own_ticket *ticket, struct blocked *blocked);
 void ticket_reports_withdraw_kept(struct replica *replica);
 
 /* The number of a ticket that the next pop can confirm; 0: none. */

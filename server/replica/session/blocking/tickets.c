@@ -6,7 +6,6 @@
 #include "map_pace.h"
 #include "membership.h"
 #include "minimum.h"
-#include "missed_moves.h"
 #include "patience.h"
 #include "polling.h"
 #include "pop_room.h"
@@ -17,7 +16,7 @@
 #include "statistics.h"
 #include "ticket_reports.h"
 
-enum { CANCEL_MS = 100 }; /* that a timeout waits for the log. Those of Redis may be as late */
+enum { LOOK_MS = 100 }; /* while a timeout waits for the log */
 
 bool tickets_can_be_followed(const struct replica *replica)
 {
@@ -31,6 +30,7 @@ struct ticket_news tickets_describe(const struct replica_client *client, struct 
     struct replica *replica = client->replica;
     return (struct ticket_news){
         .polls = polls,
+        .has_rank = rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_EXACT_TIMEOUTS,
         .puts_back = replica->options.puts_doubts_back != 0 && !client_is_lane(client),
         .protocol = (uint8_t)client->info.protocol,
         .node_id = replica->options.node_id,
@@ -108,7 +108,12 @@ void tickets_on_pop(struct blocked *blocked, const struct byte_buffer *reply)
     } else if (reply != NULL) {
         deliver(blocked, reply);
     } else {
+        const struct pop_waiter *waiter = ticket_reports_waiter(blocked->client->replica, blocked->ticket);
+        if (waiter != NULL && waiter->has_rank) {
+            blocked_set_rank(blocked, waiter->member.rank);
+        }
         blocked->ticket->is_in_line = true;
+        blocked->needs_pop = false;
         blocked_fall_asleep(blocked);
     }
 }
@@ -117,7 +122,7 @@ void tickets_on_pop(struct blocked *blocked, const struct byte_buffer *reply)
 static void leave_line(struct blocked *blocked)
 {
     assert(blocked->ticket == NULL && blocked->wait.is_asleep);
-    if (blocked_time_is_over(blocked)) {
+    if (blocked_may_time_out(blocked)) {
         blocked_time_out(blocked->client);
     } else {
         blocked_look_at(blocked, blocked->ends_ms);
@@ -130,9 +135,11 @@ static bool has_lost_right(const struct own_ticket *ticket, const struct pop_wai
     return ticket->is_revoked && (waiter->state == POP_WAITING || waiter->taken > ticket->allowed_until);
 }
 
+/* Its request begins again, and is refused. It gets no nil, because an item may have been taken for it. */
 static void withdraw(struct blocked *blocked)
 {
     ticket_reports_set_fate(blocked->client->replica, take_ticket(blocked), TICKET_WITHDRAWN);
+    blocked->needs_pop = true;
     leave_line(blocked);
 }
 
@@ -205,59 +212,23 @@ static bool finds_idle_entry(const struct blocked *blocked)
     return finds || nobody_waits.stop != TASK_GOES_ON;
 }
 
-static bool others_wait_in(const struct waiting_line *line, const struct pop_waiter *waiter)
-{
-    const struct waiting_place *first = line == NULL ? NULL : TAILQ_FIRST(&line->places);
-    return first != NULL && (first->member != &waiter->member || TAILQ_NEXT(first, of_line) != NULL);
-}
-
-/* True: it must have left the line before its client gets nil. It is a move, and either a retry could claim
- * it, or its item would go straight on to another waiter. */
-static bool needs_exact_timeout(const struct blocked *blocked)
-{
-    const struct replica *replica = blocked->client->replica;
-    const struct pop_waiter *waiter = ticket_reports_waiter(replica, blocked->ticket);
-    if (waiter == NULL) {
-        return false;
-    }
-    struct pop_content content;
-    waiters_read(waiter, &content);
-    const struct argument *destination = content.pop.destination;
-    const bool needs = destination != NULL &&
-                       (content.is_once || others_wait_in(waiting_lines_of_key(&replica->waiters->lines,
-                                                                               content.database, destination),
-                                                          waiter));
-    pop_ticket_end(&content);
-    return needs;
-}
-
 void tickets_on_due(struct blocked *blocked)
 {
     struct replica_client *client = blocked->client;
     struct replica *replica = client->replica;
     assert(tickets_is_in_line(blocked));
     const bool is_cancelled = blocked->ticket->fate == TICKET_CANCELLED;
-    const bool is_exact = needs_exact_timeout(blocked);
-    /* A gateway could change its node before the log has the withdrawal, and an item would be lost. */
-    const bool may_skip_log = !is_exact && !client_is_lane(client);
     if (blocked->awaits_idle && !is_cancelled && !blocked_time_is_over(blocked) &&
         !blocked_is_misplaced(blocked) && !finds_idle_entry(blocked)) {
         blocked_sleep_on(blocked);
-    } else if (!is_exact && polling_may_keep_ticket(blocked)) {
-        polling_time_out(blocked);
-    } else if (may_skip_log && !tickets_has_offer(blocked) &&
-               (is_cancelled || blocked->unblocking != BLOCKED_GOES_ON)) {
-        if (blocked_time_is_over(blocked)) {
-            missed_moves_expect(blocked);
-        }
-        tickets_abandon(blocked);
-        leave_line(blocked);
+    } else if (polling_may_pause(blocked)) {
+        polling_pause(blocked);
     } else if (!is_cancelled) {
         ticket_reports_set_fate(replica, blocked->ticket, TICKET_CANCELLED);
         client_give_new_time(replica, client);
-        blocked_look_at(blocked, replica->now_ms + CANCEL_MS);
+        blocked_look_at(blocked, replica->now_ms + LOOK_MS);
     } else if (patience_due_ms(replica, client, client->first_slot) > replica->now_ms) {
-        blocked_look_at(blocked, replica->now_ms + CANCEL_MS);
+        blocked_look_at(blocked, replica->now_ms + LOOK_MS);
     } else {
         replica->statistics->counts.unknown_total++;
         client_answer_error(replica, client, client->first_slot, REPLICA_UNKNOWN_ERROR);

@@ -1,8 +1,7 @@
 /* tickets.h: a blocked client follows its ticket in the table of waiters (server/state/waiters/README.md).
  *
  * It gets its reply when the ticket is claimed. Its timeout goes through the log, so that a push is either
- * before it or after it. Only if the log is slow does it get its nil at once: a late item then goes back.
- * A worker that polls gets it at once, too (polling.h).
+ * before it or after it. Only a worker that polls can do without the log (polling.h).
  */
 #ifndef TICKETS_H
 #define TICKETS_H

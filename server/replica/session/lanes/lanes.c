@@ -250,6 +250,9 @@ static bool begin_flight(struct node_lane *lane, struct argument body)
     client->lane.logged_end = client->end_slot + flight.logged_count;
     client->lane.state_end = (flight.flags & FLIGHT_ASKS_STATE) != 0 ? client->end_slot + flight.count : 0;
     client->lane.waited_ms = flight.waited_ms;
+    client->lane.rank = (struct wait_rank){0};
+    client->lane.takes_rank = (flight.flags & FLIGHT_HAS_RANK) != 0 &&
+                              frame_take_fixed(&body, &client->lane.rank, sizeof client->lane.rank);
     client->lane.puts_back = (flight.flags & FLIGHT_PUTS_BACK) != 0;
     client->lane.may_return_job = client->has_hung_up || client->lane.puts_back;
     lane_wait_in(lane, flight.bytes > GATEWAY_SMALL_FLIGHT_BYTES ? &links_of(lane->link)->asking : NULL);

@@ -113,7 +113,7 @@ static void end_proposal(struct replica *replica, struct replica_client *client,
 {
     assert(client->proposed_count > 0);
     if (--client->proposed_count == 0) {
-        client->chain.begin = client->chain.bytes = 0;
+        client->tried_end = 0;
     }
     if (slot->work > 0) {
         replica->sessions->work_in_flight -= slot->work;
@@ -309,7 +309,6 @@ void client_note_proposed(struct replica *replica, struct replica_client *client
         client_drop_encoded(slot);
     }
     client->proposed_count++;
-    client->chain.bytes += client->chain.begin != 0 ? slot->bytes : 0;
     replica->sessions->work_in_flight += slot->work;
     client->proposed_term = raft_get_term(replica->raft);
 }

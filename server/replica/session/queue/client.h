@@ -14,6 +14,7 @@
 #include "session_features.h"
 #include "silence.h"
 #include "transaction.h"
+#include "wait_rank.h"
 
 #include <assert.h>
 #include <stdbool.h>
@@ -128,8 +129,10 @@ struct client_lane {
     bool may_return_job;       /* it had left when this flight began, so no pause drops the flight */
     bool puts_back;            /* FLIGHT_PUTS_BACK */
     bool takes_notes;          /* of GATEWAY_LEVEL 2 */
+    bool takes_rank;           /* FLIGHT_HAS_RANK */
     struct lane_grants grants; /* are on while its state is restored */
     uint32_t waited_ms;        /* by the first request of its flight, at other nodes */
+    struct wait_rank rank;     /* ... and its rank there */
 };
 
 enum client_kind {
@@ -180,10 +183,7 @@ struct replica_client {
     /* While proposed_count > 0: the term in which they were proposed. If another term has begun, later writes
      * wait until these are decided, so that a pipeline keeps its order when the leader changes. */
     uint64_t proposed_term;
-    struct {            /* while proposed_count > 0: see tried_pops.h */
-        uint64_t begin; /* the number behind a pop that only tries; 0: none does */
-        uint64_t bytes; /* of the requests behind it */
-    } chain;
+    uint64_t tried_end;      /* ... and the number behind a pop among them that only tries; else 0 */
     uint64_t select_end;     /* requests from here on wait for those before: one has SELECT or a setting */
     uint64_t ahead_end;      /* the number behind its last slot with `ran_ahead` */
     uint64_t writes_end;     /* the number behind its last write that has begun */
@@ -317,10 +317,10 @@ static inline bool client_must_log(const struct replica_client *client, uint64_t
     return number < client->lane.logged_end;
 }
 
-/* It stands behind a pop that only tries. */
-static inline bool client_is_chained(const struct replica_client *client, uint64_t number)
+/* It stands behind a pop that only tries (tried_pops.h), and so has to wait. */
+static inline bool client_is_behind_try(const struct replica_client *client, uint64_t number)
 {
-    return client->chain.begin != 0 && number >= client->chain.begin;
+    return client->tried_end != 0 && number >= client->tried_end;
 }
 
 /* The messages of its flight have left. So none of its requests may be refused any more. */
@@ -409,6 +409,8 @@ struct lane_mark client_mark(const struct replica_client *client, uint64_t numbe
 /* For a lane: its first request is answered; it waits, and is now this command. */
 void client_note_answered(struct replica_client *client);
 void client_note_rewritten(struct replica_client *client, const struct command_call *call);
+/* For any client: its first request waits with this rank. */
+void client_note_rank(struct replica_client *client, struct wait_rank rank);
 
 /* ---- client_lists.c ---- */
 

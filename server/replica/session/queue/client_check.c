@@ -39,7 +39,7 @@ static void check_requests(const struct replica_client *client)
     }
     assert(bytes == client->pending_bytes);
     assert(counts[SLOT_READING] == client->reading_count && counts[SLOT_PROPOSED] == client->proposed_count);
-    assert(client->chain.begin == 0 || (client->proposed_count > 0 && client->wait == NULL));
+    assert(client->tried_end == 0 || (client->proposed_count > 0 && client->wait == NULL));
     /* No request is forgotten. */
     assert(counts[SLOT_QUEUED] == 0 || client->parked || client->wait != NULL || client->cut_off ||
            client_slot(client, client->first_slot)->state != SLOT_QUEUED);

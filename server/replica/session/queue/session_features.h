@@ -57,7 +57,6 @@
     ROW(lost_rights) /* before tickets follow a snapshot */                                                  \
     ROW(tickets)                                                                                             \
     ROW(tried_pops)                                                                                          \
-    ROW(missed_moves)                                                                                        \
     ROW(polling)                                                                                             \
     ROW(pop_room)                                                                                            \
     ROW(ticket_reports)

@@ -8,7 +8,7 @@
  * - Reads and messages among writes take places in the log (riding_reads.h). If they cannot, a write waits
  *   for the reads before it, and a read for the writes.
  * - Commands among scripts share their round (joined_commands.h), or wait for them.
- * - Commands behind a blocking pop are chained to it (tried_pops.h), or wait for it.
+ * - Commands behind a blocking pop wait for it.
  * - Nothing new is proposed while commands of another term are undecided. They might come back behind it.
  */
 #include "dispatch.h"
@@ -40,7 +40,6 @@
 #include "old_rules.h"
 #include "patience.h"
 #include "pause.h"
-#include "polling.h"
 #include "read_rounds.h"
 #include "reads.h"
 #include "redirect.h"
@@ -287,7 +286,7 @@ static enum begin_result begin_blocking(struct replica *replica, const struct re
     const struct requester requester = {client, request->number};
     dispatch_keep(client_slot(client, request->number), request);
     if (client_must_log(client, request->number) && byte_buffer_size(&client->output) > GATEWAY_CHUNK_BYTES) {
-        /* Its item could not go back from here, so the gateway takes the earlier ones first. */
+        /* Its item could not go back from here, so a gateway of 0.5.0 takes the earlier ones first. */
         return WAIT_ORDER;
     }
     if (tried_pops_begin(requester, access_login(client), &request->call, &pop)) {
@@ -452,16 +451,13 @@ static bool is_behind_write(const struct request *request)
            client->first_slot < client->writes_end && client->writes_end <= request->number;
 }
 
-/* PUBLISH and TIME take a place in the log as a read does, and so does PING behind a pop. SELECT runs at
+/* PUBLISH and TIME take a place in the log as a read does. SELECT runs at
  * once. So the writes behind them need not wait. But a subscriber gets earlier messages before the reply to
  * its own. */
 static enum begin_result begin_local_behind_write(struct replica *replica, const struct request *request)
 {
     const uint16_t opcode = request->call.command->opcode;
-    const bool is_chained_echo = (opcode == OPCODE_ping || opcode == OPCODE_echo) &&
-                                 client_is_chained(request->client, request->number);
-    if (((request->call.command->flags & COMMAND_PUBLISHES) != 0 || opcode == OPCODE_time ||
-         is_chained_echo) &&
+    if (((request->call.command->flags & COMMAND_PUBLISHES) != 0 || opcode == OPCODE_time) &&
         !client_info_is_subscriber(&request->client->info)) {
         return begin_read(replica, request);
     }
@@ -528,7 +524,7 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
         role_ports_is_outdated(request->client)) {
         return drop(replica, request);
     }
-    if (request->client->chain.begin != 0 && tried_pops_hold(request->client, request->number)) {
+    if (client_is_behind_try(request->client, request->number)) {
         return WAIT_ORDER;
     }
     if (old_rules_hold(request->client, &request->call) || standby_is_awaited(replica)) {
@@ -554,7 +550,6 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
     if (uses_channels && subscribers_hold(replica, request->client, request->call.command, needs_log)) {
         return subscribers_lack_leader(request->client) ? WAIT_LEADER : WAIT_ORDER;
     }
-    polling_note_request(request->client, &request->call);
     const bool has_order = client_slot(request->client, request->number)->has_order;
     const enum begin_result result = begin_by_kind(replica, request, needs_log);
     if (has_order && request->number >= request->client->first_slot) {

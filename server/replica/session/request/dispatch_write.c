@@ -24,9 +24,6 @@ void dispatch_keep(struct slot *slot, const struct request *request)
 
 enum begin_result dispatch_refuse(struct replica *replica, const struct request *request, const char *refusal)
 {
-    if (client_is_chained(request->client, request->number)) {
-        return WAIT_ORDER; /* the pop may wait until the reason is gone */
-    }
     if (versions_are_awaited(replica, &request->call) &&
         !patience_with_leader_is_over(replica, request->client)) {
         return WAIT_LEADER;

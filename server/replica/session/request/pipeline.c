@@ -14,7 +14,6 @@
 #include "running_ahead.h"
 #include "script_guess.h"
 #include "transaction_walk.h"
-#include "tried_pops.h"
 #include "writes_in_flight.h"
 
 /* The command at next_slot waits. If neither earlier requests nor a missing leader are the reason, the client
@@ -82,10 +81,8 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     client->awaits_exec = slot->ends_silent && number == client->first_slot;
     client->holds_input |= slot->ends_silent;
     slot->selects = transaction_is(command) && client->transaction.has_select;
-    const bool is_pop = pop_ticket_is_needed(&request.call);
-    const bool waits_for_chain =
-        (is_pop || client->first_slot < client->blocking->pops_end) && tried_pops_note(client, number);
-    client->blocking->pops_end = is_pop ? client->end_slot : client->blocking->pops_end;
+    client->blocking->pops_end =
+        pop_ticket_is_needed(&request.call) ? client->end_slot : client->blocking->pops_end;
     /* The client may do this: arrival.c has looked. A transaction is still to be judged, and so is the
      * database. */
     slot->judged = transaction_is(command) || client->access->is_confined ? 0 : client->access->version;
@@ -101,7 +98,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
         keep_large(replica, slot, &request);
         return;
     }
-    if (is_next && (waits_for_scripts || waits_for_chain)) {
+    if (is_next && waits_for_scripts) {
         client_mark_parked(replica, client);
         replica_wake(replica);
         is_next = false;

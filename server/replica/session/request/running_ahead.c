@@ -42,9 +42,8 @@ bool running_ahead_try_echo(struct replica *replica, const struct request *reque
     const struct replica_client *client = request->client;
     const uint16_t opcode = request->call.command->opcode;
     if ((opcode != OPCODE_ping && opcode != OPCODE_echo) || request->number == client->first_slot ||
-        replica->has_monitors || client_is_chained(client, request->number) ||
-        client->first_slot < client->running_ahead->orders_end || client->info.tracking.is_on ||
-        client_info_is_subscriber(&client->info) || /* pushes come before it */
+        replica->has_monitors || client->first_slot < client->running_ahead->orders_end ||
+        client->info.tracking.is_on || client_info_is_subscriber(&client->info) || /* pushes come before it */
         client_output_is_full(replica, client, false)) {
         return false;
     }

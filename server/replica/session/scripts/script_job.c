@@ -7,6 +7,7 @@
 #include "batch.h"
 #include "command_local.h"
 #include "counted_calls.h"
+#include "deferred_polls.h"
 #include "gateway_table.h"
 #include "map_pace.h"
 #include "monitors.h"
@@ -150,7 +151,8 @@ static bool serve_waiters(struct scripting *scripting)
     if (!ready_keys_are_left(&scripting->round.waiters.ready)) {
         return true;
     }
-    if (scripting->was_stopped || scripting->job.is_lost || replica->is_within_entry) {
+    if (scripting->was_stopped || scripting->job.is_lost || replica->is_within_entry ||
+        !deferred_polls_are_applied(replica)) {
         return false;
     }
     const struct command_call call = {.command = command_by_opcode(COMMAND_OPCODE_EFFECTS)};

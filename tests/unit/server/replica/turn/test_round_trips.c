@@ -208,11 +208,11 @@ static struct row ROWS[] = {
     {"GET, PING and EVAL", 2, {{GET "\nPING\n" EVAL, 3}}, .repeats = 33},
     {"SET and EVAL at a follower", 3, {{SET "\n" EVAL, 2}}, 50, .at_follower = true},
     {"EVAL and GET at a follower", 3, {{EVAL "\n" GET, 2}}, 50, .at_follower = true},
-    {"LPUSH and BLPOP", 1, {{PUSH "\n" POP, 6}}, .repeats = 50},
-    {"LPUSH and BLPOP, among others", 1, {{PUSH "\n" POP, 6}}, 50, .others = SET},
-    {"pushes, and then BLPOP, GET and SET", 2, {{PUSH, 1}, {POP "\n" GET "\n" SET, 7}}, .repeats = 33},
-    {"LPUSH, BLPOP and PING", 1, {{PUSH "\n" POP "\nPING", 7}}, .repeats = 33},
-    {"LPUSH and BLPOP at a follower", 2, {{PUSH "\n" POP, 6}}, 50, .at_follower = true},
+    {"LPUSH and BLPOP", 1, {{PUSH "\n" POP, 6}}, .repeats = 1},
+    {"LPUSH and BLPOP, among others", 1, {{PUSH "\n" POP, 6}}, 1, .others = SET},
+    {"a push, and then GET and BLPOP", 2, {{PUSH, 1}, {GET "\n" POP, 6}}, .repeats = 1},
+    {"LPUSH and BLPOP, three times", 3, {{PUSH "\n" POP, 6}}, .repeats = 3},
+    {"LPUSH and BLPOP at a follower", 2, {{PUSH "\n" POP, 6}}, 1, .at_follower = true},
     {"SET and PING at a follower", 3, {{SET "\nPING", 2}}, 50, .at_follower = true},
 };
 

@@ -1,5 +1,6 @@
 /* test_session_polling.c: a worker that times out and asks again costs no write, and misses nothing. */
 #include "held_jobs.h"
+#include "statistics.h"
 
 #include <stdlib.h>
 
@@ -18,7 +19,7 @@ static void time_out(struct cluster_client *worker, const char *line)
     cluster_expect(worker, NIL);
 }
 
-/* It has just got nil, and its ticket is in line. */
+/* It has just got nil, and its ticket is paused. */
 static struct cluster_client *polling(struct cluster_node *node, const char *line)
 {
     struct cluster_client *worker = connect_plain(node);
@@ -60,7 +61,7 @@ static void a_worker_that_stops_asking_takes_no_job(void **state)
     struct cluster *cluster = create(state, 3);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     (void)polling(leader, POLL);
-    pipeline(cluster, LINES("RPUSH q a", "DEL q"), ":1\r\n:1\r\n"); /* at its node, nothing is even held */
+    pipeline(cluster, LINES("RPUSH q a", "DEL q"), ":1\r\n:1\r\n");
     (void)polling(follower, POLL);
     cluster_run(cluster, 250);
     assert_false(waiters_are_in_line(leader->replica->waiters));
@@ -68,21 +69,7 @@ static void a_worker_that_stops_asking_takes_no_job(void **state)
     cluster_run(cluster, 50);
     assert_false(waiters_are_in_line(leader->replica->waiters));
     (void)polling(follower, POLL);
-    pipeline(cluster, LINES("RPUSH q a"), ":1\r\n");
-    cluster_run(cluster, 50);
-    pipeline(cluster, LINES("LLEN q"), ":1\r\n");
-    end_with(cluster, "a");
-}
-
-static void a_move_for_a_worker_that_has_stopped_is_undone(void **state)
-{
-    struct cluster *cluster = create(state, 4);
-    struct cluster_client *pusher = connect_plain(cluster_follower(cluster, 0));
-    (void)polling(cluster_find_leader(cluster), "BLMOVE q taken LEFT LEFT 0.3");
-    cluster_send(pusher, "RPUSH q a");
-    cluster_expect(pusher, ":1\r\n");
-    cluster_run(cluster, 50);
-    pipeline(cluster, LINES("EXISTS taken"), ":0\r\n");
+    pipeline(cluster, LINES("RPUSH q a", "LLEN q"), ":1\r\n:1\r\n");
     end_with(cluster, "a");
 }
 
@@ -95,33 +82,6 @@ static void a_move_that_feeds_a_waiter_does_not_outlast_its_timeout(void **state
     cluster_expect_nothing(next, 100);
     cluster_disconnect(next);
     end_with(cluster, "a");
-}
-
-static void a_move_between_two_polls_answers_the_second_one(void **state)
-{
-    static const char MOVE[] = "BLMOVE q taken LEFT LEFT 0.3";
-    for (uint64_t ms = 0; ms <= 1000; ms += 1000) {
-        struct cluster *cluster = create(state, 13);
-        struct cluster_client *worker = polling(cluster_follower(cluster, 0), MOVE);
-        pipeline(cluster, LINES("RPUSH q a b", "LPOP taken"), ":2\r\n$1\r\na\r\n");
-        cluster_run(cluster, ms);
-        cluster_send(worker, MOVE);
-        cluster_expect(worker, "$1\r\na\r\n");
-        cluster_send(worker, MOVE);
-        cluster_expect(worker, "$1\r\nb\r\n");
-        end_with(cluster, "");
-    }
-}
-
-static void a_move_after_a_poll_answers_no_other_command(void **state)
-{
-    struct cluster *cluster = create(state, 14);
-    struct cluster_client *worker = polling(cluster_follower(cluster, 0), "BLMOVE q taken LEFT LEFT 0.3");
-    pipeline(cluster, LINES("RPUSH q a", "LPOP taken"), ":1\r\n$1\r\na\r\n");
-    cluster_run(cluster, 50);
-    time_out(worker, "BLMOVE r taken LEFT LEFT 0.3");
-    time_out(worker, "BLMOVE r taken LEFT LEFT 0.3");
-    end_with(cluster, "");
 }
 
 static void a_worker_that_rotates_an_empty_list_writes_nothing(void **state)
@@ -194,6 +154,7 @@ static void a_key_of_another_type_is_noticed(void **state)
     struct cluster *cluster = create(state, 6);
     struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
     cluster_send(worker, POLL);
+    cluster_run(cluster, 20);
     pipeline(cluster, LINES("SET r text"), "+OK\r\n");
     cluster_expect(worker, NIL);
     cluster_send(worker, POLL);
@@ -241,16 +202,133 @@ static void a_worker_polls_on_through_a_failover(void **state)
     end_with(cluster, "");
 }
 
+static void no_kind_of_write_serves_a_move_that_has_timed_out(void **state)
+{
+    static const struct {
+        const char *before[3], *write;
+    } ways[] = {
+        {{"PING"}, "RPUSH q a"},
+        {{"MULTI", "RPUSH q a"}, "EXEC"},
+        {{"PING"}, "EVAL \"return redis.call('rpush', 'q', 'a')\" 0"},
+        {{"PING"}, "ONCE token 10 RPUSH q a"},
+        {{"RPUSH other a"}, "RENAME other q"},
+        {{"RPUSH other a"}, "LMOVE other q LEFT LEFT"},
+        {{"RPUSH other a"}, "SORT other ALPHA STORE q"},
+        {{"SELECT 1", "RPUSH q a"}, "MOVE q 0"},
+        {{"SELECT 1", "RPUSH q a"}, "COPY q q DB 0"},
+        {{"SELECT 1", "RPUSH q a"}, "SWAPDB 0 1"},
+        {{"PING"}, "RPUSH source a"},
+    };
+    struct cluster *cluster = create(state, 4);
+    (void)waiting(cluster_follower(cluster, 1), "BLMOVE source q LEFT LEFT 0");
+    for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
+        struct cluster_client *writer = connect_plain(cluster_node(cluster, 1 + i % 3));
+        cluster_send_lines(writer, ways[i].before);
+        (void)polling(cluster_follower(cluster, 0), "BLMOVE q taken LEFT LEFT 0.3");
+        cluster_send(writer, ways[i].write);
+        cluster_run(cluster, 50);
+        pipeline(cluster, LINES("LLEN q", "EXISTS taken", "FLUSHALL"), ":1\r\n:0\r\n+OK\r\n");
+    }
+    assert_int_equal(cluster_find_leader(cluster)->replica->statistics->counts.items_put_back_total, 0);
+    end_with(cluster, "");
+}
+
+static void a_feed_serves_no_consumer_that_has_timed_out(void **state)
+{
+    struct cluster *cluster = create(state, 13);
+    pipeline(cluster, LINES("FEED CREATE changes PREFIX k", "XGROUP CREATE changes g $"), "+OK\r\n+OK\r\n");
+    (void)polling(cluster_follower(cluster, 0), "XREADGROUP GROUP g c BLOCK 300 STREAMS changes >");
+    pipeline(cluster, LINES("SET k v", "XPENDING changes g - + 1"), "+OK\r\n*0\r\n");
+    end_with(cluster, "");
+}
+
+static void writes_to_other_keys_carry_nothing_for_idle_workers(void **state)
+{
+    static const char *const writes[] = {"SET k v", "RPUSH other a",
+                                         "EVAL \"return redis.call('incr', 'n')\" 0"};
+    struct cluster *cluster = create(state, 14);
+    (void)cluster_ask(cluster_find_leader(cluster), writes[2]);
+    struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
+    const uint64_t index = last_index(cluster);
+    for (int i = 0; i < 3; i++) {
+        (void)cluster_ask(cluster_find_leader(cluster), writes[i]);
+        time_out(worker, POLL);
+    }
+    assert_int_equal(last_index(cluster), index + 3);
+    end_with(cluster, "");
+}
+
+static void each_poll_begins_at_the_end_of_the_line_with_its_own_order_of_keys(void **state)
+{
+    struct cluster *cluster = create(state, 16);
+    struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
+    struct cluster_client *earlier = waiting(cluster_follower(cluster, 1), "BLPOP q 0");
+    cluster_send(worker, "BLPOP r q 0.3");
+    cluster_run(cluster, 20);
+    struct cluster_client *later = waiting(cluster_find_leader(cluster), "BLPOP r q 0");
+    pipeline(cluster,
+             LINES("EVAL \"redis.call('rpush', 'q', 'a', 'b') redis.call('rpush', 'r', 'c')\" 0",
+                   "EVAL \"return redis.call('exists', 'q', 'r')\" 0"),
+             "$-1\r\n:0\r\n");
+    cluster_expect(earlier, POPPED("q", "a"));
+    cluster_expect(worker, POPPED("r", "c"));
+    cluster_expect(later, POPPED("q", "b"));
+    end_with(cluster, "");
+}
+
+static void a_new_leader_keeps_the_promise_of_the_last_one(void **state)
+{
+    struct cluster *cluster = create(state, 17);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    (void)polling(leader, POLL);
+    cluster_crash(leader);
+    pipeline(cluster, LINES("RPUSH q a", "LLEN q"), ":1\r\n:1\r\n");
+    end_with(cluster, "a");
+}
+
+static void a_poll_keeps_its_place_through_a_failover(void **state)
+{
+    struct cluster *cluster = create(state, 18);
+    struct cluster_client *worker = connect_plain(cluster_follower(cluster, 0));
+    for (int i = 0; i < 2; i++) {
+        cluster_send(worker, "BLPOP q 5");
+        cluster_run(cluster, 4990);
+        cluster_expect(worker, NIL);
+    }
+    cluster_send(worker, "BLPOP q 5");
+    cluster_run(cluster, 20);
+    struct cluster_client *later = waiting(cluster_follower(cluster, 1), "BLPOP q 0");
+    cluster_crash(cluster_find_leader(cluster));
+    pipeline(cluster, LINES("RPUSH q a b", "LLEN q"), ":2\r\n:0\r\n");
+    cluster_expect(worker, POPPED("q", "a"));
+    cluster_expect(later, POPPED("q", "b"));
+    end_with(cluster, "");
+}
+
+static void nil_waits_until_the_leader_has_heard_of_the_timeout(void **state)
+{
+    for (int polls = 0; polls < 2; polls++) {
+        struct cluster *cluster = create(state, 19);
+        struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
+        struct cluster_client *worker = polls ? polling(follower, POLL) : connect_plain(follower);
+        cluster_send(worker, POLL);
+        cluster_run(cluster, 100);
+        cluster_link(cluster, follower->id, leader->id)->held = true;
+        cluster_expect_nothing(worker, 1500);
+        pipeline(cluster, LINES("RPUSH q a"), ":1\r\n");
+        cluster_link(cluster, follower->id, leader->id)->held = false;
+        cluster_expect(worker, POPPED("q", "a"));
+        end_with(cluster, "");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(idle_workers_write_nothing_and_get_their_job_in_the_step_of_the_push),
         cmocka_unit_test(a_single_timeout_leaves_nothing_in_line),
         cmocka_unit_test(a_worker_that_stops_asking_takes_no_job),
-        cmocka_unit_test(a_move_for_a_worker_that_has_stopped_is_undone),
         cmocka_unit_test(a_move_that_feeds_a_waiter_does_not_outlast_its_timeout),
-        cmocka_unit_test(a_move_between_two_polls_answers_the_second_one),
-        cmocka_unit_test(a_move_after_a_poll_answers_no_other_command),
         cmocka_unit_test(a_worker_that_rotates_an_empty_list_writes_nothing),
         cmocka_unit_test(a_leader_that_dies_has_taken_nothing_for_a_worker_that_has_stopped),
         cmocka_unit_test(a_move_at_its_node_serves_no_worker_that_has_stopped),
@@ -259,6 +337,13 @@ int main(void)
         cmocka_unit_test(a_key_of_another_type_is_noticed),
         cmocka_unit_test(a_consumer_that_polls_is_not_idle_and_comes_back_when_it_is_deleted),
         cmocka_unit_test(a_worker_polls_on_through_a_failover),
+        cmocka_unit_test(no_kind_of_write_serves_a_move_that_has_timed_out),
+        cmocka_unit_test(a_feed_serves_no_consumer_that_has_timed_out),
+        cmocka_unit_test(writes_to_other_keys_carry_nothing_for_idle_workers),
+        cmocka_unit_test(each_poll_begins_at_the_end_of_the_line_with_its_own_order_of_keys),
+        cmocka_unit_test(a_new_leader_keeps_the_promise_of_the_last_one),
+        cmocka_unit_test(a_poll_keeps_its_place_through_a_failover),
+        cmocka_unit_test(nil_waits_until_the_leader_has_heard_of_the_timeout),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) +
            cmocka_run_group_tests_name("put-back", tests, use_put_back, NULL);

@@ -238,6 +238,52 @@ static void a_removed_node_that_cannot_report_ends_quietly(void **state)
     cluster_destroy(cluster);
 }
 
+/* The item is taken for a worker who does not read it. */
+static struct cluster_client *hold_with_expiry(struct cluster *cluster, bool waits, const char *expiry)
+{
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    struct cluster_client *worker = waits ? waiting(node, "BLPOP r q 0") : connect_plain(node);
+    worker->takes_output = false;
+    pipeline(cluster, LINES("MULTI", "RPUSH q a", expiry, "EXEC"),
+             "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n:1\r\n");
+    if (!waits) {
+        cluster_send(worker, "BLPOP r q 0");
+    }
+    cluster_run(cluster, 100);
+    pipeline(cluster, LINES("EXISTS q"), ":0\r\n");
+    return worker;
+}
+
+static void a_job_that_returns_keeps_the_expiry_of_its_key(void **state)
+{
+    for (int waits = 0; waits < 2; waits++) {
+        struct cluster *cluster = create(state, 21);
+        struct cluster_client *worker = hold_with_expiry(cluster, waits, "EXPIREAT q 9000000000");
+        struct cluster_node *other = cluster_follower(cluster, 1);
+        assert_string_equal(cluster_ask(other, "SAVE"), "+OK\r\n");
+        cluster_crash(other);
+        assert_true(cluster_start_node(other));
+        cluster_disconnect(worker);
+        cluster_run(cluster, 1000);
+        struct cluster_client *reader = connect_plain(other);
+        cluster_send(reader, "EXPIRETIME q");
+        cluster_expect(reader, ":9000000000\r\n");
+        end_with(cluster, "a");
+    }
+}
+
+static void a_job_whose_key_has_expired_returns_only_to_a_waiter(void **state)
+{
+    struct cluster *cluster = create(state, 22);
+    cluster_disconnect(hold_with_expiry(cluster, true, "PEXPIRE q 1"));
+    cluster_run(cluster, 100);
+    struct cluster_client *worker = hold_with_expiry(cluster, true, "PEXPIRE q 1");
+    struct cluster_client *next = waiting(cluster_find_leader(cluster), "BLPOP q 0");
+    cluster_disconnect(worker);
+    cluster_expect(next, POPPED("q", "a"));
+    end_with(cluster, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -253,6 +299,8 @@ int main(void)
         cmocka_unit_test(a_node_that_loads_a_snapshot_takes_no_item),
         cmocka_unit_test(a_removal_loses_no_job_and_repeats_none),
         cmocka_unit_test(a_removed_node_that_cannot_report_ends_quietly),
+        cmocka_unit_test(a_job_that_returns_keeps_the_expiry_of_its_key),
+        cmocka_unit_test(a_job_whose_key_has_expired_returns_only_to_a_waiter),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) +
            cmocka_run_group_tests_name("put-back", tests, use_put_back, NULL);

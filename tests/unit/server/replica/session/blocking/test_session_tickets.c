@@ -149,12 +149,12 @@ static void an_item_goes_back_if_the_timeout_could_not_wait_for_the_log(void **s
     struct cluster_client *client = waiting(cluster_follower(cluster, 0), "BLMOVE q p LEFT LEFT 0.1");
     cluster_hold_links_to(cluster, client->node->id);
     pipeline(cluster, LINES("RPUSH q x", "LLEN p"), ":1\r\n:1\r\n");
-    cluster_expect(client, NIL);
+    cluster_expect_prefix(client, "-UNKNOWN");
     cluster_heal(cluster);
     end_with(cluster, "x");
 }
 
-static void a_move_is_undone_that_was_claimed_unseen_after_its_nil(void **state)
+static void a_move_is_undone_that_was_claimed_unseen_after_its_error(void **state)
 {
     struct cluster *cluster = create(state, 23);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -164,7 +164,7 @@ static void a_move_is_undone_that_was_claimed_unseen_after_its_nil(void **state)
     (void)waiting(node, "BLPOP other 1");
     assert_int_equal(
         TAILQ_FIRST(&cluster_find_leader(cluster)->replica->waiters->processes)->counts[POP_CLAIMED], 1);
-    cluster_expect(client, NIL);
+    cluster_expect_prefix(client, "-UNKNOWN");
     cluster_heal(cluster);
     end_with(cluster, "x");
 }
@@ -215,16 +215,14 @@ static void two_moves_that_wait_with_one_token_take_one_item(void **state)
     }
 }
 
-static void a_move_that_has_happened_after_its_nil_answers_the_next_request(void **state)
+static void a_move_that_has_happened_unseen_gets_no_nil(void **state)
 {
     static const char MOVE[] = "BLMOVE q p LEFT LEFT 0.1";
     struct cluster *cluster = create(state, 31);
     struct cluster_client *client = waiting(cluster_follower(cluster, 0), MOVE);
     cluster_hold_links_to(cluster, client->node->id);
     pipeline(cluster, LINES("RPUSH q x y", "LPOP p"), ":2\r\n$1\r\nx\r\n");
-    cluster_expect(client, NIL);
-    cluster_send(client, MOVE);
-    cluster_expect_nothing(client, 50);
+    cluster_expect_nothing(client, 1000);
     cluster_heal(cluster);
     cluster_expect(client, "$1\r\nx\r\n");
     end_with(cluster, "y");
@@ -383,11 +381,11 @@ int main(void)
         cmocka_unit_test(a_signal_that_expires_reaches_the_waiter_of_a_frozen_leader),
         cmocka_unit_test(a_waiter_that_may_have_missed_its_signal_does_not_wait_for_ever),
         cmocka_unit_test(an_item_goes_back_if_the_timeout_could_not_wait_for_the_log),
-        cmocka_unit_test(a_move_is_undone_that_was_claimed_unseen_after_its_nil),
+        cmocka_unit_test(a_move_is_undone_that_was_claimed_unseen_after_its_error),
         cmocka_unit_test(a_move_whose_item_is_taken_is_answered_by_a_node_that_comes_back),
         cmocka_unit_test(a_move_whose_item_is_taken_is_not_repeated_with_its_token),
         cmocka_unit_test(two_moves_that_wait_with_one_token_take_one_item),
-        cmocka_unit_test(a_move_that_has_happened_after_its_nil_answers_the_next_request),
+        cmocka_unit_test(a_move_that_has_happened_unseen_gets_no_nil),
         cmocka_unit_test(the_timeout_of_a_move_that_feeds_a_waiter_waits_for_the_log),
         cmocka_unit_test(the_timeout_of_a_move_with_a_token_waits_for_the_log),
         cmocka_unit_test(a_node_that_is_disconnected_soon_gets_no_offers),

@@ -1,4 +1,5 @@
 /* test_session_tried_pops.c: pipelines with blocking pops, at the leader and at a follower. */
+#include "batch.h"
 #include "blocked.h"
 #include "held_jobs.h"
 
@@ -41,7 +42,7 @@ static void requests_behind_a_pop_are_judged_when_it_ends(void **state)
     end_with(cluster, "");
 }
 
-static void a_chain_may_be_cut_at_any_place(void **state)
+static void a_pipeline_may_be_cut_at_any_place(void **state)
 {
     struct cluster_client *client = begin(state);
     struct cluster *cluster = client->node->cluster;
@@ -68,17 +69,17 @@ static void items_go_back_in_order_if_the_client_leaves(void **state)
     }
 }
 
-static void a_client_that_has_closed_its_side_gets_the_replies_up_to_its_last_pop(void **state)
+static void a_client_that_has_closed_its_side_gets_the_replies_before_its_pop(void **state)
 {
     struct cluster_client *client = begin(state);
     struct cluster *cluster = client->node->cluster;
-    cluster_send_lines(client, LINES("RPUSH q a b c", "BLPOP q 0", "PING", "INCR n", "BLPOP q 0", "PING"));
+    cluster_send_lines(client, LINES("RPUSH q a b c", "PING", "INCR n", "BLPOP q 0", "INCR n"));
     cluster_run(cluster, 1);
     replica_client_hang_up(client->node->replica, client->client);
     cluster_run(cluster, 1000);
-    assert_string_equal(cluster_received(client), ":3\r\n" POPPED("q", "a") "+PONG\r\n:1\r\n");
+    assert_string_equal(cluster_received(client), ":3\r\n+PONG\r\n:1\r\n");
     assert_true(client->ended_by_node);
-    end_with(cluster, "bc");
+    end_with(cluster, "abc");
 }
 
 static void pops_that_often_wait_are_not_written_again_and_again(void **state)
@@ -115,16 +116,52 @@ static void large_items_wait_for_a_client_that_reads_slowly(void **state)
     cluster_destroy(cluster);
 }
 
+/* As a node of 0.5.0 forwards it. */
+static void forward(struct cluster *cluster, const struct command_call *call, uint16_t flags)
+{
+    static uint64_t number;
+    batch_add_forwarded(cluster_find_leader(cluster)->replica,
+                        (struct script_origin){7, number++, {.flags = flags}}, call);
+}
+
+static void chains_of_the_last_release_run_only_behind_a_pop_that_finds_an_item(void **state)
+{
+    struct cluster *cluster = begin(state)->node->cluster;
+    const struct argument of_pop[] = {argument_of_text("blpop"), argument_of_text("q"),
+                                      argument_of_text("0")};
+    const struct argument of_count[] = {argument_of_text("incr"), argument_of_text("n")};
+    const struct command_call blpop = {command_find(of_pop[0].bytes, of_pop[0].size), of_pop, 3, 0};
+    const struct command_call count = {command_find(of_count[0].bytes, of_count[0].size), of_count, 2, 0};
+    struct ticketed_pop try;
+    uint8_t encoded[64];
+    command_call_write(encoded, &blpop);
+    pipeline(cluster, LINES("RPUSH q a"), ":1\r\n");
+    for (uint64_t i = 1; i <= 2; i++) {
+        pop_ticket_write(&try, (struct ticket){7, i},
+                         &(struct ticket_news){.room_bytes = 1000, .only_tries = true}, &blpop, encoded);
+        forward(cluster, &try.call, 0);
+        forward(cluster, &count, LANE_MARK_IS_CHAINED);
+        cluster_run(cluster, 500);
+        /* The rest of a leader's own chain has no origin in front of it. */
+        batch_add_script(cluster_find_leader(cluster)->replica, (struct requester){0},
+                         (struct script_origin){.mark.flags = LANE_MARK_IS_CHAINED}, &count, 1);
+        cluster_run(cluster, 500);
+        pipeline(cluster, LINES("GET n"), "$1\r\n1\r\n");
+    }
+    end_with(cluster, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nothing_behind_a_pop_runs_while_it_waits),
         cmocka_unit_test(requests_behind_a_pop_are_judged_when_it_ends),
-        cmocka_unit_test(a_chain_may_be_cut_at_any_place),
+        cmocka_unit_test(a_pipeline_may_be_cut_at_any_place),
         cmocka_unit_test(items_go_back_in_order_if_the_client_leaves),
-        cmocka_unit_test(a_client_that_has_closed_its_side_gets_the_replies_up_to_its_last_pop),
+        cmocka_unit_test(a_client_that_has_closed_its_side_gets_the_replies_before_its_pop),
         cmocka_unit_test(pops_that_often_wait_are_not_written_again_and_again),
         cmocka_unit_test(large_items_wait_for_a_client_that_reads_slowly),
+        cmocka_unit_test(chains_of_the_last_release_run_only_behind_a_pop_that_finds_an_item),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) +
            cmocka_run_group_tests_name("follower", tests, at_follower, NULL);
