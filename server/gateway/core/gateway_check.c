@@ -62,7 +62,8 @@ static void check_lane(const struct gateway_lane *lane)
     /* No flight is forgotten. */
     assert(!gateway_is_attached(gateway) || !flight_is_on(&lane->flight) || lane->flight.unsent_bytes == 0 ||
            lane->flight.stage == FLIGHT_AWAITS_GO || lane->flight.order == FLIGHT_IS_HELD ||
-           lane->list == &gateway->sending);
+           lane->list == &gateway->sending ||
+           (gateway->blocked.next != NULL && gateway->blocked.next != lane));
     check_flight(lane);
 }
 
