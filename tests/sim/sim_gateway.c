@@ -189,9 +189,9 @@ void sim_gateway_on_bytes(struct sim_connection *connection, const uint8_t *byte
     }
 }
 
-static void pass_replies(struct sim_connection *connection)
+static uint64_t count_replies(const struct sim_connection *connection, struct argument output)
 {
-    const struct argument output = gateway_client_output(connection->lane);
+    uint64_t count = 0;
     size_t size = 0;
     for (size_t at = 0; at < output.size; at += size) {
         const struct argument rest = {output.bytes + at, output.size - at};
@@ -199,8 +199,22 @@ static void pass_replies(struct sim_connection *connection)
             sim_fail(connection->sim, SIM_HISTORY, "a gateway gives half a reply to connection %" PRIu64,
                      connection->number);
         }
-        connection->passed_count += rest.bytes[0] != '>';
+        count += rest.bytes[0] != '>';
     }
+    return count;
+}
+
+/* Also those that the gateway still holds. */
+static uint64_t count_answered(const struct sim_connection *connection)
+{
+    return connection->passed_count +
+           count_replies(connection, argument_of_buffer(&connection->lane->output));
+}
+
+static void pass_replies(struct sim_connection *connection)
+{
+    const struct argument output = gateway_client_output(connection->lane);
+    connection->passed_count += count_replies(connection, output);
     if (output.size > 0) {
         sim_connection_reply(connection, output.bytes, output.size, connection->gateway->applied);
         gateway_client_sent(connection->lane, output.size);
@@ -232,11 +246,11 @@ static void note_flight(struct sim_gateway *gateway, struct sim_connection *conn
 {
     const struct flight *flight = &connection->lane->flight;
     if (flight_is_on(flight) && flight->stage != FLIGHT_IS_NEW && !flight_restores(flight) &&
-        connection->passed_count >= flight->answered_count) {
+        count_answered(connection) >= flight->answered_count) {
         gateway->flights = sim_grow_to(gateway->flights, flight->head.number, &gateway->flights_count,
                                        sizeof *gateway->flights);
         gateway->flights[flight->head.number] =
-            (struct sim_flight){connection, connection->passed_count - flight->answered_count};
+            (struct sim_flight){connection, count_answered(connection) - flight->answered_count};
     }
 }
 

@@ -124,8 +124,9 @@ struct frame_receipt {
 };
 
 struct frame_pong {
-    uint8_t can_serve; /* the node is in contact with a leader, or leads a majority */
-    uint32_t logins;   /* 2: another number whenever passwords may have changed */
+    uint8_t can_serve;     /* the node is in contact with a leader, or leads a majority */
+    uint32_t logins;       /* 2: another number whenever passwords may have changed */
+    uint8_t is_announcing; /* 3: some members have yet to hear of the messages whose replies were kept */
 } __attribute__((packed));
 
 enum {

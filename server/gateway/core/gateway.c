@@ -117,6 +117,9 @@ static void take_pong(struct gateway *gateway, struct argument body)
         gateway->linked_ms = gateway->now_ms;
     }
     probe_note_logins(gateway, pong.logins);
+    if (pong.is_announcing == 0) {
+        failover_release_output(gateway);
+    }
 }
 
 static bool take_frame(struct gateway *gateway, struct frame frame)

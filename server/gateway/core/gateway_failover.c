@@ -72,6 +72,9 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
         while (is_awaited && place < flight->head.count && flight->answered_count <= place &&
                !locals_are_asked(lane)) {
             lane->gateway->numbers.recovered_total++;
+            if (request_may_publish(flight_next_traits(flight))) {
+                lane->holds_output = lane->gateway->holds_output = true;
+            }
             if (flight->answered_count < place) {
                 answer_passed(lane);
             } else if (!locals_begin(lane, reply)) {
@@ -80,6 +83,20 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
         }
     }
     return body.size == 0;
+}
+
+void failover_release_output(struct gateway *gateway)
+{
+    if (!gateway->holds_output) {
+        return;
+    }
+    gateway->holds_output = false;
+    FOR_EACH_LANE (lane, gateway) {
+        if (lane->holds_output) {
+            lane->holds_output = false;
+            lane_mark_due(lane);
+        }
+    }
 }
 
 /* Its unanswered requests, up to the last write that may have run. A popped job goes back instead. */
@@ -120,6 +137,7 @@ static void answer_doubts(struct gateway_lane *lane)
 
 void gateway_give_up(struct gateway *gateway)
 {
+    failover_release_output(gateway);
     FOR_EACH_LANE (lane, gateway) {
         answer_doubts(lane);
         lane_drop(lane);
@@ -256,6 +274,7 @@ static void drop_subscribers_with_workers(const struct gateway_lane *subscriber)
 
 void failover_time_out(struct gateway *gateway)
 {
+    failover_release_output(gateway);
     FOR_EACH_LANE (lane, gateway) {
         const struct flight *flight = &lane->flight;
         if (lane->has_left && flight->stage != FLIGHT_HAS_LEFT && flight_blocks(flight)) {

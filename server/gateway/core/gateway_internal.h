@@ -112,6 +112,7 @@ struct gateway_lane {
     bool is_narrow;        /* see FLIGHT_IS_NARROW */
     uint32_t narrow_bytes; /* that have come since */
     struct byte_buffer output;
+    bool holds_output; /* see failover_release_output() */
 
     /* What the answered requests have left: */
     struct request_mode mode;
@@ -224,6 +225,7 @@ struct gateway {
     uint64_t woken_ms;    /* when this process last went on after it stood still */
     struct gateway_probe probe;
     struct gateway_order order;
+    bool holds_output;                       /* of some lane */
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
     uint64_t last_flight, released_flight;   /* the second is what the first was at the last release */
     struct cached_keys cached;
@@ -234,10 +236,10 @@ struct gateway {
 
     struct lanes all, due, sending; /* none is due after a turn; the last ones wait for room at the node */
     struct line_of_lanes lines[MEMORY_LINES];
-    struct {                                 /* see gateway_blocked.c */
-        struct lanes all;                    /* as they came */
-        struct gateway_lane *next;           /* to be sent again; NULL: none is left */
-        uint64_t until_ms;                   /* other requests wait no longer for that */
+    struct {                       /* see gateway_blocked.c */
+        struct lanes all;          /* as they came */
+        struct gateway_lane *next; /* to be sent again; NULL: none is left */
+        uint64_t until_ms;         /* other requests wait no longer for that */
     } blocked;
     uint64_t promised_bytes; /* the windows of flights that are not narrow */
     struct lane_slot *slots;
@@ -463,6 +465,9 @@ void failover_begin(struct gateway *gateway);
 bool failover_take_kept(struct gateway_lane *lane, struct argument body);
 /* The gateway is attached. `is_known`: the cluster had not forgotten it. */
 void failover_end(struct gateway *gateway, bool is_known);
+/* The kept reply to a message waits, as any other, until all nodes have heard of its entry. Otherwise a later
+ * SUBSCRIBE or UNSUBSCRIBE could pass the message at a node that lags. This ends the wait. */
+void failover_release_output(struct gateway *gateway);
 /* Without a node: ends the wait of those who have waited too long. */
 void failover_time_out(struct gateway *gateway);
 

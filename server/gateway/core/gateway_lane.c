@@ -108,7 +108,7 @@ void gateway_client_end_of_input(struct gateway_lane *lane)
 
 struct argument gateway_client_output(const struct gateway_lane *lane)
 {
-    return argument_of_buffer(&lane->output);
+    return lane->holds_output ? (struct argument){0} : argument_of_buffer(&lane->output);
 }
 
 void gateway_client_sent(struct gateway_lane *lane, size_t size)

@@ -175,7 +175,7 @@ bool order_release(struct gateway *gateway)
     bool has_released = false;
     for (struct gateway_lane *lane = TAILQ_FIRST(&gateway->order.held), *next; lane != NULL; lane = next) {
         const struct lane_order *own = &lane->order;
-        const bool may_publish = (own->traits & (REQUEST_PUBLISHES | REQUEST_SEES_SUBSCRIBERS)) != 0;
+        const bool may_publish = request_may_publish(own->traits);
         const uint64_t by_kind = may_publish         ? first.by_messages
                                  : own->changes_data ? first.by_writes
                                                      : UINT64_MAX;

@@ -28,6 +28,11 @@ static inline bool request_is_publish(unsigned traits)
     return (traits & (REQUEST_PUBLISHES | REQUEST_IS_EXEC)) == REQUEST_PUBLISHES;
 }
 
+static inline bool request_may_publish(unsigned traits)
+{
+    return (traits & (REQUEST_PUBLISHES | REQUEST_SEES_SUBSCRIBERS)) != 0;
+}
+
 /* Or unsubscribes. `command` may be NULL. */
 static inline bool request_subscribes(const struct command *command)
 {

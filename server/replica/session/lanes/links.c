@@ -179,7 +179,8 @@ static void maybe_send_pong(struct gateway_link *link)
         return;
     }
     link->pong_ms = now_ms;
-    const struct frame_pong pong = {can_serve(client->replica), hash_logins(client->replica)};
+    const struct frame_pong pong = {can_serve(client->replica), hash_logins(client->replica),
+                                    link->gate != 0};
     frame_write(&client->output, FRAME_PONG, 0, &pong, sizeof pong);
     maybe_send_place(link);
     if (now_ms >= link->nodes_ms + NODES_MS) {
@@ -296,6 +297,10 @@ static void finish_attaching(struct replica *replica, struct gateway_link *link)
     }
     assert(link->is.id == 0 && known->is.id != 0);
     link->is.id = known->is.id;
+    struct relay *relay = &replica->channels->relay;
+    if (link->is.generation > 1 && relay->message_index != 0) { /* its last node may not have done this */
+        link->gate = relay_announce_entry(replica, relay, 0);
+    }
     gateway_row_write_flights(known, &link->client->output);
     frame_write(&link->client->output, FRAME_ATTACHED, 0, (const uint32_t[]){link->is.id, GATEWAY_LEVEL},
                 2 * sizeof(uint32_t));
@@ -325,6 +330,10 @@ bool links_flush(struct replica *replica)
         }
         if (link->is.id != 0 && !link->has_key && !link->client->closing) {
             follow_key(replica, link);
+        }
+        if (link->gate != 0 && link->gate <= replica->channels->relay.confirmed) {
+            link->gate = link->pong_ms = 0;
+            maybe_send_pong(link);
         }
         lanes_flush(link);
         complete_count += link->is_complete && !link->client->closing;

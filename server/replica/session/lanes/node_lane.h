@@ -33,6 +33,7 @@ struct gateway_link {
     struct replica_client *client;
     struct gateway_record is; /* its id is 0 until the log has it, and until then it has no lanes */
     uint64_t writes_end;      /* it is attached when so many internal writes are done */
+    uint64_t gate;            /* of the relay, for the messages from before that; 0: it is confirmed */
     bool leaves;
     bool asks_for_key, has_key;      /* see lane_token.h */
     bool takes_notes;                /* it has GATEWAY_LEVEL 2 */

@@ -309,6 +309,25 @@ static void the_order_holds_through_a_failover(void **state)
     assert_string_equal(sent(scene), "PUBLISH b m\n");
 }
 
+static void the_kept_reply_to_a_message_waits_until_all_nodes_know_of_it(void **state)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "PUBLISH a m\n");
+    ask(scene, SECOND, "INCR n\n");
+    (void)sent(scene);
+    gateway_node_broken(scene->node, "");
+    begin_attaching(scene);
+    send_kept(scene, FIRST, ":1\r\n");
+    send_kept(scene, SECOND, ":2\r\n");
+    end_attaching(scene, GATEWAY_LEVEL);
+    send_frame(scene, FRAME_PONG, 0, &(struct frame_pong){.can_serve = 1, .is_announcing = 1},
+               sizeof(struct frame_pong));
+    expect(scene, FIRST, "");
+    expect(scene, SECOND, ":2");
+    send_frame(scene, FRAME_PONG, 0, &(struct frame_pong){.can_serve = 1}, sizeof(struct frame_pong));
+    expect(scene, FIRST, ":1");
+}
+
 static void two_clients_do_not_wait_for_each_other(void **state)
 {
     struct scene *scene = *state;
@@ -357,6 +376,7 @@ int main(void)
         CASE(other_requests_wait_only_until_it_is_sent),
         CASE(a_write_waits_for_a_subscription_to_events_and_is_not_passed),
         CASE(the_order_holds_through_a_failover),
+        CASE(the_kept_reply_to_a_message_waits_until_all_nodes_know_of_it),
         CASE(two_clients_do_not_wait_for_each_other),
         CASE(a_subscriber_that_does_not_read_holds_up_nobody),
         CASE(nor_does_one_that_is_blocked_or_not_logged_in),
