@@ -22,7 +22,7 @@ enum {
     BUS_PROTOCOL_VERSION_OF_ROLE_PORTS = 13, /* hellos tell them */
     BUS_PROTOCOL_VERSION_OF_LEASES = 13,     /* in messages of Raft; earlier nodes take only 0 */
     BUS_PROTOCOL_VERSION_OF_STANDBYS = 13,   /* BUS_REFUSAL_TAKEN_OVER */
-    BUS_PROTOCOL_VERSION_MIN = 12,           /* of the last release: older nodes are refused */
+    BUS_PROTOCOL_VERSION_MIN = 12,           /* of 0.4.0: older nodes are refused */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
     BUS_NAME_BYTES_MAX = 31,

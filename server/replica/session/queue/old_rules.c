@@ -25,7 +25,7 @@ enum { WARNING_AFTER_MS = 5000, PAUSE_MS = 10 * 1000 };
 struct old_rules {
     uint64_t raise_end; /* internal_writes_done_count() once the rules are raised */
     uint64_t since_ms;  /* a leader is known, and clients have to wait; 0: they do not */
-    uint64_t term;      /* in which this node may forward to a leader of the last release */
+    uint64_t term;      /* in which this node may forward to a leader of 0.4.0 */
     uint64_t pause_ms;  /* when it may do so in a later term */
     bool has_warned, may_forward;
 };

@@ -1,4 +1,4 @@
-/* old_rules.h: clients wait while the cluster goes by rules that are older than the last release. */
+/* old_rules.h: clients wait while the cluster goes by rules that are older than 0.4.0. */
 #ifndef OLD_RULES_H
 #define OLD_RULES_H
 
@@ -10,7 +10,7 @@
     "lead"
 
 bool old_rules_are_in_force(const struct replica *replica);
-/* False: the leader is of the last release, and a command of this node would make it give up its role. */
+/* False: the leader is of 0.4.0, and a command of this node would make it give up its role. */
 bool old_rules_allow_forwarding(const struct replica *replica);
 /* True: this request waits until the rules have risen. */
 bool old_rules_hold(const struct replica_client *client, const struct command_call *call);
