@@ -186,12 +186,6 @@ static const char *try_request(struct sim_consumer_history *replay, uint32_t num
     return stream_model_try(&replay->model, text);
 }
 
-/* The timeout of a blocked client may pass before its node has asked anybody. */
-static bool needs_explanation(const struct sim_consumer_request *request)
-{
-    return request->told != NULL && !(request->blocks && was_told(request, "nil "));
-}
-
 static void explain_reads(struct sim_consumer_history *replay)
 {
     for (size_t i = replay->open_count; i-- > 0;) {
@@ -227,7 +221,7 @@ static void end_entry(struct sim_consumer_history *replay)
     for (; replay->asked_count < replay->count &&
            replay->requests[replay->asked_count].committed_before <= index;
          replay->asked_count++) {
-        if (needs_explanation(&replay->requests[replay->asked_count])) {
+        if (replay->requests[replay->asked_count].told != NULL) {
             replay->open[replay->open_count++] = (uint32_t)replay->asked_count;
         }
     }
@@ -470,7 +464,7 @@ void sim_consumer_history_end(struct sim_consumer_history *replay)
     }
     for (size_t number = 1; number < replay->count; number++) {
         const struct sim_consumer_request *request = &requests[number];
-        if (needs_explanation(request) && !replay->fates[number].is_explained) {
+        if (request->told != NULL && !replay->fates[number].is_explained) {
             sim_consumer_fail(request, "nothing from entry %" PRIu64 " to %" PRIu64 " explains an answer",
                               request->committed_before, request->committed_after);
         }
