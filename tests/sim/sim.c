@@ -20,6 +20,8 @@
 #include "sim_feeds.h"
 #include "sim_gateway.h"
 #include "sim_history.h"
+#include "sim_impatient.h"
+#include "sim_impatient_subscribers.h"
 #include "sim_imports.h"
 #include "sim_join.h"
 #include "sim_keys.h"
@@ -329,6 +331,8 @@ static void start_clients(struct sim *sim)
     sim_compactions_start(sim);
     sim_archive_start(sim);
     sim_fan_out_start(sim);
+    sim_impatient_start(sim);
+    sim_impatient_subscribers_start(sim);
 }
 
 void sim_finish(struct sim *sim, bool canary)

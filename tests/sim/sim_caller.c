@@ -170,3 +170,10 @@ size_t sim_caller_open_count(const struct sim_caller *caller)
     return caller->connection == NULL ? 0
                                       : byte_buffer_size(&caller->connection->requests) / sizeof(uint32_t);
 }
+
+bool sim_caller_was_read(const struct sim_caller *caller)
+{
+    const struct sim_connection *connection = caller->connection;
+    return connection != NULL && connection->to_node_us < caller->sim->now_us && !connection->node_closed &&
+           byte_buffer_size(&connection->input) == 0;
+}

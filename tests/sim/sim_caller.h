@@ -48,5 +48,7 @@ void sim_caller_send_words(struct sim_caller *caller, uint32_t request, const st
                            size_t count);
 /* Requests on its connection that are not answered. */
 size_t sim_caller_open_count(const struct sim_caller *caller);
+/* It has a connection, and the node or gateway has read all that was sent on it. */
+bool sim_caller_was_read(const struct sim_caller *caller);
 
 #endif

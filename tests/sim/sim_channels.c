@@ -99,7 +99,7 @@ static bool may_be_in_log(const struct message *message)
 {
     const struct sim_knobs *knobs = &message->connection->sim->knobs;
     return message->is_in_log || knobs->gateway_percent > 0 || knobs->gateway_chat > 0 ||
-           knobs->gateway_clients > 0;
+           knobs->gateway_clients > 0 || knobs->impatient_clients > 0;
 }
 
 /* When it is calm, with members only. */

@@ -316,6 +316,7 @@ static void start(struct sim_gateway *gateway, bool is_second)
                                       .nodes_count = sim->nodes_count,
                                       .node_timeout_ms = sim_random_between(&sim->random, 200, 600),
                                       .outage_timeout_ms = OUTAGE_MS,
+                                      .close_after_ms = is_second ? 0 : OUTAGE_MS,
                                       .memory_bytes_max = UINT64_MAX,
                                       .clients_max = UINT64_MAX,
                                       .keeps_subscribers = is_second};

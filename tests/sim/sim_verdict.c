@@ -15,6 +15,7 @@
 #include "sim_feeds.h"
 #include "sim_gateway.h"
 #include "sim_history.h"
+#include "sim_impatient.h"
 #include "sim_imports.h"
 #include "sim_keyspace.h"
 #include "sim_large.h"
@@ -420,6 +421,7 @@ static void check_histories(struct sim *sim, bool canary)
     sim_large_count(sim);
     sim_keyspace_check(sim);
     sim_archive_check(sim);
+    sim_impatient_check(sim);
 }
 
 /* ---- all of it ----------------------------------------------------------------------------------- */
