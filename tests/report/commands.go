@@ -100,8 +100,8 @@ func (r *runner) hunt(bug *page.Bug) {
 		result := r.runAndTell(r.planted(*bug, attempt))
 		bug.Faults += len(result.Faults)
 		for _, finding := range result.Findings {
-			if strings.Contains(finding.Kind, bug.Finding) {
-				bug.CaughtBy = finding.Subject + ": " + finding.Kind
+			if text := finding.Subject + ": " + finding.Kind; strings.Contains(text, bug.Finding) {
+				bug.CaughtBy = text
 				return
 			}
 		}

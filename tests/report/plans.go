@@ -28,7 +28,8 @@ var plantedBugs = []page.Bug{
 	{Name: "a stale read", Finding: "not linearizable"},
 	{Name: "a forgotten vote", Finding: "a changed vote"},
 	{Name: "a write that a gateway repeats", Finding: "a repeated"},
-	{Name: "a dropped job", Finding: "job"},
+	{Name: "a dropped job", Finding: " job"},
+	{Name: "a guess at retries", Finding: "retries: not linearizable"},
 }
 
 func (p planner) program(name string) string { return filepath.Join(p.build, "report", name) }
@@ -64,12 +65,11 @@ func (p planner) mixed(number, rounds int) runs.Plan {
 	return plan
 }
 
-// upgrade begins with the last release, and has other faults between its steps. Messages survive a failover only
-// after the upgrade, so they are left out.
+// upgrade begins with the last release, and has other faults between its steps.
 func (p planner) upgrade(number int) runs.Plan {
 	plan := p.mixed(100+number, 1)
 	plan.Name, plan.Program, plan.NewProgram = fileName("upgrade", number), p.program(systems.Released), plan.Program
-	plan.Settings, plan.Loads = smallFiles, loads.All[:len(loads.All)-1]
+	plan.Settings, plan.Loads = smallFiles, loads.Released
 	var steps []faults.Step
 	for i, step := range plan.Steps {
 		if i%2 == 0 && i/2 <= plan.Nodes {

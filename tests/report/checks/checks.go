@@ -19,6 +19,7 @@ type Verdict struct {
 var checks = map[string]func(*Verdict, []history.Op){
 	"registers": checkRegisters, "appends": checkAppends, "bank": checkBank, "locks": checkLocks, "queues": checkQueues,
 	"jobs": checkJobs, "groups": checkGroups, "counters": checkCounters, "messages": checkMessages,
+	"retries": checkQueues, "polls": checkQueues, "chains": checkChains,
 }
 
 // Judge needs the operations in the order of their start, with the final reads.

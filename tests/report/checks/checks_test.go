@@ -81,6 +81,21 @@ var cases = map[string][][2]string{
 		{"not linearizable", "0-1 push v=1 s=1; 2-3 pop s=1; 2-3 pop s=1; 8-9 final"},
 		{"not linearizable", "0-1 push v=1 s=1; 2-3 pop !; 8-9 final"},
 	},
+	"retries": {
+		{"", "0-1 push v=1 ?; 2-3 push v=1 s=1; 8-9 final l=1"},
+		{"", "0-1 push v=1 ?; 2-3 read; 4-5 push v=1 s=1; 8-9 final l=1,1"},
+		{"not linearizable", "0-1 push v=1 ?; 2-3 read l=1; 4-5 push v=1 s=1; 8-9 final l=1"},
+	},
+	"polls": {
+		{"", "0-1 pop; 2-3 push v=1 s=1; 4-5 read l=1; 6-7 pop s=1; 8-9 final"},
+		{"not linearizable", "0-1 pop; 2-3 push v=1 s=1; 4-5 read; 8-9 final l=1"},
+	},
+	"chains": {
+		{"", "0-1 push v=1; 0-1 push v=2; 2-5 move k=moved:0 s=1; 2-3 pass k=passed:0 s=1; 8-9 final k=passed:0 l=1; 8-9 final k=chains l=2"},
+		{"a job that its worker was not told of", "0-1 push v=1; 2-3 move k=moved:0; 4-5 pass k=passed:0 s=1; 8-9 final k=passed:0 l=1"},
+		{"a job that its worker was not told of", "0-1 push v=1; 2-3 move k=moved:0 s=1; 8-9 final k=passed:0 l=1"},
+		{"a repeated job", "0-1 push v=1; 2-3 move k=moved:0 ?; 4-5 pass k=passed:0 s=1; 8-9 final k=passed:0 l=1; 8-9 final k=chains l=1"},
+	},
 	"appends": {
 		{"", "0-5 txn 1+1 2:2; 0-5 txn 2+2 1:; 6-7 txn 1+3 ?; 8-9 final 1:1 2:2"},
 		{"", "0-1 txn 1+1 ?; 2-3 txn 1: 1+2 1:2; 8-9 final 1:2,1"},
@@ -108,6 +123,8 @@ var cases = map[string][][2]string{
 	},
 	"counters": {
 		{"", "0-1 count v=2 l=1,1,2,2; 2-3 count v=2 ?; 4-5 count v=1 l=4,4; 8-9 final s=5"},
+		{"", "0-1 count v=1 l=-1,0,1,-1; 8-9 final s=1"},
+		{"a repeated increment", "0-1 count v=1 l=1,1,-1,1; 8-9 final s=2"},
 		{"a missing increment", "0-1 count v=2 l=1,1,2,2; 8-9 final s=1"},
 		{"a repeated increment", "0-1 count v=1 ?; 2-3 count v=1 !; 8-9 final s=2"},
 		{"an unknown outcome", "0-1 count v=1 ? gateway"},
@@ -141,6 +158,7 @@ var cases = map[string][][2]string{
 		{"messages out of order", "0-9 listen l=2,1; 1-2 publish k=all v=1; 3-4 publish k=all v=2"},
 		{"an overtaken message", "0-9 listen l=1,2 gateway; 1-2 publish k=all v=2; 3-4 publish k=all v=1"},
 		{"a lost message", "0-200 listen gateway timeout; 1-2 publish k=all v=1"},
+		{"a message that passed a subscription", "0-1 await v=1 gateway"},
 		{"a lost subscription", "0-9 listen gateway EOF"},
 		{"a message of another channel", "0-9 listen l=1; 1-2 publish k=other v=1"},
 		{"a refused message", "0-9 listen l=1; 1-2 publish k=all v=1 !"},

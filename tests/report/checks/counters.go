@@ -25,7 +25,9 @@ func checkCounters(v *Verdict, ops []history.Op) {
 				see(op, op.Seen, 0)
 			case op.Outcome == history.OK:
 				for i, seen := range op.List {
-					see(op, seen, 1-i%2)
+					if seen != history.Refused {
+						see(op, seen, 1-i%2)
+					}
 				}
 			}
 		}

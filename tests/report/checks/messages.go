@@ -21,6 +21,9 @@ func checkMessages(v *Verdict, ops []history.Op) {
 		if op.Kind == "listen" {
 			checkSubscription(v, op, published)
 		}
+		if op.Kind == "await" && op.Outcome == history.OK && op.Seen != op.Value {
+			v.add("a message that passed a subscription", "%+v", op)
+		}
 	}
 }
 

@@ -35,5 +35,5 @@ func stepQueue(q queue, op *history.Op) (bool, queue) {
 	case op.Kind == "pop":
 		return op.Seen == 0, q
 	}
-	return fmt.Sprint(op.List) == fmt.Sprint(strings.Fields(q.items)), queue{isOver: true}
+	return fmt.Sprint(op.List) == fmt.Sprint(strings.Fields(q.items)), queue{q.items, op.Kind == history.Final}
 }

@@ -1,4 +1,4 @@
-// Package clients speaks to the systems under test. No client ever repeats a request that may have taken effect.
+// Package clients speaks to the systems under test. No client repeats a request by itself.
 package clients
 
 import (

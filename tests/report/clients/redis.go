@@ -3,6 +3,8 @@ package clients
 import (
 	"errors"
 	"fmt"
+	"math/rand"
+	"net"
 	"strings"
 	"time"
 
@@ -26,9 +28,18 @@ type Redis struct {
 	connections int
 }
 
+type connection struct {
+	redis.Conn
+	socket *net.TCPConn
+}
+
 // Dial gives up on a silent machine early, so that the client can ask again where to go.
 func Dial(address string, timeout time.Duration) (redis.Conn, error) {
-	return redis.Dial("tcp", address, redis.DialConnectTimeout(connectTimeout), redis.DialReadTimeout(timeout), redis.DialWriteTimeout(timeout))
+	socket, err := (&net.Dialer{Timeout: connectTimeout, KeepAlive: 5 * time.Minute}).Dial("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return connection{redis.NewConn(socket, timeout, timeout), socket.(*net.TCPConn)}, nil
 }
 
 // Ask sends one command of an operator.
@@ -52,15 +63,22 @@ func (c *Redis) Close() {
 	}
 }
 
-// Pipeline sends the commands together. It returns all replies, and the error of the last one.
-func (c *Redis) Pipeline(writes bool, commands ...Command) ([]any, error) {
+func (c *Redis) connect() error {
 	if c.conn == nil {
 		conn, err := c.Dial(c.moved)
 		if c.moved = ""; err != nil {
-			return nil, notDone(err)
+			return notDone(err)
 		}
 		c.conn = conn
 		c.connections++
+	}
+	return nil
+}
+
+// Pipeline sends the commands together. It returns all replies, and the error of the last one.
+func (c *Redis) Pipeline(writes bool, commands ...Command) ([]any, error) {
+	if err := c.connect(); err != nil {
+		return nil, err
 	}
 	for _, command := range commands {
 		_ = c.conn.Send(command[0].(string), command[1:]...) // Do returns this error too
@@ -118,9 +136,32 @@ func (c *Redis) Read(command ...any) (any, error) { return last(c.Pipeline(false
 
 func (c *Redis) Write(command ...any) (any, error) { return last(c.Pipeline(true, command)) }
 
+// WriteWithin closes the connection when its patience ends. Or it half-closes it, and then a reply still counts.
+func (c *Redis) WriteWithin(patience time.Duration, command Command) (any, error) {
+	if err := c.connect(); err != nil {
+		return nil, err
+	}
+	socket := c.conn.(connection).socket
+	end := []func() error{socket.Close, socket.Close, socket.CloseWrite}[rand.Intn(3)]
+	timer := time.AfterFunc(patience, func() { _ = end() })
+	reply, err := c.Write(command...)
+	if !timer.Stop() {
+		if c.Close(); err != nil && !errors.Is(err, history.ErrNotDone) && !errors.Is(err, history.ErrUnexpected) {
+			err = fmt.Errorf("%w: %v", history.ErrGaveUp, err)
+		}
+	}
+	return reply, err
+}
+
+// Send needs a connection, and does not wait. Receive gets the reply, or the error.
+func (c *Redis) Send(name string, arguments ...any) {
+	_ = c.conn.Send(name, arguments...)
+	_ = c.conn.Flush()
+}
+
 // Receive waits for the next message of a subscription.
 func (c *Redis) Receive(timeout time.Duration) (any, error) {
-	return redis.ReceiveWithTimeout(c.conn, timeout)
+	return redis.ReceiveWithTimeout(c.conn.(connection).Conn, timeout)
 }
 
 // Number reads nil as 0.

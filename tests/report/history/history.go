@@ -20,8 +20,8 @@ const (
 var (
 	// ErrNotDone marks the errors of Failed operations. Any other error makes the outcome Unknown.
 	ErrNotDone = errors.New("not done")
-	// ErrPartly marks a pipeline in which only some commands were refused.
-	ErrPartly = errors.New("partly done")
+	// ErrGaveUp marks a request whose client did not wait for the reply.
+	ErrGaveUp = errors.New("gave up")
 	// ErrUnexpected marks a reply that no fault explains.
 	ErrUnexpected = errors.New("unexpected reply")
 )
@@ -32,6 +32,9 @@ const Gateway = "gateway"
 // Final is the kind of the operation that reads a key after all faults and all other clients have ended.
 const Final = "final"
 
+// Refused stands for the reply to one command of a pipeline that certainly had no effect.
+const Refused = -1
+
 // Step is a part of a transaction. It appends Value to a list, or reads the list if Value is 0.
 type Step struct {
 	Key   int
@@ -39,7 +42,7 @@ type Step struct {
 	List  []int `json:",omitempty"`
 }
 
-// Op is one request with its reply. No value is written twice in a run, and 0 stands for none.
+// Op is one request with its reply. Only the load "retries" writes a value twice, and 0 stands for none.
 type Op struct {
 	Load       string
 	Client     int

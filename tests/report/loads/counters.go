@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"math/rand"
 
-	"github.com/gomodule/redigo/redis"
-
 	"report/clients"
 	"report/history"
 )
@@ -28,21 +26,27 @@ func (w *worker) count(op *history.Op) error {
 		commands = append(commands, ways[rand.Intn(len(ways))], clients.Command{"GET", op.Key})
 	}
 	replies, err := w.redis().Pipeline(true, commands...)
-	if op.List, err = redis.Ints(replies, err); err == nil || replies == nil {
+	if replies == nil {
 		return err
 	}
-	w.Close()
-	for _, reply := range replies {
-		if err := clients.Classify(reply); err != nil && !errors.Is(err, history.ErrNotDone) {
-			return err
+	done := op.Value
+	for i, reply := range replies {
+		seen, err := clients.Number(reply, clients.Classify(reply))
+		if err != nil {
+			if w.Close(); !errors.Is(err, history.ErrNotDone) {
+				return err
+			}
+			seen, done = history.Refused, done-(1-i%2)
 		}
+		op.List = append(op.List, seen)
 	}
-	for i := 0; i < len(replies); i += 2 {
-		if clients.Classify(replies[i]) == nil {
-			return fmt.Errorf("%w: %v", history.ErrPartly, err)
-		}
+	if op.Value = done; done == 0 {
+		return clients.Classify(replies[0])
 	}
-	return clients.Classify(replies[0])
+	if err != nil && w.redis().WaitsForAOF {
+		return errNotConfirmed
+	}
+	return nil
 }
 
 func (counters) finish(w *worker) error { return w.final(numbered("counter:", Clients), w.get) }

@@ -1,4 +1,4 @@
-// Package loads has what the clients do. The package checks has a file of the same name for each load.
+// Package loads has what the clients do. The package checks judges each load.
 package loads
 
 import (
@@ -35,8 +35,12 @@ const Clients = 6
 var (
 	// Common are the loads that etcd has the operations for.
 	Common = []string{"registers", "appends", "bank", "locks"}
-	All    = append(Common, "queues", "jobs", "groups", "counters", "messages")
+	// Released are those that the last release passes too.
+	Released = append(Common, "queues", "jobs", "groups", "counters")
+	All      = append(Released, "messages", "retries", "polls", "chains")
 )
+
+var errNotConfirmed = errors.New("WAITAOF has not confirmed it")
 
 // Running is the clients of one run.
 type Running struct {
@@ -59,7 +63,8 @@ type worker struct {
 // Start runs so many clients for each of the named loads. Their pauses are divided by `speed`.
 func Start(system systems.System, recorder *history.Recorder, names []string, count, speed int) (*Running, error) {
 	known := map[string]load{"registers": &registers{}, "appends": &appends{}, "bank": bank{}, "locks": &locks{}, "queues": &queues{},
-		"jobs": jobs{}, "groups": groups{}, "counters": counters{}, "messages": &messages{}}
+		"jobs": jobs{}, "groups": groups{}, "counters": counters{}, "messages": &messages{},
+		"retries": &retries{}, "polls": &polls{}, "chains": chains{}}
 	r := &Running{system: system, recorder: recorder, speed: speed, loads: map[string]load{}}
 	for _, name := range names {
 		l, w := known[name], r.newWorker(name, 0, clients.Timeout)
@@ -83,9 +88,15 @@ func (r *Running) Finish() (unread map[string]bool) {
 	r.Stop()
 	r.workers.Wait()
 	time.Sleep(time.Second) // requests that were given up may still be on their way
-	unread = map[string]bool{}
+	results := map[string]chan error{}
 	for name, l := range r.loads {
-		if err := l.finish(r.newWorker(name, 0, clients.Timeout)); err != nil {
+		result, l, w := make(chan error), l, r.newWorker(name, 0, clients.Timeout)
+		results[name] = result
+		go func() { result <- l.finish(w) }()
+	}
+	unread = map[string]bool{}
+	for name, result := range results {
+		if err := <-result; err != nil {
 			r.recorder.AddFinding(history.Finding{Subject: name, Kind: "no final read", Detail: err.Error()})
 			unread[name] = true
 		}

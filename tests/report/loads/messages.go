@@ -1,6 +1,7 @@
 package loads
 
 import (
+	"fmt"
 	"math/rand"
 	"sync"
 	"sync/atomic"
@@ -33,6 +34,18 @@ func (l *messages) work(w *worker) {
 			l.subscribe(w)
 		}
 	})
+	if w.Route() == history.Gateway { // on the way to a node, the packets of two connections may overtake each other
+		w.run.newWorker(w.load, w.number+2*Clients, clients.Timeout).start(&w.run.workers, func(w *worker) {
+			for w.rests(500) {
+				w.do(history.Op{Kind: "await", Value: w.newValue()}, func(op *history.Op) error {
+					if err := w.awaitResult(op); err != nil {
+						return fmt.Errorf("%w: %v", history.ErrGaveUp, err)
+					}
+					return nil
+				})
+			}
+		})
+	}
 	for w.rests(200) {
 		w.publish([]string{"all", w.Route()}[rand.Intn(2)], w.newValue())
 	}
@@ -60,6 +73,35 @@ func (l *messages) subscribe(w *worker) {
 			}
 		}
 	})
+}
+
+// awaitResult subscribes twice without waiting for the replies, and publishes on another connection. When the subscriptions are
+// confirmed, it publishes a 0. op.Seen gets the first message that arrives.
+func (w *worker) awaitResult(op *history.Op) error {
+	listener, channel := w.twin(clients.Timeout).redis(), fmt.Sprint("result:", op.Value)
+	defer listener.Close()
+	if _, err := listener.Read("PING"); err != nil {
+		return err
+	}
+	w.rests(300)
+	listener.Send("SUBSCRIBE", channel+":other")
+	listener.Send("SUBSCRIBE", channel)
+	time.Sleep(50 * time.Millisecond)
+	_, err := w.redis().Write("PUBLISH", channel, op.Value)
+	for i := 0; i < 2 && err == nil; i++ {
+		_, err = listener.Receive(clients.Timeout)
+	}
+	if err == nil {
+		_, err = w.redis().Write("PUBLISH", channel, 0)
+	}
+	if err != nil {
+		return err
+	}
+	message, err := redis.Values(listener.Receive(clients.Timeout))
+	if err == nil {
+		op.Seen, err = redis.Int(message[2], nil)
+	}
+	return err
 }
 
 func (l *messages) finish(w *worker) error {
