@@ -20,7 +20,8 @@ uint64_t list_history_run(struct list_state *state, enum list_verb verb, uint32_
 }
 
 /* Of the calls that have no place yet, `due` must run and `optional` may. */
-static bool search(const struct list_history *history, struct list_state state, uint32_t due, uint32_t optional)
+static bool search(const struct list_history *history, struct list_state state, uint32_t due,
+                   uint32_t optional)
 {
     if (due == 0 && state.items == history->end.items && state.pushes_count == history->end.pushes_count) {
         return true;

@@ -114,12 +114,13 @@ struct sim {
     struct sim_feeds *feeds;               /* the same */
     struct sim_gateways *gateways;
     struct sim_dialer *dialer;
-    struct sim_keyspace *keyspace; /* NULL: the run has none */
-    struct sim_archive *archive;   /* the same */
+    struct sim_keyspace *keyspace;   /* NULL: the run has none */
+    struct sim_archive *archive;     /* the same */
     struct sim_impatient *impatient; /* the same */
     struct sim_kept *kept;
 
     bool clients_may_begin; /* new commands */
+    bool clients_rest;      /* until a learner has caught up */
     bool clients_are_patient;
     bool faults_may_begin;
     uint32_t unlucky_leaders; /* sim_faults.c */

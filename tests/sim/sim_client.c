@@ -9,7 +9,9 @@
 #include "sim_workload.h"
 
 #include "command.h"
+#include "membership.h"
 #include "minimum.h"
+#include "replica_state.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -161,11 +163,17 @@ static void check_is_fresh(struct sim_client *client, const struct sim_command *
     }
 }
 
-/* Only a snapshot may hold its command unseen. */
+/* A snapshot may hold its command unseen, and a node that was removed waits for no leader. */
 bool sim_client_has_waited(const struct sim *sim, uint64_t sent_us)
 {
-    return sim->knobs.snapshots != 0 ||
-           sim->now_us - sent_us >= sim->knobs.command_timeout_ms * 1000 / PATIENCE_PARTS;
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        const struct sim_node *node = sim->nodes[i];
+        if (node->snapshot_us >= sent_us || node->gone_us >= sent_us ||
+            (node->replica != NULL && node->replica->membership->left)) {
+            return true;
+        }
+    }
+    return sim->now_us - sent_us >= sim->knobs.command_timeout_ms * 1000 / PATIENCE_PARTS;
 }
 
 static void check_was_patient(struct sim_client *client, const struct sim_command *command,
@@ -281,7 +289,7 @@ bool sim_client_somebody_lags(const struct sim *sim)
             return true;
         }
     }
-    return false;
+    return sim->clients_rest;
 }
 
 bool sim_client_writers_wait(const struct sim *sim)

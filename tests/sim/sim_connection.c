@@ -26,6 +26,9 @@ struct sim_connections {
     uint64_t count;
 };
 
+/* As the file descriptors of a process: the replica asks for a socket by its number alone. */
+static const struct sim_connections *sockets;
+
 static uint64_t draw_delay(struct sim *sim)
 {
     return sim_around(sim, sim->knobs.delay_us < DELAY_US_MAX ? sim->knobs.delay_us : DELAY_US_MAX);
@@ -225,10 +228,29 @@ bool sim_connection_node_has_input(const struct sim_node *node)
     return false;
 }
 
+bool sim_connection_has_hung_up(int file_descriptor)
+{
+    const struct sim_connection *connection = sockets->live;
+    while (connection != NULL && connection->number != (uint64_t)file_descriptor) {
+        connection = connection->next_live;
+    }
+    return connection == NULL || connection->fin_arrived;
+}
+
+bool sim_connection_has_unaccepted(void *node)
+{
+    const struct sim_connection *connection = sockets->live;
+    while (connection != NULL && (!is_of(connection, node) || connection->accepted)) {
+        connection = connection->next_live;
+    }
+    return connection != NULL;
+}
+
 static void accept_connection(struct sim_connection *connection)
 {
     struct client_info info = {.id = connection->number,
                                .listener = 0,
+                               .file_descriptor = (int)connection->number,
                                .is_plain = connection->is_plain,
                                .upload_bytes = connection->upload_bytes};
     (void)snprintf(info.address, sizeof info.address, "10.0.0.1:%u", (unsigned)(connection->number & 0xffff));
@@ -424,7 +446,7 @@ void sim_connection_note_place(struct sim_connection *connection, uint64_t reque
 
 void sim_connection_create_all(struct sim *sim)
 {
-    sim->connections = sim_allocate(sizeof *sim->connections);
+    sockets = sim->connections = sim_allocate(sizeof *sim->connections);
 }
 
 void sim_connection_forget(const struct sim_event *event)

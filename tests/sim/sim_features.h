@@ -27,7 +27,7 @@
     X(SILENCE, "client-reply")  /* writes without replies were counted */                                    \
     X(KILLS, "client-kill")     /* a connection was closed by it */                                          \
     X(PAUSES, "client-pause")   /* one is committed */                                                       \
-    X(IMPATIENT, "impatient")   /* a client that had given up has got a reply */ \
+    X(IMPATIENT, "impatient")   /* a client that had given up has got a reply */                             \
     X(SNAPSHOTS, "snapshots")   /* a node has loaded one */
 
 enum sim_feature {

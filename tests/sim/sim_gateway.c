@@ -32,7 +32,14 @@ struct sim_gateway {
     bool is_destroyed;
 };
 
+struct done_request {
+    const struct done_request *next;
+    const struct sim_connection *connection;
+    uint64_t number;
+};
+
 struct sim_gateways {
+    const struct done_request *done;
     struct sim_gateway list[GATEWAYS];
     bool are_stopped;
 };
@@ -316,10 +323,14 @@ static void start(struct sim_gateway *gateway, bool is_second)
                                       .nodes_count = sim->nodes_count,
                                       .node_timeout_ms = sim_random_between(&sim->random, 200, 600),
                                       .outage_timeout_ms = OUTAGE_MS,
-                                      .close_after_ms = is_second ? 0 : OUTAGE_MS,
                                       .memory_bytes_max = UINT64_MAX,
                                       .clients_max = UINT64_MAX,
                                       .keeps_subscribers = is_second};
+    /* As by default, an outage drops the writes of clients that have left. It may close workers too. */
+    if (sim->knobs.impatient_clients > 0 && sim->knobs.gateway_clients == 0) {
+        options.outage_timeout_ms = options.node_timeout_ms;
+        options.close_after_ms = OUTAGE_MS;
+    }
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         options.nodes[i].port = (uint16_t)i;
     }
@@ -409,11 +420,26 @@ static void note_place(void *context, const struct sim_logged *logged)
     }
 }
 
+void sim_gateway_note_done(const struct sim_connection *connection)
+{
+    struct sim *sim = connection->sim;
+    struct done_request *done = sim_keep(sim, sizeof *done);
+    *done = (struct done_request){sim->gateways->done, connection, connection->answers_count - 1};
+    sim->gateways->done = done;
+}
+
 void sim_gateways_find_places(struct sim *sim)
 {
     for (size_t i = 0; i < GATEWAYS; i++) {
         if (all_of(sim)->list[i].core != NULL) {
             sim_entries_walk(sim, note_place, &sim->gateways->list[i]);
+        }
+    }
+    for (const struct done_request *done = all_of(sim)->done; done != NULL; done = done->next) {
+        if (sim_connection_place(done->connection, done->number).index == 0) {
+            sim_fail(sim, SIM_HISTORY,
+                     "connection %" PRIu64 " was told -DONE of a request that is not in the log",
+                     done->connection->number);
         }
     }
 }

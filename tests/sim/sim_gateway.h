@@ -26,6 +26,8 @@ uint64_t sim_gateway_unready_us(const struct sim_gateway *gateway);
 bool sim_gateway_is_quiet(const struct sim_connection *connection);
 /* The longest time that it bears the silence of its node. */
 uint64_t sim_gateway_timeout_ms(const struct sim_gateway *gateway);
+/* Its last answer was -DONE. So sim_gateways_find_places() must find that request in the log. */
+void sim_gateway_note_done(const struct sim_connection *connection);
 
 /* ---- for the connections of its clients ---- */
 

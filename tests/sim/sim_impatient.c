@@ -3,6 +3,7 @@
 
 #include "list_history.h"
 #include "sim_caller.h"
+#include "sim_check.h"
 #include "sim_client.h"
 #include "sim_entries.h"
 #include "sim_gateway.h"
@@ -103,15 +104,28 @@ static uint64_t frozen_at_us(const struct sim_connection *connection)
     return connection->gateway == NULL && node->state == SIM_NODE_PAUSED ? node->paused_at_us : 0;
 }
 
+/* Until they have committed something without it, a frozen leader is as one frozen Redis. */
+static bool others_went_on(const struct sim_node *node)
+{
+    struct raft_status status;
+    if (sim_node_raft(node) == NULL) {
+        return false;
+    }
+    raft_get_status(sim_node_raft(node), &status);
+    const uint64_t committed = sim_check_committed(node->sim);
+    return committed > status.last.index ||
+           (committed > 0 && sim_check_committed_term(node->sim, committed) > status.term);
+}
+
 static void watch_frozen(void *target, uint64_t request)
 {
     struct sim *sim = target;
     const struct sending *sending = sending_of(sim, request);
-    const struct sim_node *node = sending->connection->node, *leader = sim_find_leader(sim);
+    const struct sim_node *node = sending->connection->node;
     if (frozen_at_us(sending->connection) != sending->frozen_at_us) {
         return;
     }
-    if (sending->connection->fin_arrived && leader != NULL && leader != node &&
+    if (sending->connection->fin_arrived && others_went_on(node) &&
         sim_node_clock_ms(node) >= sending->frozen_at_us / 1000 + 2 * sim->knobs.election_timeout_ms) {
         call_of(sim, request)->outcome = LIST_NOT_DONE;
     } else {
@@ -139,16 +153,19 @@ static uint32_t send_command(struct application *it, struct sim_caller *caller, 
     list->sendings[place] = (struct sending){caller->connection, sim->now_us, sim->counts.elections,
                                              frozen_at_us(caller->connection), NULL};
     for (uint32_t i = 0; i < place; i++) {
-        if (list->history.calls[i].outcome == LIST_DONE || list->sendings[i].connection == caller->connection) {
+        if (list->history.calls[i].outcome == LIST_DONE ||
+            list->sendings[i].connection == caller->connection) {
             call->after |= 1U << i;
         }
     }
     if (command.verb == LIST_PUSH) {
         sim_caller_send(caller, request, "%s " PREFIX "%u %u",
-                        command.is_script ? "EVAL \"return redis.call('rpush', KEYS[1], ARGV[1])\" 1" : "RPUSH",
+                        command.is_script ? "EVAL \"return redis.call('rpush', KEYS[1], ARGV[1])\" 1"
+                                          : "RPUSH",
                         it->list, command.item);
     } else {
-        sim_caller_send(caller, request, command.verb == LIST_POP ? "LPOP " PREFIX "%u" : "LRANGE " PREFIX "%u 0 -1",
+        sim_caller_send(caller, request,
+                        command.verb == LIST_POP ? "LPOP " PREFIX "%u" : "LRANGE " PREFIX "%u 0 -1",
                         it->list);
     }
     if (command.verb != LIST_READ && list->sendings[place].frozen_at_us != 0) {
@@ -184,7 +201,8 @@ static void send_pipeline(struct application *it)
     for (uint32_t i = 0; i < it->last.count; i++) {
         (void)send_command(it, &it->first, it->last.commands[i]);
     }
-    wake_in(it, below(sim, 20) == 0 ? 0 : sim_random_scale(it->first.random, PATIENCE_US_MIN, PATIENCE_US_MAX));
+    wake_in(it,
+            below(sim, 20) == 0 ? 0 : sim_random_scale(it->first.random, PATIENCE_US_MIN, PATIENCE_US_MAX));
     if (it->last.count == 1 && it->last.commands[0].verb != LIST_READ &&
         connection->answers_count >= connection->greetings_count && below(sim, 2) == 0) {
         sim_after(sim, connection->to_node_us - sim->now_us + TURN_US, send_behind, it, it->timer);
@@ -254,6 +272,9 @@ static uint64_t number_of(const struct answer *answer)
 static bool keeps_others_behind(const struct sim *sim, const struct sending *sending)
 {
     const struct sim_gateway *gateway = sending->connection->gateway;
+    if (sim->knobs.pausers > 0 && sending->behind->verb == LIST_READ) {
+        return false; /* as in Redis, reads go on during CLIENT PAUSE WRITE */
+    }
     const uint64_t limit_ms = min_u64(ORDER_MS_MAX, sim->knobs.command_timeout_ms / 2);
     const uint64_t waited_us = (sim->now_us - sending->sent_us) * (100 + sim->knobs.clock_rate_percent) / 100;
     return waited_us < limit_ms * 1000 && sim->counts.elections == sending->elections_count &&
@@ -273,8 +294,10 @@ static void on_answer(void *owner, uint32_t request, const struct answer *answer
     }
     if (told == SIM_TOLD_DONE) {
         if (call->outcome == LIST_NOT_DONE && answer->type != ANSWER_NIL) {
-            sim_fail(sim, SIM_HISTORY, "node %" PRIu64 " wakes up, and runs a write of connection %" PRIu64
-                     ", which had closed", sending->connection->node->id, sending->connection->number);
+            sim_fail(sim, SIM_HISTORY,
+                     "node %" PRIu64 " wakes up, and runs a write of connection %" PRIu64
+                     ", which had closed",
+                     sending->connection->node->id, sending->connection->number);
         }
         call->outcome = LIST_DONE;
         call->reply = number_of(answer);
@@ -343,9 +366,11 @@ static void fail_list(struct sim *sim, uint32_t number)
             command_text_append(&text, "%s, ", call->outcome == LIST_UNKNOWN ? "?" : "must not run");
         }
     }
-    sim_fail(sim, SIM_HISTORY, "no order explains the list " PREFIX "%u: %.*sand the log leaves %" PRIu64
-             " of %" PRIu64 " pushes", number, (int)byte_buffer_size(&text), (const char *)byte_buffer_front(&text),
-             history->end.items, history->end.pushes_count);
+    sim_fail(sim, SIM_HISTORY,
+             "no order explains the list " PREFIX "%u: %.*sand the log leaves %" PRIu64 " of %" PRIu64
+             " pushes",
+             number, (int)byte_buffer_size(&text), (const char *)byte_buffer_front(&text), history->end.items,
+             history->end.pushes_count);
 }
 
 void sim_impatient_check(struct sim *sim)

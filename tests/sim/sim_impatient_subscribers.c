@@ -53,7 +53,8 @@ static void subscribe(struct subscriber *it)
         sim_caller_send(caller, SIM_CALLER_UNASKED, "%sSUBSCRIBE %s",
                         sim_routine_draw(&it->routine, 4) == 0 ? "P" : "", it->channel);
     }
-    sim_after(caller->sim, caller->connection->to_node_us - caller->sim->now_us + TURN_US, maybe_publish_first, it, 0);
+    sim_after(caller->sim, caller->connection->to_node_us - caller->sim->now_us + TURN_US,
+              maybe_publish_first, it, 0);
 }
 
 static void step(void *owner)
@@ -65,7 +66,8 @@ static void step(void *owner)
     maybe_publish_first(it, 0);
     if (it->stage == PUBLISHED && it->is_confirmed) {
         publish(it, SECOND);
-    } else if (it->stage == IDLE && it->round < ROUNDS_MAX && sim_routine_draw(&it->routine, ROUNDS_ONE_IN) == 0) {
+    } else if (it->stage == IDLE && it->round < ROUNDS_MAX &&
+               sim_routine_draw(&it->routine, ROUNDS_ONE_IN) == 0) {
         subscribe(it);
     }
 }

@@ -258,6 +258,8 @@ void sim_node_start(struct sim_node *node)
         .queued_bytes = queued_bytes,
         .submit = submit_job,
         .client_ready = client_ready,
+        .has_hung_up = sim_connection_has_hung_up,
+        .has_unaccepted = sim_connection_has_unaccepted,
         .stop = stop_node,
         .log = log_event,
         .fill_view = fill_view,

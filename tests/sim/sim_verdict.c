@@ -345,8 +345,9 @@ static void settle_members(struct sim *sim)
     bool settled = comes_true(sim, is_settled);
     if (!settled && sim_operator_waits_for_learner(sim)) {
         sim_trace(sim, NULL, SIM_TRACE_STORY, "the clients rest, so that who is behind catches up");
-        sim->clients_may_begin = false;
+        sim->clients_rest = true;
         settled = comes_true(sim, is_settled);
+        sim->clients_rest = false;
     }
     if (!settled) {
         fail_waiting(sim, "the members are not what they are to be");
@@ -392,12 +393,9 @@ static void calm_clients_unless(struct sim *sim, bool (*is_true)(struct sim *sim
     sim->clients_are_patient = !is_true(sim);
 }
 
-/* Each of them may keep those behind it from writing. If clients had to rest, these have ended. */
+/* Each of them may keep those behind it from writing. */
 static void finish_own_checks(struct sim *sim)
 {
-    if (!sim->clients_may_begin) {
-        return;
-    }
     sim_imports_finish(sim);
     wait_until(sim, sim_imports_are_done, "no step of the import succeeds");
     sim_eviction_finish(sim);

@@ -1,7 +1,7 @@
 /* sim_workload_answer.c: what an answer says of its command; see sim_workload.h. */
 #include "sim_workload.h"
 
-#include "sim_connection.h"
+#include "sim_gateway.h"
 
 #include <string.h>
 
@@ -77,6 +77,7 @@ enum sim_told sim_workload_answer(struct sim *sim, const struct sim_command *com
         return told;
     }
     if (sim_workload_is_dropped(answer) && connection->gateway != NULL) {
+        sim_gateway_note_done(connection);
         sim_workload_lost(sim, command);
         return SIM_TOLD_UNKNOWN;
     }
