@@ -271,7 +271,7 @@ bool subscribers_need_log(struct replica_client *client, uint64_t number, const 
                                                       call->arguments[2]})));
 }
 
-bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command,
+static bool must_wait(struct replica *replica, struct replica_client *client, const struct command *command,
                       bool needs_log)
 {
     if (resuming_awaits_round(client)) {
@@ -304,6 +304,65 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
     return waits || client->cut_off; /* by a message, just now */
 }
 
+bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command,
+                      bool needs_log)
+{
+    struct client_subscribers *state = client->subscribers;
+    const bool holds = must_wait(replica, client, command, needs_log);
+    const bool is_ahead = holds && (command->flags & COMMAND_SUBSCRIBES) != 0 && client->open &&
+                          !client_is_lane(client) && !client->info.is_sentinel;
+    state->held_end = is_ahead ? client->next_slot + 1 : 0;
+    if (is_ahead && !state->is_among_held) {
+        state->client = client;
+        state->is_among_held = true;
+        LIST_INSERT_HEAD(&replica->sessions->subscribers->held, state, of_held);
+    }
+    return holds;
+}
+
+/* One behind another request of its client holds up nobody. */
+static bool is_still_held(const struct client_subscribers *state)
+{
+    const struct replica_client *client = state->client;
+    return state->held_end == client->first_slot + 1 && state->held_end <= client->end_slot &&
+           !client->cut_off;
+}
+
+/* Wakes those who have waited behind it, if it has moved on. */
+static void follow_held(struct replica *replica, struct client_subscribers *state)
+{
+    if (!is_still_held(state)) {
+        LIST_REMOVE(state, of_held);
+        state->is_among_held = false;
+        state->held_end = 0;
+    }
+    if (state->awaited_end != 0 && state->awaited_end != state->held_end) {
+        state->awaited_end = 0;
+        replica_wake(replica);
+    }
+}
+
+bool subscribers_are_ahead(const struct replica_client *client, uint64_t number)
+{
+    const struct slot *slot = client_slot(client, number);
+    const bool may_publish = command_runs_script(slot->command) ||
+                             (client->subscribers->uses_channels &&
+                              (slot->command->flags & (COMMAND_PUBLISHES | COMMAND_TRANSACTION)) != 0);
+    if (!may_publish || client->kind != CLIENT_LOCAL || client_is_lane(client)) {
+        return false;
+    }
+    struct client_subscribers *held;
+    LIST_FOREACH(held, &client->replica->sessions->subscribers->held, of_held)
+    {
+        if (is_still_held(held) &&
+            (int32_t)(slot->arrival - client_slot(held->client, held->held_end - 1)->arrival) > 0) {
+            held->awaited_end = held->awaited_end == 0 ? held->held_end : held->awaited_end;
+            return true;
+        }
+    }
+    return false;
+}
+
 bool subscribers_lack_leader(const struct replica_client *client)
 {
     const struct channels *channels = client->replica->channels;
@@ -334,6 +393,10 @@ static void end_turn(struct replica *replica)
         subscribers->entry_awaited_at = 0;
         replica_wake(replica);
     }
+    for (struct client_subscribers *held = LIST_FIRST(&subscribers->held), *next; held != NULL; held = next) {
+        next = LIST_NEXT(held, of_held);
+        follow_held(replica, held);
+    }
     if (subscribers->anybody_awaits_round && !channels->have_lagged) {
         subscribers->anybody_awaits_round = false;
         replica_wake(replica);
@@ -346,7 +409,10 @@ static void end_turn(struct replica *replica)
 
 static void on_close(struct replica *replica, struct replica_client *client)
 {
-    (void)replica;
+    client->subscribers->held_end = 0;
+    if (client->subscribers->is_among_held) {
+        follow_held(replica, client->subscribers);
+    }
     subscribers_unsubscribe_all(client);
 }
 

@@ -16,6 +16,7 @@ struct subscribers {
     struct byte_buffer packing;   /* the next parcel */
     struct byte_buffer kept_back; /* see pubsub_end_read() */
     uint64_t delivered_total;
+    LIST_HEAD(, client_subscribers) held; /* whose SUBSCRIBE waits, or has waited in this turn */
 };
 
 struct client_subscribers {
@@ -30,6 +31,10 @@ struct client_subscribers {
     bool has_relayed;       /* it has sent a message that other nodes may not have yet */
     uint64_t relays_end;    /* the number behind its last request that may send one */
     struct channels_share published;
+    LIST_ENTRY(client_subscribers) of_held;
+    bool is_among_held;
+    uint64_t held_end;    /* the number behind that SUBSCRIBE; 0: it waits no longer */
+    uint64_t awaited_end; /* what that was when a publisher began to wait for it; 0: none does */
     /* Of a message that is older than its subscription; 0: it has got a later one from the log since. Until
      * then a failover would bring it, so nothing may overtake it by the shortcut. */
     uint64_t skipped_index;
@@ -45,6 +50,10 @@ struct subscriber *subscribers_open(struct replica_client *client);
 /* After its subscriptions have changed. */
 void subscribers_count(struct replica_client *client);
 void subscribers_unsubscribe_all(struct replica_client *client);
+
+/* True: the request may publish, and a SUBSCRIBE that has arrived before it still waits for earlier messages. Its
+ * client is woken. A gateway keeps that order for its own clients. */
+bool subscribers_are_ahead(const struct replica_client *client, uint64_t number);
 
 /* These are asked for clients with `uses_channels`. */
 

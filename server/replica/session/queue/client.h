@@ -63,6 +63,7 @@ struct slot {
     bool is_taken;       /* `encoded` lies within the memory of its connection, whose address is in `room` */
     bool is_uploaded;    /* its pieces are in the log: see uploads.h */
     uint8_t caching;     /* CACHING_ bits */
+    uint32_t arrival;    /* counts the requests of this node, and wraps */
     uint32_t capitals;   /* in its name, as it was sent: see command_spell() */
     uint32_t judged;     /* its client's access->version when it was found to be allowed; 0: never */
     uint64_t waiting_since_ms; /* when its time began: see patience.c */

@@ -550,6 +550,10 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
     if (uses_channels && subscribers_hold(replica, request->client, request->call.command, needs_log)) {
         return subscribers_lack_leader(request->client) ? WAIT_LEADER : WAIT_ORDER;
     }
+    if (!LIST_EMPTY(&replica->sessions->subscribers->held) &&
+        subscribers_are_ahead(request->client, request->number)) {
+        return WAIT_LEADER; /* so its time runs */
+    }
     const bool has_order = client_slot(request->client, request->number)->has_order;
     const enum begin_result result = begin_by_kind(replica, request, needs_log);
     if (has_order && request->number >= request->client->first_slot) {

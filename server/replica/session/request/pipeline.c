@@ -66,7 +66,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     struct slot *slot =
         client_push_slot(replica, client, command, sizeof *slot + command_call_size(&request.call));
     slot->arrived_ns = answer_times_begin(replica);
-    replica->returning_clients->arrived++;
+    slot->arrival = (uint32_t)replica->returning_clients->arrived++;
     if (client->transaction.has_watched && !transaction_is(command)) {
         returning_clients_await_exec(replica);
     }

@@ -49,6 +49,25 @@ static void a_later_message_does_not_overtake_it(void **state)
     cluster_destroy(world.cluster);
 }
 
+static void a_message_does_not_pass_subscriptions_that_wait_for_it(void **state)
+{
+    (void)state;
+    struct world world = begin();
+    struct cluster_client *listener = cluster_connect(world.far, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *neighbour = cluster_connect(world.far, CLUSTER_PLAIN_LISTENER);
+    cluster_send(world.publisher, PUBLISHER);
+    cluster_run(world.cluster, 1);
+    cluster_link(world.cluster, world.leader->id, world.far->id)->held = true;
+    cluster_expect(world.publisher, ":1\r\n");
+    cluster_send(listener, "SUBSCRIBE d e");
+    cluster_expect_nothing(listener, 10);
+    cluster_send(neighbour, "PUBLISH e 2");
+    cluster_run(world.cluster, 10);
+    cluster_heal(world.cluster);
+    cluster_expect(neighbour, ":1\r\n");
+    cluster_destroy(world.cluster);
+}
+
 static void hold_logs(struct cluster *cluster, bool hold)
 {
     for (uint64_t id = 1; id <= 3; id++) {
@@ -99,6 +118,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_later_message_does_not_overtake_it),
+        cmocka_unit_test(a_message_does_not_pass_subscriptions_that_wait_for_it),
         cmocka_unit_test(a_late_commit_holds_messages_only_for_a_moment),
         cmocka_unit_test(a_lost_entry_holds_messages_until_the_next_leader),
     };
