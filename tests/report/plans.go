@@ -30,6 +30,7 @@ var plantedBugs = []page.Bug{
 	{Name: "a write that a gateway repeats", Finding: "a repeated"},
 	{Name: "a dropped job", Finding: " job"},
 	{Name: "a guess at retries", Finding: "retries: not linearizable"},
+	{Name: "a pop after its nil", Finding: "polls: not linearizable"},
 }
 
 func (p planner) program(name string) string { return filepath.Join(p.build, "report", name) }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -68,9 +67,6 @@ func (k *Kvd) Version() string {
 func (k *Kvd) Start(machine *lab.Machine) {
 	if machine == k.lab.Clients {
 		words := []string{k.programs[machine], "gateway", "--nodes", k.listOthers(nil, (*lab.Machine).Host)}
-		if filepath.Base(words[0]) == Released {
-			words = append(words, "--outage-timeout=60s") // today's default
-		}
 		for i := 0; i < 2; i++ {
 			machine.Start(fmt.Sprint("gateway-", i), append(words, "--listen", fmt.Sprint(gatewayPort+i))...)
 		}
