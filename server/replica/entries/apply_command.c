@@ -62,6 +62,7 @@ static void run_on_map(struct replica *replica, struct command_context *context,
     replica->is_within_command = true;
     (void)map_set_task(replica->map, &application->task.map);
     application->events.fed.has_first_ids = 0;
+    application->events.note_expiry = apply_waiters_note_expiry;
     application->events.note_change =
         replica->key_listeners_count > 0 || replica->waiters->bytes > 0 ? apply_waiters_note_change : NULL;
     if (pop == NULL && (application->mark.flags & LANE_MARK_PUTS_BACK) != 0) {

@@ -33,6 +33,12 @@ void apply_waiters_note_change(struct replica *replica, const struct key_change 
     }
 }
 
+void apply_waiters_note_expiry(struct replica *replica, uint8_t database, const struct argument *key,
+                               uint64_t expiry_ms)
+{
+    waiters_note_expiry(replica->waiters, database, key, expiry_ms);
+}
+
 bool apply_waiters_begin_pop(struct replica *replica, struct command_context *context,
                              struct applied_pop *pop)
 {

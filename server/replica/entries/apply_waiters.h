@@ -22,6 +22,8 @@ struct applied_pop {
 bool apply_waiters_are_elsewhere(const struct replica *replica);
 /* For struct key_events. */
 void apply_waiters_note_change(struct replica *replica, const struct key_change *change);
+void apply_waiters_note_expiry(struct replica *replica, uint8_t database, const struct argument *key,
+                               uint64_t expiry_ms);
 /* Before the pop runs. False: it must not. pop_ticket_end() follows. */
 bool apply_waiters_begin_pop(struct replica *replica, struct command_context *context,
                              struct applied_pop *pop);

@@ -1,8 +1,12 @@
 /* deferred_polls.c: see deferred_polls.h. */
 #include "deferred_polls.h"
 
+#include "clocks.h"
 #include "entry_codec.h"
+#include "group_delivery.h"
 #include "leader_commands.h"
+#include "map_pace.h"
+#include "peers.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "serving_writes.h"
@@ -10,7 +14,10 @@
 
 #include <string.h>
 
-enum { POLL_TERM_SHIFT = 40 }; /* the ranks that a leader gives are above those of earlier ones */
+enum {
+    POLL_TERM_SHIFT = 40, /* the ranks that a leader gives are above those of earlier ones */
+    AWAITED_PARTS = 4,    /* of the election timeout: so long a new leader waits to hear of a node's polls */
+};
 
 /* ---- messages ---- */
 
@@ -86,10 +93,12 @@ static bool follow_term(struct replica *replica)
         polls->term = term;
         polls->last_poll = term << POLL_TERM_SHIFT;
         polls->logged_index = 0;
+        polls->awaited_until_ms = replica->now_ms + replica->options.election_timeout_ms / AWAITED_PARTS;
         FOR_EACH_WAITER (waiter, replica->waiters) {
             struct pop_content content;
             waiters_read(waiter, &content);
             if (content.news.polls && waiter->has_rank) {
+                waiter->process->owes_polls = true;
                 defer(replica->waiters, waiter, &(struct poll_change){content.ticket, .is_paused = true},
                       NULL);
             }
@@ -97,6 +106,26 @@ static bool follow_term(struct replica *replica)
         }
     }
     return polls->term == term;
+}
+
+/* Otherwise it would get an error for a key's type, or make its consumer again. */
+static bool would_only_wait(struct replica *replica, const struct pop_waiter *waiter)
+{
+    struct pop_content content;
+    waiters_read(waiter, &content);
+    const struct command_context now = {.map = replica->map, .log_time_ms = clocks_stamp_ms(replica)};
+    struct map_task nobody_waits = {0}, *before = map_set_task(replica->map, &nobody_waits);
+    bool waits = true;
+    for (uint32_t i = 0; i < content.pop.keys_count && waits; i++) {
+        const struct argument *key = &content.pop.keys[i];
+        waits =
+            content.read.has_group
+                ? group_delivery_has_consumer(&now, content.database, key, &content.read)
+                : !map_look(replica->map, content.database, key->bytes, key->size, &(struct map_value){0});
+    }
+    (void)map_set_task(replica->map, before);
+    pop_ticket_end(&content);
+    return waits && nobody_waits.stop == TASK_GOES_ON;
 }
 
 static void answer(struct replica *replica, const struct polls_head *head, struct argument changes)
@@ -109,10 +138,12 @@ static void answer(struct replica *replica, const struct polls_head *head, struc
         if (waiter == NULL || !waiter->has_rank || head->serial < waiter->deferred.serial) {
             continue;
         }
-        if (change.rank.order == 0) {
+        if (!change.is_paused && change.rank.order == 0) {
+            change.is_paused = change.is_refused = !would_only_wait(replica, waiter);
             change.rank =
                 (struct wait_rank){replica->waiters->sequence, ++replica->deferred_polls->last_poll};
         }
+        waiter->process->owes_polls = false;
         waiter->deferred.serial = head->serial;
         defer(replica->waiters, waiter, &change, command);
         change.command_bytes = 0;
@@ -123,10 +154,11 @@ static void answer(struct replica *replica, const struct polls_head *head, struc
     send_to(replica, head->node_id, receipt, &taken);
 }
 
-/* Scripts have served waiters on their draft. So nothing may change until their entry has left. */
+/* If scripts have served waiters on their draft, nothing may change until their entry has left. */
 static bool can_answer(struct replica *replica, const struct polls_head *head)
 {
-    return follow_term(replica) && !batch_has_scripts(replica) &&
+    return follow_term(replica) && !replica->is_within_command &&
+           !(replica->deferred_polls->draft_has_served && batch_has_scripts(replica)) &&
            map_get_meta(replica->map)->applied_index >= head->index;
 }
 
@@ -134,6 +166,10 @@ void deferred_polls_tick(struct replica *replica)
 {
     struct deferred_polls *polls = replica->deferred_polls;
     struct polls_head head;
+    if (raft_leader(replica->raft) != RAFT_NODE_NONE && !replica_is_leader(replica)) {
+        polls->last_leader = raft_leader(replica->raft);
+    }
+    polls->draft_has_served &= batch_has_scripts(replica);
     if (byte_buffer_size(&polls->unsent) > 0 && raft_leader(replica->raft) != RAFT_NODE_NONE) {
         head = (struct polls_head){.serial = ++polls->serial,
                                    .index = map_get_meta(replica->map)->applied_index};
@@ -188,10 +224,27 @@ static bool may_serve(const struct replica *replica, const struct batch *batch)
            serving_writes_are_among(replica->waiters, replica->map, commands);
 }
 
+/* Otherwise a push would pass over their workers. A leader that has fallen silent is not awaited. */
+static bool awaits_nodes(const struct replica *replica)
+{
+    const struct deferred_polls *polls = replica->deferred_polls;
+    FOR_EACH_PROCESS (process, replica->waiters) {
+        const struct peer *peer = peers_find(replica, process->node_id);
+        if (process->owes_polls && replica->now_ms < polls->awaited_until_ms && peer != NULL &&
+            peer->dialled && peer->hello.process_id == process->id &&
+            (process->node_id != polls->last_leader ||
+             replica->now_ms < peer->heard_ms + replica->options.election_timeout_ms / 2)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool deferred_polls_precede(struct replica *replica, const struct batch *batch)
 {
     bool may_go = follow_term(replica);
     if (!TAILQ_EMPTY(&replica->waiters->deferred) && may_serve(replica, batch)) {
+        may_go = may_go && !awaits_nodes(replica);
         while (may_go && !TAILQ_EMPTY(&replica->waiters->deferred)) {
             may_go = propose_some(replica);
         }
@@ -199,10 +252,14 @@ bool deferred_polls_precede(struct replica *replica, const struct batch *batch)
     return may_go;
 }
 
-bool deferred_polls_are_applied(struct replica *replica)
+bool deferred_polls_allow_draft(struct replica *replica)
 {
-    return replica_is_leader(replica) && follow_term(replica) && TAILQ_EMPTY(&replica->waiters->deferred) &&
-           map_get_meta(replica->map)->applied_index >= replica->deferred_polls->logged_index;
+    struct deferred_polls *polls = replica->deferred_polls;
+    const bool allows = replica_is_leader(replica) && follow_term(replica) &&
+                        TAILQ_EMPTY(&replica->waiters->deferred) &&
+                        map_get_meta(replica->map)->applied_index >= polls->logged_index;
+    polls->draft_has_served |= allows;
+    return allows;
 }
 
 void deferred_polls_destroy(struct replica *replica)

@@ -30,6 +30,9 @@ struct deferred_polls {
     uint64_t term;               /* in which it has paused all */
     uint64_t last_poll;          /* of a rank */
     uint64_t logged_index;       /* of its last entry with changes */
+    uint64_t last_leader;        /* other than this node */
+    uint64_t awaited_until_ms;   /* by then nodes should have resumed their polls */
+    bool draft_has_served;       /* waiters, for scripts whose entry has not left */
 };
 
 /* It leaves in this turn, or when there is a leader. Returns the serial number that its receipt will have. */
@@ -40,10 +43,10 @@ bool deferred_polls_read(struct argument *bytes, struct polls_head *head, struct
 void deferred_polls_on_message(struct replica *replica, uint64_t node_id, const struct raft_payload *message);
 void deferred_polls_tick(struct replica *replica);
 
-/* Right before this batch is proposed. False: the changes have to go first, and the log does not take them. */
+/* Right before this batch is proposed. False: the changes have to go first, and cannot yet. */
 bool deferred_polls_precede(struct replica *replica, const struct batch *batch);
-/* False: the table of waiters may not show whom the next entry would serve. */
-bool deferred_polls_are_applied(struct replica *replica);
+/* A script is about to serve waiters on its draft. False: the table may not show whom its entry will serve. */
+bool deferred_polls_allow_draft(struct replica *replica);
 void deferred_polls_destroy(struct replica *replica);
 
 #endif

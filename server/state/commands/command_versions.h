@@ -21,7 +21,6 @@ enum {
     COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES = 10,
     COMMAND_RULES_VERSION_OF_SKIPS = 10,
     COMMAND_RULES_VERSION_OF_BUDGETS = 10, /* room for replies of pops; the least memory; 8 MiB of WATCH */
-    COMMAND_RULES_VERSION_OF_POLLING = 10, /* tickets that outlive a timeout */
     COMMAND_RULES_VERSION_OF_SHARED_STATE = 10,
     COMMAND_RULES_VERSION_OF_GATEWAY_KEYS = 10,
     COMMAND_RULES_VERSION_OF_LONE_MESSAGES = 10, /* a PUBLISH without a gateway's mark in an entry */

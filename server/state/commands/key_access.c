@@ -299,6 +299,10 @@ void key_store_expiry(struct command_context *context, const struct argument *ke
         map_put_expiry(context->map, context->database, key->bytes, key->size, context->write.version,
                        expiry_ms);
         key_changed(context, KEY_STORED, context->database, key);
+        const struct key_events *events = context->write.events;
+        if (events != NULL && events->note_expiry != NULL) {
+            events->note_expiry(events->listener, context->database, key, expiry_ms);
+        }
     }
     key_event(context, KEY_EVENTS_GENERIC, expiry_ms == 0 ? "persist" : "expire", key);
 }

@@ -55,6 +55,9 @@ struct fed_request {
 struct key_events {
     /* In the middle of a command, so it must not use the map. NULL: nobody listens. */
     void (*note_change)(struct replica *listener, const struct key_change *change);
+    /* EXPIRE, PERSIST or their like has given a key this expiry. It may be NULL. */
+    void (*note_expiry)(struct replica *listener, uint8_t database, const struct argument *key,
+                        uint64_t expiry_ms);
     /* The same for a PUBLISH within an entry, on every node. NULL: it leaves from the node of its client. */
     void (*note_message)(struct replica *listener, const struct command *command,
                          const struct argument *arguments);

@@ -276,6 +276,7 @@ void gateway_table_keep_expiry(struct gateway_table *table, const struct lane_ma
     struct kept_flight *flight = find_flight(table, mark->gateway, mark->lane);
     if (flight != NULL && flight->number == mark->flight) {
         flight->expiry_ms = expiry_ms;
+        table->has_changed = true;
     }
 }
 

@@ -128,14 +128,13 @@ static const struct waiting_place *skip_late(const struct waiters *waiters, stru
     return place;
 }
 
-/* From this place on. `draft`: passes over those that were served on it; 0: none. A paused one is
- * found whatever the type is: its next poll has to get the error. */
+/* From this place on. `draft`: passes over those that were served on it; 0: none. */
 static struct pop_waiter *search(const struct waiting_place *place, enum map_value_type type, uint64_t draft,
                                  bool takes_late)
 {
     for (; place != NULL; place = TAILQ_NEXT(place, of_line)) {
         struct pop_waiter *waiter = (struct pop_waiter *)place->member;
-        if ((place->type == type || waiter->is_paused) && (draft == 0 || waiter->draft != draft) &&
+        if (place->type == type && (draft == 0 || waiter->draft != draft) &&
             (takes_late || !is_late(place))) {
             return waiter;
         }

@@ -44,7 +44,8 @@ bool held_items_have_expired(const struct waiters *waiters, const struct command
                              const struct pop_waiter *waiter, const struct pop_content *content)
 {
     const struct argument key = put_back_key(&content->pop, &waiter->reply);
-    return has_passed(context, waiter->expiry_ms) &&
+    struct command_context look = in_database(context, content->database);
+    return has_passed(context, waiter->expiry_ms) && !key_look(&look, &key, &(struct map_value){0}) &&
            waiting_lines_of_key(&waiters->lines, content->database, &key) == NULL;
 }
 

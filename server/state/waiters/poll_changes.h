@@ -16,7 +16,8 @@ struct poll_change {
     struct wait_rank rank;  /* zeros: the leader has yet to give it one */
     uint64_t flight;        /* of its gateway; 0: it has none */
     uint32_t command_bytes; /* encoded, with its keys in their new order; 0: it is as before */
-    uint32_t is_paused;     /* else it is resumed */
+    uint16_t is_paused;     /* else it is resumed */
+    uint16_t is_refused;    /* in a receipt: the request has to go through the log */
 };
 
 void poll_changes_write(struct byte_buffer *to, const struct poll_change *change, const uint8_t *command);

@@ -5,6 +5,6 @@
 #include "waiters.h"
 
 /* For encoded commands that stand back to back, and are applied next. False: they surely serve nobody. */
-bool serving_writes_are_among(const struct waiters *waiters, const struct map *map, struct argument commands);
+bool serving_writes_are_among(const struct waiters *waiters, struct map *map, struct argument commands);
 
 #endif

@@ -85,7 +85,7 @@ static bool maybe_put_back(struct settling *settling, struct pop_waiter *waiter,
         const uint64_t count = held_items_return(settling->waiters, settling->context, waiter, &content);
         settling->put_back_count += count;
         stays_out = count == 0 && held_items_may_stay_moved(settling->context, &content);
-        if (held_items_have_expired(settling->waiters, settling->context, waiter, &content)) {
+        if (count == 0 && held_items_have_expired(settling->waiters, settling->context, waiter, &content)) {
             waiter->expiry_ms = WAITER_HAS_EXPIRED;
             stays_out = true;
         }

@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "minimum.h"
 #include "node_bytes.h"
+#include "put_back.h"
 #include "storage_hash.h"
 
 #include <assert.h>
@@ -43,10 +44,9 @@ void waiters_read(const struct pop_waiter *waiter, struct pop_content *content)
 }
 
 /* Never 0. */
-static uint64_t hash_token(const struct waiters *waiters, const struct pop_content *content)
+static uint64_t hash_key(const struct waiters *waiters, struct argument key)
 {
-    return storage_hash_key(waiters->lines.seed, content->once.token.bytes, content->once.token.size) |
-           1ull << 63;
+    return storage_hash_key(waiters->lines.seed, key.bytes, key.size) | 1ull << 63;
 }
 
 static bool has_same_token(const struct pop_waiter *waiter, const struct pop_content *other)
@@ -62,7 +62,8 @@ static bool has_same_token(const struct pop_waiter *waiter, const struct pop_con
 struct pop_waiter *waiters_find_offer(const struct waiters *waiters, const struct pop_content *retry)
 {
     struct pop_waiter *oldest = NULL;
-    for (struct hash_link *link = hash_chains_first(&waiters->offers_by_token, hash_token(waiters, retry));
+    for (struct hash_link *link =
+             hash_chains_first(&waiters->offers_by_token, hash_key(waiters, retry->once.token));
          link != NULL; link = link->next) {
         struct pop_waiter *offered = HASH_CHAINS_ITEM(link, struct pop_waiter, by_token);
         if (!offered->is_flushed && (oldest == NULL || offered->taken < oldest->taken) &&
@@ -137,6 +138,10 @@ static void leave_state(struct waiters *waiters, struct pop_waiter *waiter)
         hash_chains_remove(&waiters->offers_by_token, &waiter->by_token);
         waiter->by_token.hash = 0;
     }
+    if (waiter->by_key.hash != 0) {
+        hash_chains_remove(&waiters->expiring_by_key, &waiter->by_key);
+        waiter->by_key.hash = 0;
+    }
     waiting_lines_leave(&waiters->lines, &waiter->member);
 }
 
@@ -176,7 +181,11 @@ void waiters_set_state(struct waiters *waiters, struct pop_waiter *waiter, const
     assert((state == POP_WAITING) == (byte_buffer_size(&waiter->reply) == 0));
     waiter->state = state;
     if (state == POP_OFFERED && content->is_once) {
-        hash_chains_add(&waiters->offers_by_token, &waiter->by_token, hash_token(waiters, content));
+        hash_chains_add(&waiters->offers_by_token, &waiter->by_token, hash_key(waiters, content->once.token));
+    }
+    if (state != POP_WAITING && waiter->expiry_ms != 0) {
+        hash_chains_add(&waiters->expiring_by_key, &waiter->by_key,
+                        hash_key(waiters, put_back_key(&content->pop, &waiter->reply)));
     }
     if (state == POP_CLAIMED && content->mark.gateway != 0) {
         gateway_table_keep(waiters->gateways, &content->mark, argument_of_buffer(&waiter->reply));
@@ -204,6 +213,28 @@ void waiters_drop_deferred(struct waiters *waiters, struct pop_waiter *waiter)
     if (byte_buffer_size(&waiter->deferred.change) > 0) {
         byte_buffer_deinit(&waiter->deferred.change);
         TAILQ_REMOVE(&waiters->deferred, waiter, deferred.link);
+    }
+}
+
+void waiters_note_expiry(struct waiters *waiters, uint8_t database, const struct argument *key,
+                         uint64_t expiry_ms)
+{
+    const uint64_t hash = hash_key(waiters, *key);
+    for (struct hash_link *link = hash_chains_first(&waiters->expiring_by_key, hash); link != NULL;
+         link = link->next) {
+        struct pop_waiter *waiter = HASH_CHAINS_ITEM(link, struct pop_waiter, by_key);
+        if (link->hash != hash || waiter->expiry_ms <= WAITER_HAS_EXPIRED) {
+            continue;
+        }
+        struct pop_content content;
+        waiters_read(waiter, &content);
+        if (content.database == database &&
+            argument_compare(put_back_key(&content.pop, &waiter->reply), *key) == 0) {
+            waiter->expiry_ms = expiry_ms;
+            waiters->has_changed = true;
+            gateway_table_keep_expiry(waiters->gateways, &content.mark, expiry_ms);
+        }
+        pop_ticket_end(&content);
     }
 }
 

@@ -42,6 +42,7 @@ struct pop_waiter {
     uint64_t expiry_ms; /* of the key from which its items were taken; 0: none */
     TAILQ_ENTRY(pop_waiter) of_offers;
     struct hash_link by_token;     /* of an offer with ONCE; else its hash is 0 */
+    struct hash_link by_key;       /* if its items were taken with an expiry; else the same */
     uint64_t draft;                /* not replicated: it was served on this draft (hand_over.h) */
     struct {                       /* not replicated: what the leader knows of its polls (poll_changes.h) */
         uint64_t serial;           /* of the last message about it */
@@ -66,6 +67,7 @@ struct pop_process {
         uint64_t offer, offer_ms; /* the oldest offer that it has not seen, and since when */
         uint64_t verdict_ms;      /* when a verdict was proposed that is not applied yet; 0: there is none */
     } watch;
+    bool owes_polls; /* not replicated: a new leader has not heard of its polls (deferred_polls.c) */
 };
 
 struct waiters {
@@ -78,7 +80,7 @@ struct waiters {
     uint64_t bytes_max;             /* WAITERS_BYTES_MAX; tests lower it */
     struct gateway_table *gateways; /* keeps the claimed replies of marked pops */
                                     /* Not replicated: */
-    struct hash_chains offers_by_token;
+    struct hash_chains offers_by_token, expiring_by_key;
     TAILQ_HEAD(, pop_waiter) deferred;
     struct ready_keys ready; /* empty between two commands */
     uint64_t recoveries;     /* how often a prompt waiter may have come to stand before late ones */
@@ -146,6 +148,9 @@ void waiters_set_state(struct waiters *waiters, struct pop_waiter *waiter, const
 /* It waits, and moves to this place in its lines. */
 void waiters_set_rank(struct waiters *waiters, struct pop_waiter *waiter, struct wait_rank rank);
 void waiters_drop_deferred(struct waiters *waiters, struct pop_waiter *waiter);
+/* Items that were taken from this key while it had an expiry get its new one. */
+void waiters_note_expiry(struct waiters *waiters, uint8_t database, const struct argument *key,
+                         uint64_t expiry_ms);
 /* The databases from `first` to `last` were flushed. */
 void waiters_note_flush(struct waiters *waiters, uint8_t first, uint8_t last);
 /* Frees it, and its process with its last waiter. */

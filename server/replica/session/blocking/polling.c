@@ -1,10 +1,8 @@
 /* polling.c: see polling.h. */
 #include "polling.h"
 
-#include "clocks.h"
 #include "deferred_polls.h"
-#include "group_delivery.h"
-#include "map_pace.h"
+#include "minimum.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "storage_hash.h"
@@ -45,33 +43,14 @@ static uint64_t hash_command(const struct replica *replica, const struct command
     return (of_keys ^ of_rest) | 1;
 }
 
-/* Otherwise it would get an error for a key's type, or make its consumer again. */
-static bool would_only_wait(struct replica *replica, const struct pop_content *content)
-{
-    const struct command_context now = {.map = replica->map, .log_time_ms = clocks_stamp_ms(replica)};
-    struct map_task nobody_waits = {0}, *before = map_set_task(replica->map, &nobody_waits);
-    bool waits = true;
-    for (uint32_t i = 0; i < content->pop.keys_count && waits; i++) {
-        const struct argument *key = &content->pop.keys[i];
-        waits =
-            content->read.has_group
-                ? group_delivery_has_consumer(&now, content->database, key, &content->read)
-                : !map_look(replica->map, content->database, key->bytes, key->size, &(struct map_value){0});
-    }
-    (void)map_set_task(replica->map, before);
-    return waits && nobody_waits.stop == TASK_GOES_ON;
-}
-
-static bool may_resume(const struct blocked *blocked, const struct own_ticket *ticket,
-                       const struct pop_content *content)
+static bool may_resume(const struct blocked *blocked, const struct own_ticket *ticket)
 {
     struct replica_client *client = blocked->client;
     struct replica *replica = client->replica;
     const struct pop_waiter *waiter = ticket_reports_waiter(replica, ticket);
     return blocked->polls && waiter != NULL && waiter->state == POP_WAITING && !replica->is_within_entry &&
            (client->info.is_plain || replica_leads(replica)) &&
-           client_mark(client, client->first_slot).place == command_codec_mark(waiter->encoded).place &&
-           would_only_wait(replica, content);
+           client_mark(client, client->first_slot).place == command_codec_mark(waiter->encoded).place;
 }
 
 /* NULL: it has none, or not any more. */
@@ -93,6 +72,12 @@ static bool is_poll(const struct blocked *blocked)
 static struct ticket name_of(const struct blocked *blocked)
 {
     return (struct ticket){blocked->client->replica->process_id, blocked->ticket->link.hash};
+}
+
+/* Without a receipt by then, its timer cancels the ticket. */
+static uint64_t receipt_due_ms(const struct replica *replica)
+{
+    return replica->now_ms + replica->options.election_timeout_ms / 2;
 }
 
 static void send_resume(const struct blocked *blocked)
@@ -124,7 +109,7 @@ bool polling_try_resume(struct blocked *blocked, const struct command_call *call
     if (ticket == NULL) {
         return false;
     }
-    if (!may_resume(blocked, ticket, &content)) {
+    if (!may_resume(blocked, ticket)) {
         ticket_reports_set_fate(replica, ticket, TICKET_WITHDRAWN);
         return false;
     }
@@ -132,6 +117,8 @@ bool polling_try_resume(struct blocked *blocked, const struct command_call *call
     blocked->wait.was_sent = blocked->needs_pop = true;
     blocked_sleep_for_items(blocked);
     send_resume(blocked);
+    blocked_look_at(
+        blocked, min_u64(receipt_due_ms(replica), blocked->awaits_idle ? replica->now_ms : blocked->ends_ms));
     if (replica->has_monitors) {
         blocked_tell_monitors(client, client->first_slot);
     }
@@ -190,7 +177,7 @@ void polling_pause(struct blocked *blocked)
     own->pausing = blocked->ticket->link.hash;
     TAILQ_INSERT_TAIL(&replica->sessions->polling->pausing, own, of_pausing);
     send_pause(blocked);
-    blocked_look_at(blocked, replica->now_ms + replica->options.election_timeout_ms / 2);
+    blocked_look_at(blocked, receipt_due_ms(replica));
 }
 
 static void maybe_time_out(struct replica *replica, struct client_polling *own)
@@ -209,20 +196,24 @@ static void maybe_time_out(struct replica *replica, struct client_polling *own)
 
 /* ---- the leader ---- */
 
-static void take_receipt(const struct replica *replica, const struct polls_head *head,
+static void take_receipt(struct replica *replica, const struct polls_head *head,
                          const struct poll_change *change)
 {
-    const struct own_ticket *ticket = change->ticket.process_id == replica->process_id
-                                          ? ticket_reports_find(replica, change->ticket.number)
-                                          : NULL;
-    if (ticket == NULL || ticket->blocked == NULL ||
-        ticket->blocked->client->polling->serial != head->serial) {
+    struct own_ticket *ticket = change->ticket.process_id == replica->process_id
+                                    ? ticket_reports_find(replica, change->ticket.number)
+                                    : NULL;
+    if (ticket == NULL || ticket->blocked == NULL || ticket->fate != TICKET_OPEN) {
         return;
     }
-    if (change->is_paused) {
-        ticket->blocked->client->polling->index = head->index;
-    } else {
-        blocked_set_rank(ticket->blocked, change->rank);
+    struct blocked *blocked = ticket->blocked;
+    const bool is_latest = blocked->client->polling->serial == head->serial;
+    if (change->is_refused) {
+        ticket_reports_set_fate(replica, ticket, TICKET_CANCELLED);
+    } else if (is_latest && change->is_paused) {
+        blocked->client->polling->index = head->index;
+    } else if (is_latest && !is_pausing(blocked)) {
+        blocked_set_rank(blocked, change->rank);
+        blocked_sleep_on(blocked);
     }
 }
 

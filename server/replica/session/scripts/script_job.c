@@ -152,7 +152,7 @@ static bool serve_waiters(struct scripting *scripting)
         return true;
     }
     if (scripting->was_stopped || scripting->job.is_lost || replica->is_within_entry ||
-        !deferred_polls_are_applied(replica)) {
+        !deferred_polls_allow_draft(replica)) {
         return false;
     }
     const struct command_call call = {.command = command_by_opcode(COMMAND_OPCODE_EFFECTS)};

@@ -286,7 +286,7 @@ static void a_new_leader_keeps_the_promise_of_the_last_one(void **state)
     end_with(cluster, "a");
 }
 
-static void a_poll_keeps_its_place_through_a_failover(void **state)
+static void a_poll_keeps_its_place_if_its_node_hears_late_of_a_new_leader(void **state)
 {
     struct cluster *cluster = create(state, 18);
     struct cluster_client *worker = connect_plain(cluster_follower(cluster, 0));
@@ -298,8 +298,20 @@ static void a_poll_keeps_its_place_through_a_failover(void **state)
     cluster_send(worker, "BLPOP q 5");
     cluster_run(cluster, 20);
     struct cluster_client *later = waiting(cluster_follower(cluster, 1), "BLPOP q 0");
-    cluster_crash(cluster_find_leader(cluster));
-    pipeline(cluster, LINES("RPUSH q a b", "LLEN q"), ":2\r\n:0\r\n");
+    cluster_pause(worker->node);
+    cluster_tell_leader(cluster,
+                        later->node->id == 1   ? "RAFT TRANSFER 1"
+                        : later->node->id == 2 ? "RAFT TRANSFER 2"
+                                               : "RAFT TRANSFER 3",
+                        "+");
+    while (cluster_find_leader(cluster) != later->node) {
+        cluster_run(cluster, 1);
+    }
+    struct cluster_client *pusher = connect_plain(later->node);
+    cluster_send_lines(pusher, LINES("EVAL \"return redis.call('rpush', 'q', 'a', 'b')\" 0", "LLEN q"));
+    cluster_run(cluster, 20);
+    cluster_resume(worker->node);
+    cluster_expect(pusher, ":2\r\n:0\r\n");
     cluster_expect(worker, POPPED("q", "a"));
     cluster_expect(later, POPPED("q", "b"));
     end_with(cluster, "");
@@ -322,6 +334,32 @@ static void nil_waits_until_the_leader_has_heard_of_the_timeout(void **state)
     }
 }
 
+static void a_follower_that_lags_notices_a_key_of_another_type(void **state)
+{
+    struct cluster *cluster = create(state, 20);
+    struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
+    cluster_hold_links_to(cluster, worker->node->id);
+    pipeline(cluster, LINES("XADD r 1-1 f v"), "$3\r\n1-1\r\n");
+    cluster_send(worker, POLL);
+    cluster_run(cluster, 10);
+    cluster_heal(cluster);
+    cluster_expect_prefix(worker, "-WRONGTYPE");
+    end_with(cluster, "");
+}
+
+static void keys_that_expire_or_are_copied_carry_nothing_for_idle_consumers(void **state)
+{
+    static const char READ[] = "XREADGROUP GROUP g c BLOCK 300 STREAMS s >";
+    struct cluster *cluster = create(state, 21);
+    cluster_tell_leader(cluster, "XGROUP CREATE s g $ MKSTREAM", "+OK");
+    struct cluster_client *consumer = polling(cluster_follower(cluster, 0), READ);
+    const uint64_t index = last_index(cluster);
+    pipeline(cluster, LINES("SET e 1 PX 100", "COPY e f REPLACE"), "+OK\r\n:1\r\n");
+    time_out(consumer, READ);
+    assert_int_equal(last_index(cluster), index + 2);
+    end_with(cluster, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -342,8 +380,10 @@ int main(void)
         cmocka_unit_test(writes_to_other_keys_carry_nothing_for_idle_workers),
         cmocka_unit_test(each_poll_begins_at_the_end_of_the_line_with_its_own_order_of_keys),
         cmocka_unit_test(a_new_leader_keeps_the_promise_of_the_last_one),
-        cmocka_unit_test(a_poll_keeps_its_place_through_a_failover),
+        cmocka_unit_test(a_poll_keeps_its_place_if_its_node_hears_late_of_a_new_leader),
         cmocka_unit_test(nil_waits_until_the_leader_has_heard_of_the_timeout),
+        cmocka_unit_test(a_follower_that_lags_notices_a_key_of_another_type),
+        cmocka_unit_test(keys_that_expire_or_are_copied_carry_nothing_for_idle_consumers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) +
            cmocka_run_group_tests_name("put-back", tests, use_put_back, NULL);

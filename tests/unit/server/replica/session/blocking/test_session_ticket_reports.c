@@ -284,6 +284,27 @@ static void a_job_whose_key_has_expired_returns_only_to_a_waiter(void **state)
     end_with(cluster, "");
 }
 
+static void a_held_job_follows_later_changes_of_the_expiry(void **state)
+{
+    for (int way = 0; way < 4; way++) {
+        struct cluster *cluster = create(state, 23);
+        struct cluster_client *worker = connect_plain(cluster_follower(cluster, 0));
+        worker->takes_output = false;
+        pipeline(cluster, LINES("RPUSH q a b", "PEXPIRE q 500"), ":2\r\n:1\r\n");
+        cluster_send(worker, "BLPOP q 0");
+        cluster_run(cluster, 100);
+        pipeline(
+            cluster,
+            LINES(way % 2 == 0 ? "PERSIST q" : "EXPIREAT q 9000000000", way < 2 ? "LPOP q" : "LINDEX q 0"),
+            ":1\r\n$1\r\nb\r\n");
+        cluster_run(cluster, 1000);
+        cluster_disconnect(worker);
+        cluster_run(cluster, 100);
+        pipeline(cluster, LINES("EXPIRETIME q"), way % 2 == 0 ? ":-1\r\n" : ":9000000000\r\n");
+        end_with(cluster, way < 2 ? "a" : "ab");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -301,6 +322,7 @@ int main(void)
         cmocka_unit_test(a_removed_node_that_cannot_report_ends_quietly),
         cmocka_unit_test(a_job_that_returns_keeps_the_expiry_of_its_key),
         cmocka_unit_test(a_job_whose_key_has_expired_returns_only_to_a_waiter),
+        cmocka_unit_test(a_held_job_follows_later_changes_of_the_expiry),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) +
            cmocka_run_group_tests_name("put-back", tests, use_put_back, NULL);
