@@ -70,6 +70,14 @@ static bool has_announced(const struct replica *replica, const struct peer *peer
            (peer->dialled || (replica->map != NULL && map_all_keys(replica->map) == 0));
 }
 
+/* It was added to a new cluster, and has never run. It is treated like one that is added after the first
+ * write: if it is too old, it cannot join. Only the leader can tell that the cluster is new. */
+static bool has_no_say(const struct replica *replica, const struct peer *peer)
+{
+    return peer != NULL && !peer->hello_known && peer->member.disk_id == 0 &&
+           rules_in_force(replica) == COMMAND_RULES_VERSION_MIN && replica_is_leader(replica);
+}
+
 uint32_t versions_announced(const struct replica *replica)
 {
     uint32_t in_force = rules_in_force(replica), least = rules_known(replica);
@@ -79,7 +87,7 @@ uint32_t versions_announced(const struct replica *replica)
     for (uint32_t i = 0; i < replica->membership->members.count; i++) {
         uint64_t id = replica->membership->members.list[i].node_id;
         const struct peer *peer = peers_find(replica, id);
-        if (id == replica->options.node_id) {
+        if (id == replica->options.node_id || has_no_say(replica, peer)) {
             continue;
         }
         if (!has_announced(replica, peer)) {

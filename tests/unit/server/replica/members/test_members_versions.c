@@ -583,6 +583,17 @@ static void test_rolling_under_load(void **state)
     }
 }
 
+static void test_a_member_that_has_never_run_does_not_hold_a_new_cluster_back(void **state)
+{
+    (void)state;
+    struct cluster *cluster = start_three(1, NEW, NEW, NEW);
+    cluster_run(cluster, 200);
+    cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000 LEARNER", "+OK");
+    cluster_tell_leader(cluster, "SET k v", "+OK");
+    expect_rules(cluster, NEW);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -607,6 +618,7 @@ int main(void)
         cmocka_unit_test(test_a_member_that_is_away_may_not_know_it),
         cmocka_unit_test(test_a_member_that_leaves_before_the_entry_does_is_noticed),
         cmocka_unit_test(test_rolling_under_load),
+        cmocka_unit_test(test_a_member_that_has_never_run_does_not_hold_a_new_cluster_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
