@@ -12,6 +12,8 @@
 enum {
     BUCKETS = 2048,
     BUCKET_KEYS = 8,
+    QUEUED_KEYS = 2048,
+    LOOK_MS = 100,     /* at a write that has waited for longer than a read would */
     SERIALS = 32768,   /* an older write counts as answered */
     WAIT_MS_MAX = 500, /* reads go on beside a long script, or a disk that hangs */
 };
@@ -20,10 +22,16 @@ struct written_key {
     uint32_t hash, serial;
 };
 
+struct queued_key {
+    uint64_t hash;
+    uint32_t serial;
+};
+
 /* How a write gets its answer, as far as that is known. */
 enum way {
     WAY_NONE, /* it has one */
     WAY_LOG,
+    WAY_UNDECIDED, /* it may get a dry run */
     WAY_DRY_RUN,
     WAY_HELD,
     WAY_SCRIPT,
@@ -33,14 +41,22 @@ enum way {
 struct writes_in_flight {
     uint32_t last_serial; /* writes are numbered from 1, and the numbers wrap */
     uint32_t count;
+    uint32_t indirect_count;   /* of those in `open` whose way is not WAY_LOG */
     uint32_t clear_serial;     /* of the last write that is about all keys */
     uint32_t aside_serial;     /* of the last one that does not go straight into the log */
     uint32_t urgent_serial;    /* of the last one that was held on its way into the log */
     uint32_t forgotten_serial; /* of the last one that has lost a key's place in the table */
+    uint32_t answered_serial;  /* of the last one that was answered in time while a request waited, ... */
+    uint64_t answered_ms;      /* ... and when */
+    uint64_t looked_ms;        /* for clients that hold up their own writes */
     uint64_t due_ms;           /* when the requests that wait are looked at again; 0: none waits */
     uint32_t open[SERIALS]; /* the serial number of a write in flight, at its place; else another one, or 0 */
     uint8_t ways[SERIALS];
     struct written_key keys[BUCKETS][BUCKET_KEYS];
+    /* A bucket costs a cache miss, so the keys of writes that wait for nothing stay here until a request looks.
+     * Many are answered by then. */
+    struct queued_key queue[QUEUED_KEYS];
+    uint32_t queue_begin, queue_end;
 };
 
 static bool is_open(const struct writes_in_flight *all, uint32_t serial)
@@ -56,7 +72,15 @@ static enum way way_of(const struct writes_in_flight *all, uint32_t serial)
 /* It may yet go into the log, behind writes that came later. */
 static bool is_aside(enum way way)
 {
-    return way != WAY_NONE && way != WAY_LOG;
+    return way != WAY_NONE && way != WAY_LOG && way != WAY_UNDECIDED;
+}
+
+static void forget(struct writes_in_flight *all, uint32_t serial)
+{
+    if (is_open(all, serial)) {
+        all->indirect_count -= all->ways[serial % SERIALS] != WAY_LOG;
+        all->open[serial % SERIALS] = 0;
+    }
 }
 
 /* Of those that are in flight; 0: neither is. */
@@ -104,7 +128,7 @@ static void await(const struct writes_in_flight *all, struct slot *slot, uint32_
         return;
     }
     slot->awaited_serial = later_of(all, known, serial);
-    if (known != 0 && way_of(all, slot->write_serial) == WAY_LOG) {
+    if (known != 0 && slot->write_serial != 0 && !command_runs_script(slot->command)) {
         slot->needs_entry = (slot->command->flags & COMMAND_MAY_CHANGE_NOTHING) != 0;
         if (is_aside(way_of(all, known)) != is_aside(way_of(all, serial))) {
             slot->awaited_serial = is_aside(way_of(all, known)) ? known : serial;
@@ -112,20 +136,51 @@ static void await(const struct writes_in_flight *all, struct slot *slot, uint32_
     }
 }
 
-static void note_key(struct writes_in_flight *all, struct slot *slot, uint64_t hash, bool is_written)
+static void store_key(struct writes_in_flight *all, const struct queued_key *key)
 {
-    struct written_key *place = find(all, hash);
-    if (place != NULL) {
-        await(all, slot, place->serial);
-    }
-    if (!is_written) {
-        return;
-    }
+    struct written_key *place = find(all, key->hash);
     if (place == NULL) {
-        place = oldest_of(all, all->keys[hash % BUCKETS]);
+        place = oldest_of(all, all->keys[key->hash % BUCKETS]);
         all->forgotten_serial = later_of(all, all->forgotten_serial, place->serial);
     }
-    *place = (struct written_key){(uint32_t)(hash >> 32), slot->write_serial};
+    *place = (struct written_key){(uint32_t)(key->hash >> 32), key->serial};
+}
+
+static inline void shorten_queue(struct writes_in_flight *all, uint32_t size)
+{
+    while (all->queue_end - all->queue_begin > size) {
+        const struct queued_key *key = &all->queue[all->queue_begin++ % QUEUED_KEYS];
+        if (is_open(all, key->serial)) {
+            store_key(all, key);
+        }
+    }
+}
+
+static void note_key(struct writes_in_flight *all, struct slot *slot, uint64_t hash, bool is_written)
+{
+    if (slot->write_serial == 0 || all->indirect_count > 0) {
+        shorten_queue(all, 0);
+        const struct written_key *place = find(all, hash);
+        await(all, slot, place == NULL ? 0 : place->serial);
+    }
+    if (is_written) {
+        shorten_queue(all, QUEUED_KEYS - 1);
+        all->queue[all->queue_end++ % QUEUED_KEYS] = (struct queued_key){hash, slot->write_serial};
+    }
+}
+
+static inline void add_write(struct writes_in_flight *all, struct slot *slot, enum way way)
+{
+    all->last_serial += all->last_serial == UINT32_MAX ? 2 : 1;
+    const uint32_t at = all->last_serial % SERIALS;
+    if (all->open[at] != 0) {
+        forget(all, all->open[at]);
+        all->forgotten_serial = all->last_serial;
+    }
+    all->open[at] = slot->write_serial = all->last_serial;
+    all->ways[at] = (uint8_t)way;
+    all->indirect_count += way != WAY_LOG;
+    all->count++;
 }
 
 static bool may_write(const struct command *command)
@@ -161,20 +216,15 @@ void writes_in_flight_note(struct replica *replica, struct slot *slot, const str
 {
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
     if (may_write(call->command)) {
-        all->last_serial += all->last_serial == UINT32_MAX ? 2 : 1;
-        const uint32_t at = all->last_serial % SERIALS;
-        if (all->open[at] != 0) {
-            all->forgotten_serial = all->last_serial;
-        }
-        all->open[at] = slot->write_serial = all->last_serial;
-        all->ways[at] = command_runs_script(call->command) ? WAY_SCRIPT : WAY_LOG;
-        all->count++;
+        const enum way way =
+            (call->command->flags & COMMAND_MAY_CHANGE_NOTHING) != 0 ? WAY_UNDECIDED : WAY_LOG;
+        add_write(all, slot, command_runs_script(call->command) ? WAY_SCRIPT : way);
     }
     if (all->count == 0) {
         return;
     }
     slot->read_begun_ms = replica->now_ms;
-    await(all, slot, all->clear_serial);
+    slot->awaited_serial = is_open(all, all->clear_serial) ? all->clear_serial : 0;
     FOR_EACH_COMMAND (walk, call) {
         note_command(replica, slot, walk.call);
     }
@@ -196,8 +246,11 @@ static void wake_held(struct replica *replica)
 void writes_in_flight_remove(struct replica *replica, struct slot *slot)
 {
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
-    if (is_open(all, slot->write_serial)) {
-        all->open[slot->write_serial % SERIALS] = 0;
+    forget(all, slot->write_serial);
+    if (all->due_ms != 0 && slot->state != SLOT_QUEUED &&
+        replica->now_ms < slot->waiting_since_ms + replica->options.command_timeout_ms) {
+        all->answered_serial = slot->write_serial;
+        all->answered_ms = replica->now_ms;
     }
     slot->write_serial = 0;
     all->count--;
@@ -208,6 +261,8 @@ static void set_way(struct replica *replica, const struct slot *slot, enum way w
 {
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
     if (is_open(all, slot->write_serial) && way_of(all, slot->write_serial) != way) {
+        all->indirect_count -= way_of(all, slot->write_serial) != WAY_LOG;
+        all->indirect_count += way != WAY_LOG;
         all->ways[slot->write_serial % SERIALS] = (uint8_t)way;
         if (is_aside(way)) {
             all->aside_serial = later_of(all, all->aside_serial, slot->write_serial);
@@ -221,18 +276,60 @@ bool writes_in_flight_are_ahead(const struct replica *replica, const struct slot
     return is_open(replica->sessions->writes_in_flight, slot->awaited_serial);
 }
 
+static bool has_reason_to_wait(const struct replica *replica, const struct slot *slot)
+{
+    return writes_in_flight_are_ahead(replica, slot) && !slot->was_begun && !replica->batches->is_paused;
+}
+
+static void look_again_at(struct writes_in_flight *all, uint64_t due_ms)
+{
+    all->due_ms = all->due_ms == 0 ? due_ms : min_u64(all->due_ms, due_ms);
+}
+
 bool writes_in_flight_hold_read(const struct replica_client *client, const struct slot *slot)
 {
     const struct replica *replica = client->replica;
-    struct writes_in_flight *all = replica->sessions->writes_in_flight;
     const uint64_t due_ms =
         slot->read_begun_ms + min_u64(WAIT_MS_MAX, client_leader_wait_ms(replica, client) / 2);
-    if (!is_open(all, slot->awaited_serial) || replica->now_ms >= due_ms || slot->was_begun ||
-        replica->batches->is_paused) {
+    if (!has_reason_to_wait(replica, slot) || replica->now_ms >= due_ms) {
         return false;
     }
-    all->due_ms = all->due_ms == 0 ? due_ms : min_u64(all->due_ms, due_ms);
+    look_again_at(replica->sessions->writes_in_flight, due_ms);
     return true;
+}
+
+/* Such a client may wait for the very write that waits for it. */
+static void forget_writes_of_stalled_clients(struct replica *replica)
+{
+    FOR_EACH_CLIENT (client, replica) {
+        if (client->wait != NULL || client->is_paused || client_output_is_full(replica, client, true)) {
+            for (uint64_t number = client->next_slot; number < client->end_slot; number++) {
+                forget(replica->sessions->writes_in_flight, client_slot(client, number)->write_serial);
+            }
+        }
+    }
+}
+
+/* As behind a request of its own connection, its time begins anew whenever an earlier write is answered. */
+static bool hold_until_timeout(const struct replica_client *client, struct slot *slot)
+{
+    struct replica *replica = client->replica;
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    if (!has_reason_to_wait(replica, slot)) {
+        return false;
+    }
+    if ((int32_t)(slot->awaited_serial - all->answered_serial) > 0) {
+        slot->waiting_since_ms = max_u64(slot->waiting_since_ms, all->answered_ms);
+    }
+    if (writes_in_flight_hold_read(client, slot)) {
+        return true;
+    }
+    if (replica->now_ms >= all->looked_ms + LOOK_MS) {
+        all->looked_ms = replica->now_ms;
+        forget_writes_of_stalled_clients(replica);
+    }
+    look_again_at(all, all->looked_ms + LOOK_MS);
+    return writes_in_flight_are_ahead(replica, slot);
 }
 
 void writes_in_flight_note_reading(struct replica *replica, const struct slot *slot)
@@ -244,10 +341,13 @@ void writes_in_flight_note_reading(struct replica *replica, const struct slot *s
 
 bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t number)
 {
-    const struct slot *slot = client_slot(client, number);
+    struct slot *slot = client_slot(client, number);
     const enum way ahead = way_of(client->replica->sessions->writes_in_flight, slot->awaited_serial);
     const bool follows = ahead == WAY_SCRIPT || (ahead == WAY_READING_SCRIPT && slot->only_reads);
-    const bool holds = !follows && number == client->first_slot && writes_in_flight_hold_read(client, slot);
+    const bool is_read = (slot->command->flags & COMMAND_ONLY_READS) != 0;
+    const bool holds =
+        !follows && number == client->first_slot &&
+        (is_read ? writes_in_flight_hold_read(client, slot) : hold_until_timeout(client, slot));
     set_way(client->replica, slot, holds ? WAY_HELD : WAY_SCRIPT);
     return holds;
 }
@@ -255,10 +355,13 @@ bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t 
 bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t number)
 {
     struct writes_in_flight *all = client->replica->sessions->writes_in_flight;
-    const struct slot *slot = client_slot(client, number);
+    if (all->indirect_count == 0) {
+        return false;
+    }
+    struct slot *slot = client_slot(client, number);
     const enum way ahead = way_of(all, slot->awaited_serial);
     const bool holds = is_aside(ahead) && (ahead != WAY_SCRIPT || number == client->first_slot) &&
-                       writes_in_flight_hold_read(client, slot);
+                       hold_until_timeout(client, slot);
     if (holds) {
         all->urgent_serial = later_of(all, all->urgent_serial, slot->write_serial);
     }

@@ -9,6 +9,9 @@
  * Scripts keep their order among themselves, and so do dry runs. In the middle of a pipeline, scripts and
  * writes do not wait for each other here: they share a round (joined_commands.h).
  *
+ * A read goes on after half a second. A write or a script times out rather than pass, unless the earlier write
+ * is held up by its own client, which is blocked or takes no replies.
+ *
  * The table has hashes of the keys of the latest writes. With many thousands in flight it forgets some, and
  * then there are no dry runs.
  */

@@ -142,6 +142,41 @@ static void clients_that_poll_one_key_leave_the_log_again(void **state)
     cluster_destroy(cluster);
 }
 
+static void a_write_waits_for_a_script_as_long_as_the_leader_stalls(void **state)
+{
+    (void)state;
+    static const struct step STORY[] = {{"EVAL \"return redis.call('incr','k')\" 1 k", YES}, {"DEL k", YES}};
+    struct cluster *cluster = cluster_create(3, 6);
+    struct cluster_client *clients[2];
+    cluster->defaults.election_timeout_ms = 3000;
+    cluster_start_all(cluster);
+    struct cluster_node *leader = cluster_await_leader(cluster), *follower = cluster_follower(cluster, 0);
+    cluster_tell_leader(cluster, "DEL k", NO);
+    cluster_assert_equal(cluster);
+    cluster_pause(leader);
+    send_together(follower, STORY, 2, clients);
+    cluster_expect_nothing(clients[1], 1000);
+    cluster_resume(leader);
+    expect_all(STORY, 2, clients);
+    cluster_destroy(cluster);
+}
+
+static void a_script_behind_a_blocked_read_lets_the_write_pass_that_serves_it(void **state)
+{
+    (void)state;
+    static const struct step STORY[] = {
+        {"GET k\r\nXREAD BLOCK 0 STREAMS s 0\r\nEVAL \"return redis.call('del','s')\" 1 s", "$-1\r\n*1"},
+        {"XADD s 1-1 f v", "$3\r\n1-1\r\n"},
+    };
+    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster_client *clients[2];
+    send_together(cluster_find_leader(cluster), STORY, 2, clients);
+    cluster_expect(clients[1], STORY[1].reply);
+    cluster_run(cluster, 100);
+    cluster_tell_leader(cluster, "EXISTS s", NO);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -150,6 +185,8 @@ int main(void)
         cmocka_unit_test(a_dry_run_that_meets_a_change_is_not_passed),
         cmocka_unit_test(a_write_does_not_pass_one_that_takes_long),
         cmocka_unit_test(clients_that_poll_one_key_leave_the_log_again),
+        cmocka_unit_test(a_write_waits_for_a_script_as_long_as_the_leader_stalls),
+        cmocka_unit_test(a_script_behind_a_blocked_read_lets_the_write_pass_that_serves_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
