@@ -90,6 +90,9 @@ struct replica_io {
     void (*client_ready)(void *context, struct replica_client *client, void *connection);
     /* Its client has closed this socket, although that has not been read yet. May be NULL. */
     bool (*has_hung_up)(int file_descriptor);
+    /* True: much input is arriving, and the end of the connection may be behind it. It is read for a moment,
+     * even if the replica wants no input. Ask again soon. May be NULL. */
+    bool (*read_ahead)(void *connection);
     /* Clients have connected that replica_client_open() is still to be called for. May be NULL. */
     bool (*has_unaccepted)(void *context);
     /* Stop the process with this code after this turn. */

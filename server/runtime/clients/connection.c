@@ -323,6 +323,7 @@ static void on_bytes(void *context, const uint8_t *bytes, size_t size)
     }
     owner->input_bytes_total += size;
     owner->input_events_total++;
+    connection_note_read(connection, size);
     rate_meter_add(&owner->input_rate, owner->loop->now_ms, size);
     if (is_in_line(connection)) { /* it was on its way when we said stop, or is read on */
         byte_buffer_append(&connection->input, bytes, size);

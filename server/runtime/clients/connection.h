@@ -91,6 +91,8 @@ void connections_open_encrypted(struct connections *connections, int file, uint3
                                 const char *denial);
 /* One of the administrator's socket: ADMIN_SOCKET_CLIENTS may come above clients_max. */
 void connections_open_administrator(struct connections *connections, int file);
+/* io.read_ahead. */
+bool connection_read_ahead(void *context);
 /* io.client_ready. */
 void connection_on_ready(struct connection *connection);
 /* io.start_backup: the socket goes to connections->back_up() when all replies are sent, and the connection

@@ -4,7 +4,8 @@
  * on. Its requests wait as it sent them, which is the shortest form: their replies may be a thousand times as
  * long. Whoever takes replies, or waits for the cluster, is slowed down by TCP. Whoever waits for items is
  * read on, too: otherwise nobody would see that it has gone. For that, some of what stands behind a blocking
- * command is read at once, before an item is taken.
+ * command is read at once, before an item is taken. So is what has piled up while the node was out of
+ * touch with the cluster (late_writes.h).
  *
  * When these backlogs have no more room, the largest one is refused: from then on the client's requests are
  * counted and thrown away. When it reads at last, it gets its earlier replies, and an error for each of these
@@ -12,6 +13,8 @@
  * what it sends later may rely on what was refused.
  */
 #include "connection_internal.h"
+
+#include "socket.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +24,11 @@ enum {
     REFUSE_MS = 5000,     /* ... and before it is refused, when there is no room */
     QUIET_LOOKS = 5,      /* after so many without a byte, a refused client has sent all */
     SLICE_BYTES = 1 << 20 /* counted at once */
+};
+
+enum {
+    BUSY_BYTES = 8 * 1024,      /* less than TCP sends at once when it has a backlog */
+    AHEAD_BYTES_MAX = 16 << 20, /* more than the socket buffers of both sides usually hold */
 };
 
 void connections_arm_timer(struct connections *owner)
@@ -36,6 +44,39 @@ static bool has_room(const struct connections *owner)
     return owner->backlog_bytes < owner->backlog_bytes_max;
 }
 
+void connection_note_read(struct connection *connection, size_t size)
+{
+    struct connection_flow *flow = &connection->flow;
+    const uint64_t now_ms = connection->owner->loop->now_ms;
+    if (now_ms - flow->since_ms > LOOK_MS) {
+        flow->since_ms = now_ms;
+        flow->bytes = 0;
+    }
+    flow->bytes += size;
+    flow->busy_ms = flow->bytes >= BUSY_BYTES ? now_ms : flow->busy_ms;
+}
+
+static bool is_read_ahead(const struct connection *connection)
+{
+    return connection->owner->loop->now_ms < connection->flow.ahead_until_ms && has_room(connection->owner) &&
+           byte_buffer_size(&connection->input) < AHEAD_BYTES_MAX;
+}
+
+/* The timer begins to read one that is held back. */
+bool connection_read_ahead(void *context)
+{
+    struct connection *connection = context;
+    struct connection_flow *flow = &connection->flow;
+    const int file = replica_client_info(connection->client)->file_descriptor;
+    if (socket_unread_bytes(file) >= BUSY_BYTES) {
+        flow->busy_ms = connection->owner->loop->now_ms;
+    }
+    if (flow->busy_ms != 0) {
+        flow->ahead_until_ms = flow->busy_ms + 2 * ((uint64_t)LOOK_MS + socket_round_trip_ms(file));
+    }
+    return is_read_ahead(connection);
+}
+
 bool connection_is_read_on(struct connection *connection)
 {
     if (connection->held_back) {
@@ -45,8 +86,8 @@ bool connection_is_read_on(struct connection *connection)
     if (connection->is_refused) {
         return has_little;
     }
-    return has_room(connection->owner) &&
-           (connection->reads_on || (has_little && replica_client_asks_for_items(connection->client)));
+    return has_room(connection->owner) && (connection->reads_on || is_read_ahead(connection) ||
+                                           (has_little && replica_client_asks_for_items(connection->client)));
 }
 
 static void begin_refusal(struct connection *connection)

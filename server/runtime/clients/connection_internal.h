@@ -24,6 +24,12 @@ struct connection_large {
     bool is_arriving;        /* else the replica has it */
 };
 
+struct connection_flow {
+    uint64_t since_ms, bytes; /* what has been read lately */
+    uint64_t busy_ms;         /* when much was arriving last */
+    uint64_t ahead_until_ms;  /* see connection_read_ahead() */
+};
+
 struct connection {
     struct connections *owner;
     struct connection_group *group;
@@ -38,6 +44,7 @@ struct connection {
     size_t backlog_counted;   /* of `input` in owner->backlog_bytes */
     struct resp_parser parser;
     struct connection_large large;
+    struct connection_flow flow;
     bool had_password; /* what has just arrived: it is wiped */
     bool held_back;    /* the replica wants no input now */
     bool reads_on;     /* ... and it is read all the same */
@@ -79,6 +86,7 @@ void connection_mark_end(struct connection *connection);
 
 void connections_init_backlogs(struct connections *connections);
 void connections_deinit_backlogs(struct connections *connections);
+void connection_note_read(struct connection *connection, size_t size);
 /* It is held back. True: it is to be read all the same. */
 bool connection_is_read_on(struct connection *connection);
 /* Goes on with a refused one: counts the requests that are there, and answers some. */

@@ -292,6 +292,7 @@ struct replica_io runtime_io(struct runtime *runtime)
         .map_replaced = io_map_replaced,
         .fence = io_fence,
         .has_hung_up = socket_has_hung_up,
+        .read_ahead = connection_read_ahead,
         .has_unaccepted = io_has_unaccepted,
     };
 }

@@ -9,6 +9,7 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 enum { LISTEN_BACKLOG = 1024 };
@@ -242,6 +243,19 @@ void socket_format_peer_ip(int file, char to[SOCKET_IP_BYTES_MAX])
     const int bracket = address[0] == '[';
     const int size = colon == NULL ? 0 : (int)(colon - address) - 2 * bracket;
     (void)snprintf(to, SOCKET_IP_BYTES_MAX, "%.*s", size, address + bracket);
+}
+
+size_t socket_unread_bytes(int file)
+{
+    int bytes = 0;
+    return ioctl(file, FIONREAD, &bytes) == 0 ? (size_t)bytes : 0;
+}
+
+uint32_t socket_round_trip_ms(int file)
+{
+    struct tcp_info info = {0};
+    socklen_t size = sizeof info;
+    return getsockopt(file, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_rtt / 1000 : 0;
 }
 
 bool socket_has_hung_up(int file)

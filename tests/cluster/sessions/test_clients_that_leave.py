@@ -117,11 +117,17 @@ def test_a_connection_that_is_reset_before_it_is_accepted_comes_from_this_machin
 
 
 def test_a_leader_that_wakes_undoes_no_later_write():
-    with Cluster(plain=True, settings={"io-threads": 2, "command-timeout": "10s"}) as cluster, contextlib.ExitStack() as stack:
+    with Cluster(plain=True, settings={"io-threads": 2, "client-pending-bytes": "64KiB", "command-timeout": "10s"}) as cluster, contextlib.ExitStack() as stack:
         old, other = cluster.wait_for_leader(), cluster.followers()[0]
         patient, half_closed, closed, elsewhere = clients = [stack.enter_context(standalone(node)) for node in (old, old, old, other)]
         assert [client.command("SET", "order", "new") for client in clients] == ["OK"] * 4
+        long_closed, long_patient = stack.enter_context(standalone(old)), stack.enter_context(standalone(old))
+        padding = encode_command("SET", "padding", "x" * 1000) * 400  # more than the node's socket takes, so a close waits behind it
+        assert long_closed.command("PING") == long_patient.command("PING") == "PONG"
         with frozen(old):
+            long_patient.send_raw(padding)
+            long_closed.send_raw(encode_command("SET", "order", "pending") + padding)
+            long_closed.close()
             patient.send("INCR", "count")
             for client in half_closed, closed:
                 client.send("SET", "order", "pending")
@@ -132,6 +138,8 @@ def test_a_leader_that_wakes_undoes_no_later_write():
                     unaccepted.sendall(encode_command("SET", "order", "pending"))
             assert elsewhere.command("SET", "order", "paid") == "OK"
         assert patient.read_reply() == 1
+        assert [long_patient.read_reply() for _ in range(400)] == ["OK"] * 400
+        long_patient.close()
         assert half_closed.read_reply().code in ("CLUSTERDOWN", "UNKNOWN")
         wait_until(lambda: b"cmd=set" not in old.command("CLIENT", "LIST"), 10, "the end of the closed connections")
         assert patient.pipeline([("INCR", "count"), ("GET", "order")]) == [2, b"paid"]

@@ -3,6 +3,10 @@
  * The end of a connection is read after its requests, so the socket has to be asked. That is a system call,
  * and is made only for connections that are older than the contact with the cluster. It is put off until
  * their next request, because the end may still be on its way behind a large value.
+ *
+ * Behind a long pipeline the end cannot even leave the client's machine. So while much is arriving, the
+ * connection is read ahead and its writes wait. That ends after a second, since a client may send without a
+ * pause. A gateway's connection does not wait: the log refuses its commands once the gateway has moved on.
  */
 #include "late_writes.h"
 
@@ -10,25 +14,46 @@
 #include "minimum.h"
 #include "replica_state.h"
 
+enum { READ_AHEAD_MS_MAX = 1000, READ_AHEAD_LOOK_MS = 10 };
+
 struct late_writes {
     uint64_t contact_ms, term; /* when this node was last in touch, and in which term */
     bool is_out_of_touch;
     bool has_backlog; /* connections of that time may not be accepted yet */
     uint64_t look_ms; /* when the connections are looked at that have sent nothing since; 0: none is left */
+    uint64_t ahead_look_ms; /* the same for those that are read ahead */
     uint64_t lost_term;
 };
 
 struct client_late_writes {
-    enum { TRUSTED, IN_DOUBT, LEFT } state;
-    uint64_t lost_term; /* in which this node has lost touch */
+    enum { TRUSTED, IN_DOUBT, READ_AHEAD, LEFT } state;
+    uint64_t lost_term;      /* in which this node has lost touch */
+    uint64_t ahead_until_ms; /* 0: little was arriving at the last look */
 };
 
 static void doubt(struct replica_client *client)
 {
     if (client->connection != NULL && client->late_writes->state == TRUSTED) {
-        *client->late_writes =
-            (struct client_late_writes){IN_DOUBT, client->replica->sessions->late_writes->lost_term};
+        *client->late_writes = (struct client_late_writes){
+            .state = IN_DOUBT, .lost_term = client->replica->sessions->late_writes->lost_term};
     }
+}
+
+static bool maybe_read_ahead(struct replica_client *client)
+{
+    const struct replica *replica = client->replica;
+    struct late_writes *late = replica->sessions->late_writes;
+    uint64_t *until_ms = &client->late_writes->ahead_until_ms;
+    if (client->link != NULL || replica->io.read_ahead == NULL ||
+        !replica->io.read_ahead(client->connection)) {
+        *until_ms = 0;
+        return false;
+    }
+    *until_ms = *until_ms == 0 ? replica->now_ms + READ_AHEAD_MS_MAX : *until_ms;
+    if (late->ahead_look_ms == 0) {
+        late->ahead_look_ms = replica->now_ms + READ_AHEAD_LOOK_MS;
+    }
+    return replica->now_ms < *until_ms;
 }
 
 static void look_at(struct replica_client *client)
@@ -41,8 +66,19 @@ static void look_at(struct replica_client *client)
         (replica->io.has_hung_up != NULL && replica->io.has_hung_up(client->info.file_descriptor))) {
         client->late_writes->state = LEFT;
         replica->forwarding->look_ms = replica->now_ms; /* before anything is sent again */
+    } else if (maybe_read_ahead(client)) {
+        client->late_writes->state = READ_AHEAD;
     } else if (!replica->sessions->late_writes->is_out_of_touch) {
         client->late_writes->state = TRUSTED;
+    }
+}
+
+static void look_again(struct replica_client *client)
+{
+    if (client->late_writes->state == READ_AHEAD) {
+        client->late_writes->state = IN_DOUBT;
+        look_at(client);
+        replica_wake(client->replica);
     }
 }
 
@@ -110,6 +146,16 @@ bool late_writes_forbid(struct replica_client *client, const struct command *com
     return writes && !client->lane.puts_back && late_writes_are_dropped(connected);
 }
 
+bool late_writes_hold(const struct replica_client *client, const struct command *command)
+{
+    return client->late_writes->state == READ_AHEAD && late_writes_include(command);
+}
+
+bool late_writes_is_out_of_touch(const struct replica *replica)
+{
+    return replica->sessions->late_writes->is_out_of_touch;
+}
+
 static void open_client(struct replica *replica, struct replica_client *client)
 {
     if (replica->sessions->late_writes->has_backlog) {
@@ -120,6 +166,7 @@ static void open_client(struct replica *replica, struct replica_client *client)
 static void close_client(struct replica *replica, struct replica_client *client)
 {
     (void)replica;
+    look_again(client);
     look_at(client);
 }
 
@@ -129,6 +176,19 @@ static void tick(struct replica *replica)
     const uint64_t now_ms = max_u64(replica->now_ms, replica_now_us(replica) / 1000);
     maybe_lose_touch(replica, now_ms);
     note_contact(replica, now_ms);
+    struct late_writes *late = replica->sessions->late_writes;
+    if (late->ahead_look_ms != 0 && replica->now_ms >= late->ahead_look_ms) {
+        late->ahead_look_ms = 0;
+        FOR_EACH_CLIENT (client, replica) {
+            look_again(client);
+        }
+    }
+}
+
+static uint64_t deadline_ms(const struct replica *replica)
+{
+    const uint64_t look_ms = replica->sessions->late_writes->ahead_look_ms;
+    return look_ms == 0 ? UINT64_MAX : look_ms;
 }
 
 static void end_turn(struct replica *replica)
@@ -156,4 +216,5 @@ const struct feature late_writes_feature = {
     .close = close_client,
     .tick = tick,
     .end_turn = end_turn,
+    .deadline_ms = deadline_ms,
 };

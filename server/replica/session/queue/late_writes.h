@@ -19,6 +19,9 @@ static inline bool late_writes_include(const struct command *command)
 
 /* Of a request that is about to begin. True: it must not. */
 bool late_writes_forbid(struct replica_client *client, const struct command *command);
+/* Of one that is not forbidden. True: it waits until more of its connection is read. Its client is woken. */
+bool late_writes_hold(const struct replica_client *client, const struct command *command);
+bool late_writes_is_out_of_touch(const struct replica *replica);
 /* The client was found to have left in such a time. */
 bool late_writes_are_dropped(const struct replica_client *client);
 

@@ -524,6 +524,9 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
         role_ports_is_outdated(request->client)) {
         return drop(replica, request);
     }
+    if (late_writes_hold(request->client, request->call.command)) {
+        return late_writes_is_out_of_touch(replica) ? WAIT_LEADER : WAIT_ORDER;
+    }
     if (client_is_behind_try(request->client, request->number)) {
         return WAIT_ORDER;
     }

@@ -126,6 +126,26 @@ static void a_handover_drops_nothing(void **state)
     cluster_destroy(cluster);
 }
 
+static void writes_wait_while_the_end_may_be_behind_a_long_pipeline(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 9);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    struct cluster_client *gone = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *tireless = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    node->replica->io.read_ahead = always;
+    cluster_pause(node);
+    cluster_send(gone, "INCR n");
+    cluster_send(tireless, "INCR n");
+    cluster_run(cluster, 700);
+    cluster_resume(node);
+    cluster_expect_nothing(gone, 700);
+    half_close(gone);
+    cluster_expect(gone, DOWN);
+    cluster_expect(tireless, ":1\r\n");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -134,6 +154,7 @@ int main(void)
         cmocka_unit_test(a_write_that_was_lost_on_its_way_is_not_sent_again),
         cmocka_unit_test(a_leader_that_keeps_its_term_runs_all),
         cmocka_unit_test(a_handover_drops_nothing),
+        cmocka_unit_test(writes_wait_while_the_end_may_be_behind_a_long_pipeline),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
