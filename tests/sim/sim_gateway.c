@@ -316,7 +316,8 @@ static void on_turn(void *target, uint64_t timer)
 static void start(struct sim_gateway *gateway, bool is_second)
 {
     struct sim *sim = gateway->sim;
-    const struct gateway_io io = {gateway, connect_to, disconnect, note_ready, note_ready, write_log};
+    const struct gateway_io io = {gateway,    connect_to, disconnect, note_ready,
+                                  note_ready, write_log,  NULL,       NULL};
     struct gateway_options options = {.name = "simulated",
                                       .user = "",
                                       .password = "",

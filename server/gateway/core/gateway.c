@@ -36,11 +36,10 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
     TAILQ_INIT(&gateway->all);
     TAILQ_INIT(&gateway->due);
     TAILQ_INIT(&gateway->sending);
-    TAILQ_INIT(&gateway->blocked.all);
     TAILQ_INIT(&gateway->lines[LINE_OF_REPLIES].waiting);
     TAILQ_INIT(&gateway->lines[LINE_OF_REQUESTS].waiting);
     TAILQ_INIT(&gateway->order.subscribing);
-    TAILQ_INIT(&gateway->order.held);
+    TAILQ_INIT(&gateway->order.line);
     TAILQ_INIT(&gateway->cached.by_age);
     seen_flights_init(&gateway->seen);
     resp_parser_init(&gateway->parser, &REQUEST_LIMITS);
@@ -71,6 +70,7 @@ void gateway_set_time(struct gateway *gateway, uint64_t now_ms)
     if (passed_ms >= PAUSE_MS_MIN) { /* that is no fault of the cluster */
         gateway->ready_ms += passed_ms;
         gateway->woken_ms = now_ms;
+        waking_begin(gateway);
         if (gateway->node != NULL) {
             gateway->node->heard_ms += passed_ms;
         }
@@ -229,6 +229,7 @@ static void advance(struct gateway *gateway, struct gateway_lane *lane)
         byte_buffer_deinit(&lane->output);
     }
     flights_maybe_begin(lane);
+    waking_maybe_refuse(lane);
     lane_move_to(lane, NULL);
     if (gateway_is_attached(gateway)) {
         flights_advance(lane);
@@ -250,18 +251,25 @@ static struct gateway_lane *find_next(const struct gateway *gateway)
                                                                     : TAILQ_FIRST(&gateway->due);
 }
 
-/* No flight leaves before all subscriptions of this turn are known. */
+static void send_flight(struct gateway_lane *lane)
+{
+    flights_advance(lane);
+    lane_count_memory(lane);
+}
+
+/* No flight leaves before all flights of this turn are known. New ones come before the rest of large ones. */
 static void advance_all(struct gateway *gateway)
 {
-    for (struct gateway_lane *lane = TAILQ_FIRST(&gateway->due); lane != NULL;
-         lane = TAILQ_NEXT(lane, of_list)) {
-        flights_maybe_begin(lane);
-    }
+    bool has_moved;
     do {
-        for (struct gateway_lane *lane; (lane = find_next(gateway)) != NULL;) {
+        while (!TAILQ_EMPTY(&gateway->due)) {
+            advance(gateway, TAILQ_FIRST(&gateway->due));
+        }
+        has_moved = order_release(gateway, send_flight);
+        for (struct gateway_lane *lane; (lane = find_next(gateway)) != NULL; has_moved = true) {
             advance(gateway, lane);
         }
-    } while (order_release(gateway));
+    } while (has_moved);
 }
 
 void gateway_end_turn(struct gateway *gateway)
@@ -275,7 +283,7 @@ void gateway_end_turn(struct gateway *gateway)
     }
     caches_shrink(gateway);
     memory_tick(gateway);
-    blocked_lanes_tick(gateway);
+    waking_tick(gateway);
     advance_all(gateway);
     shortcut_send_receipt(gateway);
     if (gateway->life == GATEWAY_STOPS && TAILQ_EMPTY(&gateway->all) &&
@@ -293,8 +301,12 @@ void gateway_end_turn(struct gateway *gateway)
 
 uint64_t gateway_deadline_ms(const struct gateway *gateway)
 {
-    const uint64_t due_ms = gateway->numbers.is_ready ? gateway->ping_ms : gateway->now_ms + SEARCH_TURN_MS;
-    return find_next(gateway) != NULL ? gateway->now_ms : min_u64(due_ms, memory_deadline_ms(gateway));
+    const uint64_t due_ms = gateway->numbers.is_ready && !gateway_is_waking(gateway)
+                                ? gateway->ping_ms
+                                : gateway->now_ms + SEARCH_TURN_MS;
+    const bool can_send =
+        find_next(gateway) != NULL || (gateway->order.needs_room && flights_have_room(gateway));
+    return can_send ? gateway->now_ms : min_u64(due_ms, memory_deadline_ms(gateway));
 }
 
 void gateway_begin_stop(struct gateway *gateway)

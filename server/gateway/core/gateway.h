@@ -52,6 +52,9 @@ struct gateway_io {
     /* `node` and `reason` may be NULL. */
     void (*log)(void *context, bool is_warning, const char *event, const struct gateway_address *node,
                 const char *reason);
+    /* These two may be NULL. */
+    bool (*has_hung_up)(void *connection); /* an application, even if not all its input is read */
+    bool (*has_unaccepted)(void *context);
 };
 
 struct gateway_numbers {

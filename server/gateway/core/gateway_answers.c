@@ -105,7 +105,7 @@ static void end_request(struct gateway_lane *lane)
     }
     lane->has_error = false;
     if ((request->traits & REQUEST_BLOCKS) != 0) {
-        blocked_lanes_remove(lane);
+        lane->rank = (struct wait_rank){0};
     }
     if (lane->has_left && lane->is_worker && returns_maybe_begin(lane, bytes)) {
         drop_whole(lane);
@@ -124,7 +124,7 @@ static void end_request(struct gateway_lane *lane)
     lane->repeat.count -= lane->repeat.count > 0;
     lane->waiting_since_ms = flight_is_on(flight) ? lane->gateway->now_ms : 0;
     if (!flight_is_on(flight)) {
-        order_stop_holding(lane);
+        order_leave_line(lane);
     }
 }
 

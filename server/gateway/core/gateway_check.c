@@ -27,7 +27,7 @@ static void check_flight(const struct gateway_lane *lane)
     assert(flight->answered_count <= flight->head.count && flight->unsent_bytes <= flight->head.bytes);
     assert(flight->subscriptions_count <= order_subscriptions_count(lane));
     if (!flight_is_on(flight)) {
-        assert(order_subscriptions_count(lane) == 0 && flight->order != FLIGHT_IS_HELD);
+        assert(order_subscriptions_count(lane) == 0 && !lane->order.is_in_line);
         return;
     }
     assert((flight->stage == FLIGHT_IS_NEW) == (flight->head.number == 0));
@@ -61,9 +61,8 @@ static void check_lane(const struct gateway_lane *lane)
     assert(!locals_are_asked(lane) || (lane->mode.of_exec & REQUEST_HAS_LOCALS) != 0);
     /* No flight is forgotten. */
     assert(!gateway_is_attached(gateway) || !flight_is_on(&lane->flight) || lane->flight.unsent_bytes == 0 ||
-           lane->flight.stage == FLIGHT_AWAITS_GO || lane->flight.order == FLIGHT_IS_HELD ||
-           lane->list == &gateway->sending ||
-           (gateway->blocked.next != NULL && gateway->blocked.next != lane));
+           lane->flight.stage == FLIGHT_AWAITS_GO || (lane->flight.is_held && lane->order.is_in_line) ||
+           lane->list == &gateway->sending);
     check_flight(lane);
 }
 

@@ -113,14 +113,12 @@ static uint32_t count_in_doubt(const struct gateway_lane *lane)
     return count;
 }
 
-/* Before its connection is closed, since libraries resend what has no reply. Some resend a whole pipeline if
- * a reply is missing, or if the first is -CLUSTERDOWN. The requests stay in the lane. */
-static void answer_doubts(struct gateway_lane *lane)
+void failover_refuse_rest(struct gateway_lane *lane)
 {
     struct gateway *gateway = lane->gateway;
     const uint32_t count = count_in_doubt(lane);
-    if (count == 0 || lane->is_sent_away || lane->connection == NULL || lane->state.is_silent ||
-        lane->puts_back || locals_are_asked(lane)) {
+    if (lane->is_sent_away || lane->connection == NULL || lane->state.is_silent || lane->puts_back ||
+        locals_are_asked(lane)) {
         return;
     }
     struct argument rest = argument_of_buffer(&lane->input);
@@ -132,6 +130,15 @@ static void answer_doubts(struct gateway_lane *lane)
         byte_buffer_append(&lane->output, reply.bytes, (traits & REQUEST_IS_SILENT) != 0 ? 0 : reply.size);
         gateway->numbers.unknown_total += i < count && (traits & REQUEST_WRITES) != 0;
         gateway->numbers.refused_total += i >= count && (traits & REQUEST_PREPARES) == 0;
+    }
+}
+
+/* Before its connection is closed, since libraries resend what has no reply. Some resend a whole pipeline if
+ * a reply is missing, or if the first is -CLUSTERDOWN. */
+static void answer_doubts(struct gateway_lane *lane)
+{
+    if (count_in_doubt(lane) > 0) {
+        failover_refuse_rest(lane);
     }
 }
 
@@ -210,7 +217,7 @@ void failover_end(struct gateway *gateway, bool is_known)
         flights_open_lane(lane); /* all before any flight: CLIENT TRACKING may name another one */
         lane_mark_due(lane);
     }
-    blocked_lanes_send_again(gateway);
+    order_begin_resending(gateway);
 }
 
 static bool has_write_in_doubt(const struct gateway_lane *lane)

@@ -16,7 +16,6 @@
 
 enum {
     FLIGHT_BYTES_MAX = 1 << 20, /* unless it has one request */
-    NODE_OUTPUT_BYTES_MAX = 256 * 1024,
     PACKED_BYTES = 12 * 1024, /* a node always has memory for such a request */
 };
 
@@ -82,7 +81,7 @@ static void add(struct gateway_lane *lane, struct flight_request request)
     assert((flight->stage == FLIGHT_IS_NEW || request.subscribes) && !flight_restores(flight));
     flight->subscriptions_count += request.subscribes;
     if (flight->subscriptions_count > order_subscriptions_count(lane)) {
-        order_note_subscription(lane, &lane->parser);
+        order_note_subscription(lane, &lane->parser, (size_t)flight->unanswered_bytes + request.size);
     }
     if ((request.traits & REQUEST_WRITES) != 0) {
         flight->has_write = true;
@@ -123,6 +122,7 @@ static void gather(struct gateway_lane *lane)
         const size_t bytes_max =
             (flight->head.flags & FLIGHT_ONLY_PUBLISHES) != 0 ? GATEWAY_SHORTCUT_BYTES_MAX : FLIGHT_BYTES_MAX;
         if ((flight->head.count > 0 && flight->head.bytes + size > bytes_max) ||
+            !order_lets_gather(lane, size) ||
             (flight->subscriptions_count > 0 && !may_follow_subscription(flight, &request)) ||
             ((request.traits & REQUEST_WRITES) != 0 &&
              (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
@@ -169,7 +169,7 @@ static void begin(struct gateway_lane *lane)
     if (lane->puts_back || !has_left_in_outage(lane)) {
         gather(lane);
     }
-    (flight_blocks(flight) ? blocked_lanes_add : blocked_lanes_remove)(lane);
+    order_note_flight(lane);
     if (flight_is_on(flight) && lane->waiting_since_ms == 0) {
         lane->waiting_since_ms = lane->gateway->now_ms;
     }
@@ -182,6 +182,9 @@ void flights_maybe_begin(struct gateway_lane *lane)
 {
     if (!flight_is_on(&lane->flight) && !lane->is_over) {
         begin(lane);
+    }
+    if (flight_restores(&lane->flight)) {
+        order_keep_place(lane);
     }
     order_look_ahead(lane);
 }
@@ -212,11 +215,6 @@ static void send_frame(const struct gateway_lane *lane, enum frame_kind kind, st
 static void send_bytes(const struct gateway_lane *lane, enum frame_kind kind, const void *bytes, size_t size)
 {
     send_frame(lane, kind, (struct argument){bytes, size}, (struct argument){0});
-}
-
-bool flights_have_room(const struct gateway *gateway)
-{
-    return gateway_is_attached(gateway) && byte_buffer_size(&gateway->node->output) < NODE_OUTPUT_BYTES_MAX;
 }
 
 void flights_open_lane(struct gateway_lane *lane)
@@ -294,7 +292,8 @@ static void append_subscriptions(struct gateway_lane *lane)
     struct flight *flight = &lane->flight;
     size_t size;
     while (flight->subscriptions_count > 0 && flight->subscriptions_count < order_subscriptions_count(lane) &&
-           flight->unsent_bytes == 0 && flight->head.count < GATEWAY_FLIGHT_REQUESTS_MAX &&
+           order_lets_append(lane) && flight->unsent_bytes == 0 &&
+           flight->head.count < GATEWAY_FLIGHT_REQUESTS_MAX &&
            lane->gateway->node->level >= GATEWAY_LEVEL_OF_APPENDING && (size = parse_next(lane)) > 0) {
         const struct flight_request request = describe(lane, size);
         if (!may_follow_subscription(flight, &request) || size > PACKED_BYTES ||
@@ -334,14 +333,14 @@ void flights_advance(struct gateway_lane *lane)
         send_bytes(lane, FRAME_CLOSE, NULL, 0);
         return;
     }
-    if (flight->unsent_bytes > 0 && !blocked_lanes_hold(lane) && !order_holds(lane)) {
+    if (flight->unsent_bytes > 0 && !flight->is_held) {
         send_some(lane);
     }
     append_subscriptions(lane);
     maybe_tell_of_input(lane);
     /* When the gateway stops, applications still wait for their replies. Only their blocking commands end. */
     const bool gives_up = lane->gateway->life == GATEWAY_RUNS ? flight_is_on(flight) : flight_blocks(flight);
-    if (lane->has_left && !lane->has_hung_up && !lane->puts_back && gives_up) {
+    if (lane->has_left && !lane->has_hung_up && !lane->puts_back && gives_up && !flight->is_held) {
         lane->has_hung_up = true;
         send_bytes(lane, FRAME_HANG_UP, NULL, 0);
     }

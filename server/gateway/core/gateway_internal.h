@@ -2,6 +2,7 @@
 #ifndef GATEWAY_INTERNAL_H
 #define GATEWAY_INTERNAL_H
 
+#include "footprint.h"
 #include "gateway.h"
 #include "reply_scanner.h"
 #include "request_traits.h"
@@ -32,7 +33,7 @@ struct flight {
     uint32_t unanswered_bytes, unsent_bytes; /* the last ones of the flight; the former begin `input` */
     uint32_t setup_count;                    /* if it restores: so many requests must succeed */
     enum { FLIGHT_IS_NEW, FLIGHT_AWAITS_GO, FLIGHT_HAS_LEFT } stage;
-    enum { FLIGHT_IS_UNCHECKED, FLIGHT_IS_HELD, FLIGHT_MAY_LEAVE } order; /* see gateway_order.c */
+    bool is_held;                 /* until order_release() lets it leave */
     uint32_t subscriptions_count; /* among the unanswered requests, of which they are the last */
     bool has_write;               /* unless it is new, it is then the `kept_flight` of its slot */
 };
@@ -48,18 +49,24 @@ struct lane_messages {
     uint64_t lost_ms;           /* until when its subscriptions surely were at a node; 0: they are */
 };
 
+struct pending_subscription {
+    uint64_t number;
+    bool unsubscribes;
+};
+
 /* See gateway_order.c. */
 struct lane_order {
-    struct byte_buffer numbers; /* of its unanswered subscriptions, u64 each */
-    bool may_hear_of_writes;    /* by one of them */
-    size_t unseen_bytes;        /* at the end of its input: not searched for subscriptions yet */
-    struct resp_parser parser;  /* stands before these */
-    bool is_broken;             /* they are no request */
-    /* While its flight is held: */
-    uint64_t awaited_end; /* lower numbers have arrived before it */
-    uint16_t traits;      /* of all its requests */
-    bool changes_data;
-    TAILQ_ENTRY(gateway_lane) of_subscribing, of_held;
+    uint64_t received_bytes;
+    struct byte_buffer arrivals; /* of its input */
+    struct byte_buffer pending;  /* its unanswered subscriptions */
+    bool may_hear_of_writes;     /* by one of them */
+    size_t unseen_bytes;         /* at the end of its input: not searched for subscriptions yet */
+    struct resp_parser parser;   /* stands before these */
+    bool is_broken;              /* they are no request */
+    uint64_t number;             /* of its last flight */
+    bool is_in_line, is_described;
+    struct footprint footprint; /* if it is both */
+    TAILQ_ENTRY(gateway_lane) of_subscribing, of_line;
 };
 
 struct gateway_lane {
@@ -78,6 +85,7 @@ struct gateway_lane {
     bool has_given_up;    /* ... because it has waited for a reply in vain */
     bool has_hung_up;     /* ... and the node knows that */
     bool puts_back;       /* ... and `input` returns what was popped for it */
+    bool is_late;         /* it had closed when the gateway woke: see gateway_waking.c */
     bool is_over;         /* no request is carried out any more: it has no input and no flight */
     bool is_sent_away;    /* it has waited too long, and its connection is to be closed. Its flight stays */
     bool needs_login;     /* the node has said so, and has served no ordinary request since */
@@ -101,8 +109,7 @@ struct gateway_lane {
     } repeat;
     uint64_t given_up_wait_ms; /* what waiting_since_ms was when it gave up; 0: it has not, or gets errors */
     uint64_t waiting_since_ms; /* of its first unanswered request; 0: it has none */
-    bool is_blocked;           /* an unanswered request of its flight blocks, also while it is restored */
-    struct wait_rank rank;     /* of that request */
+    struct wait_rank rank;     /* of its request that blocks */
 
     struct byte_buffer replies; /* from the node, and not passed on yet */
     struct reply_scanner scanner;
@@ -142,7 +149,7 @@ struct gateway_lane {
     bool is_in_line[MEMORY_LINES];
     TAILQ_ENTRY(gateway_lane) of_line[MEMORY_LINES];
     struct lanes *list; /* `due` or `sending`; NULL: neither */
-    TAILQ_ENTRY(gateway_lane) of_list, of_all, of_blocked;
+    TAILQ_ENTRY(gateway_lane) of_list, of_all;
 };
 
 TAILQ_HEAD(lanes, gateway_lane);
@@ -192,8 +199,11 @@ struct cached_keys {
 
 /* See gateway_order.c. */
 struct gateway_order {
-    struct lanes subscribing, held;
-    uint64_t next_number;
+    struct lanes subscribing, line;
+    uint64_t last_number;
+    uint64_t unsubscribing_max; /* up to this number, UNSUBSCRIBE may join a flight that has left */
+    uint64_t resending_until_ms;
+    bool needs_room; /* at the node, for the line to move */
 };
 
 /* See gateway_probe.c. */
@@ -218,11 +228,12 @@ struct gateway {
     uint32_t candidates_count;
     char cluster_id[33];
     uint32_t id, generation;
-    uint32_t tries_count; /* to attach, since the last success */
-    uint64_t ready_ms;    /* when it last heard that its node can serve */
-    uint64_t unready_ms;  /* when it last was not ready */
-    uint64_t linked_ms;   /* when its node last surely had its subscriptions */
-    uint64_t woken_ms;    /* when this process last went on after it stood still */
+    uint32_t tries_count;     /* to attach, since the last success */
+    uint64_t ready_ms;        /* when it last heard that its node can serve */
+    uint64_t unready_ms;      /* when it last was not ready */
+    uint64_t linked_ms;       /* when its node last surely had its subscriptions */
+    uint64_t woken_ms;        /* when this process last went on after it stood still */
+    uint64_t waking_since_ms; /* see gateway_waking.c; 0: it is awake */
     struct gateway_probe probe;
     struct gateway_order order;
     bool holds_output;                       /* of some lane */
@@ -236,11 +247,6 @@ struct gateway {
 
     struct lanes all, due, sending; /* none is due after a turn; the last ones wait for room at the node */
     struct line_of_lanes lines[MEMORY_LINES];
-    struct {                       /* see gateway_blocked.c */
-        struct lanes all;          /* as they came */
-        struct gateway_lane *next; /* to be sent again; NULL: none is left */
-        uint64_t until_ms;         /* other requests wait no longer for that */
-    } blocked;
     uint64_t promised_bytes; /* the windows of flights that are not narrow */
     struct lane_slot *slots;
     uint32_t slots_count, slots_capacity, first_free;
@@ -254,6 +260,18 @@ struct gateway {
 static inline bool gateway_is_attached(const struct gateway *gateway)
 {
     return gateway->node != NULL && gateway->node->stage == NODE_IS_ATTACHED;
+}
+
+static inline bool gateway_is_waking(const struct gateway *gateway)
+{
+    return gateway->waking_since_ms != 0;
+}
+
+static inline bool flights_have_room(const struct gateway *gateway)
+{
+    enum { NODE_OUTPUT_BYTES_MAX = 256 * 1024 };
+    return gateway_is_attached(gateway) && !gateway_is_waking(gateway) &&
+           byte_buffer_size(&gateway->node->output) < NODE_OUTPUT_BYTES_MAX;
 }
 
 static inline bool flight_is_on(const struct flight *flight)
@@ -302,21 +320,30 @@ void lane_move_to_front(struct gateway_lane *lane);
 
 static inline size_t order_subscriptions_count(const struct gateway_lane *lane)
 {
-    return byte_buffer_size(&lane->order.numbers) / sizeof(uint64_t);
+    return byte_buffer_size(&lane->order.pending) / sizeof(struct pending_subscription);
 }
-/* The parser has just found the lane's next one. */
-void order_note_subscription(struct gateway_lane *lane, const struct resp_parser *parser);
+/* So many bytes were added to its input. */
+void order_note_input(struct gateway_lane *lane, size_t size);
+/* The parser has just found the lane's next one, which ends at `end` of its input. */
+void order_note_subscription(struct gateway_lane *lane, const struct resp_parser *parser, size_t end);
 /* Notes those behind its flight. */
 void order_look_ahead(struct gateway_lane *lane);
 /* The first ones are answered. */
 void order_end_subscriptions(struct gateway_lane *lane, size_t count);
 void order_forget_input(struct gateway_lane *lane);
-/* Of a new flight. True: it waits until order_release() makes its lane due. */
-bool order_holds(struct gateway_lane *lane);
-/* Before its flight is dropped. */
-void order_stop_holding(struct gateway_lane *lane);
-/* False: no flight was released. */
-bool order_release(struct gateway *gateway);
+/* Whether the request that the lane has just parsed may join its new flight. */
+bool order_lets_gather(const struct gateway_lane *lane, size_t size);
+/* Whether its next subscription may join the flight that has left. If not, the lane is due when it may. */
+bool order_lets_append(const struct gateway_lane *lane);
+/* It has made a flight of its input, or has found no request. */
+void order_note_flight(struct gateway_lane *lane);
+/* For its input, while its connection is restored. */
+void order_keep_place(struct gateway_lane *lane);
+void order_leave_line(struct gateway_lane *lane);
+/* After a failover has dropped all flights. */
+void order_begin_resending(struct gateway *gateway);
+/* While no lane is due. Sends the flights that may leave. False: nothing has changed. */
+bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *lane));
 
 /* ---- gateway_lane.c ---- */
 
@@ -389,18 +416,15 @@ void flights_maybe_begin(struct gateway_lane *lane);
 void flights_open_lane(struct gateway_lane *lane);
 /* Sends what the lane has for the node. */
 void flights_advance(struct gateway_lane *lane);
-bool flights_have_room(const struct gateway *gateway);
 /* Moves the frames to the node's output. */
 void flights_pack(struct gateway *gateway);
 
-/* ---- gateway_blocked.c ---- */
+/* ---- gateway_waking.c ---- */
 
-void blocked_lanes_add(struct gateway_lane *lane);
-void blocked_lanes_remove(struct gateway_lane *lane);
-void blocked_lanes_send_again(struct gateway *gateway);
-/* Its flight is about to leave. True: it has to wait. */
-bool blocked_lanes_hold(struct gateway_lane *lane);
-void blocked_lanes_tick(struct gateway *gateway);
+void waking_begin(struct gateway *gateway);
+void waking_tick(struct gateway *gateway);
+/* Before its flight is sent. It may end the lane. */
+void waking_maybe_refuse(struct gateway_lane *lane);
 
 /* ---- gateway_returns.c ---- */
 
@@ -468,6 +492,8 @@ void failover_end(struct gateway *gateway, bool is_known);
 /* The kept reply to a message waits, as any other, until all nodes have heard of its entry. Otherwise a later
  * SUBSCRIBE or UNSUBSCRIBE could pass the message at a node that lags. This ends the wait. */
 void failover_release_output(struct gateway *gateway);
+/* Answers all its requests with -UNKNOWN or -CLUSTERDOWN. They stay in the lane. */
+void failover_refuse_rest(struct gateway_lane *lane);
 /* Without a node: ends the wait of those who have waited too long. */
 void failover_time_out(struct gateway *gateway);
 

@@ -88,7 +88,7 @@ void gateway_client_input(struct gateway_lane *lane, const uint8_t *bytes, size_
 {
     if (!gateway_client_drops_input(lane)) {
         byte_buffer_append(&lane->input, bytes, size);
-        lane->order.unseen_bytes += size;
+        order_note_input(lane, size);
         lane->arrival_ms = lane->client_moved_ms = lane->gateway->now_ms;
         lane_mark_due(lane);
     }
@@ -145,7 +145,6 @@ void lane_leave_node(struct gateway_lane *lane)
 
 void lane_drop_flight(struct gateway_lane *lane)
 {
-    order_stop_holding(lane);
     free(lane->flight.requests);
     lane->flight = (struct flight){0};
     resp_parser_deinit(&lane->parser);
@@ -163,7 +162,6 @@ void lane_end(struct gateway_lane *lane)
     lane->state = (struct lane_state){0};
     lane_drop_flight(lane);
     order_forget_input(lane);
-    blocked_lanes_remove(lane);
     byte_buffer_deinit(&lane->input);
     byte_buffer_deinit(&lane->replies);
     byte_buffer_deinit(&lane->state_bytes);
@@ -188,15 +186,16 @@ void lane_drop(struct gateway_lane *lane)
 void lane_count_memory(struct gateway_lane *lane)
 {
     struct byte_buffer *const buffers[] = {
-        &lane->input, &lane->restore,  &lane->replies,   &lane->output,   &lane->state_bytes,
-        &lane->login, &lane->prepared, &lane->kept_exec, &lane->is_asked, &lane->token};
+        &lane->input,    &lane->restore,   &lane->replies,  &lane->output, &lane->state_bytes,   &lane->login,
+        &lane->prepared, &lane->kept_exec, &lane->is_asked, &lane->token,  &lane->order.arrivals};
     const bool is_idle = !flight_is_on(&lane->flight);
     if (is_idle && lane->flight.capacity > IDLE_REQUESTS) {
         free(lane->flight.requests);
         lane->flight = (struct flight){0};
     }
     size_t bytes = lane->subscriptions.bytes + resp_parser_memory_bytes(&lane->parser) +
-                   resp_parser_memory_bytes(&lane->order.parser) + byte_buffer_size(&lane->order.numbers) +
+                   resp_parser_memory_bytes(&lane->order.parser) + byte_buffer_size(&lane->order.pending) +
+                   byte_buffer_size(&lane->order.footprint.keys) +
                    lane->flight.capacity * sizeof *lane->flight.requests;
     for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++) {
         if (buffers[i]->capacity > IDLE_BUFFER_BYTES) {

@@ -1,26 +1,79 @@
-/* gateway_order.c: no request passes a subscription that has arrived before it on another connection.
+/* gateway_order.c: the flights of all connections leave in the order of their arrival, also after a failover.
  *
- * Libraries do not wait for the reply to SUBSCRIBE. So the gateway numbers these requests, and UNSUBSCRIBE
- * too, as they arrive. A later flight that uses data waits until they are sent. One that may publish waits
- * until they are answered: only then would its message reach the subscriber through a failover, too.
+ * Input is numbered as it arrives. A flight has the number of its last request, or of its first subscription.
+ * It stands in one line until it is sent, and passes a flight that waits only if the two do not conflict.
  *
- * A flight waits only for lower numbers than those of its own lane, so there is no deadlock.
+ * Libraries do not wait for the reply to SUBSCRIBE. So these requests, and UNSUBSCRIBE too, count even while
+ * they stand behind their lane's flight. A later flight that uses data waits until SUBSCRIBE is sent. One that
+ * may publish waits until both are answered: only then would its message reach the subscriber through a
+ * failover, too. UNSUBSCRIBE waits until the earlier flights are sent that may cause a message.
+ *
+ * Everything waits only for lower numbers, so there is no deadlock.
  */
+#include "allocate.h"
 #include "gateway_internal.h"
 #include "minimum.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+enum { RESENDING_MS = 1000 };
+
+/* ---- arrivals ---- */
+
+struct arrival {
+    uint64_t number, received_bytes; /* of its lane, with this input */
+};
+
+static struct arrival arrival_at(const struct gateway_lane *lane, size_t place)
+{
+    struct arrival arrival;
+    memcpy(&arrival, byte_buffer_front(&lane->order.arrivals) + place * sizeof arrival, sizeof arrival);
+    return arrival;
+}
+
+/* The place of the one that has completed the first `size` bytes of its input. */
+static size_t find_arrival(const struct gateway_lane *lane, size_t size)
+{
+    size_t low = 0, high = byte_buffer_size(&lane->order.arrivals) / sizeof(struct arrival);
+    while (low < high) {
+        const size_t middle = (low + high) / 2;
+        if (arrival_at(lane, middle).received_bytes + byte_buffer_size(&lane->input) <
+            lane->order.received_bytes + size) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+/* Its number. A job that goes back comes before all others. */
+static uint64_t number_of_input(const struct gateway_lane *lane, size_t size)
+{
+    return lane->puts_back ? 0 : arrival_at(lane, find_arrival(lane, size)).number;
+}
+
+void order_note_input(struct gateway_lane *lane, size_t size)
+{
+    struct lane_order *own = &lane->order;
+    own->unseen_bytes += size;
+    own->received_bytes += size;
+    own->is_described &= !flight_restores(&lane->flight);
+    const struct arrival arrival = {++lane->gateway->order.last_number, own->received_bytes};
+    byte_buffer_append(&own->arrivals, &arrival, sizeof arrival);
+}
 
 /* ---- subscriptions that are not answered ---- */
 
-/* From 0, of its unanswered subscriptions. UINT64_MAX: it has fewer. */
-static uint64_t number_at(const struct gateway_lane *lane, size_t place)
+/* From 0, of its unanswered ones. Its number is UINT64_MAX if it has fewer. */
+static struct pending_subscription subscription_at(const struct gateway_lane *lane, size_t place)
 {
-    uint64_t number = UINT64_MAX;
+    struct pending_subscription pending = {.number = UINT64_MAX};
     if (place < order_subscriptions_count(lane)) {
-        memcpy(&number, byte_buffer_front(&lane->order.numbers) + place * sizeof number, sizeof number);
+        memcpy(&pending, byte_buffer_front(&lane->order.pending) + place * sizeof pending, sizeof pending);
     }
-    return number;
+    return pending;
 }
 
 /* The channels of keyspace events and invalidations begin with '_'. A pattern may match that. */
@@ -34,7 +87,7 @@ static bool may_hear_of_writes(const struct argument *words, uint32_t count)
     return false;
 }
 
-void order_note_subscription(struct gateway_lane *lane, const struct resp_parser *parser)
+void order_note_subscription(struct gateway_lane *lane, const struct resp_parser *parser, size_t end)
 {
     struct gateway_order *all = &lane->gateway->order;
     if (order_subscriptions_count(lane) == 0) {
@@ -42,16 +95,18 @@ void order_note_subscription(struct gateway_lane *lane, const struct resp_parser
         lane->order.may_hear_of_writes = false;
     }
     lane->order.may_hear_of_writes |= may_hear_of_writes(parser->arguments, parser->arguments_count);
-    byte_buffer_append(&lane->order.numbers, &all->next_number, sizeof all->next_number);
-    all->next_number++;
+    const struct pending_subscription pending = {
+        number_of_input(lane, end),
+        request_unsubscribes(command_find(parser->arguments[0].bytes, parser->arguments[0].size))};
+    byte_buffer_append(&lane->order.pending, &pending, sizeof pending);
 }
 
 void order_end_subscriptions(struct gateway_lane *lane, size_t count)
 {
-    byte_buffer_consume(&lane->order.numbers, count * sizeof(uint64_t));
+    byte_buffer_consume(&lane->order.pending, count * sizeof(struct pending_subscription));
     if (count > 0 && order_subscriptions_count(lane) == 0) {
         TAILQ_REMOVE(&lane->gateway->order.subscribing, lane, order.of_subscribing);
-        byte_buffer_deinit(&lane->order.numbers);
+        byte_buffer_deinit(&lane->order.pending);
     }
 }
 
@@ -75,7 +130,7 @@ void order_look_ahead(struct gateway_lane *lane)
         const struct argument *words = own->parser.arguments;
         if (own->parser.arguments_count > 0 &&
             request_subscribes(command_find(words[0].bytes, words[0].size))) {
-            order_note_subscription(lane, &own->parser);
+            order_note_subscription(lane, &own->parser, input.size - own->unseen_bytes + size);
         }
         own->unseen_bytes -= size;
     }
@@ -86,107 +141,251 @@ void order_forget_input(struct gateway_lane *lane)
 {
     order_end_subscriptions(lane, order_subscriptions_count(lane));
     resp_parser_deinit(&lane->order.parser);
+    byte_buffer_deinit(&lane->order.arrivals);
     lane->order.unseen_bytes = 0;
+    order_leave_line(lane);
 }
 
-/* ---- flights that wait for them ---- */
+/* ---- the line ---- */
 
-/* SCRIPT KILL, CLIENT UNPAUSE and their like never wait: a subscription may be waiting for them. */
-static void describe_flight(struct gateway_lane *lane)
+void order_leave_line(struct gateway_lane *lane)
+{
+    if (lane->order.is_in_line) {
+        lane->order.is_in_line = false;
+        TAILQ_REMOVE(&lane->gateway->order.line, lane, order.of_line);
+        footprint_clear(&lane->order.footprint);
+    }
+}
+
+static void join_line(struct gateway_lane *lane, uint64_t number)
+{
+    struct lanes *line = &lane->gateway->order.line;
+    struct lane_order *own = &lane->order;
+    struct gateway_lane *next = own->is_in_line ? TAILQ_NEXT(lane, order.of_line) : NULL;
+    order_leave_line(lane);
+    struct gateway_lane *before =
+        next != NULL && next->order.number > number ? next : TAILQ_LAST(line, lanes);
+    while (before != NULL && before->order.number > number) {
+        before = TAILQ_PREV(before, lanes, order.of_line);
+    }
+    own->number = number;
+    own->is_in_line = true;
+    own->is_described = false;
+    if (before == NULL) {
+        TAILQ_INSERT_HEAD(line, lane, order.of_line);
+    } else {
+        TAILQ_INSERT_AFTER(line, before, lane, order.of_line);
+    }
+}
+
+void order_note_flight(struct gateway_lane *lane)
+{
+    byte_buffer_consume(&lane->order.arrivals, find_arrival(lane, 1) * sizeof(struct arrival));
+    if (flight_is_on(&lane->flight)) {
+        lane->flight.is_held = true;
+        join_line(lane, min_u64(number_of_input(lane, lane->flight.unanswered_bytes),
+                                subscription_at(lane, 0).number));
+    } else {
+        order_leave_line(lane);
+    }
+}
+
+void order_keep_place(struct gateway_lane *lane)
+{
+    if (!lane->order.is_in_line && byte_buffer_size(&lane->input) > 0) {
+        join_line(lane, number_of_input(lane, 1));
+    }
+}
+
+bool order_lets_gather(const struct gateway_lane *lane, size_t size)
 {
     const struct flight *flight = &lane->flight;
-    lane->order.traits = 0;
-    lane->order.changes_data = false;
-    for (uint32_t i = 0; i < flight->head.count && !flight_restores(flight); i++) {
-        const uint16_t traits = flight->requests[i].traits;
-        if ((traits & (REQUEST_MAY_BE_LOGGED | REQUEST_IS_EXEC | REQUEST_SEES_SUBSCRIBERS)) != 0) {
-            lane->order.traits |= traits;
-            lane->order.changes_data |= (traits & REQUEST_WRITES) != 0 && !request_is_publish(traits);
+    const struct gateway_lane *next = lane->order.is_in_line ? TAILQ_NEXT(lane, order.of_line) : NULL;
+    if (flight->subscriptions_count > 0) {
+        const struct argument name = lane->parser.arguments[0];
+        return !request_unsubscribes(command_find(name.bytes, name.size)) ||
+               number_of_input(lane, flight->unanswered_bytes + size) == subscription_at(lane, 0).number;
+    }
+    return next == NULL || flight->head.count == 0 || lane->repeat.count > 0 ||
+           number_of_input(lane, flight->unanswered_bytes + size) <= next->order.number;
+}
+
+struct numbered_lane {
+    uint64_t number;
+    struct gateway_lane *lane;
+};
+
+static int compare_lanes(const void *one, const void *other)
+{
+    const struct numbered_lane *a = one, *b = other;
+    return a->number == b->number ? a->lane->number - b->lane->number : a->number < b->number ? -1 : 1;
+}
+
+void order_begin_resending(struct gateway *gateway)
+{
+    struct numbered_lane *lanes = allocate((gateway->slots_count + 1) * sizeof *lanes);
+    size_t count = 0;
+    FOR_EACH_LANE (lane, gateway) {
+        order_leave_line(lane);
+        if (byte_buffer_size(&lane->input) > 0) {
+            lanes[count++] = (struct numbered_lane){
+                max_u64(lane->puts_back ? 0 : lane->order.number, number_of_input(lane, 1)), lane};
         }
+    }
+    qsort(lanes, count, sizeof *lanes, compare_lanes);
+    for (size_t i = 0; i < count; i++) {
+        join_line(lanes[i].lane, lanes[i].number);
+    }
+    free(lanes);
+    gateway->order.resending_until_ms = gateway->now_ms + RESENDING_MS;
+}
+
+/* ---- who may leave ---- */
+
+static void describe(struct gateway_lane *lane, struct argument requests)
+{
+    struct command_call call;
+    while (request_traits_try_parse(&lane->gateway->parser, &requests, &call)) {
+        footprint_add(&lane->order.footprint, &call);
     }
 }
 
-bool order_holds(struct gateway_lane *lane)
+/* Of its flight. While its connection is restored: of all that waits for that. */
+static const struct footprint *footprint_of(struct gateway_lane *lane)
 {
-    struct gateway_order *all = &lane->gateway->order;
-    struct flight *flight = &lane->flight;
-    if (flight->order == FLIGHT_IS_UNCHECKED) {
-        flight->order = FLIGHT_MAY_LEAVE;
-        if (TAILQ_EMPTY(&all->subscribing) && TAILQ_EMPTY(&all->held)) {
-            return false;
+    const struct flight *flight = &lane->flight;
+    if (!lane->order.is_described && !lane_is_stranger(lane)) {
+        bool may_exec = flight_restores(flight);
+        for (uint32_t i = 0; i < flight->head.count && !may_exec; i++) {
+            may_exec = (flight->requests[i].traits & REQUEST_IS_EXEC) != 0;
         }
-        describe_flight(lane);
-        if (lane->order.traits != 0) {
-            flight->order = FLIGHT_IS_HELD;
-            lane->order.awaited_end = min_u64(number_at(lane, 0), all->next_number);
-            TAILQ_INSERT_TAIL(&all->held, lane, order.of_held);
-        }
+        lane->order.is_described = true;
+        footprint_clear(&lane->order.footprint);
+        describe(lane, may_exec ? argument_of_buffer(&lane->prepared) : (struct argument){0});
+        describe(lane, (struct argument){byte_buffer_front(&lane->input), flight_restores(flight)
+                                                                              ? byte_buffer_size(&lane->input)
+                                                                              : flight->unanswered_bytes});
     }
-    return flight->order == FLIGHT_IS_HELD;
+    return &lane->order.footprint;
 }
 
-void order_stop_holding(struct gateway_lane *lane)
+static bool takes_no_replies(const struct gateway_lane *lane)
 {
-    if (lane->flight.order == FLIGHT_IS_HELD) {
-        lane->flight.order = FLIGHT_MAY_LEAVE;
-        TAILQ_REMOVE(&lane->gateway->order.held, lane, order.of_held);
-    }
-}
-
-/* Its own client decides how long its subscriptions take. */
-static bool is_slow(const struct gateway_lane *lane)
-{
-    return lane_is_stranger(lane) || flight_blocks(&lane->flight) ||
-           (lane_needs_credit(lane) && byte_buffer_size(&lane->output) >= GATEWAY_WINDOW_BYTES);
+    return lane_needs_credit(lane) && byte_buffer_size(&lane->output) >= GATEWAY_WINDOW_BYTES;
 }
 
 /* The lowest number for which each kind of request has to wait. */
 struct awaited {
-    uint64_t by_all, by_writes, by_messages;
+    uint64_t by_all, by_writes, by_messages, by_unsubscribing;
 };
 
 static struct awaited find_awaited(const struct gateway *gateway)
 {
-    struct awaited first = {UINT64_MAX, UINT64_MAX, UINT64_MAX};
+    struct awaited first = {UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX};
     for (const struct gateway_lane *lane = TAILQ_FIRST(&gateway->order.subscribing); lane != NULL;
          lane = TAILQ_NEXT(lane, order.of_subscribing)) {
         const struct flight *flight = &lane->flight;
-        if (is_slow(lane)) {
-            continue;
+        if (lane_is_stranger(lane) || flight_blocks(flight) || takes_no_replies(lane)) {
+            continue; /* its own client decides how long its subscriptions take */
         }
-        first.by_messages = min_u64(first.by_messages, number_at(lane, 0));
+        first.by_messages = min_u64(first.by_messages, subscription_at(lane, 0).number);
         if (lane->order.may_hear_of_writes) {
-            first.by_writes = min_u64(first.by_writes, number_at(lane, 0));
+            first.by_writes = min_u64(first.by_writes, subscription_at(lane, 0).number);
         }
         if (!flight->has_write) { /* which may be paused, while reads go on */
-            const uint32_t sent_count = flight->unsent_bytes == 0 ? flight->subscriptions_count : 0;
-            first.by_all = min_u64(first.by_all, number_at(lane, sent_count));
+            size_t unsent = flight->unsent_bytes == 0 ? flight->subscriptions_count : 0;
+            while (subscription_at(lane, unsent).unsubscribes) {
+                unsent++;
+            }
+            first.by_all = min_u64(first.by_all, subscription_at(lane, unsent).number);
         }
     }
     return first;
 }
 
-bool order_release(struct gateway *gateway)
+/* What stays in front of a place in the line. */
+struct ahead {
+    struct awaited first;
+    struct footprint_sum *flights; /* NULL: there are none */
+};
+
+static bool has_to_wait(struct gateway_lane *lane, const struct ahead *ahead)
 {
-    if (TAILQ_EMPTY(&gateway->order.held) || !gateway_is_attached(gateway)) {
+    const struct awaited *first = &ahead->first;
+    const uint64_t number = lane->order.number;
+    if (ahead->flights == NULL && first->by_messages >= number) {
         return false;
     }
-    struct awaited first = find_awaited(gateway);
-    bool has_released = false;
-    for (struct gateway_lane *lane = TAILQ_FIRST(&gateway->order.held), *next; lane != NULL; lane = next) {
-        const struct lane_order *own = &lane->order;
-        const bool may_publish = request_may_publish(own->traits);
-        const uint64_t by_kind = may_publish         ? first.by_messages
-                                 : own->changes_data ? first.by_writes
-                                                     : UINT64_MAX;
-        next = TAILQ_NEXT(lane, order.of_held);
-        if (min_u64(first.by_all, by_kind) >= own->awaited_end) {
-            order_stop_holding(lane);
+    const struct footprint *own = footprint_of(lane);
+    return (own->uses_data && first->by_all < number) ||
+           (footprint_writes(own) && first->by_writes < number) ||
+           (own->may_publish && first->by_messages < number) ||
+           (own->unsubscribes && first->by_unsubscribing < number) ||
+           (ahead->flights != NULL && footprint_conflicts(own, ahead->flights));
+}
+
+/* Scripts may push to keys that they do not declare, and blocked clients have to be back in line before that.
+ * So at first nothing passes a flight that is about to be sent again. */
+static void stay_ahead(struct gateway_lane *lane, struct ahead *ahead, bool is_resending)
+{
+    const struct footprint *own = footprint_of(lane);
+    if (ahead->flights == NULL) {
+        ahead->flights = allocate_zeroed(1, sizeof *ahead->flights);
+    }
+    footprint_sum_add(ahead->flights, own);
+    if (own->may_publish || footprint_writes(own)) {
+        ahead->first.by_unsubscribing = min_u64(ahead->first.by_unsubscribing, lane->order.number);
+    }
+    if (is_resending && own->uses_data && !lane->flight.is_held) {
+        ahead->first.by_all = min_u64(ahead->first.by_all, lane->order.number);
+    }
+}
+
+bool order_lets_append(const struct gateway_lane *lane)
+{
+    const struct pending_subscription next = subscription_at(lane, lane->flight.subscriptions_count);
+    return !next.unsubscribes || next.number <= lane->gateway->order.unsubscribing_max;
+}
+
+/* False: no lane has waited for that. */
+static bool let_unsubscribe(struct gateway *gateway, uint64_t number_max)
+{
+    bool has_waited = false;
+    for (struct gateway_lane *lane = TAILQ_FIRST(&gateway->order.subscribing); lane != NULL;
+         lane = TAILQ_NEXT(lane, order.of_subscribing)) {
+        if (!order_lets_append(lane) &&
+            subscription_at(lane, lane->flight.subscriptions_count).number <= number_max) {
             lane_mark_due(lane);
-            has_released = true;
-        } else if (own->changes_data) { /* later requests must see what it writes */
-            first.by_all = min_u64(first.by_all, own->awaited_end - 1);
+            has_waited = true;
         }
     }
-    return has_released;
+    gateway->order.unsubscribing_max = number_max;
+    return has_waited;
+}
+
+bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *lane))
+{
+    struct gateway_order *all = &gateway->order;
+    const bool is_resending = gateway->now_ms < all->resending_until_ms;
+    struct ahead ahead = {find_awaited(gateway), NULL};
+    struct gateway_lane *lane = TAILQ_FIRST(&all->line);
+    bool has_released = false;
+    for (struct gateway_lane *next; lane != NULL && flights_have_room(gateway); lane = next) {
+        struct flight *flight = &lane->flight;
+        next = TAILQ_NEXT(lane, order.of_line);
+        if (flight->is_held && !has_to_wait(lane, &ahead)) {
+            flight->is_held = false;
+            has_released = true;
+            send(lane);
+        }
+        if (!flight->is_held && !flight_restores(flight) && (flight->unsent_bytes == 0 || !is_resending)) {
+            order_leave_line(lane);
+        } else if (flight->is_held || !takes_no_replies(lane)) {
+            stay_ahead(lane, &ahead, is_resending);
+        }
+    }
+    free(ahead.flights);
+    all->needs_room = lane != NULL;
+    const uint64_t reached = lane != NULL ? lane->order.number : all->last_number;
+    return let_unsubscribe(gateway, min_u64(reached, ahead.first.by_unsubscribing)) || has_released;
 }

@@ -14,7 +14,7 @@
 
 #include <assert.h>
 
-static bool blocks(struct command_call call)
+struct command_call request_without_once(struct command_call call)
 {
     enum { ONCE_WORDS = 3 };
     if (once_is(call.command) && call.count > ONCE_WORDS) {
@@ -22,6 +22,19 @@ static bool blocks(struct command_call call)
         call.count -= ONCE_WORDS;
         call.command = command_find(call.arguments[0].bytes, call.arguments[0].size);
     }
+    return call;
+}
+
+bool request_unsubscribes(const struct command *command)
+{
+    return command != NULL &&
+           (command->opcode == OPCODE_unsubscribe || command->opcode == OPCODE_punsubscribe ||
+            command->opcode == OPCODE_sunsubscribe);
+}
+
+static bool blocks(struct command_call call)
+{
+    call = request_without_once(call);
     return call.command != NULL && command_arity_fits(call.command->arity, call.count) &&
            (pop_ticket_may_wait(&call) || call.command->opcode == OPCODE_wait ||
             call.command->opcode == OPCODE_waitaof);
@@ -149,18 +162,19 @@ uint16_t request_traits_find(struct request_mode *mode, const struct command_cal
 
 bool request_traits_try_parse(struct resp_parser *parser, struct argument *bytes, struct command_call *call)
 {
-    size_t size = 0;
-    if (bytes->size == 0) {
-        return false;
-    }
-    if (resp_parser_feed(parser, bytes->bytes, bytes->size, &size) != RESP_PARSER_REQUEST ||
-        parser->arguments_count == 0) {
-        resp_parser_deinit(parser);
-        resp_parser_init(parser, &REQUEST_LIMITS);
-        return false;
-    }
-    bytes->bytes += size;
-    bytes->size -= size;
+    do {
+        size_t size = 0;
+        if (bytes->size == 0) {
+            return false;
+        }
+        if (resp_parser_feed(parser, bytes->bytes, bytes->size, &size) != RESP_PARSER_REQUEST) {
+            resp_parser_deinit(parser);
+            resp_parser_init(parser, &REQUEST_LIMITS);
+            return false;
+        }
+        bytes->bytes += size;
+        bytes->size -= size;
+    } while (parser->arguments_count == 0);
     *call = (struct command_call){command_find(parser->arguments[0].bytes, parser->arguments[0].size),
                                   parser->arguments, parser->arguments_count, 0};
     return true;

@@ -39,6 +39,10 @@ static inline bool request_subscribes(const struct command *command)
     return command != NULL && (command->flags & COMMAND_SUBSCRIBES) != 0;
 }
 
+bool request_unsubscribes(const struct command *command);
+/* The command that ONCE runs, or else the call itself. */
+struct command_call request_without_once(struct command_call call);
+
 static inline bool request_ends_flight(unsigned traits)
 {
     return (traits & (REQUEST_BLOCKS | REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS)) != 0;
@@ -58,7 +62,7 @@ uint16_t request_traits_find(struct request_mode *mode, const struct command_cal
 /* Parses the whole request at the front of `bytes`, and moves behind it. It is valid until the parser's
  * next use. */
 struct command_call request_traits_parse(struct resp_parser *parser, struct argument *bytes);
-/* The same for bytes that a node has written. False: no whole request is left. */
+/* The same for any bytes. It skips empty requests. False: no whole request is left. */
 bool request_traits_try_parse(struct resp_parser *parser, struct argument *bytes, struct command_call *call);
 /* Appends a SELECT. */
 void request_write_select(struct byte_buffer *to, uint8_t database);

@@ -252,6 +252,7 @@ static int run(struct gateway_process *process)
     }
     set_limits(process, options);
     sockets->settings = &process->settings;
+    sockets->listeners = process->listeners;
     sockets->loop =
         (struct loop){.base = loop_make_base(), .log = &process->log, .random_state = (uint64_t)getpid()};
     sockets->resolver = sockets->loop.base == NULL ? NULL : resolver_create(sockets->loop.base);

@@ -405,6 +405,22 @@ static void on_lookup(void *context, const struct gateway_name *name, bool is_ne
     }
 }
 
+static bool has_hung_up(void *connection)
+{
+    const struct gateway_socket *socket = connection;
+    return socket->has_ended || socket_has_hung_up(socket->transport.file);
+}
+
+static bool has_unaccepted(void *context)
+{
+    const struct gateway_sockets *sockets = context;
+    bool has = false;
+    for (size_t i = 0; i <= GATEWAY_PORTS_MAX && !has; i++) {
+        has = listener_has_unaccepted(&sockets->listeners[i]);
+    }
+    return has;
+}
+
 void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway_options *options)
 {
     const struct gateway_io io = {.context = sockets,
@@ -412,7 +428,9 @@ void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway
                                   .disconnect = free_socket,
                                   .node_ready = mark_ready,
                                   .client_ready = mark_ready,
-                                  .log = write_log};
+                                  .log = write_log,
+                                  .has_hung_up = has_hung_up,
+                                  .has_unaccepted = has_unaccepted};
     TAILQ_INIT(&sockets->all);
     TAILQ_INIT(&sockets->ready);
     loop_read_clocks(&sockets->loop);

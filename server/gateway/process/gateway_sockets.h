@@ -5,6 +5,7 @@
 #include "gateway.h"
 #include "gateway_names.h"
 #include "gateway_settings.h"
+#include "listener.h"
 #include "loop.h"
 #include "resolver.h"
 #include "strangers.h"
@@ -15,6 +16,7 @@ struct gateway_sockets {
     struct loop loop;
     const struct gateway_settings *settings;
     struct gateway *gateway;
+    const struct listener *listeners; /* GATEWAY_PORTS_MAX + 1 */
     struct resolver *resolver;
     struct gateway_names names;
     struct tls_context *tls; /* NULL: nothing uses it */

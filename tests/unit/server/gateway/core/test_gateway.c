@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum { FIRST, SECOND, THIRD, CLIENTS, MINUTE_MS = 60000, TURN_MS = 100 };
+enum { FIRST, SECOND, THIRD, FOURTH, CLIENTS, MINUTE_MS = 60000, FROZEN_MS = 2000, TURN_MS = 100 };
 
 struct scene {
     struct gateway *gateway;
@@ -19,6 +19,7 @@ struct scene {
     struct gateway_lane *clients[CLIENTS];
     uint64_t now_ms, flights[CLIENTS];
     struct byte_buffer sent; /* the requests that the node has got */
+    bool has_hung_up, has_unaccepted;
 };
 
 static void *on_connect(void *context, struct gateway_node *node, const struct gateway_address *address)
@@ -36,6 +37,16 @@ static void on_log(void *context, bool is_warning, const char *event, const stru
                    const char *reason)
 {
     (void)context, (void)is_warning, (void)event, (void)node, (void)reason;
+}
+
+static bool has_hung_up(void *connection)
+{
+    return ((const struct scene *)connection)->has_hung_up;
+}
+
+static bool has_unaccepted(void *context)
+{
+    return ((const struct scene *)context)->has_unaccepted;
 }
 
 static void turn(const struct scene *scene)
@@ -131,9 +142,14 @@ static const char *sent(struct scene *scene)
 
 /* ---- the applications ---- */
 
-static void ask(const struct scene *scene, uint16_t client, const char *requests)
+static void receive(const struct scene *scene, uint16_t client, const char *requests)
 {
     gateway_client_input(scene->clients[client], (const uint8_t *)requests, strlen(requests));
+}
+
+static void ask(const struct scene *scene, uint16_t client, const char *requests)
+{
+    receive(scene, client, requests);
     turn(scene);
 }
 
@@ -163,8 +179,10 @@ static int set_up(void **state)
                                             .memory_bytes_max = 1 << 30,
                                             .clients_max = CLIENTS,
                                             .keeps_subscribers = true};
-    scene->gateway =
-        gateway_create(&options, &(struct gateway_io){scene, on_connect, ignore, ignore, ignore, on_log}, 0);
+    scene->gateway = gateway_create(
+        &options,
+        &(struct gateway_io){scene, on_connect, ignore, ignore, ignore, on_log, has_hung_up, has_unaccepted},
+        0);
     begin_attaching(scene);
     end_attaching(scene, GATEWAY_LEVEL);
     for (int i = 0; i < CLIENTS; i++) {
@@ -210,13 +228,13 @@ static void writes_in_flight_get_unknown_before_their_connection_closes(void **s
     ask(scene, FIRST, "GET n\nMULTI\nINCR n\nEXEC\nGET n\n");
     ask(scene, SECOND, "GET n\n");
     gateway_node_broken(scene->node, "");
-    ask(scene, FIRST, "INCR unsent\n");
+    ask(scene, FIRST, "\r\n*0\r\nINCR unsent\n");
     ask(scene, THIRD, "INCR unsent\n");
     pass_time(scene, MINUTE_MS - TURN_MS);
     expect(scene, FIRST, "");
     pass_time(scene, 1000);
     expect(scene, FIRST, "-UNKNOWN +OK +QUEUED -UNKNOWN -CLUSTERDOWN -CLUSTERDOWN");
-    for (int i = 0; i < CLIENTS; i++) {
+    for (int i = 0; i <= THIRD; i++) {
         assert_true(gateway_client_is_over(scene->clients[i]));
     }
     assert_int_equal(gateway_numbers(scene->gateway)->unknown_total, 1);
@@ -363,6 +381,101 @@ static void nor_does_one_that_is_blocked_or_not_logged_in(void **state)
     assert_string_equal(sent(scene), "BLPOP jobs 0\nAUTH wrong\nPUBLISH a m\n");
 }
 
+/* ---- the order of arrival ---- */
+
+static void unsubscribe_passes_no_message_of_the_same_turn(void **state)
+{
+    struct scene *scene = *state;
+    receive(scene, SECOND, "PUBLISH a m\n");
+    ask(scene, FIRST, "UNSUBSCRIBE a\n");
+    assert_string_equal(sent(scene), "PUBLISH a m\nUNSUBSCRIBE a\n");
+}
+
+static void unsubscribe_passes_no_message_that_waits(void **state)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "SUBSCRIBE a\n");
+    ask(scene, THIRD, "PUBLISH a m\n");
+    ask(scene, SECOND, "PUNSUBSCRIBE\n");
+    ask(scene, FIRST, "UNSUBSCRIBE a\n");
+    ask(scene, FOURTH, "GET k\n");
+    assert_string_equal(sent(scene), "SUBSCRIBE a\nGET k\n");
+    fail_over(scene, GATEWAY_LEVEL);
+    assert_string_equal(sent(scene), "SUBSCRIBE a\nGET k\n");
+    answer(scene, FIRST, ".");
+    assert_string_equal(sent(scene), "PUBLISH a m\nPUNSUBSCRIBE\nUNSUBSCRIBE a\n");
+}
+
+static void a_script_that_waits_holds_up_only_the_keys_that_it_may_write(void **state)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "SUBSCRIBE a\n");
+    ask(scene, SECOND, "EVAL_RO x 0\n");
+    ask(scene, THIRD, "ONCE t 1 EVAL x 1 k\n");
+    ask(scene, FOURTH, "GET other\nMULTI\n");
+    assert_string_equal(sent(scene), "SUBSCRIBE a\nGET other\nMULTI\n");
+    answer(scene, FOURTH, "..");
+    ask(scene, FOURTH, "GET k\nEXEC\n");
+    assert_string_equal(sent(scene), "");
+    answer(scene, FIRST, ".");
+    assert_string_equal(sent(scene), "EVAL_RO x 0\nONCE t 1 EVAL x 1 k\nGET k\nEXEC\n");
+}
+
+static void requests_are_sent_again_in_the_order_of_their_arrival(void **state)
+{
+    struct scene *scene = *state;
+    ask(scene, THIRD, "MULTI\n");
+    answer(scene, THIRD, ".");
+    ask(scene, FOURTH, "BLPOP q 0\n");
+    ask(scene, THIRD, "SREM k a\nEXEC\n");
+    ask(scene, SECOND, "SADD k a\n");
+    ask(scene, THIRD, "SCARD k\n");
+    fail_over(scene, GATEWAY_LEVEL);
+    ask(scene, FIRST, "EVAL push 1 other\n");
+    assert_string_equal(sent(scene), "MULTI\nBLPOP q 0\n");
+    fail_over(scene, GATEWAY_LEVEL);
+    answer(scene, THIRD, ".");
+    assert_string_equal(sent(scene), "MULTI\nBLPOP q 0\nSREM k a\nEXEC\nSADD k a\nEVAL push 1 other\n");
+}
+
+/* ---- a gateway that stood still ---- */
+
+static void it_refuses_the_writes_of_connections_that_have_closed(void **state)
+{
+    struct scene *scene = *state;
+    pass_time(scene, TURN_MS);
+    ask(scene, FIRST, "INCR sent\n");
+    scene->now_ms += FROZEN_MS;
+    gateway_set_time(scene->gateway, scene->now_ms);
+    ask(scene, FIRST, "SET k old\n");
+    ask(scene, SECOND, "SET k open\n");
+    ask(scene, THIRD, "GET k\n");
+    gateway_client_end_of_input(scene->clients[FIRST]);
+    gateway_client_end_of_input(scene->clients[THIRD]);
+    pass_time(scene, TURN_MS);
+    answer(scene, FIRST, ":1\r\n.");
+    expect(scene, FIRST, ":1 -CLUSTERDOWN");
+    receive(scene, FOURTH, "SET k later\n");
+    gateway_client_end_of_input(scene->clients[FOURTH]);
+    turn(scene);
+    assert_string_equal(sent(scene), "INCR sent\nSET k open\nGET k\nSET k later\n");
+}
+
+static void also_of_those_that_it_has_not_accepted_or_read(void **state)
+{
+    struct scene *scene = *state;
+    gateway_client_close(scene->clients[FIRST]);
+    scene->has_unaccepted = scene->has_hung_up = true;
+    scene->now_ms += FROZEN_MS;
+    pass_time(scene, (uint64_t)2 * TURN_MS);
+    scene->clients[FIRST] = gateway_client_open(scene->gateway, &(struct gateway_peer){0}, scene);
+    scene->has_unaccepted = false;
+    turn(scene);
+    ask(scene, FIRST, "MULTI\nSET k old\nEXEC\n");
+    expect(scene, FIRST, "+OK +QUEUED -CLUSTERDOWN");
+    assert_string_equal(sent(scene), "");
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -380,6 +493,12 @@ int main(void)
         CASE(two_clients_do_not_wait_for_each_other),
         CASE(a_subscriber_that_does_not_read_holds_up_nobody),
         CASE(nor_does_one_that_is_blocked_or_not_logged_in),
+        CASE(unsubscribe_passes_no_message_of_the_same_turn),
+        CASE(unsubscribe_passes_no_message_that_waits),
+        CASE(a_script_that_waits_holds_up_only_the_keys_that_it_may_write),
+        CASE(requests_are_sent_again_in_the_order_of_their_arrival),
+        CASE(it_refuses_the_writes_of_connections_that_have_closed),
+        CASE(also_of_those_that_it_has_not_accepted_or_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

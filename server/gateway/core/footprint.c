@@ -1,0 +1,103 @@
+/* footprint.c: see footprint.h. */
+#include "footprint.h"
+
+#include "command_key_use.h"
+#include "storage_hash.h"
+
+#include <string.h>
+
+struct used_key {
+    uint16_t hash, access;
+};
+
+static void add_keys(struct footprint *footprint, const struct command_call *call, uint8_t access)
+{
+    struct command room;
+    const struct command *command = command_with_named_keys(call->command, &room);
+    uint32_t at = command_next_key(command, call->arguments, call->count, 0);
+    footprint->any_key |= access;
+    if (at == 0 || (command->flags & COMMAND_READS_BY_PATTERN) != 0) {
+        footprint->all_keys |= at == 0 ? access : COMMAND_KEY_READ;
+    }
+    for (; at != 0; at = command_next_key(command, call->arguments, call->count, at)) {
+        const struct argument name = call->arguments[at];
+        const struct used_key key = {
+            (uint16_t)(storage_hash_key(0, name.bytes, name.size) % FOOTPRINT_HASHES), access};
+        byte_buffer_append(&footprint->keys, &key, sizeof key);
+    }
+}
+
+static void add_call(struct footprint *footprint, const struct command_call *call)
+{
+    const struct command *command = call->command;
+    if (command == NULL || !command_arity_fits(command->arity, call->count)) {
+        return;
+    }
+    const unsigned traits = request_traits_find(&(struct request_mode){0}, call);
+    const bool manages_scripts = command_runs_script(command) && command->subcommands != NULL;
+    const bool uses_keys = (command->flags & (COMMAND_READ | COMMAND_WRITE)) != 0 &&
+                           (command->flags & COMMAND_PUBSUB) == 0 && !manages_scripts &&
+                           !command_is_local(command, call->arguments, call->count);
+    footprint->uses_data |= uses_keys || request_may_publish(traits);
+    footprint->may_publish |= request_may_publish(traits);
+    footprint->unsubscribes |= request_unsubscribes(command);
+    if (uses_keys) {
+        const bool writes = (traits & REQUEST_WRITES) != 0 && (command->flags & COMMAND_ONLY_READS) == 0;
+        add_keys(footprint, call, writes ? COMMAND_KEY_WRITE : COMMAND_KEY_READ);
+    }
+}
+
+void footprint_add(struct footprint *footprint, const struct command_call *call)
+{
+    const struct command_call inner = request_without_once(*call);
+    add_call(footprint, call);
+    if (inner.count < call->count) {
+        add_call(footprint, &inner);
+    }
+}
+
+void footprint_clear(struct footprint *footprint)
+{
+    byte_buffer_deinit(&footprint->keys);
+    *footprint = (struct footprint){0};
+}
+
+bool footprint_writes(const struct footprint *footprint)
+{
+    return (footprint->any_key & COMMAND_KEY_WRITE) != 0;
+}
+
+static struct used_key key_at(const struct footprint *footprint, size_t offset)
+{
+    struct used_key key;
+    memcpy(&key, byte_buffer_front(&footprint->keys) + offset, sizeof key);
+    return key;
+}
+
+void footprint_sum_add(struct footprint_sum *sum, const struct footprint *footprint)
+{
+    sum->may_publish |= footprint->may_publish;
+    sum->any_key |= footprint->any_key;
+    sum->all_keys |= footprint->all_keys;
+    for (size_t at = 0; at < byte_buffer_size(&footprint->keys); at += sizeof(struct used_key)) {
+        const struct used_key key = key_at(footprint, at);
+        sum->by_hash[key.hash] |= (uint8_t)key.access;
+    }
+}
+
+static bool accesses_conflict(unsigned one, unsigned other)
+{
+    return one != 0 && other != 0 && ((one | other) & COMMAND_KEY_WRITE) != 0;
+}
+
+bool footprint_conflicts(const struct footprint *later, const struct footprint_sum *earlier)
+{
+    bool conflicts = (later->may_publish && earlier->may_publish) ||
+                     accesses_conflict(later->any_key, earlier->all_keys) ||
+                     accesses_conflict(later->all_keys, earlier->any_key);
+    for (size_t at = 0; at < byte_buffer_size(&later->keys) && !conflicts; at += sizeof(struct used_key)) {
+        const struct used_key key = key_at(later, at);
+        conflicts = accesses_conflict(key.access, earlier->by_hash[key.hash]);
+    }
+    return conflicts;
+}
