@@ -86,6 +86,7 @@ const struct cluster_setting_form CLUSTER_SETTING_FORMS[CLUSTER_SETTINGS_COUNT] 
     [CLUSTER_SETTING_CACHES] = {"cache-databases", read_caches, write_caches, 0},
 };
 _Static_assert((int)KEY_EVENT_CLASSES_TEXT_BYTES_MAX <= CLUSTER_SETTING_TEXT_BYTES_MAX, "room for each");
+_Static_assert(CLUSTER_SETTINGS_COUNT <= CLUSTER_SETTING_LEAST_MEMORY, "that place is taken");
 
 enum cluster_setting cluster_setting_find(const struct argument *name)
 {
@@ -100,8 +101,10 @@ uint64_t cluster_setting(const struct map *map, enum cluster_setting setting)
 {
     const struct map_row row = map == NULL ? (struct map_row){0} : map_get_row(map, MAP_ROW_SETTINGS);
     const size_t at = setting * sizeof(uint64_t);
-    return row.size < at + sizeof(uint64_t) ? CLUSTER_SETTING_FORMS[setting].preset
-                                            : storage_get_u64(row.bytes + at);
+    if (row.size >= at + sizeof(uint64_t)) {
+        return storage_get_u64(row.bytes + at);
+    }
+    return setting < CLUSTER_SETTINGS_COUNT ? CLUSTER_SETTING_FORMS[setting].preset : UINT64_MAX;
 }
 
 /* 0 is no limit. But a block of Redis also ends at 4 KiB, which hold no more than this. */
@@ -114,8 +117,8 @@ uint64_t cluster_setting_stream_block(const struct map *map)
 
 void cluster_setting_change(struct map *map, enum cluster_setting setting, uint64_t value)
 {
-    uint8_t bytes[CLUSTER_SETTINGS_COUNT * sizeof(uint64_t)];
-    for (enum cluster_setting each = 0; each < CLUSTER_SETTINGS_COUNT; each++) {
+    uint8_t bytes[CLUSTER_SETTING_PLACES * sizeof(uint64_t)];
+    for (enum cluster_setting each = 0; each < CLUSTER_SETTING_PLACES; each++) {
         storage_put_u64(bytes + each * sizeof(uint64_t),
                         each == setting ? value : cluster_setting(map, each));
     }

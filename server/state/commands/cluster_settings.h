@@ -21,7 +21,10 @@ enum cluster_setting {
     CLUSTER_SETTING_TOKEN_SECONDS,
     CLUSTER_SETTING_TOKENS_MAX,
     CLUSTER_SETTING_CACHES, /* a bit for each database whose keys may be evicted */
-    CLUSTER_SETTINGS_COUNT,
+    CLUSTER_SETTINGS_COUNT, /* of those that have a name */
+    /* Since COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES. Only the leader sets it: see shared_row.h. */
+    CLUSTER_SETTING_LEAST_MEMORY = 5,
+    CLUSTER_SETTING_PLACES,
 };
 
 enum {
@@ -45,7 +48,7 @@ extern const struct cluster_setting_form CLUSTER_SETTING_FORMS[CLUSTER_SETTINGS_
 
 /* By its name, in any case. CLUSTER_SETTINGS_COUNT: there is none. */
 enum cluster_setting cluster_setting_find(const struct argument *name);
-/* `map` may be NULL: the node has none yet. */
+/* `map` may be NULL: the node has none yet. One without a name is UINT64_MAX until it is set. */
 uint64_t cluster_setting(const struct map *map, enum cluster_setting setting);
 /* How many entries of a stream Redis would keep together: at least 1. */
 uint64_t cluster_setting_stream_block(const struct map *map);

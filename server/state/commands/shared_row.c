@@ -106,7 +106,8 @@ struct shared_pause shared_row_pause(const struct map *map)
 
 uint64_t shared_row_least_memory(const struct map *map)
 {
-    return storage_get_u64(find_row(map).bytes + MEMORY_AT);
+    const uint64_t bytes = cluster_setting(map, CLUSTER_SETTING_LEAST_MEMORY);
+    return bytes != UINT64_MAX ? bytes : storage_get_u64(find_row(map).bytes + MEMORY_AT);
 }
 
 static bool read_text(struct argument all, size_t *at, struct argument *text)
@@ -223,7 +224,13 @@ void command_share_memory(struct command_context *context)
 {
     const struct map_row old = find_row(context->map);
     struct byte_buffer row = {0};
-    if (context->arguments[1].size == sizeof(uint64_t)) {
+    if (context->arguments[1].size != sizeof(uint64_t)) {
+        return;
+    }
+    if (map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES) {
+        cluster_setting_change(context->map, CLUSTER_SETTING_LEAST_MEMORY,
+                               storage_get_u64(context->arguments[1].bytes));
+    } else {
         byte_buffer_append(&row, old.bytes, old.size);
         memcpy(row.bytes + MEMORY_AT, context->arguments[1].bytes, sizeof(uint64_t));
         map_replace_row(context->map, MAP_ROW_SHARED, byte_buffer_front(&row), byte_buffer_size(&row));
