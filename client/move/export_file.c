@@ -14,6 +14,7 @@
 #include "rdb_output.h"
 #include "scratch_file.h"
 #include "script_row.h"
+#include "server_error.h"
 
 #include <stdlib.h>
 
@@ -221,7 +222,13 @@ static enum storage_status read_cluster(struct exporter *exporter, struct wire *
     enum storage_status status = STORAGE_OK;
     (void)wire_ask_kvd(kvd, "DBSIZE");
     kvd->timeout_ms = BEGIN_MS_MAX;
-    (void)wire_demand(kvd, "RAFT BACKUP");
+    const struct answer *answer = wire_ask(kvd, "RAFT BACKUP %d", BACKUP_VERSION_KNOWN);
+    if (server_error_begins(answer, "ERR wrong number of arguments")) { /* a node of 0.4.0 takes no version */
+        answer = wire_ask(kvd, "RAFT BACKUP");
+    }
+    if (answer_failed(answer)) {
+        MOVE_FAIL(exporter->move, "the export cannot begin: %s", answer->text);
+    }
     for (bool is_head = true; status == STORAGE_OK && wire_take(kvd)->type != ANSWER_STATUS;
          is_head = false) {
         const struct argument piece = answer_bytes(answer_at(&kvd->answer, 1));

@@ -31,6 +31,7 @@ def test_an_rdb_file_goes_in_and_out(move):
     move.kvd.command("ONCE", "token", 100, "SET", "", "a" * 100)
     old.command("SET", "", "a" * 100)
     path, backup = os.path.join(move.directory, "out.rdb"), os.path.join(move.directory, "backup")
+    assert move.kvd.command("CONFIG", "SET", "slowlog-max-len", 100) == "OK"  # a backup then needs the version of kvcli
     move.run("backup", backup)
     has_times = NEWER_REDIS and old.command("HTTL", "no", "FIELDS", 1, "f") == [-2]
     for options in ([["--for", "valkey-9" if "valkey" in SOURCE else "redis-7.4"]] if has_times else
