@@ -12,6 +12,7 @@
 #include "minimum.h"
 #include "resuming.h"
 #include "rights_check.h"
+#include "storage_hash.h"
 #include "transaction_walk.h"
 
 #include <stdio.h>
@@ -271,7 +272,7 @@ bool subscribers_need_log(struct replica_client *client, uint64_t number, const 
                                                       call->arguments[2]})));
 }
 
-static bool must_wait(struct replica *replica, struct replica_client *client, const struct command *command,
+bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command,
                       bool needs_log)
 {
     if (resuming_awaits_round(client)) {
@@ -304,28 +305,44 @@ static bool must_wait(struct replica *replica, struct replica_client *client, co
     return waits || client->cut_off; /* by a message, just now */
 }
 
-bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command,
-                      bool needs_log)
+/* One bit for each channel that it names. All of them, if it may concern any channel. */
+static uint64_t channel_bits(const struct command_call *call)
 {
-    struct client_subscribers *state = client->subscribers;
-    const bool holds = must_wait(replica, client, command, needs_log);
-    const bool is_ahead = holds && (command->flags & COMMAND_SUBSCRIBES) != 0 && client->open &&
-                          !client_is_lane(client) && !client->info.is_sentinel;
-    state->held_end = is_ahead ? client->next_slot + 1 : 0;
-    if (is_ahead && !state->is_among_held) {
-        state->client = client;
-        state->is_among_held = true;
-        LIST_INSERT_HEAD(&replica->sessions->subscribers->held, state, of_held);
+    const uint32_t count = (call->command->flags & COMMAND_PUBLISHES) != 0 ? 1 : call->count - 1;
+    uint64_t bits = 0;
+    if (count == 0 || command_channel_kind(call->command) == CHANNEL_PATTERN) {
+        return UINT64_MAX;
     }
-    return holds;
+    for (uint32_t i = 1; i <= count; i++) {
+        bits |= UINT64_C(1) << storage_hash_key(0, call->arguments[i].bytes, call->arguments[i].size) % 64;
+    }
+    return bits;
 }
 
-/* One behind another request of its client holds up nobody. */
+/* Nothing is read behind it, so it is the last request of its client. */
+void subscribers_note_waiting(struct replica_client *client, uint64_t number, const struct command_call *call)
+{
+    struct client_subscribers *state = client->subscribers;
+    if ((call->command->flags & COMMAND_SUBSCRIBES) == 0 || !client->open || client_is_lane(client) ||
+        client->info.is_sentinel || state->held_end == number + 1) {
+        return;
+    }
+    state->held_end = number + 1;
+    state->held_channels = channel_bits(call);
+    if (!state->is_among_held) {
+        state->client = client;
+        state->is_among_held = true;
+        LIST_INSERT_HEAD(&client->replica->sessions->subscribers->held, state, of_held);
+    }
+}
+
+/* A client that is blocked, paused or takes no replies holds up nobody. */
 static bool is_still_held(const struct client_subscribers *state)
 {
     const struct replica_client *client = state->client;
-    return state->held_end == client->first_slot + 1 && state->held_end <= client->end_slot &&
-           !client->cut_off;
+    return client->first_slot < state->held_end && state->held_end <= client->end_slot && !client->cut_off &&
+           client->wait == NULL && !client->is_paused &&
+           !client_output_is_full(client->replica, client, true);
 }
 
 /* Wakes those who have waited behind it, if it has moved on. */
@@ -342,7 +359,8 @@ static void follow_held(struct replica *replica, struct client_subscribers *stat
     }
 }
 
-bool subscribers_are_ahead(const struct replica_client *client, uint64_t number)
+bool subscribers_are_ahead(const struct replica_client *client, uint64_t number,
+                           const struct command_call *call)
 {
     const struct slot *slot = client_slot(client, number);
     const bool may_publish = command_runs_script(slot->command) ||
@@ -351,10 +369,12 @@ bool subscribers_are_ahead(const struct replica_client *client, uint64_t number)
     if (!may_publish || client->kind != CLIENT_LOCAL || client_is_lane(client)) {
         return false;
     }
+    const uint64_t channels =
+        (call->command->flags & COMMAND_PUBLISHES) != 0 ? channel_bits(call) : UINT64_MAX;
     struct client_subscribers *held;
     LIST_FOREACH(held, &client->replica->sessions->subscribers->held, of_held)
     {
-        if (is_still_held(held) &&
+        if ((held->held_channels & channels) != 0 && is_still_held(held) &&
             (int32_t)(slot->arrival - client_slot(held->client, held->held_end - 1)->arrival) > 0) {
             held->awaited_end = held->awaited_end == 0 ? held->held_end : held->awaited_end;
             return true;

@@ -33,8 +33,9 @@ struct client_subscribers {
     struct channels_share published;
     LIST_ENTRY(client_subscribers) of_held;
     bool is_among_held;
-    uint64_t held_end;    /* the number behind that SUBSCRIBE; 0: it waits no longer */
-    uint64_t awaited_end; /* what that was when a publisher began to wait for it; 0: none does */
+    uint64_t held_end;      /* the number behind that SUBSCRIBE; 0: it waits no longer */
+    uint64_t held_channels; /* a bit for each, by its hash */
+    uint64_t awaited_end;   /* what that was when a publisher began to wait for it; 0: none does */
     /* Of a message that is older than its subscription; 0: it has got a later one from the log since. Until
      * then a failover would bring it, so nothing may overtake it by the shortcut. */
     uint64_t skipped_index;
@@ -51,9 +52,13 @@ struct subscriber *subscribers_open(struct replica_client *client);
 void subscribers_count(struct replica_client *client);
 void subscribers_unsubscribe_all(struct replica_client *client);
 
-/* True: the request may publish, and a SUBSCRIBE that has arrived before it still waits for earlier messages. Its
- * client is woken. A gateway keeps that order for its own clients. */
-bool subscribers_are_ahead(const struct replica_client *client, uint64_t number);
+/* The request cannot begin yet. If it is a SUBSCRIBE or its like, later messages wait for it. */
+void subscribers_note_waiting(struct replica_client *client, uint64_t number,
+                              const struct command_call *call);
+/* True: the request may publish, and such a SUBSCRIBE has arrived before it. Its client is woken. A gateway
+ * keeps that order for its own clients. */
+bool subscribers_are_ahead(const struct replica_client *client, uint64_t number,
+                           const struct command_call *call);
 
 /* These are asked for clients with `uses_channels`. */
 

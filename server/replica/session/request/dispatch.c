@@ -550,15 +550,20 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
     const bool uses_channels = request->client->subscribers->uses_channels;
     const bool needs_log =
         uses_channels && subscribers_need_log(request->client, request->number, &request->call);
-    if (uses_channels && subscribers_hold(replica, request->client, request->call.command, needs_log)) {
+    if (uses_channels && (writes_in_flight_hold_unsubscribe(request->client, request->number) ||
+                          subscribers_hold(replica, request->client, request->call.command, needs_log))) {
+        subscribers_note_waiting(request->client, request->number, &request->call);
         return subscribers_lack_leader(request->client) ? WAIT_LEADER : WAIT_ORDER;
     }
     if (!LIST_EMPTY(&replica->sessions->subscribers->held) &&
-        subscribers_are_ahead(request->client, request->number)) {
+        subscribers_are_ahead(request->client, request->number, &request->call)) {
         return WAIT_LEADER; /* so its time runs */
     }
     const bool has_order = client_slot(request->client, request->number)->has_order;
     const enum begin_result result = begin_by_kind(replica, request, needs_log);
+    if (needs_log && request->number >= request->client->first_slot) {
+        writes_in_flight_note_message(replica, client_slot(request->client, request->number));
+    }
     if (has_order && request->number >= request->client->first_slot) {
         audit_begun(replica, request->client, request->number, &request->call);
     }

@@ -13,6 +13,7 @@
 #include "riding_reads.h"
 #include "running_ahead.h"
 #include "script_guess.h"
+#include "subscribers.h"
 #include "transaction_walk.h"
 #include "writes_in_flight.h"
 
@@ -110,6 +111,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     }
     slot = client_slot(client, number);
     dispatch_keep(slot, &request);
+    subscribers_note_waiting(client, number, &request.call);
     if (is_next) {
         pipeline_keep_waiting(replica, client, slot, result);
     }

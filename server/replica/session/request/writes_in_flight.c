@@ -3,6 +3,7 @@
 
 #include "batch.h"
 #include "command_key_use.h"
+#include "command_rows.h"
 #include "minimum.h"
 #include "once.h"
 #include "replica_state.h"
@@ -43,6 +44,7 @@ struct writes_in_flight {
     uint32_t count;
     uint32_t indirect_count;   /* of those in `open` whose way is not WAY_LOG */
     uint32_t clear_serial;     /* of the last write that is about all keys */
+    uint32_t message_serial;   /* of the last PUBLISH that goes through the log */
     uint32_t aside_serial;     /* of the last one that does not go straight into the log */
     uint32_t urgent_serial;    /* of the last one that was held on its way into the log */
     uint32_t forgotten_serial; /* of the last one that has lost a key's place in the table */
@@ -212,6 +214,22 @@ static void note_command(struct replica *replica, struct slot *slot, struct comm
     }
 }
 
+static bool unsubscribes(const struct command *command)
+{
+    return (command->flags & COMMAND_SUBSCRIBES) != 0 &&
+           (command->opcode == OPCODE_unsubscribe || command->opcode == OPCODE_punsubscribe ||
+            command->opcode == OPCODE_sunsubscribe);
+}
+
+void writes_in_flight_note_message(struct replica *replica, struct slot *slot)
+{
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    if (slot->state == SLOT_PROPOSED && slot->write_serial == 0) {
+        add_write(all, slot, WAY_LOG);
+        all->message_serial = slot->write_serial;
+    }
+}
+
 void writes_in_flight_note(struct replica *replica, struct slot *slot, const struct command_call *call)
 {
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
@@ -224,6 +242,10 @@ void writes_in_flight_note(struct replica *replica, struct slot *slot, const str
         return;
     }
     slot->read_begun_ms = replica->now_ms;
+    if (unsubscribes(call->command)) {
+        slot->awaited_serial = all->message_serial;
+        return;
+    }
     slot->awaited_serial = is_open(all, all->clear_serial) ? all->clear_serial : 0;
     FOR_EACH_COMMAND (walk, call) {
         note_command(replica, slot, walk.call);
@@ -296,6 +318,13 @@ bool writes_in_flight_hold_read(const struct replica_client *client, const struc
     }
     look_again_at(replica->sessions->writes_in_flight, due_ms);
     return true;
+}
+
+bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint64_t number)
+{
+    const struct slot *slot = client_slot(client, number);
+    return unsubscribes(slot->command) && !client_is_lane(client) && !client->info.is_sentinel &&
+           writes_in_flight_hold_read(client, slot);
 }
 
 /* Such a client may wait for the very write that waits for it. */

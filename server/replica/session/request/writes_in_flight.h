@@ -22,6 +22,8 @@
 
 /* A request has arrived, and no blocking command holds it up. */
 void writes_in_flight_note(struct replica *replica, struct slot *slot, const struct command_call *call);
+/* A PUBLISH may have begun its way through the log. Then a later UNSUBSCRIBE waits for it, as a read would. */
+void writes_in_flight_note_message(struct replica *replica, struct slot *slot);
 /* A slot with `write_serial` is answered, or dropped. */
 void writes_in_flight_remove(struct replica *replica, struct slot *slot);
 
@@ -29,6 +31,7 @@ void writes_in_flight_remove(struct replica *replica, struct slot *slot);
 bool writes_in_flight_hold_read(const struct replica_client *client, const struct slot *slot);
 bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t number);
 bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t number);
+bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint64_t number);
 /* This one may set `needs_entry` instead. */
 bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct slot *slot);
 /* The request waits for a read index now. */

@@ -177,6 +177,29 @@ static void a_script_behind_a_blocked_read_lets_the_write_pass_that_serves_it(vo
     cluster_destroy(cluster);
 }
 
+static void a_message_waits_for_a_subscription_behind_a_write_but_not_behind_a_pop(void **state)
+{
+    (void)state;
+    static const struct step STORIES[][2] = {
+        {{"SET k v\r\nSUBSCRIBE a", NULL}, {"PUBLISH a 1", YES}},
+        {{"GET k\r\nPSUBSCRIBE b*", NULL}, {"PUBLISH bb 1", YES}},
+        {{"SET k v\r\nSUBSCRIBE c", NULL}, {"EVAL \"return redis.call('publish','c',1)\" 0", YES}},
+        {{"SET k v\r\nBLPOP l 0\r\nSUBSCRIBE d", NULL}, {"PUBLISH d 1", NO}},
+    };
+    for (uint64_t at_leader = 0; at_leader < 2; at_leader++) {
+        struct cluster *cluster = cluster_create_led(3, 8);
+        cluster_tell_leader(cluster, "SET k v", "+OK");
+        cluster_run(cluster, 500);
+        for (size_t i = 0; i < sizeof STORIES / sizeof STORIES[0]; i++) {
+            struct cluster_client *clients[2];
+            send_together(at_leader ? cluster_find_leader(cluster) : cluster_follower(cluster, 0), STORIES[i],
+                          2, clients);
+            cluster_expect(clients[1], STORIES[i][1].reply);
+        }
+        cluster_destroy(cluster);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -187,6 +210,7 @@ int main(void)
         cmocka_unit_test(clients_that_poll_one_key_leave_the_log_again),
         cmocka_unit_test(a_write_waits_for_a_script_as_long_as_the_leader_stalls),
         cmocka_unit_test(a_script_behind_a_blocked_read_lets_the_write_pass_that_serves_it),
+        cmocka_unit_test(a_message_waits_for_a_subscription_behind_a_write_but_not_behind_a_pop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
