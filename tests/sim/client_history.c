@@ -381,21 +381,29 @@ static bool is_next(const struct client_history *history, size_t command)
     return first == 0 || first > command;
 }
 
-/* A write of unknown outcome that this can be: the earliest one. NULL: there is none. */
+/* A write of unknown outcome that this can be: the earliest one. NULL: there is none. A single command stands
+ * for a transaction only if no transaction fits, since it may still come as it is. */
 static struct asked *take_unknown(struct client_history *history, uint64_t index, const uint8_t *encoded,
                                   size_t size)
 {
+    struct asked *found = NULL;
     for (size_t i = history->unknown_from; i < history->asked_count; i++) {
         struct asked *asked = &history->asked[i];
         if (asked->outcome != OUTCOME_UNKNOWN) {
             history->unknown_from += i == history->unknown_from ? 1 : 0;
         } else if (asked->before.committed < index && is_encoded_as(asked, encoded, size) &&
                    is_next(history, i)) {
-            asked->outcome = OUTCOME_NOTHING; /* from now on */
-            return asked;
+            if (command_of(asked->encoded) == command_of(encoded)) {
+                found = asked;
+                break;
+            }
+            found = found == NULL ? asked : found;
         }
     }
-    return NULL;
+    if (found != NULL) {
+        found->outcome = OUTCOME_NOTHING; /* from now on */
+    }
+    return found;
 }
 
 /* The answered write that is said to stand here. */
