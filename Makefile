@@ -165,7 +165,7 @@ $(call folder,server/replica/members,raft storage/format storage/log storage/map
 $(call folder,server/replica/channels,raft storage/format storage/map protocol commands commands/node gateways messages shared members)
 $(call folder,server/replica/disk,raft storage/map view commands shared members channels)
 $(call folder,server/replica/entries,raft storage/map protocol collections commands commands/keys commands/node commands/feeds \
-	commands/cost commands/transactions gateways waiters messages shared members channels disk)
+	commands/cost commands/streams commands/transactions gateways waiters messages shared members channels disk)
 $(call folder,server/replica/session/queue,protocol view commands commands/keys commands/transactions commands/table messages shared \
 	members channels entries)
 $(call folder,server/replica/session/pubsub,storage/format protocol commands commands/keys commands/node commands/table rights \

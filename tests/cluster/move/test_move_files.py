@@ -10,7 +10,7 @@ import pytest
 
 from kvd_cluster import wait_until
 from moving import FIXTURES, FUTURE_MS, NEWER_REDIS, SOURCE, contents, fill, needs_redis_7, rdb, read, run_all, string
-from resp import encode_command
+from resp import Connection, encode_command
 
 globals().update(FIXTURES)
 OLD = ("redis-server",)
@@ -18,6 +18,12 @@ OLD = ("redis-server",)
 
 def aof(*lines):
     return b"".join(encode_command(*(line.split() if isinstance(line, str) else line)) for line in lines)
+
+
+def test_a_cluster_with_shared_settings_is_exported(own):
+    with Connection(own.kvd.settings["plain-listen"]) as client:
+        assert client.command("CONFIG", "SET", "slowlog-max-len", 100) == "OK"
+    own.run("export", os.path.join(own.directory, "out.rdb"))
 
 
 def test_an_rdb_file_goes_in_and_out(move):
@@ -31,7 +37,6 @@ def test_an_rdb_file_goes_in_and_out(move):
     move.kvd.command("ONCE", "token", 100, "SET", "", "a" * 100)
     old.command("SET", "", "a" * 100)
     path, backup = os.path.join(move.directory, "out.rdb"), os.path.join(move.directory, "backup")
-    assert move.kvd.command("CONFIG", "SET", "slowlog-max-len", 100) == "OK"  # a backup then needs the version of kvcli
     move.run("backup", backup)
     has_times = NEWER_REDIS and old.command("HTTL", "no", "FIELDS", 1, "f") == [-2]
     for options in ([["--for", "valkey-9" if "valkey" in SOURCE else "redis-7.4"]] if has_times else
