@@ -336,13 +336,12 @@ void subscribers_note_waiting(struct replica_client *client, uint64_t number, co
     }
 }
 
-/* A client that is blocked, paused or takes no replies holds up nobody. */
+/* A client that is blocked or takes no replies holds up nobody. */
 static bool is_still_held(const struct client_subscribers *state)
 {
     const struct replica_client *client = state->client;
     return client->first_slot < state->held_end && state->held_end <= client->end_slot && !client->cut_off &&
-           client->wait == NULL && !client->is_paused &&
-           !client_output_is_full(client->replica, client, true);
+           client->wait == NULL && !client_output_is_full(client->replica, client, true);
 }
 
 /* Wakes those who have waited behind it, if it has moved on. */
@@ -374,7 +373,7 @@ bool subscribers_are_ahead(const struct replica_client *client, uint64_t number,
     struct client_subscribers *held;
     LIST_FOREACH(held, &client->replica->sessions->subscribers->held, of_held)
     {
-        if ((held->held_channels & channels) != 0 && is_still_held(held) &&
+        if ((held->held_channels & channels) != 0 && is_still_held(held) && !held->client->is_paused &&
             (int32_t)(slot->arrival - client_slot(held->client, held->held_end - 1)->arrival) > 0) {
             held->awaited_end = held->awaited_end == 0 ? held->held_end : held->awaited_end;
             return true;

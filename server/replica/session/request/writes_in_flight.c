@@ -331,7 +331,7 @@ bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint
 static void forget_writes_of_stalled_clients(struct replica *replica)
 {
     FOR_EACH_CLIENT (client, replica) {
-        if (client->wait != NULL || client->is_paused || client_output_is_full(replica, client, true)) {
+        if (client->wait != NULL || client_output_is_full(replica, client, true)) {
             for (uint64_t number = client->next_slot; number < client->end_slot; number++) {
                 forget(replica->sessions->writes_in_flight, client_slot(client, number)->write_serial);
             }

@@ -200,6 +200,26 @@ static void a_message_waits_for_a_subscription_behind_a_write_but_not_behind_a_p
     }
 }
 
+static void requests_keep_their_order_through_a_long_pause(void **state)
+{
+    (void)state;
+    static const struct step STORY[] = {
+        {"EVAL \"return redis.call('incr','k')\" 1 k", YES},
+        {"INCR k", ":2\r\n"},
+        {"INCR k", ":3\r\n"},
+        {"INCR k", ":4\r\n"},
+        {"DEL other\r\nSUBSCRIBE c", NULL},
+        {"PUBLISH c m", YES},
+    };
+    struct cluster *cluster = cluster_create_led(3, 9);
+    struct cluster_client *clients[6];
+    cluster_tell_leader(cluster, "CLIENT PAUSE 800 WRITE", "+OK");
+    send_together(cluster_find_leader(cluster), STORY, 6, clients);
+    expect_all(STORY, 4, clients);
+    cluster_expect(clients[5], YES);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +231,7 @@ int main(void)
         cmocka_unit_test(a_write_waits_for_a_script_as_long_as_the_leader_stalls),
         cmocka_unit_test(a_script_behind_a_blocked_read_lets_the_write_pass_that_serves_it),
         cmocka_unit_test(a_message_waits_for_a_subscription_behind_a_write_but_not_behind_a_pop),
+        cmocka_unit_test(requests_keep_their_order_through_a_long_pause),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
