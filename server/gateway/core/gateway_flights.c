@@ -16,7 +16,7 @@
 
 enum {
     FLIGHT_BYTES_MAX = 1 << 20, /* unless it has one request */
-    PACKED_BYTES = 12 * 1024, /* a node always has memory for such a request */
+    PACKED_BYTES = 12 * 1024,   /* a node always has memory for such a request */
 };
 
 /* ---- making one ---- */
