@@ -3,7 +3,8 @@
  * Equal commands cannot be told apart in the log, so this searches for an order. A command without a reply
  * may run at any time after it was sent, or never.
  *
- * Items are the digits 1 to 9, and a list is the number that they spell: 12 has 1 at its head, and 0 is empty.
+ * Items are the digits 1 to 9, and a list is the number that they spell: 12 has 1 at its head, and 0 is
+ * empty.
  */
 #ifndef LIST_HISTORY_H
 #define LIST_HISTORY_H

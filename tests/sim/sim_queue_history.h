@@ -7,8 +7,8 @@
  * - A push behind WATCH finds as many items as its client counted.
  * - A pop gets items once at most, however often it is in the log, and its client is told just these. Under
  *   ONCE that holds for all requests with one token together.
- * - A pop that was answered without items takes nothing afterwards, and has kept nothing from before. If it has
- *   timed out, its keys were empty at some moment after it was asked.
+ * - A pop that was answered without items takes nothing afterwards, and has kept nothing from before. If it
+ *   has timed out, its keys were empty at some moment after it was asked.
  * - Items whose reply did not leave are put back, once, at the same end and in their old order. They may be
  *   lost only if the client's node has died.
  * - With pops-in-doubt put-back they are never lost. They may come again, but only after a failure.

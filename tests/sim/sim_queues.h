@@ -2,9 +2,9 @@
  *
  * Workers at all nodes ask blocking pops of all kinds: on the lists q0 to q2, the sorted sets qz0 and qz1, or
  * a list of their own, which gets an item only when it is empty, so that no later push makes up for a wake-up
- * that was lost. Some pops stand under ONCE, some have a push behind them. Some workers poll, and stop at any time. Pushers fill the keys: directly,
- * within MULTI, behind WATCH, by scripts, by RENAMENX. Workers are unblocked, close their connections or
- * vanish, mostly just when an item is on its way to them.
+ * that was lost. Some pops stand under ONCE, some have a push behind them. Some workers poll, and stop at any
+ * time. Pushers fill the keys: directly, within MULTI, behind WATCH, by scripts, by RENAMENX. Workers are
+ * unblocked, close their connections or vanish, mostly just when an item is on its way to them.
  *
  * Checked here: no time-out comes before its time, and plain clients wait whoever leads. At the end each
  * worker that waits gets an item, and must be answered. The rest is sim_queue_history's.

@@ -138,8 +138,8 @@ enum {
     FLIGHT_TAKES_MORE_STATE = 8, /* the gateway knows NOTE_MORE_STATE, which that of 0.4.0 does not */
     FLIGHT_PUTS_BACK = 16,       /* it returns what was popped for an application that has left */
     FLIGHT_ONLY_PUBLISHES = 32,  /* 2: and it is no repeat. So it may take the shortcut */
-    /* 3: the struct wait_rank of its blocking command follows, and the gateway knows NOTE_RANK. Nodes use both from
-     * rules version 11 on. */
+    /* 3: the struct wait_rank of its blocking command follows, and the gateway knows NOTE_RANK. Nodes use
+     * both from rules version 11 on. */
     FLIGHT_HAS_RANK = 64,
 };
 

@@ -4,8 +4,8 @@
  * It stands in one line until it is sent, and passes a flight that waits only if the two do not conflict.
  *
  * Libraries do not wait for the reply to SUBSCRIBE. So these requests, and UNSUBSCRIBE too, count even while
- * they stand behind their lane's flight. A later flight that uses data waits until SUBSCRIBE is sent. One that
- * may publish waits until both are answered: only then would its message reach the subscriber through a
+ * they stand behind their lane's flight. A later flight that uses data waits until SUBSCRIBE is sent. One
+ * that may publish waits until both are answered: only then would its message reach the subscriber through a
  * failover, too. UNSUBSCRIBE waits until the earlier flights are sent that may cause a message.
  *
  * Everything waits only for lower numbers, so there is no deadlock.

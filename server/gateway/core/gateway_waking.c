@@ -1,8 +1,8 @@
 /* gateway_waking.c: a gateway that stood still passes on no write of a connection that has closed meanwhile.
  *
- * Its client may have gone on elsewhere, and the old write would undo what was acknowledged there. The end of a
- * connection may lie behind requests that are still in the client's kernel. So the gateway first accepts and
- * reads for a moment, and sends no request. Then it asks all sockets.
+ * Its client may have gone on elsewhere, and the old write would undo what was acknowledged there. The end of
+ * a connection may lie behind requests that are still in the client's kernel. So the gateway first accepts
+ * and reads for a moment, and sends no request. Then it asks all sockets.
  */
 #include "gateway_internal.h"
 

@@ -45,7 +45,8 @@ void deferred_polls_tick(struct replica *replica);
 
 /* Right before this batch is proposed. False: the changes have to go first, and cannot yet. */
 bool deferred_polls_precede(struct replica *replica, const struct batch *batch);
-/* A script is about to serve waiters on its draft. False: the table may not show whom its entry will serve. */
+/* A script is about to serve waiters on its draft. False: the table may not show whom its entry will
+ * serve. */
 bool deferred_polls_allow_draft(struct replica *replica);
 void deferred_polls_destroy(struct replica *replica);
 

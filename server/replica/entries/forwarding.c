@@ -152,8 +152,9 @@ static struct forwarded take_out(struct forwarding *forwarding, uint64_t number)
     return forwarded;
 }
 
-/* A command that nobody waits for is not sent again. Its client may have gone on at another node, and a script
- * would hold up all others after a change of users. If the leader has it already, the log still brings it. */
+/* A command that nobody waits for is not sent again. Its client may have gone on at another node, and a
+ * script would hold up all others after a change of users. If the leader has it already, the log still brings
+ * it. */
 static void keep_only_place(struct replica *replica, struct forwarded *forwarded)
 {
     replica->forwarding->bytes -= command_codec_whole_size(forwarded->encoded);

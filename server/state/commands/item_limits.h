@@ -4,8 +4,8 @@
  *
  * Mostly only memory limits the work (request_memory.h). The fixed limits hold where the reply becomes a part
  * of the replicated state, as that of a blocking pop or of a read under ONCE. They also hold for writes with
- * COMMAND_REPEATS, unless there is more room. Under older rules they hold for all writes, and those of a transaction share them. All
- * nodes count alike.
+ * COMMAND_REPEATS, unless there is more room. Under older rules they hold for all writes, and those of a
+ * transaction share them. All nodes count alike.
  */
 #ifndef ITEM_LIMITS_H
 #define ITEM_LIMITS_H

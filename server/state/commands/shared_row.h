@@ -9,8 +9,8 @@
  *   | u64 the least request-memory of any member, or 0 (server/replica/members/least_memory.h)
  *   | { u64 number of the change that set it | u32 size | name | u32 size | value }*
  *
- * From rules version 11 on, the least request-memory is stored among the settings of the cluster instead. Most
- * clusters have it, and the kvcli of 0.4.0 makes no backup of data that has this row.
+ * From rules version 11 on, the least request-memory is stored among the settings of the cluster instead.
+ * Most clusters have it, and the kvcli of 0.4.0 makes no backup of data that has this row.
  */
 #ifndef SHARED_ROW_H
 #define SHARED_ROW_H

@@ -2,8 +2,8 @@
  * MAP_ROW_GATEWAYS.
  *
  * It is the last id (u32), and frames (gateway_frames.h). Each gateway has a FRAME_ATTACHED with its
- * struct gateway_record and its key, if it has one, and then a FRAME_KEPT for each lane. From rules version 11
- * on, a FRAME_DATA with u64 flight | u64 expiry follows for each lane that has an expiry.
+ * struct gateway_record and its key, if it has one, and then a FRAME_KEPT for each lane. From rules version
+ * 11 on, a FRAME_DATA with u64 flight | u64 expiry follows for each lane that has an expiry.
  */
 #ifndef GATEWAY_ROW_H
 #define GATEWAY_ROW_H

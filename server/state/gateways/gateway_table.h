@@ -90,7 +90,8 @@ bool gateway_table_keeps_any(const struct gateway_table *table, uint32_t id, str
 bool gateway_table_admits(const struct gateway_table *table, const struct lane_mark *mark);
 /* The command has run. An empty reply counts as dropped. Nothing happens without a mark, or a second time. */
 void gateway_table_keep(struct gateway_table *table, const struct lane_mark *mark, struct argument reply);
-/* After that, for a pop. Its gateway may push the items back in the lane's next flight, and that push asks. */
+/* After that, for a pop. Its gateway may push the items back in the lane's next flight, and that push
+ * asks. */
 void gateway_table_keep_expiry(struct gateway_table *table, const struct lane_mark *mark, uint64_t expiry_ms);
 uint64_t gateway_table_find_expiry(const struct gateway_table *table, const struct lane_mark *mark);
 /* The last command of a flight was undone: a pop whose items went back. */

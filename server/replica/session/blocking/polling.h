@@ -2,11 +2,12 @@
  *
  * A client polls if it has just done that. At its next timeout the leader pauses its ticket
  * (deferred_polls.h). The client gets nil when all of this holds:
- * - This node has applied the log up to the leader's receipt, and the ticket still waits. So it takes nothing.
+ * - This node has applied the log up to the leader's receipt, and the ticket still waits. So it takes
+ *   nothing.
  * - A read index has shown that its keys were empty at its timeout.
  *
- * If that takes too long, the ticket is cancelled through the log, as any other. After a nil, the same command
- * resumes the ticket, at the end of its lines. If none comes soon, the ticket is withdrawn.
+ * If that takes too long, the ticket is cancelled through the log, as any other. After a nil, the same
+ * command resumes the ticket, at the end of its lines. If none comes soon, the ticket is withdrawn.
  */
 #ifndef POLLING_H
 #define POLLING_H

@@ -144,8 +144,8 @@ void ticket_reports_await_reply(struct replica_client *client, struct own_ticket
     client->tells_of_sent = true;
 }
 
-/* A gateway of 0.5.0 sends writes behind a pop, and could not repeat it once they have run. So that item stays out, and the gateway
- * finds it among its kept replies. */
+/* A gateway of 0.5.0 sends writes behind a pop, and could not repeat it once they have run. So that item
+ * stays out, and the gateway finds it among its kept replies. */
 void ticket_reports_await_socket(struct replica_client *client, const struct slot *slot)
 {
     struct own_ticket *ticket = ticket_reports_find(client->replica, slot->ticket);

@@ -55,8 +55,8 @@ struct writes_in_flight {
     uint32_t open[SERIALS]; /* the serial number of a write in flight, at its place; else another one, or 0 */
     uint8_t ways[SERIALS];
     struct written_key keys[BUCKETS][BUCKET_KEYS];
-    /* A bucket costs a cache miss, so the keys of writes that wait for nothing stay here until a request looks.
-     * Many are answered by then. */
+    /* A bucket costs a cache miss, so the keys of writes that wait for nothing stay here until a request
+     * looks. Many are answered by then. */
     struct queued_key queue[QUEUED_KEYS];
     uint32_t queue_begin, queue_end;
 };

@@ -9,8 +9,8 @@
  * Scripts keep their order among themselves, and so do dry runs. In the middle of a pipeline, scripts and
  * writes do not wait for each other here: they share a round (joined_commands.h).
  *
- * A read goes on after half a second. A write or a script times out rather than pass, unless the earlier write
- * is held up by its own client, which is blocked or takes no replies.
+ * A read goes on after half a second. A write or a script times out rather than pass, unless the earlier
+ * write is held up by its own client, which is blocked or takes no replies.
  *
  * The table has hashes of the keys of the latest writes. With many thousands in flight it forgets some, and
  * then there are no dry runs.
@@ -22,7 +22,8 @@
 
 /* A request has arrived, and no blocking command holds it up. */
 void writes_in_flight_note(struct replica *replica, struct slot *slot, const struct command_call *call);
-/* A PUBLISH may have begun its way through the log. Then a later UNSUBSCRIBE waits for it, as a read would. */
+/* A PUBLISH may have begun its way through the log. Then a later UNSUBSCRIBE waits for it, as a read
+ * would. */
 void writes_in_flight_note_message(struct replica *replica, struct slot *slot);
 /* A slot with `write_serial` is answered, or dropped. */
 void writes_in_flight_remove(struct replica *replica, struct slot *slot);

@@ -311,7 +311,8 @@ static void share(struct command_context *context)
     }
 }
 
-/* A standalone client expects a shared setting to change on all nodes. Beside a setting of one node, it does not. */
+/* A standalone client expects a shared setting to change on all nodes. Beside a setting of one node, it does
+ * not. */
 static void confirm(struct command_context *context, bool is_partial)
 {
     const struct node_view *node = context->local->node;

@@ -1,5 +1,6 @@
-/* test_every_setting.c: walks the table of settings on a running node. Each one is set, set to the same value,
- * changed and reloaded. After each step the node uses what it has, so that a sanitizer sees what was freed. */
+/* test_every_setting.c: walks the table of settings on a running node. Each one is set, set to the same
+ * value, changed and reloaded. After each step the node uses what it has, so that a sanitizer sees what was
+ * freed. */
 #include "runtime_child.h"
 
 #include "config_internal.h"
