@@ -17,7 +17,7 @@
 struct command_call request_without_once(struct command_call call)
 {
     enum { ONCE_WORDS = 3 };
-    if (once_is(call.command) && call.count > ONCE_WORDS) {
+    if (call.command != NULL && once_is(call.command) && call.count > ONCE_WORDS) {
         call.arguments += ONCE_WORDS;
         call.count -= ONCE_WORDS;
         call.command = command_find(call.arguments[0].bytes, call.arguments[0].size);

@@ -476,6 +476,16 @@ static void also_of_those_that_it_has_not_accepted_or_read(void **state)
     assert_string_equal(sent(scene), "");
 }
 
+static void an_unknown_command_may_wait_too(void **state)
+{
+    struct scene *scene = *state;
+    receive(scene, FIRST, "SUBSCRIBE a\n");
+    receive(scene, SECOND, "NOSUCH x\n");
+    turn(scene);
+    turn(scene);
+    assert_non_null(strstr(sent(scene), "NOSUCH x"));
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -499,6 +509,7 @@ int main(void)
         CASE(requests_are_sent_again_in_the_order_of_their_arrival),
         CASE(it_refuses_the_writes_of_connections_that_have_closed),
         CASE(also_of_those_that_it_has_not_accepted_or_read),
+        CASE(an_unknown_command_may_wait_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
