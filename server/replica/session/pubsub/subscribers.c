@@ -358,6 +358,14 @@ static void follow_held(struct replica *replica, struct client_subscribers *stat
     }
 }
 
+/* After a start, messages of the log count as older than all subscriptions until the first one is confirmed
+ * (relay.c). So one that comes behind it must not get there sooner. */
+static bool awaits_first_confirmation(const struct replica *replica)
+{
+    return replica->channels->relay.confirmed == 0 && replica->channels->relay.changes != 0 &&
+           channels_have_subscribers_here(replica);
+}
+
 bool subscribers_are_ahead(const struct replica_client *client, uint64_t number,
                            const struct command_call *call)
 {
@@ -367,6 +375,9 @@ bool subscribers_are_ahead(const struct replica_client *client, uint64_t number,
                               (slot->command->flags & (COMMAND_PUBLISHES | COMMAND_TRANSACTION)) != 0);
     if (!may_publish || client->kind != CLIENT_LOCAL || client_is_lane(client)) {
         return false;
+    }
+    if (awaits_first_confirmation(client->replica)) {
+        return true;
     }
     const uint64_t channels =
         (call->command->flags & COMMAND_PUBLISHES) != 0 ? channel_bits(call) : UINT64_MAX;
@@ -405,6 +416,9 @@ static void end_turn(struct replica *replica)
     channels_end_turn(replica);
     if (channels->relay.confirmed != confirmed) {
         clients_open_gates(replica);
+        if (confirmed == 0) {
+            replica_wake(replica);
+        }
     }
     if (subscribers->entry_awaited_at != 0 &&
         (subscribers->entry_awaited_at <= channels->delivery.applied_index ||

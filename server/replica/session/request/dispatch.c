@@ -555,7 +555,7 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
         subscribers_note_waiting(request->client, request->number, &request->call);
         return subscribers_lack_leader(request->client) ? WAIT_LEADER : WAIT_ORDER;
     }
-    if (!LIST_EMPTY(&replica->sessions->subscribers->held) &&
+    if ((uses_channels || command_runs_script(request->call.command)) &&
         subscribers_are_ahead(request->client, request->number, &request->call)) {
         return WAIT_LEADER; /* so its time runs */
     }
