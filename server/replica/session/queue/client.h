@@ -227,6 +227,7 @@ struct sessions {
     struct client_list clients, ready, parked; /* the first is by id */
     uint64_t clients_count;
     struct replica_client *parked_next_one; /* whose turn it is when there is room; NULL: the first one's */
+    bool has_returned_writes;               /* they were parked behind requests that came later */
     uint64_t parked_next_ms;                /* when the time of the first parked command is over */
     bool anybody_throttled;
     bool has_leavers; /* a blocked client may have left: writes wait for the next tick, which reports that */
@@ -421,6 +422,8 @@ uint64_t client_leader_wait_ms(const struct replica *replica, const struct repli
 void client_mark_parked(struct replica *replica, struct replica_client *client);
 /* Moves all that are parked to an empty list, in the order in which they should begin. */
 void clients_take_parked(struct replica *replica, struct client_list *to);
+/* The one with the oldest waiting request comes first. `arrived`: the count of all requests so far. */
+void clients_sort_by_arrival(struct client_list *parked, uint32_t arrived);
 void clients_announce_ready(struct replica *replica);
 /* Its requests have waited for its own sake: their time begins anew. */
 void client_give_new_time(const struct replica *replica, struct replica_client *client);

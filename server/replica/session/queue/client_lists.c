@@ -1,10 +1,13 @@
 /* client_lists.c: the lists that clients are on: whose connection has to hear something, whose requests wait
  * to begin.
  */
+#include "allocate.h"
 #include "client.h"
 #include "minimum.h"
 #include "replica.h"
 #include "replica_state.h"
+
+#include <stdlib.h>
 
 void client_mark_ready(struct replica *replica, struct replica_client *client)
 {
@@ -40,6 +43,46 @@ void client_mark_parked(struct replica *replica, struct replica_client *client)
             replica->sessions->parked_next_ms = due_ms;
         }
     }
+}
+
+struct parked_client {
+    struct replica_client *client;
+    uint32_t age;   /* of its next request, in requests that came after it */
+    uint32_t place; /* in the list */
+};
+
+static int compare_ages(const void *left, const void *right)
+{
+    const struct parked_client *one = left, *other = right;
+    if (one->age != other->age) {
+        return one->age > other->age ? -1 : 1;
+    }
+    return (one->place > other->place) - (one->place < other->place);
+}
+
+void clients_sort_by_arrival(struct client_list *parked, uint32_t arrived)
+{
+    struct replica_client *client;
+    uint32_t count = 0;
+    TAILQ_FOREACH(client, parked, of_parked)
+    {
+        count++;
+    }
+    struct parked_client *all = allocate_zeroed(count + 1, sizeof *all);
+    count = 0;
+    TAILQ_FOREACH(client, parked, of_parked)
+    {
+        const bool has_next = client->next_slot < client->end_slot;
+        all[count] = (struct parked_client){
+            client, has_next ? arrived - client_slot(client, client->next_slot)->arrival : 0, count};
+        count++;
+    }
+    qsort(all, count, sizeof *all, compare_ages);
+    TAILQ_INIT(parked);
+    for (uint32_t i = 0; i < count; i++) {
+        TAILQ_INSERT_TAIL(parked, all[i].client, of_parked);
+    }
+    free(all);
 }
 
 void clients_take_parked(struct replica *replica, struct client_list *to)

@@ -21,6 +21,7 @@
 #include "redirect.h"
 #include "replica.h"
 #include "replica_state.h"
+#include "returning_clients.h"
 #include "ticket_reports.h"
 #include "uploads.h"
 #include "writes_in_flight.h"
@@ -142,6 +143,10 @@ void sessions_dispatch(struct replica *replica)
     replica->sessions->parked_next_ms = UINT64_MAX;
     struct client_list taken = TAILQ_HEAD_INITIALIZER(taken);
     clients_take_parked(replica, &taken);
+    if (replica->sessions->has_returned_writes) {
+        replica->sessions->has_returned_writes = false;
+        clients_sort_by_arrival(&taken, (uint32_t)replica->returning_clients->arrived);
+    }
     for (struct replica_client *client = TAILQ_FIRST(&taken), *next; client != NULL; client = next) {
         next = TAILQ_NEXT(client, of_parked);
         const bool is_alone = next == NULL && TAILQ_EMPTY(&replica->sessions->parked);

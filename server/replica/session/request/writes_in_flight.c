@@ -368,6 +368,14 @@ void writes_in_flight_note_reading(struct replica *replica, const struct slot *s
     }
 }
 
+void writes_in_flight_note_return(struct replica *replica, const struct slot *slot)
+{
+    replica->sessions->has_returned_writes = true;
+    if (may_write(slot->command)) {
+        set_way(replica, slot, WAY_HELD);
+    }
+}
+
 bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t number)
 {
     struct slot *slot = client_slot(client, number);
