@@ -320,6 +320,31 @@ static void names_and_subscriptions_have_limits(void **state)
     cluster_destroy(cluster);
 }
 
+static void the_first_subscription_after_a_start_gets_the_message_behind_it(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_node *node = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
+    const uint64_t leader = cluster_find_leader(cluster)->id;
+    cluster_crash(node);
+    assert_true(cluster_start_node(node));
+    cluster_link(cluster, node->id, other->id)->held = true;
+    struct cluster_client *subscriber = plain_client(node), *publisher = plain_client(node);
+    ask(publisher, "SET k v", "+OK\r\n");
+    cluster_hold_links_to(cluster, node->id);
+    cluster_send(subscriber, "SUBSCRIBE c");
+    cluster_run(cluster, 5);
+    cluster_send(publisher, "EVAL \"redis.call('SET', 'k', 'w') redis.call('PUBLISH', 'c', 'm')\" 0");
+    cluster_run(cluster, 60);
+    cluster_tell_leader(cluster, "SET k v", "+OK");
+    cluster_heal(cluster);
+    cluster_link(cluster, leader, node->id)->held = true;
+    cluster_run(cluster, 150); /* it hears of the entry before it gets it */
+    cluster_heal(cluster);
+    cluster_expect(subscriber, SUBSCRIBED("c", "1") MESSAGE("c", "m"));
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -337,6 +362,7 @@ int main(void)
         cmocka_unit_test(publish_does_not_wait_for_events_that_meet_many_patterns),
         cmocka_unit_test(applying_does_not_wait_for_the_messages_of_the_bus),
         cmocka_unit_test(names_and_subscriptions_have_limits),
+        cmocka_unit_test(the_first_subscription_after_a_start_gets_the_message_behind_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
