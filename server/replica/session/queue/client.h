@@ -184,6 +184,7 @@ struct replica_client {
     /* While proposed_count > 0: the term in which they were proposed. If another term has begun, later writes
      * wait until these are decided, so that a pipeline keeps its order when the leader changes. */
     uint64_t proposed_term;
+    uint64_t unknown_end;    /* behind the last request that was answered with UNKNOWN */
     uint64_t tried_end;      /* ... and the number behind a pop among them that only tries; else 0 */
     uint64_t select_end;     /* requests from here on wait for those before: one has SELECT or a setting */
     uint64_t ahead_end;      /* the number behind its last slot with `ran_ahead` */

@@ -11,6 +11,7 @@
 #include "invalidations.h"
 #include "local_command.h"
 #include "long_reads.h"
+#include "minimum.h"
 #include "monitors.h"
 #include "patience.h"
 #include "pipeline.h"
@@ -123,19 +124,21 @@ static void refuse(struct replica *replica, struct requester requester)
     client_maybe_free(replica, requester.client);
 }
 
-/* A read can be tried again. But if later writes of its connection are on their way, it might see them, so it
- * is refused. */
+/* A read can be tried again. But if later writes of its connection are on their way or were left unknown, it
+ * might see them, so it is refused. */
 static void leave_unknown(struct replica *replica, struct requester requester, bool is_read,
                           const uint8_t *encoded)
 {
     struct replica_client *client = requester.client;
     tried_pops_forget(requester, true);
-    if (!client->open || (is_read && client->proposed_count == 1)) {
+    const bool is_last = client->proposed_count == 1 && client->unknown_end <= requester.number;
+    if (!client->open || (is_read && is_last)) {
         give_back(replica, requester, encoded);
     } else if (is_read || client_slot(client, requester.number)->joined_reads) {
         refuse(replica, requester);
     } else {
         replica->statistics->counts.unknown_total++;
+        client->unknown_end = max_u64(client->unknown_end, requester.number + 1);
         client_answer_error(replica, client, requester.number, REPLICA_UNKNOWN_ERROR);
         client_maybe_free(replica, client);
     }
