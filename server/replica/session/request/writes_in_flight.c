@@ -134,6 +134,8 @@ static void await(const struct writes_in_flight *all, struct slot *slot, uint32_
         slot->needs_entry = (slot->command->flags & COMMAND_MAY_CHANGE_NOTHING) != 0;
         if (is_aside(way_of(all, known)) != is_aside(way_of(all, serial))) {
             slot->awaited_serial = is_aside(way_of(all, known)) ? known : serial;
+        } else if (known == all->clear_serial && is_aside(way_of(all, serial))) {
+            slot->awaited_serial = serial; /* writes_in_flight_hold_write() comes back to the other one */
         }
     }
 }
@@ -396,6 +398,11 @@ bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t n
         return false;
     }
     struct slot *slot = client_slot(client, number);
+    if (slot->awaited_serial != 0 && !is_aside(way_of(all, slot->awaited_serial)) &&
+        is_aside(way_of(all, all->clear_serial)) && is_open(all, slot->write_serial) &&
+        (int32_t)(slot->write_serial - all->clear_serial) > 0) {
+        slot->awaited_serial = all->clear_serial;
+    }
     const enum way ahead = way_of(all, slot->awaited_serial);
     const bool holds = is_aside(ahead) && (ahead != WAY_SCRIPT || number == client->first_slot) &&
                        hold_until_timeout(client, slot);
