@@ -2,6 +2,7 @@
 #include "footprint.h"
 
 #include "command_key_use.h"
+#include "once.h"
 #include "storage_hash.h"
 
 #include <string.h>
@@ -49,7 +50,7 @@ static void add_call(struct footprint *footprint, const struct command_call *cal
 
 void footprint_add(struct footprint *footprint, const struct command_call *call)
 {
-    const struct command_call inner = request_without_once(*call);
+    const struct command_call inner = once_unwrap(*call);
     add_call(footprint, call);
     if (inner.count < call->count) {
         add_call(footprint, &inner);

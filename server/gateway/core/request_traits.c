@@ -14,17 +14,6 @@
 
 #include <assert.h>
 
-struct command_call request_without_once(struct command_call call)
-{
-    enum { ONCE_WORDS = 3 };
-    if (call.command != NULL && once_is(call.command) && call.count > ONCE_WORDS) {
-        call.arguments += ONCE_WORDS;
-        call.count -= ONCE_WORDS;
-        call.command = command_find(call.arguments[0].bytes, call.arguments[0].size);
-    }
-    return call;
-}
-
 bool request_unsubscribes(const struct command *command)
 {
     return command != NULL &&
@@ -34,7 +23,7 @@ bool request_unsubscribes(const struct command *command)
 
 static bool blocks(struct command_call call)
 {
-    call = request_without_once(call);
+    call = once_unwrap(call);
     return call.command != NULL && command_arity_fits(call.command->arity, call.count) &&
            (pop_ticket_may_wait(&call) || call.command->opcode == OPCODE_wait ||
             call.command->opcode == OPCODE_waitaof);

@@ -40,8 +40,6 @@ static inline bool request_subscribes(const struct command *command)
 }
 
 bool request_unsubscribes(const struct command *command);
-/* The command that ONCE runs, or else the call itself. */
-struct command_call request_without_once(struct command_call call);
 
 static inline bool request_ends_flight(unsigned traits)
 {

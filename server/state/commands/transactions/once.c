@@ -32,6 +32,17 @@ bool once_is(const struct command *command)
     return command->run == command_once;
 }
 
+struct command_call once_unwrap(struct command_call call)
+{
+    enum { ONCE_WORDS = 3 };
+    if (call.command != NULL && once_is(call.command) && call.count > ONCE_WORDS) {
+        call.arguments += ONCE_WORDS;
+        call.count -= ONCE_WORDS;
+        call.command = command_find(call.arguments[0].bytes, call.arguments[0].size);
+    }
+    return call;
+}
+
 const char *once_read(struct once *once, const struct argument *arguments, uint32_t count)
 {
     int64_t seconds;

@@ -4,6 +4,7 @@
 
 #include "byte_buffer.h"
 #include "command.h"
+#include "command_call.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,6 +20,8 @@ struct once {
 
 /* True: the command is ONCE. `arguments` begin with the name. */
 bool once_is(const struct command *command);
+/* The call that ONCE runs, or else the call itself. The command of either is NULL if it is unknown. */
+struct command_call once_unwrap(struct command_call call);
 /* NULL, or the error. */
 const char *once_read(struct once *once, const struct argument *arguments, uint32_t count);
 /* NULL, or why this command's answer cannot be kept. */
