@@ -179,6 +179,10 @@ static void end_slot(struct replica *replica, struct slot *slot)
     if (slot->write_serial != 0) {
         replica->sessions->end_write(replica, slot);
     }
+    if (slot->awaited.others != NULL) {
+        free(slot->awaited.others);
+        slot->awaited = (struct awaited_writes){0};
+    }
     slot->state = SLOT_DONE;
     client_drop_encoded(slot);
 }

@@ -36,6 +36,13 @@ enum { SLOT_ROOM_BYTES = 48 }; /* most reads fit: a command with one key of 32 b
 
 enum { CACHING_YES = 1, CACHING_NO = 2 }; /* bits: what CLIENT CACHING has said of a request */
 
+/* The earlier writes that a request must not pass, by their serial numbers: see writes_in_flight.h. */
+struct awaited_writes {
+    uint32_t latest; /* 0: there are none */
+    uint32_t others_count;
+    uint32_t *others;
+};
+
 /* One request, from its arrival until its reply is in the client's output. */
 struct slot {
     /* In all states: */
@@ -68,9 +75,9 @@ struct slot {
     uint32_t judged;     /* its client's access->version when it was found to be allowed; 0: never */
     uint64_t waiting_since_ms; /* when its time began: see patience.c */
     uint64_t arrived_ns;       /* to measure how long its client waits; 0: it is not measured */
-    /* See writes_in_flight.h: of a write that has begun; of the one that a read waits for. 0: none. */
-    uint32_t write_serial, awaited_serial;
-    uint32_t reply_guess; /* counted in its client's `reply_guesses` */
+    struct awaited_writes awaited;
+    uint32_t write_serial; /* see writes_in_flight.h; 0: it is no write */
+    uint32_t reply_guess;  /* counted in its client's `reply_guesses` */
     /* In SLOT_PROPOSED: */
     uint32_t work; /* counted in work_in_flight; 0: it is no long write (write_preflight.c) */
     /* In SLOT_READING: */
@@ -78,7 +85,7 @@ struct slot {
     uint32_t round_place;  /* in the list of its read round */
     bool is_long;          /* long_reads.c has it, perhaps without `encoded` */
     bool is_unconfirmed;   /* a script that runs before the leader knows that it still leads */
-    /* waiting_since_ms when it asked for a read index. Before that: when it got `awaited_serial`. */
+    /* waiting_since_ms when it asked for a read index. Before that: when it got `awaited`. */
     uint64_t read_begun_ms;
     /* As command_codec.h writes it, in `room` if it fits. Always there in SLOT_QUEUED and SLOT_READING, and
      * never in SLOT_DONE. In SLOT_PROPOSED only scripts, uploads and blocking commands have it. */
@@ -184,11 +191,11 @@ struct replica_client {
     /* While proposed_count > 0: the term in which they were proposed. If another term has begun, later writes
      * wait until these are decided, so that a pipeline keeps its order when the leader changes. */
     uint64_t proposed_term;
-    uint64_t unknown_end;    /* behind the last request that was answered with UNKNOWN */
     uint64_t tried_end;      /* ... and the number behind a pop among them that only tries; else 0 */
     uint64_t select_end;     /* requests from here on wait for those before: one has SELECT or a setting */
     uint64_t ahead_end;      /* the number behind its last slot with `ran_ahead` */
     uint64_t writes_end;     /* the number behind its last write that has begun */
+    uint64_t unknown_end;    /* the number behind its last request that was answered with UNKNOWN */
     uint64_t reply_guesses;  /* bytes that its reads in the log will answer: see riding_reads.h */
     uint32_t shown_capitals; /* in the name of the request that runs */
     struct {

@@ -4,8 +4,9 @@
  * there. But it may also have closed only its sending side, so it gets an answer: -CLUSTERDOWN, or -UNKNOWN
  * for a write that was forwarded already.
  *
- * A node is out of touch when it has not heard of the leader, or as the leader of a majority, for half an
- * election timeout. A leader that keeps its term drops nothing: no other node can have acknowledged a write.
+ * A node is out of touch after half an election timeout without contact: a follower with the leader, or the
+ * leader with a majority. A leader that keeps its term drops nothing, because no other node can have
+ * acknowledged a write.
  */
 #ifndef LATE_WRITES_H
 #define LATE_WRITES_H
@@ -22,7 +23,7 @@ bool late_writes_forbid(struct replica_client *client, const struct command *com
 /* Of one that is not forbidden. True: it waits until more of its connection is read. Its client is woken. */
 bool late_writes_hold(const struct replica_client *client, const struct command *command);
 bool late_writes_is_out_of_touch(const struct replica *replica);
-/* The client was found to have left in such a time. */
+/* True: the client closed its connection while this node was out of touch. */
 bool late_writes_are_dropped(const struct replica_client *client);
 
 #endif

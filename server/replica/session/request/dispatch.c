@@ -352,7 +352,7 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
     if (!leads && !client->info.readonly && !client->info.is_plain && names_keys(&request->call)) {
         return redirect(replica, request);
     }
-    if (slot->awaited_serial != 0 && writes_in_flight_hold_read(client, slot)) {
+    if (slot->awaited.latest != 0 && writes_in_flight_hold_read(client, slot)) {
         return WAIT_LEADER; /* so its time runs */
     }
     if (!leads && (standby_reads_may_be_stale(client, request->call.command) ||

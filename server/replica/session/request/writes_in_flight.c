@@ -1,6 +1,7 @@
 /* writes_in_flight.c: see writes_in_flight.h. */
 #include "writes_in_flight.h"
 
+#include "allocate.h"
 #include "batch.h"
 #include "command_key_use.h"
 #include "command_rows.h"
@@ -9,6 +10,8 @@
 #include "replica_state.h"
 #include "storage_hash.h"
 #include "transaction_walk.h"
+
+#include <stdlib.h>
 
 enum {
     BUCKETS = 2048,
@@ -30,13 +33,22 @@ struct queued_key {
 
 /* How a write gets its answer, as far as that is known. */
 enum way {
-    WAY_NONE, /* it has one */
-    WAY_LOG,
-    WAY_UNDECIDED, /* it may get a dry run */
-    WAY_DRY_RUN,
-    WAY_HELD,
-    WAY_SCRIPT,
-    WAY_READING_SCRIPT, /* it waits for a read index: see script_guess.h */
+    WAY_NONE = 0, /* it has one */
+    WAY_LOG = 1,
+    WAY_UNDECIDED = 2, /* it may get a dry run */
+    WAY_DRY_RUN = 4,
+    WAY_HELD = 8,
+    WAY_SCRIPT = 16,
+    WAY_READING_SCRIPT = 32, /* it waits for a read index: see script_guess.h */
+    /* Such a write may yet go into the log, behind writes that came later. */
+    WAYS_ASIDE = WAY_DRY_RUN | WAY_HELD | WAY_SCRIPT | WAY_READING_SCRIPT,
+};
+
+/* A write that was dropped or refused while it waited. Later requests know only of it, so it counts as held
+ * until the writes before it are answered. */
+struct dropped_write {
+    uint32_t serial;
+    struct awaited_writes awaited;
 };
 
 struct writes_in_flight {
@@ -45,7 +57,6 @@ struct writes_in_flight {
     uint32_t indirect_count;   /* of those in `open` whose way is not WAY_LOG */
     uint32_t clear_serial;     /* of the last write that is about all keys */
     uint32_t message_serial;   /* of the last PUBLISH that goes through the log */
-    uint32_t aside_serial;     /* of the last one that does not go straight into the log */
     uint32_t urgent_serial;    /* of the last one that was held on its way into the log */
     uint32_t forgotten_serial; /* of the last one that has lost a key's place in the table */
     uint32_t answered_serial;  /* of the last one that was answered in time while a request waited, ... */
@@ -59,6 +70,8 @@ struct writes_in_flight {
      * looks. Many are answered by then. */
     struct queued_key queue[QUEUED_KEYS];
     uint32_t queue_begin, queue_end;
+    struct dropped_write *dropped;
+    uint32_t dropped_count, dropped_capacity;
 };
 
 static bool is_open(const struct writes_in_flight *all, uint32_t serial)
@@ -71,10 +84,14 @@ static enum way way_of(const struct writes_in_flight *all, uint32_t serial)
     return is_open(all, serial) ? (enum way)all->ways[serial % SERIALS] : WAY_NONE;
 }
 
-/* It may yet go into the log, behind writes that came later. */
-static bool is_aside(enum way way)
+/* The ways of all of them, as bits. */
+static unsigned ways_of(const struct writes_in_flight *all, const struct awaited_writes *awaited)
 {
-    return way != WAY_NONE && way != WAY_LOG && way != WAY_UNDECIDED;
+    unsigned ways = way_of(all, awaited->latest);
+    for (uint32_t i = 0; i < awaited->others_count; i++) {
+        ways |= way_of(all, awaited->others[i]);
+    }
+    return ways;
 }
 
 static void forget(struct writes_in_flight *all, uint32_t serial)
@@ -122,20 +139,32 @@ static struct written_key *oldest_of(const struct writes_in_flight *all, struct 
     return oldest;
 }
 
-/* A request waits for one write only. So behind several it makes no dry run. */
 static void await(const struct writes_in_flight *all, struct slot *slot, uint32_t serial)
 {
-    const uint32_t known = slot->awaited_serial;
-    if (!is_open(all, serial) || serial == slot->write_serial || serial == known) {
+    struct awaited_writes *awaited = &slot->awaited;
+    const uint32_t known = awaited->latest, count = awaited->others_count;
+    if (!is_open(all, serial) || serial == slot->write_serial || serial == known ||
+        (count > 0 && serial == awaited->others[count - 1])) {
         return;
     }
-    slot->awaited_serial = later_of(all, known, serial);
-    if (known != 0 && slot->write_serial != 0 && !command_runs_script(slot->command)) {
-        slot->needs_entry = (slot->command->flags & COMMAND_MAY_CHANGE_NOTHING) != 0;
-        if (is_aside(way_of(all, known)) != is_aside(way_of(all, serial))) {
-            slot->awaited_serial = is_aside(way_of(all, known)) ? known : serial;
-        } else if (known == all->clear_serial && is_aside(way_of(all, serial))) {
-            slot->awaited_serial = serial; /* writes_in_flight_hold_write() comes back to the other one */
+    awaited->latest = later_of(all, known, serial);
+    if (known != 0) {
+        if ((count & (count + 1)) == 0) { /* the capacity is 0, 1, 3, 7 and so on */
+            awaited->others = allocate_resized(awaited->others, 2 * (size_t)count + 1, sizeof serial);
+        }
+        awaited->others[awaited->others_count++] = awaited->latest == serial ? known : serial;
+    }
+}
+
+/* The last flush stands for the writes before it. */
+static void await_all(const struct writes_in_flight *all, struct slot *slot)
+{
+    uint32_t left = all->indirect_count == 0 ? 0 : all->count;
+    for (uint32_t age = 0; left > 0 && age < SERIALS; age++) {
+        const uint32_t serial = all->last_serial - age;
+        if (is_open(all, serial)) {
+            await(all, slot, serial);
+            left = serial == all->clear_serial ? 0 : left - 1;
         }
     }
 }
@@ -194,20 +223,15 @@ static bool may_write(const struct command *command)
 
 static void note_command(struct replica *replica, struct slot *slot, struct command_call call)
 {
-    enum { ONCE_WORDS = 3 };
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
     const bool writes = may_write(call.command) && (call.command->flags & COMMAND_ONLY_READS) == 0;
     struct command room;
     if ((call.command->flags & COMMAND_CLEARS) != 0) {
-        await(all, slot, all->aside_serial);
+        await_all(all, slot);
         all->clear_serial = slot->write_serial;
         return;
     }
-    if (once_is(call.command) && call.count > ONCE_WORDS) {
-        call.arguments += ONCE_WORDS;
-        call.count -= ONCE_WORDS;
-        call.command = command_find(call.arguments[0].bytes, call.arguments[0].size);
-    }
+    call = once_unwrap(call);
     const struct command *command =
         call.command == NULL ? NULL : command_with_named_keys(call.command, &room);
     for (uint32_t at = 0;
@@ -245,15 +269,12 @@ void writes_in_flight_note(struct replica *replica, struct slot *slot, const str
     }
     slot->read_begun_ms = replica->now_ms;
     if (unsubscribes(call->command)) {
-        slot->awaited_serial = all->message_serial;
+        await(all, slot, all->message_serial);
         return;
     }
-    slot->awaited_serial = is_open(all, all->clear_serial) ? all->clear_serial : 0;
+    slot->awaited.latest = is_open(all, all->clear_serial) ? all->clear_serial : 0;
     FOR_EACH_COMMAND (walk, call) {
         note_command(replica, slot, walk.call);
-    }
-    if (command_runs_script(call->command)) {
-        all->aside_serial = slot->write_serial;
     }
 }
 
@@ -267,20 +288,6 @@ static void wake_held(struct replica *replica)
     }
 }
 
-void writes_in_flight_remove(struct replica *replica, struct slot *slot)
-{
-    struct writes_in_flight *all = replica->sessions->writes_in_flight;
-    forget(all, slot->write_serial);
-    if (all->due_ms != 0 && slot->state != SLOT_QUEUED &&
-        replica->now_ms < slot->waiting_since_ms + replica->options.command_timeout_ms) {
-        all->answered_serial = slot->write_serial;
-        all->answered_ms = replica->now_ms;
-    }
-    slot->write_serial = 0;
-    all->count--;
-    wake_held(replica);
-}
-
 static void set_way(struct replica *replica, const struct slot *slot, enum way way)
 {
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
@@ -288,16 +295,53 @@ static void set_way(struct replica *replica, const struct slot *slot, enum way w
         all->indirect_count -= way_of(all, slot->write_serial) != WAY_LOG;
         all->indirect_count += way != WAY_LOG;
         all->ways[slot->write_serial % SERIALS] = (uint8_t)way;
-        if (is_aside(way)) {
-            all->aside_serial = later_of(all, all->aside_serial, slot->write_serial);
+        wake_held(replica);
+    }
+}
+
+void writes_in_flight_remove(struct replica *replica, struct slot *slot)
+{
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    if (slot->state == SLOT_QUEUED && writes_in_flight_are_ahead(replica, slot)) {
+        set_way(replica, slot, WAY_HELD);
+        all->dropped = allocate_reserve(all->dropped, &all->dropped_capacity, all->dropped_count + 1,
+                                        sizeof *all->dropped);
+        all->dropped[all->dropped_count++] = (struct dropped_write){slot->write_serial, slot->awaited};
+        slot->awaited = (struct awaited_writes){0};
+    } else {
+        forget(all, slot->write_serial);
+        all->count--;
+    }
+    if (all->due_ms != 0 && slot->state != SLOT_QUEUED &&
+        replica->now_ms < slot->waiting_since_ms + replica->options.command_timeout_ms) {
+        all->answered_serial = slot->write_serial;
+        all->answered_ms = replica->now_ms;
+    }
+    slot->write_serial = 0;
+    wake_held(replica);
+}
+
+static void release_dropped(struct replica *replica)
+{
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    const uint32_t count = all->dropped_count;
+    all->dropped_count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct dropped_write write = all->dropped[i];
+        if (ways_of(all, &write.awaited) != WAY_NONE) {
+            all->dropped[all->dropped_count++] = write;
+            continue;
         }
+        forget(all, write.serial);
+        all->count--;
+        free(write.awaited.others);
         wake_held(replica);
     }
 }
 
 bool writes_in_flight_are_ahead(const struct replica *replica, const struct slot *slot)
 {
-    return is_open(replica->sessions->writes_in_flight, slot->awaited_serial);
+    return ways_of(replica->sessions->writes_in_flight, &slot->awaited) != WAY_NONE;
 }
 
 static bool has_reason_to_wait(const struct replica *replica, const struct slot *slot)
@@ -349,7 +393,7 @@ static bool hold_until_timeout(const struct replica_client *client, struct slot 
     if (!has_reason_to_wait(replica, slot)) {
         return false;
     }
-    if ((int32_t)(slot->awaited_serial - all->answered_serial) > 0) {
+    if ((int32_t)(slot->awaited.latest - all->answered_serial) > 0) {
         slot->waiting_since_ms = max_u64(slot->waiting_since_ms, all->answered_ms);
     }
     if (writes_in_flight_hold_read(client, slot)) {
@@ -381,8 +425,9 @@ void writes_in_flight_note_return(struct replica *replica, const struct slot *sl
 bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t number)
 {
     struct slot *slot = client_slot(client, number);
-    const enum way ahead = way_of(client->replica->sessions->writes_in_flight, slot->awaited_serial);
-    const bool follows = ahead == WAY_SCRIPT || (ahead == WAY_READING_SCRIPT && slot->only_reads);
+    const unsigned ahead = ways_of(client->replica->sessions->writes_in_flight, &slot->awaited);
+    const unsigned in_order = WAY_SCRIPT | (slot->only_reads ? WAY_READING_SCRIPT : 0);
+    const bool follows = (ahead & ~in_order) == 0;
     const bool is_read = (slot->command->flags & COMMAND_ONLY_READS) != 0;
     const bool holds =
         !follows && number == client->first_slot &&
@@ -398,13 +443,8 @@ bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t n
         return false;
     }
     struct slot *slot = client_slot(client, number);
-    if (slot->awaited_serial != 0 && !is_aside(way_of(all, slot->awaited_serial)) &&
-        is_aside(way_of(all, all->clear_serial)) && is_open(all, slot->write_serial) &&
-        (int32_t)(slot->write_serial - all->clear_serial) > 0) {
-        slot->awaited_serial = all->clear_serial;
-    }
-    const enum way ahead = way_of(all, slot->awaited_serial);
-    const bool holds = is_aside(ahead) && (ahead != WAY_SCRIPT || number == client->first_slot) &&
+    const unsigned ahead = ways_of(all, &slot->awaited) & WAYS_ASIDE;
+    const bool holds = ahead != WAY_NONE && (ahead != WAY_SCRIPT || number == client->first_slot) &&
                        hold_until_timeout(client, slot);
     if (holds) {
         all->urgent_serial = later_of(all, all->urgent_serial, slot->write_serial);
@@ -418,9 +458,9 @@ bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t n
 bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct slot *slot)
 {
     const struct writes_in_flight *all = client->replica->sessions->writes_in_flight;
-    const enum way ahead = way_of(all, slot->awaited_serial);
+    const unsigned ahead = ways_of(all, &slot->awaited);
     const bool must_wait = ahead != WAY_NONE && ahead != WAY_DRY_RUN;
-    const bool is_in_the_way = slot->awaited_serial != 0 &&
+    const bool is_in_the_way = slot->awaited.latest != 0 &&
                                later_of(all, slot->write_serial, all->urgent_serial) != slot->write_serial;
     if (is_in_the_way || is_open(all, all->forgotten_serial) ||
         (must_wait && !writes_in_flight_hold_read(client, slot))) {
@@ -433,6 +473,7 @@ bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct s
 
 static void tick(struct replica *replica)
 {
+    release_dropped(replica);
     if (replica->now_ms >= replica->sessions->writes_in_flight->due_ms) {
         wake_held(replica);
     }
@@ -444,5 +485,18 @@ static uint64_t deadline_ms(const struct replica *replica)
     return due_ms == 0 ? UINT64_MAX : due_ms;
 }
 
+static void destroy(struct replica *replica)
+{
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    for (uint32_t i = 0; i < all->dropped_count; i++) {
+        free(all->dropped[i].awaited.others);
+    }
+    free(all->dropped);
+}
+
 const struct feature writes_in_flight_feature = {
-    .node_bytes = sizeof(struct writes_in_flight), .tick = tick, .deadline_ms = deadline_ms};
+    .node_bytes = sizeof(struct writes_in_flight),
+    .destroy = destroy,
+    .tick = tick,
+    .deadline_ms = deadline_ms,
+};

@@ -12,6 +12,8 @@
  * A read goes on after half a second. A write or a script times out rather than pass, unless the earlier
  * write is held up by its own client, which is blocked or takes no replies.
  *
+ * A request waits for the last write to each of its keys, and that write for the one before it.
+ *
  * The table has hashes of the keys of the latest writes. With many thousands in flight it forgets some, and
  * then there are no dry runs.
  */
@@ -39,7 +41,7 @@ bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct s
 void writes_in_flight_note_reading(struct replica *replica, const struct slot *slot);
 /* The write did not get into the log, and will begin again. Later requests must not pass it. */
 void writes_in_flight_note_return(struct replica *replica, const struct slot *slot);
-/* The write that came before this request is not answered yet. */
+/* A write that came before this request is not answered yet. */
 bool writes_in_flight_are_ahead(const struct replica *replica, const struct slot *slot);
 
 #endif

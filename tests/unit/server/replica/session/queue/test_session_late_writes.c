@@ -7,7 +7,8 @@
 
 #include <cmocka.h>
 
-#define DOWN "-" REPLICA_CLUSTERDOWN_ERROR "\r\n"
+#define DOWN    "-" REPLICA_CLUSTERDOWN_ERROR "\r\n"
+#define UNKNOWN "-" REPLICA_UNKNOWN_ERROR "\r\n"
 
 enum { CLOSED_SOCKET = 77 };
 
@@ -101,6 +102,21 @@ static void a_write_that_was_lost_on_its_way_is_not_sent_again(void **state)
     cluster_destroy(cluster);
 }
 
+static void a_read_is_not_tried_again_after_a_later_write_was_left_unknown(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 10);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    cluster_assert_equal(cluster);
+    cluster_hold_links_to(cluster, node->id);
+    struct cluster_client *client = send_and_leave(node, "SET k before\r\nGET k\r\nSET k after");
+    cluster_run(cluster, cluster->defaults.command_timeout_ms + 100);
+    cluster_heal(cluster);
+    cluster_expect(client, UNKNOWN DOWN UNKNOWN);
+    cluster_tell_leader(cluster, "GET k", "$5\r\nafter");
+    cluster_destroy(cluster);
+}
+
 static void a_leader_that_keeps_its_term_runs_all(void **state)
 {
     (void)state;
@@ -152,6 +168,7 @@ int main(void)
         cmocka_unit_test(a_node_that_wakes_passes_on_only_the_writes_of_those_who_stayed),
         cmocka_unit_test(a_connection_may_be_accepted_when_the_node_is_back),
         cmocka_unit_test(a_write_that_was_lost_on_its_way_is_not_sent_again),
+        cmocka_unit_test(a_read_is_not_tried_again_after_a_later_write_was_left_unknown),
         cmocka_unit_test(a_leader_that_keeps_its_term_runs_all),
         cmocka_unit_test(a_handover_drops_nothing),
         cmocka_unit_test(writes_wait_while_the_end_may_be_behind_a_long_pipeline),

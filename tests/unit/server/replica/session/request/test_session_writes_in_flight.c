@@ -220,6 +220,86 @@ static void requests_keep_their_order_through_a_long_pause(void **state)
     cluster_destroy(cluster);
 }
 
+#define SCRIPT(key) "EVAL \"return redis.call('incr','" key "')\" 1 " key
+
+/* At the leader, and then at a follower. */
+static void play(const struct step *steps, int count)
+{
+    for (uint64_t at_follower = 0; at_follower < 2; at_follower++) {
+        struct cluster *cluster = cluster_create_led(3, 10);
+        struct cluster_client *clients[8];
+        cluster->delay_ms_min = cluster->delay_ms_max = 3;
+        cluster_tell_leader(cluster, "SET other 1", "+OK");
+        cluster_assert_equal(cluster);
+        send_together(at_follower ? cluster_follower(cluster, 0) : cluster_find_leader(cluster), steps, count,
+                      clients);
+        expect_all(steps, count, clients);
+        cluster_destroy(cluster);
+    }
+}
+
+static void a_request_waits_for_the_writes_to_all_its_keys(void **state)
+{
+    (void)state;
+    static const struct step LAST[] = {
+        {"MGET a b", "*2\r\n$1\r\n4\r\n$1\r\n1\r\n"},
+        {"EVAL \"return redis.call('incr','a')\" 2 a b", ":5\r\n"},
+        {"DEL a b\r\nEXISTS a", ":2\r\n" NO},
+        {"FLUSHALL\r\nEXISTS a", "+OK\r\n" NO},
+    };
+    for (size_t i = 0; i < sizeof LAST / sizeof LAST[0]; i++) {
+        const struct step story[] = {
+            {SCRIPT("a"), YES},   {"INCR a", ":2\r\n"}, {SCRIPT("a"), ":3\r\n"},
+            {"INCR a", ":4\r\n"}, {SCRIPT("b"), YES},   LAST[i],
+        };
+        play(story, 6);
+    }
+}
+
+static void a_write_stays_behind_a_script_while_both_wait_for_a_flush(void **state)
+{
+    (void)state;
+    static const struct step STORY[] = {
+        {SCRIPT("a"), YES}, {"INCR a", ":2\r\n"}, {"FLUSHDB", "+OK\r\n"},
+        {SCRIPT("a"), YES}, {"INCR a", ":2\r\n"},
+    };
+    play(STORY, 5);
+}
+
+static void writes_that_begin_again_after_a_change_of_users_keep_their_order(void **state)
+{
+    (void)state;
+    static const struct step STORY[] = {
+        {"INCR a", YES}, {"INCR a", ":2\r\n"}, {SCRIPT("a"), ":3\r\n"}, {"INCR a", ":4\r\n"}};
+    struct cluster *cluster = cluster_create_led(3, 11);
+    struct cluster_node *behind = cluster_follower(cluster, 0);
+    struct cluster_client *clients[4];
+    cluster_assert_equal(cluster);
+    cluster_hold_links_to(cluster, behind->id);
+    cluster_tell_leader(cluster, "ACL SETUSER somebody on", "+OK");
+    send_together(behind, STORY, 3, clients);
+    cluster_run(cluster, 20);
+    cluster_heal(cluster);
+    send_together(behind, &STORY[3], 1, &clients[3]);
+    expect_all(STORY, 4, clients);
+    cluster_destroy(cluster);
+}
+
+static void a_write_that_is_dropped_lets_none_pass_the_one_before_it(void **state)
+{
+    (void)state;
+    static const struct step STORY[] = {
+        {SCRIPT("a"), YES}, {"INCR a", ":2\r\n"}, {"INCRBY a 0", NULL}, {"INCR a", ":3\r\n"}};
+    struct cluster *cluster = cluster_create_led(3, 12);
+    struct cluster_client *clients[4];
+    cluster->delay_ms_min = cluster->delay_ms_max = 20;
+    send_together(cluster_follower(cluster, 0), STORY, 4, clients);
+    cluster_disconnect(clients[2]);
+    expect_all(STORY, 2, clients);
+    cluster_expect(clients[3], STORY[3].reply);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -232,6 +312,10 @@ int main(void)
         cmocka_unit_test(a_script_behind_a_blocked_read_lets_the_write_pass_that_serves_it),
         cmocka_unit_test(a_message_waits_for_a_subscription_behind_a_write_but_not_behind_a_pop),
         cmocka_unit_test(requests_keep_their_order_through_a_long_pause),
+        cmocka_unit_test(a_request_waits_for_the_writes_to_all_its_keys),
+        cmocka_unit_test(a_write_stays_behind_a_script_while_both_wait_for_a_flush),
+        cmocka_unit_test(writes_that_begin_again_after_a_change_of_users_keep_their_order),
+        cmocka_unit_test(a_write_that_is_dropped_lets_none_pass_the_one_before_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
