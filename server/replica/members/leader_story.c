@@ -93,7 +93,7 @@ static void tell_of_new_leader(struct replica *replica, uint64_t leader, uint64_
     if (seen->leader == RAFT_NODE_NONE) {
         return; /* the first one since this node was started */
     }
-    if (!seen->cut_off_told && was_handed_over(replica, leader, term)) {
+    if (!seen->cut_off_told && !seen->lost_told && was_handed_over(replica, leader, term)) {
         change.kind = "leader-changed";
         story_tell(replica, change);
         return;
