@@ -105,12 +105,18 @@ static void a_write_that_was_lost_on_its_way_is_not_sent_again(void **state)
 static void a_read_is_not_tried_again_after_a_later_write_was_left_unknown(void **state)
 {
     (void)state;
-    struct cluster *cluster = cluster_create_led(3, 10);
+    struct cluster *cluster = cluster_create(3, 10);
+    cluster->defaults.log_tail_bytes = cluster->defaults.checkpoint_log_bytes = 10000;
+    cluster->defaults.command_timeout_ms = 60000;
+    cluster_start_all(cluster);
     struct cluster_node *node = cluster_follower(cluster, 0);
     cluster_assert_equal(cluster);
-    cluster_hold_links_to(cluster, node->id);
+    cluster_cut(cluster, cluster_find_leader(cluster)->id, node->id);
     struct cluster_client *client = send_and_leave(node, "SET k before\r\nGET k\r\nSET k after");
-    cluster_run(cluster, cluster->defaults.command_timeout_ms + 100);
+    for (int i = 0; i < 5; i++) { /* it will need a snapshot, which leaves the read without its reply */
+        cluster_write_values(cluster, "key", 20);
+        cluster_run(cluster, 1000);
+    }
     cluster_heal(cluster);
     cluster_expect(client, UNKNOWN DOWN UNKNOWN);
     cluster_tell_leader(cluster, "GET k", "$5\r\nafter");
