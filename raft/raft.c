@@ -349,6 +349,11 @@ void raft_applied(struct raft *raft, uint64_t index)
     raft_log_applied_to(&raft->log, index);
 }
 
+void raft_campaign_soon(struct raft *raft)
+{
+    raft_election_hurry(raft);
+}
+
 void raft_peer_unreachable(struct raft *raft, raft_node_id peer)
 {
     uint32_t slot = raft_find_slot(raft, peer);

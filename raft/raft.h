@@ -301,6 +301,10 @@ void raft_persisted(struct raft *raft, uint64_t sequence);
 /* The state machine has applied entries up to and including `index` (<= the last one handed out). */
 void raft_applied(struct raft *raft, uint64_t index);
 
+/* Of a node that knows no leader: starts pre-votes after a short random delay, without waiting for the
+ * election timeout. For a cluster that has just formed. */
+void raft_campaign_soon(struct raft *raft);
+
 /* The connection to `peer` was refused or reset. Of the leader: ends stickiness towards it and
  * starts pre-votes after a short random delay, until contact. Safe: a pre-vote still needs a
  * majority that lost the leader too. */

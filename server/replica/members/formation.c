@@ -6,7 +6,7 @@
  * 2. Each member stores it as PREPARED, and says so (ACCEPT).
  * 3. When all have done that, the proposer stores FORMED, and says so (COMMIT). The others store it, too.
  *
- * Only FORMED nodes vote.
+ * Only FORMED nodes vote. The proposer asks for their votes at once: it has heard which versions all know.
  *
  * A node that meets a FORMED one stops proposing, and keeps what it has PREPARED. The cluster exists: either
  * this node belongs to it and hears COMMIT, or it is refused.
@@ -32,7 +32,7 @@
 #include <string.h>
 
 /* A node that joins a cluster forms none. */
-static bool is_proposer(const struct replica *replica)
+bool formation_is_proposer(const struct replica *replica)
 {
     return replica->peers->list[0].is_self && replica->options.joins_count == 0; /* sorted by id */
 }
@@ -222,7 +222,7 @@ void formation_tick(struct replica *replica)
         return;
     }
     replica->formation->next_ms = replica->now_ms + FORMATION_RETRY_MS;
-    if (is_proposer(replica)) {
+    if (formation_is_proposer(replica)) {
         propose(replica);
     } else if (replica->identity.formation == LOG_FORMATION_PREPARED) {
         send_step_to_all(replica, BUS_FORMATION_ACCEPT);
@@ -276,7 +276,7 @@ void formation_on_message(struct replica *replica, uint64_t peer, const struct b
     case BUS_FORMATION_ACCEPT:
         if (formed && same) {
             send_step(replica, peer, BUS_FORMATION_COMMIT);
-        } else if (same && is_proposer(replica)) {
+        } else if (same && formation_is_proposer(replica)) {
             peers_find(replica, peer)->formation_accepted = true;
             replica->formation->next_ms = replica->now_ms;
         }
@@ -303,7 +303,7 @@ void formation_on_stored(struct replica *replica, const struct log_identity *ide
         replica_stop(replica, REPLICA_AGAIN, "it has its number");
         return;
     }
-    if (is_proposer(replica)) {
+    if (formation_is_proposer(replica)) {
         send_step_to_all(replica, BUS_FORMATION_COMMIT);
     }
     membership_start(replica);

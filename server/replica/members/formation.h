@@ -21,6 +21,7 @@ struct formation {
     bool has_met_other; /* a node of another cluster, which this one may belong to */
 };
 
+bool formation_is_proposer(const struct replica *replica);
 void formation_start(struct replica *replica);
 /* A hello has arrived, and was not judged yet. */
 void formation_note_hello(struct replica *replica, const struct bus_hello *hello);

@@ -219,6 +219,8 @@ void replica_start_formed(struct replica *replica)
     const enum storage_status status = start_raft(replica, &error);
     if (status != STORAGE_OK) {
         replica_stop(replica, replica_exit_at_start(status), error.text);
+    } else if (formation_is_proposer(replica)) {
+        raft_campaign_soon(replica->raft);
     }
 }
 

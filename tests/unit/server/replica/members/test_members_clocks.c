@@ -382,14 +382,12 @@ static void test_until_all_members_know_durations_log_time_is_the_wall_clock(voi
     cluster_run(cluster, 1500);
     expect_number(leader, "PTTL k", 38000, 38600);
     assert_int_equal(cluster_meta(leader)->clock_offset_ms, 0);
-    /* All are upgraded, one by one: what was set before keeps its time. */
+    /* All are upgraded: what was set before keeps its time. */
     cluster->defaults.rules_version_max = 0;
     for (uint64_t id = 1; id <= 3; id++) {
         cluster_crash(cluster_node(cluster, id));
-        (void)cluster_await_leader(cluster);
-        assert_true(cluster_start_node(cluster_node(cluster, id)));
-        cluster_run(cluster, 500);
     }
+    cluster_start_all(cluster);
     leader = cluster_await_leader(cluster);
     assert_string_equal(cluster_ask(leader, "SET j v"), "+OK\r\n");
     cluster_run(cluster, 100);

@@ -42,6 +42,24 @@ static void assert_forms(struct cluster *cluster)
     assert_string_equal(cluster_ask(cluster_find_leader(cluster), "SET k v"), "+OK\r\n");
 }
 
+static void test_a_new_cluster_elects_at_once_but_a_restarted_one_waits(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 1);
+    cluster->defaults.election_timeout_ms = 3000;
+    cluster_start_all(cluster);
+    cluster_run(cluster, 300);
+    assert_non_null(cluster_find_leader(cluster));
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_crash(cluster_node(cluster, id));
+    }
+    cluster_start_all(cluster);
+    cluster_run(cluster, 2900);
+    assert_null(cluster_find_leader(cluster));
+    assert_forms(cluster);
+    cluster_destroy(cluster);
+}
+
 static void test_a_node_alone_forms_its_cluster_and_leads(void **state)
 {
     (void)state;
@@ -526,6 +544,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_node_alone_forms_its_cluster_and_leads),
         cmocka_unit_test(test_three_and_five_nodes_form_one_cluster),
+        cmocka_unit_test(test_a_new_cluster_elects_at_once_but_a_restarted_one_waits),
         cmocka_unit_test(test_a_majority_is_not_enough_to_form),
         cmocka_unit_test(test_nobody_votes_before_all_have_stored_the_record),
         cmocka_unit_test(test_commands_are_parked_and_then_refused_while_the_cluster_forms),

@@ -17,7 +17,9 @@ enum { BEFORE = COMMAND_RULES_VERSION_SERVED, NEWEST = COMMAND_RULES_VERSION, LI
 
 static void restart(struct cluster_node *node, uint32_t rules)
 {
-    cluster_crash(node);
+    if (node->running) { /* one that is older than 0.4.0 stops when this release leads */
+        cluster_crash(node);
+    }
     node->cluster->defaults.rules_version_max = rules;
     assert_true(cluster_start_node(node));
     (void)cluster_await_leader(node->cluster);

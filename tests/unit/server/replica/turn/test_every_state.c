@@ -33,7 +33,7 @@ struct user {
     struct cluster_client *client;
     uint32_t listener, mode;
     int owed_count; /* replies */
-    bool quits;
+    bool quits, came_to_leader;
 };
 
 struct scene {
@@ -103,6 +103,10 @@ static bool is_served(struct user *user)
     if (!user->client->ended_by_node) {
         return !user->quits && user->owed_count == 0 && byte_buffer_size(&user->client->received) == 0;
     }
+    if (user->listener == ROLE &&
+        user->came_to_leader != (cluster_status(user->client->node).role == RAFT_LEADER)) {
+        return true; /* a role port closes when the role changes */
+    }
     /* A node closes connections when it stops, and when they may have missed invalidations or messages. */
     return user->quits || user->owed_count == 0 || (user->mode & (TRACKS | SUBSCRIBES)) != 0 ||
            cluster_has_event(user->client->node, "stopping");
@@ -150,6 +154,7 @@ static void connect_users(struct scene *scene)
         *user = (struct user){.listener = i < MODES ? STANDALONE : OTHER_PORTS[(i - MODES) / OTHER_MODES],
                               .mode = i < MODES ? i : (i - MODES) % OTHER_MODES};
         user->client = cluster_connect(scene->node, user->listener);
+        user->came_to_leader = cluster_status(scene->node).role == RAFT_LEADER;
         replica_client_info(user->client->client)->expects_role = user->listener == ROLE;
         if (replica_wants_login(scene->node->replica) && user->mode != 0) {
             say(user, "AUTH 1");
