@@ -269,18 +269,19 @@ static void a_write_stays_behind_a_script_while_both_wait_for_a_flush(void **sta
 static void writes_that_begin_again_after_a_change_of_users_keep_their_order(void **state)
 {
     (void)state;
+    /* The last client is waiting already when the writes to `a` come back, so it would begin first. */
     static const struct step STORY[] = {
-        {"INCR a", YES}, {"INCR a", ":2\r\n"}, {SCRIPT("a"), ":3\r\n"}, {"INCR a", ":4\r\n"}};
+        {SCRIPT("b"), YES}, {"INCR b", ":2\r\n"}, {"INCR a", YES}, {"INCR a\r\nINCR b", ":2\r\n:3\r\n"}};
     struct cluster *cluster = cluster_create_led(3, 11);
     struct cluster_node *behind = cluster_follower(cluster, 0);
     struct cluster_client *clients[4];
+    cluster_tell_leader(cluster, "SET other 1", "+OK");
     cluster_assert_equal(cluster);
     cluster_hold_links_to(cluster, behind->id);
-    cluster_tell_leader(cluster, "ACL SETUSER somebody on", "+OK");
-    send_together(behind, STORY, 3, clients);
-    cluster_run(cluster, 20);
+    cluster_tell_leader(cluster, "ACL SETUSER default -keys", "+OK");
+    send_together(behind, STORY, 4, clients);
+    cluster_run(cluster, 100);
     cluster_heal(cluster);
-    send_together(behind, &STORY[3], 1, &clients[3]);
     expect_all(STORY, 4, clients);
     cluster_destroy(cluster);
 }
