@@ -421,6 +421,7 @@ void cluster_destroy(struct cluster *cluster)
             cluster_close_node(&cluster->nodes[i]);
         }
     }
+    cluster_gateways_destroy(cluster);
     cluster_clients_destroy(cluster);
     assert_null(cluster->streams);
     for (uint32_t i = 0; i < cluster->nodes_count; i++) {

@@ -99,6 +99,8 @@ struct cluster_client {
     const char *repeats;         /* sends this line for each that it receives; NULL: does not */
     bool is_read;                /* the node has not stopped reading from it */
     bool ended_by_node;
+    struct cluster_gateway *gateway; /* not NULL: it is connected there, ... */
+    struct gateway_lane *lane;       /* ... and has this in place of `client` */
 };
 
 struct cluster {
@@ -108,6 +110,7 @@ struct cluster {
     struct cluster_node nodes[CLUSTER_NODES_MAX];
     struct cluster_link links[CLUSTER_NODES_MAX][CLUSTER_NODES_MAX]; /* [from - 1][to - 1] */
     struct cluster_client *clients;
+    struct cluster_gateway *gateways; /* see replica_cluster_gateway.h */
     struct cluster_stream *streams;
     uint32_t streams_total;          /* that were begun */
     uint32_t stream_chunk_ms;        /* for each chunk */

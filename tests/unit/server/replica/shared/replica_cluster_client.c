@@ -51,6 +51,7 @@ static void end_connection(struct cluster_client *client)
 
 void cluster_disconnect(struct cluster_client *client)
 {
+    cluster_leave_gateway(client);
     if (client->client != NULL) {
         end_connection(client);
         client->node->has_input = true;
@@ -157,7 +158,7 @@ void cluster_clients_end_closing(struct cluster_node *node)
 
 void cluster_send_bytes(struct cluster_client *client, const void *bytes, size_t size)
 {
-    assert_non_null(client->client);
+    assert_true(client->client != NULL || client->lane != NULL);
     byte_buffer_append(&client->input, bytes, size);
     client->node->has_input = true;
 }

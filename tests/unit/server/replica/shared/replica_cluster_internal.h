@@ -34,6 +34,12 @@ void cluster_clients_end_closing(struct cluster_node *node);
 void cluster_clients_of_node_ended(struct cluster_node *node);
 void cluster_clients_destroy(struct cluster *cluster);
 
+/* replica_cluster_gateway.c */
+/* What is due. True: something was done. */
+bool cluster_move_gateways(struct cluster *cluster, uint64_t *next_ms);
+void cluster_leave_gateway(struct cluster_client *client);
+void cluster_gateways_destroy(struct cluster *cluster);
+
 /* replica_cluster_snapshots.c */
 void cluster_send_snapshot(void *context, const struct snapshot_order *order);
 /* What is due. True: something was done. */

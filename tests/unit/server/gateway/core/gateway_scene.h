@@ -1,0 +1,31 @@
+/* gateway_scene.h: fixtures with real replicas and a gateway, which keeps its node until a test cuts it off. */
+#ifndef GATEWAY_SCENE_H
+#define GATEWAY_SCENE_H
+
+#include "replica_cluster_gateway.h"
+
+struct gateway_scene {
+    struct cluster *cluster;
+    struct cluster_gateway *gateway;
+    struct cluster_wire *wire; /* the gateway's first one */
+};
+
+/* For cmocka. The first has one node, the next two have three. */
+int scene_at_only_node(void **state);
+int scene_at_leader(void **state);
+int scene_at_follower(void **state);
+int scene_destroy(void **state);
+#define SCENE(test, where)                                                                                   \
+    {                                                                                                        \
+#test " " #where, test, scene_##where, scene_destroy, NULL                                           \
+    }
+
+/* Sends the lines, and lets a few round trips pass. */
+void scene_send(struct cluster_client *client, const char *lines);
+/* The same for a new application of the gateway. */
+struct cluster_client *scene_connect(const struct gateway_scene *scene, const char *lines);
+void scene_ask(struct cluster_client *client, const char *lines, const char *replies);
+/* After a second, the leader's reply must begin so. */
+void scene_expect_soon(const struct gateway_scene *scene, const char *line, const char *begin);
+
+#endif

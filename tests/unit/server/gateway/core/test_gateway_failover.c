@@ -1,0 +1,168 @@
+/* test_gateway_failover.c: what a connection keeps when its gateway changes the node. */
+#include "gateway_scene.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define MESSAGE(channel, text) "*3\r\n$7\r\nmessage\r\n$1\r\n" channel "\r\n$1\r\n" text "\r\n"
+
+static void lost_replies_come_from_the_table(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    static const char *const TALK[][2] = {
+        {"SET k v\r\nGET k\r\nGETRANGE k 0 1", "+OK\r\n$1\r\nv\r\n$1\r\nv\r\n"},
+        {"INCR k\r\nSREM s 1", "-ERR value is not an integer or out of range\r\n:0\r\n"},
+        {"EVAL \"return redis.call('GET', 'k')\" 0", "$1\r\nv\r\n"},
+        {"ZINCRBY z 1.5 m\r\nPUBLISH c 1\r\nCLIENT REPLY SKIP\r\nDEL k", ",1.5\r\n:1\r\n"},
+        {"SET k v BAD", "-ERR the command was refused by a node that has failed since\r\n"},
+        {"MULTI\r\nINCR n\r\nHGETALL h", "+OK\r\n+QUEUED\r\n+QUEUED\r\n"},
+        {"PUBLISH c 2\r\nECHO 1\r\nSELECT 2", "+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n"},
+        {"EXEC\r\nINCR n", "*5\r\n:1\r\n%0\r\n:1\r\n$1\r\n1\r\n+OK\r\n:1\r\n"},
+    };
+    struct byte_buffer wanted = {0};
+    struct cluster_client *client = scene_connect(scene, "HELLO 3");
+    struct cluster_client *subscriber = cluster_connect(cluster_find_leader(scene->cluster), 0);
+    scene_ask(subscriber, "SUBSCRIBE c", "*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n");
+    cluster_forget_received(client);
+    scene->wire->loses_replies = true;
+    for (size_t i = 0; i < sizeof TALK / sizeof *TALK; i++) {
+        cluster_send(client, TALK[i][0]);
+        byte_buffer_append(&wanted, TALK[i][1], strlen(TALK[i][1]));
+    }
+    byte_buffer_append(&wanted, "", 1);
+    scene_expect_soon(scene, "GET n", "$1\r\n1");
+    scene->wire->is_cut = true;
+    cluster_expect(client, (const char *)byte_buffer_front(&wanted));
+    scene_ask(client, "PUBLISH c 3", ":1\r\n");
+    cluster_expect(subscriber, MESSAGE("c", "1") MESSAGE("c", "2") MESSAGE("c", "3"));
+    byte_buffer_deinit(&wanted);
+}
+
+static void requests_that_arrive_late_do_nothing(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_wire *wire = scene->wire;
+    wire->holds_requests = true;
+    struct cluster_client *one = scene_connect(scene, "INCR n");
+    struct cluster_client *other = scene_connect(scene, "EVAL \"return redis.call('INCR', 'm')\" 1 m");
+    scene->wire->is_cut = true;
+    cluster_pause(wire->node);
+    cluster_expect(one, ":1\r\n");
+    cluster_expect(other, ":1\r\n");
+    assert_non_null(memmem(byte_buffer_front(&wire->held), byte_buffer_size(&wire->held), "EVAL", 4));
+    cluster_send_bytes(wire->far, byte_buffer_front(&wire->held), byte_buffer_size(&wire->held));
+    cluster_resume(wire->node);
+    scene_expect_soon(scene, "MGET n m", "*2\r\n$1\r\n1\r\n$1\r\n1\r\n");
+}
+
+static void a_connection_keeps_its_state(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    static const char *const FIELDS[] = {" user=ann ", " name=n ", " db=7 ", " resp=3 ", " lib-name=l "};
+    cluster_tell_leader(scene->cluster, "ACL SETUSER ann on >a ~* +@all", "+OK");
+    struct cluster_client *client = scene_connect(scene, "AUTH ann a\r\nAUTH ann wrong\r\nHELLO 3 SETNAME n");
+    scene_send(client, "SELECT 7\r\nCLIENT SETINFO LIB-NAME l\r\nCLIENT ID");
+    cluster_run(scene->cluster, 1000);
+    char id[32];
+    (void)snprintf(id, sizeof id, "%s", strrchr(cluster_received(client), ':'));
+    cluster_forget_received(client);
+    scene->wire->is_cut = true;
+    scene_ask(client, "CLIENT ID", id);
+    scene_send(client, "CLIENT INFO");
+    for (size_t i = 0; i < sizeof FIELDS / sizeof *FIELDS; i++) {
+        assert_non_null(strstr(cluster_received(client), FIELDS[i]));
+    }
+}
+
+static void expect_of_exec(struct cluster_client *client, const char *begin)
+{
+    cluster_forget_received(client);
+    cluster_send(client, "EXEC");
+    cluster_expect_prefix(client, begin);
+}
+
+static void a_connection_keeps_its_transaction(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    cluster_tell_leader(scene->cluster, "MSET same 1 also 1 changed 1 other 1", "+OK");
+    struct cluster_client *same =
+        scene_connect(scene, "WATCH changed\r\nEXEC refused\r\nWATCH same also\r\nMULTI\r\nINCR n");
+    struct cluster_client *changed =
+        scene_connect(scene, "WATCH same\r\nWATCH changed\r\nSELECT 0\r\nWATCH other\r\nMULTI\r\nINCR n");
+    struct cluster_client *aborted = scene_connect(scene, "MULTI\r\nINCR\r\nINCR n");
+    cluster_tell_leader(scene->cluster, "INCR changed", ":2");
+    scene->wire->is_cut = true;
+    expect_of_exec(same, "*1\r\n:1");
+    expect_of_exec(changed, "*-1");
+    expect_of_exec(aborted, "-EXECABORT");
+}
+
+static void a_connection_keeps_its_user_unless_it_has_logged_in_within_multi(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    cluster_tell_leader(scene->cluster, "ACL SETUSER ann on >a ~* +@all", "+OK");
+    cluster_tell_leader(scene->cluster, "ACL SETUSER bob on >a ~* +@all", "+OK");
+    struct cluster_client *ann = scene_connect(scene, "AUTH ann a");
+    struct cluster_client *bob = scene_connect(scene, "AUTH bob a\r\nMULTI\r\nINCR n");
+    cluster_tell_leader(scene->cluster, "ACL SETUSER ann resetpass >b", "+OK");
+    cluster_tell_leader(scene->cluster, "ACL SETUSER bob -multi", "+OK");
+    cluster_assert_equal(scene->cluster);
+    struct cluster_client *changed = scene_connect(scene, "AUTH bob a\r\nMULTI\r\nAUTH ann b");
+    assert_non_null(strstr(cluster_received(changed), "\r\n+OK\r\n"));
+    scene->wire->is_cut = true;
+    scene_expect_soon(scene, "GET n", "$-1");
+    assert_true(changed->ended_by_node);
+    scene_ask(ann, "ACL WHOAMI", "+OK\r\n$3\r\nann\r\n");
+    expect_of_exec(bob, "*1\r\n:1");
+}
+
+static void subscribers_are_kept(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *subscriber =
+        scene_connect(scene, "SUBSCRIBE a\r\nSUBSCRIBE b\r\nPSUBSCRIBE c*\r\nUNSUBSCRIBE a");
+    cluster_run(scene->cluster, 1000);
+    cluster_forget_received(subscriber);
+    scene->wire->is_cut = true;
+    scene_ask(subscriber, "PING", "*2\r\n$4\r\npong\r\n$0\r\n\r\n");
+    cluster_expect(scene_connect(scene, "PUBLISH a 1\r\nPUBLISH b 2\r\nPUBLISH c 3"), ":0\r\n:1\r\n:1\r\n");
+    cluster_expect(subscriber,
+                   MESSAGE("b", "2") "*4\r\n$8\r\npmessage\r\n$2\r\nc*\r\n$1\r\nc\r\n$1\r\n3\r\n");
+}
+
+static void a_stop_does_not_end_a_request_that_waits_at_the_node(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    cluster_tell_leader(scene->cluster, "CLIENT PAUSE 60000 WRITE", "+OK");
+    struct cluster_client *writer = scene_connect(scene, "INCR n");
+    gateway_begin_stop(scene->gateway->core);
+    cluster_expect_nothing(writer, 100);
+    cluster_tell_leader(scene->cluster, "CLIENT UNPAUSE", "+OK");
+    cluster_expect(writer, ":1\r\n");
+    cluster_run(scene->cluster, 1000);
+    assert_true(writer->ended_by_node && gateway_has_stopped(scene->gateway->core));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        SCENE(lost_replies_come_from_the_table, at_leader),
+        SCENE(lost_replies_come_from_the_table, at_follower),
+        SCENE(requests_that_arrive_late_do_nothing, at_leader),
+        SCENE(requests_that_arrive_late_do_nothing, at_follower),
+        SCENE(a_connection_keeps_its_state, at_leader),
+        SCENE(a_connection_keeps_its_state, at_follower),
+        SCENE(a_connection_keeps_its_transaction, at_leader),
+        SCENE(a_connection_keeps_its_transaction, at_follower),
+        SCENE(a_connection_keeps_its_user_unless_it_has_logged_in_within_multi, at_leader),
+        SCENE(a_connection_keeps_its_user_unless_it_has_logged_in_within_multi, at_follower),
+        SCENE(subscribers_are_kept, at_leader),
+        SCENE(subscribers_are_kept, at_follower),
+        SCENE(a_stop_does_not_end_a_request_that_waits_at_the_node, at_only_node),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

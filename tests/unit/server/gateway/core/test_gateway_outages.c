@@ -1,0 +1,122 @@
+/* test_gateway_outages.c: commands wait through an outage. What a client sends again is a new command. */
+#include "gateway_scene.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+static void begin_outage(const struct gateway_scene *scene)
+{
+    cluster_pause(scene->wire->node);
+    scene->wire->is_cut = true;
+    cluster_run(scene->cluster, 100);
+    assert_false(gateway_numbers(scene->gateway->core)->is_ready);
+}
+
+/* The lines are in flight when the outage begins. Their client leaves, and another one sends `again`. */
+static struct cluster_client *give_up(const struct gateway_scene *scene, const char *lines, const char *again)
+{
+    scene->wire->loses_replies = true;
+    struct cluster_client *impatient = scene_connect(scene, lines);
+    begin_outage(scene);
+    cluster_disconnect(impatient);
+    struct cluster_client *next = scene_connect(scene, again);
+    cluster_resume(scene->wire->node);
+    return next;
+}
+
+static void an_equal_write_of_another_connection_runs(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    cluster_expect(give_up(scene, "INCRBY count 5", "INCRBY count 5"), ":10\r\n");
+}
+
+static void a_write_that_never_arrived_leaves_with_its_client(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    scene->wire->holds_requests = true;
+    cluster_expect(give_up(scene, "INCRBY count 5", "INCRBY count 5"), ":5\r\n");
+    scene_expect_soon(scene, "GET count", "$1\r\n5");
+}
+
+static void a_pipeline_that_is_sent_again_runs_again(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    const char *lines = "RPUSH jobs a\r\nMULTI\r\nINCR n\r\nSET lock 1 NX\r\nEXEC";
+    cluster_expect(give_up(scene, lines, lines), ":2\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:2\r\n$-1\r\n");
+}
+
+static void the_jobs_of_an_abandoned_pipeline_go_back(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *worker = scene_connect(scene, "BLPOP jobs 0.01");
+    cluster_expect(worker, "*-1\r\n");
+    scene->wire->loses_replies = true;
+    scene_send(worker, "RPUSH jobs a b\r\nBLPOP jobs 0");
+    cluster_tell_leader(scene->cluster, "LLEN jobs", ":1");
+    begin_outage(scene);
+    cluster_disconnect(worker);
+    cluster_resume(scene->wire->node);
+    scene_expect_soon(scene, "LRANGE jobs 0 -1", "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
+}
+
+static void unsent_writes_are_dropped_if_their_client_leaves_before_the_outage_is_noticed(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_gateway *gateway =
+        cluster_start_gateway(scene->cluster, cluster_gateway_options(scene->wire->node));
+    struct cluster_client *unsent = cluster_connect_to_gateway(gateway),
+                          *next = cluster_connect_to_gateway(gateway);
+    cluster_pause(scene->wire->node);
+    scene_send(unsent, "CLIENT GETNAME\r\nINCR unsent");
+    cluster_expect_nothing(unsent, 100);
+    cluster_disconnect(unsent);
+    cluster_run(scene->cluster, 3000);
+    assert_false(gateway_numbers(gateway->core)->is_ready);
+    scene_send(next, "INCR n");
+    cluster_resume(scene->wire->node);
+    cluster_expect(next, ":1\r\n");
+    scene_expect_soon(scene, "EXISTS unsent", ":0");
+}
+
+/* Celery drops a job that comes after it has lost its subscriber. */
+static void workers_are_closed_with_the_subscriber_of_their_application(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    cluster_tell_leader(scene->cluster, "ACL SETUSER shop on >secret ~* +@all", "+OK");
+    struct cluster_client *subscriber = scene_connect(scene, "SUBSCRIBE news");
+    struct cluster_client *stranger = scene_connect(scene, "AUTH shop secret");
+    struct cluster_client *idle = scene_connect(scene, "BRPOP jobs 0.01");
+    struct cluster_client *writer = scene_connect(scene, "BRPOP jobs 0.01\r\nPING");
+    cluster_expect(writer, "*-1\r\n+PONG\r\n");
+    cluster_tell_leader(scene->cluster, "RPUSH jobs first", ":1");
+    scene->wire->loses_replies = true;
+    struct cluster_client *served = scene_connect(scene, "BRPOP jobs 1");
+    cluster_tell_leader(scene->cluster, "LLEN jobs", ":0");
+    begin_outage(scene);
+    scene_send(writer, "RPUSH other second");
+    scene_send(stranger, "BRPOP other 0");
+    struct cluster_client *mover = scene_connect(scene, "BLMOVE source target LEFT LEFT 0");
+    cluster_expect_nothing(served, 30000);
+    assert_true(subscriber->ended_by_node && served->ended_by_node && idle->ended_by_node);
+    cluster_resume(scene->wire->node);
+    cluster_expect(writer, ":1\r\n");
+    cluster_expect(stranger, "+OK\r\n*2\r\n$5\r\nother\r\n$6\r\nsecond\r\n");
+    scene_ask(writer, "BRPOP jobs 10", "*2\r\n$4\r\njobs\r\n$5\r\nfirst\r\n");
+    scene_ask(writer, "RPUSH source third", ":1\r\n");
+    cluster_expect(mover, "$5\r\nthird\r\n");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        SCENE(an_equal_write_of_another_connection_runs, at_only_node),
+        SCENE(a_write_that_never_arrived_leaves_with_its_client, at_only_node),
+        SCENE(a_pipeline_that_is_sent_again_runs_again, at_only_node),
+        SCENE(the_jobs_of_an_abandoned_pipeline_go_back, at_only_node),
+        SCENE(unsent_writes_are_dropped_if_their_client_leaves_before_the_outage_is_noticed, at_only_node),
+        SCENE(workers_are_closed_with_the_subscriber_of_their_application, at_only_node),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
