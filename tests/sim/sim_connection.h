@@ -55,7 +55,8 @@ struct sim_connection {
     bool has_queued;  /* the last answer was QUEUED */
     uint8_t database; /* that it has selected */
     bool client_closed;
-    bool is_reset; /* in such a way that the node notices that nobody is there */
+    bool left_in_outage; /* it was closed while its gateway had no node, so it may get errors */
+    bool is_reset;       /* in such a way that the node notices that nobody is there */
     uint32_t upload_bytes;
     bool client_is_slow;         /* now and then takes no replies for a while */
     bool slow;                   /* takes none at the moment */

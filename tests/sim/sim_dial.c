@@ -207,8 +207,10 @@ static void look_at(const struct sim_connection *connection, const struct answer
 {
     struct sim *sim = connection->sim;
     const enum sim_told told = sim_workload_told(answer);
-    if (connection->gateway != NULL && (told == SIM_TOLD_MOVED || told == SIM_TOLD_DOWN ||
-                                        (told == SIM_TOLD_UNKNOWN && !sim_workload_is_dropped(answer)))) {
+    const bool is_outage_error =
+        told == SIM_TOLD_DOWN || (told == SIM_TOLD_UNKNOWN && !sim_workload_is_dropped(answer));
+    if (connection->gateway != NULL &&
+        (told == SIM_TOLD_MOVED || (is_outage_error && !connection->left_in_outage))) {
         sim_fail(sim, SIM_HISTORY, "connection %" PRIu64 " is behind a gateway, and gets %s",
                  connection->number, answer->text);
     }

@@ -270,6 +270,7 @@ static void serve_clients(struct sim_gateway *gateway)
             continue;
         }
         connection->node = link != NULL ? link->node : connection->node;
+        connection->left_in_outage |= connection->client_closed && link == NULL;
         pass_replies(connection);
         note_flight(gateway, connection);
         if (gateway_client_is_over(connection->lane)) {
