@@ -4,12 +4,13 @@ import fcntl
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 
 import pytest
 
 import kvd_cluster
-from kvd_cluster import PATIENCE, REPOSITORY
+from kvd_cluster import REPOSITORY
 
 FIRST_RELEASE = "146d653"
 SECOND_RELEASE = "05271df"
@@ -41,9 +42,9 @@ def build(commit, path):
         assert archive.wait() == 0
         environment = {name: value for name, value in os.environ.items()
                        if name not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "V", "B")}
-        done = subprocess.run(["make", "-j2", "build/kvd", "build/kvcli", "BUILD_NAME=released", "OPTIMISE_release=-O0 -g0", "say="], cwd=folder,
-                              env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=200 * PATIENCE)
+        done = subprocess.run(["make", "-j2", "build/kvd", "build/kvcli", "BUILD_NAME=released", "OPTIMISE_release=-O0 -g0", "LTO=", "say="],
+                              cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, timeout=3000)
         assert done.returncode == 0, "commit %s does not compile:\n%s" % (commit, done.stdout[-4000:])
         shutil.copy(os.path.join(folder, "build", "kvcli"), path + "-cli")
         shutil.copy(os.path.join(folder, "build", "kvd"), path + ".new")
@@ -64,3 +65,9 @@ def released(name):
                 pytest.skip("this clone does not have the released commit " + name)
             build(commit, path)
     return path
+
+
+if __name__ == "__main__":  # tests/run builds a release before its tests begin: earlier.py LAST_RELEASE
+    release = globals()[sys.argv[1]]
+    if find_commit(release):
+        released(release)

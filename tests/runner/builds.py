@@ -1,0 +1,40 @@
+"""builds.py: the jobs that build what tests run."""
+
+import os
+import sys
+
+from .jobs import PROCESSORS, Job
+from .verdicts import of_build
+
+PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else sys.executable
+# Compilers, linkers and the simulator spend much of their time on page faults. This gives them huge pages, and a heap that never
+# shrinks. Servers and unit tests do not get it, because some tests measure their memory.
+FAST_HEAP = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=0x40000000:glibc.malloc.mmap_threshold=0x2000000"}
+SANITIZERS = {
+    # The last two only save page faults: ASan keeps its memory instead of returning it to the system.
+    "ASAN_OPTIONS": "detect_leaks=1:abort_on_error=0:exitcode=66:clear_shadow_mmap_threshold=134217728:allocator_release_to_os_interval_ms=-1",
+    "UBSAN_OPTIONS": "print_stacktrace=1:halt_on_error=1",
+}
+
+
+def make(title: str, variant: str, *targets: str) -> Job:
+    return Job(title, ["make", f"-j{PROCESSORS}", "-k", "--no-print-directory", "V=" + variant, *targets], judge=of_build,
+               environment=FAST_HEAP, is_background=True, lock=variant, expected_load=PROCESSORS)
+
+
+def release(name: str) -> Job:
+    return Job(name.lower().replace("_", " "), [PYTHON, "-B", "tests/cluster/harness/earlier.py", name], judge=of_build,
+               environment=FAST_HEAP, is_background=True, expected_load=PROCESSORS)
+
+
+PROGRAMS = make("kvd and kvcli", "release", "programs")
+SIMULATOR = make("simulator", "release", "build/kvsim")
+# Scripts that call make, or copy its objects, wait for this one. Then they find nothing half built.
+TOOLS = make("tools of tests", "release", "all", "bench-programs", *("build/" + name for name in (
+    "kvsim", "kvd-newer", "kvd-crashing", "applications/hiredis", "report/jumping_clock.so", "tests/test_storage_map_scrub")))
+NEWER_REDIS = Job("newer Redis", ["make", "build/redis/redis-server"], judge=of_build)
+RELEASES = [release("LAST_RELEASE"), release("FOURTH_RELEASE")]
+TSAN = make("tsan", "tsan", "build-tsan/kvd")
+ASAN = make("asan", "asan", "unit-programs", "build-asan/kvsim")
+CLANG = make("clang", "clang", "all", "unit-warnings", "build-clang/kvsim")
+FUZZERS = make("fuzzers", "fuzz", "fuzz-programs")

@@ -1,0 +1,72 @@
+"""simulations.py: the jobs of the simulator. Their seeds are always the same: `make soak` tries new ones."""
+
+from .builds import ASAN, CLANG, FAST_HEAP, SANITIZERS, SIMULATOR, TOOLS
+from .jobs import Job
+from .report import LOGS
+from .verdicts import by_closing_line
+
+KVSIM = "build/kvsim"
+SEEDS_IN_JOB = 10
+SHORT_SEEDS = 20
+FIXED_SEEDS = 260
+MUTANTS_IN_TURN = 4
+# Each has found a fault of kvd or of a check that hardly any other seed shows.
+RARE_SEEDS = (1798553603100, 1798553603211, 1798552666447, 1798559598057, 1798559598175, 1798559599236, 1798561164949,
+              1798565326833, 1798565326915, 1798573286903, 1798573289119, 1798573290451,
+              1798584987041, 1798584989049, 1798588464107, 1798590242237, 1798598038173,
+              1798598374773, 1798598375985, 1798700000016)
+RARE_SEEDS_OF_IMPATIENT_CLIENTS = (1798757530423, 1798757530889, 1798757531009, 1798760001037, 1798767506645)
+# Nothing fails in these runs, so no job may be lost or repeated. Drawn knobs are hardly ever like that.
+PLANNED_CHANGES = ("workers=5 push_ms=10 clients=1 think_ms=400 duration_ms=4000 snapshots=1 changes_per_minute=120 "
+                   "shutdowns_per_minute=20 transfers_per_minute=30")
+WORKERS_THAT_LEAVE = ("workers=8 push_ms=10 clients=1 think_ms=400 duration_ms=4000 gateway_percent=100 worker_breaks_percent=60 "
+                      "crashes_per_minute=120 crashes_in_turns_percent=100 down_ms=10 delay_us=30 disk_us=10000 transfers_per_minute=200")
+NODES_THAT_STOP = ("workers=8 push_ms=10 clients=1 think_ms=400 duration_ms=4000 gateway_percent=100 shutdowns_per_minute=80 down_ms=10 "
+                   "disk_us=10000 delay_us=5000")
+POLLERS = ("gateway_clients=8 pollers=6 clients=1 think_ms=400 crashes_per_minute=60 crashes_in_turns_percent=50 down_ms=10 "
+           "transfers_per_minute=30")
+FAN_OUT = "fan_out_kib=2048 clients=1 think_ms=400 duration_ms=3000"
+PREFERRED_LEADERS = "priorities=9 clients=2 think_ms=100 duration_ms=24000 crashes_per_minute=10 partitions_per_minute=6"
+
+
+def simulate(title: str, seeds: str, knobs: str = "", *options: str) -> Job:
+    settings = [word for knob in knobs.split() for word in ("--set", knob)]
+    return Job(title, [KVSIM, "--jobs", "1", "--run-seconds", "1800", "--seeds", seeds, *options, *settings], [SIMULATOR], by_closing_line,
+               FAST_HEAP, is_background=True)
+
+
+def drawn(first: int, last: int, *options: str) -> list[Job]:
+    return [simulate(f"seeds from {begin} on", f"{begin}:{SEEDS_IN_JOB}", "", *options) for begin in range(first, last, SEEDS_IN_JOB)]
+
+
+def check(title: str, command: str, *needs: Job) -> Job:
+    return Job(title, ("tests/sim/" + command).split(), [SIMULATOR, *needs], environment=SANITIZERS | FAST_HEAP, is_background=True)
+
+
+def short() -> list[Job]:
+    return [*drawn(1, SHORT_SEEDS), check("scenarios", f"check-scenarios {KVSIM}")]
+
+
+def rest() -> list[Job]:
+    features = LOGS / "simulator-features"
+    features.unlink(missing_ok=True)
+    seeds = drawn(SHORT_SEEDS + 1, FIXED_SEEDS, "--keep-features", str(features))
+    return [
+        *seeds,
+        *(simulate(f"seed {seed}", f"{seed}:1", "impatient_clients=0") for seed in RARE_SEEDS),
+        *(simulate(f"seed {seed}", f"{seed}:1") for seed in RARE_SEEDS_OF_IMPATIENT_CLIENTS),
+        simulate("workers that leave their gateway", "1:10", WORKERS_THAT_LEAVE, "--neutral"),
+        simulate("workers beside planned changes", "1:10", PLANNED_CHANGES + " doubts=0", "--neutral"),
+        simulate("workers in doubt beside planned changes", "1:10", PLANNED_CHANGES + " doubts=1", "--neutral"),
+        simulate("workers that poll", "1:10", POLLERS, "--neutral"),
+        simulate("writes that are multiplied", "1:2", FAN_OUT, "--neutral"),
+        simulate("workers whose nodes stop", "260:10", NODES_THAT_STOP, "--neutral"),
+        simulate("preferred leaders that fail", "1:6", PREFERRED_LEADERS, "--neutral"),
+        check("mutants apply and compile", "mutants/run --check", TOOLS),
+        check("some mutants are killed", f"mutants/run --in-turn {MUTANTS_IN_TURN} --clean-seeds 1", TOOLS),
+        check("determinism, clang and asan too; the canary", f"check-determinism {KVSIM} build-clang/kvsim build-asan/kvsim", CLANG, ASAN),
+        check("the manual's scenario", f"check-manual {KVSIM}"),
+        check("any two features meet", f"check-pairs {features}", *seeds),
+        check("leases, and clocks that stand still", f"check-lease {KVSIM}"),
+        check("options", f"check-options {KVSIM}"),
+    ]

@@ -1,0 +1,166 @@
+"""suites.py: the jobs of each suite. tests/README.md says why some tests run more than once."""
+
+import dataclasses
+import os
+from collections.abc import Callable
+from pathlib import Path
+
+from . import builds, simulations
+from .builds import PROGRAMS, TOOLS
+from .jobs import Job
+from .report import LOGS
+from .verdicts import by_closing_line, by_exit_code, of_cmocka, of_fuzzer, of_pytest
+
+FUZZ_SECONDS = 10
+STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "check-mutants")
+SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}
+LONG_APPLICATIONS = {"asynq_suite", "client_side_caches", "consumer_groups", "stream_suites", "collections", "first_programs", "messages",
+                     "python_redis_lock"}
+# `make test` leaves them out, and CI runs them under the sanitizers.
+LONG_UNIT_TESTS = {"client_cluster_client", "storage_map_model", "session_large_writes", "scripts_limits", "storage_map_scrub",
+                   "storage_install_crash", "replica_torn_disk", "lost_disks", "entries_copied_bytes"}
+
+
+def files(folder: str, ending: str = "py") -> list[Path]:
+    return sorted(Path("tests", folder).rglob("test_*." + ending))
+
+
+def topic(path: Path) -> str:
+    return path.stem.removeprefix("test_")
+
+
+# ---- unit tests and fuzzers ----
+
+def cmocka(program: str, build: Job) -> Job:
+    return Job(os.path.basename(program), [program], [build], of_cmocka, {"CMOCKA_MESSAGE_OUTPUT": "tap", **builds.SANITIZERS}, seconds_max=900)
+
+
+def unit_without(left_out: set[str]) -> list[Job]:
+    programs = [f"build/tests/{path.stem}" for path in files("unit", "c") if topic(path) not in left_out]
+    build = builds.make("unit tests", "release", *programs)
+    return [cmocka(program, build) for program in programs]
+
+
+def unit_asan() -> list[Job]:
+    return [cmocka(f"build-asan/tests/{path.stem}", builds.ASAN) for path in files("unit", "c")]
+
+
+def unit_bit_flips() -> list[Job]:
+    """A crash counts as damage that was found, and so would a sanitizer's report."""
+    return [cmocka("build/tests/test_storage_map_scrub", TOOLS)]
+
+
+def fuzz() -> list[Job]:
+    """They run for a fixed time, so in the background they would try fewer inputs."""
+    options = [f"-max_total_time={FUZZ_SECONDS}", "-seed=1", "-max_len=20000", "-print_final_stats=1", f"-artifact_prefix={LOGS}/"]
+    return [Job(path.stem, [f"build-fuzz/fuzz/{path.stem}", *options], [builds.FUZZERS], of_fuzzer, seconds_max=FUZZ_SECONDS + 120)
+            for path in sorted(Path("tests", "fuzz").glob("fuzz_*.c"))]
+
+
+# ---- checks of the code and the manual ----
+
+def compile_variants() -> list[Job]:
+    variants = [builds.TSAN, builds.ASAN, builds.CLANG, builds.FUZZERS]
+    for build in variants:
+        build.judge = by_exit_code  # here a build counts as a test
+    return variants
+
+
+def structure() -> list[Job]:
+    return [*(Job(name, ["tests/" + name], [PROGRAMS]) for name in STRUCTURE_CHECKS), *pytest(files("runner"), [])]
+
+
+def lint() -> list[Job]:
+    return [Job("check-lint", ["tests/check-lint"], is_background=True)]
+
+
+def scripts() -> list[Job]:
+    arguments = {"check_raft_symbols.sh": ["build/libraft.a"], "check_no_fork.sh": ["build/kvd"]}
+    paths = sorted([*Path("tests", "unit").glob("*.sh"), *Path("tests").glob("check-*")])
+    return [Job(path.name, [*([] if os.access(path, os.X_OK) else ["sh"]), str(path), *arguments.get(path.name, [])], [TOOLS])
+            for path in paths if path.name not in ("check-lint", *STRUCTURE_CHECKS)]
+
+
+# ---- real processes ----
+
+def pytest(paths: list[Path], needs: list[Job], *options: str, **environment: str) -> list[Job]:
+    command = [builds.PYTHON, "-B", "-m", "pytest", "-p", "no:cacheprovider", "-rfEs", "--tb=short", "-v", "--color=no", "--durations=0", *options]
+    return [Job("/".join(path.parts[-2:]), [*command, str(path)], needs + (builds.RELEASES if "earlier.released" in path.read_text() else []),
+                of_pytest, {"COLUMNS": "300", **environment}) for path in paths]
+
+
+def at_most(rounds: int) -> str:
+    return str(min(rounds, int(os.environ.get("KVD_TEST_ROUNDS", rounds))))
+
+
+def cluster_short() -> list[Job]:
+    return pytest([path for path in files("cluster") if topic(path) in SHORT_CLUSTER_TESTS], [PROGRAMS], KVD_TEST_ROUNDS="1")
+
+
+def cluster(paths: list[Path]) -> list[Job]:
+    return pytest(paths, [TOOLS, builds.NEWER_REDIS], KVD_TEST_NEWER_REDIS=os.path.abspath("build/redis/redis-server"))
+
+
+def cluster_rest() -> list[Job]:
+    """A file of cluster-short runs again only if it has more rounds here."""
+    return cluster([path for path in files("cluster") if topic(path) not in SHORT_CLUSTER_TESTS or "rounds(" in path.read_text()])
+
+
+def marked(mark: str, needs: list[Job], **environment: str) -> list[Job]:
+    return pytest([path for path in files("cluster") if "pytest.mark." + mark in path.read_text()], needs, "-m", mark, **environment)
+
+
+def applications() -> list[Job]:
+    """Only the clients that other tests need too. `make applications` runs all."""
+    return pytest([path for path in files("applications") if topic(path) not in LONG_APPLICATIONS], [TOOLS],
+                  "-k", "(redis-py or hiredis or RQ-lose or killed-leader) and not (cutoffs or oneport)",
+                  KVD_TEST_ROUNDS=at_most(6), KVD_TEST_JOBS="100")
+
+
+def deploy(name: str, *needs: Job) -> list[Job]:
+    return [Job(name, ["deploy/" + name], list(needs), by_closing_line, seconds_max=2400)]
+
+
+@dataclasses.dataclass
+class Suite:
+    name: str
+    what: str
+    make_jobs: Callable[[], list[Job]]
+
+    def jobs(self) -> list[Job]:
+        jobs = self.make_jobs()
+        for job in jobs:
+            job.suite = self.name
+        return jobs
+
+
+SHORT = [
+    Suite("structure", "the layout of the code; the manual's links and tables; this runner", structure),
+    Suite("cluster-short", "three real processes: failovers, restarts, and replies beside those of Redis", cluster_short),
+    Suite("unit-short", "unit tests, without the longest", lambda: unit_without(LONG_UNIT_TESTS)),
+    Suite("simulator-short", "whole replicas in a world that a seed decides", simulations.short),
+]
+REST = [
+    Suite("compile", "everything compiles with clang and for sanitizers without a warning", compile_variants),
+    Suite("lint", "linters", lint),
+    Suite("scripts", "the format of the code, the core's symbols, the manual's commands", scripts),
+    Suite("cluster-rest", "three real processes and faults: what cluster-short leaves out", cluster_rest),
+    Suite("cluster-tls", "a selection of them by TLS", lambda: marked("tls", [PROGRAMS], KVD_TEST_TLS="yes", KVD_TEST_ROUNDS="1")),
+    Suite("cluster-tsan", "a selection of them under the thread sanitizer",
+          lambda: marked("tsan", [PROGRAMS, builds.TSAN], KVD_BINARY="build-tsan/kvd", KVD_TEST_ROUNDS=at_most(2))),
+    Suite("clients", "real Redis clients and kvcli", lambda: pytest(files("clients"), [PROGRAMS])),
+    Suite("page", "the page that shows a cluster, in a browser", lambda: pytest(files("page"), [PROGRAMS])),
+    Suite("applications", "clients on the plain listener, and by TLS, through failovers", applications),
+    Suite("systemd", "the unit of deploy/: its filter of system calls", lambda: deploy("test-systemd", PROGRAMS)),
+    Suite("docker", "the containers of deploy/", lambda: deploy("test-compose")),
+    Suite("unit-bit-flips", "unit tests that flip the bits of a data file", unit_bit_flips),
+    Suite("unit-asan", "unit tests under address, leak and undefined-behaviour sanitizers", unit_asan),
+    Suite("simulator", "more seeds, some mutants, and checks of the simulator itself", simulations.rest),
+    Suite("fuzz", "fuzzers of the parsers, a few seconds each", fuzz),
+]
+ALL = [
+    *SHORT,
+    *REST,
+    Suite("unit", "all unit tests, without sanitizers", lambda: unit_without(set())),
+    Suite("cluster", "all tests of three real processes", lambda: cluster(files("cluster"))),
+]
