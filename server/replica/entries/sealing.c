@@ -95,6 +95,17 @@ static bool awaits_announcements(struct replica *replica)
     return replica->now_ms < *until_ms;
 }
 
+/* Raft keeps the entry in its cache, and counts only the bytes in use. realloc() would leave holes that are
+ * too small for the next batch. */
+static void drop_spare_room(struct batch *batch)
+{
+    struct raft_payload *roomy = batch->payload;
+    if (roomy->capacity - roomy->size > roomy->size / 4) {
+        batch->payload = raft_payload_copy(roomy->bytes, roomy->size);
+        raft_payload_unref(roomy);
+    }
+}
+
 void sealing_propose(struct replica *replica)
 {
     /* What does not leave with these scripts may have to wait for the next ones, again and again. */
@@ -126,6 +137,7 @@ void sealing_propose(struct replica *replica)
                                                     : clocks_entry_ms(replica),
         };
         entry_codec_write_header(batch->payload->bytes, &header);
+        drop_spare_room(batch);
         switch (raft_propose(replica->raft, batch->payload, &batch->id)) {
         case RAFT_PROPOSE_OK:
             proposal_pace_note(replica, batch->payload->size);

@@ -2,6 +2,7 @@
  * depend on how many commands come in it. */
 #include "replica_cluster.h"
 
+#include <malloc.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -118,12 +119,33 @@ static void test_riding_reads_allocate_nothing(void **state)
     assert_costs_nothing(WRITES_AND_READS);
 }
 
+/* The leader keeps its latest entries, and counts only the bytes that they use. */
+static void test_a_small_entry_keeps_little_memory(void **state)
+{
+    (void)state;
+#ifdef IS_SANITIZED
+    skip();
+#else
+    enum { ENTRIES = 50 * ROUNDS, ENTRY_BYTES_MAX = 500 };
+    struct cluster *cluster = cluster_create_led(1, 1);
+    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
+    (void)run_rounds(client, WRITES, 1);
+    const size_t before = mallinfo2().uordblks;
+    for (int i = 0; i < ENTRIES / ROUNDS; i++) {
+        (void)run_rounds(client, WRITES, 1);
+    }
+    assert_in_range(mallinfo2().uordblks, 0, before + (size_t)ENTRIES * ENTRY_BYTES_MAX);
+    cluster_destroy(cluster);
+#endif
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_reads_allocate_nothing),
         cmocka_unit_test(test_writes_allocate_nothing),
         cmocka_unit_test(test_riding_reads_allocate_nothing),
+        cmocka_unit_test(test_a_small_entry_keeps_little_memory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
