@@ -80,8 +80,8 @@ OPTIMISE_tsan = -O1 -fsanitize=thread -fno-omit-frame-pointer
 OPTIMISE_coverage = -O0 --coverage
 OPTIMISE_package = $(shell for kind in CFLAGS CPPFLAGS LDFLAGS; do DEB_BUILD_MAINT_OPTIONS=hardening=+all dpkg-buildflags --get $$kind; done)
 OPTIMISE_fuzz = -O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
-# What sanitizers report names lines, not variables.
-DEBUG := $(if $(filter asan tsan fuzz clang,$(V)),-g1,-g)
+# Lines are enough for backtraces and sanitizers, and compile much faster. DEBUG=-g adds the variables.
+DEBUG := $(if $(UNIT_DEBUG)$(filter package,$(V)),-g,-g1)
 # Without -ffp-contract=off, a * b + c is rounded once on arm64 and twice on x86: members would differ.
 CFLAGS := -std=gnu11 -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread $(CPPFLAGS)
 LDFLAGS = $(OPTIMISE_$(V)) -pthread
