@@ -1,4 +1,4 @@
-/* gateway_scene.h: fixtures with real replicas and a gateway, which keeps its node until a test cuts it off. */
+/* gateway_scene.h: real replicas and a gateway, which keeps its node until a test cuts it off. */
 #ifndef GATEWAY_SCENE_H
 #define GATEWAY_SCENE_H
 
