@@ -169,7 +169,7 @@ $(call folder,server/replica/entries,raft storage/map protocol collections comma
 $(call folder,server/replica/session/queue,protocol view commands commands/keys commands/transactions commands/table messages shared \
 	members channels entries)
 $(call folder,server/replica/session/pubsub,storage/format protocol commands commands/keys commands/node commands/table rights \
-	shared channels session/queue)
+	shared members channels session/queue)
 $(call folder,server/replica/session/blocking,storage/format storage/map commands commands/streams \
 	commands/table waiters shared members disk entries session/queue session/pubsub)
 $(call folder,server/replica/session/sentinel,view commands commands/table shared members session/queue session/pubsub)

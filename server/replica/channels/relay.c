@@ -145,7 +145,7 @@ uint64_t relay_publish(struct replica *replica, struct relay *relay, const struc
         relay_say_after(replica, relay, link);
         relay_say(replica, link, &record);
         relay_mark_as_needed(relay, link);
-        gate = relay->changes;
+        gate = link->now.message = relay->changes;
     }
     return gate;
 }
@@ -202,6 +202,7 @@ static void tell_ready(const struct replica *replica, struct relay *relay, struc
     link->now.ready = ++relay->changes;
     relay_mark(relay, link);
     link->now.is_known = true;
+    link->abandoned = 0; /* it has left that session too */
 }
 
 bool relay_has_room(const struct relay *relay)

@@ -6,6 +6,8 @@
 #include "standby.h"
 #include "storage_bytes.h"
 
+#include <string.h>
+
 enum {
     SILENCE_MS = 500,               /* and an election timeout: by default less than 2 s in all */
     GRACE_MS = 2 * RELAY_ANSWER_MS, /* ... and then this, in case both nodes stood still */
@@ -86,6 +88,9 @@ void relay_expect_gateways(const struct replica *replica, struct relay *relay)
 
 static void end_session(struct relay *relay, struct relay_link *link)
 {
+    if (link->now.message > link->now.confirmed && !link->is_standby) {
+        link->abandoned = link->session;
+    }
     if (link->now.has_told) {
         channel_table_forget_member(relay->table, relay_place_of(relay, link));
     }
@@ -124,6 +129,33 @@ static void lose(const struct replica *replica, struct relay *relay, struct rela
         link->shortcuts_end_ms = replica->now_ms + silence_ms(replica) + GRACE_MS;
     }
     give_up(replica, relay, link);
+}
+
+bool relay_take_abandoned(const struct replica *replica, struct relay *relay, struct relay_session_id *id)
+{
+    for (struct relay_link *link = relay->links; link < relay->links + relay->links_end; link++) {
+        if (link->abandoned != 0) {
+            *id = (struct relay_session_id){replica->process_id, link->process_id, link->abandoned};
+            link->abandoned = 0;
+            return true;
+        }
+    }
+    return false;
+}
+
+void relay_end_abandoned(const struct replica *replica, struct relay *relay, struct argument id_bytes)
+{
+    struct relay_session_id id;
+    if (id_bytes.size != sizeof id) {
+        return;
+    }
+    memcpy(&id, id_bytes.bytes, sizeof id);
+    for (struct relay_link *link = relay->links; link < relay->links + relay->links_end; link++) {
+        if (id.to_process == replica->process_id && id.from_process == link->process_id &&
+            id.session == link->session && link->now.is_open) {
+            relay_begin_session(replica, relay, link, link->session + 1);
+        }
+    }
 }
 
 void relay_deinit(struct relay *relay)

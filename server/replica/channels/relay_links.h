@@ -30,6 +30,7 @@ struct relay_link {
     uint64_t process_id; /* there */
     uint32_t breaks;     /* of struct peer, when it was looked at last */
     uint64_t session;    /* the newest that either side has begun */
+    uint64_t abandoned;  /* one that has ended here while a message may be on its way; 0: none */
     bool is_awaited;     /* no subscription is confirmed without it */
     uint64_t asked_ms;   /* since when it owes an answer, and says nothing */
     uint64_t due_ms;     /* when it is given up, if it owes an answer and says nothing */
@@ -47,6 +48,7 @@ struct relay_link {
         struct relay_mark last, asked;
         uint64_t confirmed; /* the last change that it has acknowledged */
         uint64_t needed;    /* ... and the last one for which a client waits */
+        uint64_t message;   /* the last change that was a message for it */
         uint64_t ready;     /* the change with which our READY left */
         uint64_t after;     /* the index of our last AFTER */
         uint64_t probe_ms;  /* when it is asked for an acknowledgement, so that `safe` rises; 0: never */
@@ -90,6 +92,11 @@ struct relay {
     uint64_t expects_gateways_until_ms;
 };
 
+/* As the log has it. */
+struct relay_session_id {
+    uint64_t from_process, to_process, session;
+};
+
 void relay_deinit(struct relay *relay);
 /* Takes notice of members and connections that have come or gone. */
 void relay_follow_peers(struct replica *replica, struct relay *relay);
@@ -97,6 +104,9 @@ void relay_expect_gateways(const struct replica *replica, struct relay *relay);
 /* The table has each subscription that this node has confirmed. True for one that is no other member. */
 bool relay_knows(const struct replica *replica, const struct relay *relay, uint64_t node_id);
 bool relay_knows_all(const struct replica *replica, const struct relay *relay);
+/* For late_messages.h: returns each abandoned session once; applies the command that tells of one. */
+bool relay_take_abandoned(const struct replica *replica, struct relay *relay, struct relay_session_id *id);
+void relay_end_abandoned(const struct replica *replica, struct relay *relay, struct argument id_bytes);
 
 /* ---- for relay.c ---- */
 

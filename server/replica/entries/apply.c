@@ -220,6 +220,9 @@ static void apply_next_command(struct replica *replica)
     if (number % APPLY_PREFETCH_STEP == 0) {
         apply_prefetch(replica->map, &application->commands, number);
     }
+    if (call.command->opcode == COMMAND_OPCODE_END_SESSION) {
+        relay_end_abandoned(replica, &replica->channels->relay, call.arguments[1]);
+    }
     if (call.command->opcode == COMMAND_OPCODE_EVICT) {
         caches_note_eviction(replica);
     }

@@ -486,6 +486,7 @@ enum { COMMAND_OPCODE_SKIP = 921 };
 enum { COMMAND_OPCODE_LED_CLIENT = 922, COMMAND_OPCODE_LED_CONFIG = 923 };
 enum { COMMAND_OPCODE_SHARE_PAUSE = 924, COMMAND_OPCODE_SHARE_SETTING = 925 };
 enum { COMMAND_OPCODE_SHARE_MEMORY = 926 }; /* internal: the members' least request-memory (shared_row.h) */
+enum { COMMAND_OPCODE_END_SESSION = 927 };  /* internal: see late_messages.h */
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */
 enum { COMMAND_OPCODE_ORIGIN = 904, COMMAND_ORIGIN_BYTES = 20 };
@@ -499,7 +500,7 @@ static inline bool command_shares(const struct command *command)
 static inline bool command_is_internal_write(const struct command *command)
 {
     return command->opcode == COMMAND_OPCODE_PIECE || command->opcode == COMMAND_OPCODE_DROP_UPLOAD ||
-           command->opcode == COMMAND_OPCODE_GATEWAY;
+           command->opcode == COMMAND_OPCODE_GATEWAY || command->opcode == COMMAND_OPCODE_END_SESSION;
 }
 
 #endif

@@ -1,5 +1,5 @@
 /* internal_writes.h: writes that this node has to make by itself: the pieces of uploads, changes of the table
- * of gateways, and the raise of old rules.
+ * of gateways, the ends of relay sessions, and the raise of old rules.
  *
  * They are the requests of a client without a connection. So they keep their order, travel to the leader, and
  * are carried out once, as those of any plain client. They have no timeout, and only pieces can be refused.

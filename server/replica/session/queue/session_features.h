@@ -49,6 +49,7 @@
     ROW(audit)                                                                                               \
     ROW(monitors)                                                                                            \
     ROW(tracking) /* before mailboxes are limited */                                                         \
+    ROW(late_messages)                                                                                       \
     ROW(resuming)                                                                                            \
     ROW(subscribers)                                                                                         \
     ROW(output_limits)                                                                                       \

@@ -31,6 +31,7 @@
 #include "dry_runs.h"
 #include "gateway_frames.h"
 #include "held_logins.h"
+#include "late_messages.h"
 #include "late_writes.h"
 #include "local_command.h"
 #include "log_export.h"
@@ -558,6 +559,9 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
     if ((uses_channels || command_runs_script(request->call.command)) &&
         subscribers_are_ahead(request->client, request->number, &request->call)) {
         return WAIT_LEADER; /* so its time runs */
+    }
+    if (uses_channels && late_messages_hold(replica, request->call.command, needs_log)) {
+        return WAIT_LEADER;
     }
     const bool has_order = client_slot(request->client, request->number)->has_order;
     const enum begin_result result = begin_by_kind(replica, request, needs_log);

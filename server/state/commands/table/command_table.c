@@ -73,6 +73,8 @@ static const struct command INTERNAL[] = {
     /* It names no rules: only a node that has seen them in force sends it, so they are earlier in the log. */
     INTERNAL_ROW(SETTLE, "kvd.settle", command_note, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC),
     INTERNAL_ROW(GATEWAY, "kvd.gateway", command_note, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC),
+    INTERNAL_ROW(END_SESSION, "kvd.end-session", command_note, COMMAND_WRITE, .arity = 2,
+                 .group = GROUP_GENERIC),
     INTERNAL_ROW(SKIP, "kvd.skip", command_note, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC,
                  .rules = COMMAND_RULES_VERSION_OF_SKIPS),
     INTERNAL_ROW(PIECE, "kvd.piece", upload_add_piece, COMMAND_WRITE | COMMAND_GROWS, .arity = 3,

@@ -370,6 +370,23 @@ static void a_script_does_not_overtake_the_messages_of_its_connection(void **sta
     cluster_destroy(cluster);
 }
 
+static void a_message_that_was_given_up_does_not_follow_a_later_one(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 17);
+    struct cluster_node *from = cluster_follower(cluster, 0), *to = cluster_follower(cluster, 1);
+    struct cluster_client *subscriber = subscriber_at(to), *publisher = plain_client(from);
+    ask(publisher, "SET k v", "+OK\r\n");
+    cluster_link(cluster, from->id, to->id)->held = true;
+    ask(publisher, "PUBLISH c 1", ":1\r\n");
+    cluster_send(publisher, PUBLISH_BY_SCRIPT("2"));
+    cluster_expect(subscriber, MESSAGE("c", "2"));
+    cluster_heal(cluster);
+    cluster_expect_nothing(subscriber, 500);
+    assert_true(subscriber->ended_by_node);
+    cluster_destroy(cluster);
+}
+
 static void a_node_that_catches_up_hands_out_no_old_message(void **state)
 {
     (void)state;
@@ -597,6 +614,7 @@ int main(void)
         cmocka_unit_test(a_message_in_the_log_is_neither_overtaken_nor_dropped),
         cmocka_unit_test(subscribers_are_closed_if_their_node_does_not_get_that_entry),
         cmocka_unit_test(a_script_does_not_overtake_the_messages_of_its_connection),
+        cmocka_unit_test(a_message_that_was_given_up_does_not_follow_a_later_one),
         cmocka_unit_test(a_node_that_catches_up_hands_out_no_old_message),
         cmocka_unit_test(a_new_subscriber_gets_no_message_that_a_script_had_for_nobody),
         cmocka_unit_test(subscribers_stay_while_their_node_is_slow_to_apply_that_entry),
