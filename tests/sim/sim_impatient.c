@@ -45,6 +45,7 @@ struct pipeline {
 struct sending {
     const struct sim_connection *connection;
     uint64_t sent_us, elections_count;
+    uint64_t term;            /* of its node, which may not have heard of the last election */
     uint64_t frozen_at_us;    /* of its node; 0: that ran */
     struct list_call *behind; /* was sent on the other connection after this one had been read */
 };
@@ -94,6 +95,12 @@ static void wake_in(struct application *it, uint64_t in_us)
 static bool waits(const struct application *it)
 {
     return sim_caller_open_count(&it->first) + sim_caller_open_count(&it->second) > 0;
+}
+
+static uint64_t term_of(const struct sim_connection *connection)
+{
+    const struct raft *raft = connection->node == NULL ? NULL : sim_node_raft(connection->node);
+    return raft == NULL ? 0 : raft_get_term(raft);
 }
 
 /* ---- frozen nodes ---- */
@@ -150,8 +157,12 @@ static uint32_t send_command(struct application *it, struct sim_caller *caller, 
     const uint32_t place = list->history.count++, request = it->list * LIST_CALLS_MAX + place;
     struct list_call *call = &list->history.calls[place];
     *call = (struct list_call){.verb = command.verb, .item = command.item};
-    list->sendings[place] = (struct sending){caller->connection, sim->now_us, sim->counts.elections,
-                                             frozen_at_us(caller->connection), NULL};
+    list->sendings[place] = (struct sending){caller->connection,
+                                             sim->now_us,
+                                             sim->counts.elections,
+                                             term_of(caller->connection),
+                                             frozen_at_us(caller->connection),
+                                             NULL};
     for (uint32_t i = 0; i < place; i++) {
         if (list->history.calls[i].outcome == LIST_DONE ||
             list->sendings[i].connection == caller->connection) {
@@ -278,6 +289,7 @@ static bool keeps_others_behind(const struct sim *sim, const struct sending *sen
     const uint64_t limit_ms = min_u64(ORDER_MS_MAX, sim->knobs.command_timeout_ms / 2);
     const uint64_t waited_us = (sim->now_us - sending->sent_us) * (100 + sim->knobs.clock_rate_percent) / 100;
     return waited_us < limit_ms * 1000 && sim->counts.elections == sending->elections_count &&
+           term_of(sending->connection) == sending->term &&
            (gateway == NULL || sim_gateway_attached_us(gateway) < sending->sent_us);
 }
 
