@@ -15,7 +15,7 @@ RARE_SEEDS = (1798553603100, 1798553603211, 1798552666447, 1798559598057, 179855
               1798565326833, 1798565326915, 1798573286903, 1798573289119, 1798573290451,
               1798584987041, 1798584989049, 1798588464107, 1798590242237, 1798598038173,
               1798598374773, 1798598375985, 1798700000016)
-RARE_SEEDS_OF_IMPATIENT_CLIENTS = (1798757530423, 1798757530889, 1798757531009, 1798760001037, 1798767506645, 1798770109423)
+LATER_RARE_SEEDS = (1798757530423, 1798757530889, 1798757531009, 1798760001037, 1798767506645, 1798770109423, 1798770746778)
 # Nothing fails in these runs, so no job may be lost or repeated. Drawn knobs are hardly ever like that.
 PLANNED_CHANGES = ("workers=5 push_ms=10 clients=1 think_ms=400 duration_ms=4000 snapshots=1 changes_per_minute=120 "
                    "shutdowns_per_minute=20 transfers_per_minute=30")
@@ -54,7 +54,7 @@ def rest() -> list[Job]:
     return [
         *seeds,
         *(simulate(f"seed {seed}", f"{seed}:1", "impatient_clients=0") for seed in RARE_SEEDS),
-        *(simulate(f"seed {seed}", f"{seed}:1") for seed in RARE_SEEDS_OF_IMPATIENT_CLIENTS),
+        *(simulate(f"seed {seed}", f"{seed}:1") for seed in LATER_RARE_SEEDS),
         simulate("workers that leave their gateway", "1:10", WORKERS_THAT_LEAVE, "--neutral"),
         simulate("workers beside planned changes", "1:10", PLANNED_CHANGES + " doubts=0", "--neutral"),
         simulate("workers in doubt beside planned changes", "1:10", PLANNED_CHANGES + " doubts=1", "--neutral"),

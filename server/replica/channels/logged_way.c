@@ -87,6 +87,7 @@ void logged_way_note_lost_gateway(struct replica *replica)
 void logged_way_end_turn(struct replica *replica)
 {
     if (gateway_table_has_any(replica->gateways)) {
+        replica->channels->relay.gateway_heard_ms = 0;
         look(replica);
     }
 }

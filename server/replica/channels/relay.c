@@ -299,6 +299,9 @@ static void take_record(struct replica *replica, struct relay *relay, struct rel
     case CHANNELS_RECORD_INTEREST:
     case CHANNELS_RECORD_GATEWAY:
         take_interest(relay, link, record);
+        if (record->type == CHANNELS_RECORD_GATEWAY && record->number > 0) {
+            relay_note_gateway(replica, relay);
+        }
         break;
     case CHANNELS_RECORD_LOST:
         relay_expect_gateways(replica, relay);

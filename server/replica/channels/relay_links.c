@@ -86,6 +86,11 @@ void relay_expect_gateways(const struct replica *replica, struct relay *relay)
     relay->expects_gateways_until_ms = replica->now_ms + MESSAGES_KEPT_MS;
 }
 
+void relay_note_gateway(const struct replica *replica, struct relay *relay)
+{
+    relay->gateway_heard_ms = gateway_table_has_any(replica->gateways) ? 0 : replica->now_ms;
+}
+
 static void end_session(struct relay *relay, struct relay_link *link)
 {
     if (link->now.message > link->now.confirmed && !link->is_standby) {

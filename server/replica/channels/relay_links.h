@@ -90,6 +90,8 @@ struct relay {
     uint64_t missed_of; /* the node that has told of a gap last */
     /* Until then a gateway may come back with subscriptions that are not in the table (logged_way.h). */
     uint64_t expects_gateways_until_ms;
+    /* When this node last heard of a gateway while its log knew of none; else 0. */
+    uint64_t gateway_heard_ms;
 };
 
 /* As the log has it. */
@@ -101,6 +103,8 @@ void relay_deinit(struct relay *relay);
 /* Takes notice of members and connections that have come or gone. */
 void relay_follow_peers(struct replica *replica, struct relay *relay);
 void relay_expect_gateways(const struct replica *replica, struct relay *relay);
+/* A gateway has asked this node, or a member has told of its subscribers. */
+void relay_note_gateway(const struct replica *replica, struct relay *relay);
 /* The table has each subscription that this node has confirmed. True for one that is no other member. */
 bool relay_knows(const struct replica *replica, const struct relay *relay, uint64_t node_id);
 bool relay_knows_all(const struct replica *replica, const struct relay *relay);

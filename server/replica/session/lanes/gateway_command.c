@@ -16,6 +16,7 @@ static void run_nodes(const struct replica_client *client, struct command_contex
 {
     struct byte_buffer text = {0};
     if (!context->local->is_up_to_date) {
+        relay_note_gateway(client->replica, &client->replica->channels->relay);
         command_end_as(context, COMMAND_NEEDS_READ_INDEX);
         return;
     }

@@ -256,10 +256,11 @@ static bool lacks_users(const struct replica *replica)
     return replica->channels->relay.awaited_users_index > replica->channels->delivery.applied_index;
 }
 
-/* Such a node knows neither subscribers nor gateways. */
-static bool has_not_joined(const struct replica *replica)
+/* It has not joined yet, or lags behind the first gateway. So it cannot choose a message's way. */
+static bool lacks_gateways(const struct replica *replica)
 {
-    return replica->raft == NULL || map_get_meta(replica->map)->applied_index == 0;
+    return replica->raft == NULL || map_get_meta(replica->map)->applied_index == 0 ||
+           replica->sessions->freshness.known_ms < replica->channels->relay.gateway_heard_ms;
 }
 
 bool subscribers_need_log(struct replica_client *client, uint64_t number, const struct command_call *call)
@@ -282,7 +283,7 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
     if (!subscribes && client->mail != NULL && client->mail->gate != 0) {
         return true;
     }
-    if ((command->flags & COMMAND_PUBLISHES) != 0 && has_not_joined(replica)) {
+    if ((command->flags & COMMAND_PUBLISHES) != 0 && lacks_gateways(replica)) {
         replica->sessions->freshness.wants_to_know = replica->sessions->freshness.is_awaited = true;
         return true;
     }
@@ -396,7 +397,7 @@ bool subscribers_are_ahead(const struct replica_client *client, uint64_t number,
 bool subscribers_lack_leader(const struct replica_client *client)
 {
     const struct channels *channels = client->replica->channels;
-    return has_not_joined(client->replica) ||
+    return lacks_gateways(client->replica) ||
            (client->subscribers->awaited_index > channels->delivery.applied_index &&
             channels->relay.old_index > channels->delivery.applied_index);
 }

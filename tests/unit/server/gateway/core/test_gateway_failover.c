@@ -134,6 +134,24 @@ static void subscribers_are_kept(void **state)
                    MESSAGE("b", "2") "*4\r\n$8\r\npmessage\r\n$2\r\nc*\r\n$1\r\nc\r\n$1\r\n3\r\n");
 }
 
+static void a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_node *behind = cluster_follower(cluster, 0), *host = cluster_follower(cluster, 1);
+    cluster_assert_equal(cluster);
+    cluster_link(cluster, cluster_find_leader(cluster)->id, behind->id)->held = true;
+    struct cluster_gateway *gateway = cluster_start_gateway(cluster, cluster_gateway_options(host));
+    struct cluster_client *subscriber = cluster_connect_to_gateway(gateway);
+    struct cluster_client *publisher = cluster_connect(behind, CLUSTER_PLAIN_LISTENER);
+    scene_ask(subscriber, "SUBSCRIBE c", "*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n");
+    cluster_crash(host);
+    scene_send(publisher, "PUBLISH c 1");
+    cluster_heal(cluster);
+    cluster_expect(subscriber, MESSAGE("c", "1"));
+    cluster_destroy(cluster);
+}
+
 static void a_stop_does_not_end_a_request_that_waits_at_the_node(void **state)
 {
     const struct gateway_scene *scene = *state;
@@ -162,6 +180,7 @@ int main(void)
         SCENE(a_connection_keeps_its_user_unless_it_has_logged_in_within_multi, at_follower),
         SCENE(subscribers_are_kept, at_leader),
         SCENE(subscribers_are_kept, at_follower),
+        cmocka_unit_test(a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus),
         SCENE(a_stop_does_not_end_a_request_that_waits_at_the_node, at_only_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
