@@ -166,6 +166,7 @@ static void follow_leader(struct replica *replica)
             note_setback(replica, former);
         }
         priorities->leader = leader->member.node_id;
+        priorities->led_since_ms = replica->now_ms; /* also after a handover that has failed */
     }
     if (priorities->term != raft_get_term(replica->raft)) {
         priorities->term = raft_get_term(replica->raft);
