@@ -326,8 +326,6 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
     if (slot->is_unconfirmed) {
         scripting_take_place(client, request->number);
         reads_add_unconfirmed(replica, client, request->number);
-    } else if (transaction_watches(request->call.command)) {
-        read_rounds_add_watch(replica, client, request->number);
     } else {
         writes_in_flight_note_reading(replica, slot);
         read_rounds_add(replica, client, request->number);

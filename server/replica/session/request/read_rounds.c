@@ -21,7 +21,7 @@ enum {
 /* Reads that share a read index. */
 struct read_round {
     uint64_t read_id;
-    uint64_t asked_ms; /* 0: nobody was asked */
+    uint64_t asked_ms;
     uint64_t since_ms; /* when the time of its oldest read began, which may have been tried before */
     bool confirmed;
     uint64_t index;
@@ -30,7 +30,6 @@ struct read_round {
 
 struct read_rounds {
     struct reader_list gathering; /* for the next round */
-    struct reader_list watches;   /* for one that nobody has to confirm */
     uint64_t asked_us;            /* for the last one */
     uint32_t count;
     struct read_round all[ROUNDS_MAX]; /* the oldest first. Behind `count` they keep only their memory */
@@ -90,22 +89,6 @@ void read_rounds_add(struct replica *replica, struct replica_client *client, uin
     reader_list_append(list, (struct reader){.client = client, .slot = number});
 }
 
-/* A new leader knows what is committed only when an entry of its own is. */
-static bool knows_commit(const struct replica *replica)
-{
-    return replica_leads(replica) && map_get_meta(replica->map)->applied_term == raft_get_term(replica->raft);
-}
-
-void read_rounds_add_watch(struct replica *replica, struct replica_client *client, uint64_t number)
-{
-    if (knows_commit(replica)) {
-        reader_list_append(&replica->sessions->read_rounds->watches,
-                           (struct reader){.client = client, .slot = number});
-    } else {
-        read_rounds_add(replica, client, number);
-    }
-}
-
 struct reader *read_rounds_find(struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     struct read_rounds *rounds = replica->sessions->read_rounds;
@@ -162,12 +145,6 @@ static bool may_ask(struct replica *replica)
 void read_rounds_ask(struct replica *replica)
 {
     struct read_rounds *rounds = replica->sessions->read_rounds;
-    if (rounds->watches.count > 0 && !knows_commit(replica)) {
-        give_back(replica, &rounds->watches);
-    } else if (rounds->watches.count > 0 && rounds->count < ROUNDS_MAX) {
-        begin_round(replica, (struct read_round){.confirmed = true, .index = raft_get_commit(replica->raft)},
-                    &rounds->watches);
-    }
     if (rounds->gathering.count > 0 && rounds->count < ROUNDS_MAX && leases_cover_reads(replica)) {
         const struct read_round round = {
             .asked_ms = replica->now_ms, .confirmed = true, .index = raft_get_commit(replica->raft)};
@@ -241,7 +218,6 @@ void read_rounds_requeue(struct replica *replica)
         reader_list_requeue(replica, &rounds->all[i].list);
     }
     reader_list_requeue(replica, &rounds->gathering);
-    reader_list_requeue(replica, &rounds->watches);
 }
 
 /* The count of rounds if there is none. */
@@ -271,9 +247,7 @@ struct reader_list *read_rounds_next(struct replica *replica)
     struct read_rounds *rounds = replica->sessions->read_rounds;
     for (uint32_t at; (at = find_next(replica)) < rounds->count; end_round(rounds, at)) {
         struct read_round *round = &rounds->all[at];
-        if (round->asked_ms != 0) {
-            note_known(replica, round);
-        }
+        note_known(replica, round);
         if (round->list.first < round->list.count) {
             return &round->list;
         }
@@ -304,7 +278,6 @@ static void destroy(struct replica *replica)
         free(rounds->all[i].list.readers);
     }
     free(rounds->gathering.readers);
-    free(rounds->watches.readers);
 }
 
 const struct feature read_rounds_feature = {

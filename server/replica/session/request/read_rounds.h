@@ -24,9 +24,6 @@ bool reader_drop_if_closed(struct replica *replica, struct reader reader);
 void reader_list_requeue(struct replica *replica, struct reader_list *list);
 
 void read_rounds_add(struct replica *replica, struct replica_client *client, uint64_t number);
-/* For WATCH at the leader. It waits only until all that is committed is applied. If another node leads by
- * then, it sees old versions of its keys, and the EXEC is not carried out. */
-void read_rounds_add_watch(struct replica *replica, struct replica_client *client, uint64_t number);
 /* NULL: the request waits in no round. */
 struct reader *read_rounds_find(struct replica *replica, const struct replica_client *client,
                                 uint64_t number);

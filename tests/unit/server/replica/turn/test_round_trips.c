@@ -186,7 +186,7 @@ static struct row ROWS[] = {
     {"Sidekiq's push", 1, .steps = {{"SADD queues q\nLPUSH q job", 2}}},
     {"a script that reads", 1, .steps = {{READER, 1}}},
     {"a script that reads, among scripts", 2, {{READER, 1}}, .others = EVAL},
-    {"WATCH, GET, EXEC", 2, .steps = {{"WATCH a", 1}, {GET, 1}, {"MULTI\n" SET "\nEXEC", 4}}},
+    {"WATCH, GET, EXEC", 3, .steps = {{"WATCH a", 1}, {GET, 1}, {"MULTI\n" SET "\nEXEC", 4}}},
     {"a transaction that publishes", 1, .steps = {{PUBLISHER, 6}}},
     {"a transaction that publishes, among others", 1.5, {{PUBLISHER, 6}}, .others = PUBLISHER},
     {"a page", 14, PAGE},

@@ -446,9 +446,30 @@ static void test_an_exec_that_is_refused_does_not_unwatch_for_the_one_before(voi
     cluster_destroy(cluster);
 }
 
+static void a_deposed_leader_watches_no_old_version(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 11);
+    struct cluster_node *old = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(old, CLUSTER_PLAIN_LISTENER);
+    cluster_tell_leader(cluster, "SET k 1", "+OK");
+    cluster_isolate(cluster, old->id);
+    for (uint64_t id = old->id % 3 + 1; id != old->id; id = id % 3 + 1) {
+        cluster_reset_link(cluster, id, old->id); /* so the others elect before it gives up */
+    }
+    cluster_tell_leader(cluster, "SET k 2", "+OK");
+    assert_int_equal(cluster_status(old).role, RAFT_LEADER);
+    cluster_send(client, "WATCH k\r\nMULTI\r\nINCR k\r\nEXEC");
+    cluster_run(cluster, 5);
+    cluster_heal(cluster);
+    cluster_expect(client, "+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n:3\r\n");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_deposed_leader_watches_no_old_version),
         cmocka_unit_test(test_all_commands_are_carried_out_together),
         cmocka_unit_test(test_nothing_is_carried_out_after_a_command_that_was_refused),
         cmocka_unit_test(test_a_wrong_subcommand_is_refused_when_it_comes),
