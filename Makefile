@@ -5,8 +5,8 @@
 #   make install    programs, manual pages and what a service needs, below PREFIX (/usr/local), or DESTDIR and PREFIX
 #   make deb        a Debian package in build/, for the Debian that this machine runs
 #   make image      the container image for amd64 and arm64; IMAGE=registry.example.org/kvd names it, PUSH=1 pushes it
-#   make test       the main tests, in five minutes; `make check` is the same
-#   make test-all   the rest of what CI runs: sanitizers, linters, a browser, containers
+#   make test       the main tests, in about three minutes; `make check` is the same
+#   make test-all   the rest of what CI runs: sanitizers, linters, a browser, containers. Before a release: CHECK_ALL=1
 #   make test-package
 #                   the Debian package, in fresh systems of Debian 12 and 13; PYTEST="-k trixie" and the like are handed on
 #   make unit       unit tests only          make unit V=asan   under address/leak/UB sanitizers

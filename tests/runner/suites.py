@@ -16,9 +16,15 @@ STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "ch
 SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}
 LONG_APPLICATIONS = {"asynq_suite", "client_side_caches", "consumer_groups", "stream_suites", "collections", "first_programs", "messages",
                      "python_redis_lock"}
-# `make test` leaves them out, and CI runs them under the sanitizers.
-LONG_UNIT_TESTS = {"client_cluster_client", "storage_map_model", "session_large_writes", "scripts_limits", "storage_map_scrub",
-                   "storage_install_crash", "replica_torn_disk", "lost_disks", "entries_copied_bytes"}
+# These take 2 s or more. `make test` leaves them out, and CI runs them under the sanitizers.
+LONG_UNIT_TESTS = {
+    "client_cluster_client", "commands_item_limits", "commands_streams", "connection", "disk_snapshot", "disk_space",
+    "entries_copied_bytes", "entries_persist", "entries_proposal_pace", "every_state", "lost_disks", "members_forced_cluster",
+    "members_story", "members_versions", "raft_cluster", "replica_torn_disk", "scripts_limits", "scripts_store", "session_cold_reads",
+    "session_dispatch", "session_large_things", "session_large_writes", "session_patience", "session_sent_scripts",
+    "storage_install_crash", "storage_log_journal", "storage_log_scrub", "storage_map_model", "storage_map_scrub",
+    "storage_map_snapshot", "storage_power_cut", "storage_space",
+}
 
 
 def files(folder: str, ending: str = "py") -> list[Path]:

@@ -31,7 +31,8 @@ def plan(jobs: list[Job]) -> None:
         if job.is_background:  # how long it took depends on the others
             job.expected_seconds = processor
         else:
-            job.expected_seconds, job.expected_load = seconds, processor / seconds
+            # In a full queue a job waits for a processor about as long as it uses one.
+            job.expected_seconds, job.expected_load = seconds, processor / max(processor, seconds - processor)
 
 
 def of_tests(results: list[Result]) -> dict[str, float]:

@@ -1,0 +1,58 @@
+"""sources.py: which headers a file includes, and whether it is as it was in the last release. From the top of the tree."""
+import functools
+import os
+import re
+import subprocess
+from pathlib import Path
+
+LAST_CHECKED_RELEASE = "eaefe2ce"  # 0.5.0
+
+
+def tracked(pattern: str) -> list[Path]:
+    return [Path(name) for name in subprocess.check_output(["git", "ls-files", "-co", "--exclude-standard", pattern], text=True).split()
+            if os.path.exists(name)]
+
+
+@functools.cache
+def header_folders() -> list[Path]:
+    return sorted({header.parent for header in tracked("*.h")})
+
+
+@functools.cache
+def read(file: Path) -> str:
+    return file.read_text(encoding="utf-8")
+
+
+@functools.cache
+def find_headers(name: str) -> list[Path]:
+    return [folder / name for folder in header_folders() if (folder / name).exists()]
+
+
+@functools.cache
+def included_by(file: Path) -> list[Path]:
+    return [header for name in re.findall(r'^\s*#\s*include "(.*?)"', read(file), re.MULTILINE) for header in find_headers(name)]
+
+
+@functools.cache
+def with_headers(file: Path) -> set[Path]:
+    """The file, and all of our headers that it includes, directly or not."""
+    found, new = set(), {file}
+    while new:
+        found |= new
+        new = {header for one in new for header in included_by(one)} - found
+    return found
+
+
+@functools.cache
+def unchanged_files() -> set[Path]:
+    """There are none with CHECK_ALL=1, or in a clone that lacks the release."""
+    changed = subprocess.run(["git", "diff", "--name-only", LAST_CHECKED_RELEASE, "--"], capture_output=True, text=True, check=False)
+    if changed.returncode != 0 or os.environ.get("CHECK_ALL") == "1":
+        return set()
+    released = subprocess.check_output(["git", "ls-tree", "-r", "--name-only", LAST_CHECKED_RELEASE], text=True)
+    return set(map(Path, set(released.split()) - set(changed.stdout.split())))
+
+
+def are_as_released(*files: Path) -> bool:
+    """With all their headers."""
+    return all(with_headers(file) <= unchanged_files() for file in files)
