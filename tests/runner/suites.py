@@ -41,9 +41,10 @@ def cmocka(program: str, build: Job) -> Job:
     return Job(os.path.basename(program), [program], [build], of_cmocka, {"CMOCKA_MESSAGE_OUTPUT": "tap", **builds.SANITIZERS}, seconds_max=900)
 
 
-def unit_without(left_out: set[str]) -> list[Job]:
+def unit_without(left_out: set[str], *built_first: Job) -> list[Job]:
     programs = [f"build/tests/{path.stem}" for path in files("unit", "c") if topic(path) not in left_out]
     build = builds.make("unit tests", "release", *programs)
+    build.needs += built_first
     return [cmocka(program, build) for program in programs]
 
 
@@ -143,7 +144,7 @@ class Suite:
 SHORT = [
     Suite("structure", "the layout of the code; the manual's links and tables; this runner", structure),
     Suite("cluster-short", "three real processes: failovers, restarts, and replies beside those of Redis", cluster_short),
-    Suite("unit-short", "unit tests, without the longest", lambda: unit_without(LONG_UNIT_TESTS)),
+    Suite("unit-short", "unit tests, without the longest", lambda: unit_without(LONG_UNIT_TESTS, PROGRAMS)),
     Suite("simulator-short", "whole replicas in a world that a seed decides", simulations.short),
 ]
 REST = [
