@@ -16,7 +16,7 @@ RARE_SEEDS = (1798553603100, 1798553603211, 1798552666447, 1798559598057, 179855
               1798584987041, 1798584989049, 1798588464107, 1798590242237, 1798598038173,
               1798598374773, 1798598375985, 1798700000016)
 LATER_RARE_SEEDS = (1798757530423, 1798757530889, 1798757531009, 1798760001037, 1798767506645, 1798770109423, 1798770746778,
-                    1798771808342, 1798771808417)
+                    1798771808342, 1798771808417, 1798776536020)
 # Nothing fails in these runs, so no job may be lost or repeated. Drawn knobs are hardly ever like that.
 PLANNED_CHANGES = ("workers=5 push_ms=10 clients=1 think_ms=400 duration_ms=4000 snapshots=1 changes_per_minute=120 "
                    "shutdowns_per_minute=20 transfers_per_minute=30")

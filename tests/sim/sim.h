@@ -120,7 +120,7 @@ struct sim {
     struct sim_kept *kept;
 
     bool clients_may_begin; /* new commands */
-    bool clients_rest;      /* until a learner has caught up */
+    bool clients_rest;      /* until a learner or a preferred node has caught up */
     bool clients_are_patient;
     bool faults_may_begin;
     uint32_t unlucky_leaders; /* sim_faults.c */

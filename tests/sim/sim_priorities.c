@@ -12,6 +12,7 @@ enum {
     STEP_US = 100000,
     SETTLE_DELAYS = 200, /* an operator's choice holds for 60 */
     STAY_DELAYS = 5,
+    LAG_ENTRIES = 100,
 };
 
 /* From numbers of its own, so that the knob changes nothing else that a seed draws. */
@@ -90,6 +91,23 @@ static bool is_led_by_the_highest(struct sim *sim)
     return true;
 }
 
+/* Its disk may be too slow for what the clients write. Then it is right that it does not lead. */
+static bool preferred_node_lags(struct sim *sim)
+{
+    const struct sim_node *leader = sim_find_leader(sim);
+    for (uint32_t i = 0; leader != NULL && i < sim->nodes_count; i++) {
+        const struct sim_node *node = sim->nodes[i];
+        if (priority_of(sim, node->id) > priority_of(sim, leader->id) && sim_node_raft(node) != NULL) {
+            struct raft_status status;
+            raft_get_status(sim_node_raft(node), &status);
+            if (status.applied + LAG_ENTRIES < raft_last_index(sim_node_raft(leader))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void sim_priorities_settle(struct sim *sim)
 {
     if (sim->knobs.priorities == 0) {
@@ -100,8 +118,10 @@ void sim_priorities_settle(struct sim *sim)
         if (sim->now_us >= end_us) {
             sim_fail(sim, SIM_LIVENESS, "no voter of the highest priority comes to lead");
         }
+        sim->clients_rest |= preferred_node_lags(sim);
         sim_run_until(sim, sim->now_us + STEP_US);
     }
+    sim->clients_rest = false;
     const struct sim_node *leader = sim_find_leader(sim);
     const uint64_t term = raft_get_term(sim_node_raft(leader));
     sim_run_until(sim, sim->now_us + STAY_DELAYS * delay_us);
