@@ -2,6 +2,7 @@
 #include "footprint.h"
 
 #include "command_key_use.h"
+#include "commands_pubsub.h"
 #include "once.h"
 #include "storage_hash.h"
 
@@ -41,7 +42,7 @@ static void add_call(struct footprint *footprint, const struct command_call *cal
                            !command_is_local(command, call->arguments, call->count);
     footprint->uses_data |= uses_keys || request_may_publish(traits);
     footprint->may_publish |= request_may_publish(traits);
-    footprint->unsubscribes |= request_unsubscribes(command);
+    footprint->unsubscribes |= command_unsubscribes(command);
     if (uses_keys) {
         const bool writes = (traits & REQUEST_WRITES) != 0 && (command->flags & COMMAND_ONLY_READS) == 0;
         add_keys(footprint, call, writes ? COMMAND_KEY_WRITE : COMMAND_KEY_READ);

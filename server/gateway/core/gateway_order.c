@@ -11,6 +11,7 @@
  * Everything waits only for lower numbers, so there is no deadlock.
  */
 #include "allocate.h"
+#include "commands_pubsub.h"
 #include "gateway_internal.h"
 #include "minimum.h"
 
@@ -97,7 +98,7 @@ void order_note_subscription(struct gateway_lane *lane, const struct resp_parser
     lane->order.may_hear_of_writes |= may_hear_of_writes(parser->arguments, parser->arguments_count);
     const struct pending_subscription pending = {
         number_of_input(lane, end),
-        request_unsubscribes(command_find(parser->arguments[0].bytes, parser->arguments[0].size))};
+        command_unsubscribes(command_find(parser->arguments[0].bytes, parser->arguments[0].size))};
     byte_buffer_append(&lane->order.pending, &pending, sizeof pending);
 }
 
@@ -203,7 +204,7 @@ bool order_lets_gather(const struct gateway_lane *lane, size_t size)
     const struct gateway_lane *next = lane->order.is_in_line ? TAILQ_NEXT(lane, order.of_line) : NULL;
     if (flight->subscriptions_count > 0) {
         const struct argument name = lane->parser.arguments[0];
-        return !request_unsubscribes(command_find(name.bytes, name.size)) ||
+        return !command_unsubscribes(command_find(name.bytes, name.size)) ||
                number_of_input(lane, flight->unanswered_bytes + size) == subscription_at(lane, 0).number;
     }
     return next == NULL || flight->head.count == 0 || lane->repeat.count > 0 ||

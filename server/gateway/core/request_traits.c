@@ -14,13 +14,6 @@
 
 #include <assert.h>
 
-bool request_unsubscribes(const struct command *command)
-{
-    return command != NULL &&
-           (command->opcode == OPCODE_unsubscribe || command->opcode == OPCODE_punsubscribe ||
-            command->opcode == OPCODE_sunsubscribe);
-}
-
 static bool blocks(struct command_call call)
 {
     call = once_unwrap(call);

@@ -39,8 +39,6 @@ static inline bool request_subscribes(const struct command *command)
     return command != NULL && (command->flags & COMMAND_SUBSCRIBES) != 0;
 }
 
-bool request_unsubscribes(const struct command *command);
-
 static inline bool request_ends_flight(unsigned traits)
 {
     return (traits & (REQUEST_BLOCKS | REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS)) != 0;

@@ -94,7 +94,7 @@ struct relay {
     uint64_t gateway_heard_ms;
 };
 
-/* As the log has it. */
+/* Names a session in a log entry. */
 struct relay_session_id {
     uint64_t from_process, to_process, session;
 };
@@ -103,13 +103,14 @@ void relay_deinit(struct relay *relay);
 /* Takes notice of members and connections that have come or gone. */
 void relay_follow_peers(struct replica *replica, struct relay *relay);
 void relay_expect_gateways(const struct replica *replica, struct relay *relay);
-/* A gateway has asked this node, or a member has told of its subscribers. */
+/* Call it when a gateway connects here, or a member tells of a gateway's subscribers. */
 void relay_note_gateway(const struct replica *replica, struct relay *relay);
 /* The table has each subscription that this node has confirmed. True for one that is no other member. */
 bool relay_knows(const struct replica *replica, const struct relay *relay, uint64_t node_id);
 bool relay_knows_all(const struct replica *replica, const struct relay *relay);
-/* For late_messages.h: returns each abandoned session once; applies the command that tells of one. */
+/* Returns each abandoned session once, so that late_messages.c can put it into the log. */
 bool relay_take_abandoned(const struct replica *replica, struct relay *relay, struct relay_session_id *id);
+/* Ends the session that such an entry names. What still arrives on it is dropped. */
 void relay_end_abandoned(const struct replica *replica, struct relay *relay, struct argument id_bytes);
 
 /* ---- for relay.c ---- */

@@ -40,7 +40,7 @@ enum { CACHING_YES = 1, CACHING_NO = 2 }; /* bits: what CLIENT CACHING has said 
 struct awaited_writes {
     uint32_t latest; /* 0: there are none */
     uint32_t others_count;
-    uint32_t *others;
+    uint32_t *others; /* its capacity follows from the count, which keeps slots small */
 };
 
 /* One request, from its arrival until its reply is in the client's output. */
@@ -235,6 +235,7 @@ struct sessions {
     struct client_list clients, ready, parked; /* the first is by id */
     uint64_t clients_count;
     struct replica_client *parked_next_one; /* whose turn it is when there is room; NULL: the first one's */
+    bool has_parked_writes;                 /* with no request of their own client before them */
     bool has_returned_writes;               /* they were parked behind requests that came later */
     uint64_t parked_next_ms;                /* when the time of the first parked command is over */
     bool anybody_throttled;

@@ -29,6 +29,8 @@ void pipeline_keep_waiting(struct replica *replica, struct replica_client *clien
             slot->arrived_ns = 0; /* the client takes no replies: that is not the cluster's time */
         }
     }
+    replica->sessions->has_parked_writes |=
+        slot->write_serial != 0 && client->next_slot == client->first_slot;
     client->awaits_room = why == WAIT_ROOM;
     client_mark_parked(replica, client);
 }
@@ -55,6 +57,13 @@ static void keep_large(struct replica *replica, struct slot *slot, const struct 
     dispatch_keep(slot, request);
     client_mark_parked(replica, client);
     replica_wake(replica);
+}
+
+/* What they have waited for may have just come, such as room or the end of a pause. They begin first. */
+static bool would_pass_parked_writes(const struct replica_client *client, const struct command *command)
+{
+    return client->replica->sessions->has_parked_writes && client->replica->is_woken &&
+           client->kind == CLIENT_LOCAL && (command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0;
 }
 
 void pipeline_add(struct replica *replica, struct replica_client *client, const struct command *command,
@@ -99,7 +108,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
         keep_large(replica, slot, &request);
         return;
     }
-    if (is_next && waits_for_scripts) {
+    if (is_next && (waits_for_scripts || would_pass_parked_writes(client, command))) {
         client_mark_parked(replica, client);
         replica_wake(replica);
         is_next = false;

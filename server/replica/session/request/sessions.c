@@ -141,6 +141,7 @@ void sessions_dispatch(struct replica *replica)
     }
     replica->is_woken = replica->has_other_users = false;
     replica->sessions->parked_next_ms = UINT64_MAX;
+    replica->sessions->has_parked_writes = false;
     struct client_list taken = TAILQ_HEAD_INITIALIZER(taken);
     clients_take_parked(replica, &taken);
     if (replica->sessions->has_returned_writes) {

@@ -4,7 +4,7 @@
 #include "allocate.h"
 #include "batch.h"
 #include "command_key_use.h"
-#include "command_rows.h"
+#include "commands_pubsub.h"
 #include "minimum.h"
 #include "once.h"
 #include "replica_state.h"
@@ -240,13 +240,6 @@ static void note_command(struct replica *replica, struct slot *slot, struct comm
     }
 }
 
-static bool unsubscribes(const struct command *command)
-{
-    return (command->flags & COMMAND_SUBSCRIBES) != 0 &&
-           (command->opcode == OPCODE_unsubscribe || command->opcode == OPCODE_punsubscribe ||
-            command->opcode == OPCODE_sunsubscribe);
-}
-
 void writes_in_flight_note_message(struct replica *replica, struct slot *slot)
 {
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
@@ -268,7 +261,7 @@ void writes_in_flight_note(struct replica *replica, struct slot *slot, const str
         return;
     }
     slot->read_begun_ms = replica->now_ms;
-    if (unsubscribes(call->command)) {
+    if (command_unsubscribes(call->command)) {
         await(all, slot, all->message_serial);
         return;
     }
@@ -369,7 +362,7 @@ bool writes_in_flight_hold_read(const struct replica_client *client, const struc
 bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint64_t number)
 {
     const struct slot *slot = client_slot(client, number);
-    return unsubscribes(slot->command) && !client_is_lane(client) && !client->info.is_sentinel &&
+    return command_unsubscribes(slot->command) && !client_is_lane(client) && !client->info.is_sentinel &&
            writes_in_flight_hold_read(client, slot);
 }
 

@@ -14,6 +14,13 @@ enum channel_kind command_channel_kind(const struct command *command)
     return (enum channel_kind)command->variant;
 }
 
+bool command_unsubscribes(const struct command *command)
+{
+    return command != NULL &&
+           (command->opcode == OPCODE_unsubscribe || command->opcode == OPCODE_punsubscribe ||
+            command->opcode == OPCODE_sunsubscribe);
+}
+
 uint32_t command_count_channels(const struct command *command, uint32_t arguments_count)
 {
     if (arguments_count < 2) {

@@ -28,6 +28,8 @@ struct pubsub_functions {
 
 /* Of a command with COMMAND_SUBSCRIBES or COMMAND_PUBLISHES. */
 enum channel_kind command_channel_kind(const struct command *command);
+/* False for NULL. */
+bool command_unsubscribes(const struct command *command);
 /* How many of its arguments, from the first on, are channels or patterns for which it takes a right. */
 uint32_t command_count_channels(const struct command *command, uint32_t arguments_count);
 /* Of a PUBLISH or SPUBLISH. True: the name of its channel is no reason to refuse it. */

@@ -220,6 +220,22 @@ static void requests_keep_their_order_through_a_long_pause(void **state)
     cluster_destroy(cluster);
 }
 
+static void a_write_that_arrives_when_a_pause_ends_stays_behind_those_that_have_waited(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 13);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *early = cluster_connect(leader, 0), *late = cluster_connect(leader, 0);
+    cluster_tell_leader(cluster, "SET k 0", "+OK");
+    cluster_tell_leader(cluster, "CLIENT PAUSE 800 WRITE", "+OK");
+    cluster_send(early, "INCR k");
+    cluster_expect_nothing(early, 10);
+    cluster_send(late, "CLIENT UNPAUSE\r\nINCR k");
+    cluster_expect(early, YES);
+    cluster_expect(late, "+OK\r\n:2\r\n");
+    cluster_destroy(cluster);
+}
+
 #define SCRIPT(key) "EVAL \"return redis.call('incr','" key "')\" 1 " key
 
 /* At the leader, and then at a follower. */
@@ -313,6 +329,7 @@ int main(void)
         cmocka_unit_test(a_script_behind_a_blocked_read_lets_the_write_pass_that_serves_it),
         cmocka_unit_test(a_message_waits_for_a_subscription_behind_a_write_but_not_behind_a_pop),
         cmocka_unit_test(requests_keep_their_order_through_a_long_pause),
+        cmocka_unit_test(a_write_that_arrives_when_a_pause_ends_stays_behind_those_that_have_waited),
         cmocka_unit_test(a_request_waits_for_the_writes_to_all_its_keys),
         cmocka_unit_test(a_write_stays_behind_a_script_while_both_wait_for_a_flush),
         cmocka_unit_test(writes_that_begin_again_after_a_change_of_users_keep_their_order),
