@@ -1,6 +1,8 @@
 /* script_heap.c: see script_heap.h. */
 #include "script_heap.h"
 
+#include "minimum.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,7 +35,6 @@ void script_heap_init(struct script_heap *heap, size_t bytes_max)
         abort();
     }
     *heap = (struct script_heap){.arena = arena, .arena_bytes = bytes_max, .bytes_max = bytes_max};
-    close_bytes(arena, bytes_max);
 }
 
 static void free_large_blocks(struct script_heap *heap)
@@ -48,7 +49,7 @@ static void free_large_blocks(struct script_heap *heap)
 void script_heap_deinit(struct script_heap *heap)
 {
     free_large_blocks(heap);
-    open_bytes(heap->arena, heap->arena_bytes);
+    open_bytes(heap->arena, heap->watched_bytes);
     munmap(heap->arena, heap->arena_bytes);
     *heap = (struct script_heap){0};
 }
@@ -70,6 +71,20 @@ static void **free_list(struct script_heap *heap, size_t bytes)
     return &heap->state.free_blocks[round_up(bytes) / SCRIPT_HEAP_STEP_BYTES - 1];
 }
 
+/* Closing the whole arena at once would take longer than the rest of a node's start. */
+static void watch_ahead(struct script_heap *heap)
+{
+#ifdef HEAP_SANITIZED
+    enum { AHEAD_BYTES = 64 * 1024 };
+    const size_t end = min_u64(heap->state.arena_used + AHEAD_BYTES, heap->arena_bytes);
+    if (end > heap->watched_bytes) {
+        close_bytes(heap->arena + heap->watched_bytes, end - heap->watched_bytes);
+        heap->watched_bytes = end;
+    }
+#endif
+    (void)heap;
+}
+
 /* NULL: there is no room in the arena. */
 static void *take_from_arena(struct script_heap *heap, size_t bytes)
 {
@@ -82,6 +97,7 @@ static void *take_from_arena(struct script_heap *heap, size_t bytes)
     } else if (round_up(bytes) <= heap->arena_bytes - heap->state.arena_used) {
         block = heap->arena + heap->state.arena_used;
         heap->state.arena_used += round_up(bytes);
+        watch_ahead(heap);
         open_bytes(block, bytes);
     } else {
         return NULL;

@@ -38,7 +38,8 @@ struct script_heap_state {
 struct script_heap {
     uint8_t *arena;
     size_t arena_bytes;
-    size_t bytes_max; /* of the interpreter */
+    size_t watched_bytes; /* at its front, by the address sanitizer */
+    size_t bytes_max;     /* of the interpreter */
     struct script_heap_state state;
     LIST_HEAD(, script_heap_link) large; /* the blocks from malloc() */
     bool is_for_image;                   /* then large blocks lie in the arena, too */
