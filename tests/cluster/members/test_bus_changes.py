@@ -65,7 +65,6 @@ def test_a_cluster_gets_a_secret_changes_it_and_clients_notice_nothing(open_clus
         wait_for_protection(cluster.nodes, "no", "yes")
         change_one_by_one(cluster, load, old_secret_file="")
         wait_for_protection(cluster.nodes, "no", "yes")
-        time.sleep(11)  # connections that were not renewed would end now
         assert "another cluster secret" in expect_refused(cluster, secret_file=first)
         load.expect_no_error()
         expect_steady(cluster)

@@ -86,14 +86,15 @@ def test_a_cluster_goes_over_to_tls_and_changes_its_certificates_and_clients_not
             change_one_by_one(cluster, load, tls_ca_cert_file=both)
             change_one_by_one(cluster, load, tls_cert_file=third["tls_cert_file"], tls_key_file=third["tls_key_file"])
             change_one_by_one(cluster, load, tls_ca_cert_file=new.file)
-            time.sleep(11)  # connections that were not renewed would end now
+            outdated_at = time.monotonic() + 11  # connections that were not renewed end by then
             wait_for_protection(cluster.running, "yes", "no")
             load.expect_no_error()
-            expect_steady(cluster)
         load.tell(capsys, "18 changes of certificates")
         for part in load.parts:
             for node in cluster.running:
                 part.verify_on(node)
+        time.sleep(max(0, outdated_at - time.monotonic()))
+        expect_steady(cluster)
 
         # A further node with a certificate of the new authority becomes a member; one with an old one does not.
         guest, stranger = cluster.node(4), cluster.node(5)

@@ -1,8 +1,10 @@
 /* test_connection.c: clients of a real node over real sockets: what arrives in pieces, too much, too long, or
  * half. */
 #include "runtime_child.h"
+#include "temp_directory.h"
 
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -262,11 +264,14 @@ static void a_node_that_is_stopped_as_a_backup_begins_ends_well(void **state)
 
         runtime_child_send_text(first, "SET a 1\r\nRAFT BACKUP\r\n"); /* all that there is goes to disk */
         free(runtime_child_read_all(first));
+        (void)close(first);
         runtime_child_send_text(file, "EVAL \"for i = 1, 2000000 do end return 1\" 0\r\nRAFT BACKUP\r\n");
         (void)usleep(4000);
-        runtime_child_stop(&child);
-        (void)close(first);
-        (void)close(file);
+        assert_int_equal(kill(child.pid, SIGTERM), 0);
+        free(runtime_child_read_all(file));
+        (void)close(file); /* else the node waits for that */
+        assert_int_equal(runtime_child_wait(&child), 0);
+        temp_directory_remove(child.directory);
     }
 }
 
