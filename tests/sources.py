@@ -18,6 +18,11 @@ def header_folders() -> list[Path]:
     return sorted({header.parent for header in tracked("*.h")})
 
 
+def compiler_flags() -> list[str]:
+    """With these, any file can be parsed."""
+    return ["-std=gnu11", "-D_GNU_SOURCE", '-DKVD_VERSION=""', '-DKVD_BUILD=""', *(f"-iquote{folder}" for folder in header_folders())]
+
+
 @functools.cache
 def read(file: Path) -> str:
     return file.read_text(encoding="utf-8")

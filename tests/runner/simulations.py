@@ -63,7 +63,7 @@ def rest() -> list[Job]:
         simulate("writes that are multiplied", "1:2", FAN_OUT, "--neutral"),
         simulate("workers whose nodes stop", "260:10", NODES_THAT_STOP, "--neutral"),
         simulate("preferred leaders that fail", "1:6", PREFERRED_LEADERS, "--neutral"),
-        check("mutants apply and compile", "mutants/run --check", TOOLS),
+        check("mutants apply and compile", "mutants/run --check"),
         check("some mutants are killed", f"mutants/run --in-turn {MUTANTS_IN_TURN} --clean-seeds 1", TOOLS),
         check("determinism, clang and asan too; the canary", f"check-determinism {KVSIM} build-clang/kvsim build-asan/kvsim", CLANG, ASAN),
         check("the manual's scenario", f"check-manual {KVSIM}"),
