@@ -30,7 +30,7 @@
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
 #   make large      large values, reads and results on nodes of 2 GiB, beside Redis; 40 minutes
 #   make migration  imports at full size, and Sidekiq there and back; 15 minutes, 50 GB. SAMPLES=DIRECTORY adds RDB files
-#   make upgrades   upgrades from every release, the three oldest too
+#   make upgrades   upgrades from every release, not only the last one
 #   make move-versions
 #                   migrations from six versions of Redis and Valkey, also with random commands; VERSIONS=valkey-9.1
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
@@ -75,7 +75,8 @@ WARNINGS += $(if $(WERROR),-Werror)
 OPTIMISE_release = -O2
 OPTIMISE_clang = -O2
 OPTIMISE_arm64 = -O2
-OPTIMISE_asan = -O1 -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
+# Without PIE, the many unit programs link and start faster.
+OPTIMISE_asan = -O1 -fno-pie -no-pie -fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
 OPTIMISE_tsan = -O1 -fsanitize=thread -fno-omit-frame-pointer
 OPTIMISE_coverage = -O0 --coverage
 OPTIMISE_package = $(shell for kind in CFLAGS CPPFLAGS LDFLAGS; do DEB_BUILD_MAINT_OPTIONS=hardening=+all dpkg-buildflags --get $$kind; done)

@@ -117,10 +117,10 @@ def migration() -> None:
 
 
 def upgrades() -> None:
-    """upgrades from every release, the three oldest too"""
+    """upgrades from every release, not only the last one"""
     prepare("test", "programs", "build/kvd-newer")
-    pytest("-v", "tests/cluster/members/test_upgrade.py", "tests/cluster/members/test_last_upgrade.py", "tests/cluster/sessions/test_workers.py",
-           KVD_TEST_LONG="1")
+    files = sorted(str(path) for path in TREE.glob("tests/cluster/*/test_*.py") if "oldest_releases" in path.read_text())
+    pytest("-v", *files, KVD_TEST_LONG="1")
 
 
 def move_versions() -> None:

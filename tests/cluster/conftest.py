@@ -23,7 +23,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "tls: belongs to the short selection that also runs by TLS")
     config.addinivalue_line("markers", "without_tls: speaks with nodes in its own way, so KVD_TEST_TLS skips it")
     config.addinivalue_line("markers", "seconds(n): a time limit other than the usual one")
-    config.addinivalue_line("markers", "oldest_releases: builds a release before 0.4.0, so it runs only with KVD_TEST_LONG")
+    config.addinivalue_line("markers", "oldest_releases: builds a release before the last one, so it runs only with KVD_TEST_LONG")
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
 

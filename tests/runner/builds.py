@@ -22,18 +22,14 @@ def make(title: str, variant: str, *targets: str) -> Job:
                environment=FAST_HEAP, is_background=True, lock=variant, expected_load=PROCESSORS)
 
 
-def release(name: str) -> Job:
-    return Job(name.lower().replace("_", " "), [PYTHON, "-B", "tests/cluster/harness/earlier.py", name], judge=of_build,
-               environment=FAST_HEAP, is_background=True, expected_load=PROCESSORS)
-
-
 PROGRAMS = make("kvd and kvcli", "release", "programs")
 SIMULATOR = make("simulator", "release", "build/kvsim")
 # Scripts that call make, or copy its objects, wait for this one. Then they find nothing half built.
 TOOLS = make("tools of tests", "release", "all", "bench-programs", *("build/" + name for name in (
     "kvsim", "kvd-newer", "kvd-crashing", "applications/hiredis", "report/jumping_clock.so", "tests/test_storage_map_scrub")))
 NEWER_REDIS = Job("newer Redis", ["make", "build/redis/redis-server"], judge=of_build)
-RELEASES = [release("LAST_RELEASE"), release("FOURTH_RELEASE")]
+LAST_RELEASE = Job("last release", [PYTHON, "-B", "tests/cluster/harness/earlier.py"], judge=of_build, environment=FAST_HEAP,
+                   is_background=True, expected_load=PROCESSORS)
 TSAN = make("tsan", "tsan", "build-tsan/kvd")
 ASAN = make("asan", "asan", "unit-programs", "build-asan/kvsim")
 CLANG = make("clang", "clang", "all", "unit-warnings", "build-clang/kvsim")

@@ -92,7 +92,7 @@ def scripts() -> list[Job]:
 
 def pytest(paths: list[Path], needs: list[Job], *options: str, **environment: str) -> list[Job]:
     command = [builds.PYTHON, "-B", "-m", "pytest", "-p", "no:cacheprovider", "-rfEs", "--tb=short", "-v", "--color=no", "--durations=0", *options]
-    return [Job("/".join(path.parts[-2:]), [*command, str(path)], needs + (builds.RELEASES if "earlier.released" in path.read_text() else []),
+    return [Job("/".join(path.parts[-2:]), [*command, str(path)], needs + ([builds.LAST_RELEASE] if "LAST_RELEASE" in path.read_text() else []),
                 of_pytest, {"COLUMNS": "300", **environment}) for path in paths]
 
 

@@ -242,6 +242,7 @@ def test_nodes_that_wait_for_a_restored_one_are_told_to_join(cluster, tmp_path):
 
 
 @pytest.mark.without_tls
+@pytest.mark.oldest_releases
 def test_an_old_kvcli_makes_backups_while_it_can_and_is_then_told_what_to_do(cluster, tmp_path):
     def back_up(name):
         return subprocess.run([earlier.released(earlier.FOURTH_RELEASE) + "-cli", "-c", node.address, "backup", tmp_path / name],

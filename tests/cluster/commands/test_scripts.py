@@ -136,6 +136,7 @@ def test_a_script_that_was_sent_is_known_while_its_connection_lives():
             assert behind.pipeline([("SCRIPT", "FLUSH"), ("SCRIPT", "EXISTS", sha1_of(senders[-1].text))]) == ["OK", [0]]
 
 
+@pytest.mark.oldest_releases
 def test_members_of_0_4_0_learn_sent_scripts_and_pass_on_calls_for_monitors():
     released = earlier.released(earlier.FOURTH_RELEASE)
     with Cluster(3, start=False, plain=True) as cluster:

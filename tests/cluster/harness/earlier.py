@@ -4,7 +4,6 @@ import fcntl
 import os
 import shutil
 import subprocess
-import sys
 import tempfile
 
 import pytest
@@ -67,7 +66,5 @@ def released(name):
     return path
 
 
-if __name__ == "__main__":  # tests/run builds a release before its tests begin: earlier.py LAST_RELEASE
-    release = globals()[sys.argv[1]]
-    if find_commit(release):
-        released(release)
+if __name__ == "__main__" and find_commit(LAST_RELEASE):  # tests/run builds it before its tests begin
+    released(LAST_RELEASE)

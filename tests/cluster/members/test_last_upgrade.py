@@ -182,7 +182,8 @@ def begin_gateway(cluster, binary):
 
 
 @pytest.mark.seconds(400)
-@pytest.mark.parametrize("release, rules_before", [(earlier.LAST_RELEASE, LAST_RULES), (earlier.FOURTH_RELEASE, SERVED_RULES)], ids=["0.5.0", "0.4.0"])
+@pytest.mark.parametrize("release, rules_before", [
+    (earlier.LAST_RELEASE, LAST_RULES), pytest.param(earlier.FOURTH_RELEASE, SERVED_RULES, marks=pytest.mark.oldest_releases)], ids=["0.5.0", "0.4.0"])
 def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgrade_is_finalized(release, rules_before, capsys):
     released, is_last = earlier.released(release), release == earlier.LAST_RELEASE
     streams_before = (7, 50001) if is_last else (0, 50000)

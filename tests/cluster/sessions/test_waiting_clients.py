@@ -62,6 +62,7 @@ def test_a_message_that_follows_the_change_is_not_delivered(place):
             assert subscriber.read_until_closed() == b""
 
 
+@pytest.mark.oldest_releases
 def test_workers_wait_and_lose_their_rights_beside_0_4_0():
     """That release stops at a ticket with a login, so none may be written."""
     released = earlier.released(earlier.FOURTH_RELEASE)

@@ -15,25 +15,26 @@ from upgrades import let_lead, restart_with
 @pytest.mark.seconds(300)
 @pytest.mark.parametrize("in_doubt", ["lose", "put-back"])
 @pytest.mark.parametrize("first, second, rules", [
-    pytest.param(earlier.THIRD_RELEASE, earlier.FOURTH_RELEASE, 8, marks=pytest.mark.oldest_releases), (earlier.FOURTH_RELEASE, earlier.LAST_RELEASE, 9)])
+    pytest.param(earlier.THIRD_RELEASE, earlier.FOURTH_RELEASE, 8, marks=pytest.mark.oldest_releases),
+    pytest.param(earlier.FOURTH_RELEASE, earlier.LAST_RELEASE, 9, marks=pytest.mark.oldest_releases), (earlier.LAST_RELEASE, None, 10)])
 def test_a_rolling_upgrade_loses_no_job(first, second, rules, in_doubt):
-    """By way of a release that was never finalized. At version 8 blocked clients ask again by themselves, and their pops meet the rise."""
+    """Also by way of a release that was never finalized. At version 8 blocked clients ask again by themselves, and their pops meet the rise."""
     released = earlier.released(first)
     with Growing(3, 3, {"pops-in-doubt": in_doubt, "command-timeout": "10s"}, plain=True) as cluster:
         for node in cluster.nodes:
             node.binary = released
         cluster.start()
         with Jobs(cluster) as jobs:
-            for node in cluster.nodes:
+            for node in cluster.nodes if second else []:
                 jobs.go_on()
                 restart_with(cluster, node, earlier.released(second))
-            assert cluster.leader().status()["rules_version"] == rules
+            wait_until(lambda: cluster.leader().status()["rules_version"] == rules, 20, "the rules of the release")
             for node in cluster.nodes:
                 jobs.go_on()
                 restart_with(cluster, node, kvd_binary())
                 jobs.go_on()
                 let_lead(cluster, node)
-            assert cluster.leader().status()["rules_version"] == 9
+            assert cluster.leader().status()["rules_version"] == max(rules, 9)
             wait_until(lambda: kvcli(cluster.nodes, "finalize").returncode == 0, 20, "the upgrade is finalized")
             jobs.check()
 
