@@ -404,6 +404,16 @@ void sim_gateways_stop(struct sim *sim)
     }
 }
 
+uint64_t sim_gateways_count_clients(struct sim *sim)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < GATEWAYS; i++) {
+        struct gateway *core = all_of(sim)->list[i].core;
+        count += core == NULL ? 0 : gateway_numbers(core)->clients;
+    }
+    return count;
+}
+
 bool sim_gateways_have_stopped(struct sim *sim)
 {
     const struct sim_gateway *list = all_of(sim)->list;

@@ -13,6 +13,7 @@
 struct sim_gateway *sim_gateway_get(struct sim *sim, bool is_second);
 /* They answer what has arrived, and leave the cluster. */
 void sim_gateways_stop(struct sim *sim);
+uint64_t sim_gateways_count_clients(struct sim *sim);
 bool sim_gateways_have_stopped(struct sim *sim);
 /* At the end: tells their connections where in the log their requests stand, by the marks there. */
 void sim_gateways_find_places(struct sim *sim);

@@ -8,11 +8,12 @@
 #include <malloc.h>
 
 static _Thread_local struct sim_node *turning;
+static bool is_ignoring;
 
 static void count(int64_t bytes)
 {
     struct sim_node *node = turning;
-    if (node == NULL || !node->replica->is_within_entry) {
+    if (node == NULL || is_ignoring || !node->replica->is_within_entry) {
         return;
     }
     struct sim_entry_memory *memory = &node->entry_memory;
@@ -75,6 +76,11 @@ __attribute__((used)) void sim_free(void *block)
 {
     count(-(int64_t)malloc_usable_size(block));
     real_free(block);
+}
+
+void sim_memory_ignore(bool ignores)
+{
+    is_ignoring = ignores;
 }
 
 void sim_memory_begin_turn(struct sim_node *node)

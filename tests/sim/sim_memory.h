@@ -16,5 +16,7 @@ enum {
 /* Around each turn of a node. */
 void sim_memory_begin_turn(struct sim_node *node);
 void sim_memory_end_turn(struct sim_node *node);
+/* Around allocations that have nothing to do with the entry. */
+void sim_memory_ignore(bool ignores);
 
 #endif

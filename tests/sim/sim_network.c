@@ -1,6 +1,7 @@
 /* sim_network.c: see sim_network.h. */
 #include "sim_network.h"
 
+#include "sim_memory.h"
 #include "sim_message_text.h"
 #include "sim_stream.h"
 #include "world_messages.h"
@@ -191,7 +192,9 @@ void sim_network_send(struct sim_node *from, uint64_t to, const struct bus_messa
     }
     bool twice = may_fail && sim_random_chance(&sim->random, sim->knobs.duplicates_per_mille);
     for (int copy = 0; copy < (twice ? 2 : 1); copy++) {
+        sim_memory_ignore(is_raft); /* other entries are replicated while one is applied in slices */
         struct world_frame *frame = world_frame_create(message);
+        sim_memory_ignore(false);
         frame->link = link;
         frame->number = link->epoch;
         link->bytes += frame->size;

@@ -4,7 +4,13 @@
 #include <inttypes.h>
 #include <stdarg.h>
 
-enum { PATIENCE_US = 5000000, AGAIN_US = 40000, HOPS_ONE_IN = 50, TEXT_BYTES = 400 };
+enum {
+    PATIENCE_US = 5000000,
+    LONG_PATIENCE_US = 15000000,
+    AGAIN_US = 40000,
+    HOPS_ONE_IN = 50,
+    TEXT_BYTES = 400
+};
 
 static void on_timer(void *target, uint64_t timer);
 
@@ -56,7 +62,9 @@ static void on_timer(void *target, uint64_t timer)
     const bool has_sent = sim_caller_open_count(caller) > 0;
     routine->is_new &= !has_sent;
     caller->sim->counts.commands += has_sent;
-    wake_in(routine, has_sent ? PATIENCE_US : AGAIN_US);
+    wake_in(routine, !has_sent                          ? AGAIN_US
+                     : caller->sim->clients_are_patient ? LONG_PATIENCE_US
+                                                        : PATIENCE_US);
 }
 
 static void on_answer(void *owner, uint32_t request, const struct answer *answer, bool is_heard)

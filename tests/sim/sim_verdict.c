@@ -384,28 +384,41 @@ static void settle_queues(struct sim *sim)
 }
 
 /* Clients that give up early and ask again may bring more writes than a slow cluster can ever take. */
-static void calm_clients_unless(struct sim *sim, bool (*is_true)(struct sim *sim))
+static void wait_and_calm_clients(struct sim *sim, bool (*is_true)(struct sim *sim), const char *what)
 {
     const uint64_t end_us = sim->now_us + patience_us(sim) / 10;
     while (!is_true(sim) && sim->now_us < end_us) {
         sim_run_until(sim, sim->now_us + STEP_US);
     }
-    sim->clients_are_patient = !is_true(sim);
+    sim->clients_are_patient |= !is_true(sim);
+    wait_until(sim, is_true, what);
 }
 
 /* Each of them may keep those behind it from writing. */
 static void finish_own_checks(struct sim *sim)
 {
     sim_imports_finish(sim);
-    wait_until(sim, sim_imports_are_done, "no step of the import succeeds");
+    wait_and_calm_clients(sim, sim_imports_are_done, "no step of the import succeeds");
     sim_eviction_finish(sim);
-    wait_until(sim, sim_eviction_is_done, "a cache does not come within maxmemory");
+    wait_and_calm_clients(sim, sim_eviction_is_done, "a cache does not come within maxmemory");
     sim_applications_finish(sim);
-    calm_clients_unless(sim, sim_applications_are_done);
-    wait_until(sim, sim_applications_are_done,
-               "behind a gateway, a job is lost or a request is not answered");
+    wait_and_calm_clients(sim, sim_applications_are_done,
+                          "behind a gateway, a job is lost or a request is not answered");
     sim_large_finish(sim);
-    wait_until(sim, sim_large_is_done, "no large write and read succeed");
+    wait_and_calm_clients(sim, sim_large_is_done, "no large write and read succeed");
+}
+
+/* A gateway still runs the requests of clients that have left. That may take long, but it has to go on. */
+static void stop_gateways(struct sim *sim)
+{
+    sim_gateways_stop(sim);
+    uint64_t count = sim_gateways_count_clients(sim);
+    while (!comes_true(sim, sim_gateways_have_stopped)) {
+        if (sim_gateways_count_clients(sim) >= count) {
+            fail_waiting(sim, "a gateway does not stop");
+        }
+        count = sim_gateways_count_clients(sim);
+    }
 }
 
 static void check_histories(struct sim *sim, bool canary)
@@ -452,8 +465,7 @@ void sim_verdict(struct sim *sim, bool canary)
     sim_channels_end(sim);
     wait_until(sim, sim_archive_has_caught_up, "an archive does not catch up");
     wait_until(sim, sim_compactions_are_over, "a compaction does not end");
-    sim_gateways_stop(sim);
-    wait_until(sim, sim_gateways_have_stopped, "a gateway does not stop");
+    stop_gateways(sim);
     sim_client_write_last(sim);
     wait_until(sim, has_written, "no write is acknowledged");
     wait_until(sim, all_equal, "not all nodes have everything");
