@@ -250,9 +250,11 @@ static void on_bytes(void *owner)
     if (client->commands_count > 0 && client->answered_count == client->commands_count) {
         client->commands_count = client->answered_count = 0;
         client->pipeline_number++;
-        step_in(client, !client->reads_all ? sim_around(client->sim, client->sim->knobs.think_ms * 1000)
-                        : client->hops     ? AGAIN_US
-                                           : 1);
+        if (client->reads_all || client->next_removed > 0) { /* it has many keys to go through */
+            step_in(client, client->hops || client->makes_room ? AGAIN_US : 1);
+        } else {
+            step_in(client, sim_around(client->sim, client->sim->knobs.think_ms * 1000));
+        }
     }
 }
 

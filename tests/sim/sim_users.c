@@ -5,6 +5,7 @@
 #include "sim_client.h"
 #include "sim_entries.h"
 #include "sim_routine.h"
+#include "sim_workload.h"
 
 #include "command.h"
 #include "command_codec.h"
@@ -193,6 +194,9 @@ static void order(void *owner)
         sim_caller_send(caller, REMOVE, "ACL DELUSER %s", name.text);
         break;
     case CLEAN:
+        if (sim_workload_has_small_map(caller->sim)) { /* the marks would fill it for good */
+            sim_caller_send(caller, SIM_CALLER_IGNORED, "DEL %s:end q%s", name.text, name.text);
+        }
         sim_caller_send(caller, CLEAN, "DEL %s:n", name.text);
         break;
     }
