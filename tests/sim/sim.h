@@ -33,6 +33,7 @@ enum {
     SIM_OWN_DATABASE = 6,   /* of the clients that check their replies themselves */
     SIM_CACHE_DATABASE,
     SIM_DATABASES,
+    SIM_LAST_LARGE_VALUES = 3, /* are written at the end of a run with slow links */
 };
 
 /* Why a run failed; the exit code of kvsim. */

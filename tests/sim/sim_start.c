@@ -90,7 +90,8 @@ uint64_t sim_node_log_tail_bytes(const struct sim *sim)
     uint64_t command = values > LARGE_BYTES ? values + 2 * PAGE_BYTES : values + COMMAND_BYTES;
     uint64_t commands = knobs->open_loop_percent > 0 ? SIM_CLIENT_OUTSTANDING_MAX : knobs->pipeline;
     uint64_t in_flight = knobs->clients * commands * command * 2;
-    in_flight += knobs->large_values * LARGE_VALUE_BYTES_MAX;
+    in_flight += (knobs->large_values + (knobs->link_bytes_per_ms > 0 ? SIM_LAST_LARGE_VALUES : 0)) *
+                 LARGE_VALUE_BYTES_MAX;
     in_flight += knobs->long_keys * LONG_KEYS_IN_FLIGHT * COMMAND_KEY_BYTES_MAX;
     return knobs->log_tail_bytes > in_flight ? knobs->log_tail_bytes : in_flight;
 }

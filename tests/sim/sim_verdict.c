@@ -37,8 +37,7 @@ enum {
     STEP_US = 20000,
     PATIENCE_MS = 20000,
     UNDISTURBED_TIMEOUTS = 8,
-    LAST_LARGE_VALUES = 3,
-    LARGE_VALUES_US = 8000000, /* for these to come, and to be on their way */
+    LARGE_VALUES_US = 8000000, /* for the last ones to come, and to be on their way */
     LAST_OUTAGE_US = 6000000,  /* longer than keys live that expire */
 };
 
@@ -327,7 +326,7 @@ static void check_leader_stays(struct sim *sim)
     const struct sim_node *leader = sim_find_leader(sim);
     uint64_t term = raft_get_term(sim_node_raft(leader));
     sim_trace(sim, NULL, SIM_TRACE_STORY, "from now on only the links are slow");
-    sim->large_values = LAST_LARGE_VALUES;
+    sim->large_values = SIM_LAST_LARGE_VALUES;
     sim_run_until(sim, sim->now_us + timeout_us * UNDISTURBED_TIMEOUTS + LARGE_VALUES_US);
     sim->large_values = 0;
     if (sim_find_leader(sim) != leader || raft_get_term(sim_node_raft(leader)) != term) {
