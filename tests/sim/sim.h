@@ -26,6 +26,7 @@
 #include <stdint.h>
 
 enum { SIM_NODES_MAX = 12 };
+enum { SIM_LAST_LARGE_VALUES = 3 }; /* are written at the end of a run with slow links */
 
 /* The first four are those of the knob `databases`, and may change places. */
 enum {
@@ -33,7 +34,6 @@ enum {
     SIM_OWN_DATABASE = 6,   /* of the clients that check their replies themselves */
     SIM_CACHE_DATABASE,
     SIM_DATABASES,
-    SIM_LAST_LARGE_VALUES = 3, /* are written at the end of a run with slow links */
 };
 
 /* Why a run failed; the exit code of kvsim. */

@@ -79,7 +79,8 @@ static bool all_run(struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         if (sim->nodes[i]->counts && sim->nodes[i]->runs && !sim->nodes[i]->is_wiped &&
-            (sim->nodes[i]->state != SIM_NODE_RUNNING || sim_node_raft(sim->nodes[i]) == NULL)) {
+            (sim->nodes[i]->state != SIM_NODE_RUNNING || sim_node_raft(sim->nodes[i]) == NULL ||
+             sim->nodes[i]->asked_to_stop)) {
             return false;
         }
     }
