@@ -30,6 +30,21 @@ static void a_move_whose_item_has_gone_on_is_not_repeated(void **state)
     move_item_that_goes_on(scene, cluster_connect_to_gateway(scene->gateway), "BLMOVE new q LEFT LEFT 0");
 }
 
+/* The node has not heard of the push when it stops, so it withdraws the move. */
+static void a_move_that_is_withdrawn_too_late_is_not_repeated(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_node *node = scene->wire->node;
+    struct cluster_client *worker = scene_connect(scene, "BLMOVE new q LEFT LEFT 0");
+    cluster_run(scene->cluster, 1000);
+    cluster_hold_links_to(scene->cluster, node->id);
+    cluster_tell_leader(scene->cluster, "RPUSH new a b", ":2");
+    cluster_tell_leader(scene->cluster, "BLPOP q 5", JOB("a"));
+    replica_begin_shutdown(node->replica);
+    cluster_expect(worker, "$1\r\na\r\n");
+    scene_expect_soon(scene, "LRANGE new 0 -1", "*1\r\n$1\r\nb\r\n");
+}
+
 /* After two timeouts, the log does not have the request. */
 static void poll_and_move(const struct gateway_scene *scene, const char *hello, const char *nil)
 {
@@ -177,6 +192,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SCENE(a_move_whose_item_has_gone_on_is_not_repeated, at_follower),
+        SCENE(a_move_that_is_withdrawn_too_late_is_not_repeated, at_follower),
         SCENE(a_polling_move_is_not_repeated, at_follower),
         SCENE(a_polling_move_in_resp3_is_not_repeated, at_follower),
         SCENE(blocked_clients_keep_their_order_through_a_failover, at_leader),
