@@ -59,7 +59,7 @@ static void keep_large(struct replica *replica, struct slot *slot, const struct 
     replica_wake(replica);
 }
 
-/* What they have waited for may have just come, such as room or the end of a pause. They begin first. */
+/* A pause may have just ended, or there may be room again. Then the parked writes begin first. */
 static bool would_pass_parked_writes(const struct replica_client *client, const struct command *command)
 {
     return client->replica->sessions->has_parked_writes && client->replica->is_woken &&

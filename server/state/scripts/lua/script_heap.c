@@ -71,7 +71,7 @@ static void **free_list(struct script_heap *heap, size_t bytes)
     return &heap->state.free_blocks[round_up(bytes) / SCRIPT_HEAP_STEP_BYTES - 1];
 }
 
-/* Closing the whole arena at once would take longer than the rest of a node's start. */
+/* Poisons only a little beyond the used part. Poisoning the whole arena would slow each node's start. */
 static void watch_ahead(struct script_heap *heap)
 {
 #ifdef HEAP_SANITIZED
