@@ -87,10 +87,12 @@ DEBUG := $(if $(UNIT_DEBUG)$(filter package,$(V)),-g,-g1)
 CFLAGS := -std=gnu11 -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread $(CPPFLAGS)
 LDFLAGS = $(OPTIMISE_$(V)) -pthread
 # The server is optimised as a whole. Its objects also have plain code, so the other programs link quickly.
+# PLAIN_CODE= leaves that out, which is faster if only kvd and kvcli are built.
+PLAIN_CODE := -ffat-lto-objects
 ifneq ($(filter release-gcc release-%-gcc package-gcc,$(V)-$(CC)),)
 CFLAGS += -fno-plt $(if $(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),-mstringop-strategy=libcall)
-LTO = $(if $(filter server/% storage/% raft/%,$(filter-out %/http_page.c,$<)),-flto -ffat-lto-objects -frandom-seed=$<)
-LDFLAGS += $(if $(filter $(B)/kvd,$@),-flto=auto,-fno-lto)
+LTO = $(if $(filter server/% storage/% raft/%,$(filter-out %/http_page.c,$<)),-flto $(PLAIN_CODE) -frandom-seed=$<)
+LDFLAGS += $(if $(and $(PLAIN_CODE),$(filter-out $(B)/kvd,$@)),-fno-lto,-flto=auto)
 endif
 
 # Commands are shown in short; VERBOSE=1 shows them whole.
@@ -233,6 +235,10 @@ CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto -lm
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
 
+ifneq ($(filter asan tsan clang fuzz,$(V)),)
+include tests/together.mk
+endif
+
 # main.c of a program is not part of the library beside it.
 objects = $(patsubst %.c,$(B)/objects/%.o,$(filter-out %/main.c,$(1)))
 $(foreach f,$(FOLDERS),$(eval $(call libraries,$(f)): $(call objects,$(wildcard $(f)/*.c))))
@@ -349,7 +355,7 @@ GOLD_FLAGS := -fuse-ld=gold -Wl,--no-map-whole-files,--no-mmap-output-file,--bui
 GOLD := $(if $(findstring gold,$(shell $(CC) -fuse-ld=gold -Wl,--version 2>/dev/null)),$(GOLD_FLAGS))
 STRIP := $(if $(UNIT_DEBUG)$(filter-out release,$(V)),,-Xlinker --strip-debug)
 
-$(UNIT_TESTS): $(B)/libhelpers.a $(call libraries,$(FOLDERS))
+$(UNIT_TESTS): $(B)/objects/tests/unit/sanitizer_pages.o $(B)/libhelpers.a $(call libraries,$(FOLDERS))
 	$(if $(realpath $(@D)),,@mkdir -p $(@D))
 	$(call say,LD,$@)
 	$(Q)$(link) $(GOLD) $(STRIP) -Wl,--as-needed -lcmocka $(CLIENT_LINK) $(SERVER_LINK)

@@ -28,7 +28,8 @@ COPY server server
 COPY client client
 ARG BUILD_NAME=unknown
 RUN tools=$(cat /tools-prefix) \
-    && make -j"$(nproc)" CC="${tools}gcc" AR="${tools}gcc-ar" BUILD_NAME="${BUILD_NAME}" DEBUG= programs \
+    && GLIBC_TUNABLES=glibc.malloc.hugetlb=1 \
+        make -j"$(nproc)" CC="${tools}gcc" AR="${tools}gcc-ar" BUILD_NAME="${BUILD_NAME}" DEBUG= PLAIN_CODE= programs \
     && "${tools}strip" build/kvd build/kvcli
 
 FROM --platform=${PLATFORM} ${BASE_IMAGE}

@@ -403,10 +403,16 @@ void raft_log_check_invariants(const struct raft_log *log)
         previous_term = run->term;
     }
     uint64_t bytes = log->cache_bytes_before;
-    for (uint64_t index = log->cache_first; index <= log->last_index; index++) {
-        const struct raft_log_slot *slot = slot_at(log, index);
-        bytes += raft_entry_bytes(&slot->entry);
-        raft_assert(slot->entry.id.index == index && slot->bytes_end == bytes);
-        raft_assert(slot->entry.id.term == raft_log_term(log, index));
+    uint64_t index = log->cache_first;
+    for (uint32_t i = 0; i < log->runs.count; i++) {
+        const uint64_t term = log->runs.items[i].term;
+        const uint64_t end =
+            i + 1 < log->runs.count ? log->runs.items[i + 1].first_index : log->last_index + 1;
+        for (; index < end; index++) {
+            const struct raft_log_slot *slot = slot_at(log, index);
+            bytes += raft_entry_bytes(&slot->entry);
+            raft_assert(slot->entry.id.index == index && slot->entry.id.term == term &&
+                        slot->bytes_end == bytes);
+        }
     }
 }

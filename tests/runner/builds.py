@@ -7,8 +7,8 @@ from .jobs import PROCESSORS, Job
 from .verdicts import of_build
 
 PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else sys.executable
-# Compilers, linkers and the simulator spend much of their time on page faults. This gives them huge pages, and a heap that never
-# shrinks. Servers and unit tests do not get it, because some tests measure their memory.
+# Compilers, linkers and tests spend much of their time on page faults. This gives them huge pages, and a heap that never
+# shrinks. Tests that measure memory do not get it.
 FAST_HEAP = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=0x40000000:glibc.malloc.mmap_threshold=0x2000000"}
 SANITIZERS = {
     # The last two only save page faults: ASan keeps its memory instead of returning it to the system.

@@ -2,6 +2,7 @@
 
 import dataclasses
 import os
+import re
 from collections.abc import Callable
 from pathlib import Path
 
@@ -12,6 +13,7 @@ from .report import LOGS
 from .verdicts import by_closing_line, by_exit_code, of_cmocka, of_fuzzer, of_pytest
 
 FUZZ_SECONDS = 10
+MEASURES_MEMORY = re.compile("resident|rss|control_groups|RLIMIT|prlimit", re.IGNORECASE)
 STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "check-mutants")
 SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}
 LONG_APPLICATIONS = {"asynq_suite", "client_side_caches", "consumer_groups", "stream_suites", "collections", "first_programs", "messages",
@@ -90,10 +92,14 @@ def scripts() -> list[Job]:
 
 # ---- real processes ----
 
+def heap_for(path: Path) -> dict[str, str]:
+    return {} if MEASURES_MEMORY.search(path.read_text()) else {**builds.FAST_HEAP, "PYTHONMALLOC": "malloc"}
+
+
 def pytest(paths: list[Path], needs: list[Job], *options: str, **environment: str) -> list[Job]:
     command = [builds.PYTHON, "-B", "-m", "pytest", "-p", "no:cacheprovider", "-rfEs", "--tb=short", "-v", "--color=no", "--durations=0", *options]
     return [Job("/".join(path.parts[-2:]), [*command, str(path)], needs + ([builds.LAST_RELEASE] if "LAST_RELEASE" in path.read_text() else []),
-                of_pytest, {"COLUMNS": "300", **environment}) for path in paths]
+                of_pytest, {"COLUMNS": "300", **heap_for(path), **environment}) for path in paths]
 
 
 def at_most(rounds: int) -> str:

@@ -41,7 +41,9 @@ def build(commit, path):
         assert archive.wait() == 0
         environment = {name: value for name, value in os.environ.items()
                        if name not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "V", "B")}
-        done = subprocess.run(["make", "-j2", "build/kvd", "build/kvcli", "BUILD_NAME=released", "OPTIMISE_release=-O0 -g0", "LTO=", "say="],
+        together = ["-f", os.path.join(REPOSITORY, "tests", "together.mk"), "-f", "Makefile"] if commit.startswith(LAST_RELEASE) else []
+        done = subprocess.run(["make", "-j2", *together, "build/kvd", "build/kvcli", "BUILD_NAME=released", "OPTIMISE_release=-O0 -g0",
+                               "LTO=", "say="],
                               cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, timeout=3000)
         assert done.returncode == 0, "commit %s does not compile:\n%s" % (commit, done.stdout[-4000:])

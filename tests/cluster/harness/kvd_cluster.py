@@ -173,6 +173,7 @@ def free_ports(count, second_at=0):
 
 # ---- directories ----------------------------------------------------------------------------------
 
+@functools.cache
 def _filesystem(path):
     result = subprocess.run(["stat", "-f", "-c", "%T", path], capture_output=True, text=True)
     return result.stdout.strip()
