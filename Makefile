@@ -166,7 +166,7 @@ $(call folder,server/replica/shared,raft storage/format storage/lmdb storage/log
 $(call folder,server/replica/members,raft storage/format storage/log storage/map protocol view commands commands/metrics \
 	commands/keys gateways messages shared)
 $(call folder,server/replica/channels,raft storage/format storage/map protocol commands commands/node gateways messages shared members)
-$(call folder,server/replica/disk,raft storage/map view commands shared members channels)
+$(call folder,server/replica/disk,raft storage/map view commands gateways shared members channels)
 $(call folder,server/replica/entries,raft storage/map protocol collections commands commands/keys commands/node commands/feeds \
 	commands/cost commands/streams commands/transactions gateways waiters messages shared members channels disk)
 $(call folder,server/replica/session/queue,protocol view commands commands/keys commands/transactions commands/table messages shared \
@@ -186,8 +186,8 @@ $(call folder,server/replica/session/scripts,storage/format storage/map protocol
 	commands/transactions commands/table gateways rights scripts/store scripts/lua scripts waiters messages shared members disk entries \
 	session/queue session/pubsub session/auth session/tracking)
 $(call folder,server/replica/session/request,raft storage/format storage/map protocol streams rdb view commands commands/keys \
-	commands/node commands/feeds commands/cost commands/transactions commands/table rights waiters shared members channels disk entries \
-	session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking session/lanes session/scripts)
+	commands/node commands/feeds commands/cost commands/transactions commands/table gateways rights waiters shared members channels disk \
+	entries session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking session/lanes session/scripts)
 $(call folder,server/replica/turn,storage/format storage/map waiters shared members channels disk entries \
 	session/queue session/auth session/scripts session/request)
 $(call folder,server/runtime/http,protocol view commands commands/metrics shared members)
@@ -199,7 +199,7 @@ $(call folder,server/runtime/node,storage/format storage/log storage protocol tl
 	clients settings)
 $(call folder,server/gateway/core,storage/format protocol collections view commands commands/types commands/keys commands/node \
 	commands/transactions waiters)
-$(call folder,server/gateway/process,protocol tls view http system clients settings gateway/core)
+$(call folder,server/gateway/process,storage/format protocol tls view http system clients settings gateway/core)
 $(call folder,server,system settings node gateway/process)
 $(call folder,client/cluster,protocol tls)
 $(call folder,client/words,protocol tls client/cluster)

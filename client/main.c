@@ -210,15 +210,23 @@ int main(int argc, char **argv)
     if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
         setlocale(LC_CTYPE, "C.UTF-8");
     }
-    if (!options_parse(&options, argc, argv, getenv("KVCLI_CLUSTER"), error, sizeof error)) {
-        fprintf(stderr, "kvcli: %s\nTry 'kvcli --help'.\n", error);
+    const char *problem = options_parse(&options, argc, argv, getenv("KVCLI_CLUSTER"), error, sizeof error)
+                              ? options_take_authority(&options, getenv("KVCLI_CACERT"))
+                              : error;
+    if (problem != NULL) {
+        fprintf(stderr, "kvcli: %s\nTry 'kvcli --help'.\n", problem);
         return EXIT_CODE_USAGE;
     }
-    options_take_authority(&options, getenv("KVCLI_CACERT"));
     bool connects =
         !options_only_print(&options) && options.action != OPTIONS_VERIFY && !options.archive.finds;
     int exit_code =
         connects ? access_options_open(&options, getenv("KVCLI_AUTH"), &access, stderr) : EXIT_CODE_OK;
+    struct known_clusters clusters = {PTHREAD_MUTEX_INITIALIZER,
+                                      .asks_by_info = options.action != OPTIONS_ARCHIVE &&
+                                                      options.action != OPTIONS_BACKUP};
+    if (options.action != OPTIONS_COMMAND || options.first_argument == argc) { /* one command has no past */
+        access.clusters = &clusters;
+    }
     if (exit_code == EXIT_CODE_OK) {
         exit_code = check_output(run_action(&options, argc, argv));
     }

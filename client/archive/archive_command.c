@@ -7,6 +7,7 @@
  */
 #include "archive_command.h"
 
+#include "allocate.h"
 #include "archive_backups.h"
 #include "archive_check.h"
 #include "archive_find.h"
@@ -14,12 +15,14 @@
 #include "deletions.h"
 #include "log_source.h"
 #include "minimum.h"
+#include "node_access.h"
 #include "storage_error.h"
 #include "storage_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/timerfd.h>
@@ -30,7 +33,9 @@ enum { EARLIER_ENTRIES = 16 }; /* with which a log begins, so that there is some
 struct archive {
     const struct options *options;
     const char *directory;
-    int lock; /* the directory, opened */
+    char *replaced_path;
+    struct replaced_clusters replaced; /* as that file has them */
+    int lock;                          /* the directory, opened */
     struct progress progress;
     struct log_source source;
     struct archive_backups backups;
@@ -126,9 +131,13 @@ static enum storage_status read_directory(struct archive *archive, struct storag
 static int begin(struct archive *archive)
 {
     struct storage_error error = {{0}};
-    return lock_directory(archive, &error) == STORAGE_OK && read_directory(archive, &error) == STORAGE_OK
-               ? EXIT_CODE_OK
-               : fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
+    if (lock_directory(archive, &error) != STORAGE_OK || read_directory(archive, &error) != STORAGE_OK ||
+        storage_read_text(archive->replaced_path, archive->replaced.ids, sizeof archive->replaced.ids,
+                          &error) != STORAGE_OK) {
+        return fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
+    }
+    (void)replaced_clusters_learn(&archive->options->access->clusters->replaced, archive->replaced.ids, "");
+    return EXIT_CODE_OK;
 }
 
 /* ---- following ----------------------------------------------------------------------------------- */
@@ -314,6 +323,19 @@ static int take_part(struct archive *archive, const struct log_part *part, bool 
     return exit_code;
 }
 
+static int maybe_keep_replaced(struct archive *archive)
+{
+    const struct replaced_clusters replaced = known_clusters_get(archive->options->access->clusters);
+    struct storage_error error;
+    if (strcmp(replaced.ids, archive->replaced.ids) == 0) {
+        return EXIT_CODE_OK;
+    }
+    archive->replaced = replaced;
+    return storage_replace_text(archive->replaced_path, replaced.ids, &error) == STORAGE_OK
+               ? EXIT_CODE_OK
+               : fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
+}
+
 /* Returns an exit code. While no node serves, that is 0. */
 static int fetch(struct archive *archive, bool *has_more)
 {
@@ -339,6 +361,7 @@ static int fetch(struct archive *archive, bool *has_more)
         (void)fail(archive, exit_code, archive->source.problem);
     }
     answer_deinit(&part.answer);
+    exit_code = exit_code == EXIT_CODE_OK ? maybe_keep_replaced(archive) : exit_code;
     return exit_code == EXIT_CODE_OK ? maybe_write_log(archive) : exit_code;
 }
 
@@ -401,6 +424,7 @@ int archive_command_run(const struct options *options, int cancel_fd)
         return archive_find_run(options, cancel_fd);
     }
     struct archive archive = {.options = options, .directory = options->arguments[0], .lock = -1};
+    archive.replaced_path = allocate_format("%s/replaced-clusters", archive.directory);
     progress_begin(&archive.progress, stdout, options->output == OUTPUT_JSON);
     log_source_init(&archive.source, options, cancel_fd);
     int exit_code = begin(&archive);
@@ -417,5 +441,6 @@ int archive_command_run(const struct options *options, int cancel_fd)
     archive_backups_deinit(&archive.backups);
     log_source_deinit(&archive.source);
     storage_close_file(archive.lock);
+    free(archive.replaced_path);
     return exit_code;
 }

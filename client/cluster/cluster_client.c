@@ -534,7 +534,8 @@ static void client_remember_login(struct cluster_client *client, const struct co
     struct answer denial = {0};
     node_access_remember_login(client->options.access, arguments, count);
     client->is_nobody = false;
-    if (client_introduce(client, deadline, &denial) != NODE_CONNECTION_OK) {
+    if (!node_access_is_current(client->options.access, &client->connection, deadline) ||
+        client_introduce(client, deadline, &denial) != NODE_CONNECTION_OK) {
         cluster_client_disconnect(client);
     }
     answer_deinit(&denial);

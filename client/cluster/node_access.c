@@ -82,21 +82,61 @@ static enum node_connection_result access_judge(struct node_connection *connecti
     return NODE_CONNECTION_DENIED;
 }
 
+static enum node_connection_result log_in(const struct node_access *access,
+                                          struct node_connection *connection, const struct deadline *deadline,
+                                          struct answer *denial)
+{
+    const char *const words[] = {"AUTH", access->user != NULL ? access->user : access->password,
+                                 access->password};
+    struct answer answer = {0};
+    const enum node_connection_result result =
+        request_ask(connection, words, access->user != NULL ? 3 : 2, &answer, deadline);
+    return result == NODE_CONNECTION_OK ? access_judge(connection, &answer, denial) : result;
+}
+
+static enum node_connection_result check_cluster(const struct node_access *access,
+                                                 struct node_connection *connection,
+                                                 const struct deadline *deadline, struct answer *denial)
+{
+    static const char *const INFO[] = {"INFO", "raft"}, *const STATUS[] = {"RAFT", "STATUS"};
+    struct answer answer = {0};
+    if (access->clusters == NULL) {
+        return NODE_CONNECTION_OK;
+    }
+    enum node_connection_result result =
+        request_ask(connection, access->clusters->asks_by_info ? INFO : STATUS, 2, &answer, deadline);
+    if (node_access_is_denied(&answer) || server_error_begins(&answer, "ERR max number of clients")) {
+        return access_judge(connection, &answer, denial);
+    }
+    if (answer_has_text(&answer) && !known_clusters_admit(access->clusters, answer.text)) {
+        node_connection_close(connection);
+        snprintf(connection->error, sizeof connection->error, REPLACED_CLUSTERS_PROBLEM);
+        result = NODE_CONNECTION_FAILED;
+    }
+    answer_deinit(&answer);
+    return result;
+}
+
+bool node_access_is_current(const struct node_access *access, struct node_connection *connection,
+                            const struct deadline *deadline)
+{
+    struct answer denial = {0};
+    const bool is_current = check_cluster(access, connection, deadline, &denial) == NODE_CONNECTION_OK;
+    answer_deinit(&denial);
+    return is_current;
+}
+
 enum node_connection_result node_access_open(const struct node_access *access,
                                              struct node_connection *connection, const struct endpoint *peer,
                                              const struct deadline *deadline, struct answer *denial)
 {
     enum node_connection_result result = node_connection_open(connection, peer, access->tls, deadline);
-    bool logs_in = access->password != NULL && (access->also_at_sockets || !endpoint_is_socket(peer));
     *denial = (struct answer){0};
-    if (result != NODE_CONNECTION_OK || !logs_in) {
-        return result;
+    if (result == NODE_CONNECTION_OK && access->password != NULL &&
+        (access->also_at_sockets || !endpoint_is_socket(peer))) {
+        result = log_in(access, connection, deadline, denial);
     }
-    const char *const words[] = {"AUTH", access->user != NULL ? access->user : access->password,
-                                 access->password};
-    struct answer answer = {0};
-    result = request_ask(connection, words, access->user != NULL ? 3 : 2, &answer, deadline);
-    return result == NODE_CONNECTION_OK ? access_judge(connection, &answer, denial) : result;
+    return result == NODE_CONNECTION_OK ? check_cluster(access, connection, deadline, denial) : result;
 }
 
 /* ---- logins that somebody types -------------------------------------------------------------- */

@@ -6,15 +6,17 @@
 
 #include "answer.h"
 #include "command_list.h"
+#include "known_clusters.h"
 #include "node_connection.h"
 
 #include <stdbool.h>
 
 struct node_access {
-    struct node_tls_context *tls; /* owned; NULL: plain */
-    char *user;                   /* owned; NULL: the one that needs no name */
-    char *password;               /* owned; NULL: does not log in */
-    bool also_at_sockets;         /* else whoever may open a Unix socket is let in as who he is there */
+    struct node_tls_context *tls;    /* owned; NULL: plain */
+    char *user;                      /* owned; NULL: the one that needs no name */
+    char *password;                  /* owned; NULL: does not log in */
+    bool also_at_sockets;            /* else whoever may open a Unix socket is let in as who he is there */
+    struct known_clusters *clusters; /* borrowed; NULL: any cluster will do */
 };
 
 void node_access_deinit(struct node_access *access);
@@ -27,6 +29,10 @@ enum node_connection_result node_access_open(const struct node_access *access,
                                              struct node_connection *connection, const struct endpoint *peer,
                                              const struct deadline *deadline, struct answer *denial)
     __attribute__((warn_unused_result));
+
+/* Its last step, for a connection that has logged in by itself: it fails at a cluster that was replaced. A user who may not ask passes. */
+bool node_access_is_current(const struct node_access *access, struct node_connection *connection,
+                            const struct deadline *deadline);
 
 /* Whether this answer, to whatever was asked, says that we must log in first, or are not wanted. */
 bool node_access_is_denied(const struct answer *answer);

@@ -2,7 +2,9 @@
 #include "node_tls.h"
 
 #include "allocate.h"
+#include "tls_check.h"
 #include "tls_files.h"
+#include "tls_renewal.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -22,7 +24,7 @@ enum { RECORD_ALERT = 21, RECORD_HANDSHAKE = 22 }; /* the first byte of what a T
 struct node_tls_context {
     pthread_mutex_t mutex; /* of the next two */
     SSL_CTX *openssl;
-    uint64_t stamp; /* of the files that it was made of */
+    struct tls_renewal renewal;
     struct node_tls_settings settings;
     char *key_password; /* the copy that `settings` has */
     BIO_METHOD *socket;
@@ -153,11 +155,17 @@ static uint64_t stamp_files(const struct node_tls_settings *settings)
     return tls_files_stamp(paths, sizeof paths / sizeof *paths);
 }
 
-static bool is_valid_now(const SSL_CTX *openssl)
+static bool load_files(void *own, char error[TLS_PROBLEM_BYTES_MAX])
 {
-    const X509 *own = SSL_CTX_get0_certificate(openssl);
-    return own == NULL || (X509_cmp_current_time(X509_get0_notBefore(own)) < 0 &&
-                           X509_cmp_current_time(X509_get0_notAfter(own)) > 0);
+    struct node_tls_context *context = own;
+    SSL_CTX *renewed = make_openssl(&context->settings, error);
+    if (renewed == NULL || !tls_check_renewal_of_client(context->openssl, renewed, time(NULL), error)) {
+        SSL_CTX_free(renewed);
+        return false;
+    }
+    SSL_CTX_free(context->openssl);
+    context->openssl = renewed;
+    return true;
 }
 
 /* An archive outlives its certificates. While the new files are of no use, the old ones stay. */
@@ -165,14 +173,8 @@ static SSL *open_with_newest_files(struct node_tls_context *context)
 {
     char error[TLS_PROBLEM_BYTES_MAX];
     (void)pthread_mutex_lock(&context->mutex);
-    const uint64_t stamp = stamp_files(&context->settings);
-    SSL_CTX *renewed = stamp == context->stamp ? NULL : make_openssl(&context->settings, error);
-    if (renewed == NULL || !is_valid_now(renewed)) {
-        SSL_CTX_free(renewed);
-    } else {
-        SSL_CTX_free(context->openssl);
-        context->openssl = renewed;
-        context->stamp = stamp;
+    if (tls_renewal_look(&context->renewal, stamp_files(&context->settings), true, error) == TLS_REFUSED) {
+        (void)fprintf(stderr, "kvcli: the old certificates stay in use: %s\n", error);
     }
     SSL *session = SSL_new(context->openssl);
     (void)pthread_mutex_unlock(&context->mutex);
@@ -195,7 +197,7 @@ struct node_tls_context *node_tls_context_create(const struct node_tls_settings 
         context->settings.key_password = context->key_password =
             allocate_copy(settings->key_password, strlen(settings->key_password));
     }
-    context->stamp = stamp_files(settings);
+    context->renewal = (struct tls_renewal){load_files, context, .loaded_stamp = stamp_files(settings)};
     context->openssl = make_openssl(settings, error);
     if (context->openssl == NULL) {
         node_tls_context_destroy(context);

@@ -151,8 +151,10 @@ static enum node_connection_result backup_send(struct backup_run *run, const cha
 
 static int backup_fail_stale(struct backup_run *run)
 {
-    strncat(run->reason, " (nobody knows what is newest; --stale makes a backup of what the node has)",
-            sizeof run->reason - strlen(run->reason) - 1);
+    strncat(
+        run->reason,
+        " (nobody knows what is newest; --stale makes a backup of what the node has, at its admin socket)",
+        sizeof run->reason - strlen(run->reason) - 1);
     return EXIT_CODE_NOT_EXECUTED;
 }
 

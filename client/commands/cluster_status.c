@@ -49,10 +49,12 @@ static void *probe_thread(void *argument)
     struct byte_buffer request = {0};
     struct answer answer = {0};
     struct deadline deadline = deadline_in(probe->timeout_ms, -1);
+    struct node_access access = *probe->access;
+    access.clusters = NULL; /* the answer tells the same */
     node_connection_init(&connection);
     request_append_words(&request, words, 2);
     enum node_connection_result result =
-        node_access_open(probe->access, &connection, &probe->node->address, &deadline, &answer);
+        node_access_open(&access, &connection, &probe->node->address, &deadline, &answer);
     if (result == NODE_CONNECTION_OK) {
         result = node_connection_send(&connection, byte_buffer_front(&request), byte_buffer_size(&request),
                                       &deadline);
@@ -62,6 +64,9 @@ static void *probe_thread(void *argument)
     }
     if (result == NODE_CONNECTION_OK) {
         probe_take_answer(probe->node, &answer);
+        if (probe->node->reachable && probe->access->clusters != NULL) {
+            (void)known_clusters_admit(probe->access->clusters, answer.text);
+        }
     } else {
         probe->node->answered = probe->node->denied = result == NODE_CONNECTION_DENIED;
         snprintf(probe->node->error, sizeof probe->node->error, "%s", connection.error);
@@ -70,6 +75,18 @@ static void *probe_thread(void *argument)
     byte_buffer_deinit(&request);
     node_connection_deinit(&connection);
     return NULL;
+}
+
+static void leave_out_replaced(struct cluster_status_node *nodes, size_t count,
+                               struct known_clusters *clusters)
+{
+    const struct replaced_clusters replaced = known_clusters_get(clusters);
+    for (size_t i = 0; i < count; i++) {
+        if (nodes[i].reachable && replaced_clusters_have(&replaced, nodes[i].status.cluster_id)) {
+            nodes[i].reachable = false;
+            snprintf(nodes[i].error, sizeof nodes[i].error, REPLACED_CLUSTERS_PROBLEM);
+        }
+    }
 }
 
 /* Asks all at once; those that have no address are left alone. */
@@ -93,6 +110,9 @@ static void status_probe(struct cluster_status_node *nodes, size_t count, const 
         if (started[i]) {
             pthread_join(threads[i], NULL);
         }
+    }
+    if (access->clusters != NULL) {
+        leave_out_replaced(nodes, count, access->clusters);
     }
 }
 

@@ -166,12 +166,15 @@ static void read_source(struct move *move, struct options *options, struct node_
     options->nodes = (struct endpoint_list){0};
     if (move_options_is_url(move->argument)) {
         redis_url_read(move, &options->nodes, access);
-        options->access = access;
     } else if (strchr(move->argument, '@') != NULL ||
                !endpoint_list_parse(&options->nodes, move->argument, &(const char *){NULL}, &(size_t){0})) {
         move_end(move, EXIT_CODE_USAGE,
                  "pull needs a node of the other cluster: HOST:PORT, or redis://USER@HOST:PORT");
+    } else {
+        *access = *options->access;
+        access->clusters = NULL; /* it may be the old site, or a rehearsal */
     }
+    options->access = access;
 }
 
 static bool is_same_node(struct wire *one, struct wire *other)

@@ -516,29 +516,31 @@ static bool options_check_place(const struct options *options, char *error, size
     return true;
 }
 
-void options_take_authority(struct options *options, const char *environment_file)
+const char *options_take_authority(struct options *options, const char *environment_file)
 {
     struct node_tls_settings *tls = &options->tls;
     if (environment_file == NULL || environment_file[0] == '\0') {
-        return;
+        const bool sets_tls = tls->ca_file != NULL || tls->ca_directory != NULL ||
+                              tls->certificate_file != NULL || tls->key_file != NULL ||
+                              tls->server_name != NULL || tls->trusts_everybody;
+        return sets_tls && !options->uses_tls
+                   ? "--cacert, --cacertdir, --cert, --key, --sni and --insecure are for --tls"
+                   : NULL;
     }
     options->uses_tls = true;
     if (tls->ca_file == NULL && tls->ca_directory == NULL) {
         tls->ca_file = environment_file;
     }
+    return NULL;
 }
 
 static bool options_check_access(const struct options *options, char *error, size_t error_bytes)
 {
     const struct node_tls_settings *tls = &options->tls;
-    bool sets_tls = tls->ca_file != NULL || tls->ca_directory != NULL || tls->certificate_file != NULL ||
-                    tls->key_file != NULL || tls->server_name != NULL || tls->trusts_everybody;
     int passwords =
         (options->password != NULL) + (options->password_file != NULL) + (options->asks_password ? 1 : 0);
     const char *problem = NULL;
-    if (sets_tls && !options->uses_tls) {
-        problem = "--cacert, --cacertdir, --cert, --key, --sni and --insecure are for --tls";
-    } else if ((tls->certificate_file == NULL) != (tls->key_file == NULL)) {
+    if ((tls->certificate_file == NULL) != (tls->key_file == NULL)) {
         problem = "--cert and --key belong together";
     } else if (passwords > 1) {
         problem = "-a, --passfile and --askpass each give the password: use one of them";

@@ -100,8 +100,8 @@ struct options {
 /* `environment_nodes`: KVCLI_CLUSTER or NULL. False: wrong use, explained in `error`. */
 bool options_parse(struct options *options, int argc, char *const *argv, const char *environment_nodes,
                    char *error, size_t error_bytes) __attribute__((warn_unused_result));
-/* KVCLI_CACERT or NULL: TLS, and whom to believe unless an option says it. */
-void options_take_authority(struct options *options, const char *environment_file);
+/* KVCLI_CACERT or NULL: TLS, and whom to believe unless an option says it. Returns a usage error, or NULL. */
+const char *options_take_authority(struct options *options, const char *environment_file);
 void options_append_help(struct byte_buffer *text);
 /* No node is asked. */
 bool options_only_print(const struct options *options);

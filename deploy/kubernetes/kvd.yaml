@@ -67,7 +67,7 @@ spec:
         runAsUser: 7000
         seccompProfile:
           type: RuntimeDefault
-      terminationGracePeriodSeconds: 65 # `preStop`, then handing over in a second or two; a last write to a slow disk takes some more
+      terminationGracePeriodSeconds: 90 # `preStop`, then handing over in a second or two; a last write to a slow disk takes some more
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -111,7 +111,7 @@ spec:
             - {name: role, containerPort: 6382}
             - {name: sentinel, containerPort: 26379}
           lifecycle: # a pod that stops serves on until no service sends it clients any more
-            preStop: {exec: {command: [sleep, "5"]}}
+            preStop: {exec: {command: [sleep, "30"]}}
           startupProbe: # a long log on a slow disk takes its time
             httpGet: {path: /live, port: http, scheme: HTTP}
             periodSeconds: 1

@@ -26,7 +26,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The gateway {{ $labels.instance }} cannot log in again, and will stop serving at the next failover"
-          description: Put the right password into its password-file, and check that its user has +gateway.
+          description: Its log says why. Check its password-file and its CA, and that its user has +gateway.
 
       - alert: KvdGatewayUnknownWrites
         expr: increase(kvd_gateway_unknown_total[5m]) > 0

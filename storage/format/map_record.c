@@ -156,8 +156,13 @@ void map_row_encode(uint8_t *record, enum map_row_kind kind, const struct map_ro
     if (row->size > 0) {
         memcpy(record + MAP_ROW_HEAD_BYTES, row->bytes, row->size);
     }
+    map_row_seal(record, kind, row->size);
+}
+
+void map_row_seal(uint8_t *record, enum map_row_kind kind, size_t row_size)
+{
     storage_record_seal(record, map_row_name(kind), MAP_ROW_FORM,
-                        MAP_ROW_HEAD_BYTES - STORAGE_RECORD_HEAD_BYTES + row->size);
+                        MAP_ROW_HEAD_BYTES - STORAGE_RECORD_HEAD_BYTES + row_size);
 }
 
 enum storage_status map_row_decode(const uint8_t *record, size_t size, const char *where,

@@ -67,6 +67,7 @@ enum storage_status map_meta_decode(const uint8_t *record, size_t size, const ch
 const char *map_row_name(enum map_row_kind kind);
 /* Writes MAP_ROW_HEAD_BYTES + row->size bytes: the record with its envelope. */
 void map_row_encode(uint8_t *record, enum map_row_kind kind, const struct map_row *row);
+void map_row_seal(uint8_t *record, enum map_row_kind kind, size_t row_size); /* after a change of its bytes */
 /* The bytes are borrowed. Errors as of storage_record_open(). */
 enum storage_status map_row_decode(const uint8_t *record, size_t size, const char *where,
                                    enum map_row_kind kind, struct map_row *row,

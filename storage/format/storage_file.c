@@ -8,6 +8,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -238,4 +239,29 @@ enum storage_status storage_read_at(int file, uint8_t *bytes, size_t size, uint6
     }
     errno = result;
     return result == 0 ? STORAGE_OK : storage_fail_errno(error, path, "read a file");
+}
+
+enum storage_status storage_read_text(const char *path, char *text, size_t room, struct storage_error *error)
+{
+    const int file = open(path, O_RDONLY | O_CLOEXEC);
+    const ssize_t size = file >= 0 ? read(file, text, room - 1) : errno == ENOENT ? 0 : -1;
+    const enum storage_status status = size < 0 ? storage_fail_errno(error, path, "read it") : STORAGE_OK;
+    text[size < 0 ? 0 : size] = '\0';
+    storage_close_file(file);
+    return status;
+}
+
+enum storage_status storage_replace_text(const char *path, const char *text, struct storage_error *error)
+{
+    char *part = allocate_format("%s.part", path);
+    const int file = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    enum storage_status status =
+        file < 0 ? storage_fail_errno(error, part, "create it")
+                 : storage_write_at(file, (const uint8_t *)text, strlen(text), 0, part, error);
+    if (status == STORAGE_OK && (fsync(file) != 0 || rename(part, path) != 0)) {
+        status = storage_fail_errno(error, path, "replace it");
+    }
+    storage_close_file(file);
+    free(part);
+    return status == STORAGE_OK ? storage_sync_parent(path, error) : status;
 }

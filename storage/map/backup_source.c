@@ -38,7 +38,7 @@ void backup_source_close(struct backup_source *source)
     }
 }
 
-const struct map_snapshot *backup_source_get_snapshot(const struct backup_source *source)
+struct map_snapshot *backup_source_get_snapshot(const struct backup_source *source)
 {
     return source->snapshot;
 }

@@ -16,8 +16,8 @@ enum storage_status backup_source_open(struct map *map, const struct backup_head
                                        struct storage_error *error) STORAGE_MUST_CHECK;
 void backup_source_close(struct backup_source *source); /* NULL is allowed */
 
-/* For its meta, progress and pinned bytes. */
-const struct map_snapshot *backup_source_get_snapshot(const struct backup_source *source);
+/* For its meta, progress and pinned bytes, and to edit a row. */
+struct map_snapshot *backup_source_get_snapshot(const struct backup_source *source);
 
 /* The next bytes of the file: at most MAP_CHUNK_BYTES_MAX, which is the room that there must be; *size is 0
  * after the last ones. Errors as of map_snapshot_read(). */

@@ -22,6 +22,7 @@ struct map_snapshot {
     struct map_chunk_chain chain;
     enum map_chunk_kind next;     /* kind of the next chunk, if it has not ended */
     MDB_val rows[MAP_ROWS_COUNT]; /* what is left of their records */
+    uint8_t *edited_row;
     bool ended;
     uint64_t keys_count;
     uint64_t digest;
@@ -99,7 +100,20 @@ void map_snapshot_close(struct map_snapshot *snapshot)
         mdb_txn_abort(snapshot->transaction);
     }
     atomic_fetch_sub(&snapshot->store->snapshots_count, 1);
+    free(snapshot->edited_row);
     free(snapshot);
+}
+
+void map_snapshot_edit_row(struct map_snapshot *snapshot, enum map_row_kind kind,
+                           void (*edit)(uint8_t *row, size_t size))
+{
+    MDB_val *record = &snapshot->rows[kind];
+    assert(snapshot->edited_row == NULL && snapshot->next == MAP_CHUNK_META);
+    if (record->mv_size > 0) {
+        record->mv_data = snapshot->edited_row = allocate_copy(record->mv_data, record->mv_size);
+        edit(snapshot->edited_row + MAP_ROW_HEAD_BYTES, record->mv_size - MAP_ROW_HEAD_BYTES);
+        map_row_seal(snapshot->edited_row, kind, record->mv_size - MAP_ROW_HEAD_BYTES);
+    }
 }
 
 const struct map_meta *map_snapshot_get_meta(const struct map_snapshot *snapshot)

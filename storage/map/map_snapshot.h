@@ -22,6 +22,10 @@ enum storage_status map_snapshot_open(struct map *map, struct map_snapshot **sna
                                       struct storage_error *error) STORAGE_MUST_CHECK;
 void map_snapshot_close(struct map_snapshot *snapshot); /* NULL is allowed */
 
+/* Once, before the first chunk: `edit` changes a copy of this row, which the snapshot shows instead. */
+void map_snapshot_edit_row(struct map_snapshot *snapshot, enum map_row_kind kind,
+                           void (*edit)(uint8_t *row, size_t size));
+
 /* Valid until the snapshot is closed. */
 const struct map_meta *map_snapshot_get_meta(const struct map_snapshot *snapshot);
 /* Keys that were read so far, of meta.key_count. */

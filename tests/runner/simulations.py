@@ -63,6 +63,7 @@ def rest() -> list[Job]:
         simulate("writes that are multiplied", "1:2", FAN_OUT, "--neutral"),
         simulate("workers whose nodes stop", "260:10", NODES_THAT_STOP, "--neutral"),
         simulate("preferred leaders that fail", "1:6", PREFERRED_LEADERS, "--neutral"),
+        simulate("two sites", "1:20", "sites=1 snapshots=1"),
         check("mutants apply and compile", "mutants/run --check"),
         check("some mutants are killed", f"mutants/run --in-turn {MUTANTS_IN_TURN} --clean-seeds 1", TOOLS),
         check("determinism, clang and asan too; the canary", f"check-determinism {KVSIM} build-clang/kvsim build-asan/kvsim", CLANG, ASAN),

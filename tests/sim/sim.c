@@ -41,6 +41,7 @@
 #include "sim_scripts.h"
 #include "sim_settings.h"
 #include "sim_silence.h"
+#include "sim_sites.h"
 #include "sim_stream.h"
 #include "sim_users.h"
 #include "sim_verdict.h"
@@ -236,7 +237,9 @@ struct sim *sim_create(const struct sim_options *options)
     bool changes = sim->knobs.changes_per_minute > 0 || sim->knobs.wipes_per_minute > 0 ||
                    sim->knobs.two_disks != 0 || sim->knobs.twins_per_minute > 0;
     bool has_spares = changes || (options->scenario != NULL && sim->knobs.snapshots != 0);
-    sim->nodes_count = (uint32_t)(sim->knobs.nodes + (has_spares ? sim->knobs.spares : 0));
+    sim->nodes_count = sim->knobs.sites != 0
+                           ? SIM_SITES_NODES
+                           : (uint32_t)(sim->knobs.nodes + (has_spares ? sim->knobs.spares : 0));
     sim_keys_create(sim);
     sim_history_create(sim);
     sim_ledger_create(sim);
@@ -341,12 +344,27 @@ void sim_finish(struct sim *sim, bool canary)
     sim_fan_out_end(sim);
 }
 
+static void play(struct sim *sim, const struct sim_options *options)
+{
+    start_clients(sim);
+    if (options->scenario != NULL) {
+        sim_scenario_play(sim, options->scenario);
+    } else {
+        sim_faults_begin(sim);
+        sim_operator_begin(sim);
+        sim_run_until(sim, sim->now_us + sim->knobs.duration_ms * 1000);
+    }
+    sim_finish(sim, options->checker_is_canary);
+}
+
 void sim_run(const struct sim_options *options, struct sim_counts *counts, uint64_t *digest,
              uint64_t *simulated_us)
 {
     struct sim_options own = *options;
     if (own.scenario != NULL) {
         sim_scenario_set_knobs(own.scenario, &own.knobs);
+    } else if (own.knobs.sites != 0) {
+        sim_sites_fit_knobs(&own.knobs);
     }
     struct sim *sim = sim_create(&own);
     if (sim_trace_is_on(sim, SIM_TRACE_STORY)) {
@@ -358,15 +376,11 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
     if (sim->knobs.faults_at_formation == 0) {
         wait_for_formation(sim);
     }
-    start_clients(sim);
-    if (options->scenario != NULL) {
-        sim_scenario_play(sim, options->scenario);
+    if (sim->knobs.sites != 0) {
+        sim_sites_play(sim);
     } else {
-        sim_faults_begin(sim);
-        sim_operator_begin(sim);
-        sim_run_until(sim, sim->now_us + sim->knobs.duration_ms * 1000);
+        play(sim, options);
     }
-    sim_finish(sim, options->checker_is_canary);
     sim_trace(sim, NULL, SIM_TRACE_STORY, "passed");
     sim->counts.work[SIM_FEATURE_SNAPSHOTS] = sim->counts.snapshots;
     *counts = sim->counts;

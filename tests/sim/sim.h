@@ -118,6 +118,7 @@ struct sim {
     struct sim_keyspace *keyspace;   /* NULL: the run has none */
     struct sim_archive *archive;     /* the same */
     struct sim_impatient *impatient; /* the same */
+    struct sim_sites *sites;         /* the same */
     struct sim_kept *kept;
 
     bool clients_may_begin; /* new commands */

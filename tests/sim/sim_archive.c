@@ -6,6 +6,10 @@
 #include "sim_routine.h"
 #include "sim_workload.h"
 
+#include "command_codec.h"
+#include "entry_codec.h"
+#include "gateway_table.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,6 +50,30 @@ static void step(void *owner)
     }
 }
 
+static bool erase_key(void *context, uint16_t opcode, const struct argument *arguments, uint32_t count)
+{
+    uint8_t *bytes = context;
+    const size_t key_bytes = sizeof((struct known_gateway *)NULL)->key;
+    if (opcode == COMMAND_OPCODE_GATEWAY && count == 1 && arguments[0].bytes[0] == GATEWAY_GETS_SECRET_KEY) {
+        memset(bytes + (arguments[0].bytes - bytes) + arguments[0].size - key_bytes, 0, key_bytes);
+    }
+    return true;
+}
+
+/* Byte for byte, but with zeros for the keys of gateways. */
+static bool is_shown_as(const struct raft_entry *entry, const char *shown)
+{
+    const size_t size = raft_entry_bytes(entry);
+    uint8_t *bytes = memcpy(sim_allocate(size), entry->payload->bytes, size);
+    if (entry->type == RAFT_ENTRY_COMMANDS) {
+        (void)command_codec_visit_all(bytes + ENTRY_HEADER_BYTES, size - ENTRY_HEADER_BYTES, erase_key,
+                                      bytes);
+    }
+    const bool is_same = memcmp(shown, bytes, size) == 0;
+    free(bytes);
+    return is_same;
+}
+
 /* Its term is compared at the end: only a node that was killed may know yet that it is committed. */
 static void take_entry(struct reader *reader, const struct answer *words)
 {
@@ -58,7 +86,7 @@ static void take_entry(struct reader *reader, const struct answer *words)
     }
     if (entry == NULL || (told->term != 0 && told->term != term) || words[1].integer != entry->type ||
         words[3].size != raft_entry_bytes(entry) ||
-        (words[3].size > 0 && memcmp(words[3].text, entry->payload->bytes, words[3].size) != 0)) {
+        (words[3].size > 0 && !is_shown_as(entry, words[3].text))) {
         sim_routine_fail(&reader->routine, "RAFT LOG gives something else in the place of entry %" PRIu64,
                          index);
     }

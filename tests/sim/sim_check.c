@@ -315,8 +315,8 @@ static void check_running_leaders(const struct sim *sim, uint64_t index)
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         const struct raft *raft = sim_node_raft(sim->nodes[i]);
         uint64_t term;
-        if (raft == NULL || raft_get_role(raft) != RAFT_LEADER || index < raft_first_index(raft) ||
-            raft_get_term(raft) <= committed->seen_in_term) {
+        if (raft == NULL || sim->nodes[i]->is_successor || raft_get_role(raft) != RAFT_LEADER ||
+            index < raft_first_index(raft) || raft_get_term(raft) <= committed->seen_in_term) {
             continue;
         }
         if (!raft_get_entry_term(raft, index, &term) || term != committed->term) {
@@ -520,7 +520,7 @@ static void check_map(struct sim_node *node, struct seen *seen, const struct raf
 void sim_check_turn(struct sim_node *node)
 {
     const struct raft *raft = sim_node_raft(node);
-    if (raft == NULL) {
+    if (raft == NULL || node->is_successor) {
         return;
     }
     struct seen *seen = &node->sim->check->seen[node->number];
@@ -545,7 +545,7 @@ void sim_check_turn(struct sim_node *node)
 
 void sim_check_killed(struct sim_node *node)
 {
-    if (sim_node_raft(node) != NULL) {
+    if (sim_node_raft(node) != NULL && !node->is_successor) {
         const uint64_t commit = raft_get_commit(sim_node_raft(node));
         uint64_t *highest = &node->sim->check->commit_of_killed;
         *highest = commit > *highest ? commit : *highest;
@@ -557,7 +557,7 @@ void sim_check_start(struct sim_node *node)
 {
     struct seen *seen = &node->sim->check->seen[node->number];
     *seen = (struct seen){.leader_term = seen->leader_term};
-    if (sim_node_raft(node) != NULL) {
+    if (sim_node_raft(node) != NULL && !node->is_successor) {
         sim_check_turn(node);
         sim_check_content(node);
     }

@@ -87,8 +87,10 @@ struct sim_connection *sim_dial(struct sim_node *node, bool is_plain, const stru
 {
     struct sim *sim = node->sim;
     struct sim_gateway *gateway = NULL;
-    if (wishes->way == SIM_WAY_GATEWAY ||
-        (wishes->way == SIM_WAY_ANY && percent(sim->dialer, sim->knobs.gateway_percent))) {
+    if (wishes->way == SIM_WAY_SECOND_GATEWAY) {
+        gateway = sim_gateway_get(sim, true);
+    } else if (wishes->way == SIM_WAY_GATEWAY ||
+               (wishes->way == SIM_WAY_ANY && percent(sim->dialer, sim->knobs.gateway_percent))) {
         gateway = sim_gateway_get(sim, wishes->takes_any_gateway && percent(sim->dialer, 50));
     }
     return open_way(node, gateway, is_plain, wishes);
@@ -207,8 +209,9 @@ static void look_at(const struct sim_connection *connection, const struct answer
 {
     struct sim *sim = connection->sim;
     const enum sim_told told = sim_workload_told(answer);
-    const bool is_outage_error =
-        told == SIM_TOLD_DOWN || (told == SIM_TOLD_UNKNOWN && !sim_workload_is_dropped(answer));
+    const bool has_takeover = !sim_node_is_of_newest_cluster(sim->nodes[0]); /* sim_sites.c judges */
+    const bool is_outage_error = told == SIM_TOLD_DOWN || (told == SIM_TOLD_UNKNOWN &&
+                                                           !sim_workload_is_dropped(answer) && !has_takeover);
     if (connection->gateway != NULL &&
         (told == SIM_TOLD_MOVED || (is_outage_error && !connection->left_in_outage))) {
         sim_fail(sim, SIM_HISTORY, "connection %" PRIu64 " is behind a gateway, and gets %s",

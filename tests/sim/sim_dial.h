@@ -12,7 +12,7 @@
 
 /* What is not left to chance. {0}: nothing. */
 struct sim_wishes {
-    enum { SIM_WAY_ANY, SIM_WAY_DIRECT, SIM_WAY_GATEWAY } way;
+    enum { SIM_WAY_ANY, SIM_WAY_DIRECT, SIM_WAY_GATEWAY, SIM_WAY_SECOND_GATEWAY } way;
     bool takes_any_gateway; /* also the one that keeps subscribers, and whose writes may be uploaded */
     bool is_slow;           /* at times its socket takes no replies */
     bool has_own_login;

@@ -114,6 +114,8 @@ static void run(struct sim_node *node, struct disk_job *job)
                      node->id, job->error.text);
         }
         job->space.low = job->space.low || disk->full;
+    }
+    if (done && !node->is_successor) {
         if (job->kind == DISK_JOB_LOG_WRITE) {
             sim_promise_written(node, job);
         } else if (job->kind == DISK_JOB_LOG_MOVE && job->status == STORAGE_OK) {

@@ -480,7 +480,8 @@ void sim_faults_begin(struct sim *sim)
 {
     sim->faults_may_begin = true;
     const uint64_t percent = sim->knobs.clock_rate_percent;
-    const uint64_t spread = (sim->knobs.leases != 0 && percent > 10 ? 10 : percent) * 10;
+    const uint64_t spread =
+        ((sim->knobs.leases != 0 || sim->knobs.sites != 0) && percent > 10 ? 10 : percent) * 10;
     for (uint32_t i = 0; i < sim->nodes_count && spread > 0; i++) {
         sim_node_set_clock_rate(sim->nodes[i],
                                 1000 - spread + sim_random_below(&sim->random, 2 * spread + 1));

@@ -23,6 +23,7 @@ struct sim_gateway {
     struct sim *sim;
     struct gateway *core; /* NULL: it is not started */
     uint32_t upload_bytes;
+    uint32_t cut_nodes;
     struct sim_gateway_line *lines; /* all that it had */
     struct sim_connection *clients; /* that have a lane */
     struct sim_flight *flights;     /* by number */
@@ -128,7 +129,7 @@ static void *connect_to(void *context, struct gateway_node *node, const struct g
     *line = (struct sim_gateway_line){.next = gateway->lines, .gateway = gateway, .node = node};
     /* Some tries fail, so that it comes to followers, too. */
     if (address->host[0] == '\0' && sim->nodes[address->port]->state != SIM_NODE_DOWN &&
-        sim_random_below(&sim->random, 3) > 0) {
+        (gateway->cut_nodes >> address->port & 1) == 0 && sim_random_below(&sim->random, 3) > 0) {
         line->connection = sim_connection_open(sim->nodes[address->port], NULL);
         line->connection->is_plain = sim_random_below(&sim->random, 2) == 0;
         line->connection->is_from_gateway = true;
@@ -317,8 +318,7 @@ static void on_turn(void *target, uint64_t timer)
 static void start(struct sim_gateway *gateway, bool is_second)
 {
     struct sim *sim = gateway->sim;
-    const struct gateway_io io = {gateway,    connect_to, disconnect, note_ready,
-                                  note_ready, write_log,  NULL,       NULL};
+    const struct gateway_io io = {gateway, connect_to, disconnect, note_ready, note_ready, .log = write_log};
     struct gateway_options options = {.name = "simulated",
                                       .user = "",
                                       .password = "",
@@ -343,6 +343,16 @@ static void start(struct sim_gateway *gateway, bool is_second)
     gateway->core = gateway_create(&options, &io, 1 + sim->now_us / 1000);
     gateway->wake_us = UINT64_MAX;
     wake(gateway);
+}
+
+void sim_gateway_cut(struct sim_gateway *gateway, uint32_t nodes)
+{
+    gateway->cut_nodes = nodes;
+    for (struct sim_gateway_line *line = gateway->lines; line != NULL; line = line->next) {
+        if (line->connection != NULL && (nodes >> line->connection->node->number & 1) != 0) {
+            on_end(line);
+        }
+    }
 }
 
 uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway)

@@ -19,6 +19,8 @@ bool sim_gateways_have_stopped(struct sim *sim);
 void sim_gateways_find_places(struct sim *sim);
 void sim_gateways_destroy(struct sim *sim);
 
+/* From now on it reaches all nodes but these. Node 1 is the lowest bit. */
+void sim_gateway_cut(struct sim_gateway *gateway, uint32_t nodes);
 /* When it came to its last node. */
 uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway);
 /* When it last had no node that could serve. */

@@ -2,6 +2,7 @@
 #include "sim_kills.h"
 
 #include "sim_routine.h"
+#include "sim_workload.h"
 
 #include <inttypes.h>
 
@@ -39,6 +40,9 @@ static void on_answer(void *owner, uint32_t request, const struct answer *answer
 {
     struct killer *killer = owner;
     (void)request;
+    if (sim_workload_told(answer) == SIM_TOLD_DOWN) {
+        return; /* its login could not be checked */
+    }
     if (answer->type != ANSWER_INTEGER || answer->integer > 1 || is_open(killer->victim)) {
         sim_routine_fail(&killer->routine,
                          "CLIENT KILL ID %" PRIu64 " is told %" PRId64 " %s, and that is %s",

@@ -166,6 +166,10 @@ SIM_KNOB(clocks_stand, 0, 1, 1, 0, "1: the clock of a node that is stopped stand
 SIM_KNOB(clock_back_s, 0, 600, 7200, 40, "a node's wall clock is set back by so many seconds, for good")
 SIM_KNOB(clocks_back_s, 0, 600, 7200, 40, "all wall clocks are set back by so many seconds, for good")
 
+/* Two sites. Such a run has few of the other knobs: see sim_sites.h. */
+SIM_KNOB(sites, 0, 1, 1, 20, "1: a standby takes over, and the cluster goes back")
+SIM_KNOB(stale_reads, 0, 1, 1, 700, "1: in such a run, followers and the standby serve stale reads")
+
 /* Snapshots, and members that come and go: in a third of the seeds. The other seeds are as if these rows were
  * not there (sim_knobs_draw). */
 SIM_KNOB(snapshots, 0, 1, 1, 333,

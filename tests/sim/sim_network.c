@@ -25,7 +25,7 @@ struct link {
     uint32_t from, to;
     bool connected;
     uint64_t connected_us; /* since then */
-    bool cut;
+    bool cut, is_severed;
     uint64_t cut_number;
     uint64_t epoch; /* frames of an older one are lost */
     uint64_t dial_number;
@@ -242,7 +242,7 @@ static void refuse(struct link *link, struct sim_node *node, const struct sim_no
 {
     sim_trace(link->sim, node, SIM_TRACE_MESSAGES, "is refused by node %" PRIu64 ": %s", by->id,
               refused->refused.reason);
-    replica_on_refused(node->replica, by->id, refused->refused.code, refused->refused.reason);
+    replica_on_refused(node->replica, by->id, &refused->refused);
     sim_node_wake(node);
     dial_in(link, DIAL_HANGS_US);
 }
@@ -307,6 +307,19 @@ static void connect_now(struct link *link)
     }
 }
 
+static void meet_heir(struct link *link, struct sim_node *from, const struct sim_node *gone)
+{
+    struct bus_hello hello;
+    struct bus_message refused;
+    sim_node_set_time(from);
+    sim_node_set_time(gone->heir);
+    if (world_say_hello(from->replica, gone->heir->replica, gone->id, &hello, &refused)) {
+        sim_fail(link->sim, SIM_CORRECTNESS, "node %" PRIu64 " passes for node %" PRIu64, gone->heir->id,
+                 gone->id);
+    }
+    refuse(link, from, gone, &refused);
+}
+
 static void on_dial(void *target, uint64_t number)
 {
     struct link *link = target;
@@ -320,6 +333,10 @@ static void on_dial(void *target, uint64_t number)
     bool open = !link->cut && !back(link)->cut;
     if (!sim_node_listens(from) || !open || (to->state != SIM_NODE_DOWN && !sim_node_listens(to))) {
         dial_in(link, DIAL_HANGS_US);
+        return;
+    }
+    if (to->heir != NULL && sim_node_listens(to->heir)) {
+        meet_heir(link, from, to);
         return;
     }
     if (to->state == SIM_NODE_DOWN) { /* refused */
@@ -380,7 +397,8 @@ static void end_connection(struct link *link)
     }
     link->connected = false;
     drop_all(&link->stalled);
-    if (sim_random_chance(&sim->random, 500)) {
+    const bool is_orderly = sim->nodes[link->from]->is_dismissed && sim->nodes[link->from]->ended;
+    if (!is_orderly && sim_random_chance(&sim->random, 500)) {
         link->epoch++; /* else what is on its way still arrives */
         drop_all(&link->arrived);
     }
@@ -496,7 +514,7 @@ static void on_give_up(void *target, uint64_t number)
 void sim_network_cut(struct sim *sim, uint32_t from, uint32_t to, bool cut)
 {
     struct link *link = get_link(sim, from, to);
-    if (link->cut == cut) {
+    if (link->cut == cut || link->is_severed) {
         return;
     }
     link->cut = cut;
@@ -509,6 +527,15 @@ void sim_network_cut(struct sim *sim, uint32_t from, uint32_t to, bool cut)
     while (link->stalled.first != NULL) {
         on_frame(world_frames_take(&link->stalled), 0);
     }
+}
+
+void sim_network_sever(struct sim *sim, uint32_t one, uint32_t other, bool is_severed)
+{
+    struct link *link = get_link(sim, one, other);
+    link->is_severed = back(link)->is_severed = false;
+    sim_network_cut(sim, one, other, is_severed);
+    sim_network_cut(sim, other, one, is_severed);
+    link->is_severed = back(link)->is_severed = is_severed;
 }
 
 bool sim_network_is_cut(const struct sim *sim, uint32_t from, uint32_t to)

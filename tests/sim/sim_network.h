@@ -36,6 +36,8 @@ void sim_network_node_ended(struct sim_node *node);
 void sim_network_node_started(struct sim_node *node);
 
 void sim_network_cut(struct sim *sim, uint32_t from, uint32_t to, bool cut);
+/* A cut in both directions that nothing else heals. */
+void sim_network_sever(struct sim *sim, uint32_t one, uint32_t other, bool is_severed);
 bool sim_network_is_cut(const struct sim *sim, uint32_t from, uint32_t to);
 void sim_network_heal(struct sim *sim);
 /* Those that were so slow that their messages would arrive long after the network has become quick again. */

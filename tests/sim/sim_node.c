@@ -92,7 +92,7 @@ static void send_message(void *context, uint64_t to, const struct bus_message *m
     if (!sim_node_may_act(node)) {
         return;
     }
-    if (message->type == BUS_MESSAGE_RAFT) {
+    if (message->type == BUS_MESSAGE_RAFT && !node->is_successor) {
         sim_promise_sent(node, &message->raft);
         node->entries_were_sent = node->entries_were_sent || message->raft.entries_count > 0;
     }
@@ -178,7 +178,8 @@ static void log_event(void *context, enum replica_log_level level, const char *e
     }
     maybe_die_of_change(node, event);
     sim_priorities_on_event(node, event, fields);
-    if (strcmp(event, "role-changed") == 0 && strncmp(fields, "role=leader", 11) == 0) {
+    if (!node->is_successor && strcmp(event, "role-changed") == 0 &&
+        strncmp(fields, "role=leader", 11) == 0) {
         sim_check_leads(node, strtoull(fields + sizeof "role=leader term=" - 1, NULL, 10));
         sim_operator_on_leader(node->sim);
     }
@@ -341,8 +342,8 @@ void sim_node_kill(struct sim_node *node, const char *why)
 bool sim_node_may_be_refused(const struct sim_node *node)
 {
     const struct raft_membership *committed = &sim_members_committed(node->sim)->membership;
-    return node->is_wiped || node->may_be_old ||
-           raft_membership_find(committed, node->id) == RAFT_MEMBER_NONE;
+    return node->is_wiped || node->may_be_old || node->is_dismissed ||
+           (!node->is_successor && raft_membership_find(committed, node->id) == RAFT_MEMBER_NONE);
 }
 
 /* The replica wants the process to end. */
@@ -621,12 +622,18 @@ const struct raft *sim_node_raft(const struct sim_node *node)
     return node->replica == NULL ? NULL : replica_raft(node->replica);
 }
 
+bool sim_node_is_of_newest_cluster(const struct sim_node *node)
+{
+    return node->is_successor || !node->sim->nodes[node->sim->nodes_count - 1]->is_successor;
+}
+
 struct sim_node *sim_find_leader(struct sim *sim)
 {
     struct sim_node *leader = NULL;
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         const struct raft *raft = sim_node_raft(sim->nodes[i]);
         if (raft != NULL && raft_get_role(raft) == RAFT_LEADER &&
+            sim_node_is_of_newest_cluster(sim->nodes[i]) &&
             (leader == NULL || raft_get_term(raft) > raft_get_term(sim_node_raft(leader)))) {
             leader = sim->nodes[i];
         }

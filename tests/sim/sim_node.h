@@ -64,6 +64,10 @@ struct sim_node {
     uint64_t gone_us;      /* when it ended because it is no member any more */
     uint16_t bus_port;     /* that it is told to listen on; the others lead to it as well */
     bool asks_to_join;     /* a try is under way (sim_join) */
+    /* sim_sites: */
+    bool is_successor;     /* of the cluster that has replaced the first one */
+    bool is_dismissed;     /* it is to be sent away */
+    struct sim_node *heir; /* has its address now; NULL: nobody has */
     /* sim_copy: */
     char copy[160];  /* of its disk, "": none */
     uint32_t copies; /* that were taken */
@@ -134,7 +138,8 @@ void sim_node_address(const struct sim_node *node, struct replica_member *addres
 
 /* NULL before the cluster is formed. */
 const struct raft *sim_node_raft(const struct sim_node *node);
-/* The one that leads, of the highest term; NULL: none. */
+bool sim_node_is_of_newest_cluster(const struct sim_node *node);
+/* The one that leads, of the newest cluster and the highest term; NULL: none. */
 struct sim_node *sim_find_leader(struct sim *sim);
 /* A node has applied this version. A new cluster begins with that of the last release if a member is silent
  * for too long. */

@@ -122,7 +122,7 @@ static void on_try(void *target, uint64_t number)
         return;
     }
     struct sim_node *node = whom_to_ask(operator);
-    if (node->state == SIM_NODE_DOWN) {
+    if (node->state == SIM_NODE_DOWN || !sim_node_is_of_newest_cluster(node)) {
         try_again(operator);
         return;
     }

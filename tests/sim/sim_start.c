@@ -9,8 +9,7 @@
 #include "sim_workload.h"
 
 #include "command.h"
-
-#include "command.h"
+#include "forced_cluster.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -77,6 +76,25 @@ static void open_disk(struct sim_node *node, struct replica_options *options)
     }
 }
 
+void sim_start_force(struct sim_node *node)
+{
+    const struct forced_cluster_order order = {.cluster_id = {1 + node->sim->seed, node->id},
+                                               .time_ms = sim_node_wall_ms(node)};
+    struct replica_options options = {0};
+    struct storage_error error = {{0}};
+    struct forced_cluster found;
+    struct map *map = NULL;
+    open_disk(node, &options);
+    if (open_map(node, 0, &map, &error) != STORAGE_OK ||
+        forced_cluster_examine(node->log, map, &found, &error) != STORAGE_OK ||
+        forced_cluster_make(node->log, &found, &order, &error) != STORAGE_OK) {
+        sim_start_refused(node, &error);
+    }
+    map_close(map);
+    log_store_close(node->log);
+    data_directory_close(node->data);
+}
+
 uint64_t sim_node_log_tail_bytes(const struct sim *sim)
 {
     const struct sim_knobs *knobs = &sim->knobs;
@@ -105,6 +123,8 @@ static void fill_limits(const struct sim *sim, struct replica_options *options)
     options->parking_ms = (uint32_t)knobs->parking_ms;
     options->command_timeout_ms = (uint32_t)knobs->command_timeout_ms;
     options->script_timeout_ms = 5000;
+    options->follower_reads_stale = options->standby_reads_stale =
+        knobs->sites != 0 && knobs->stale_reads != 0;
     options->leader_reads_lease = knobs->leases;
     options->entries_in_flight_max = (uint32_t)knobs->entries_in_flight;
     options->gather_idle_turns = knobs->small_entries == 0 ? 2 : 0;
@@ -181,7 +201,9 @@ void sim_start_fill(struct sim_node *node, struct sim_start *start)
     memset(start, 0, sizeof *start);
     open_disk(node, options);
     node->disk_id = options->identity.disk_id;
-    sim_promise_started(node);
+    if (!node->is_successor) {
+        sim_promise_started(node);
+    }
     fill_members(node, start);
     start->listener = (struct bus_listener_address){.name = "client", .port = 7000};
     (void)snprintf(start->listener.host, sizeof start->listener.host, "node%" PRIu64, node->id);

@@ -14,5 +14,7 @@ struct sim_start {
 /* Opens the log and fills all of it; the run fails if the log cannot be opened. */
 void sim_start_fill(struct sim_node *node, struct sim_start *start);
 void sim_start_refused(struct sim_node *node, const struct storage_error *error) __attribute__((noreturn));
+/* `kvd force-new-cluster` for a node that is down. */
+void sim_start_force(struct sim_node *node);
 
 #endif

@@ -5,6 +5,7 @@
 #include "sim_client.h"
 #include "sim_entries.h"
 #include "sim_routine.h"
+#include "sim_sites.h"
 #include "sim_workload.h"
 
 #include "command.h"
@@ -18,20 +19,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ASKED_MAX = 8, ORDER_US = 100000, JOB_US = 20000 };
+enum { ASKED_MAX = 8, ORDER_US = 100000, JOB_US = 20000, LOCKED_FEEDS = 15 };
 
-enum role { ASKS, ASKS_TOO, WORKS, SUBSCRIBES, GUESTS };
+enum role { ASKS, ASKS_TOO, READS, WORKS, SUBSCRIBES, GUESTS };
 enum asked { LOGIN = 1, WRITE, READ, POP };
 
 /* What the administrator does for a user, one after the other. He leaves out STRIP for half of them, and then
- * REMOVE comes before MARK. */
-enum stage { MAKE = 1, FEED, STRIP, MARK, REMOVE, CLEAN };
+ * REMOVE comes before MARK. A third get LOCK, and are fed on for a while. */
+enum stage { MAKE = 1, FEED, LOCK, STRIP, MARK, REMOVE, CLEAN };
 
 struct guest {
     struct sim_routine routine;
     struct person *person;
     enum role role;
     uint64_t sent_us; /* all that is open, at once */
+    uint64_t opened_us;
     bool listens;
 };
 
@@ -40,7 +42,8 @@ struct person {
     struct sim_routine administrator;
     uint32_t number, life;
     enum stage stage;
-    bool is_stripped, was_served;
+    bool is_stripped, is_locked, was_served;
+    uint64_t locked_us;             /* when the loss of his login was acknowledged; 0: it was not */
     uint64_t ended_us, ended_index; /* when the loss of his rights was acknowledged; 0: it was not */
     const struct sim_connection *ended_by;
     struct guest guests[GUESTS];
@@ -89,22 +92,29 @@ static void on_guest_answer(void *owner, uint32_t asked, const struct answer *an
                          : asked == POP ? "pushed"
                                         : "published");
     }
-    if (answer->type == ANSWER_ERROR || asked == LOGIN || asked == SIM_CALLER_UNASKED) {
+    const struct sim_connection *connection = guest->routine.caller.connection;
+    if (answer->type == ANSWER_ERROR || asked == LOGIN ||
+        (asked == READ && connection->gateway == NULL &&
+         sim_sites_was_cut_off(connection->node, guest->sent_us))) {
         return; /* a node that is behind may let him in, but carries nothing out */
     }
-    if (person->ended_us != 0 && guest->sent_us > person->ended_us) {
+    if (person->locked_us != 0 && guest->opened_us > person->locked_us) {
+        sim_routine_fail(&guest->routine, "%s is served, and came %" PRIu64 " us after he had lost his login",
+                         name_of(person).text, guest->opened_us - person->locked_us);
+    }
+    if (asked != SIM_CALLER_UNASKED && person->ended_us != 0 && guest->sent_us > person->ended_us) {
         sim_routine_fail(&guest->routine,
                          "what %s sent %" PRIu64 " us after he had lost his rights is carried out",
                          name_of(person).text, guest->sent_us - person->ended_us);
     }
-    person->was_served = true;
+    person->was_served |= asked != SIM_CALLER_UNASKED;
 }
 
 static void ask(struct guest *guest, const char *name)
 {
     struct sim_caller *caller = &guest->routine.caller;
     for (uint64_t left = 1 + sim_routine_draw(&guest->routine, ASKED_MAX); left > 0; left--) {
-        const uint64_t form = sim_routine_draw(&guest->routine, 3);
+        const uint64_t form = guest->role == READS ? 2 : sim_routine_draw(&guest->routine, 3);
         if (form == 0) {
             sim_caller_send(caller, WRITE, "INCR %s:n", name);
         } else if (form == 1) {
@@ -123,6 +133,12 @@ static void guest_step(void *owner)
     guest->sent_us = caller->sim->now_us;
     if (guest->routine.is_new) {
         guest->listens = false;
+        guest->opened_us = guest->sent_us;
+        if (guest->role == READS && caller->connection->gateway == NULL &&
+            sim_routine_draw(&guest->routine, 2) == 0) {
+            caller->connection->is_plain = false;
+            sim_caller_send(caller, SIM_CALLER_IGNORED, "READONLY");
+        }
         sim_caller_send(caller, LOGIN, "AUTH %s pw", name.text);
     } else if (guest->role == WORKS) {
         sim_caller_send(caller, POP, "BLPOP q%s 0", name.text);
@@ -141,7 +157,8 @@ static void guest_step(void *owner)
 static void begin_life(struct person *person)
 {
     person->life++;
-    person->ended_us = 0;
+    person->ended_us = person->locked_us = 0;
+    person->is_locked = sim_routine_draw(&person->administrator, 3) == 0;
     person->was_served = false;
     person->is_stripped = sim_routine_draw(&person->administrator, 2) == 0;
     for (uint32_t i = 0; i < GUESTS; i++) {
@@ -187,6 +204,10 @@ static void order(void *owner)
     case MARK:
         send_marks(person, name.text, person->stage == MARK ? "late" : "early");
         break;
+    case LOCK:
+        sim_caller_send(caller, LOCK, "ACL SETUSER %s %s", name.text,
+                        person->life % 2 == 0 ? "off" : "resetpass >other");
+        break;
     case STRIP:
         sim_caller_send(caller, STRIP, "ACL SETUSER %s resetkeys resetchannels", name.text);
         break;
@@ -206,9 +227,13 @@ static enum stage next_stage(const struct person *person)
 {
     switch (person->stage) {
     case MAKE:
+    case LOCK:
         return FEED;
     case FEED:
-        return sim_routine_draw(&person->administrator, 2) == 0 ? FEED : person->is_stripped ? STRIP : REMOVE;
+        if (sim_routine_draw(&person->administrator, person->locked_us != 0 ? LOCKED_FEEDS : 2) != 0) {
+            return FEED;
+        }
+        return person->is_locked && person->locked_us == 0 ? LOCK : person->is_stripped ? STRIP : REMOVE;
     case STRIP:
         return MARK;
     case MARK:
@@ -225,11 +250,18 @@ static void on_order_answer(void *owner, uint32_t stage, const struct answer *an
 {
     struct person *person = owner;
     struct sim *sim = person->administrator.caller.sim;
-    (void)stage;
     person->administrator.pause_us = ORDER_US;
     if (answer->type == ANSWER_ERROR) {
         sim_routine_leave(&person->administrator);
         return;
+    }
+    if (stage == LOCK) {
+        person->locked_us = sim->now_us;
+        for (uint32_t i = 0; i < GUESTS; i++) {
+            if (i != ASKS) {
+                sim_routine_leave(&person->guests[i].routine);
+            }
+        }
     }
     person->stage = next_stage(person);
     if (person->stage == MARK) {
@@ -339,6 +371,14 @@ static void start_person(struct sim *sim, struct person *person)
                                 .person = person,
                                 .role = role};
         sim_routine_start(&guest->routine);
+    }
+}
+
+void sim_users_end(struct sim *sim)
+{
+    for (uint32_t i = 0; i < sim->users->count; i++) {
+        sim_routine_leave(&sim->users->persons[i].administrator);
+        begin_life(&sim->users->persons[i]);
     }
 }
 

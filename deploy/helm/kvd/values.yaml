@@ -13,6 +13,7 @@ replicas: 3
 leaderPriorities: []
 
 # An upgrade waits this long after each pod. Cluster and Sentinel clients need it to be as long as your DNS cache.
+# Kubernetes before 1.34 does not wait, so there each pod serves on for this long before it stops.
 minReadySeconds: 30
 
 # Your secret with the keys `members`, which members prove to each other, and `password`, of the user `default`.
@@ -36,6 +37,7 @@ storage:
   size: 10Gi
   className: "" # empty: the default class
 
+# kvd sizes its buffers by the memory limit.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 2Gi}
@@ -62,6 +64,8 @@ networkPolicy:
 
 # Of the pods that prepare an upgrade and run `helm test`. They must be able to end, so keep a service mesh's sidecar out.
 hookAnnotations: {}
+hookUser: default # needs +raft +cluster|slots +command|info +info
+hookSecret: "" # with that user's `password`. Empty: the secret above
 
 # Of the nodes' pods.
 podLabels: {}

@@ -11,7 +11,10 @@ const struct setting_warning setting_warnings[] = {
                         "into the settings, and send the node SIGHUP"},
     {"gateway-locked-out",
      "a gateway that uses the node could not log in again, so its clients will be down after "
-     "the next failover: give it the right password (its log says more)"},
+     "the next failover: check its password and its user (its log says more)"},
+    {"gateway-cannot-connect",
+     "a gateway that uses the node could not connect again, so its clients will be down after the next "
+     "failover: check its CA, its certificate and the firewall (its log says more)"},
     {"policy-without-cache", "maxmemory-policy evicts nothing, because no database is a cache: CONFIG SET "
                              "cache-databases 0, or writes will get -OOM"},
     {"old-secret-accepted", "the members' secret is being changed: when all members have the new one, "

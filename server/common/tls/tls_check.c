@@ -24,30 +24,44 @@ struct shown {
     X509 *certificate;
     STACK_OF(X509) * chain; /* the certificate, whoever signed it, and so on, as far as they are known */
     long result;            /* X509_V_OK: the authorities here vouch for it */
-    bool knows_authorities;
+    bool dials, knows_authorities;
 };
 
-static struct shown look(const struct tls_context *context, enum tls_role role)
+/* Dates are told apart, but OpenSSL chooses among the copies of a renewed authority by them. */
+static int pass_dates(int is_good, X509_STORE_CTX *check)
 {
-    struct shown shown = {0};
+    const int error = X509_STORE_CTX_get_error(check);
+    return is_good || error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID;
+}
+
+/* Fills in the chain that OpenSSL builds at that time. */
+static struct shown look_at(struct shown shown, int64_t now_s)
+{
     STACK_OF(X509) *sent = NULL;
     X509_STORE_CTX *check = X509_STORE_CTX_new();
-    shown.ssl = tls_context_side(context, role, &shown.setting);
     shown.certificate = SSL_CTX_get0_certificate(shown.ssl);
     (void)SSL_CTX_get0_chain_certs(shown.ssl, &sent);
     if (check == NULL ||
         X509_STORE_CTX_init(check, SSL_CTX_get_cert_store(shown.ssl), shown.certificate, sent) != 1) {
         abort(); /* out of memory */
     }
-    X509_STORE_CTX_set_flags(check, X509_V_FLAG_NO_CHECK_TIME);
-    (void)X509_STORE_CTX_set_default(check, role == TLS_DIAL ? "ssl_client" : "ssl_server");
+    (void)X509_STORE_CTX_set_default(check, shown.dials ? "ssl_client" : "ssl_server");
+    X509_STORE_CTX_set_time(check, 0, (time_t)now_s);
+    X509_STORE_CTX_set_verify_cb(check, pass_dates);
     X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check), SSL_CTX_get_security_level(shown.ssl));
     shown.result = X509_verify_cert(check) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(check);
     shown.chain = X509_STORE_CTX_get1_chain(check);
-    shown.knows_authorities = tls_context_has_authorities(context);
     X509_STORE_CTX_free(check);
     ERR_clear_error();
     return shown;
+}
+
+static struct shown look(const struct tls_context *context, enum tls_role role, int64_t now_s)
+{
+    struct shown shown = {.dials = role == TLS_DIAL,
+                          .knows_authorities = tls_context_has_authorities(context)};
+    shown.ssl = tls_context_side(context, role, &shown.setting);
+    return look_at(shown, now_s);
 }
 
 /* ---- dates --------------------------------------------------------------------------------------- */
@@ -92,28 +106,40 @@ static bool check_dates(const struct shown *shown, const struct wish *wish,
     return true;
 }
 
-static void find_end(const struct shown *shown, struct tls_time *time)
+/* When the chain ends, and *place of the certificate that ends it. A renewed authority carries it on. */
+static int64_t find_end_s(const struct shown *shown, int *place)
 {
-    const struct dates own = read_dates(shown->certificate);
+    char problem[TLS_PROBLEM_BYTES_MAX];
+    int64_t end_s = INT64_MAX;
     for (int i = 0; i < sk_X509_num(shown->chain); i++) {
         const int64_t last_s = read_dates(sk_X509_value(shown->chain, i)).last_s;
-        if (last_s < time->end_s) {
-            *time = (struct tls_time){.end_s = last_s, .whole_s = own.last_s - own.first_s};
-        }
+        *place = last_s < end_s ? i : *place;
+        end_s = last_s < end_s ? last_s : end_s;
     }
+    if (*place > 0) {
+        const struct shown later = look_at(*shown, end_s + 1);
+        if (later.result == shown->result &&
+            check_dates(&later, &(struct wish){.now_s = end_s + 1}, problem)) {
+            end_s = find_end_s(&later, place);
+        }
+        sk_X509_pop_free(later.chain, X509_free);
+    }
+    return end_s;
+}
+
+static int64_t whole_s(const struct shown *shown)
+{
+    const struct dates own = read_dates(shown->certificate);
+    return own.last_s - own.first_s;
 }
 
 static bool check_time_left(const struct shown *shown, const struct wish *wish,
                             char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    const struct dates own = read_dates(shown->certificate);
-    for (int i = 0; i < sk_X509_num(shown->chain); i++) {
-        const int64_t last_s = read_dates(sk_X509_value(shown->chain, i)).last_s;
-        if ((last_s - wish->now_s) * 10 < own.last_s - own.first_s) {
-            return say_date(problem, shown->setting, i, "expires soon: it is good until", last_s, "");
-        }
-    }
-    return true;
+    int place = 0;
+    const int64_t end_s = find_end_s(shown, &place);
+    return end_s - wish->now_s >= whole_s(shown) / 10 ||
+           say_date(problem, shown->setting, place, "expires soon: it is good until", end_s, "");
 }
 
 /* ---- who signed it ------------------------------------------------------------------------------- */
@@ -180,6 +206,85 @@ static bool check_for_clients(const struct shown *shown, const struct wish *wish
                            shown->setting, name);
 }
 
+/* ---- renewals ------------------------------------------------------------------------------------ */
+
+static X509 *top_of(const struct shown *shown)
+{
+    return sk_X509_value(shown->chain, sk_X509_num(shown->chain) - 1);
+}
+
+/* An authority that is not known here may be known to clients. So it counts only if the old chain was known, or had an intermediate. */
+static bool check_chain_is_whole(const struct shown *old, const struct shown *new,
+                                 char problem[TLS_PROBLEM_BYTES_MAX])
+{
+    char name[NAME_BYTES_MAX];
+    const bool has_shrunk = sk_X509_num(new->chain) == 1 && sk_X509_num(old->chain) > 1;
+    if (top_of(old) == NULL || top_of(new) == NULL || new->result == X509_V_OK ||
+        X509_self_signed(top_of(new), 0) == 1 || X509_issuer_name_cmp(top_of(old), top_of(new)) == 0 ||
+        (old->result != X509_V_OK && !has_shrunk)) {
+        return true;
+    }
+    name_issuer(top_of(new), name);
+    return tls_problem_say(
+        problem,
+        "%s: the new certificate is signed by \"%s\", whose own certificate is missing: add it to the file",
+        new->setting, name);
+}
+
+static bool check_renewed(SSL_CTX *in_force, struct shown side, int64_t now_s,
+                          char problem[TLS_PROBLEM_BYTES_MAX])
+{
+    const struct shown new = look_at(side, now_s);
+    side.ssl = in_force;
+    const struct shown old = look_at(side, now_s);
+    const struct wish wish = {.now_s = now_s};
+    const bool has_old_ended = !check_dates(&old, &wish, problem);
+    const bool is_same =
+        old.certificate != NULL && new.certificate != NULL &&X509_cmp(old.certificate, new.certificate) == 0;
+    const bool is_good = check_dates(&new, &wish, problem) &&
+                         (has_old_ended || is_same || check_chain_is_whole(&old, &new, problem));
+    sk_X509_pop_free(old.chain, X509_free);
+    sk_X509_pop_free(new.chain, X509_free);
+    return is_good;
+}
+
+bool tls_check_renewal_of_client(SSL_CTX *in_force, SSL_CTX *renewed, int64_t now_s,
+                                 char problem[TLS_PROBLEM_BYTES_MAX])
+{
+    return check_renewed(in_force, (struct shown){.setting = "--cert", .ssl = renewed, .dials = true}, now_s,
+                         problem);
+}
+
+bool tls_check_renewal(const struct tls_context *in_force, const struct tls_context *renewed, int64_t now_s,
+                       char problem[TLS_PROBLEM_BYTES_MAX])
+{
+    static const enum tls_role SIDES[] = {TLS_ACCEPT_CLIENT, TLS_DIAL};
+    bool is_good = true;
+    for (size_t i = 0; i < sizeof SIDES / sizeof *SIDES && is_good; i++) {
+        struct shown side = {.dials = SIDES[i] == TLS_DIAL};
+        SSL_CTX *old = tls_context_side(in_force != NULL ? in_force : renewed, SIDES[i], &side.setting);
+        side.ssl = tls_context_side(renewed, SIDES[i], &side.setting);
+        is_good = check_renewed(old, side, now_s, problem);
+    }
+    return is_good;
+}
+
+bool tls_check_keeps_host(const struct tls_context *in_force, const struct tls_context *renewed,
+                          const char *host, char problem[TLS_PROBLEM_BYTES_MAX])
+{
+    const char *setting;
+    X509 *old = SSL_CTX_get0_certificate(tls_context_side(in_force, TLS_ACCEPT_CLIENT, &setting));
+    X509 *new = SSL_CTX_get0_certificate(tls_context_side(renewed, TLS_ACCEPT_CLIENT, &setting));
+    if (X509_cmp(old, new) != 0 && tls_check_for_clients(in_force, problem) &&
+        !tls_check_for_clients(renewed, problem)) {
+        return false;
+    }
+    return !tls_certificate_is_for_host(old, host) || tls_certificate_is_for_host(new, host) ||
+           tls_problem_say(problem,
+                           "%s: the new certificate is not for %s, which this node announces to its clients",
+                           setting, host);
+}
+
 /* ---- the interface ------------------------------------------------------------------------------- */
 
 typedef bool tls_check(const struct shown *shown, const struct wish *wish,
@@ -188,7 +293,7 @@ typedef bool tls_check(const struct shown *shown, const struct wish *wish,
 static bool check_side(const struct tls_context *context, enum tls_role role, tls_check *check,
                        const struct wish *wish, char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    struct shown shown = look(context, role);
+    struct shown shown = look(context, role, wish->now_s);
     const bool is_good = check(&shown, wish, problem);
     sk_X509_pop_free(shown.chain, X509_free);
     return is_good;
@@ -215,23 +320,25 @@ bool tls_check_time_left(const struct tls_context *context, int64_t now_s,
 bool tls_check_for_members(const struct tls_context *context, const char *member_name,
                            char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    return check_sides(context, check_for_members, &(struct wish){.member_name = member_name}, problem);
+    return check_sides(context, check_for_members, &(struct wish){time(NULL), member_name}, problem);
 }
 
 bool tls_check_for_clients(const struct tls_context *context, char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    return check_side(context, TLS_ACCEPT_CLIENT, check_for_clients, &(struct wish){0}, problem);
+    return check_side(context, TLS_ACCEPT_CLIENT, check_for_clients, &(struct wish){.now_s = time(NULL)},
+                      problem);
 }
 
 struct tls_time tls_check_get_time(const struct tls_context *context)
 {
-    struct tls_time time = {.end_s = INT64_MAX};
+    struct tls_time first = {.end_s = INT64_MAX};
     for (enum tls_role role = TLS_ACCEPT_MEMBER; role <= TLS_DIAL; role++) {
-        struct shown shown = look(context, role);
-        find_end(&shown, &time);
+        struct shown shown = look(context, role, time(NULL));
+        const int64_t end_s = find_end_s(&shown, &(int){0});
+        first = end_s < first.end_s ? (struct tls_time){end_s, whole_s(&shown)} : first;
         sk_X509_pop_free(shown.chain, X509_free);
     }
-    return time;
+    return first;
 }
 
 bool tls_check_same(const struct tls_context *one, const struct tls_context *other)

@@ -22,6 +22,16 @@ bool tls_check_for_members(const struct tls_context *context, const char *member
  * missing, or it is not made for servers. */
 bool tls_check_for_clients(const struct tls_context *context, char problem[TLS_PROBLEM_BYTES_MAX]);
 
+/* New files are worse than those in force (NULL: there are none): by their dates, or because their chain is missing. */
+bool tls_check_renewal(const struct tls_context *in_force, const struct tls_context *renewed, int64_t now_s,
+                       char problem[TLS_PROBLEM_BYTES_MAX]);
+/* The same for kvcli, which has SSL_CTXs of its own. */
+bool tls_check_renewal_of_client(struct ssl_ctx_st *in_force, struct ssl_ctx_st *renewed, int64_t now_s,
+                                 char problem[TLS_PROBLEM_BYTES_MAX]);
+/* Clients of this host accept the certificate in force, and would refuse the new one. */
+bool tls_check_keeps_host(const struct tls_context *in_force, const struct tls_context *renewed,
+                          const char *host, char problem[TLS_PROBLEM_BYTES_MAX]);
+
 /* When the first of the certificates that are shown, or of their authorities, ends, as Unix time; and how
  * long the node's own is good altogether. */
 struct tls_time {

@@ -205,6 +205,12 @@ bool tls_certificate_has_name(struct x509_st *certificate, const char *name)
                            X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT | X509_CHECK_FLAG_NO_WILDCARDS, NULL) == 1;
 }
 
+bool tls_certificate_is_for_host(struct x509_st *certificate, const char *host)
+{
+    return X509_check_ip_asc(certificate, host, 0) == 1 ||
+           X509_check_host(certificate, host, 0, 0, NULL) == 1;
+}
+
 struct ssl_st *tls_context_open_session(struct tls_context *context, enum tls_role role)
 {
     const bool is_client = role == TLS_ACCEPT_CLIENT, is_http = role == TLS_ACCEPT_HTTP;

@@ -59,5 +59,7 @@ enum tls_user_field tls_context_user_field(const struct tls_context *context);
 bool tls_context_has_authorities(const struct tls_context *context);
 /* As the common name of its subject, or as a DNS name. No wildcards. */
 bool tls_certificate_has_name(struct x509_st *certificate, const char *name);
+/* As a client checks it: a host name, which may match a wildcard, or an address. */
+bool tls_certificate_is_for_host(struct x509_st *certificate, const char *host);
 
 #endif

@@ -337,6 +337,20 @@ struct transport transport_encrypted(int file, struct tls_context *context, enum
     return (struct transport){.file = file, .tls = session};
 }
 
+struct transport transport_encrypted_to(int file, struct tls_context *context, const char *host)
+{
+    const struct transport transport = transport_encrypted(file, context, TLS_DIAL);
+    ASN1_OCTET_STRING *address = a2i_IPADDRESS(host);
+    char *name = allocate_copy(host, strlen(host));
+    begin(transport.tls);
+    if (address == NULL) {
+        (void)SSL_set_tlsext_host_name(transport.tls->ssl, name);
+    }
+    free(name);
+    ASN1_OCTET_STRING_free(address);
+    return transport;
+}
+
 enum transport_state transport_handshake(struct transport *transport)
 {
     return transport->tls == NULL ? TRANSPORT_READY : shake_hands(transport->tls);
@@ -394,8 +408,7 @@ bool transport_peer_has_name(const struct transport *transport, const char *name
 bool transport_peer_is_host(const struct transport *transport, const char *host)
 {
     X509 *certificate = SSL_get0_peer_certificate(transport->tls->ssl);
-    return certificate != NULL && (X509_check_ip_asc(certificate, host, 0) == 1 ||
-                                   X509_check_host(certificate, host, 0, 0, NULL) == 1);
+    return certificate != NULL && tls_certificate_is_for_host(certificate, host);
 }
 
 void transport_peer_users(const struct transport *transport, char to[TLS_USERS_BYTES_MAX])

@@ -46,6 +46,9 @@ struct transport transport_plain(int file);
  * about 50 KiB during the handshake. */
 struct transport transport_encrypted(int file, struct tls_context *context, enum tls_role role);
 
+/* The same with TLS_DIAL. It tells the server this name (SNI), unless that is an address. */
+struct transport transport_encrypted_to(int file, struct tls_context *context, const char *host);
+
 /* READY at once for plain bytes. */
 enum transport_state transport_handshake(struct transport *transport) __attribute__((warn_unused_result));
 

@@ -144,7 +144,7 @@ struct node_view_counts {
     uint64_t keys_found_total, keys_missed_total, keys_expired_total, keys_evicted_total;
     uint64_t cluster_keys_expired_total, cluster_keys_evicted_total; /* also under other leaders */
     uint64_t denied_logins_total, denied_commands_total, denied_keys_total, denied_channels_total;
-    uint64_t denied_databases_total;
+    uint64_t denied_databases_total, denied_certificates_total;
     uint64_t slow_readers_total; /* that were closed */
 };
 

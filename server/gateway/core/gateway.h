@@ -7,6 +7,7 @@
 #define GATEWAY_H
 
 #include "gateway_frames.h"
+#include "replaced_clusters.h"
 
 enum { GATEWAY_NODES_MAX = 32, GATEWAY_HOST_BYTES_MAX = 256 };
 
@@ -40,6 +41,8 @@ struct gateway_options {
      * connection is closed after so long. Writes in flight get -UNKNOWN first. */
     uint64_t close_after_ms;
     bool keeps_subscribers;
+    bool has_certificate;              /* it may stand for the user */
+    struct replaced_clusters replaced; /* that an earlier run has known */
 };
 
 struct gateway_io {
@@ -52,9 +55,10 @@ struct gateway_io {
     /* `node` and `reason` may be NULL. */
     void (*log)(void *context, bool is_warning, const char *event, const struct gateway_address *node,
                 const char *reason);
-    /* These two may be NULL. */
+    /* These may be NULL. */
     bool (*has_hung_up)(void *connection); /* an application, even if not all its input is read */
     bool (*has_unaccepted)(void *context);
+    void (*keep_replaced)(void *context, const struct replaced_clusters *replaced); /* there are more */
 };
 
 struct gateway_numbers {

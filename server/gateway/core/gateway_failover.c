@@ -72,7 +72,8 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
         while (is_awaited && place < flight->head.count && flight->answered_count <= place &&
                !locals_are_asked(lane)) {
             lane->gateway->numbers.recovered_total++;
-            if (request_may_publish(flight_next_traits(flight))) {
+            const unsigned traits = flight_next_traits(flight);
+            if (request_may_publish(traits) || (traits & REQUEST_CHANGES_STATE) != 0) { /* as ACL SETUSER */
                 lane->holds_output = lane->gateway->holds_output = true;
             }
             if (flight->answered_count < place) {

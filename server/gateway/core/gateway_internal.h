@@ -181,7 +181,7 @@ struct gateway_node {
         NODE_SENDS_KEPT,
         NODE_IS_ATTACHED
     } stage;
-    bool leads, is_in_contact;
+    bool leads, is_in_contact, has_sent_login;
     bool is_doubted;                   /* see gateway_node_doubt() */
     bool refuses_login, has_no_leader; /* as its error says */
     uint32_t level;                    /* see GATEWAY_LEVEL */
@@ -218,6 +218,7 @@ struct gateway {
     struct gateway_io io;
     struct gateway_numbers numbers;
     uint64_t now_ms;
+    uint8_t lockout; /* why `is_locked_out` is set */
 
     struct gateway_node *node; /* that it attaches to, or is attached to; NULL: none */
     struct candidate {

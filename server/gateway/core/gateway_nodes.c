@@ -18,6 +18,7 @@ enum {
     PING_MS = 100,
     LEADER_WAIT_MS = 30,             /* after a follower has answered */
     RECOVERY_WAIT_MS = PING_MS + 20, /* ... if the old node still talks, and may have found the leader too */
+    FIRST_WAIT_MS = 1000,            /* at the start, for a far site that may have taken over */
     CANDIDATE_MS_MAX = 5000,
     RETRY_MS = 50,
     REFUSED_RETRY_MS = 1000,
@@ -36,6 +37,17 @@ static void ask(struct gateway_node *node)
 {
     node->stage = NODE_IS_ASKED;
     send_words(node, (const struct argument[]){argument_of_text("gateway"), argument_of_text("nodes")}, 2);
+}
+
+static void log_in(struct gateway_node *node)
+{
+    const struct gateway_options *options = &node->gateway->options;
+    const struct argument words[] = {argument_of_text("auth"),
+                                     argument_of_text(options->user[0] == '\0' ? "default" : options->user),
+                                     argument_of_text(options->password)};
+    node->stage = NODE_LOGS_IN;
+    node->has_sent_login = true;
+    send_words(node, words, sizeof words / sizeof *words);
 }
 
 bool gateway_address_is(const struct gateway_address *one, const struct gateway_address *other)
@@ -61,14 +73,11 @@ static void open_candidate(struct gateway *gateway, uint32_t place)
     *node = (struct gateway_node){.gateway = gateway, .address = candidate->address, .place = place};
     candidate->next_ms = gateway->now_ms + RETRY_MS;
     node->connection = gateway->io.connect(gateway->io.context, node, &node->address);
-    if (options->password[0] == '\0' && options->user[0] == '\0') {
+    if (options->password[0] == '\0' && (options->user[0] == '\0' || options->has_certificate)) {
         ask(node);
-        return;
+    } else {
+        log_in(node);
     }
-    const struct argument words[] = {argument_of_text("auth"),
-                                     argument_of_text(options->user[0] == '\0' ? "default" : options->user),
-                                     argument_of_text(options->password)};
-    send_words(node, words, sizeof words / sizeof *words);
 }
 
 static void close_node(struct gateway_node *node)
@@ -125,6 +134,11 @@ void nodes_close_all(struct gateway *gateway)
 static const char *take_error(struct gateway_node *node, const char *error)
 {
     node->has_no_leader = strncmp(error, "CLUSTERDOWN", strlen("CLUSTERDOWN")) == 0;
+    if (!node->has_no_leader && node->stage == NODE_IS_ASKED && !node->has_sent_login &&
+        node->gateway->options.user[0] != '\0') {
+        log_in(node); /* its certificate was not enough, but its user may need no password */
+        return NULL;
+    }
     node->refuses_login = !node->has_no_leader;
     if (!node->has_no_leader) {
         node->gateway->candidates[node->place].next_ms = node->gateway->now_ms + REFUSED_RETRY_MS;
@@ -136,9 +150,38 @@ static const char *take_error(struct gateway_node *node, const char *error)
                : error;
 }
 
+static void learn_replaced(struct gateway *gateway, const char *line)
+{
+    if (replaced_clusters_learn(&gateway->options.replaced, line, GATEWAY_REPLACES) &&
+        gateway->io.keep_replaced != NULL) {
+        gateway->io.keep_replaced(gateway->io.context, &gateway->options.replaced);
+    }
+}
+
+static bool is_replaced(const struct gateway_node *node)
+{
+    return replaced_clusters_have(&node->gateway->options.replaced, node->cluster_id);
+}
+
+/* Only a given address may lead to another cluster. While all is well, what that one says does not count. */
+static const char *take_cluster(struct gateway_node *node, const char *line)
+{
+    struct gateway *gateway = node->gateway;
+    const bool is_foreign = (node->place >= gateway->options.nodes_count || node->is_doubted) &&
+                            strcmp(node->cluster_id, gateway->cluster_id) != 0;
+    if (is_foreign || is_replaced(node)) {
+        gateway->candidates[node->place].next_ms = gateway->now_ms + REFUSED_RETRY_MS;
+        return is_replaced(node) ? REPLACED_CLUSTERS_PROBLEM : "it belongs to another cluster";
+    }
+    if (!gateway->numbers.is_ready) {
+        learn_replaced(gateway, line);
+    }
+    node->stage = NODE_CAN_SERVE;
+    return NULL;
+}
+
 const char *nodes_take_line(struct gateway_node *node, char *line)
 {
-    const struct gateway *gateway = node->gateway;
     char role[sizeof "follower"];
     if (line[0] == '-') {
         return take_error(node, line + 1);
@@ -149,13 +192,9 @@ const char *nodes_take_line(struct gateway_node *node, char *line)
         node->stage = NODE_SENDS_KEPT;
     } else if (node->stage != NODE_IS_ASKED || sscanf(line, "+%32s %8s", node->cluster_id, role) != 2) {
         return "this is no client port of kvd";
-    } else if ((node->place >= gateway->options.nodes_count || node->is_doubted) &&
-               strcmp(node->cluster_id, gateway->cluster_id) != 0) {
-        node->gateway->candidates[node->place].next_ms = gateway->now_ms + REFUSED_RETRY_MS;
-        return "it belongs to another cluster";
     } else {
-        node->stage = NODE_CAN_SERVE;
         node->leads = strcmp(role, "leader") == 0;
+        return take_cluster(node, line);
     }
     return NULL;
 }
@@ -250,7 +289,7 @@ static void attach(struct gateway *gateway, struct gateway_node *node)
 
 static void search(struct gateway *gateway)
 {
-    const uint64_t wait_ms = gateway->node != NULL && !is_silent(gateway->node) ? RECOVERY_WAIT_MS : 0;
+    uint64_t wait_ms = gateway->node != NULL && !is_silent(gateway->node) ? RECOVERY_WAIT_MS : 0;
     struct gateway_node *best = NULL;
     for (uint32_t i = 0; i < gateway->candidates_count; i++) {
         struct gateway_node *node = gateway->candidates[i].node;
@@ -260,8 +299,12 @@ static void search(struct gateway *gateway)
             }
         } else if (gateway->now_ms - node->heard_ms >= CANDIDATE_MS_MAX) {
             gateway_node_broken(node, "it does not answer");
-        } else if (node->stage == NODE_CAN_SERVE && (best == NULL || node->leads)) {
-            best = node;
+        } else if (is_replaced(node)) {
+            gateway_node_broken(node, REPLACED_CLUSTERS_PROBLEM);
+        } else if (node->stage == NODE_CAN_SERVE) {
+            best = best == NULL || node->leads ? node : best;
+        } else if (gateway->generation == 0 && gateway->candidates[i].logged_ms == 0) {
+            wait_ms = FIRST_WAIT_MS;
         }
     }
     if (best != NULL && gateway->now_ms - best->heard_ms >= wait_ms + (best->leads ? 0 : LEADER_WAIT_MS)) {
@@ -286,7 +329,8 @@ static void watch_attached(struct gateway *gateway)
     gateway->numbers.is_ready = gateway->node->is_in_contact && !is_silent(gateway->node);
     if (gateway->now_ms >= gateway->ping_ms) {
         gateway->ping_ms = gateway->now_ms + PING_MS;
-        frame_write(&gateway->frames, FRAME_PING, 0, &(uint8_t){gateway->numbers.is_locked_out != 0}, 1);
+        frame_write(&gateway->frames, FRAME_PING, 0,
+                    &(uint8_t){gateway->numbers.is_locked_out ? gateway->lockout : 0}, 1);
     }
     if (gateway->numbers.is_ready) {
         gateway->ready_ms = gateway->node->heard_ms;
@@ -301,7 +345,9 @@ static void watch_attached(struct gateway *gateway)
 
 void nodes_tick(struct gateway *gateway)
 {
-    if (gateway_is_attached(gateway)) {
+    if (!gateway->numbers.is_ready && gateway->node != NULL && is_replaced(gateway->node)) {
+        gateway_node_broken(gateway->node, REPLACED_CLUSTERS_PROBLEM);
+    } else if (gateway_is_attached(gateway)) {
         watch_attached(gateway);
     } else if (gateway->node != NULL) { /* on a slow cluster each try has more time */
         if (gateway->now_ms - gateway->node->heard_ms <

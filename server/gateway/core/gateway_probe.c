@@ -38,6 +38,7 @@ void probe_note_failure(struct gateway_node *node, const char *reason)
     if (!gateway->numbers.is_locked_out) {
         gateway->io.log(gateway->io.context, true, "cannot-log-in-again", &node->address, reason);
     }
+    gateway->lockout = node->refuses_login ? GATEWAY_LOCKOUT_LOGIN : GATEWAY_LOCKOUT_CONNECTION;
     gateway->numbers.is_locked_out = gateway->probe.was_refused = true;
 }
 

@@ -12,12 +12,16 @@
 #include "process_memory.h"
 #include "service_manager.h"
 #include "socket.h"
+#include "storage_error.h"
+#include "storage_file.h"
 #include "tls_check.h"
+#include "tls_renewal.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/random.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -27,7 +31,6 @@
 enum {
     STOP_MS_MAX = 5000,         /* for the replies of the node */
     LAST_REPLIES_MS_MAX = 3000, /* after that, for the applications to read them */
-    FILES_LOOK_MS = 5000,
     OWN_FILES = 160,
     UNIX_PORT = GATEWAY_PORTS_MAX,
     PROBLEM_BYTES_MAX = 800
@@ -44,7 +47,8 @@ struct gateway_process {
     struct admin_socket unix_socket;
     struct event timer, signals[sizeof SIGNALS / sizeof SIGNALS[0]];
     uint64_t timer_ms; /* for which it is set */
-    uint64_t stop_ms, files_ms, tls_stamp, refused_tls_stamp;
+    uint64_t stop_ms, files_ms;
+    struct tls_renewal renewal;
     bool password_has_failed; /* the last time that its file was read */
 };
 
@@ -55,42 +59,53 @@ static void warn(const struct gateway_process *process, const char *event, const
     log_event(&process->log, REPLICA_LOG_WARNING, event, fields.text);
 }
 
-/* Files that are refused are tried again, because a certificate may not be valid yet. */
-static void maybe_renew_tls(struct gateway_process *process)
+static bool load_tls(void *context, char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    const uint64_t stamp = config_stamp_tls(&process->settings.config);
-    char problem[TLS_PROBLEM_BYTES_MAX];
-    if (stamp == process->tls_stamp) {
-        return;
-    }
+    struct gateway_process *process = context;
     struct tls_context *tls = gateway_settings_make_tls(&process->settings, problem);
-    if (tls == NULL || !tls_check_dates(tls, time(NULL), problem)) {
-        if (stamp != process->refused_tls_stamp) {
-            warn(process, "certificates-not-loaded", problem);
-        }
-        process->refused_tls_stamp = stamp;
+    if (tls == NULL || !tls_check_renewal(process->sockets.tls, tls, time(NULL), problem)) {
         tls_context_unref(tls);
-        return;
+        return false;
     }
     tls_context_unref(process->sockets.tls);
     process->sockets.tls = tls;
-    process->tls_stamp = stamp;
     log_event(&process->log, REPLICA_LOG_INFO, "reloaded", "what=certificates");
+    return true;
 }
 
 /* Renewed certificates and passwords count for the next connection. */
-static void read_files(struct gateway_process *process)
+static void read_files(struct gateway_process *process, bool is_at_once)
 {
     char problem[TLS_PROBLEM_BYTES_MAX];
-    process->files_ms = process->sockets.loop.now_ms + FILES_LOOK_MS;
+    process->files_ms = process->sockets.loop.now_ms + TLS_RENEWAL_LOOK_MS;
     const bool had_failed = process->password_has_failed;
     process->password_has_failed = !gateway_settings_read_password(&process->settings, problem);
     if (process->password_has_failed && !had_failed) {
         warn(process, "password-not-loaded", problem); /* the old one stays */
     }
-    if (gateway_settings_use_tls(&process->settings)) {
-        maybe_renew_tls(process);
+    if (gateway_settings_use_tls(&process->settings) &&
+        tls_renewal_look(&process->renewal, config_stamp_tls(&process->settings.config), is_at_once,
+                         problem) == TLS_REFUSED) {
+        warn(process, "certificates-not-loaded", problem);
     }
+}
+
+/* A missing file is created, so that a wrong path shows now, and not at a takeover. */
+static bool read_state(const char *path, struct replaced_clusters *replaced)
+{
+    char text[2 * sizeof replaced->ids];
+    struct storage_error error;
+    enum storage_status status = storage_read_text(path, text, sizeof text, &error);
+    if (status == STORAGE_OK && text[strspn(text, "0123456789abcdef\r\n ")] != '\0') {
+        status = storage_fail(&error, STORAGE_INCOMPATIBLE, "%s is not a list of cluster ids", path);
+    } else if (status == STORAGE_OK && access(path, F_OK) != 0) {
+        status = storage_replace_text(path, "", &error);
+    }
+    (void)replaced_clusters_learn(replaced, text, "");
+    if (status != STORAGE_OK) {
+        (void)fprintf(stderr, "kvd gateway: state-file: %s\n", error.text);
+    }
+    return status == STORAGE_OK;
 }
 
 /* ---- ports ---- */
@@ -168,7 +183,7 @@ static void on_event(evutil_socket_t signal, short what, void *context)
         process->timer_ms = 0;
     } else if (signal == SIGHUP) {
         process->password_has_failed = false;
-        read_files(process);
+        read_files(process, true);
     } else if (process->stop_ms == UINT64_MAX) {
         log_event(&process->log, REPLICA_LOG_INFO, "stopping", "");
         process->stop_ms = process->sockets.loop.now_ms + STOP_MS_MAX;
@@ -192,7 +207,7 @@ static void turn(struct gateway_process *process)
     gateway_sockets_end_turn(&process->sockets);
     http_guests_sweep(&process->http.guests);
     if (loop->now_ms >= process->files_ms) {
-        read_files(process);
+        read_files(process, false);
     }
 }
 
@@ -228,6 +243,7 @@ static void set_limits(const struct gateway_process *process, struct gateway_opt
 {
     struct rlimit files = {0};
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
+    (void)prctl(PR_SET_DUMPABLE, 0); /* the limit does not count for a dump into a pipe */
     (void)signal(SIGPIPE, SIG_IGN);
     (void)getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = files.rlim_max;
@@ -250,6 +266,10 @@ static int run(struct gateway_process *process)
     for (size_t i = 0; i <= GATEWAY_PORTS_MAX; i++) {
         process->listeners[i].file = -1;
     }
+    if (config->gateway.state_file[0] != '\0' &&
+        !read_state(config->gateway.state_file, &options->replaced)) {
+        return REPLICA_EXIT_START;
+    }
     set_limits(process, options);
     sockets->settings = &process->settings;
     sockets->listeners = process->listeners;
@@ -262,7 +282,9 @@ static int run(struct gateway_process *process)
         return REPLICA_EXIT_START;
     }
     gateway_sockets_start(sockets, options);
-    read_files(process);
+    process->renewal =
+        (struct tls_renewal){load_tls, process, .loaded_stamp = UINT64_MAX, .refused_stamp = UINT64_MAX};
+    read_files(process, true);
     const bool has_started = (sockets->tls != NULL || !gateway_settings_use_tls(&process->settings)) &&
                              open_ports(process, problem);
     if (has_started) {

@@ -44,6 +44,8 @@ static const struct setting ROWS[] = {
         "A file with the password of that user."),
     ROW("password", SETTING_SECRET, AT(gateway.password), "", 0, 0, NULL, "TEXT",
         "The password itself, instead of the file."),
+    ROW("state-file", SETTING_PATH, AT(gateway.state_file), "", 0, 0, NULL, "FILE",
+        "Where it keeps the clusters that a takeover has replaced. Delete it after a rehearsal."),
     ROW("outage-timeout", SETTING_DURATION, AT(gateway.outage_timeout_ms), "60s", 500, DAY_MS, NULL, "TIME",
         "How long a command waits while no leader can be reached. Then its connection is closed. If you set "
         "this yourself, even to 60s, the command gets an error instead. Keep it below your client library's "
@@ -227,6 +229,8 @@ static void finish(struct gateway_settings *settings, struct config_errors *erro
         .close_after_ms = gives_errors ? 0 : outage_ms,
         .memory_bytes_max = config->client_memory_bytes,
         .clients_max = config->clients_max,
+        .has_certificate = config->gateway.has_tls_to_nodes != 0 &&
+                           (config->tls_cert_file[0] != '\0' || config->tls_client_cert_file[0] != '\0'),
         .keeps_subscribers = config->gateway.keeps_subscribers != 0};
     settings->options.nodes_count =
         read_addresses(config, errors, "nodes", settings->options.nodes, GATEWAY_NODES_MAX);

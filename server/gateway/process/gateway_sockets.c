@@ -6,6 +6,7 @@
 #include "log_line.h"
 #include "minimum.h"
 #include "socket.h"
+#include "storage_file.h"
 #include "transport.h"
 
 #include <errno.h>
@@ -125,6 +126,12 @@ static void fail_later(struct gateway_socket *socket, const char *problem)
     mark_ready(socket->owner, socket);
 }
 
+static const char *expected_name(const struct gateway_socket *socket)
+{
+    const char *name = socket->owner->settings->config.gateway.node_name;
+    return name[0] != '\0' ? name : socket->address->host;
+}
+
 static void dial(struct gateway_socket *socket, const struct resolved *known)
 {
     struct gateway_sockets *sockets = socket->owner;
@@ -140,7 +147,7 @@ static void dial(struct gateway_socket *socket, const struct resolved *known)
     }
     socket_prepare_client(file);
     socket->transport = sockets->settings->config.gateway.has_tls_to_nodes != 0
-                            ? transport_encrypted(file, sockets->tls, TLS_DIAL)
+                            ? transport_encrypted_to(file, sockets->tls, expected_name(socket))
                             : transport_plain(file);
     socket->stage = SOCKET_CONNECTS;
     watch(socket, EV_WRITE);
@@ -174,9 +181,8 @@ static void follow_lookup(struct gateway_socket *socket, const struct resolved *
 
 static bool has_right_name(const struct gateway_socket *socket)
 {
-    const char *name = socket->owner->settings->config.gateway.node_name;
     return socket->node == NULL || socket->transport.tls == NULL ||
-           transport_peer_is_host(&socket->transport, name[0] != '\0' ? name : socket->address->host);
+           transport_peer_is_host(&socket->transport, expected_name(socket));
 }
 
 static void shake_hands(struct gateway_socket *socket)
@@ -421,6 +427,15 @@ static bool has_unaccepted(void *context)
     return has;
 }
 
+static void keep_replaced(void *context, const struct replaced_clusters *replaced)
+{
+    const char *path = ((struct gateway_sockets *)context)->settings->config.gateway.state_file;
+    struct storage_error error;
+    if (path[0] != '\0' && storage_replace_text(path, replaced->ids, &error) != STORAGE_OK) {
+        write_log(context, true, "state-not-stored", NULL, error.text);
+    }
+}
+
 void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway_options *options)
 {
     const struct gateway_io io = {.context = sockets,
@@ -430,7 +445,8 @@ void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway
                                   .client_ready = mark_ready,
                                   .log = write_log,
                                   .has_hung_up = has_hung_up,
-                                  .has_unaccepted = has_unaccepted};
+                                  .has_unaccepted = has_unaccepted,
+                                  .keep_replaced = keep_replaced};
     TAILQ_INIT(&sockets->all);
     TAILQ_INIT(&sockets->ready);
     loop_read_clocks(&sockets->loop);

@@ -241,6 +241,7 @@ uint64_t channels_announce_users(struct replica *replica)
 {
     struct relay *relay = &replica->channels->relay;
     relay->has_users = true;
+    relay->lease.changed_ms = replica->now_ms;
     relay->users_index = map_get_meta(replica->map)->applied_index + replica->is_within_entry;
     relay->message_index = relay->users_index;
     return relay_announce_entry(replica, relay, 0);

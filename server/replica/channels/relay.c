@@ -34,6 +34,7 @@
 #include "replica_state.h"
 #include "request_sizes.h"
 #include "storage_bytes.h"
+#include "users_lease.h"
 
 #include <string.h>
 
@@ -428,7 +429,7 @@ static void send_frames(struct replica *replica, struct relay_link *link, bool i
 void relay_end_turn(struct replica *replica, struct relay *relay, bool is_handed)
 {
     early_news_follow_log(replica, relay);
-    uint64_t confirmed = relay->changes, safe = relay->changes;
+    uint64_t confirmed = users_lease_confirmed(replica, relay), safe = relay->changes;
     relay_follow_peers(replica, relay);
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
@@ -446,7 +447,8 @@ void relay_end_turn(struct replica *replica, struct relay *relay, bool is_handed
 
 uint64_t relay_deadline_ms(const struct relay *relay)
 {
-    uint64_t deadline_ms = early_news_deadline_ms(relay);
+    uint64_t deadline_ms =
+        min_u64(early_news_deadline_ms(relay), relay->lease.gate != 0 ? relay->lease.end_ms : UINT64_MAX);
     for (uint32_t i = 0; i < relay->links_end; i++) {
         const struct relay_link *link = &relay->links[i];
         const uint64_t answer_ms = link->now.stream.answer_ms;

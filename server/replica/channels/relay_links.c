@@ -48,6 +48,7 @@ void relay_say_index(const struct replica *replica, struct relay_link *link, uin
         relay_say(replica, link,
                   &(struct channels_record){
                       .type = CHANNELS_RECORD_AFTER, .name = {bytes, sizeof bytes}, .number = is_of_users});
+        link->now.users_end = is_of_users ? relay_stream_end(&link->now.stream) : link->now.users_end;
     }
 }
 

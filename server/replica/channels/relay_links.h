@@ -51,6 +51,7 @@ struct relay_link {
         uint64_t message;   /* the last change that was a message for it */
         uint64_t ready;     /* the change with which our READY left */
         uint64_t after;     /* the index of our last AFTER */
+        uint64_t users_end; /* where the stream ended after the last one that was of users */
         uint64_t probe_ms;  /* when it is asked for an acknowledgement, so that `safe` rises; 0: never */
         struct relay_stream stream;
     } now;
@@ -69,6 +70,14 @@ struct early_news {
     uint64_t given_up_index;    /* subscribers that have come since may lack the messages up to here */
 };
 
+/* See users_lease.h. */
+struct users_lease {
+    uint64_t changed_ms;  /* when this node applied the last change */
+    uint64_t followed_ms; /* it has been the leader since */
+    uint64_t gate;        /* the relay's first change that waits; 0: none does */
+    uint64_t end_ms;      /* ... at most until then */
+};
+
 struct relay {
     struct channel_table *table;
     struct delivery *delivery;
@@ -77,6 +86,7 @@ struct relay {
     uint64_t peers_generation; /* that the links are for, plus 1 */
     struct recent_channels recent;
     struct early_news early;
+    struct users_lease lease;
     uint64_t changes;       /* since the start: of this node's subscriptions, and each of its messages */
     uint64_t published;     /* the last of them that was a message for the bus; 0: none was */
     uint64_t message_index; /* the last entry with a message or new users that this node has applied */

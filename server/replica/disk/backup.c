@@ -10,6 +10,7 @@
 #include "backup.h"
 
 #include "disk_space.h"
+#include "gateway_row.h"
 #include "map_readers.h"
 #include "replica.h"
 #include "replica_state.h"
@@ -58,6 +59,7 @@ static void start(struct replica *replica, const struct backup_client *client)
     const struct backup_order order = {
         .id = ++backups->last_id,
         .map = replica->map,
+        .erase_keys = gateway_row_erase_keys,
         .cluster_id = {replica->identity.cluster_id[0], replica->identity.cluster_id[1]},
         .node_id = replica->options.node_id,
         .wall_clock_ms = replica->wall_clock_ms,

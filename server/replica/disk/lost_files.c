@@ -71,11 +71,16 @@ static void note(struct replica *replica, const char *which)
     scrub_show_damage(replica);
 }
 
+bool lost_files_are_lost(const struct replica *replica)
+{
+    return replica->scrub->lost.text[0] != '\0';
+}
+
 void lost_files_on_looked(struct replica *replica, const struct disk_job *job)
 {
     struct lost_files *files = replica->lost_files;
     const char *lost = replica->scrub->lost.text;
-    const bool were_lost = lost[0] != '\0';
+    const bool were_lost = lost_files_are_lost(replica);
     files->is_out = false;
     files->next_ms = replica->now_ms + LOOK_INTERVAL_MS;
     if (job->status == STORAGE_OK) {

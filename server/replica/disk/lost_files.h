@@ -18,6 +18,7 @@ struct lost_files {
 void lost_files_start(struct replica *replica);
 void lost_files_tick(struct replica *replica);
 void lost_files_on_looked(struct replica *replica, const struct disk_job *job);
+bool lost_files_are_lost(const struct replica *replica);
 uint64_t lost_files_deadline_ms(const struct replica *replica);
 
 #endif

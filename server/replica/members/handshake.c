@@ -78,6 +78,30 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
 
 /* ---- judging ------------------------------------------------------------------------------------- */
 
+/* Each member tells a node of a cluster that this one has replaced, whomever that node looks for. But the successor itself at another address may be a rehearsal. */
+static bool check_replaced(const struct replica *replica, const struct bus_hello *hello,
+                           struct bus_message *refused)
+{
+    const struct members_forced *forced =
+        members_find_forced(&replica->membership->members, hello->cluster_id);
+    if (hello->formation != BUS_FORMATION_FORMED || forced == NULL) {
+        return true;
+    }
+    const bool takes_successor = hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_SUCCESSORS &&
+                                 !hello->joining && forced->node_id != replica->options.node_id;
+    const bool seeks_successor =
+        hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_STANDBYS && hello->to == forced->node_id;
+    (void)bus_message_refuse(
+        refused, takes_successor || seeks_successor ? BUS_REFUSAL_TAKEN_OVER : BUS_REFUSAL_CLUSTER,
+        "node %" PRIu64 " belongs to cluster %016" PRIx64 ", whose majority was given up: "
+        "of what node %" PRIu64 " had (entry %" PRIu64 " of term %" PRIu64 ") cluster %016" PRIx64
+        " was made. Empty its data directory and start it with --join",
+        hello->from, hello->cluster_id[0], forced->node_id, forced->last.index, forced->last.term,
+        replica->identity.cluster_id[0]);
+    refused->refused.successor = takes_successor ? forced->node_id : RAFT_NODE_NONE;
+    return false;
+}
+
 static bool check_cluster(const struct replica *replica, const struct bus_hello *hello,
                           struct bus_message *refused)
 {
@@ -85,20 +109,6 @@ static bool check_cluster(const struct replica *replica, const struct bus_hello 
     if (hello->formation != BUS_FORMATION_FORMED ||
         bus_same_cluster(hello->cluster_id, identity->cluster_id)) {
         return true;
-    }
-    const struct members_forced *forced =
-        members_find_forced(&replica->membership->members, hello->cluster_id);
-    if (forced != NULL) {
-        const bool has_taken_over = forced->node_id == replica->options.node_id &&
-                                    hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_STANDBYS;
-        return bus_message_refuse(
-            refused, has_taken_over ? BUS_REFUSAL_TAKEN_OVER : BUS_REFUSAL_CLUSTER,
-            "node %" PRIu64 " belongs to cluster %016" PRIx64 ", whose majority was given up: "
-            "of what node %" PRIu64 " had (entry %" PRIu64 " of term %" PRIu64 ") cluster %016" PRIx64
-            " was made. Empty its data directory and start it with "
-            "--join",
-            hello->from, hello->cluster_id[0], forced->node_id, forced->last.index, forced->last.term,
-            identity->cluster_id[0]);
     }
     return bus_message_refuse(refused, BUS_REFUSAL_CLUSTER,
                               "node %" PRIu64 " belongs to cluster %016" PRIx64
@@ -353,8 +363,8 @@ static bool check_identity(struct replica *replica, const struct bus_hello *hell
 bool replica_check_hello(struct replica *replica, const struct bus_hello *hello, struct bus_message *refused)
 {
     formation_note_hello(replica, hello);
-    return versions_check_bus(hello, refused) && check_identity(replica, hello, refused) &&
-           versions_check_rules(replica, hello, refused);
+    return versions_check_bus(hello, refused) && check_replaced(replica, hello, refused) &&
+           check_identity(replica, hello, refused) && versions_check_rules(replica, hello, refused);
 }
 
 /* ---- connections --------------------------------------------------------------------------------- */
@@ -444,11 +454,14 @@ static bool is_one_of_two(const struct replica *replica)
     return replica->membership->members.count == 2 && is_member(replica);
 }
 
-void replica_on_refused(struct replica *replica, uint64_t node_id, enum bus_refusal code, const char *reason)
+void replica_on_refused(struct replica *replica, uint64_t node_id, const struct bus_refused *refused)
 {
+    enum bus_refusal code = refused->code;
+    const char *reason = refused->reason;
     struct peer *peer = peers_find(replica, node_id);
     if (code == BUS_REFUSAL_TAKEN_OVER && peer != NULL) {
-        standby_on_takeover(replica, peer);
+        standby_on_takeover(replica, peer,
+                            refused->successor != RAFT_NODE_NONE ? refused->successor : node_id);
         code = BUS_REFUSAL_CLUSTER;
     }
     if (join_instead_of_forming(replica, code, reason)) {

@@ -31,6 +31,7 @@ struct peer_vitals {
     struct node_view_vitals said; /* all zero: nothing yet */
     struct bus_maxmemory maxmemory;
     uint64_t standby_lag_ms;
+    bool has_stale_reads;
     uint64_t heard_ms;
     int64_t clock_ahead_ms;             /* as that of the peer, but only for people */
     uint64_t second_here, second_there; /* the same second, by our count and by its own */

@@ -45,6 +45,12 @@ uint64_t standby_lag_ms(const struct replica *replica, const struct peer *peer)
                : peer->vitals.standby_lag_ms + (age_ms > VITALS_LATE_MS ? age_ms : 0);
 }
 
+static bool is_untried(const struct replica *replica, const struct peer *peer)
+{
+    return replica->now_ms - replica->started_ms < STANDBY_AWAITED_MS_MAX && !peer->is_self &&
+           !peer->dialled && peer->breaks == 0;
+}
+
 bool standby_is_awaited(const struct replica *replica)
 {
     if (replica->now_ms - replica->started_ms >= STANDBY_AWAITED_MS_MAX) {
@@ -52,19 +58,49 @@ bool standby_is_awaited(const struct replica *replica)
     }
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
-        if (standby_is(peer) && !peer->is_self && !peer->dialled && peer->breaks == 0) {
+        if (standby_is(peer) && is_untried(replica, peer)) {
             return true;
         }
     }
     return false;
 }
 
-void standby_on_takeover(struct replica *replica, const struct peer *peer)
+/* A rehearsal says the same as a takeover. It may run where a new member is expected, or while the real standby lives. */
+static bool may_be_rehearsal(const struct replica *replica, const struct peer *teller,
+                             const struct peer *standby)
+{
+    const bool lives =
+        (standby->dialled || standby->accepted) && replica->now_ms < standby->heard_ms + VITALS_LATE_MS;
+    return teller->standing != PEER_MEMBER || teller->member.disk_id == 0 ||
+           (teller != standby && (standby->is_self || lives || is_untried(replica, standby)));
+}
+
+/* They may not reach the new cluster themselves. */
+static void tell_old_nodes(struct replica *replica, uint64_t successor)
+{
+    struct bus_message message;
+    (void)bus_message_refuse(&message, BUS_REFUSAL_TAKEN_OVER, "the standby has taken over");
+    message.refused.successor = successor;
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        const struct peer *peer = &replica->peers->list[i];
+        if (peer->dialled && peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_SUCCESSORS) {
+            replica->io.send(replica->io.context, peer->member.node_id, &message);
+        }
+    }
+    if (replica->io.send_now != NULL) {
+        replica->io.send_now(replica->io.context);
+    }
+}
+
+void standby_on_takeover(struct replica *replica, const struct peer *teller, uint64_t successor)
 {
     char reason[BUS_REASON_BYTES_MAX];
-    if (peer->standing != PEER_MEMBER || !standby_is(peer)) {
+    const struct peer *peer = peers_find(replica, successor);
+    if (replica->stopping || peer == NULL || peer->standing != PEER_MEMBER || !standby_is(peer) ||
+        may_be_rehearsal(replica, teller, peer)) {
         return;
     }
+    tell_old_nodes(replica, successor);
     if (replica->io.fence != NULL) {
         replica->io.fence(replica->io.context);
     }

@@ -41,6 +41,7 @@ static void fill_state(const struct replica *replica, struct bus_vitals *own)
     own->archive_heard_ms = replica->statistics->archive.heard_ms;
     own->archive_complete_ms = replica->statistics->archive.complete_ms;
     own->disk_free_bytes = space.disk_free_bytes;
+    own->has_stale_reads = replica->options.follower_reads_stale || replica->options.standby_reads_stale;
     own->is_damaged = replica->is_damaged;
     if (replica->map != NULL) {
         struct map_usage usage;
@@ -212,6 +213,7 @@ void vitals_on_message(struct replica *replica, uint64_t node_id, const struct b
     peer->hello.request_bytes_max = vitals->request_bytes_max; /* it may be set at run time */
     peer->vitals.maxmemory = vitals->maxmemory;
     peer->vitals.standby_lag_ms = vitals->standby_lag_ms;
+    peer->vitals.has_stale_reads = vitals->has_stale_reads;
     peer->vitals.heard_ms = replica->now_ms;
     peer->vitals.clock_ahead_ms = (int64_t)(vitals->wall_clock_ms - replica->now_ms);
 }

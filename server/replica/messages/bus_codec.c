@@ -1,7 +1,7 @@
 /* bus_codec.c: frames of the bus. See bus_codec.h for the frame; the bodies (little-endian, no padding) are
  *
  *   HELLO      see hello_codec.c
- *   REFUSED    u16 code | u16 reason bytes | reason
+ *   REFUSED    u16 code | u16 reason bytes | reason | perhaps u64 successor
  *   PROOF      u8 proof[32]
  *   FORMATION  u32 step | u64 cluster[2] | u32 members | { u64 node | u64 disk }*
  *   JOIN_ANSWER  u16 step | u64 cluster[2] | u8 host bytes | host | u16 port | u16 reason bytes | reason
@@ -74,6 +74,9 @@ static void encode_refused(struct byte_buffer *out, const struct bus_message *me
 {
     put_number(out, (uint64_t)message->refused.code, 2);
     put_reason(out, message->refused.reason);
+    if (message->refused.successor != RAFT_NODE_NONE) {
+        put_number(out, message->refused.successor, 8);
+    }
 }
 
 static void encode_join_answer(struct byte_buffer *out, const struct bus_join_answer *answer)
@@ -283,7 +286,12 @@ static bool decode_refused(struct cursor *cursor, struct bus_message *message)
         return false;
     }
     message->refused.code = (enum bus_refusal)code;
-    return take_reason(cursor, message->refused.reason);
+    if (!take_reason(cursor, message->refused.reason)) {
+        return false;
+    }
+    const bool has_successor = code == BUS_REFUSAL_TAKEN_OVER && cursor->left > 0;
+    message->refused.successor = has_successor ? take_number(cursor, 8) : RAFT_NODE_NONE;
+    return !cursor->failed && has_successor == (message->refused.successor != RAFT_NODE_NONE);
 }
 
 static bool decode_join_answer(struct cursor *cursor, struct bus_join_answer *answer)

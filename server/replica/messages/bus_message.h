@@ -16,6 +16,7 @@
 enum {
     /* docs/internals/formats.md says what each version adds. */
     BUS_PROTOCOL_VERSION = 14,
+    BUS_PROTOCOL_VERSION_OF_SUCCESSORS = 14, /* a refusal names the node that has taken over */
     BUS_PROTOCOL_VERSION_OF_MEMORY = 13,     /* hellos and vitals tell request-memory */
     BUS_PROTOCOL_VERSION_OF_GATEWAYS = 13,   /* members tell which subscribers are behind one */
     BUS_PROTOCOL_VERSION_OF_CLIENTS = 13,    /* sent to nodes of this version and later */
@@ -245,6 +246,7 @@ struct bus_vitals {
         uint64_t settings; /* how often shared settings had changed, plus 1; 0: it does not say */
     } maxmemory;
     uint64_t standby_lag_ms;                        /* 0: it is no standby */
+    bool has_stale_reads;                           /* see users_lease.h */
     uint64_t archive_heard_ms, archive_complete_ms; /* see archive_state.h */
 };
 
@@ -286,15 +288,19 @@ struct bus_snapshot_end {
     char reason[BUS_REASON_BYTES_MAX + 1];
 };
 
+struct bus_refused {
+    enum bus_refusal code;
+    char reason[BUS_REASON_BYTES_MAX + 1];
+    uint64_t
+        successor; /* BUS_REFUSAL_TAKEN_OVER: the node that has taken over; 0: the one that was dialled */
+};
+
 struct bus_message {
     enum bus_message_type type;
     uint64_t wall_clock_ms; /* of the sender, when it sent; RAFT only */
     union {
         struct bus_hello hello;
-        struct {
-            enum bus_refusal code;
-            char reason[BUS_REASON_BYTES_MAX + 1];
-        } refused;
+        struct bus_refused refused;
         uint8_t proof[BUS_PROOF_BYTES];
         struct bus_formation formation;
         struct bus_report report;

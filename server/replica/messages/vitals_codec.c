@@ -71,6 +71,9 @@ void vitals_codec_encode(struct byte_buffer *out, const struct bus_vitals *vital
         put_number(out, vitals->archive_heard_ms, 8);
         put_number(out, vitals->archive_complete_ms, 8);
         put_number(out, vitals->standby_lag_ms, 8);
+        if (vitals->has_stale_reads) {
+            put_number(out, 1, 1);
+        }
     }
 }
 
@@ -128,6 +131,7 @@ bool vitals_codec_decode(struct cursor *cursor, struct bus_vitals *vitals)
         vitals->archive_heard_ms = take_number(cursor, 8);
         vitals->archive_complete_ms = take_number(cursor, 8);
         vitals->standby_lag_ms = take_number(cursor, 8);
+        vitals->has_stale_reads = cursor->left > 0 && take_number(cursor, 1) == 1;
     }
     cursor->left = 0; /* words of a later version */
     return !cursor->failed;

@@ -65,7 +65,7 @@ void replica_on_peer_hello(struct replica *replica, uint64_t peer, const struct 
 /* Either connection with the peer was refused, reset or closed (each event once). */
 void replica_on_peer_unreachable(struct replica *replica, uint64_t peer);
 /* The node at the peer's address refused our hello. */
-void replica_on_refused(struct replica *replica, uint64_t peer, enum bus_refusal code, const char *reason);
+void replica_on_refused(struct replica *replica, uint64_t peer, const struct bus_refused *refused);
 /* A part of a frame arrived from the peer. */
 void replica_on_peer_contact(struct replica *replica, uint64_t peer);
 /* Takes FORMATION, RAFT, REPORT, STATE, VITALS, COMMANDS and CHANNELS messages. The message stays the
@@ -185,7 +185,7 @@ bool replica_wants_login(const struct replica *replica);
     "or set requirepass. If everybody who reaches this port may read and write everything, set "             \
     "protected-mode to no"
 /* One that uses this node says that it could not log in again. */
-bool replica_has_locked_out_gateway(const struct replica *replica);
+unsigned replica_gateway_lockouts(const struct replica *replica); /* GATEWAY_LOCKOUT_ bits */
 /* A policy is set that evicts, but no database is a cache. */
 bool replica_lacks_caches(const struct replica *replica);
 /* The user "default" has passwords, and the one with this hash (64 digits) is none of them. */

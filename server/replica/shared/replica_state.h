@@ -62,6 +62,7 @@ struct replica {
     bool is_damaged;            /* its disk: see scrub.c, lost_files.c */
     bool log_is_full;           /* the last write of the log found no room */
     bool is_alone;              /* this node is the only member */
+    uint64_t started_commit;    /* the commit index that its disk had at the start */
     bool wants_commit_hint;     /* the commit index is written to disk at the end of this turn */
 
     uint64_t standby_complete_ms; /* on a standby: it has all that was acknowledged before; see standby.h */

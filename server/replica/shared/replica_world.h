@@ -60,7 +60,8 @@ struct snapshot_order {
 /* A backup to be streamed to a client. */
 struct backup_order {
     uint64_t id;
-    struct map *map; /* open until replica_on_backup_ended() */
+    struct map *map;                               /* open until replica_on_backup_ended() */
+    void (*erase_keys)(uint8_t *row, size_t size); /* for map_snapshot_edit_row() of MAP_ROW_GATEWAYS */
     /* For the head of the backup. */
     uint64_t cluster_id[2];
     uint64_t node_id;

@@ -1,12 +1,12 @@
 /* creation.c: makes a replica with all its parts, and starts it from log and map. */
 #include "creation.h"
 
-#include "access.h"
 #include "allocate.h"
 #include "apply.h"
 #include "backup.h"
 #include "batch.h"
 #include "caches.h"
+#include "changed_users.h"
 #include "channels.h"
 #include "checkpoint.h"
 #include "client.h"
@@ -322,7 +322,8 @@ enum storage_status replica_create(const struct replica_options *options, const 
         replica_destroy(created);
         return status;
     }
-    access_follow(created); /* before the first client comes */
+    created->started_commit = created->raft == NULL ? 0 : raft_get_commit(created->raft);
+    changed_users_follow(created); /* before the first client comes */
     *replica = created;
     return STORAGE_OK;
 }

@@ -113,8 +113,10 @@ void replica_on_message(struct replica *replica, uint64_t peer, const struct bus
     case BUS_MESSAGE_POLLS:
         deferred_polls_on_message(replica, peer, message->bytes);
         return;
-    case BUS_MESSAGE_HELLO: /* the connection took them: see BUS_MESSAGES */
     case BUS_MESSAGE_REFUSED:
+        replica_on_refused(replica, peer, &message->refused);
+        return;
+    case BUS_MESSAGE_HELLO: /* the connection took them: see BUS_MESSAGES */
     case BUS_MESSAGE_PROOF:
     case BUS_MESSAGE_JOIN_ANSWER:
     case BUS_MESSAGE_SNAPSHOT_BEGIN:

@@ -1,9 +1,9 @@
 /* turn.c: one turn of a replica: the order in which its parts work. See replica.h. */
 
-#include "access.h"
 #include "apply.h"
 #include "batch.h"
 #include "caches.h"
+#include "changed_users.h"
 #include "checkpoint.h"
 #include "client.h"
 #include "clocks.h"
@@ -127,7 +127,7 @@ static bool round_goes_on(const struct replica *replica)
 static void work(struct replica *replica)
 {
     for (int round = 0; round < TURN_ROUNDS_MAX && !replica->stopping; round++) {
-        access_follow(replica); /* a snapshot may have brought others */
+        changed_users_follow(replica); /* a snapshot may have brought others */
         shared_state_follow(replica);
         note_leader_change(replica);
         commit_times_tick(replica);
@@ -164,7 +164,7 @@ static void work(struct replica *replica)
         }
         bool applied = apply_committed(replica);
         finished_jobs_catch_up(replica);
-        access_follow(replica);
+        changed_users_follow(replica);
         shared_state_follow(replica);
         deferred_polls_tick(replica); /* between two rounds of scripts */
         reads_serve(replica);

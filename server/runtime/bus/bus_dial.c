@@ -139,7 +139,7 @@ static void on_refused(struct bus_dial *dial, const struct bus_message *message)
     end_by_refusal(dial, code == BUS_REFUSAL_SECRET ? BUS_WAY_FAULT_SECRET : BUS_WAY_FAULT_NONE,
                    code == BUS_REFUSAL_NOT_YET ? NULL : "refused-by-peer", reason);
     if (!is_guess || code == BUS_REFUSAL_TAKEN_OVER) {
-        replica_on_refused(replica, node_id, code, message->refused.reason);
+        replica_on_refused(replica, node_id, &message->refused);
     }
 }
 

@@ -51,7 +51,7 @@ static void on_refused(struct bus_peer *peer, const struct bus_message *message)
     struct replica *replica = peer->bus->loop->replica;
 
     bus_member_drop(peer, "refused-by-peer", message->refused.reason);
-    replica_on_refused(replica, peer->member.node_id, message->refused.code, message->refused.reason);
+    replica_on_refused(replica, peer->member.node_id, &message->refused);
 }
 
 static void on_message(struct bus_link *link, const struct bus_message *message)

@@ -152,6 +152,8 @@ void *stream_backup_run(void *context)
     stream->wire.silence_ms = BACKUP_SILENCE_MS_MAX;
     stream->wire.send_ms_max = PIECE_MS_MAX;
     if (status == STORAGE_OK) {
+        map_snapshot_edit_row(backup_source_get_snapshot(source), MAP_ROW_GATEWAYS,
+                              stream->backup.erase_keys);
         ok = stream_file(stream, source);
         backup_source_close(source);
     } else {

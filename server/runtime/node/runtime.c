@@ -122,8 +122,8 @@ static bool arm_timer(struct runtime *runtime)
 {
     uint64_t deadline_ms = replica_deadline_ms(runtime->loop.replica);
 
-    if (runtime->tls != NULL && runtime->tls_files.look_ms < deadline_ms) {
-        deadline_ms = runtime->tls_files.look_ms;
+    if (runtime->tls != NULL && runtime->tls_look_ms < deadline_ms) {
+        deadline_ms = runtime->tls_look_ms;
     }
     if (deadline_ms == UINT64_MAX) {
         (void)event_del(&runtime->timer);

@@ -23,6 +23,7 @@
 #include "loop.h"
 #include "streams.h"
 #include "tls_check.h"
+#include "tls_renewal.h"
 
 #include <event2/event_struct.h>
 
@@ -49,11 +50,8 @@ struct runtime {
     struct streams *streams;
     struct tls_context *tls; /* in force; NULL: nothing speaks TLS */
     struct tls_time tls_time;
-    struct {
-        uint64_t read_stamp, seen_stamp; /* when they were last read, and at the last look */
-        uint64_t look_ms;                /* the next one */
-        uint64_t retry_ms;               /* UINT64_MAX: the last reading was a success */
-    } tls_files;
+    struct tls_renewal tls_renewal;
+    uint64_t tls_look_ms;
     struct connections connections;
     struct listener listeners[CONFIG_LISTENERS_MAX + 1]; /* the last one is the administrator's */
     uint64_t administrator_looked_ms;                    /* for the socket's place on the disk */

@@ -202,7 +202,7 @@ static const char *name_warnings(struct runtime *runtime)
     if (runtime->warnings_read_ms == 0 || facts.has_password != runtime->warnings_know.has_password ||
         facts.has_other_password != runtime->warnings_know.has_other_password ||
         facts.lacks_caches != runtime->warnings_know.lacks_caches ||
-        facts.has_locked_out_gateway != runtime->warnings_know.has_locked_out_gateway ||
+        facts.gateway_lockouts != runtime->warnings_know.gateway_lockouts ||
         now_ms - runtime->warnings_read_ms >= WARNINGS_READ_INTERVAL_MS) {
         facts.certificates = name_certificate_warnings(runtime);
         config_name_warnings(runtime->config, &facts, runtime->warnings);

@@ -3,42 +3,46 @@
  */
 #include "runtime_internal.h"
 
+#include <assert.h>
 #include <stdio.h>
 
-enum { TLS_LOOK_MS = 2000, TLS_RETRY_MS = 60 * 1000 };
-
-static bool read_tls(struct runtime *runtime, bool must_be_accepted, char *problem, size_t problem_bytes)
+static void use_tls(struct runtime *runtime, struct tls_context *tls)
 {
-    char reason[TLS_PROBLEM_BYTES_MAX] = "";
-    runtime->tls_files.read_stamp = config_stamp_tls(runtime->config);
-    runtime->tls_files.retry_ms = UINT64_MAX;
-    struct tls_context *tls =
-        config_uses_tls(runtime->config) ? config_make_tls(runtime->config, reason) : NULL;
+    tls_context_unref(runtime->tls); /* connections that live hold it */
+    runtime->config->tls_in_force = runtime->tls = runtime->connections.tls = tls;
+    runtime->tls_time = tls_check_get_time(tls);
+}
 
-    if (tls != NULL && must_be_accepted) {
-        (void)config_check_certificates(runtime->config, tls, reason);
-    }
-    if (reason[0] != '\0') {
-        runtime->tls_files.retry_ms = runtime->loop.now_ms + TLS_RETRY_MS; /* it may not be valid yet */
+/* One that others refuse is no better than the old one. */
+static bool load_tls(void *context, char problem[TLS_PROBLEM_BYTES_MAX])
+{
+    struct runtime *runtime = context;
+    struct tls_context *tls = config_make_tls(runtime->config, problem);
+    if (tls == NULL || !config_check_certificates(runtime->config, tls, problem)) {
         tls_context_unref(tls);
-        (void)snprintf(problem, problem_bytes, "%s", reason);
         return false;
     }
-    tls_context_unref(runtime->tls); /* connections that live hold it */
-    runtime->tls = runtime->connections.tls = tls;
-    runtime->tls_time = tls == NULL ? (struct tls_time){0} : tls_check_get_time(tls);
+    use_tls(runtime, tls);
     return true;
 }
 
 bool runtime_read_tls(struct runtime *runtime, char *problem, size_t problem_bytes)
 {
-    return read_tls(runtime, false, problem, problem_bytes);
+    assert(problem_bytes >= TLS_PROBLEM_BYTES_MAX);
+    runtime->tls_renewal =
+        (struct tls_renewal){load_tls, runtime, .loaded_stamp = config_stamp_tls(runtime->config)};
+    struct tls_context *tls =
+        config_uses_tls(runtime->config) ? config_make_tls(runtime->config, problem) : NULL;
+    if (tls != NULL) {
+        use_tls(runtime, tls);
+    }
+    return tls != NULL || !config_uses_tls(runtime->config);
 }
 
-/* One that others refuse is no better than the old one. */
 static bool read_good_tls(struct runtime *runtime, char *problem, size_t problem_bytes)
 {
-    return read_tls(runtime, true, problem, problem_bytes);
+    assert(problem_bytes >= TLS_PROBLEM_BYTES_MAX);
+    return tls_renewal_load(&runtime->tls_renewal, config_stamp_tls(runtime->config), problem);
 }
 
 static bool read_secrets(struct runtime *runtime, char *problem, size_t problem_bytes)
@@ -111,13 +115,9 @@ static const struct part {
 };
 enum { CERTIFICATES = 1 };
 
-static void reload(struct runtime *runtime, const struct part *part)
+static void log_reload(const struct runtime *runtime, const struct part *part, bool is_read,
+                       const char *problem)
 {
-    char problem[CONFIG_TEXT_BYTES_MAX] = "";
-    if (!part->is_used(runtime->config)) {
-        return;
-    }
-    const bool is_read = part->read(runtime, problem, sizeof problem);
     struct log_fields fields = {0};
     log_fields_add_text(&fields, "what", part->what);
     if (!is_read) {
@@ -127,26 +127,34 @@ static void reload(struct runtime *runtime, const struct part *part)
               is_read ? "reloaded" : "not-reloaded", fields.text);
 }
 
+static void reload(struct runtime *runtime, const struct part *part)
+{
+    char problem[CONFIG_TEXT_BYTES_MAX] = "";
+    if (part->is_used(runtime->config)) {
+        log_reload(runtime, part, part->read(runtime, problem, sizeof problem), problem);
+    }
+}
+
 void runtime_reload_tls(struct runtime *runtime)
 {
     reload(runtime, &parts[CERTIFICATES]);
 }
 
-/* A certificate and its key are written one after the other. So they are read when two looks agree. */
 void runtime_watch_tls(struct runtime *runtime)
 {
-    const uint64_t now_ms = runtime->loop.now_ms;
-    if (runtime->tls == NULL || now_ms < runtime->tls_files.look_ms) {
+    char problem[TLS_PROBLEM_BYTES_MAX];
+    if (runtime->tls == NULL || runtime->loop.now_ms < runtime->tls_look_ms) {
         return;
     }
-    const uint64_t stamp = config_stamp_tls(runtime->config);
-    if (stamp == runtime->tls_files.seen_stamp &&
-        (stamp != runtime->tls_files.read_stamp || now_ms >= runtime->tls_files.retry_ms)) {
-        runtime_reload_tls(runtime);
+    runtime->tls_look_ms = runtime->loop.now_ms + TLS_RENEWAL_LOOK_MS;
+    const enum tls_news news =
+        config_uses_tls(runtime->config)
+            ? tls_renewal_look(&runtime->tls_renewal, config_stamp_tls(runtime->config), false, problem)
+            : TLS_NO_NEWS;
+    if (news != TLS_NO_NEWS) {
+        log_reload(runtime, &parts[CERTIFICATES], news == TLS_RENEWED, problem);
         runtime_put_in_force(runtime);
     }
-    runtime->tls_files.seen_stamp = stamp;
-    runtime->tls_files.look_ms = now_ms + TLS_LOOK_MS;
 }
 
 void runtime_reload(struct runtime *runtime)

@@ -220,7 +220,7 @@ struct config_facts runtime_facts(const struct runtime *runtime)
         .has_password = replica_wants_login(replica),
         .has_other_password = password[0] != '\0' && replica_has_other_password(replica, password + 1),
         .lacks_caches = replica_lacks_caches(replica),
-        .has_locked_out_gateway = replica_has_locked_out_gateway(replica),
+        .gateway_lockouts = replica_gateway_lockouts(replica),
         .tls = runtime->tls,
     };
 }

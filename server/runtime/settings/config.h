@@ -54,6 +54,8 @@ struct config {
     int arguments_count;
     char *const *arguments, *const *environment;
 
+    const struct tls_context *tls_in_force; /* borrowed; NULL: none. New certificates must be no worse */
+
     /* As set. Numbers are in the unit of the name; durations in ms, sizes in bytes. */
     struct replica_options replica; /* only the fields that the table names */
     uint64_t set_id;                /* 0: auto */
@@ -101,7 +103,8 @@ struct config {
     uint64_t log_format;                              /* enum log_format */
 
     struct { /* of `kvd gateway`, which also uses some of the fields above */
-        char *nodes, *name, *user, *password, *password_file, *unix_socket, *unix_socket_mode, *node_name;
+        char *nodes, *name, *user, *password, *password_file, *unix_socket, *unix_socket_mode, *node_name,
+            *state_file;
         uint64_t node_timeout_ms, outage_timeout_ms, keeps_subscribers, has_tls_to_nodes;
     } gateway;
 

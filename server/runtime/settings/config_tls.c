@@ -64,12 +64,26 @@ uint64_t config_stamp_tls(const struct config *config)
     return tls_files_stamp(paths, sizeof paths / sizeof *paths);
 }
 
+static bool check_hosts(const struct config *config, const struct config_listener *listeners, uint32_t count,
+                        const struct tls_context *tls, char problem[TLS_PROBLEM_BYTES_MAX])
+{
+    for (uint32_t i = 0; i < count && config->tls_in_force != NULL; i++) {
+        if (listeners[i].is_encrypted &&
+            !tls_check_keeps_host(config->tls_in_force, tls, listeners[i].announced.host, problem)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool config_check_certificates(const struct config *config, const struct tls_context *tls,
                                char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    return tls_check_dates(tls, time(NULL), problem) &&
-           (config->tls_replication == CONFIG_TLS_NO ||
-            tls_check_for_members(tls, config->tls_member_name, problem));
+    return (config->tls_replication == CONFIG_TLS_NO ||
+            tls_check_for_members(tls, config->tls_member_name, problem)) &&
+           tls_check_renewal(config->tls_in_force, tls, time(NULL), problem) &&
+           check_hosts(config, config->listeners, config->listeners_count, tls, problem) &&
+           check_hosts(config, config->http_listeners, config->http_listeners_count, tls, problem);
 }
 
 /* Ports are opened once. */

@@ -2,6 +2,7 @@
 #include "config_warnings.h"
 
 #include "config_internal.h"
+#include "gateway_frames.h"
 #include "process_memory.h"
 #include "queue_names.h"
 #include "tls_check.h"
@@ -284,7 +285,10 @@ void config_find_warnings(const struct config *config, const struct config_facts
         warn(context, "policy-without-cache",
              "maxmemory-policy evicts nothing, because no database is a cache: set cache-databases");
     }
-    if (facts->has_locked_out_gateway) {
+    if ((facts->gateway_lockouts & GATEWAY_LOCKOUT_CONNECTION) != 0) {
+        warn(context, "gateway-cannot-connect", "a gateway could not connect again: see its log");
+    }
+    if ((facts->gateway_lockouts & GATEWAY_LOCKOUT_LOGIN) != 0) {
         warn(context, "gateway-locked-out", "a gateway could not log in again: see its log");
     }
     find_unfinished_change(config, warn, context);

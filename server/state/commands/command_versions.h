@@ -39,6 +39,7 @@ enum {
     COMMAND_RULES_VERSION_OF_KEPT_EXPIRIES = 11,    /* of a key whose last item goes back */
     COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES = 11, /* the limit of XREADGROUP follows the memory */
     COMMAND_RULES_VERSION_OF_ENDED_SESSIONS = 11,   /* COMMAND_OPCODE_END_SESSION */
+    COMMAND_RULES_VERSION_OF_SECRET_KEYS = 11,      /* GATEWAY_GETS_SECRET_KEY */
     COMMAND_RULES_VERSION_SERVED = 9,               /* of 0.4.0: clients are not served under older ones */
     COMMAND_RULES_VERSION_MIN = 1,                  /* the oldest whose entries this kvd can apply */
 };

@@ -118,6 +118,28 @@ enum storage_status gateway_row_load(struct gateway_table *table, const struct m
     return STORAGE_CORRUPT;
 }
 
+void gateway_row_erase_keys(uint8_t *row, size_t size)
+{
+    const size_t key_at = sizeof(struct gateway_record);
+    struct argument rest = {row, size};
+    uint32_t last_id;
+    struct frame frame;
+    for (bool is_sound = frame_take_fixed(&rest, &last_id, sizeof last_id);
+         is_sound && frame_take(&rest, &frame);) {
+        if (frame.kind == FRAME_ATTACHED && frame.body.size > key_at) {
+            memset(row + (frame.body.bytes - row) + key_at, 0, frame.body.size - key_at);
+        }
+    }
+}
+
+void gateway_row_erase_logged_key(uint8_t *change, size_t size)
+{
+    const size_t key_at = 1 + sizeof(struct gateway_record);
+    if (size > key_at && change[0] == GATEWAY_GETS_SECRET_KEY) {
+        memset(change + key_at, 0, size - key_at);
+    }
+}
+
 uint64_t gateway_row_digest(const struct gateway_table *table)
 {
     uint64_t hash = table->last_id;

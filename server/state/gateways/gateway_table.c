@@ -237,7 +237,7 @@ uint32_t gateway_table_change(struct gateway_table *table, struct argument chang
         gateway->is.node_id = gateway->is.process_id = 0;
     } else if (kind == GATEWAY_LEAVES) {
         remove_gateway(table, gateway);
-    } else if (kind == GATEWAY_GETS_KEY) {
+    } else if (kind == GATEWAY_GETS_KEY || kind == GATEWAY_GETS_SECRET_KEY) {
         gateway->has_key = gateway->has_key || frame_take_fixed(&change, gateway->key, sizeof gateway->key);
     } else {
         release(table, gateway->is.id, change);

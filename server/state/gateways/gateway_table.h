@@ -58,8 +58,9 @@ enum gateway_change {
     GATEWAY_ATTACHES, /* void unless the generation is a new one. The others need the present one */
     GATEWAY_DETACHES,
     GATEWAY_LEAVES,
-    GATEWAY_RELEASES, /* struct frame_release for each lane follows */
-    GATEWAY_GETS_KEY, /* from rules version 10 on. The key follows. Void if it has one */
+    GATEWAY_RELEASES,        /* struct frame_release for each lane follows */
+    GATEWAY_GETS_KEY,        /* from rules version 10 on. The key follows. Void if it has one */
+    GATEWAY_GETS_SECRET_KEY, /* the same from rules version 11 on, but RAFT LOG shows zeros for it */
 };
 
 #define FOR_EACH_GATEWAY(gateway, table)                                                                     \

@@ -144,11 +144,9 @@ static void reply_text(struct reply *reply, const char *field, const struct text
 void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_ms,
                    const struct client_info *reader, struct reply *reply)
 {
-    static const char *const REASONS[] = {[ACL_LOG_COMMAND] = "command",
-                                          [ACL_LOG_KEY] = "key",
-                                          [ACL_LOG_CHANNEL] = "channel",
-                                          [ACL_LOG_DATABASE] = "database",
-                                          [ACL_LOG_AUTH] = "auth"};
+    static const char *const REASONS[] = {
+        [ACL_LOG_COMMAND] = "command",   [ACL_LOG_KEY] = "key",   [ACL_LOG_CHANNEL] = "channel",
+        [ACL_LOG_DATABASE] = "database", [ACL_LOG_AUTH] = "auth", [ACL_LOG_CERTIFICATE] = "tls-cert"};
     static const char *const CONTEXTS[] = {
         [ACL_LOG_TOPLEVEL] = "toplevel", [ACL_LOG_MULTI] = "multi", [ACL_LOG_LUA] = "lua"};
     const uint32_t count = log->count < count_max ? log->count : (uint32_t)count_max;

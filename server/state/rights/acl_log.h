@@ -9,7 +9,14 @@
 
 #include <stdint.h>
 
-enum acl_log_reason { ACL_LOG_COMMAND, ACL_LOG_KEY, ACL_LOG_CHANNEL, ACL_LOG_DATABASE, ACL_LOG_AUTH };
+enum acl_log_reason {
+    ACL_LOG_COMMAND,
+    ACL_LOG_KEY,
+    ACL_LOG_CHANNEL,
+    ACL_LOG_DATABASE,
+    ACL_LOG_AUTH,
+    ACL_LOG_CERTIFICATE
+};
 enum acl_log_context { ACL_LOG_TOPLEVEL, ACL_LOG_MULTI, ACL_LOG_LUA };
 
 struct acl_log_event {

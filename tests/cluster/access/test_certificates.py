@@ -1,12 +1,15 @@
 """Certificates that are renewed without a signal, and clients that log in by theirs."""
 
+import contextlib
 import os
+import pathlib
 import shutil
 import select
 import signal
+import socket
+import ssl
 import subprocess
 import termios
-import time
 
 import pytest
 
@@ -20,9 +23,9 @@ from test_tls import Encrypted, connect
 pytestmark = pytest.mark.without_tls
 
 
-def gateway_with(cluster, certificate):
+def gateway_with(cluster, certificate, **settings):
     return Gateway(cluster, nodes=",".join(node.tls_address for node in cluster.nodes), tls_nodes="yes", tls_cert_file=certificate[0],
-                   tls_key_file=certificate[1], tls_ca_cert_file=cluster.authority.file)
+                   tls_key_file=certificate[1], tls_ca_cert_file=cluster.authority.file, **settings)
 
 
 def test_nodes_a_gateway_and_an_archive_take_a_new_authority(scratch):
@@ -105,10 +108,63 @@ def test_a_client_is_the_user_that_its_certificate_names(scratch, threads):
                 assert client.command("RESET") == "RESET" and client.command("ACL", "WHOAMI").code == "NOAUTH"
             with connect(node, make_tls(authority.file, authority.issue("late"))) as client:
                 assert client.command("ACL", "WHOAMI").code == "NOAUTH"
-                time.sleep(2.1)
                 assert administrator.command("ACL", "SETUSER", "late", "on", "+@all") == "OK"
                 assert [client.command(*words) for words in (("ACL", "WHOAMI"), ("RESET",), ("ACL", "WHOAMI"))].count(b"late") == 0
-            with gateway_with(cluster, authority.issue("shop")) as gateway:
+            with gateway_with(cluster, authority.issue("shop"), user="shop") as gateway:
                 assert gateway.command("ACL", "WHOAMI").code == "NOAUTH"
             assert administrator.command("CONFIG", "SET", "tls-auth-clients-user", "URI") == "OK"
             assert who("shop", ("spiffe://test/a", "spiffe://test/b")) == b"spiffe://test/b" and who("shop", ("shop",)).code == "NOAUTH"
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_a_bundle_may_have_an_expired_copy_of_its_authority(scratch, order):
+    authority = Authority(scratch)
+    client, bundle = authority.issue("client"), pathlib.Path(authority.file)
+    expired = subprocess.check_output(["faketime", "-f", "-60d", "openssl", "req", "-x509", "-key", authority.path("ca", "key"), "-subj", "/CN=ca"])
+    with Encrypted(1, authority, {"tls-replication": "yes"}) as cluster:
+        node = cluster.nodes[0]
+        bundle.write_bytes(b"".join([expired, bundle.read_bytes()][::order]))
+        node.process.send_signal(signal.SIGHUP)
+        wait_until(lambda: "reloaded" in node.log_text(), 10, "the new files")
+        assert "not-reloaded" not in node.log_text() and "certificate-" not in node.log_text()
+        with gateway_with(cluster, client) as gateway:
+            assert gateway.command("PING") == "PONG"
+
+
+def test_a_renewal_waits_for_the_name_the_chain_and_its_time(scratch):
+    authority = Authority(scratch)
+    middle = Authority(scratch, "middle", authority)
+    with Encrypted(1, authority, {"tls-replication": "no"}) as cluster:
+        node, tls = cluster.nodes[0], make_tls(authority.file, authority.issue("client"))
+        for issue, reason in ((lambda: authority.issue("node-1", ("elsewhere",)), "is not for 127.0.0.1"), (lambda: middle.issue("node-1"), "is missing"),
+                              (lambda: authority.issue("node-1", age_days=-5 / 86400), "is good from")):
+            issue()
+            node.process.send_signal(signal.SIGHUP)
+            wait_until(lambda: reason in node.log_text(), 10, reason)
+            with connect(node, tls) as client:
+                assert client.command("PING") == "PONG"
+        wait_until(lambda: "event=reloaded" in node.log_text(), 15, "the time of the last one")
+
+
+def test_the_status_names_the_authority_that_a_gateway_lacks(scratch):
+    authority, other = Authority(scratch), Authority(scratch, "other")
+    with Encrypted(1, authority, {"tls-replication": "no"}) as cluster, gateway_with(cluster, authority.issue("client")):
+        node, bundle = cluster.nodes[0], pathlib.Path(scratch, "bundle.crt")
+        bundle.write_text("".join(pathlib.Path(one.file).read_text() for one in (authority, other)))
+        certificate, key = other.issue("next")
+        with node.connect_as_administrator() as administrator:
+            assert administrator.command("CONFIG", "SET", "tls-ca-cert-file", str(bundle), "tls-cert-file", certificate, "tls-key-file", key) == "OK"
+            assert administrator.command("ACL", "SETUSER", "somebody") == "OK"  # the gateway tests its login at once
+            wait_until(lambda: b"gateway-cannot-connect" in administrator.command("RAFT", "STATUS"), 20, "the warning")
+
+
+def test_a_gateway_sends_the_name_of_the_server(scratch):
+    authority, names, tls = Authority(scratch), [], ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(*authority.issue("proxy"))
+    tls.sni_callback = lambda _, name, __: names.append(name)
+    with socket.create_server(("127.0.0.1", 0)) as listener, Encrypted(1, authority) as cluster, \
+            Gateway(cluster, False, nodes="127.0.0.1:%d" % listener.getsockname()[1], tls_nodes="yes", tls_node_name="localhost", tls_ca_cert_file=authority.file):
+        listener.settimeout(10)
+        with contextlib.suppress(OSError):
+            tls.wrap_socket(listener.accept()[0], server_side=True).close()
+        assert names == ["localhost"]

@@ -1,13 +1,18 @@
 """Logins behind a gateway and at standalone ports work as with one Redis, also through a failover."""
 
 import os
+import pathlib
+import re
 import socket
 import ssl
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+import redis
 
 import network
+from archives import Archive, files, restore
 from certificates import Authority
 from gateways import Gateway, lossy_gateway
 from kvcli import kvcli
@@ -140,3 +145,44 @@ def test_passwords_leave_the_process_list():
                     assert b"hush" not in words.read()
             with gateway.connect() as client:
                 assert client.pipeline([("AUTH", "hush-hush"), ("SET", "k", "v")]) == ["OK", "OK"]
+
+
+def test_the_slow_log_hides_a_new_password():
+    with Cluster(1, {"slowlog-log-slower-than": 0}, plain=True) as cluster, standalone(cluster.nodes[0]) as client:
+        assert client.pipeline([("SET", "k", 1), ("CONFIG", "SET", "requirepass", "secret")]) == ["OK", "OK"]
+        words = [word for entry in client.command("SLOWLOG", "GET", 100) for word in entry[3]]
+        assert b"(redacted)" in words and b"secret" not in words and max(map(len, words)) < 32
+
+
+def test_backups_and_the_archive_lack_the_key_of_the_tokens(scratch):
+    def keys_in(paths):
+        """A key stands behind its gateway's name, which is padded with zeros."""
+        return {key for path in paths for key in re.findall(rb"(?s)keeper\0{58}(.{32})", pathlib.Path(path).read_bytes())}
+
+    with Cluster(1) as cluster, Archive(cluster.nodes, scratch + "/archive") as archive:
+        node = cluster.nodes[0]
+        archive.wait_for_backups()
+        with Gateway(cluster, name="keeper") as gateway:
+            assert gateway.command("SET", "k", 1) == "OK"
+            assert kvcli([node], "backup", scratch + "/backup.kvd").returncode == 0
+            archive.stop()
+            key, = keys_in(pathlib.Path(node.directory).glob("map-*/data.mdb"))
+        assert any(key) and keys_in([scratch + "/backup.kvd"]) == {bytes(32)}
+        assert not any(key in pathlib.Path(path).read_bytes() for path in files(archive.directory, "log"))
+        assert restore(archive.directory, scratch + "/one").returncode == restore(scratch + "/backup.kvd", scratch + "/two").returncode == 0
+
+
+@pytest.mark.without_tls
+@pytest.mark.parametrize("fault", ["kill9", "pause"])
+def test_a_library_that_connects_during_a_failover_sees_no_error(fault):
+    def count(port):
+        return redis.Redis("127.0.0.1", port, db=1, username="shop", password="word", client_name="shop", socket_timeout=30).incr("n")
+
+    with Cluster(3, {"command-timeout": "20s", "parking-time": "20s"}, plain=True) as cluster, Gateway(cluster) as gateway:
+        assert gateway.command("ACL", "SETUSER", "shop", "on", ">word", "~*", "+@all") == "OK"
+        leader, ports = cluster.wait_for_leader(), [gateway.client_port, *(node.plain_port for node in cluster.followers())] * 10
+        getattr(leader, fault)()
+        with ThreadPoolExecutor(9) as pool:
+            assert sorted(pool.map(count, ports)) == list(range(1, len(ports) + 1))
+        if fault == "pause":
+            leader.resume()

@@ -7,10 +7,11 @@ import subprocess
 class Authority:
     """One that signs certificates. All files are in its directory: NAME.crt and NAME.key."""
 
-    def __init__(self, directory, name="ca"):
+    def __init__(self, directory, name="ca", signer=None):
         self.directory = directory
         self.name = name
-        self._make(name, "-addext", "basicConstraints=critical,CA:TRUE")
+        self._make(name, "-addext", "basicConstraints=critical,CA:TRUE",
+                   *(("-CA", signer.file, "-CAkey", signer.path(signer.name, "key")) if signer else ()))
 
     @property
     def file(self):
@@ -25,7 +26,7 @@ class Authority:
         names = ",".join(("URI:" if "://" in host else "IP:" if host[-1].isdigit() or ":" in host else "DNS:") + host for host in hosts)
         self._make(name, "-CA", self.file, "-CAkey", self.path(self.name, "key"),
                    "-addext", "subjectAltName=" + names, "-addext", "basicConstraints=CA:FALSE",
-                   prefix=["faketime", "-f", "-%dd" % age_days] if age_days else [])
+                   prefix=["faketime", "-f", "%+d" % round(-86400 * age_days)] if age_days else [])
         return self.path(name, "crt"), self.path(name, "key")
 
     def _make(self, name, *options, prefix=()):

@@ -3,14 +3,17 @@
 import contextlib
 import datetime
 import re
+import shutil
 import subprocess
 import time
 
 import pytest
 
+from archives import Archive, find
+from gateways import Gateway
 from growing import Growing
 from http_port import ask, open_http_ports
-from kvcli import kvcli
+from kvcli import KVCLI, kvcli
 from kvd_cluster import EXIT_REFUSED, wait_until
 from resp import ConnectionLost, ErrorReply
 from upgrades import plain
@@ -30,6 +33,20 @@ def two_sites(**settings):
         cluster.join(standby, cluster.node(1))
         wait_until(lambda: "standby=yes" in (standby.status() or {}).get("member_4", ""), 20, "the standby")
         yield cluster, first_site, standby
+
+
+def force(standby):
+    return subprocess.check_output([standby.arguments()[0], "force-new-cluster", "--id", "4", "--data", standby.directory, "--accept-data-loss"],
+                                   text=True, env={})
+
+
+def take_over(first_site, standby):
+    wait_until(lambda: standby.read("GET", "n") == b"1", 10, "the standby")
+    for node in (*first_site, standby):
+        node.kill9()
+    force(standby)
+    standby.start()
+    wait_until(lambda: (standby.status() or {}).get("leader_ready") == "yes", 20, "the new cluster")
 
 
 def lag_ms(node):
@@ -119,8 +136,7 @@ def test_a_takeover_and_the_way_back(first_site_runs):
             acknowledged += count()
         for node in () if first_site_runs else first_site:
             node.kill9()
-        told = subprocess.check_output([standby.arguments()[0], "force-new-cluster", "--id", "4", "--data", standby.directory, "--accept-data-loss"],
-                                       text=True, env={})
+        told = force(standby)
         moment = datetime.datetime.fromisoformat(re.search(r"acknowledged before (\S+),", told)[1]).timestamp()
         assert acknowledged[199][1] - 1 < moment < acknowledged[200][1]
         standby.start()
@@ -144,3 +160,72 @@ def test_a_takeover_and_the_way_back(first_site_runs):
         cluster.tell("REMOVE", 4)
         cluster.expect_removed(standby)
         assert cluster.wait_for_leader().command("GET", "n") == b"201"
+
+
+def has_deleted(archive, key):
+    return any(found["command"] == "DEL" for found in find(archive.directory, key))
+
+
+def test_gateways_the_archive_and_kvcli_do_not_go_back(scratch):
+    with two_sites() as (cluster, first_site, standby):
+        nodes = [*first_site, standby]
+        addresses = ",".join(node.address for node in nodes)
+        with Gateway(cluster, nodes=addresses) as running, Gateway(cluster, nodes=addresses, state_file=scratch + "/state") as restarted, \
+                subprocess.Popen([KVCLI, "-c", addresses, "--timeout", "30s"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0) as shell:
+            with Archive(nodes, scratch + "/archive") as archive:
+                archive.wait_for_backups()
+                assert running.command("INCR", "n") == 1
+                take_over(first_site, standby)
+                wait_until(lambda: running.node() is standby and restarted.node() is standby, 10, "the gateways")
+                shell.stdin.write(b"INCRBY n 100\n")
+                assert b"101" in shell.stdout.readline()
+                archive.wait_for(lambda: [running.command("SET", "new", 1), running.command("DEL", "new")] and has_deleted(archive, "new"), "the new cluster")
+                archive.stop()
+            for process in (standby, restarted):
+                process.kill9()
+            for process in (*first_site, restarted):
+                process.start()
+            assert kvcli(first_site, "DEL", "n").returncode == 0
+            shell.stdin.write(b"INCR n\n")
+            with Archive(nodes, scratch + "/archive") as archive, running.connect() as client:
+                client.send("INCR", "n")
+                wait_until(lambda: "given up and replaced" in restarted.log_text(), 20, "the refusal")
+                time.sleep(1)  # all have tried the old nodes
+                assert restarted.metric("ready") == 0
+                standby.start()
+                assert {client.read_reply(), int(shell.stdout.readline().split()[-1]), restarted.command("INCR", "n")} == {102, 103, 104}
+                archive.stop()
+                assert has_deleted(archive, "new") and not has_deleted(archive, "n")
+            assert [node.wait_exit() for node in first_site] == [EXIT_REFUSED] * 3
+
+
+def test_a_new_member_at_an_old_address_stops_the_old_site():
+    with two_sites() as (cluster, first_site, standby):
+        assert cluster.leader().command("INCR", "n") == 1
+        take_over(first_site, standby)
+        heir = cluster.node(5)
+        heir.bus_port = first_site[0].bus_port
+        cluster.join(heir, standby)
+        cluster.wait_for_voters(4, 5)
+        cluster.tell("REMOVE", 4)
+        cluster.expect_removed(standby)
+        for node in first_site[1:]:
+            node.start()
+        assert [node.wait_exit() for node in first_site[1:]] == [EXIT_REFUSED] * 2
+
+
+def test_a_rehearsal_at_an_old_address_stops_nobody():
+    with two_sites() as (cluster, first_site, standby):
+        standby.kill9()
+        copy, gone = cluster.node(5), next(node for node in first_site if node is not cluster.leader())
+        shutil.copytree(standby.directory, copy.directory, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock"))
+        gone.kill9()
+        force(copy)
+        with subprocess.Popen([copy.arguments()[0], "--id", "4", "--data", copy.directory, "--listen", copy.address,
+                               "--bus-listen", "127.0.0.1:%d" % gone.bus_port], env={}) as rehearsal:
+            try:
+                others = set(first_site) - {gone}
+                wait_until(lambda: all("was given up" in node.log_text() for node in others), 20, "the refusals")
+                assert kvcli(first_site, "SET", "k", 1).returncode == 0 and all(node.running for node in others)
+            finally:
+                rehearsal.kill()

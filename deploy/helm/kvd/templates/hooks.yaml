@@ -20,8 +20,9 @@ containers:
       - {name: DOMAIN, value: {{ include "kvd.domain" $root | quote }}}
       - {name: REPLICAS, value: {{ quote $root.Values.replicas }}}
       - {name: TLS, value: {{ include "kvd.tls" $root | quote }}}
+      - {name: LOGIN, value: {{ $root.Values.hookUser | default "default" | quote }}}
       # Argo CD runs it before the first install too, when the secrets may be missing.
-      - {name: KVCLI_AUTH, valueFrom: {secretKeyRef: {name: {{ include "kvd.secret" $root | quote }}, key: password, optional: true}}}
+      - {name: KVCLI_AUTH, valueFrom: {secretKeyRef: {name: {{ $root.Values.hookSecret | default (include "kvd.secret" $root) | quote }}, key: password, optional: true}}}
     resources:
       requests: {cpu: 10m, memory: 16Mi}
       limits: {memory: 64Mi}

@@ -4,6 +4,9 @@
 {{- $host := print "$(POD_NAME)." (include "kvd.domain" .) }}
 {{- $own := printf "{matchLabels: {app.kubernetes.io/name: %s}}" $name }}
 {{- $scheme := eq $tls "yes" | ternary "HTTPS" "HTTP" }}
+{{- $pause := .Values.minReadySeconds | default 30 }}
+{{- /* Before 1.34, minReadySeconds does nothing for parallel pods (kubernetes#119234). So the next pod waits before it stops. */}}
+{{- $lastSeconds := semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version | ternary (max 5 $pause) 5 }}
 {{- include "kvd.checkTlsStep" . -}}
 # The pods differ only in their names. A node's id belongs to its volume: a pod that has lost its volume joins under a new id, and
 # replaces the lost member.
@@ -16,7 +19,7 @@ spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
   podManagementPolicy: Parallel # the first pods form the cluster together
-  minReadySeconds: {{ .Values.minReadySeconds | default 30 }}
+  minReadySeconds: {{ $pause }}
   selector: {{ $own }}
   template:
     metadata:
@@ -29,7 +32,7 @@ spec:
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ quote . }}
       {{- end }}
-      terminationGracePeriodSeconds: 65 # `preStop`, then handing over in a second or two; a last write to a slow disk takes some more
+      terminationGracePeriodSeconds: {{ add 60 $lastSeconds }} # `preStop`, then handing over in a second or two; a last write to a slow disk takes some more
       affinity:
         podAntiAffinity:
           {{- if eq .Values.spread.machines "required" }}
@@ -109,7 +112,7 @@ spec:
             - {name: {{ $port }}, containerPort: {{ $number }}}
             {{- end }}
           lifecycle: # a pod that stops serves on until no service sends it clients any more
-            preStop: {exec: {command: [sleep, "5"]}}
+            preStop: {exec: {command: [sleep, "{{ $lastSeconds }}"]}}
           startupProbe: # a long log on a slow disk takes its time
             httpGet: {path: /live, port: http, scheme: {{ $scheme }}}
             periodSeconds: 1

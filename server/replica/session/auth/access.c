@@ -12,21 +12,15 @@
 #include "access.h"
 
 #include "allocate.h"
-#include "audit.h"
-#include "batch.h"
 #include "channels.h"
-#include "checkpoint.h"
 #include "database_rights.h"
-#include "forwarding.h"
 #include "lane_rights.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "sentinel_access.h"
-#include "standby.h"
 #include "statistics.h"
 #include "subscribers.h"
 #include "transaction_walk.h"
-#include "user_change.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -46,7 +40,8 @@ bool access_is_open(const struct access *access)
 
 bool access_is_administrator(const struct replica_client *client)
 {
-    return client->info.is_administrator && client->access->account == NULL;
+    return client->info.is_administrator && client->access->account == NULL &&
+           client->access->provisional == NULL;
 }
 
 static void note_rights(struct replica_client *client)
@@ -75,13 +70,9 @@ static void log_out(struct replica *replica, struct replica_client *client)
 void access_look(struct replica_client *client)
 {
     struct client_access *own = client->access;
-    const bool came_in_time = own->account != NULL && client->kind != CLIENT_REMOTE &&
-                              client->replica->sessions->freshness.known_ms > own->welcomed_ms;
-    own->has_logged_in = own->has_logged_in || own->has_changed_users || came_in_time;
     own->has_changed_users = false;
-    if (own->account != NULL && !own->has_logged_in &&
-        (!access_is_open(client->replica->sessions->access) ||
-         (client->kind == CLIENT_LOCAL && access_needs_password(client->replica)))) {
+    if (client->kind == CLIENT_REMOTE && !own->has_logged_in &&
+        !access_is_open(client->replica->sessions->access)) {
         log_out(client->replica, client);
     }
     note_rights(client);
@@ -151,86 +142,71 @@ static bool judge_subscriber(struct replica_client *client)
     return false;
 }
 
-static void become(struct replica_client *client, struct user_account *account, bool has_logged_in)
+void access_set_account(struct replica_client *client, struct user_account *account)
 {
     log_out(client->replica, client);
     client->access->account = account;
-    client->access->has_logged_in = has_logged_in;
     note_rights(client);
-    judge_monitor(client);
-    (void)judge_subscriber(client);
 }
 
-void access_judge_anew(struct replica_client *client)
+struct users_question access_question(const struct replica *replica)
 {
-    note_rights(client);
-    (void)judge_subscriber(client);
+    return (struct users_question){replica->sessions->freshness.begun_round + 1, replica->now_ms};
 }
 
-/* A change of users is answered when all members have heard of it, or have been silent for long. */
-static bool knows_answered_changes(const struct replica *replica)
+struct provisional_login *access_make_provisional(struct replica_client *client, enum login_proof proof,
+                                                  const char *names)
 {
-    if (replica->raft == NULL || standby_is_here(replica) ||
-        delivery_awaits_entry(&replica->channels->delivery)) {
-        return false;
-    }
-    const struct map_meta *meta = map_get_meta(replica->map);
-    return meta->applied_term == raft_get_term(replica->raft) &&
-           (replica_can_propose(replica) ||
-            (replica_has_fresh_leader(replica) && replica->sessions->freshness.known_ms != 0 &&
-             meta->applied_index >= raft_get_commit(replica->raft)));
+    const size_t size = strlen(names) + 1;
+    struct provisional_login *login = allocate_zeroed(1, sizeof *login + size);
+    access_end_provisional(client);
+    login->client = client;
+    login->question = access_question(client->replica);
+    login->proof = proof;
+    memcpy(login->names, names, size);
+    TAILQ_INSERT_TAIL(&client->replica->sessions->access->provisional, login, of_all);
+    client->access->provisional = login;
+    client->access->has_logged_in = false;
+    return login;
 }
 
-static void forget_certificate(struct replica_client *client)
+void access_end_provisional(struct replica_client *client)
 {
-    free(client->access->certified_users);
-    client->access->certified_users = NULL;
-}
-
-static void try_certificate(struct replica_client *client)
-{
-    const struct user_store *store = &client->replica->sessions->access->store;
-    for (const char *at = client->access->certified_users; at != NULL && *at != '\0';
-         at += strcspn(at, " ") + 1) {
-        struct user_account *account = user_store_find(store, at, strcspn(at, " "));
-        if (account == NULL) {
-            continue;
-        }
-        user_account_hold(account);
-        if (user_account_rights(account)->is_enabled) {
-            const struct argument name = argument_of_text(account->name);
-            access_become(client, account);
-            audit_login(client->replica, &client->info, &name, false);
-            return;
-        }
-        user_account_release(account);
-    }
-}
-
-void replica_client_certify(struct replica *replica, struct replica_client *client, const char *users)
-{
-    access_welcome(replica, client);
-    client->access->certified_users = allocate_copy(users, strlen(users));
-    try_certificate(client);
-}
-
-void access_welcome(struct replica *replica, struct replica_client *client)
-{
-    struct access *access = replica->sessions->access;
-    forget_certificate(client);
-    const bool is_let_in = !client->info.is_administrator && !access_needs_password(replica);
-    struct user_account *account = is_let_in ? user_store_welcome(&access->store) : NULL;
-    become(client, account, account != NULL && knows_answered_changes(replica));
-    client->access->welcomed_ms = replica->now_ms;
-    if (account != NULL && !client->access->has_logged_in) {
-        access->welcomed_ms = replica->now_ms;
+    struct provisional_login *login = client->access->provisional;
+    if (login != NULL) {
+        TAILQ_REMOVE(&client->replica->sessions->access->provisional, login, of_all);
+        free(login);
+        client->access->provisional = NULL;
     }
 }
 
 void access_become(struct replica_client *client, struct user_account *account)
 {
-    forget_certificate(client);
-    become(client, account, true);
+    access_end_provisional(client);
+    client->access->has_logged_in = account != NULL;
+    access_set_account(client, account);
+    judge_monitor(client);
+    (void)judge_subscriber(client);
+}
+
+bool access_judge_anew(struct replica_client *client)
+{
+    note_rights(client);
+    judge_monitor(client);
+    return judge_subscriber(client);
+}
+
+struct user_account *access_find_open(const struct replica *replica)
+{
+    return access_needs_password(replica) ? NULL : user_store_welcome(&replica->sessions->access->store);
+}
+
+void access_welcome(struct replica *replica, struct replica_client *client)
+{
+    access_become(client, client->info.is_administrator ? NULL : access_find_open(replica));
+    if (client->access->account != NULL) {
+        (void)access_make_provisional(client, PROOF_NONE, "");
+    }
 }
 
 /* ---- what it may do ------------------------------------------------------------------------------ */
@@ -251,6 +227,7 @@ void access_log(struct replica_client *client, struct acl_log_event event)
     counts->denied_keys_total += event.reason == ACL_LOG_KEY ? count : 0;
     counts->denied_channels_total += event.reason == ACL_LOG_CHANNEL ? count : 0;
     counts->denied_databases_total += event.reason == ACL_LOG_DATABASE ? count : 0;
+    counts->denied_certificates_total += event.reason == ACL_LOG_CERTIFICATE ? count : 0;
     log->entries_max = (uint32_t)replica->options.acl_log_entries_max;
     acl_log_add(log, &event);
     byte_buffer_deinit(&text);
@@ -391,27 +368,11 @@ bool access_judge(struct replica_client *client, uint64_t number, const struct c
     return refusal == NULL;
 }
 
-/* ---- changes ------------------------------------------------------------------------------------- */
+/* ---- beginning and end --------------------------------------------------------------------------- */
 
-static void follow_row(struct access *access, const struct map_row *row)
+void access_close(struct replica_client *client)
 {
-    const bool goes_on = row->begun_index == access->mark.begun_index && row->size >= access->mark.size;
-    const size_t known = goes_on ? access->mark.size : 0;
-    struct byte_buffer change = {0};
-    if (!goes_on) { /* at once, so that those who are there again stay logged in */
-        user_change_clear(&change, 0);
-    }
-    byte_buffer_append(&change, row->bytes + known, row->size - known);
-    const bool is_change =
-        user_store_apply(&access->store, byte_buffer_front(&change), byte_buffer_size(&change));
-    assert(is_change);
-    byte_buffer_deinit(&change);
-    access->mark = (struct bus_users_mark){.begun_index = row->begun_index, .size = row->size};
-}
-
-/* It gets the replies that are ready: it may have removed itself. */
-static void close_removed(struct replica *replica, struct replica_client *client)
-{
+    struct replica *replica = client->replica;
     if (client->first_slot != client->end_slot) {
         client_cut_off(replica, client);
     } else {
@@ -420,109 +381,16 @@ static void close_removed(struct replica *replica, struct replica_client *client
     }
 }
 
-/* A node that starts knows the map on disk, until it has applied the rest of its log. It is not to let in
- * everybody meanwhile. */
-static void ask_for_checkpoint(struct replica *replica)
-{
-    replica->checkpointing->urgent_index = map_get_meta(replica->map)->applied_index;
-}
-
-enum { CERTIFICATE_MS = 2000 };
-
-static void judge_all(struct replica *replica)
-{
-    const uint64_t gate = channels_announce_users(replica);
-    replica->sessions->access->changed_index =
-        replica->map == NULL ? 0 : map_get_meta(replica->map)->applied_index;
-    FOR_EACH_CLIENT (client, replica) {
-        if (client->access->has_changed_users) { /* it is answered when all members have heard of that */
-            client_hold_replies(replica, client, gate);
-        }
-        /* This node may have been behind when it came. Later, its CA may no longer be trusted. */
-        if (!client->access->has_logged_in &&
-            replica->now_ms < client->access->welcomed_ms + CERTIFICATE_MS) {
-            try_certificate(client);
-        }
-        access_look(client);
-        judge_monitor(client);
-        const bool is_elsewhere = client->kind == CLIENT_REMOTE; /* its own node closes it */
-        if (!judge_subscriber(client) ||
-            (client->access->account != NULL && client->access->account->is_removed && !is_elsewhere)) {
-            close_removed(replica, client);
-        }
-    }
-    batch_judge_anew(replica);
-    forwarding_judge_anew(replica, false);
-    CALL_FEATURES(note_users, replica);
-    replica->has_other_users = true;
-    replica_wake(replica);
-}
-
-void access_follow(struct replica *replica)
-{
-    struct access *access = replica->sessions->access;
-    const struct map_row row =
-        replica->map == NULL ? (struct map_row){0} : map_get_row(replica->map, MAP_ROW_USERS);
-    if (row.begun_index == access->mark.begun_index && row.size == access->mark.size) {
-        return;
-    }
-    const bool was_open = access_is_open(access);
-    follow_row(access, &row);
-    if (was_open && !access_is_open(access)) {
-        ask_for_checkpoint(replica);
-    }
-    judge_all(replica);
-}
-
-void access_follow_password(struct replica *replica)
-{
-    ask_for_checkpoint(replica);
-    judge_all(replica);
-}
-
-/* After a read index, those who came before it are as if they had logged in. */
-static uint64_t deadline_ms(const struct replica *replica)
-{
-    enum { ASK_AGAIN_MS = 100 };
-    const struct access *access = replica->sessions->access;
-    if (access->welcomed_ms == 0) {
-        return UINT64_MAX;
-    }
-    return replica->sessions->freshness.known_ms > access->welcomed_ms ? replica->now_ms
-           : access->asked_ms > access->welcomed_ms                    ? access->asked_ms + ASK_AGAIN_MS
-                                                                       : access->welcomed_ms + 1;
-}
-
-static void tick(struct replica *replica)
-{
-    struct access *access = replica->sessions->access;
-    if (replica->now_ms < deadline_ms(replica)) {
-        return;
-    }
-    if (replica->sessions->freshness.known_ms <= access->welcomed_ms) {
-        access->asked_ms = replica->now_ms;
-        replica->sessions->freshness.wants_to_know |= replica->raft != NULL;
-        return;
-    }
-    access->welcomed_ms = 0;
-    FOR_EACH_CLIENT (client, replica) {
-        if (client->access->account != NULL && !client->access->has_logged_in &&
-            client_is_connected(client)) {
-            client->access->has_logged_in = true;
-            client_mark_ready(replica, client); /* its gateway gets a token */
-        }
-    }
-}
-
 static void on_close(struct replica *replica, struct replica_client *client)
 {
-    forget_certificate(client);
+    access_end_provisional(client);
     log_out(replica, client);
 }
 
 static void start(struct replica *replica)
 {
     user_store_init(&replica->sessions->access->store);
+    TAILQ_INIT(&replica->sessions->access->provisional);
     acl_log_init(&replica->sessions->access->log);
 }
 
@@ -541,6 +409,4 @@ const struct feature access_feature = {
     .destroy = destroy,
     .open = access_welcome,
     .close = on_close,
-    .tick = tick,
-    .deadline_ms = deadline_ms,
 };

@@ -1,7 +1,7 @@
 /* login.c: a client logs in.
  *
- * This node may be a little behind, and not know a user who was just made. So what it does not know is wrong
- * only when it has heard from a majority: until then the command waits for a read index.
+ * This node may be behind, so the command waits for a read index. If none comes soon, a password that the node
+ * knows makes a provisional login. One that it does not know waits on: its user may just have been made.
  */
 #include "login.h"
 
@@ -13,30 +13,57 @@
 
 #include "command_local.h"
 #include "command_rows.h"
+#include "command_text.h"
 
 #include <string.h>
 
-/* Held for the caller. */
-static struct user_account *find_account(const struct replica *replica, const struct argument *name,
-                                         const struct argument *password, bool is_open)
+bool login_has_password(const struct command_call *call)
 {
-    const struct user_store *store = &replica->sessions->access->store;
-    if (is_open && access_needs_password(replica) &&
-        !password_hash_is(password, replica->options.default_password)) {
-        return NULL;
+    for (uint32_t i = 2; call->command->opcode == OPCODE_hello && i < call->count; i += 2) {
+        if (command_word_is(&call->arguments[i], "auth")) {
+            return true;
+        }
     }
-    return user_store_log_in(store, name, password);
+    return call->command->opcode == OPCODE_auth;
 }
 
-static void log_failure(const struct command_context *context, const struct argument *name)
+/* A gateway's client needs its token with the reply. The web UI and Sentinel ports show only the status. */
+enum users_wait login_hold(const struct replica_client *client)
 {
-    const char *object = context->command->opcode == OPCODE_auth ? "AUTH" : "HELLO";
-    const struct acl_log_event event = {
-        .reason = ACL_LOG_AUTH,
-        .object = argument_of_text(object),
-        .user = *name,
-    };
-    access_log(context->session.handle, event);
+    const struct users_question question = old_rights_question_of(client);
+    return client_is_lane(client) ? old_rights_wait(client->replica, question)
+           : client->connection != NULL && !client->info.is_sentinel
+               ? old_rights_wait_briefly(client->replica, question)
+               : USERS_ARE_KNOWN;
+}
+
+struct user_account *login_find_account(const struct replica *replica, const struct argument *name,
+                                        const struct argument *hash)
+{
+    const bool is_default =
+        name->size == strlen(USER_DEFAULT_NAME) && memcmp(name->bytes, USER_DEFAULT_NAME, name->size) == 0;
+    if (is_default && access_needs_password(replica) && access_is_open(replica->sessions->access) &&
+        !password_hash_is(hash, replica->options.default_password)) {
+        return NULL;
+    }
+    return user_store_log_in(&replica->sessions->access->store, name, hash);
+}
+
+void login_note_failure(struct replica_client *client, enum acl_log_reason reason, const char *object,
+                        const struct argument *name)
+{
+    access_log(client,
+               (struct acl_log_event){.reason = reason, .object = argument_of_text(object), .user = *name});
+    audit_login(client->replica, &client->info, name, true);
+}
+
+static void keep_password(struct replica_client *client, const struct argument *hash)
+{
+    struct provisional_login *login =
+        access_make_provisional(client, PROOF_PASSWORD, client->access->account->name);
+    assert(hash->size <= sizeof login->hash);
+    memcpy(login->hash, hash->bytes, hash->size);
+    login->is_accepted = true;
 }
 
 enum command_login login_run(struct command_context *context, const struct argument *user,
@@ -50,22 +77,25 @@ enum command_login login_run(struct command_context *context, const struct argum
         return COMMAND_LOGIN_DONE;
     }
     const struct argument *name = user == NULL ? &default_name : user;
-    const bool is_open = name->size == default_name.size &&
-                         memcmp(name->bytes, default_name.bytes, name->size) == 0 &&
-                         access_is_open(replica->sessions->access);
-    const bool is_needless = user == NULL && is_open && !access_needs_password(replica);
+    const bool is_needless = user == NULL && !replica_wants_login(replica);
+    const bool is_certain = context->local->is_up_to_date
+                                ? context->mode != COMMAND_AS_STALE_READ
+                                : old_rights_is_answered(replica, old_rights_question_of(client));
     if (!is_needless && !context->local->is_up_to_date && !held_logins_admit(client, name, password)) {
         command_end_as(context, COMMAND_IS_HELD);
         return COMMAND_LOGIN_LATER;
     }
-    struct user_account *account = is_needless ? NULL : find_account(replica, name, password, is_open);
+    struct user_account *account = is_needless ? NULL : login_find_account(replica, name, password);
     if (account != NULL) {
         held_logins_note_right(client);
         access_become(client, account);
+        if (!is_certain) {
+            keep_password(client, password);
+        }
         audit_login(replica, &client->info, name, false);
         return COMMAND_LOGIN_DONE;
     }
-    if (!context->local->is_up_to_date && replica->raft != NULL) {
+    if (!is_certain && !context->local->is_up_to_date && replica->raft != NULL) {
         command_end_as(context, COMMAND_NEEDS_READ_INDEX);
         return COMMAND_LOGIN_LATER;
     }
@@ -73,7 +103,7 @@ enum command_login login_run(struct command_context *context, const struct argum
         return COMMAND_LOGIN_NEEDLESS;
     }
     client->held_logins->has_failed_login = true;
-    log_failure(context, name);
-    audit_login(replica, &client->info, name, true);
+    login_note_failure(client, ACL_LOG_AUTH, context->command->opcode == OPCODE_auth ? "AUTH" : "HELLO",
+                       name);
     return COMMAND_LOGIN_WRONG;
 }

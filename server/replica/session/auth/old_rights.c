@@ -1,57 +1,146 @@
 /* old_rights.c: see old_rights.h.
  *
- * Stale reads and backups ask nobody. So a follower that is cut off could go on to give data to somebody who
- * was removed. It does so for OLD_MS_MAX at most, since it last knew all that was acknowledged (a read
- * index). While all is well it asks in time, and nobody waits.
- *
- * This begins with the first change of users: a cluster without users has nobody to keep out.
- *
- * The other way round, whoever was given a right may use it at each node as soon as that was answered. So
+ * Whoever was given a right may use it at each node as soon as that was answered. So
  * nobody is refused something by users that may be old: the request waits for a read index. All who wait
- * share one, and this node asks for one in a millisecond at most, whatever it is sent. What is allowed never
- * waits.
+ * share one, and this node asks for one in a millisecond at most, whatever it is sent.
  */
 #include "old_rights.h"
 
 #include "access.h"
 #include "client.h"
+#include "command_exposure.h"
+#include "lost_files.h"
+#include "minimum.h"
 #include "replica_state.h"
+#include "users_lease.h"
+#include "vitals.h"
 
 #include "command_text.h"
 #include "node_rows.h"
 
 enum {
-    OLD_MS_MAX = 5000,
+    BRIEF_MS = 250,
     ASK_AGAIN_MS = 100, /* the answer may be lost */
 };
 
 /* Those who were refused wait until this node knows the newest users. */
 struct old_rights {
-    uint64_t awaited_ms; /* it has to know all that was acknowledged until then */
-    uint64_t asked_ms;   /* when it asked last */
-    uint64_t due_ms;     /* when it asks next; 0: nobody waits */
+    uint64_t awaited_ms;   /* it has to know all that was acknowledged until then */
+    uint64_t asked_ms;     /* when it asked last */
+    uint64_t due_ms;       /* when it asks next; 0: nobody waits */
+    uint64_t stored_index; /* the disk knows that this change of users is committed */
+    uint64_t wake_ms;      /* when the first brief wait ends; 0: there is none */
 };
 
-static void ask(struct replica *replica, bool is_awaited)
+struct client_old_rights {
+    uint64_t asked_end; /* the number behind the request that `question` is about */
+    struct users_question question;
+};
+
+bool old_rights_matter(const struct replica *replica)
 {
-    replica->sessions->freshness.wants_to_know = true;
-    replica->sessions->freshness.is_awaited |= is_awaited;
+    return replica->channels->relay.has_users || access_needs_password(replica);
+}
+
+struct users_question old_rights_question_of(const struct replica_client *client)
+{
+    struct client_old_rights *own = client->old_rights;
+    if (own->asked_end != client->first_slot + 1) {
+        *own = (struct client_old_rights){client->first_slot + 1, access_question(client->replica)};
+    }
+    return own->question;
+}
+
+void old_rights_ask(struct replica *replica, struct users_question question)
+{
+    replica->sessions->freshness.wanted_round =
+        max_u64(replica->sessions->freshness.wanted_round, question.round);
+}
+
+bool old_rights_is_answered(const struct replica *replica, struct users_question question)
+{
+    return replica->sessions->freshness.known_round >= question.round;
+}
+
+enum users_wait old_rights_wait(struct replica *replica, struct users_question question)
+{
+    if (old_rights_is_answered(replica, question)) {
+        return USERS_ARE_KNOWN;
+    }
+    old_rights_ask(replica, question);
+    replica->sessions->freshness.is_awaited = true;
+    return USERS_WAIT;
+}
+
+/* It had applied more before its start, and so may have had newer users. */
+static bool is_replaying(const struct replica *replica)
+{
+    return old_rights_matter(replica) && map_get_meta(replica->map)->applied_index < replica->started_commit;
+}
+
+enum users_wait old_rights_wait_briefly(struct replica *replica, struct users_question question)
+{
+    struct old_rights *old = replica->sessions->old_rights;
+    if (replica->raft == NULL || old_rights_wait(replica, question) == USERS_ARE_KNOWN) {
+        return USERS_ARE_KNOWN;
+    }
+    const uint64_t leaderless_ms =
+        replica->leaderless_since_ms == 0 ? UINT64_MAX : replica->leaderless_since_ms;
+    const uint64_t end_ms =
+        BRIEF_MS + (is_replaying(replica) ? replica->now_ms : min_u64(question.since_ms, leaderless_ms));
+    if (replica->now_ms >= end_ms) {
+        return USERS_ARE_KNOWN;
+    }
+    old->wake_ms = old->wake_ms == 0 ? end_ms : min_u64(old->wake_ms, end_ms);
+    return USERS_WAIT_BRIEFLY;
+}
+
+bool old_rights_are_outdated(const struct replica *replica)
+{
+    return replica->channels->relay.awaited_users_index > map_get_meta(replica->map)->applied_index ||
+           is_replaying(replica);
 }
 
 bool old_rights_count(const struct replica_client *client)
 {
     struct replica *replica = client->replica;
-    const struct bus_users_mark *mark = &replica->sessions->access->mark;
     const uint64_t known_ms = replica->sessions->freshness.known_ms;
     const uint64_t age_ms = known_ms == 0 ? UINT64_MAX : replica->now_ms - known_ms;
-    const bool count = age_ms <= OLD_MS_MAX;
-    if (access_is_administrator(client) || (mark->begun_index == 0 && mark->size == 0)) {
+    if (access_is_administrator(client)) {
         return true;
     }
-    if (age_ms > OLD_MS_MAX / 2) {
-        ask(replica, !count);
+    return age_ms < USERS_LEASE_MS && replica->vitals->own.has_stale_reads &&
+           !old_rights_are_outdated(replica);
+}
+
+bool old_rights_hold_open_read(const struct replica_client *client)
+{
+    return !client->info.is_plain && !old_rights_count(client) &&
+           old_rights_wait_briefly(client->replica, old_rights_question_of(client)) != USERS_ARE_KNOWN;
+}
+
+enum users_wait old_rights_hold_local(const struct replica_client *client, const struct command_call *call)
+{
+    return old_rights_matter(client->replica) && !client->info.is_administrator &&
+                   command_exposure_is_administrative(call)
+               ? old_rights_wait_briefly(client->replica, old_rights_question_of(client))
+               : USERS_ARE_KNOWN;
+}
+
+/* A node whose files were deleted has no admin socket, and may have the last copy of the data. */
+enum users_wait old_rights_hold_export(const struct replica_client *client)
+{
+    struct replica *replica = client->replica;
+    if (replica->raft == NULL) {
+        return USERS_WAIT;
     }
-    return count;
+    if (client->info.is_administrator ||
+        (!old_rights_matter(replica) && client->access->provisional == NULL)) {
+        return USERS_ARE_KNOWN;
+    }
+    return old_rights_matter(replica) && !lost_files_are_lost(replica)
+               ? old_rights_wait(replica, old_rights_question_of(client))
+               : old_rights_wait_briefly(replica, old_rights_question_of(client));
 }
 
 bool old_rights_may_mislead(const struct replica_client *client, const struct command_call *call)
@@ -73,7 +162,9 @@ bool old_rights_may_lack_some(const struct replica_client *client, uint64_t sinc
     }
     /* The default user may be open to all by now. But who asks whether a node wants a password hears it also
      * when there is no leader. */
-    if (account == NULL && !replica_leads(replica) && !replica_has_fresh_leader(replica)) {
+    const struct provisional_login *login = client->access->provisional;
+    if (account == NULL && (login == NULL || login->proof == PROOF_NONE) && !replica_leads(replica) &&
+        !replica_has_fresh_leader(replica)) {
         return false;
     }
     /* Not within the same millisecond: what was acknowledged in it may not be covered. */
@@ -97,23 +188,55 @@ bool old_rights_hold(struct replica_client *client, uint64_t number, const struc
     return old_rights_may_lack_some(client, slot->waiting_since_ms);
 }
 
+/* So after a restart this node gets to the same users without a leader. */
+static void maybe_store_commit(struct replica *replica, struct old_rights *old)
+{
+    const uint64_t index = replica->sessions->access->changed_index;
+    if (index > max_u64(old->stored_index, replica->started_commit) &&
+        raft_get_durable(replica->raft) >= index) {
+        old->stored_index = index;
+        replica->wants_commit_hint = true;
+    }
+}
+
+/* While all is well it asks in time, and no stale read waits. A standby asks anyway. */
+static void maybe_renew_lease(struct replica *replica)
+{
+    const struct sessions *sessions = replica->sessions;
+    if (replica->options.follower_reads_stale != 0 &&
+        sessions->freshness.known_round >= sessions->freshness.wanted_round &&
+        replica->now_ms >= sessions->freshness.known_ms + USERS_LEASE_MS / 2) {
+        old_rights_ask(replica, access_question(replica));
+    }
+}
+
 static void tick(struct replica *replica)
 {
     struct old_rights *old = replica->sessions->old_rights;
+    maybe_store_commit(replica, old);
+    maybe_renew_lease(replica);
+    if (old->wake_ms != 0 && replica->now_ms >= old->wake_ms) {
+        old->wake_ms = 0;
+        replica_wake(replica);
+    }
     if (old->due_ms == 0 || replica->now_ms < old->due_ms) {
         return;
     }
     old->due_ms = 0;
     if (replica->sessions->freshness.known_ms <= old->awaited_ms) {
         old->asked_ms = replica->now_ms;
-        ask(replica, true);
+        replica->sessions->freshness.wants_to_know = replica->sessions->freshness.is_awaited = true;
     }
 }
 
 static uint64_t deadline_ms(const struct replica *replica)
 {
-    return replica->sessions->old_rights->due_ms == 0 ? UINT64_MAX : replica->sessions->old_rights->due_ms;
+    const struct old_rights *old = replica->sessions->old_rights;
+    return min_u64(old->due_ms == 0 ? UINT64_MAX : old->due_ms,
+                   old->wake_ms == 0 ? UINT64_MAX : old->wake_ms);
 }
 
-const struct feature old_rights_feature = {
-    .node_bytes = sizeof(struct old_rights), .tick = tick, .deadline_ms = deadline_ms};
+const struct feature old_rights_feature = {.node_bytes = sizeof(struct old_rights),
+                                           .client_bytes = sizeof(struct client_old_rights),
+                                           .tick = tick,
+                                           .deadline_ms = deadline_ms};

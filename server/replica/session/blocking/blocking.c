@@ -107,6 +107,11 @@ static bool begin_wait_for_items(struct replica *replica, struct replica_client 
     return true;
 }
 
+bool blocking_start_time(struct replica_client *client, const struct command_call *call)
+{
+    return client->wait != NULL || begin_wait_for_items(client->replica, client, call);
+}
+
 enum blocking_step blocking_begin(struct replica *replica, struct replica_client *client,
                                   struct ticket_login login, const struct command_call *call,
                                   struct ticketed_pop *pop)
@@ -115,7 +120,7 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
         blocked_disconnect(client);
         return BLOCKING_IS_OVER;
     }
-    if (client->wait == NULL && !begin_wait_for_items(replica, client, call)) {
+    if (!blocking_start_time(client, call)) {
         return BLOCKING_IS_OVER;
     }
     struct blocked *blocked = blocked_of(client);

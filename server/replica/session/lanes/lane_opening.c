@@ -107,7 +107,7 @@ void lane_opening_end(struct replica_client *client)
 {
     if (client->lane.grants.are_on) {
         client->lane.grants.are_on = false;
-        access_judge_anew(client);
+        (void)access_judge_anew(client);
     }
     resuming_note_subscribed(client);
 }

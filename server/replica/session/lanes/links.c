@@ -4,6 +4,7 @@
 #include "access.h"
 #include "allocate.h"
 #include "batch.h"
+#include "command_text.h"
 #include "forwarding.h"
 #include "gateway_row.h"
 #include "internal_writes.h"
@@ -20,6 +21,7 @@
 #include "standby.h"
 #include "storage_hash.h"
 #include "subscribers.h"
+#include "users_lease.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -97,6 +99,10 @@ void links_describe_nodes(const struct replica_client *client, struct byte_buffe
         } else if (address != NULL) {
             add_address(text, address->host, address->port);
         }
+    }
+    for (uint32_t i = 0; i < replica->membership->members.forced_count; i++) {
+        const uint64_t *id = replica->membership->members.forced[i].cluster_id;
+        command_text_append(text, GATEWAY_REPLACES "%016" PRIx64 "%016" PRIx64, id[0], id[1]);
     }
 }
 
@@ -209,13 +215,13 @@ static bool has_resuming_lane(const struct gateway_link *link)
 static void take_ping(struct gateway_link *link, struct argument body)
 {
     link->is_complete = link->is_complete || !has_resuming_lane(link);
-    const bool is_locked_out = body.size > 0 && body.bytes[0] != 0;
-    if (is_locked_out && !link->is_locked_out) {
+    const uint8_t lockout = body.size > 0 ? body.bytes[0] : 0;
+    if (lockout != 0 && link->lockout == 0) {
         replica_log(link->client->replica, REPLICA_LOG_WARNING, "gateway-locked-out",
                     "name=%s address=%s reason=\"it could not log in again: see its log\"", link->is.name,
                     link->client->info.address);
     }
-    link->is_locked_out = is_locked_out;
+    link->lockout = lockout;
 }
 
 static bool take_frame(struct gateway_link *link, struct frame frame)
@@ -268,7 +274,11 @@ static void maybe_ask_for_key(struct replica *replica, struct gateway_link *link
         rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_GATEWAY_KEYS) {
         link->asks_for_key = true;
         replica->io.fill_random(replica->io.context, key, sizeof key);
-        link->writes_end = change_table(link, GATEWAY_GETS_KEY, (struct argument){key, sizeof key});
+        link->writes_end = change_table(link,
+                                        rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_SECRET_KEYS
+                                            ? GATEWAY_GETS_SECRET_KEY
+                                            : GATEWAY_GETS_KEY,
+                                        (struct argument){key, sizeof key});
     }
 }
 
@@ -300,6 +310,7 @@ static void finish_attaching(struct replica *replica, struct gateway_link *link)
     struct relay *relay = &replica->channels->relay;
     if (link->is.generation > 1 && relay->message_index != 0) { /* its last node may not have done this */
         link->gate = relay_announce_entry(replica, relay, 0);
+        link->gate = max_u64(link->gate, users_lease_await(replica, relay));
     }
     gateway_row_write_flights(known, &link->client->output);
     frame_write(&link->client->output, FRAME_ATTACHED, 0, (const uint32_t[]){link->is.id, GATEWAY_LEVEL},
@@ -397,14 +408,13 @@ static void note_snapshot(struct replica *replica)
     }
 }
 
-bool replica_has_locked_out_gateway(const struct replica *replica)
+unsigned replica_gateway_lockouts(const struct replica *replica)
 {
+    unsigned lockouts = 0;
     FOR_EACH_LINK (link, replica) {
-        if (link->is_locked_out) {
-            return true;
-        }
+        lockouts |= link->lockout;
     }
-    return false;
+    return lockouts;
 }
 
 const struct feature links_feature = {.node_bytes = sizeof(struct links),

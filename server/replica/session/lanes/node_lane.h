@@ -37,7 +37,7 @@ struct gateway_link {
     bool leaves;
     bool asks_for_key, has_key;      /* see lane_token.h */
     bool takes_notes;                /* it has GATEWAY_LEVEL 2 */
-    bool is_locked_out;              /* it says that it could not log in again */
+    uint8_t lockout;                 /* GATEWAY_LOCKOUT_ bits: why it could not log in again */
     struct message_place told_place; /* in the last FRAME_PLACE that was for all lanes */
     bool is_complete;                /* its lanes have all their subscriptions again */
     bool had_secret;                 /* among the requests that were just taken */

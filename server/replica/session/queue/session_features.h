@@ -19,6 +19,7 @@
     ROW(links)                                                                                               \
     ROW(late_writes)                                                                                         \
     ROW(access)                                                                                              \
+    ROW(provisional_logins)                                                                                  \
     ROW(held_logins)                                                                                         \
     ROW(old_rights)                                                                                          \
     ROW(old_rules)                                                                                           \
@@ -86,7 +87,7 @@ struct feature {
     void (*note_change)(struct replica *replica, const struct key_change *change);
     void (*end_entry)(struct replica *replica);
     void (*note_snapshot)(struct replica *replica); /* any key may have changed */
-    /* Users have changed, and no later entry is applied yet (access_follow()). */
+    /* Users have changed, and no later entry is applied yet (changed_users_follow()). */
     void (*note_users)(struct replica *replica);
     /* Asserts what must hold between two turns. It may take long: only tests and the simulator call it. */
     void (*check)(const struct replica *replica);

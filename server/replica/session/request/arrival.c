@@ -155,7 +155,8 @@ static const char *find_objection(struct replica_client *client, const struct co
 bool arrival_would_begin(struct replica_client *client, const struct command_call *call)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    return !client->transaction.is_open && find_objection(client, call, buffer) == NULL &&
+    return (client->access->provisional == NULL || !old_rights_matter(client->replica)) &&
+           !client->transaction.is_open && find_objection(client, call, buffer) == NULL &&
            (!client->access->is_limited || access_allows(client, call));
 }
 
@@ -370,7 +371,7 @@ bool arrival_repeat(struct replica *replica, struct replica_client *client)
     client->silence.skips_next = slot->is_silent; /* as it was */
     client->capitals = slot->capitals;
     client_drop_behind(replica, client, number - 1);
-    if (client->info.is_stranger) {
+    if (client->info.is_stranger && client->access->provisional == NULL) {
         access_welcome(replica, client); /* as if it had connected now */
     }
     arrive(replica, client, command, arguments.items, arguments.count,

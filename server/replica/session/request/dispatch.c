@@ -35,12 +35,14 @@
 #include "late_writes.h"
 #include "local_command.h"
 #include "log_export.h"
+#include "login.h"
 #include "membership_change.h"
 #include "monitors.h"
 #include "old_rights.h"
 #include "old_rules.h"
 #include "patience.h"
 #include "pause.h"
+#include "provisional_logins.h"
 #include "read_rounds.h"
 #include "reads.h"
 #include "redirect.h"
@@ -53,7 +55,6 @@
 #include "scripting.h"
 #include "shared_state.h"
 #include "standby.h"
-#include "standby_reads.h"
 #include "statistics.h"
 #include "subscribers.h"
 #include "tracking.h"
@@ -70,6 +71,11 @@
 static enum begin_result redirect(struct replica *replica, const struct request *request);
 static enum begin_result begin_read(struct replica *replica, const struct request *request);
 static enum begin_result await_read_index(struct replica *replica, const struct request *request);
+
+static enum begin_result await_users(enum users_wait wait)
+{
+    return wait == USERS_WAIT_BRIEFLY ? WAIT_ORDER : WAIT_LEADER;
+}
 
 /* ---- local commands ------------------------------------------------------------------------------ */
 
@@ -99,9 +105,6 @@ static enum begin_result begin_backup(struct replica *replica, const struct requ
         client_answer_error(replica, client, request->number,
                             "ERR a backup cannot go through a gateway: connect to a node");
         return BEGUN;
-    }
-    if (replica->raft == NULL || !old_rights_count(client)) {
-        return WAIT_LEADER;
     }
     if (client_has_closed_gate(client)) {
         return WAIT_ORDER; /* earlier replies must leave first */
@@ -144,9 +147,6 @@ static enum begin_result begin_log(struct replica *replica, const struct request
                                    const struct command_local *local)
 {
     struct replica_client *client = request->client;
-    if (replica->raft == NULL || !old_rights_count(client)) {
-        return WAIT_LEADER;
-    }
     if (!log_export_is_ready(client, local->log.first)) {
         return WAIT_ORDER;
     }
@@ -163,6 +163,11 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
     }
     if (disk_waits_hold(replica, client, &request->call) || all_clients_hold(client, &request->call)) {
         return WAIT_ORDER;
+    }
+    enum users_wait wait = login_has_password(&request->call) ? login_hold(client)
+                                                              : old_rights_hold_local(client, &request->call);
+    if (wait != USERS_ARE_KNOWN) {
+        return await_users(wait);
     }
     if (old_rights_may_mislead(client, &request->call) || shared_state_may_mislead(client, &request->call) ||
         tracking_may_mislead(client, request->call.command)) {
@@ -189,11 +194,11 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
     if (local.change.kind != COMMAND_CHANGE_NONE) {
         return begin_change(replica, request, &local.change, &reply);
     }
-    if (local.wants_backup) {
-        return begin_backup(replica, request);
-    }
-    if (local.log.is_wanted) {
-        return begin_log(replica, request, &local);
+    if (local.wants_backup || local.log.is_wanted) {
+        wait = old_rights_hold_export(client);
+        return wait != USERS_ARE_KNOWN ? await_users(wait)
+               : local.wants_backup    ? begin_backup(replica, request)
+                                       : begin_log(replica, request, &local);
     }
     if (local.close_client) {
         client_drop_behind(replica, client, request->number);
@@ -354,10 +359,8 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
     if (slot->awaited.latest != 0 && writes_in_flight_hold_read(client, slot)) {
         return WAIT_LEADER; /* so its time runs */
     }
-    if (!leads && (standby_reads_may_be_stale(client, request->call.command) ||
-                   (replica->options.follower_reads_stale && client->info.readonly &&
-                    !client->info.is_plain && old_rights_count(client)))) {
-        if (request->number != client->first_slot) {
+    if (!leads && reads_may_be_stale(client, request->call.command)) {
+        if (request->number != client->first_slot || old_rights_hold_open_read(client)) {
             return WAIT_ORDER;
         }
         dispatch_keep(slot, request);
@@ -517,6 +520,17 @@ static enum begin_result drop(struct replica *replica, const struct request *req
     return BEGUN;
 }
 
+static enum begin_result await_login(const struct request *request, enum users_wait wait)
+{
+    struct replica_client *client = request->client;
+    if (request->number == client->first_slot && pop_ticket_is_needed(&request->call) &&
+        access_allows(client, &request->call)) {
+        dispatch_keep(client_slot(client, request->number), request);
+        return blocking_start_time(client, &request->call) ? await_users(wait) : BEGUN;
+    }
+    return await_users(wait);
+}
+
 enum begin_result dispatch_begin(struct replica *replica, const struct request *request)
 {
     if (late_writes_forbid(request->client, request->call.command) ||
@@ -529,8 +543,17 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
     if (client_is_behind_try(request->client, request->number)) {
         return WAIT_ORDER;
     }
-    if (old_rules_hold(request->client, &request->call) || standby_is_awaited(replica)) {
+    if (old_rules_hold(request->client, &request->call)) {
         return WAIT_LEADER;
+    }
+    if (standby_is_awaited(replica)) {
+        return WAIT_ORDER;
+    }
+    const enum users_wait wait = request->client->access->provisional == NULL
+                                     ? USERS_ARE_KNOWN
+                                     : provisional_logins_hold(request->client, &request->call);
+    if (wait != USERS_ARE_KNOWN) {
+        return await_login(request, wait);
     }
     if (request->client->access->is_limited) {
         if (request->client->access->is_confined && !databases_are_known(request->client, request->number)) {

@@ -19,6 +19,7 @@
 #include "allocate.h"
 #include "backup_file.h"
 #include "entry_codec.h"
+#include "gateway_row.h"
 #include "long_reads.h"
 #include "minimum.h"
 #include "replica_state.h"
@@ -115,6 +116,15 @@ static uint64_t unix_time_of(const struct replica *replica, const struct raft_en
                : (header.clock_ms & ~ENTRY_CLOCK_IS_LOG_TIME) + offset_ms;
 }
 
+static bool erase_key(void *context, uint16_t opcode, const struct argument *arguments, uint32_t count)
+{
+    uint8_t *commands = context;
+    if (opcode == COMMAND_OPCODE_GATEWAY && count == 1) {
+        gateway_row_erase_logged_key(commands + (arguments[0].bytes - commands), arguments[0].size);
+    }
+    return true;
+}
+
 static void write_reply(const struct replica *replica, const struct log_export_read *read,
                         struct reply *reply)
 {
@@ -148,6 +158,11 @@ static void write_reply(const struct replica *replica, const struct log_export_r
         reply_integer(reply, (int64_t)unix_time_of(replica, entry));
         reply_bulk(reply, entry->payload == NULL ? (const uint8_t *)"" : entry->payload->bytes,
                    raft_entry_bytes(entry));
+        if (entry->type == RAFT_ENTRY_COMMANDS && raft_entry_bytes(entry) > ENTRY_HEADER_BYTES) {
+            const size_t size = raft_entry_bytes(entry) - ENTRY_HEADER_BYTES;
+            uint8_t *commands = reply->out->bytes + reply->out->end - strlen("\r\n") - size;
+            (void)command_codec_visit_all(commands, size, erase_key, commands);
+        }
     }
 }
 

@@ -11,6 +11,7 @@
  */
 #include "access.h"
 #include "batch.h"
+#include "changed_users.h"
 #include "replica_state.h"
 #include "settling.h"
 #include "ticket_reports.h"
@@ -94,7 +95,7 @@ static void note_users(struct replica *replica)
  * surely older. */
 static void note_snapshot(struct replica *replica)
 {
-    access_follow(replica);
+    changed_users_follow(replica);
     judge_own(replica, ticket_reports_claimed(replica));
 }
 

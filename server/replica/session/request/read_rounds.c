@@ -20,7 +20,7 @@ enum {
 
 /* Reads that share a read index. */
 struct read_round {
-    uint64_t read_id;
+    uint64_t read_id, number;
     uint64_t asked_ms;
     uint64_t since_ms; /* when the time of its oldest read began, which may have been tried before */
     bool confirmed;
@@ -109,6 +109,7 @@ static void begin_round(struct replica *replica, struct read_round round, struct
     struct read_rounds *rounds = replica->sessions->read_rounds;
     struct read_round *place = &rounds->all[rounds->count++];
     assert(rounds->count <= ROUNDS_MAX && place->list.count == 0);
+    round.number = ++replica->sessions->freshness.begun_round;
     round.since_ms = replica->now_ms;
     for (uint32_t i = 0; i < list->count; i++) {
         const struct reader *reader = &list->readers[i];
@@ -142,6 +143,14 @@ static bool may_ask(struct replica *replica)
            (rounds->count < ROUNDS_MAX && link_time_allows_next(replica, rounds->asked_us));
 }
 
+static bool is_wanted(const struct sessions *sessions)
+{
+    const struct read_rounds *rounds = sessions->read_rounds;
+    const uint64_t last = rounds->count == 0 ? 0 : rounds->all[rounds->count - 1].number;
+    return rounds->gathering.count > 0 || sessions->freshness.wants_to_know ||
+           sessions->freshness.wanted_round > max_u64(last, sessions->freshness.known_round);
+}
+
 void read_rounds_ask(struct replica *replica)
 {
     struct read_rounds *rounds = replica->sessions->read_rounds;
@@ -150,7 +159,7 @@ void read_rounds_ask(struct replica *replica)
             .asked_ms = replica->now_ms, .confirmed = true, .index = raft_get_commit(replica->raft)};
         begin_round(replica, round, &rounds->gathering);
     }
-    if ((rounds->gathering.count == 0 && !replica->sessions->freshness.wants_to_know) || !may_ask(replica)) {
+    if (!is_wanted(replica->sessions) || !may_ask(replica)) {
         return;
     }
     replica->sessions->freshness.wants_to_know = false;
@@ -236,6 +245,8 @@ static uint32_t find_next(const struct replica *replica)
 static void note_known(struct replica *replica, const struct read_round *round)
 {
     replica->sessions->freshness.known_ms = max_u64(replica->sessions->freshness.known_ms, round->asked_ms);
+    replica->sessions->freshness.known_round =
+        max_u64(replica->sessions->freshness.known_round, round->number);
     if (replica->sessions->freshness.is_awaited) {
         replica_wake(replica);
     }

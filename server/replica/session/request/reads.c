@@ -13,10 +13,12 @@
 #include "client.h"
 #include "cold_reads.h"
 #include "minimum.h"
+#include "old_rights.h"
 #include "page_reads.h"
 #include "read_rounds.h"
 #include "replica_state.h"
 #include "scripting.h"
+#include "standby_reads.h"
 #include "writes_in_flight.h"
 
 #include <stdlib.h>
@@ -152,6 +154,15 @@ static void run_or_wait(struct replica *replica, struct reader reader)
     if (share_is_used_up(replica) || waits_for_turn(replica, reader) || !serve(replica, &reader)) {
         reader_list_append(&replica->sessions->reads->waiting_turn, reader);
     }
+}
+
+bool reads_may_be_stale(const struct replica_client *client, const struct command *command)
+{
+    if (client->info.is_plain) {
+        return standby_reads_may_be_stale(client, command);
+    }
+    return client->replica->options.follower_reads_stale && client->info.readonly &&
+           (old_rights_count(client) || !old_rights_matter(client->replica));
 }
 
 void reads_add_stale(struct replica *replica, struct replica_client *client, uint64_t slot)

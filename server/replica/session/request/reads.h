@@ -31,4 +31,7 @@ bool reads_are_left(const struct replica *replica);
 /* Some could join the present round, but this turn had no time for them. */
 bool reads_scripts_are_left(const struct replica *replica);
 
+/* At a node that does not lead: by `follower-reads` or `standby-reads`. */
+bool reads_may_be_stale(const struct replica_client *client, const struct command *command);
+
 #endif

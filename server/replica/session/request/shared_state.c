@@ -9,8 +9,8 @@
  */
 #include "shared_state.h"
 
-#include "access.h"
 #include "batch.h"
+#include "changed_users.h"
 #include "client.h"
 #include "cluster_settings.h"
 #include "command_rows.h"
@@ -126,7 +126,7 @@ void shared_state_follow(struct replica *replica)
     state->followed = changes;
     shared_settings_take(replica);
     if (has_new_logins) {
-        access_follow_password(replica);
+        changed_users_follow_password(replica);
     }
     if (has_new_pause) {
         pause_follow(replica);

@@ -26,8 +26,8 @@ struct replica_client *remote_scripts_open(struct replica *replica, struct scrip
 {
     const struct client_info info = {.is_plain = true, .address = "another-node"};
     struct replica_client *client = replica_client_open(replica, &info, NULL);
-    client_description_take(description, client);
     client->kind = CLIENT_REMOTE;
+    client_description_take(description, client);
     client->origin = origin;
     client->info.selection.database = call->database;
     if (transaction_is(call->command)) {

@@ -77,6 +77,8 @@ METRIC_ROW(DENIED_CHANNELS, COUNTER, PLAIN, COUNTED(denied_channels_total), "acl
            "Commands that an ACL denied because of a channel")
 METRIC_ROW(DENIED_DATABASES, COUNTER, PLAIN, COUNTED(denied_databases_total), "acl_denied_databases_total",
            "Commands that an ACL denied because of a database")
+METRIC_ROW(DENIED_CERTIFICATES, COUNTER, PLAIN, COUNTED(denied_certificates_total),
+           "acl_denied_certificates_total", "Client certificates that named no enabled user")
 METRIC_ROW(RECEIVED, COUNTER, PLAIN, COUNTED(input_bytes_total), "received_bytes_total",
            "Bytes that came from clients")
 METRIC_ROW(SENT, COUNTER, PLAIN, COUNTED(output_bytes_total), "sent_bytes_total",

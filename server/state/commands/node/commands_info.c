@@ -286,6 +286,7 @@ static void write_stats(struct byte_buffer *text, const struct node_view *node)
     append(text, node, "acl_access_denied_key", METRIC_DENIED_KEYS);
     append(text, node, "acl_access_denied_channel", METRIC_DENIED_CHANNELS);
     append(text, node, "acl_access_denied_db", METRIC_DENIED_DATABASES);
+    append(text, node, "acl_access_denied_tls_cert", METRIC_DENIED_CERTIFICATES);
     append(text, node, "redirects_total", METRIC_REDIRECTS);
     append(text, node, "unknown_outcomes_total", METRIC_UNKNOWN_OUTCOMES);
     append(text, node, "entries_applied_total", METRIC_ENTRIES_APPLIED);

@@ -242,8 +242,8 @@ static void what_lets_kvcli_in_is_taken_together(void **state)
     assert_string_equal(parsed.options.password, "word");
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         parsed = parse(NULL, wrong[i]);
-        assert_false(parsed.valid);
-        assert_true(parsed.error[0] != '\0');
+        assert_true(parsed.valid ? options_take_authority(&parsed.options, NULL) != NULL
+                                 : parsed.error[0] != '\0');
     }
 }
 
@@ -260,6 +260,8 @@ static void the_environment_names_whom_to_believe(void **state)
     options = parse(NULL, "--tls --cacertdir others get a").options;
     options_take_authority(&options, "ca");
     assert_null(options.tls.ca_file);
+    struct parsed parsed = parse(NULL, "--cert c --key k get a");
+    assert_true(parsed.valid && options_take_authority(&parsed.options, "ca") == NULL);
 }
 
 static void scans_and_pipes_take_no_command(void **state)

@@ -164,6 +164,14 @@ static void a_chain_of_its_own_is_enough_for_clients(void **state)
     expect(tls_check_for_clients(unknown, problem), problem, NULL);
     expect(tls_check_for_members(unknown, "", problem), problem, "it is signed by \"ca\"");
     expect(tls_check_for_members(known, "", problem), problem, NULL);
+    struct tls_context *direct = make("node", "other-ca"), *bare = make("stranger", "ca"),
+                       *client = make("client", "ca");
+    expect(tls_check_renewal(unknown, direct, time(NULL), problem), problem, NULL);
+    expect(tls_check_renewal(known, bare, time(NULL), problem), problem, "whose own certificate is missing");
+    expect(tls_check_keeps_host(known, client, "host", problem), problem, "not made for servers");
+    tls_context_unref(direct);
+    tls_context_unref(bare);
+    tls_context_unref(client);
     tls_context_unref(known);
     tls_context_unref(unknown);
 }

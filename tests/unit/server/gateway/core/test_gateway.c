@@ -179,10 +179,10 @@ static int set_up(void **state)
                                             .memory_bytes_max = 1 << 30,
                                             .clients_max = CLIENTS,
                                             .keeps_subscribers = true};
-    scene->gateway = gateway_create(
-        &options,
-        &(struct gateway_io){scene, on_connect, ignore, ignore, ignore, on_log, has_hung_up, has_unaccepted},
-        0);
+    scene->gateway = gateway_create(&options,
+                                    &(struct gateway_io){scene, on_connect, ignore, ignore, ignore, on_log,
+                                                         has_hung_up, has_unaccepted, NULL},
+                                    0);
     begin_attaching(scene);
     end_attaching(scene, GATEWAY_LEVEL);
     for (int i = 0; i < CLIENTS; i++) {

@@ -363,7 +363,8 @@ static void test_one_that_joins_is_not_removed_by_a_member_that_is_behind(void *
     assert_int_equal(kind_of(node, 4), RAFT_MEMBER_NONE);
     const uint64_t voters[] = {leader->id % 3 + 1, (leader->id + 1) % 3 + 1};
     for (uint32_t i = 0; i < 2; i++) { /* seed 1795688021614: it asks to be added, and is told then */
-        replica_on_refused(node->replica, voters[i], BUS_REFUSAL_REMOVED, "removed");
+        replica_on_refused(node->replica, voters[i],
+                           &(struct bus_refused){.code = BUS_REFUSAL_REMOVED, "removed"});
         cluster_run(cluster, 10);
         assert_false(node->stopped);
     }
@@ -467,7 +468,8 @@ static void test_one_that_was_added_again_while_it_was_away_is_not_removed_by_it
     cluster_run_until(cluster, is_connected_with_leader, node, 1000);
     assert_int_equal(kind_of(node, 4), RAFT_MEMBER_VOTER);
     /* Seed 1795689831747: a member that is behind knows of the removal only. */
-    replica_on_refused(node->replica, leader->id % 3 + 1, BUS_REFUSAL_REMOVED, "removed");
+    replica_on_refused(node->replica, leader->id % 3 + 1,
+                       &(struct bus_refused){.code = BUS_REFUSAL_REMOVED, "removed"});
     cluster_run_until(cluster, is_voter, node, 20000);
     cluster_run(cluster, 1000);
     assert_false(node->stopped);

@@ -111,14 +111,15 @@ static void test_a_formed_node_stops_only_when_a_majority_refuses_it(void **stat
     (void)state;
     struct cluster *cluster = cluster_create_led(5, 3);
     struct cluster_node *node = cluster_node(cluster, 5);
-    replica_on_refused(node->replica, 1, BUS_REFUSAL_DISK, "first");
-    replica_on_refused(node->replica, 1, BUS_REFUSAL_DISK, "again");
-    replica_on_refused(node->replica, 2, BUS_REFUSAL_CLUSTER, "second");
-    replica_on_refused(node->replica, 3, BUS_REFUSAL_VERSION, "can be put right");
-    replica_on_refused(node->replica, 9, BUS_REFUSAL_DISK, "a stranger");
+    replica_on_refused(node->replica, 1, &(struct bus_refused){.code = BUS_REFUSAL_DISK, "first"});
+    replica_on_refused(node->replica, 1, &(struct bus_refused){.code = BUS_REFUSAL_DISK, "again"});
+    replica_on_refused(node->replica, 2, &(struct bus_refused){.code = BUS_REFUSAL_CLUSTER, "second"});
+    replica_on_refused(node->replica, 3,
+                       &(struct bus_refused){.code = BUS_REFUSAL_VERSION, "can be put right"});
+    replica_on_refused(node->replica, 9, &(struct bus_refused){.code = BUS_REFUSAL_DISK, "a stranger"});
     cluster_run(cluster, 10);
     assert_true(node->running);
-    replica_on_refused(node->replica, 3, BUS_REFUSAL_DISK, "third");
+    replica_on_refused(node->replica, 3, &(struct bus_refused){.code = BUS_REFUSAL_DISK, "third"});
     cluster_run(cluster, 10);
     assert_true(node->stopped);
     assert_int_equal(node->stop_code, REPLICA_EXIT_REFUSED);
@@ -131,10 +132,11 @@ static void test_one_of_two_has_nobody_else_to_ask(void **state)
     (void)state;
     struct cluster *cluster = cluster_create_led(2, 3);
     struct cluster_node *node = cluster_node(cluster, 2);
-    replica_on_refused(node->replica, 1, BUS_REFUSAL_CLUSTER, "both may say that");
+    replica_on_refused(node->replica, 1,
+                       &(struct bus_refused){.code = BUS_REFUSAL_CLUSTER, "both may say that"});
     cluster_run(cluster, 10);
     assert_true(node->running);
-    replica_on_refused(node->replica, 1, BUS_REFUSAL_DISK, "a copy");
+    replica_on_refused(node->replica, 1, &(struct bus_refused){.code = BUS_REFUSAL_DISK, "a copy"});
     cluster_run(cluster, 10);
     assert_true(node->stopped);
     cluster_destroy(cluster);
@@ -145,11 +147,11 @@ static void test_a_refusal_that_was_taken_back_does_not_count(void **state)
     (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *node = cluster_node(cluster, 3);
-    replica_on_refused(node->replica, 1, BUS_REFUSAL_DISK, "first");
+    replica_on_refused(node->replica, 1, &(struct bus_refused){.code = BUS_REFUSAL_DISK, "first"});
     cluster_reset_link(cluster, 1, 3);
     cluster_reset_link(cluster, 3, 1);
     cluster_run(cluster, 200); /* it says hello again, and is welcome */
-    replica_on_refused(node->replica, 2, BUS_REFUSAL_DISK, "second");
+    replica_on_refused(node->replica, 2, &(struct bus_refused){.code = BUS_REFUSAL_DISK, "second"});
     cluster_run(cluster, 10);
     assert_true(node->running);
     cluster_destroy(cluster);

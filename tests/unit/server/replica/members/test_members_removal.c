@@ -44,7 +44,8 @@ static void test_a_refusal_does_not_cut_the_end_of_a_removed_node_short(void **s
     struct cluster_node *victim = cluster_follower(cluster, 1);
     cluster_remove(cluster, victim);
     cluster_run_until(cluster, is_stopping, victim, 5000);
-    replica_on_refused(victim->replica, cluster_await_leader(cluster)->id, BUS_REFUSAL_REMOVED, "refused");
+    replica_on_refused(victim->replica, cluster_await_leader(cluster)->id,
+                       &(struct bus_refused){.code = BUS_REFUSAL_REMOVED, "refused"});
     cluster_await_refused(cluster, victim, "was removed from the cluster by entry");
     cluster_destroy(cluster);
 }

@@ -177,7 +177,7 @@ static bool is_ready(struct cluster *cluster, void *core)
 struct cluster_gateway *cluster_start_gateway(struct cluster *cluster, struct gateway_options options)
 {
     struct cluster_gateway *gateway = allocate(sizeof *gateway);
-    const struct gateway_io io = {gateway, on_connect, on_disconnect, on_ready, on_ready, on_log, NULL, NULL};
+    const struct gateway_io io = {gateway, on_connect, on_disconnect, on_ready, on_ready, .log = on_log};
     for (size_t i = 0; i < sizeof options.secret; i++) {
         options.secret[i] = (uint8_t)cluster_random_below(cluster, UINT8_MAX);
     }

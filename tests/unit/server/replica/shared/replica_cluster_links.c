@@ -164,11 +164,11 @@ static bool dial(struct cluster_node *from, struct cluster_node *to)
     replica_set_time(to->replica, cluster->now_ms, cluster_node_wall_ms(to));
     from->has_input = to->has_input = true;
     if (!world_say_hello(from->replica, to->replica, to->id, &first, &refused)) {
-        replica_on_refused(from->replica, to->id, refused.refused.code, refused.refused.reason);
+        replica_on_refused(from->replica, to->id, &refused.refused);
         return true;
     }
     if (!world_say_hello(to->replica, from->replica, from->id, &answer, &refused)) {
-        replica_on_refused(to->replica, from->id, refused.refused.code, refused.refused.reason);
+        replica_on_refused(to->replica, from->id, &refused.refused);
         return true;
     }
     link->connected = true;
@@ -208,7 +208,7 @@ static bool meet_another(struct cluster_node *from, const struct replica_member 
     replica_set_time(other->replica, cluster->now_ms, cluster_node_wall_ms(other));
     from->has_input = other->has_input = true;
     assert_false(world_say_hello(from->replica, other->replica, wanted->node_id, &hello, &refused));
-    replica_on_refused(from->replica, wanted->node_id, refused.refused.code, refused.refused.reason);
+    replica_on_refused(from->replica, wanted->node_id, &refused.refused);
     return true;
 }
 

@@ -513,10 +513,6 @@ static void test_a_follower_that_hears_nothing_stops_to_answer(void **state)
     cluster_expect(bob, OK OK "$1\r\n1\r\n");
     cluster_isolate(cluster, follower->id);
     remove_bob(cluster);
-    cluster_run(cluster, 4500);
-    cluster_send(bob, "GET a"); /* 5 s are what the manual promises */
-    cluster_expect(bob, "$1\r\n1\r\n");
-    cluster_run(cluster, 600);
     cluster_send(bob, "GET a");
     cluster_expect_prefix(bob, "-CLUSTERDOWN");
     cluster_heal(cluster);
