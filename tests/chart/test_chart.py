@@ -24,6 +24,8 @@ OPTIONS: list[Object] = [
     {"minReadySeconds": 5},
     {"membersKey": "members-2", "oldMembersKey": "members"},
     {"networkPolicy": {"enabled": True, "clients": [{"namespaceSelector": {}}], "members": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]}},
+    {"hookUser": "hooks"},
+    {"hookSecret": "kvd-hooks"},
     {"hookAnnotations": {"example.org/inject": "false"}},
     {"secret": "123"},
     {"tls": {"secret": "kvd-tls"}},
@@ -200,6 +202,14 @@ def test_the_plain_manifests_are_those_of_the_chart(tmp_path: Path) -> None:
     subprocess.run([CHART.parent / "make-manifests", TOOLS / "helm", tmp_path], check=True)
     made, kept = ({file.name: file.read_text() for file in folder.iterdir()} for folder in (tmp_path, TREE / "deploy" / "kubernetes"))
     assert made == kept, "run `make manifests`"
+
+
+@pytest.mark.parametrize(("version", "seconds"), [("1.33.5-gke.1", "40"), ("1.34.0", "5")])
+def test_pods_pause_by_themselves_where_kubernetes_does_not(version: str, seconds: str) -> None:
+    text = subprocess.check_output([TOOLS / "helm", "template", CHART, "--kube-version", version, "--set", "minReadySeconds=40"], text=True)
+    pod = one(load(text), "StatefulSet")["spec"]["template"]["spec"]
+    assert pod["containers"][0]["lifecycle"]["preStop"]["exec"]["command"] == ["sleep", seconds]
+    assert pod["terminationGracePeriodSeconds"] == 60 + int(seconds)
 
 
 def test_the_chart_has_the_version_of_kvd() -> None:
