@@ -8,6 +8,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -253,6 +254,8 @@ enum storage_status storage_read_text(const char *path, char *text, size_t room,
 
 enum storage_status storage_replace_text(const char *path, const char *text, struct storage_error *error)
 {
+    char target[PATH_MAX];
+    path = realpath(path, target) != NULL ? target : path; /* a symbolic link stays */
     char *part = allocate_format("%s.part", path);
     const int file = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     enum storage_status status =

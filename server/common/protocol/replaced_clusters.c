@@ -40,3 +40,11 @@ bool replaced_clusters_learn(struct replaced_clusters *replaced, const char *tex
     }
     return has_new;
 }
+
+bool replaced_clusters_is_list(const char *text)
+{
+    while (count_digits(text += strspn(text, " \t\r\n")) == CLUSTER_ID_DIGITS) {
+        text += CLUSTER_ID_DIGITS;
+    }
+    return *text == '\0';
+}

@@ -18,6 +18,8 @@ struct replaced_clusters {
 
 /* Adds each id that stands behind `mark` in the text. True: one was new. */
 bool replaced_clusters_learn(struct replaced_clusters *replaced, const char *text, const char *mark);
+/* It has only ids and blanks. */
+bool replaced_clusters_is_list(const char *text);
 /* `id` need not end with a zero byte. */
 bool replaced_clusters_have(const struct replaced_clusters *replaced, const char *id);
 

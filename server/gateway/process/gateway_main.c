@@ -95,11 +95,16 @@ static bool read_state(const char *path, struct replaced_clusters *replaced)
 {
     char text[2 * sizeof replaced->ids];
     struct storage_error error;
+    struct stat file;
     enum storage_status status = storage_read_text(path, text, sizeof text, &error);
-    if (status == STORAGE_OK && text[strspn(text, "0123456789abcdef\r\n ")] != '\0') {
-        status = storage_fail(&error, STORAGE_INCOMPATIBLE, "%s is not a list of cluster ids", path);
-    } else if (status == STORAGE_OK && access(path, F_OK) != 0) {
+    if (status == STORAGE_OK && !replaced_clusters_is_list(text)) {
+        status = storage_fail(&error, STORAGE_INCOMPATIBLE,
+                              "%s is not a list of cluster ids, of 32 digits each", path);
+    } else if (status == STORAGE_OK && lstat(path, &file) != 0) {
         status = storage_replace_text(path, "", &error);
+    } else if (status == STORAGE_OK &&
+               (stat(path, &file) != 0 || !S_ISREG(file.st_mode) || access(path, W_OK) != 0)) {
+        status = storage_fail(&error, STORAGE_FAILED, "%s is not a file that can be written", path);
     }
     (void)replaced_clusters_learn(replaced, text, "");
     if (status != STORAGE_OK) {

@@ -344,7 +344,7 @@ static void on_bytes(void *context, const uint8_t *bytes, size_t size)
         byte_buffer_append(&connection->input, bytes, size);
         take_own(connection);
     }
-    if (connection->had_password || replica_client_is_stranger(connection->client)) {
+    if (connection->had_password || replica_client_info(connection->client)->is_stranger) {
         argument_wipe((struct argument){bytes, size});
         connection->had_password = false;
     }

@@ -2,6 +2,8 @@
 
 import contextlib
 import datetime
+import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -14,7 +16,7 @@ from gateways import Gateway
 from growing import Growing
 from http_port import ask, open_http_ports
 from kvcli import KVCLI, kvcli
-from kvd_cluster import EXIT_REFUSED, wait_until
+from kvd_cluster import EXIT_REFUSED, run_kvd, wait_until
 from resp import ConnectionLost, ErrorReply
 from upgrades import plain
 
@@ -229,3 +231,11 @@ def test_a_rehearsal_at_an_old_address_stops_nobody():
                 assert kvcli(first_site, "SET", "k", 1).returncode == 0 and all(node.running for node in others)
             finally:
                 rehearsal.kill()
+
+
+def test_a_gateway_does_not_start_with_a_wrong_state_file(scratch):
+    pathlib.Path(scratch, "short").write_text("0123456789abcdef\n")
+    os.symlink("missing", scratch + "/link")
+    for name, words in ("short", "32 digits"), ("link", "not a file"), ("no/folder", "No such file"):
+        result = run_kvd("gateway", "--nodes", "127.0.0.1:1", "--state-file", os.path.join(scratch, name))
+        assert result.returncode != 0 and words in result.stderr

@@ -83,6 +83,13 @@ bool access_needs_password(const struct replica *replica)
     return replica->options.default_password[0] != '\0';
 }
 
+/* The user of a certificate may be one that this node has yet to learn of. */
+bool replica_client_is_stranger(const struct replica_client *client)
+{
+    return client->info.is_stranger &&
+           (client->access->provisional == NULL || client->access->provisional->proof != PROOF_CERTIFICATE);
+}
+
 bool replica_wants_login(const struct replica *replica)
 {
     return access_needs_password(replica) || !access_is_open(replica->sessions->access);

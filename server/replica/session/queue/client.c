@@ -527,11 +527,6 @@ bool replica_client_is_cut_off(const struct replica_client *client)
     return client->cut_off;
 }
 
-bool replica_client_is_stranger(const struct replica_client *client)
-{
-    return client->info.is_stranger;
-}
-
 struct client_info *replica_client_info(struct replica_client *client)
 {
     return &client->info;

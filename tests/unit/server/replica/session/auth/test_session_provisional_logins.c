@@ -9,7 +9,6 @@
 
 #define OK    "+OK\r\n"
 #define VALUE "$1\r\nv\r\n"
-#define LOCK  "ACL SETUSER bob off"
 
 static struct cluster_node *begin_without_users(bool has_stale_reads)
 {
@@ -126,16 +125,25 @@ static void test_a_certificate_counts_by_the_current_users(void **state)
 {
     struct cluster_node *node = begin(false);
     (void)state;
-    change_without(node, LOCK);
-    cluster_tell_leader(node->cluster, "ACL SETUSER carl on ~* +@all", OK);
+    struct cluster_client *administrator = log_in(cluster_find_leader(node->cluster), 0);
+    cluster_tell_leader(node->cluster, "ACL SETUSER default off", OK);
+    cluster_run(node->cluster, 200);
+    cluster_isolate(node->cluster, node->id);
+    cluster_send_lines(administrator,
+                       (const char *const[]){"ACL SETUSER bob off", "ACL SETUSER carl on ~* +@all", NULL});
+    cluster_expect(administrator, OK OK);
     struct cluster_client *bob = certify(node, "bob "), *carl = certify(node, "carl ");
     cluster_run(node->cluster, 2100);
+    assert_false(replica_client_is_stranger(carl->client)); /* so its first request may be large */
     cluster_send(bob, "SET k w");
     cluster_send(carl, "GET k");
     cluster_heal(node->cluster);
-    cluster_expect_prefix(bob, "-NOPERM");
+    cluster_expect_prefix(bob, "-NOAUTH");
     cluster_expect(carl, VALUE);
-    assert_non_null(strstr(cluster_ask(node, "ACL LOG"), "tls-cert"));
+    assert_true(replica_client_is_stranger(bob->client));
+    cluster_send(carl, "ACL LOG");
+    cluster_run(node->cluster, 100);
+    assert_non_null(strstr(cluster_received(carl), "tls-cert"));
     cluster_destroy(node->cluster);
 }
 
