@@ -50,6 +50,27 @@ static void test_a_refusal_does_not_cut_the_end_of_a_removed_node_short(void **s
     cluster_destroy(cluster);
 }
 
+static void test_a_leader_that_restarts_does_not_tell_of_an_uncommitted_removal(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_partly(4, 3, 6);
+    struct cluster_node *leader = cluster_await_leader(cluster), *learner = cluster_node(cluster, 4);
+    cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000 LEARNER", "+OK");
+    cluster_start_joining(cluster, 4, 1);
+    cluster_run(cluster, 1000);
+    cluster_isolate(cluster, leader->id);
+    cluster_send(cluster_connect(leader, CLUSTER_ADMIN_LISTENER), "RAFT REMOVE 4");
+    cluster_run(cluster, 100);
+    cluster_crash(leader);
+    assert_true(cluster_start_node(leader));
+    assert_string_equal(cluster_members_text(leader), "1,2,3");
+    struct bus_hello hello;
+    struct bus_message refused;
+    assert_true(world_say_hello(learner->replica, leader->replica, leader->id, &hello, &refused) ||
+                refused.refused.code != BUS_REFUSAL_REMOVED);
+    cluster_destroy(cluster);
+}
+
 static void test_pitfall_8_the_leader_can_be_removed(void **state)
 {
     (void)state;
@@ -201,6 +222,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_removed_node_is_told_and_ends),
         cmocka_unit_test(test_a_refusal_does_not_cut_the_end_of_a_removed_node_short),
+        cmocka_unit_test(test_a_leader_that_restarts_does_not_tell_of_an_uncommitted_removal),
         cmocka_unit_test(test_pitfall_8_the_leader_can_be_removed),
         cmocka_unit_test(test_three_shrink_to_one),
         cmocka_unit_test(test_a_node_that_was_removed_while_it_was_away_is_told_when_it_returns),
