@@ -186,6 +186,18 @@ static void cut_off(struct sim_node *node)
     }
 }
 
+void sim_faults_isolate(struct sim_node *node)
+{
+    struct sim *sim = node->sim;
+    const bool breaks = sim_random_chance(&sim->random, 500);
+    for (uint32_t i = 0; i < sim->nodes_count && breaks; i++) {
+        sim_network_break(sim, i, node->number);
+        sim_network_break(sim, node->number, i);
+    }
+    cut_off(node);
+    sim_after(sim, around_ms(sim, sim->knobs.outage_ms), on_outage_end, node, 0);
+}
+
 static void cut_off_one(struct sim *sim)
 {
     cut_off(any_node(sim));

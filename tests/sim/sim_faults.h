@@ -5,6 +5,8 @@
 #include "sim_node.h"
 
 void sim_faults_begin(struct sim *sim);
+/* It is cut off for a while. The others may notice that at once. */
+void sim_faults_isolate(struct sim_node *node);
 /* Everything is whole again, everybody is there. */
 void sim_faults_end(struct sim *sim);
 

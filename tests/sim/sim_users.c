@@ -4,6 +4,7 @@
 #include "sim_check.h"
 #include "sim_client.h"
 #include "sim_entries.h"
+#include "sim_faults.h"
 #include "sim_routine.h"
 #include "sim_sites.h"
 #include "sim_workload.h"
@@ -187,6 +188,19 @@ static void send_marks(struct person *person, const char *name, const char *mark
     }
 }
 
+/* By chance, a stale reader would hardly ever be cut off just before it loses its rights. */
+static void maybe_cut_reader_off(const struct person *person)
+{
+    const struct sim_connection *own = person->administrator.caller.connection;
+    const struct sim_connection *reader = person->guests[READS].routine.caller.connection;
+    if (own->sim->sites != NULL && own->sim->faults_may_begin &&
+        person->stage == (person->is_stripped ? STRIP : REMOVE) && reader != NULL &&
+        reader->gateway == NULL && reader->node != own->node &&
+        sim_routine_draw(&person->administrator, 2) == 0) {
+        sim_faults_isolate(reader->node);
+    }
+}
+
 static void order(void *owner)
 {
     struct person *person = owner;
@@ -194,6 +208,7 @@ static void order(void *owner)
     if (person->stage == MAKE) {
         begin_life(person);
     }
+    maybe_cut_reader_off(person);
     const struct name name = name_of(person);
     switch (person->stage) {
     case MAKE:

@@ -35,7 +35,8 @@ static bool awaits_member(const struct replica *replica, const struct relay *rel
 uint64_t users_lease_await(const struct replica *replica, struct relay *relay)
 {
     struct users_lease *lease = &relay->lease;
-    if (replica->now_ms >= lease->changed_ms + WAIT_MS || !awaits_member(replica, relay)) {
+    if (lease->changed_ms == 0 || replica->now_ms >= lease->changed_ms + WAIT_MS ||
+        !awaits_member(replica, relay)) {
         return 0;
     }
     relay->changes++;

@@ -113,6 +113,14 @@ bool old_rights_count(const struct replica_client *client)
            !old_rights_are_outdated(replica);
 }
 
+void old_rights_hold_reply(struct replica_client *client, const struct command *command)
+{
+    if (command->opcode == COMMAND_OPCODE_LED_ACL || command->opcode == COMMAND_OPCODE_LED_CONFIG) {
+        client_hold_replies(client->replica, client,
+                            users_lease_await(client->replica, &client->replica->channels->relay));
+    }
+}
+
 bool old_rights_hold_open_read(const struct replica_client *client)
 {
     return !client->info.is_plain && !old_rights_count(client) &&

@@ -13,6 +13,7 @@
 #include "long_reads.h"
 #include "minimum.h"
 #include "monitors.h"
+#include "old_rights.h"
 #include "patience.h"
 #include "pipeline.h"
 #include "read_rounds.h"
@@ -55,6 +56,7 @@ static struct answer begin_answer(struct replica *replica, struct requester requ
     if ((slot->command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0) {
         client->info.written_index = copies_index_now(replica);
     }
+    old_rights_hold_reply(client, slot->command);
     tracking_begin_run(client, requester.number, slot);
     return (struct answer){
         .reply = {client_reply_target(client, requester.number), client->info.protocol},

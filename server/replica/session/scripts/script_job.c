@@ -11,6 +11,7 @@
 #include "gateway_table.h"
 #include "map_pace.h"
 #include "monitors.h"
+#include "old_rights.h"
 #include "patience.h"
 #include "replica_state.h"
 #include "script_guess.h"
@@ -75,6 +76,7 @@ void script_job_answer(struct replica *replica, struct replica_client *client, u
                        const struct byte_buffer *answer)
 {
     assert(client_slot(client, number)->state == SLOT_READING);
+    old_rights_hold_reply(client, client_slot(client, number)->command);
     struct byte_buffer *out = client_reply_target(client, number);
     if (out != NULL) {
         byte_buffer_append(out, byte_buffer_front(answer), byte_buffer_size(answer));

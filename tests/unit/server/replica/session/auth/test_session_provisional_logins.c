@@ -147,18 +147,29 @@ static void test_a_certificate_counts_by_the_current_users(void **state)
     cluster_destroy(node->cluster);
 }
 
+/* Also to a client that repeats the change, at the leader or a follower. */
 static void test_stale_reads_end_before_a_change_is_answered(void **state)
 {
-    struct cluster_node *node = begin(true);
-    struct cluster_client *bob = log_in(node, 0);
     (void)state;
-    cluster_isolate(node->cluster, node->id);
-    cluster_send_lines(bob, (const char *const[]){"READONLY", "GET k", NULL});
-    cluster_expect(bob, OK VALUE);
-    cluster_tell_leader(node->cluster, "ACL SETUSER bob resetkeys", OK);
-    cluster_send(bob, "GET k");
-    cluster_expect_prefix(bob, "-");
-    cluster_destroy(node->cluster);
+    for (int repeats = 0; repeats < 3; repeats++) {
+        struct cluster_node *node = begin(true), *leader = cluster_find_leader(node->cluster),
+                            *other = cluster_follower(node->cluster, 1);
+        struct cluster_client *bob = log_in(node, 0);
+        cluster_isolate(node->cluster, node->id);
+        cluster_send_lines(bob, (const char *const[]){"READONLY", "GET k", NULL});
+        cluster_expect(bob, OK VALUE);
+        struct cluster_node *asked = repeats == 2 ? other : leader;
+        cluster_reset_link(node->cluster, asked->id, node->id); /* so nothing waits for its subscribers */
+        cluster_reset_link(node->cluster, node->id, asked->id);
+        if (repeats > 0) {
+            cluster_send(cluster_connect(leader, 0), "ACL SETUSER bob resetkeys");
+            cluster_run(node->cluster, 20);
+        }
+        assert_string_equal(cluster_ask(asked, "ACL SETUSER bob resetkeys"), OK);
+        cluster_send(bob, "GET k");
+        cluster_expect_prefix(bob, "-");
+        cluster_destroy(node->cluster);
+    }
 }
 
 static void test_a_node_that_has_missed_the_first_password_gives_no_data(void **state)

@@ -149,6 +149,7 @@ static void test_few_scripts_of_a_client_that_went_run_on_the_leader(void **stat
     (void)state;
     struct cluster *cluster = cluster_create_led(3, 31);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
+    cluster_run(cluster, 10); /* its login is confirmed */
     for (int i = 0; i < 1000; i++) {
         cluster_send(client, "EVAL \"return redis.call('INCR', KEYS[1])\" 1 n");
     }
