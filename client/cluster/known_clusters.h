@@ -1,4 +1,5 @@
-/* known_clusters.h: keeps one run of kvcli from going back to a cluster that was replaced. Any thread may call. */
+/* known_clusters.h: keeps one run of kvcli from going back to a cluster that was replaced. Any thread may
+ * call. */
 #ifndef KNOWN_CLUSTERS_H
 #define KNOWN_CLUSTERS_H
 

@@ -30,7 +30,8 @@ enum node_connection_result node_access_open(const struct node_access *access,
                                              const struct deadline *deadline, struct answer *denial)
     __attribute__((warn_unused_result));
 
-/* Its last step, for a connection that has logged in by itself: it fails at a cluster that was replaced. A user who may not ask passes. */
+/* Its last step, for a connection that has logged in by itself: it fails at a cluster that was replaced. A
+ * user who may not ask passes. */
 bool node_access_is_current(const struct node_access *access, struct node_connection *connection,
                             const struct deadline *deadline);
 

@@ -61,7 +61,8 @@ enum storage_status storage_read_at(int file, uint8_t *bytes, size_t size, uint6
 /* The same for who can do without. 0; ENODATA: the file ends early; or another errno. */
 int storage_read_all(int file, uint8_t *bytes, size_t size, uint64_t offset);
 
-/* A small file as a whole. One that is missing is empty. The text ends with a zero byte, and is cut at `room`. */
+/* A small file as a whole. One that is missing is empty. The text ends with a zero byte, and is cut at
+ * `room`. */
 enum storage_status storage_read_text(const char *path, char *text, size_t room,
                                       struct storage_error *error) STORAGE_MUST_CHECK;
 /* Atomic and durable. */

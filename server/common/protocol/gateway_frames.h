@@ -18,7 +18,8 @@
 /* The byte of FRAME_PING: why the gateway could not come again. */
 enum { GATEWAY_LOCKOUT_LOGIN = 1, GATEWAY_LOCKOUT_CONNECTION = 2 };
 
-/* In the reply to GATEWAY NODES, before the id of each cluster that this one has replaced. Older gateways take the two words for a bad address. */
+/* In the reply to GATEWAY NODES, before the id of each cluster that this one has replaced. Older gateways
+ * take the two words for a bad address. */
 #define GATEWAY_REPLACES " replaces "
 
 #define GATEWAY_PROTOCOL "1" /* the first argument of GATEWAY ATTACH */

@@ -213,7 +213,8 @@ static X509 *top_of(const struct shown *shown)
     return sk_X509_value(shown->chain, sk_X509_num(shown->chain) - 1);
 }
 
-/* An authority that is not known here may be known to clients. So it counts only if the old chain was known, or had an intermediate. */
+/* An authority that is not known here may be known to clients. So it counts only if the old chain was known,
+ * or had an intermediate. */
 static bool check_chain_is_whole(const struct shown *old, const struct shown *new,
                                  char problem[TLS_PROBLEM_BYTES_MAX])
 {

@@ -22,7 +22,8 @@ bool tls_check_for_members(const struct tls_context *context, const char *member
  * missing, or it is not made for servers. */
 bool tls_check_for_clients(const struct tls_context *context, char problem[TLS_PROBLEM_BYTES_MAX]);
 
-/* New files are worse than those in force (NULL: there are none): by their dates, or because their chain is missing. */
+/* New files are worse than those in force (NULL: there are none): by their dates, or because their chain is
+ * missing. */
 bool tls_check_renewal(const struct tls_context *in_force, const struct tls_context *renewed, int64_t now_s,
                        char problem[TLS_PROBLEM_BYTES_MAX]);
 /* The same for kvcli, which has SSL_CTXs of its own. */

@@ -1,7 +1,7 @@
 /* tls_renewal.h: when a node, a gateway or kvcli takes new certificates from its files.
  *
- * Files are written one after the other, so they are read when two looks agree. Refused files are tried again at
- * each look, because a certificate may not be valid yet. Meanwhile the old ones stay.
+ * Files are written one after the other, so they are read when two looks agree. Refused files are tried again
+ * at each look, because a certificate may not be valid yet. Meanwhile the old ones stay.
  */
 #ifndef TLS_RENEWAL_H
 #define TLS_RENEWAL_H
@@ -22,7 +22,8 @@ struct tls_renewal {
 
 enum tls_news { TLS_NO_NEWS, TLS_RENEWED, TLS_REFUSED };
 
-/* `is_at_once`: the files are known to be whole. TLS_REFUSED comes once for the same files, with `problem`. */
+/* `is_at_once`: the files are known to be whole. TLS_REFUSED comes once for the same files, with
+ * `problem`. */
 enum tls_news tls_renewal_look(struct tls_renewal *renewal, uint64_t stamp, bool is_at_once,
                                char problem[TLS_PROBLEM_BYTES_MAX]);
 /* Whether or not they have changed. */

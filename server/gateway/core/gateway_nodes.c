@@ -347,6 +347,7 @@ void nodes_tick(struct gateway *gateway)
 {
     if (!gateway->numbers.is_ready && gateway->node != NULL && is_replaced(gateway->node)) {
         gateway_node_broken(gateway->node, REPLACED_CLUSTERS_PROBLEM);
+        assert(gateway->node == NULL);
     } else if (gateway_is_attached(gateway)) {
         watch_attached(gateway);
     } else if (gateway->node != NULL) { /* on a slow cluster each try has more time */

@@ -1,8 +1,8 @@
 /* users_lease.h: a change of users is answered only when no member serves stale reads by the old ones.
  *
- * Stale reads ask nobody. So a member serves them only for USERS_LEASE_MS after it has asked for a read index,
- * and not while it has heard of a change that it has not applied. The reply to a change waits until each such
- * member has heard of it, or until its lease must have ended.
+ * Stale reads ask nobody. So a member serves them only for USERS_LEASE_MS after it has asked for a read
+ * index, and not while it has heard of a change that it has not applied. The reply to a change waits until
+ * each such member has heard of it, or until its lease must have ended.
  */
 #ifndef USERS_LEASE_H
 #define USERS_LEASE_H

@@ -65,7 +65,8 @@ bool standby_is_awaited(const struct replica *replica)
     return false;
 }
 
-/* A rehearsal says the same as a takeover. It may run where a new member is expected, or while the real standby lives. */
+/* A rehearsal says the same as a takeover. It may run where a new member is expected, or while the real
+ * standby lives. */
 static bool may_be_rehearsal(const struct replica *replica, const struct peer *teller,
                              const struct peer *standby)
 {

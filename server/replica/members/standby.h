@@ -4,7 +4,8 @@
  * So it knows up to which moment it has all acknowledged writes, without comparing clocks.
  *
  * When it has been made a cluster of its own (forced_cluster.h), each member of that cluster tells
- * any old node that dials it. That node is *fenced*: it tells the other old nodes, stops, and does not start again.
+ * any old node that dials it. That node is *fenced*: it tells the other old nodes, stops, and does not start
+ * again.
  */
 #ifndef STANDBY_H
 #define STANDBY_H
@@ -26,7 +27,8 @@ bool standby_serves_stale_reads(const struct replica *replica);
 uint64_t standby_lag_ms(const struct replica *replica, const struct peer *peer);
 /* This node has just started, and has a standby that may have taken over. Its clients wait for the answer. */
 bool standby_is_awaited(const struct replica *replica);
-/* At the address of `teller`, a node says that `successor` has become a cluster of its own. That counts only for a standby. */
+/* At the address of `teller`, a node says that `successor` has become a cluster of its own. That counts only
+ * for a standby. */
 void standby_on_takeover(struct replica *replica, const struct peer *teller, uint64_t successor);
 
 #endif

@@ -18,7 +18,8 @@ void gateway_row_store(struct gateway_table *table, struct map *map);
 /* Replaces all that the table has. */
 enum storage_status gateway_row_load(struct gateway_table *table, const struct map *map,
                                      struct storage_error *error) STORAGE_MUST_CHECK;
-/* With its key, a gateway could log in as any user. So backups and archives get zeros. A restored cluster knows no gateway of the old one. */
+/* With its key, a gateway could log in as any user. So backups and archives get zeros. A restored cluster
+ * knows no gateway of the old one. */
 void gateway_row_erase_keys(uint8_t *row, size_t size);
 void gateway_row_erase_logged_key(uint8_t *change, size_t size);
 /* Of what is the same on all nodes: not the bytes of replies. */

@@ -1,7 +1,7 @@
 /* login.c: a client logs in.
  *
- * This node may be behind, so the command waits for a read index. If none comes soon, a password that the node
- * knows makes a provisional login. One that it does not know waits on: its user may just have been made.
+ * This node may be behind, so the command waits for a read index. If none comes soon, a password that the
+ * node knows makes a provisional login. One that it does not know waits on: its user may just have been made.
  */
 #include "login.h"
 

@@ -31,13 +31,15 @@ enum users_wait old_rights_wait_briefly(struct replica *replica, struct users_qu
 
 /* For a stale read: no change of users can have been answered that this node lacks (users_lease.h). */
 bool old_rights_count(const struct replica_client *client);
-/* A follower that knows no users serves stale reads without a majority. But it asks first: it may have missed the first password. */
+/* A follower that knows no users serves stale reads without a majority. But it asks first: it may have missed
+ * the first password. */
 bool old_rights_hold_open_read(const struct replica_client *client);
 /* Before a reply. A command that changes no user may repeat a change whose own reply still waits. */
 void old_rights_hold_reply(struct replica_client *client, const struct command *command);
 /* This node has heard of a change of users, and not applied it. */
 bool old_rights_are_outdated(const struct replica *replica);
-/* For the client's first request, a local command. One that administers the node asks for the newest users. */
+/* For the client's first request, a local command. One that administers the node asks for the newest
+ * users. */
 enum users_wait old_rights_hold_local(const struct replica_client *client, const struct command_call *call);
 /* For the client's first request, which asks for a backup or the log. */
 enum users_wait old_rights_hold_export(const struct replica_client *client);

@@ -53,7 +53,8 @@ void replica_client_certify(struct replica *replica, struct replica_client *clie
     check(access_make_provisional(client, PROOF_CERTIFICATE, users));
 }
 
-/* A client with a password was told OK, so its connection ends. One with a certificate may still send AUTH. */
+/* A client with a password was told OK, so its connection ends. One with a certificate may still send
+ * AUTH. */
 static void refuse(const struct provisional_login *login)
 {
     const struct argument name = {(const uint8_t *)login->names, strcspn(login->names, " ")};
@@ -101,7 +102,8 @@ void provisional_logins_check_again(struct replica *replica)
 
 /* ---- requests ------------------------------------------------------------------------------------ */
 
-/* The leader sees no proof, and takes scripts whatever users they were judged by. A plain write of the open default user need not wait (users_mark.h). */
+/* The leader sees no proof, and takes scripts whatever users they were judged by. A plain write of the open
+ * default user need not wait (users_mark.h). */
 enum users_wait provisional_logins_hold(struct replica_client *client, const struct command_call *call)
 {
     struct replica *replica = client->replica;

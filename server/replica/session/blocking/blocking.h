@@ -23,7 +23,8 @@ enum blocking_step {
 enum blocking_step blocking_begin(struct replica *replica, struct replica_client *client,
                                   struct ticket_login login, const struct command_call *call,
                                   struct ticketed_pop *pop);
-/* Only its time begins, so that it waits for the cluster for that long. False: it is wrong, and is answered. */
+/* Only its time begins, so that it waits for the cluster for that long. False: it is wrong, and is
+ * answered. */
 bool blocking_start_time(struct replica_client *client, const struct command_call *call);
 /* For disk_waits.h: the client's first request comes again after `ms`. Its time-out (0: none) counts from the
  * first call. False: that is over, or the client is gone. */

@@ -253,7 +253,8 @@ struct sessions {
         uint64_t known_ms;  /* this node has all that was acknowledged before; 0: not known */
         bool wants_to_know; /* it asks for a read index with the end of the turn, though nobody reads */
         bool is_awaited;    /* waiting requests are looked at when the next one is applied */
-        /* Read rounds by their numbers: the last one that began, that is applied, and that is asked for until it is. */
+        /* Read rounds by their numbers: the last one that began, that is applied, and that is asked for until
+         * it is. */
         uint64_t begun_round, known_round, wanted_round;
     } freshness;
     struct argument_list arguments; /* of the request that is looked at */

@@ -1,4 +1,5 @@
-/* test_session_provisional_logins.c: a login that was taken away does not get in at a node that has missed that. */
+/* test_session_provisional_logins.c: a login that was taken away does not get in at a node that has missed
+ * that. */
 #include "replica_cluster.h"
 
 #include <setjmp.h>
