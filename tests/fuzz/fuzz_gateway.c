@@ -162,8 +162,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     assert(whole == in_pieces && whole <= size);
     struct world world = {.now_ms = 1};
     world.gateway = gateway_create(
-        &OPTIONS,
-        &(struct gateway_io){&world, on_connect, on_disconnect, on_ready, on_ready, on_log, NULL, NULL},
+        &OPTIONS, &(struct gateway_io){&world, on_connect, on_disconnect, on_ready, on_ready, .log = on_log},
         world.now_ms);
     fail_over(&world, 1, (struct argument){0});
     assert(gateway_numbers(world.gateway)->is_ready);
