@@ -363,6 +363,8 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
     struct sim_options own = *options;
     if (own.scenario != NULL) {
         sim_scenario_set_knobs(own.scenario, &own.knobs);
+    } else if (own.checker_is_canary) {
+        own.knobs.sites = 0; /* such a run has no history to alter */
     } else if (own.knobs.sites != 0) {
         sim_sites_fit_knobs(&own.knobs);
     }
