@@ -78,8 +78,8 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
 
 /* ---- judging ------------------------------------------------------------------------------------- */
 
-/* Each member tells a node of a cluster that this one has replaced, whomever that node looks for. But the
- * successor itself at another address may be a rehearsal. */
+/* Any member tells an old node that its cluster was replaced. The former standby does so only at its own
+ * address: at another one, it may be a rehearsal. */
 static bool check_replaced(const struct replica *replica, const struct bus_hello *hello,
                            struct bus_message *refused)
 {

@@ -31,10 +31,11 @@ bool login_has_password(const struct command_call *call)
 enum users_wait login_hold(const struct replica_client *client)
 {
     const struct users_question question = old_rights_question_of(client);
-    return client_is_lane(client) ? old_rights_wait(client->replica, question)
-           : client->connection != NULL && !client->info.is_sentinel
-               ? old_rights_wait_briefly(client->replica, question)
-               : USERS_ARE_KNOWN;
+    if (client_is_lane(client)) {
+        return old_rights_wait(client->replica, question);
+    }
+    const bool shows_only_status = client->connection == NULL || client->info.is_sentinel;
+    return shows_only_status ? USERS_ARE_KNOWN : old_rights_wait_briefly(client->replica, question);
 }
 
 struct user_account *login_find_account(const struct replica *replica, const struct argument *name,

@@ -196,7 +196,7 @@ bool old_rights_hold(struct replica_client *client, uint64_t number, const struc
     return old_rights_may_lack_some(client, slot->waiting_since_ms);
 }
 
-/* So after a restart this node gets to the same users without a leader. */
+/* With the commit index on disk, a node that restarts without a leader still has its newest users. */
 static void maybe_store_commit(struct replica *replica, struct old_rights *old)
 {
     const uint64_t index = replica->sessions->access->changed_index;

@@ -102,8 +102,8 @@ void provisional_logins_check_again(struct replica *replica)
 
 /* ---- requests ------------------------------------------------------------------------------------ */
 
-/* The leader sees no proof, and takes scripts whatever users they were judged by. A plain write of the open
- * default user need not wait (users_mark.h). */
+/* The leader cannot check a password or a certificate, and it runs scripts that old users have allowed. So
+ * those wait here. Other writes are checked again anyway (users_mark.h). */
 enum users_wait provisional_logins_hold(struct replica_client *client, const struct command_call *call)
 {
     struct replica *replica = client->replica;
