@@ -7,6 +7,7 @@ from .jobs import PROCESSORS, Job
 from .verdicts import of_build
 
 PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else sys.executable
+CHECKS_ALL = os.environ.get("CHECK_ALL") == "1"  # before a release
 # Compilers, linkers and tests spend much of their time on page faults. This gives them huge pages, and a heap that never
 # shrinks. Tests that measure memory do not get it.
 FAST_HEAP = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=0x40000000:glibc.malloc.mmap_threshold=0x2000000"}
@@ -32,5 +33,6 @@ LAST_RELEASE = Job("last release", [PYTHON, "-B", "tests/cluster/harness/earlier
                    is_background=True, expected_load=PROCESSORS)
 TSAN = make("tsan", "tsan", "build-tsan/kvd")
 ASAN = make("asan", "asan", "unit-programs", "build-asan/kvsim")
-CLANG = make("clang", "clang", "all", "unit-warnings", "build-clang/kvsim")
+# Its warnings, and the order in which it evaluates, are the same without the optimiser.
+CLANG = make("clang", "clang", *([] if CHECKS_ALL else ["OPTIMISE_clang=-O0"]), "all", "unit-warnings", "build-clang/kvsim")
 FUZZERS = make("fuzzers", "fuzz", "fuzz-programs")

@@ -14,6 +14,7 @@ EXPECTED_SKIPS = {
     "cluster-tls": r"it speaks with nodes in its own way",
     "cluster-tsan": r"sanitizer",
     "unit-asan": r"^test_replica_allocations:",
+    "unit-asan-short": r"^test_replica_allocations:",
 }
 TELLING_LINE = re.compile(r"^not ok|^# .*(error|Failure|not equal|is not)|Assertion|ERROR: |runtime error:|WARNING: Thread|^E  |error:")
 

@@ -12,7 +12,7 @@ from .jobs import Job
 from .report import LOGS
 from .verdicts import by_closing_line, by_exit_code, of_cmocka, of_fuzzer, of_pytest
 
-FUZZ_SECONDS = 10
+FUZZ_SECONDS = 10 if builds.CHECKS_ALL else 5
 MEASURES_MEMORY = re.compile("resident|rss|control_groups|RLIMIT|prlimit", re.IGNORECASE)
 STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "check-mutants")
 SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}
@@ -20,12 +20,14 @@ LONG_APPLICATIONS = {"asynq_suite", "client_side_caches", "consumer_groups", "st
                      "python_redis_lock"}
 # These take 2 s or more. `make test` leaves them out, and CI runs them under the sanitizers.
 LONG_UNIT_TESTS = {
-    "client_cluster_client", "commands_item_limits", "commands_streams", "connection", "disk_snapshot", "disk_space",
-    "entries_copied_bytes", "entries_persist", "entries_proposal_pace", "every_state", "lost_disks", "members_forced_cluster",
-    "members_story", "members_versions", "raft_cluster", "replica_torn_disk", "scripts_limits", "scripts_store", "session_cold_reads",
-    "session_dispatch", "session_large_things", "session_large_writes", "session_patience", "session_sent_scripts",
-    "storage_install_crash", "storage_log_journal", "storage_log_scrub", "storage_map_model", "storage_map_scrub",
-    "storage_map_snapshot", "storage_power_cut", "storage_space",
+    "client_cluster_client", "commands_item_limits", "commands_streams", "connection", "disk_snapshot", "disk_space", "entries_persist",
+    "every_state", "members_forced_cluster", "scripts_limits", "session_cold_reads", "session_dispatch", "session_large_things",
+    "session_patience", "session_sent_scripts", "storage_log_journal", "storage_log_scrub", "storage_map_scrub", "storage_map_snapshot",
+}
+# These repeat their steps with many seeds, sizes or moments. CI runs them without sanitizers, unless it checks a release.
+REPEATING_UNIT_TESTS = {
+    "entries_copied_bytes", "entries_proposal_pace", "lost_disks", "members_story", "members_versions", "raft_cluster", "replica_torn_disk",
+    "scripts_store", "session_large_writes", "storage_install_crash", "storage_map_model", "storage_power_cut", "storage_space",
 }
 
 
@@ -43,15 +45,19 @@ def cmocka(program: str, build: Job) -> Job:
     return Job(os.path.basename(program), [program], [build], of_cmocka, {"CMOCKA_MESSAGE_OUTPUT": "tap", **builds.SANITIZERS}, seconds_max=900)
 
 
-def unit_without(left_out: set[str], *built_first: Job) -> list[Job]:
-    programs = [f"build/tests/{path.stem}" for path in files("unit", "c") if topic(path) not in left_out]
+def topics_without(left_out: set[str]) -> set[str]:
+    return set(map(topic, files("unit", "c"))) - left_out
+
+
+def unit(topics: set[str], *built_first: Job) -> list[Job]:
+    programs = [f"build/tests/test_{name}" for name in sorted(topics)]
     build = builds.make("unit tests", "release", *programs)
     build.needs += built_first
     return [cmocka(program, build) for program in programs]
 
 
-def unit_asan() -> list[Job]:
-    return [cmocka(f"build-asan/tests/{path.stem}", builds.ASAN) for path in files("unit", "c")]
+def unit_asan(topics: set[str]) -> list[Job]:
+    return [cmocka(f"build-asan/tests/test_{name}", builds.ASAN) for name in sorted(topics)]
 
 
 def unit_bit_flips() -> list[Job]:
@@ -150,7 +156,7 @@ class Suite:
 SHORT = [
     Suite("structure", "the layout of the code; the manual's links and tables; this runner", structure),
     Suite("cluster-short", "three real processes: failovers, restarts, and replies beside those of Redis", cluster_short),
-    Suite("unit-short", "unit tests, without the longest", lambda: unit_without(LONG_UNIT_TESTS, PROGRAMS)),
+    Suite("unit-short", "unit tests, without the longest", lambda: unit(topics_without(LONG_UNIT_TESTS | REPEATING_UNIT_TESTS), PROGRAMS)),
     Suite("simulator-short", "whole replicas in a world that a seed decides", simulations.short),
 ]
 REST = [
@@ -167,13 +173,16 @@ REST = [
     Suite("systemd", "the unit of deploy/: its filter of system calls", lambda: deploy("test-systemd", PROGRAMS)),
     Suite("docker", "the containers of deploy/", lambda: deploy("test-compose")),
     Suite("unit-bit-flips", "unit tests that flip the bits of a data file", unit_bit_flips),
-    Suite("unit-asan", "unit tests under address, leak and undefined-behaviour sanitizers", unit_asan),
+    Suite("unit-repeating", "unit tests with many seeds, sizes or moments", lambda: unit(REPEATING_UNIT_TESTS, TOOLS)),
+    Suite("unit-asan-short", "the other unit tests under the sanitizers",
+          lambda: unit_asan(topics_without(set() if builds.CHECKS_ALL else REPEATING_UNIT_TESTS))),
     Suite("simulator", "more seeds, some mutants, and checks of the simulator itself", simulations.rest),
     Suite("fuzz", "fuzzers of the parsers, a few seconds each", fuzz),
 ]
 ALL = [
     *SHORT,
     *REST,
-    Suite("unit", "all unit tests, without sanitizers", lambda: unit_without(set())),
+    Suite("unit", "all unit tests, without sanitizers", lambda: unit(topics_without(set()))),
+    Suite("unit-asan", "all unit tests under address, leak and undefined-behaviour sanitizers", lambda: unit_asan(topics_without(set()))),
     Suite("cluster", "all tests of three real processes", lambda: cluster(files("cluster"))),
 ]
