@@ -28,6 +28,8 @@
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: over an hour; PYTEST="-k RQ"
 #   make stream-suites  the stream tests of go-redis, redis-py and centrifuge, beside Redis 8.0; needs Go 1.26
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
+#   make disk-faults
+#                   10,000 faults in the files of one node, and 300 with real servers that repair themselves
 #   make large      large values, reads and results on nodes of 2 GiB, beside Redis; 40 minutes
 #   make migration  imports at full size, and Sidekiq there and back; 15 minutes, 50 GB. SAMPLES=DIRECTORY adds RDB files
 #   make upgrades   upgrades from every release, not only the last one
@@ -230,7 +232,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto -lm
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications report demo queues stream-suites proofs large upgrades migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications report demo queues stream-suites proofs disk-faults large upgrades migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
 
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
@@ -457,7 +459,7 @@ pictures:
 	tests/bench/headline.py --draw
 
 # What CI leaves out: tests/long_runs.py.
-report demo queues stream-suites proofs large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
+report demo queues stream-suites proofs disk-faults large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
 applications:
 	@BUILD=$(B) tests/run applications-all

@@ -15,6 +15,7 @@
 #include "raft_append.h"
 #include "raft_apply.h"
 #include "raft_assert.h"
+#include "raft_doubt.h"
 #include "raft_election.h"
 #include "raft_internal.h"
 #include "raft_message.h"
@@ -46,6 +47,8 @@ struct raft *raft_create(const struct raft_config *config, const struct raft_res
     raft->role = RAFT_FOLLOWER;
     raft_log_init(&raft->log, restore, config->cache_bytes_max);
     raft_configuration_init(raft, restore);
+    raft->doubt_term = restore->doubt_term;
+    raft_doubt_on_persisted(raft);
     raft_lease_init(raft);
     raft_transfer_abandon(raft);
     raft_election_calm(raft);
@@ -253,7 +256,7 @@ static void route_old(struct raft *raft, const struct raft_message *message)
 static bool speaks_of_own_term(const struct raft_message *message)
 {
     if (message->type == RAFT_MESSAGE_PRE_VOTE_RESPONSE) {
-        return message->reject;
+        return raft_message_refuses(message);
     }
     return message->type != RAFT_MESSAGE_PRE_VOTE;
 }
@@ -336,6 +339,7 @@ void raft_persisted(struct raft *raft, uint64_t sequence)
 {
     raft_assert(sequence <= raft->log.persists.last_sequence);
     bool rose = raft_log_persisted(&raft->log, sequence);
+    raft_doubt_on_persisted(raft);
     if (raft->role == RAFT_LEADER && rose) {
         raft_replication_maybe_commit(raft);
     } else {

@@ -111,7 +111,7 @@ enum raft_message_type {
  * type               | log                    | commit      | other
  * PRE_VOTE           | sender's last entry    | -           | term: the one it would campaign in
  * VOTE               | sender's last entry    | -           | force: by TIMEOUT_NOW, ignores stickiness
- * (PRE_)VOTE_RESPONSE| -                      | -           | reject
+ * (PRE_)VOTE_RESPONSE| -                      | -           | reject; with force: see raft_doubt.h
  * APPEND             | entry before the first | leader's    | entries; round
  * APPEND_RESPONSE    | accepted: last matching entry; rejected: the `log` of the APPEND
  *                    |                        |             | reject; hint (rejected: where to look next)
@@ -204,6 +204,7 @@ struct raft_restore {
      * array is copied. */
     const struct raft_membership_entry *memberships;
     uint32_t memberships_count;
+    uint64_t doubt_term; /* the log may lack entries that were acknowledged in this term; 0: it does not */
 };
 
 struct raft;
@@ -365,6 +366,17 @@ bool raft_wants_snapshot(const struct raft *raft, struct raft_entry_id upto);
  * raft_persisted(). */
 bool raft_install_snapshot(struct raft *raft, struct raft_entry_id upto, struct raft_payload *membership)
     __attribute__((warn_unused_result));
+
+/* ---- damage ---- */
+
+/* The state machine cannot be used any more. Until a snapshot is installed, which may be as old as what was
+ * applied, nothing is handed out and the node does not lead. It goes on voting and taking entries. The caller
+ * asks for that snapshot. */
+void raft_lose_state(struct raft *raft);
+
+/* See raft_doubt.h. To end the doubt from outside may lose committed entries. */
+bool raft_is_in_doubt(const struct raft *raft);
+void raft_end_doubt(struct raft *raft);
 
 /* ---- outputs --------------------------------------------------------------------------------- */
 

@@ -2,6 +2,7 @@
 #include "raft_append.h"
 
 #include "raft_assert.h"
+#include "raft_doubt.h"
 #include "raft_internal.h"
 #include "raft_role.h"
 
@@ -104,6 +105,7 @@ void raft_append_on_append(struct raft *raft, const struct raft_message *message
         last_new = log->base.index; /* all of it was compacted here, so it matches up to base */
     }
     accept(raft, message, last_new);
+    raft_doubt_on_accepted(raft);
     raft_assert(raft_log_holds(log, raft_log_last(log)));
 }
 

@@ -43,7 +43,7 @@ enum raft_next_committed raft_peek_committed(struct raft *raft, const struct raf
 {
     struct raft_log *log = &raft->log;
     raft_assert(log->handed <= log->commit);
-    if (log->handed == log->commit || !raft_log_base_is_durable(log)) {
+    if (log->handed == log->commit || raft->lacks_state || !raft_log_base_is_durable(log)) {
         return RAFT_NEXT_NONE; /* nothing is applied to a state that is about to be replaced */
     }
     uint64_t next = log->handed + 1;

@@ -3,7 +3,9 @@
 
 #include "minimum.h"
 #include "raft_assert.h"
+#include "raft_doubt.h"
 #include "raft_internal.h"
+#include "raft_message.h"
 #include "raft_role.h"
 
 enum {
@@ -134,10 +136,19 @@ static void campaign(struct raft *raft, const struct raft_message *order)
     ask_for_votes(raft, RAFT_MESSAGE_VOTE, raft->hard_state.term, order != NULL);
 }
 
+static bool has_won(const struct raft *raft)
+{
+    const uint32_t granted = raft->election.granted, voters = raft->quorum.voters | raft->quorum.outgoing;
+    const uint32_t doubting =
+        raft->election.doubting | (raft_is_in_doubt(raft) ? raft_quorum_bit(RAFT_SLOT_SELF) : 0);
+
+    return raft_quorum_is_reached(&raft->quorum, (voters & ~granted) == 0 ? granted : granted & ~doubting);
+}
+
 static void maybe_win_pre_vote(struct raft *raft)
 {
     raft_assert(raft->role == RAFT_PRE_CANDIDATE);
-    if (raft_quorum_is_reached(&raft->quorum, raft->election.granted)) {
+    if (has_won(raft)) {
         campaign(raft, NULL);
     } else if (raft_quorum_is_lost(&raft->quorum, raft->election.refused)) {
         raft_become_follower(raft, raft->hard_state.term);
@@ -147,7 +158,7 @@ static void maybe_win_pre_vote(struct raft *raft)
 static void maybe_win_vote(struct raft *raft)
 {
     raft_assert(raft->role == RAFT_CANDIDATE);
-    if (raft_quorum_is_reached(&raft->quorum, raft->election.granted) && raft_hard_state_is_durable(raft)) {
+    if (has_won(raft) && raft_hard_state_is_durable(raft)) {
         raft_become_leader(raft);
     } else if (raft_quorum_is_lost(&raft->quorum, raft->election.refused)) {
         raft_become_follower(raft, raft->hard_state.term);
@@ -176,10 +187,10 @@ static void pre_campaign_again(struct raft *raft)
     ask_for_votes(raft, RAFT_MESSAGE_PRE_VOTE, raft->hard_state.term + 1, false);
 }
 
-/* Neither with a disk that hangs (pitfall 16), nor without a vote. */
+/* Neither with a disk that hangs (pitfall 16), nor without a vote or a state. */
 static bool could_lead(const struct raft *raft)
 {
-    return !raft_disk_is_stalled(raft) && raft_configuration_may_campaign(raft);
+    return !raft_disk_is_stalled(raft) && !raft->lacks_state && raft_configuration_may_campaign(raft);
 }
 
 /* A leader serves nobody before it has applied again what it had applied before its start. After all nodes
@@ -338,13 +349,20 @@ static void maybe_yield(struct raft *raft, const struct raft_message *rival)
         until_ms > election->hurry_deadline_ms ? until_ms : election->hurry_deadline_ms;
 }
 
+static void fill_answer(const struct raft *raft, struct raft_message *response, bool grant,
+                        struct raft_entry_id last)
+{
+    response->force = grant && raft_doubt_weakens_vote(raft, last);
+    response->reject = !grant || response->force;
+}
+
 void raft_election_on_pre_vote(struct raft *raft, const struct raft_message *message)
 {
     uint64_t term = raft->hard_state.term;
     bool may = message->term > term || (message->term == term && could_vote_for(raft, message->from));
     bool grant = may && raft_log_is_up_to_date(&raft->log, message->log);
     struct raft_message response = raft_new_message(raft, RAFT_MESSAGE_PRE_VOTE_RESPONSE, message->from);
-    response.reject = !grant;
+    fill_answer(raft, &response, grant, message->log);
     if (grant) {
         response.term = message->term; /* of the election that it would vote in */
         maybe_yield(raft, message);
@@ -370,7 +388,7 @@ void raft_election_on_vote(struct raft *raft, const struct raft_message *message
         maybe_await_vote(raft);
     }
     struct raft_message response = raft_new_message(raft, RAFT_MESSAGE_VOTE_RESPONSE, message->from);
-    response.reject = !grant;
+    fill_answer(raft, &response, grant, message->log);
     response.lease_ms = grant ? raft_lease_left_ms(raft) : 0;
     raft_send(raft, &response);
 }
@@ -382,9 +400,10 @@ static bool count_answer(struct raft *raft, const struct raft_message *message)
     if (((raft->election.granted | raft->election.refused) & bit) != 0) {
         return false;
     }
-    if (message->reject) {
+    if (raft_message_refuses(message)) {
         raft->election.refused |= bit;
     } else {
+        raft->election.doubting |= message->reject ? bit : 0;
         raft->election.granted |= bit;
     }
     return true;
@@ -392,7 +411,7 @@ static bool count_answer(struct raft *raft, const struct raft_message *message)
 
 void raft_election_on_pre_vote_response(struct raft *raft, const struct raft_message *message)
 {
-    uint64_t answered_term = raft->hard_state.term + (message->reject ? 0 : 1);
+    uint64_t answered_term = raft->hard_state.term + (raft_message_refuses(message) ? 0 : 1);
     if (raft->role != RAFT_PRE_CANDIDATE || message->term != answered_term) {
         return;
     }
@@ -409,7 +428,7 @@ void raft_election_on_vote_response(struct raft *raft, const struct raft_message
     if (!count_answer(raft, message)) {
         return;
     }
-    if (message->reject) {
+    if (raft_message_refuses(message)) {
         maybe_repeat_soon(raft);
     }
     raft_lease_on_vote(raft, message);

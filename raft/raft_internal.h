@@ -37,6 +37,7 @@ struct raft_election {
     uint64_t deadline_ms; /* not leader: when to campaign unless a leader is heard of */
     uint32_t granted;     /* candidates: bit per slot that granted; */
     uint32_t refused;     /* and that refused. granted & refused == 0 */
+    uint32_t doubting;    /* those among `granted` that are in doubt */
 
     /* Until the entries up to this one are applied, or this time has come, the node leaves it to others. */
     uint64_t backlog_end;
@@ -84,6 +85,9 @@ struct raft {
     uint64_t noop_index;              /* leader: the entry that started the term */
     struct raft_entry_id held_by_all; /* the last entry that is known to be on every member's disk */
     uint64_t held_by_voters;
+
+    uint64_t doubt_term; /* raft_doubt.c */
+    bool lacks_state;    /* raft_snapshot.c */
 
     struct raft_log log;
     struct raft_election election;

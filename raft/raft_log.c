@@ -279,7 +279,7 @@ static void install_and_drop(struct raft_log *log, struct raft_entry_id upto)
 
 void raft_log_install(struct raft_log *log, struct raft_entry_id upto)
 {
-    raft_assert(upto.index > log->handed && upto.term > 0);
+    raft_assert(upto.index >= log->handed && upto.term > 0);
     if (raft_log_holds(log, upto)) {
         install_and_keep(log, upto);
     } else {

@@ -28,4 +28,10 @@ static inline int raft_entry_id_compare(struct raft_entry_id a, struct raft_entr
     return 0;
 }
 
+/* Of an answer to a candidate. A vote in doubt is no refusal (raft_doubt.h). */
+static inline bool raft_message_refuses(const struct raft_message *message)
+{
+    return message->reject && !message->force;
+}
+
 #endif

@@ -16,6 +16,7 @@ static void leave_role(struct raft *raft)
     raft_transfer_abandon(raft);
     raft->election.granted = 0;
     raft->election.refused = 0;
+    raft->election.doubting = 0;
     raft->heartbeat_due = false;
     raft->replication_due = false;
     raft->noop_index = 0;

@@ -124,12 +124,20 @@ uint64_t raft_snapshot_needed_from(const struct raft *raft)
 
 /* ---- follower -------------------------------------------------------------------------------- */
 
+void raft_lose_state(struct raft *raft)
+{
+    raft->lacks_state = true;
+    if (raft->role != RAFT_FOLLOWER) {
+        raft_become_follower(raft, raft->hard_state.term);
+    }
+}
+
 bool raft_wants_snapshot(const struct raft *raft, struct raft_entry_id upto)
 {
     if (upto.term == 0 || upto.term > RAFT_NUMBER_MAX || upto.index > RAFT_NUMBER_MAX) {
         return false;
     }
-    if (raft->role == RAFT_LEADER || upto.index <= raft->log.handed) {
+    if (raft->role == RAFT_LEADER || upto.index < raft->log.handed + (raft->lacks_state ? 0 : 1)) {
         return false; /* a leader holds all that is committed (thesis 3.6.3) */
     }
     /* Another entry is committed there: it is the state of another cluster, or its sender is broken. */
@@ -148,6 +156,7 @@ bool raft_install_snapshot(struct raft *raft, struct raft_entry_id upto, struct 
         uint64_t term = raft->hard_state.term;
         raft_become_follower(raft, upto.term > term ? upto.term : term);
     }
+    raft->lacks_state = false;
     raft_apply_reset(raft);
     raft_log_install(&raft->log, upto);
     raft_configuration_on_install(raft, upto, membership);

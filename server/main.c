@@ -5,6 +5,7 @@
 #include "fatal_signals.h"
 #include "runtime.h"
 #include "secret_flags.h"
+#include "self_repair.h"
 #include "service_manager.h"
 #include "standard_files.h"
 #include "subcommands.h"
@@ -40,6 +41,9 @@ static enum replica_exit live(struct config *config, bool asks)
 
     if (runtime == NULL) {
         (void)fprintf(stderr, "kvd: %s\n", problem.text);
+        if (problem.is_log_damaged) {
+            self_repair_restart(STORAGE_PART_LOG);
+        }
         return problem.code;
     }
     const struct config_facts facts = runtime_facts(runtime);
@@ -103,6 +107,9 @@ static int run_program(int arguments_count, char **arguments)
         return subcommand->run(arguments_count - 1, arguments + 1, environ);
     }
     if (config_read(&config, arguments_count, arguments, environ, &request, &errors)) {
+        if (config_can_repair(&config)) {
+            self_repair_allow_restarts(arguments, environ);
+        }
         code = (int)answer(request, &config);
     } else {
         config_print_errors(&errors, stderr);

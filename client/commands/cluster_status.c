@@ -486,6 +486,7 @@ static void view_add(struct node_view *view, const struct cluster_status *status
     if (node->reachable) {
         seen->clock_skew_ms = node->status.clock_skew_ms;
         seen->damage = node->status.damage;
+        seen->repair = node->status.repair;
         snprintf(seen->vitals.warnings, sizeof seen->vitals.warnings, "%.*s",
                  (int)sizeof seen->vitals.warnings - 1, node->status.warnings);
     }

@@ -206,6 +206,16 @@ static void parse_ids(struct span ids, uint64_t list[NODE_STATUS_MEMBERS_MAX], s
     }
 }
 
+static enum node_view_repair parse_repair(struct span name)
+{
+    enum node_view_repair repair = NODE_VIEW_REJOINING;
+
+    while (repair != NODE_VIEW_REPAIR_NONE && !span_is(name, node_view_repair_name(repair))) {
+        repair--;
+    }
+    return repair;
+}
+
 static void status_parse_field(struct node_status *status, struct span key, struct span value)
 {
     struct span id;
@@ -252,6 +262,8 @@ static void status_parse_field(struct node_status *status, struct span key, stru
         const bool is_behind = value.size > 0 && value.text[0] == '-';
         const uint64_t away = span_number((struct span){value.text + is_behind, value.size - is_behind});
         status->clock_skew_ms = (is_behind ? -1 : 1) * (int64_t)(away > INT64_MAX ? INT64_MAX : away);
+    } else if (span_is(key, "repair")) {
+        status->repair = parse_repair(value);
     } else if (span_is(key, "damage")) {
         span_copy_sentence(value, status->damage, sizeof status->damage);
     } else if (span_is(key, "compaction_error")) {

@@ -7,6 +7,7 @@
 
 #include "archive_state.h"
 #include "endpoint.h"
+#include "node_view.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -66,7 +67,8 @@ struct node_status {
     char disk_id[NODE_STATUS_WORD_BYTES_MAX];
     char digest[NODE_STATUS_WORD_BYTES_MAX];
     char version[NODE_STATUS_WORD_BYTES_MAX];
-    bool low_space;                              /* disk or log are nearly full */
+    bool low_space; /* disk or log are nearly full */
+    enum node_view_repair repair;
     char damage[NODE_STATUS_TEXT_BYTES_MAX];     /* what it has found on its disk, a sentence; "": nothing */
     char warnings[NODE_STATUS_TEXT_BYTES_MAX];   /* about its settings: names, separated by commas */
     uint64_t differing[NODE_STATUS_MEMBERS_MAX]; /* a leader only: whose data is not what the others have */

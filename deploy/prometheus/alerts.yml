@@ -96,6 +96,13 @@ groups:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has found damage on its disk, or its files were deleted"
           description: kvcli status says what it is. If files were deleted, do not stop the node before kvcli backup has saved the data. Then replace it with kvcli replace.
 
+      - alert: KvdDiskRepaired
+        expr: kvd_recent_repairs > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.job }} had to repair its files"
+          description: Check its disk. After three repairs in 24 hours, the node stops at the next damage.
+
       - alert: KvdClockSkew
         expr: max by (job, member) (abs(kvd_member_clock_skew_seconds)) > 1
         for: 2m

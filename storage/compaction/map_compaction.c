@@ -8,6 +8,7 @@
 #include "allocate.h"
 #include "lmdb_environment.h"
 #include "map_internal.h"
+#include "map_structure.h"
 #include "storage_error.h"
 #include "storage_file.h"
 #include "storage_lmdb_error.h"
@@ -174,6 +175,7 @@ static enum storage_status begin_copy(struct map_compaction *compaction, struct 
     free(meta);
     if (status == STORAGE_OK) {
         copy->front = &compaction->front;
+        copy->hash_seed = compaction->old->hash_seed;
         stored_bytes_take(&copy->stored, &(struct stored_count){0}); /* not counted */
         compaction->copy = copy;
         compaction->map->checkpoint.echo = echo_checkpoint;
@@ -204,15 +206,19 @@ static enum storage_status commit_step(struct map_compaction *compaction, const 
 static enum storage_status copy_some(struct map_compaction *compaction, uint64_t bytes,
                                      struct storage_error *error)
 {
-    const struct map_store *old = compaction->old;
+    struct map_store *old = compaction->old;
     struct table_copy step = {
         .from = old, .to = compaction->copy, .front = &compaction->front, .bytes_max = bytes};
     uint64_t file_bytes = 0, map_bytes = 0;
     lmdb_environment_get_usage(old->environment, &file_bytes, &map_bytes);
     step.ahead = (struct read_ahead){.begin = (uintptr_t)old->checks.cache.begin, .size = file_bytes};
-    int result = mdb_txn_begin(old->environment, NULL, MDB_RDONLY, &step.reading);
+    int result = map_structure_follow(old);
+    result = result != 0 ? result : mdb_txn_begin(old->environment, NULL, MDB_RDONLY, &step.reading);
     result = result != 0 ? result : mdb_txn_begin(compaction->copy->environment, NULL, 0, &step.writing);
     result = result != 0 ? result : table_copy_some(&step);
+    if (result == 0 && compaction->front.table == COPY_END) {
+        result = map_structure_check(old); /* the copy has followed its branches */
+    }
     if (step.reading != NULL) {
         mdb_txn_abort(step.reading);
     }

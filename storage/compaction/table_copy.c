@@ -2,6 +2,7 @@
 #include "table_copy.h"
 
 #include "lmdb_environment.h"
+#include "map_structure.h"
 #include "storage_bytes.h"
 
 #include <assert.h>
@@ -14,6 +15,8 @@ struct table_walk {
     enum copy_table kind; /* nodes count as COPY_DATA */
     bool is_nodes;
     struct live_nodes nodes;
+    struct lmdb_tree tree; /* that is copied */
+    uint64_t checked_leaf;
     MDB_cursor *from, *to;
     MDB_val key, value; /* where `from` stands */
 };
@@ -104,6 +107,9 @@ static int append(struct table_walk *walk)
     struct copy_front *front = copy->front;
     const bool is_same_number = is_index(walk) && front->name_size > 0 && number_of(walk) == front->number;
     MDB_val key = walk->key, value = walk->value;
+    if (!lmdb_tree_check_record(&walk->tree, &key, &value, &walk->checked_leaf)) {
+        return MDB_CORRUPTED;
+    }
     read_ahead_note(&copy->ahead, key.mv_data);
     if (value.mv_size > copy->from->page_bytes) {
         read_ahead_ask(value.mv_data, value.mv_size);
@@ -144,6 +150,11 @@ static int copy_table(struct table_copy *copy)
     int result = mdb_cursor_open(copy->reading, find_table(copy->from, table), &walk.from);
     result = result != 0 ? result : mdb_cursor_open(copy->writing, find_table(copy->to, table), &walk.to);
     walk.nodes = (struct live_nodes){.store = &copy->from->nodes, .cursor = walk.from};
+    if (result == 0) {
+        result =
+            map_structure_open_tree(copy->from, walk.is_nodes ? MAP_TABLE_NODES : (enum map_table)walk.kind,
+                                    table / COPY_PART_TABLES, &walk.tree);
+    }
     result = result != 0 ? result : copy_records(&walk);
     lmdb_close_cursor(&walk.to);
     lmdb_close_cursor(&walk.from);

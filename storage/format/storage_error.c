@@ -16,6 +16,17 @@ enum storage_status storage_fail(struct storage_error *error, enum storage_statu
     return status;
 }
 
+struct storage_error storage_without_advice(const char *text)
+{
+    enum { BEGIN_BYTES = 20 }; /* the rest may be cut off */
+    const char *advice = memmem(text, strlen(text), ". " STORAGE_DAMAGED_ADVICE, BEGIN_BYTES);
+    struct storage_error found;
+
+    (void)snprintf(found.text, sizeof found.text, "%.*s",
+                   (int)(advice == NULL ? strlen(text) : (size_t)(advice - text)), text);
+    return found;
+}
+
 enum storage_status storage_fail_errno(struct storage_error *error, const char *path, const char *doing)
 {
     return storage_fail(error, STORAGE_FAILED, "%s: cannot %s: %s", path, doing, strerror(errno));
@@ -42,4 +53,16 @@ void storage_note_fatal_damage(void)
 bool storage_has_fatal_damage(void)
 {
     return has_fatal_damage;
+}
+
+static _Thread_local enum storage_part part_in_use = STORAGE_PART_MAP;
+
+void storage_set_part_in_use(enum storage_part part)
+{
+    part_in_use = part;
+}
+
+enum storage_part storage_part_in_use(void)
+{
+    return part_in_use;
 }

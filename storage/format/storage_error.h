@@ -11,6 +11,9 @@
     "Keep the directory for inspection. The other members go on without this node: put a new one, with an "  \
     "id of its own, in its place (kvcli replace)"
 
+/* What was found, for a node that goes on. */
+struct storage_error storage_without_advice(const char *text);
+
 /* Fills *error (cut to its size) and returns `status`, so that a failure is one line. */
 enum storage_status storage_fail(struct storage_error *error, enum storage_status status, const char *format,
                                  ...) __attribute__((format(printf, 3, 4)));
@@ -25,5 +28,9 @@ enum storage_status storage_fail_unfinished(struct storage_error *error, int rea
 /* This thread has reported damage that no status can carry, and abort() follows. A signal handler may ask. */
 void storage_note_fatal_damage(void);
 bool storage_has_fatal_damage(void);
+
+/* Whose files this thread works on, for the same handler. At first those of the map. */
+void storage_set_part_in_use(enum storage_part part);
+enum storage_part storage_part_in_use(void);
 
 #endif

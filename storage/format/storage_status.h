@@ -14,6 +14,9 @@ enum storage_status {
     STORAGE_FAILED,       /* the system refused or broke: open failed, EIO, failed commit */
 };
 
+/* The two that a node stores. */
+enum storage_part { STORAGE_PART_NONE, STORAGE_PART_MAP, STORAGE_PART_LOG };
+
 /* A sentence for a person: what, where, why, and what to do. */
 struct storage_error {
     char text[512];

@@ -2,6 +2,7 @@
 #include "lmdb_environment.h"
 
 #include "allocate.h"
+#include "page_owners.h"
 #include "storage_error.h"
 #include "storage_file.h"
 #include "storage_lmdb_error.h"
@@ -89,7 +90,9 @@ static int lmdb_environment_open_file(MDB_env *environment, const char *director
     struct stat information;
     char *path = allocate_format("%s/data.mdb", directory);
     bool is_new = stat(path, &information) != 0 ? errno == ENOENT : information.st_size == 0;
-    int result = mdb_env_open(environment, directory, flags, 0600);
+    int result = page_owners_check_head(path);
+
+    result = result != 0 ? result : mdb_env_open(environment, directory, flags, 0600);
     if (result != 0 && is_new) {
         int truncated = truncate(path, 0);
         (void)truncated; /* the failure is reported in any case */

@@ -9,6 +9,7 @@ enum {
     PAGE_HEAD_BYTES = 16,
     PAGE_FLAGS_AT = 10,
     PAGE_PLACES_END_AT = 12,
+    PAGE_RECORDS_BEGIN_AT = 14,
     PAGE_IS_LEAF = 2, /* and nothing else */
     PLACE_BYTES = 2,
     RECORD_HEAD_BYTES = 8,
@@ -69,7 +70,7 @@ bool lmdb_leaf_get(const struct lmdb_leaf *leaf, size_t number, MDB_val *key, MD
 {
     assert(number < leaf->records_count);
     const size_t at = get_u16(leaf->page + PAGE_HEAD_BYTES + number * PLACE_BYTES);
-    if (at < PAGE_HEAD_BYTES || at + RECORD_HEAD_BYTES > leaf->page_bytes) {
+    if (at < get_u16(leaf->page + PAGE_RECORDS_BEGIN_AT) || at + RECORD_HEAD_BYTES > leaf->page_bytes) {
         return false;
     }
     const uint8_t *record = leaf->page + at;

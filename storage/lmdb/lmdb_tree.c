@@ -1,151 +1,99 @@
-/* lmdb_tree.c: see lmdb_tree.h. The structs are those of LMDB 0.9 (mdb.c), in the file's own byte order. */
+/* lmdb_tree.c: see lmdb_tree.h. */
 #include "lmdb_tree.h"
 
-#include "lmdb_page.h"
+#include "lmdb_layout.h"
 #include "prefetch.h"
 #include "storage_bytes.h"
 
 #include <string.h>
 
-/* MDB_db: a table's record in the table of tables. */
-struct table_record {
-    uint32_t unused;
-    uint16_t flags, levels;
-    uint64_t branch_pages, leaf_pages, large_value_pages, records, root;
-};
-
-/* MDB_page; after it come the places of the records in the page, 2 bytes each. */
-struct page_head {
-    uint64_t number;
-    uint16_t unused, flags, places_end, records_begin;
-};
-
-/* MDB_node; after it come key and value. */
-struct record_head {
-    uint16_t size[2]; /* of the value; in a branch, with `flags`, the number of the page below */
-    uint16_t flags;
-    uint16_t key_size;
-};
-
-enum { PAGE_IS_BRANCH = 1, PAGE_IS_LEAF = 2, VALUE_IS_TABLE = 2 };
-
-struct record {
-    struct record_head head;
-    const uint8_t *key;
-};
-
-static const uint8_t *find_page(const struct lmdb_tree *tree, uint64_t number)
-{
-    return number < tree->pages_count ? tree->file + number * tree->page_bytes : NULL;
-}
-
-bool lmdb_tree_open(struct lmdb_tree *tree, MDB_txn *transaction, MDB_dbi tables, const char *name,
-                    size_t page_bytes)
-{
-    struct table_record record;
-    struct lmdb_file file;
-    MDB_envinfo information;
-    MDB_val key = {strlen(name), (void *)(uintptr_t)name}, value;
-    if (mdb_get(transaction, tables, &key, &value) != 0 || value.mv_size != sizeof record ||
-        !lmdb_file_find(&file, value.mv_data, page_bytes) ||
-        mdb_env_info(mdb_txn_env(transaction), &information) != 0) {
-        return false;
-    }
-    memcpy(&record, value.mv_data, sizeof record);
-    *tree = (struct lmdb_tree){
-        .file = file.begin,
-        .page_bytes = page_bytes,
-        .pages_count = information.me_last_pgno + 1,
-        .levels = record.levels,
-        .has_integer_keys = (record.flags & MDB_INTEGERKEY) != 0,
-    };
-    tree->root = find_page(tree, record.root);
-    return tree->root != NULL;
-}
-
 /* The page below this record of a branch. */
-static const uint8_t *find_page_below(const struct lmdb_tree *tree, const struct record *record)
+static const uint8_t *find_page_below(const struct lmdb_tree *tree, const struct page_record *record)
 {
-    return find_page(tree, record->head.size[0] | (uint64_t)record->head.size[1] << 16 |
-                               (uint64_t)record->head.flags << 32);
+    return lmdb_tree_page(tree, page_record_child(record));
 }
 
 static inline bool read_record(const struct lmdb_tree *tree, const uint8_t *page, size_t number,
-                               struct record *record)
+                               struct page_record *record)
 {
-    uint16_t place;
-    memcpy(&place, page + sizeof(struct page_head) + number * sizeof place, sizeof place);
-    if (place + sizeof record->head > tree->page_bytes) {
-        return false;
-    }
-    memcpy(&record->head, page + place, sizeof record->head);
-    record->key = page + place + sizeof record->head;
-    return place + sizeof record->head + record->head.key_size <= tree->page_bytes;
+    return page_read_record(page, tree->page_bytes, number, record);
 }
 
-/* 0: there are none, or the page is not of this kind. */
 static size_t count_records(const struct lmdb_tree *tree, const uint8_t *page, uint16_t flags)
 {
-    struct page_head head;
-    memcpy(&head, page, sizeof head);
-    return head.flags != flags || head.places_end <= sizeof head || head.places_end > tree->page_bytes
-               ? 0
-               : (head.places_end - sizeof head) / sizeof(uint16_t);
-}
-
-static bool is_above(const struct lmdb_tree *tree, const struct record *record, const MDB_val *key)
-{
-    const size_t size = record->head.key_size;
-    size_t numbers[2];
-    if (tree->has_integer_keys && size == sizeof numbers[0] && key->mv_size == size) {
-        memcpy(&numbers[0], record->key, size);
-        memcpy(&numbers[1], key->mv_data, size);
-        return numbers[0] > numbers[1];
-    }
-    const size_t common = size < key->mv_size ? size : key->mv_size;
-    const uint8_t *wanted = key->mv_data;
-    for (size_t at = 0; at < common && common >= sizeof(uint64_t); at += sizeof(uint64_t)) {
-        const size_t word = at + sizeof(uint64_t) <= common ? at : common - sizeof(uint64_t);
-        const uint64_t own = storage_get_u64_big(record->key + word),
-                       other = storage_get_u64_big(wanted + word);
-        if (own != other) {
-            return own > other;
-        }
-    }
-    const int order = common == 0 || common >= sizeof(uint64_t) ? 0 : memcmp(record->key, wanted, common);
-    return order > 0 || (order == 0 && size > key->mv_size);
+    return page_count_records(page, tree->page_bytes, flags);
 }
 
 /* The last record whose key is not above this one, and its number. The first of a branch counts as below all
  * keys. */
 static bool find_record(const struct lmdb_tree *tree, const uint8_t *page, uint16_t flags, const MDB_val *key,
-                        struct record *record, size_t *number)
+                        struct page_record *record, size_t *number)
 {
-    size_t found = 0, end = count_records(tree, page, flags);
-    if (end == 0) {
+    const size_t count = count_records(tree, page, flags);
+
+    return count > 0 &&
+           page_find_record(page, tree->page_bytes, count, key, tree->has_integer_keys, number) &&
+           read_record(tree, page, *number, record);
+}
+
+/* ---- checks ---- */
+
+bool lmdb_tree_has_leaf(const struct lmdb_tree *tree, const uint8_t *place, const uint8_t *content)
+{
+    const uint64_t number = page_read_head(content).number;
+
+    return lmdb_tree_page(tree, number) == place &&
+           tree->owners[number] - tree->first_leaf < tree->leaves_count;
+}
+
+bool lmdb_tree_check_leaf(const struct lmdb_tree *tree, uint64_t number)
+{
+    const uint8_t *page = lmdb_tree_page(tree, number);
+
+    return page != NULL && lmdb_tree_has_leaf(tree, page, page) &&
+           page_check_records(page, tree->page_bytes, LMDB_LEAF, tree->has_integer_keys) > 0;
+}
+
+/* May a value of this size begin on that page? */
+static bool may_be_large(const struct lmdb_tree *tree, uint64_t number, size_t size)
+{
+    return number < tree->pages_count && tree->owners[number] == LMDB_PAGE_OF_VALUES &&
+           sizeof(struct page_head) + size <= (tree->pages_count - number) * tree->page_bytes;
+}
+
+bool lmdb_tree_check_value(const struct lmdb_tree *tree, const MDB_val *value)
+{
+    const size_t offset = (uintptr_t)value->mv_data - (uintptr_t)tree->file - sizeof(struct page_head);
+
+    if ((offset & (tree->page_bytes - 1)) != 0) {
+        return true; /* it lies on a leaf */
+    }
+    if (!may_be_large(tree, offset / tree->page_bytes, value->mv_size)) {
         return false;
     }
-    while (end - found > 1) {
-        const size_t middle = found + (end - found) / 2;
-        if (!read_record(tree, page, middle, record)) {
-            return false;
-        }
-        if (is_above(tree, record, key)) {
-            end = middle;
-        } else {
-            found = middle;
-        }
-    }
-    *number = found;
-    return read_record(tree, page, found, record);
+    const struct page_head head = page_read_head(tree->file + offset);
+    return head.number == offset / tree->page_bytes && head.flags == LMDB_LARGE &&
+           head.large_pages <= tree->pages_count - head.number &&
+           sizeof head + value->mv_size <= head.large_pages * tree->page_bytes;
 }
+
+bool lmdb_tree_check_record(const struct lmdb_tree *tree, const MDB_val *key, const MDB_val *value,
+                            uint64_t *checked)
+{
+    const uint64_t before = *checked;
+
+    *checked = ((uintptr_t)key->mv_data - (uintptr_t)tree->file) / tree->page_bytes;
+    return (*checked == before || lmdb_tree_check_leaf(tree, *checked)) && lmdb_tree_check_value(tree, value);
+}
+
+/* ---- lookups ---- */
 
 const uint8_t *lmdb_tree_step(const struct lmdb_tree *tree, const uint8_t *page, const MDB_val *key)
 {
-    struct record record;
+    struct page_record record;
     size_t number;
-    return find_record(tree, page, PAGE_IS_BRANCH, key, &record, &number) ? find_page_below(tree, &record)
-                                                                          : NULL;
+    return find_record(tree, page, LMDB_BRANCH, key, &record, &number) ? find_page_below(tree, &record)
+                                                                       : NULL;
 }
 
 static void prefetch_record(const uint8_t *page, size_t number)
@@ -156,43 +104,70 @@ static void prefetch_record(const uint8_t *page, size_t number)
     prefetch_line(record + CACHE_LINE_BYTES / 2);
 }
 
-static int read_value(const struct lmdb_tree *tree, const uint8_t *leaf, const struct record *record,
+bool lmdb_tree_read_value(const struct lmdb_tree *tree, const uint8_t *leaf, const struct page_record *record,
+                          MDB_val *value)
+{
+    const uint8_t *bytes = record->key + record->head.key_size;
+    const size_t size = page_record_value_size(record), room = (size_t)(leaf + tree->page_bytes - bytes);
+    const bool is_large = (record->head.flags & VALUE_IS_LARGE) != 0;
+
+    if (is_large ? room < sizeof(uint64_t) || !may_be_large(tree, storage_get_u64(bytes), size)
+                 : size > room) {
+        return false;
+    }
+    bytes = is_large ? lmdb_tree_page(tree, storage_get_u64(bytes)) + sizeof(struct page_head) : bytes;
+    *value = (MDB_val){size, (void *)(uintptr_t)bytes};
+    return true;
+}
+
+/* Old records may still lie in the free middle of a page. */
+static int read_value(const struct lmdb_tree *tree, const uint8_t *leaf, const struct page_record *record,
                       const MDB_val *key, MDB_val *value)
 {
+    if (!lmdb_tree_has_leaf(tree, leaf, leaf) || record->key <= leaf + page_read_head(leaf).records_begin) {
+        return MDB_CORRUPTED;
+    }
     if (record->head.key_size != key->mv_size || memcmp(record->key, key->mv_data, key->mv_size) != 0) {
         return MDB_NOTFOUND;
     }
-    const uint8_t *bytes = record->key + key->mv_size;
-    const size_t size = record->head.size[0] | (size_t)record->head.size[1] << 16;
-    if (record->head.flags != 0 || size > (size_t)(leaf + tree->page_bytes - bytes)) {
-        return MDB_INCOMPATIBLE;
-    }
-    *value = (MDB_val){size, (void *)(uintptr_t)bytes};
-    return MDB_SUCCESS;
+    return lmdb_tree_read_value(tree, leaf, record, value) ? MDB_SUCCESS : MDB_CORRUPTED;
 }
 
-int lmdb_tree_get(const struct lmdb_tree *tree, const MDB_val *key, MDB_val *value)
+static int get_on_leaf(const struct lmdb_tree *tree, const uint8_t *leaf, const MDB_val *key, MDB_val *value)
+{
+    struct page_record record;
+
+    return find_record(tree, leaf, LMDB_LEAF, key, &record, &(size_t){0})
+               ? read_value(tree, leaf, &record, key, value)
+               : MDB_CORRUPTED;
+}
+
+int lmdb_tree_get(const struct lmdb_tree *tree, const MDB_val *key, MDB_val *value, const uint8_t **leaf)
 {
     const uint8_t *page = tree->root;
-    struct record record;
+
+    if (*leaf != NULL && get_on_leaf(tree, *leaf, key, value) == MDB_SUCCESS) {
+        return MDB_SUCCESS;
+    }
     for (unsigned level = 1; level < tree->levels && page != NULL; level++) {
         page = lmdb_tree_step(tree, page, key);
     }
-    const size_t count = page == NULL ? 0 : count_records(tree, page, PAGE_IS_LEAF);
-    for (size_t i = 0; i < count; i++) {
+    *leaf = page;
+    if (page == NULL) {
+        return tree->levels == 0 ? MDB_NOTFOUND : MDB_CORRUPTED;
+    }
+    /* The processor fetches all keys of the leaf at once. With integer keys they would be too many. */
+    for (size_t i = tree->has_integer_keys ? 0 : count_records(tree, page, LMDB_LEAF); i-- > 0;) {
         prefetch_record(page, i);
     }
-    if (count == 0 || !find_record(tree, page, PAGE_IS_LEAF, key, &record, &(size_t){0})) {
-        return MDB_INCOMPATIBLE;
-    }
-    return read_value(tree, page, &record, key, value);
+    return get_on_leaf(tree, page, key, value);
 }
 
 /* One record of the page is left. False: the search is over. */
 static bool leave_page(struct lmdb_search *search)
 {
     enum { PLACES_BYTES = 4 * CACHE_LINE_BYTES };
-    struct record record;
+    struct page_record record;
     if (!read_record(search->tree, search->page, search->first, &record)) {
         return false;
     }
@@ -202,7 +177,7 @@ static bool leave_page(struct lmdb_search *search)
         prefetch_bytes(search->page, search->page == NULL ? 0 : search->levels > 1 ? PLACES_BYTES : 1);
     } else if (read_value(search->tree, search->page, &record, &search->key, &search->value) == MDB_SUCCESS) {
         search->key.mv_data = (void *)(uintptr_t)record.key;
-        prefetch_bytes(search->value.mv_data, search->value.mv_size);
+        prefetch_bytes(search->value.mv_data, record.head.flags == 0 ? search->value.mv_size : 0);
     }
     return search->levels > 0;
 }
@@ -211,14 +186,13 @@ bool lmdb_search_step(struct lmdb_search *search)
 {
     const struct lmdb_tree *tree = search->tree;
     const size_t half = search->count / 2;
-    struct record record;
+    struct page_record record;
     if (search->count == 0) {
-        search->count =
-            search->page == NULL || search->levels == 0
-                ? 0
-                : count_records(tree, search->page, search->levels > 1 ? PAGE_IS_BRANCH : PAGE_IS_LEAF);
+        search->count = search->page == NULL || search->levels == 0
+                            ? 0
+                            : count_records(tree, search->page, search->levels > 1 ? LMDB_BRANCH : LMDB_LEAF);
     } else if (read_record(tree, search->page, search->first + half, &record)) {
-        search->first += half * !is_above(tree, &record, &search->key);
+        search->first += half * !page_record_is_above(&record, &search->key, tree->has_integer_keys);
         search->count -= half;
     } else {
         return false;
@@ -234,16 +208,16 @@ size_t lmdb_tree_get_group(const struct lmdb_tree *tree, const MDB_val *key,
                            const uint8_t *leaves[LMDB_TREE_GROUP])
 {
     const uint8_t *page = tree->root;
-    struct record record;
+    struct page_record record;
     size_t number = 0, count = 0;
     for (unsigned level = 2; level < tree->levels && page != NULL; level++) {
         page = lmdb_tree_step(tree, page, key);
     }
-    if (page == NULL || !find_record(tree, page, PAGE_IS_BRANCH, key, &record, &number)) {
+    if (page == NULL || !find_record(tree, page, LMDB_BRANCH, key, &record, &number)) {
         return 0;
     }
     const size_t first = number - number % LMDB_TREE_GROUP;
-    const size_t end = count_records(tree, page, PAGE_IS_BRANCH);
+    const size_t end = count_records(tree, page, LMDB_BRANCH);
     for (number = first; number < end && number < first + LMDB_TREE_GROUP; number++) {
         if (read_record(tree, page, number, &record) &&
             (leaves[count] = find_page_below(tree, &record)) != NULL) {
@@ -264,7 +238,7 @@ struct way {
 static bool has_way(const struct lmdb_tree *tree, const struct lmdb_target *target, const struct way *way);
 
 /* A key with many values has them as the keys of a tree of its own. */
-static bool has_values(const struct lmdb_tree *tree, const struct record *record,
+static bool has_values(const struct lmdb_tree *tree, const struct page_record *record,
                        const struct lmdb_target *target, const uint8_t *leaf, const struct way *way)
 {
     struct table_record table;
@@ -274,7 +248,7 @@ static bool has_values(const struct lmdb_tree *tree, const struct record *record
     }
     memcpy(&table, value, sizeof table);
     struct lmdb_tree values = *tree;
-    values.root = find_page(tree, table.root);
+    values.root = lmdb_tree_page(tree, table.root);
     values.levels = table.levels;
     values.has_integer_keys = false;
     return has_way(&values, &(struct lmdb_target){.key = target->value, .goes_on = target->goes_on},
@@ -290,8 +264,8 @@ struct fork {
 
 static const uint8_t *find_child(const struct lmdb_tree *tree, const uint8_t *branch, size_t number)
 {
-    struct record record;
-    return number < count_records(tree, branch, PAGE_IS_BRANCH) && read_record(tree, branch, number, &record)
+    struct page_record record;
+    return number < count_records(tree, branch, LMDB_BRANCH) && read_record(tree, branch, number, &record)
                ? find_page_below(tree, &record)
                : NULL;
 }
@@ -318,13 +292,13 @@ static bool has_way(const struct lmdb_tree *tree, const struct lmdb_target *targ
 {
     const uint8_t *page = tree->root;
     struct fork next = {0}; /* the lowest place at which the way could turn right */
-    struct record record;
+    struct page_record record;
     size_t number = 0;
     for (unsigned below = tree->levels; page != NULL && below-- > 0;) {
         if (!way->has(way->context, page, tree->page_bytes)) {
             return false;
         }
-        const uint16_t kind = below == 0 ? PAGE_IS_LEAF : PAGE_IS_BRANCH;
+        const uint16_t kind = below == 0 ? LMDB_LEAF : LMDB_BRANCH;
         if (!find_record(tree, page, kind, &target->key, &record, &number)) {
             return true;
         }

@@ -1,10 +1,12 @@
-/* lmdb_tree.h: which page a key's record lies on, without a look at that page.
+/* lmdb_tree.h: lookups in a table of LMDB, past its interface.
  *
- * LMDB finds a record by reading its page, and whoever reads a page that is not in memory waits for the
- * disk. Here a caller follows the way to a key page by page, and can ask for the next page before it is
- * needed. Only for speed: what does not look as expected is left to LMDB.
+ * A record is found only on a leaf that belongs to the table (page_owners.h). That it is not found proves
+ * nothing: a key or a branch may be altered. lmdb_cursor.h can prove it.
  *
- * For tables whose keys are integers, or are compared byte by byte. lmdb_page.h describes the pages.
+ * Whoever reads a page that is not in memory waits for the disk. So a caller can also follow the way to a key
+ * page by page, and ask for the next page before it is needed.
+ *
+ * For tables whose keys are integers, or are compared byte by byte. lmdb_layout.h describes the pages.
  */
 #ifndef LMDB_TREE_H
 #define LMDB_TREE_H
@@ -14,25 +16,54 @@
 #include <stddef.h>
 #include <stdint.h>
 
+enum { LMDB_LEVELS_MAX = 32 }; /* as in LMDB */
+
+/* What a page is used for. The first means a large value, or many values of one key. */
+enum { LMDB_PAGE_OF_VALUES, LMDB_PAGE_FREE, LMDB_PAGE_BRANCH, LMDB_PAGE_FIRST_LEAF };
+
+struct page_record;
+
 struct lmdb_tree {
     const uint8_t *file; /* as it lies in memory */
     size_t page_bytes, pages_count;
     const uint8_t *root;
     unsigned levels; /* pages on the way to a record, from the root to the leaf */
     bool has_integer_keys;
+    uint64_t records_count;
+    const uint32_t *owners; /* for each page of the file: its use, or its number among all leaves */
+    uint32_t first_leaf, leaves_count;
 };
 
-/* A table as a read transaction sees it. `tables` is the table of tables: mdb_dbi_open() without a name.
- * False: the table is empty, or does not look as expected. */
-bool lmdb_tree_open(struct lmdb_tree *tree, MDB_txn *transaction, MDB_dbi tables, const char *name,
-                    size_t page_bytes);
+/* NULL: it is beyond the file. */
+static inline const uint8_t *lmdb_tree_page(const struct lmdb_tree *tree, uint64_t number)
+{
+    return number < tree->pages_count ? tree->file + number * tree->page_bytes : NULL;
+}
+
+/* `content` is the page at `place`, or a copy of it. */
+bool lmdb_tree_has_leaf(const struct lmdb_tree *tree, const uint8_t *place, const uint8_t *content);
+
+/* The page is a leaf of this tree, and lists each of its records once. */
+bool lmdb_tree_check_leaf(const struct lmdb_tree *tree, uint64_t number);
+
+/* For a record that a cursor of LMDB has found. *checked is the leaf of the
+ * record before, or 0. */
+bool lmdb_tree_check_record(const struct lmdb_tree *tree, const MDB_val *key, const MDB_val *value,
+                            uint64_t *checked);
+
+/* It does not look at the pages of a large value. False: the record is damaged. */
+bool lmdb_tree_read_value(const struct lmdb_tree *tree, const uint8_t *leaf, const struct page_record *record,
+                          MDB_val *value);
+
+/* A large value's first page says that it belongs where it is, and is no copy of another one. */
+bool lmdb_tree_check_value(const struct lmdb_tree *tree, const MDB_val *value);
 
 /* The page below this one on the way to the key; looks at `page` only. NULL: `page` is not as expected. */
 const uint8_t *lmdb_tree_step(const struct lmdb_tree *tree, const uint8_t *page, const MDB_val *key);
 
-/* As mdb_get(), in a table without duplicates. It is faster, because the processor fetches all keys of
- * the leaf at once. MDB_INCOMPATIBLE: the value has pages of its own, or a page is not as expected. */
-int lmdb_tree_get(const struct lmdb_tree *tree, const MDB_val *key, MDB_val *value);
+/* As mdb_get(). MDB_CORRUPTED: a page is damaged. Many values of one key come as LMDB stores them. *leaf
+ * becomes the page that was searched. If it is not NULL before, that one is tried first. */
+int lmdb_tree_get(const struct lmdb_tree *tree, const MDB_val *key, MDB_val *value, const uint8_t **leaf);
 
 /* The same lookup in steps. Each step prefetches what the next one reads. So several searches that take
  * turns wait for memory together. */

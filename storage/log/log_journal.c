@@ -8,24 +8,15 @@
 #include "log_journal.h"
 
 #include "allocate.h"
-#include "storage_bytes.h"
+#include "journal_record.h"
 #include "storage_error.h"
 #include "storage_file.h"
-#include "storage_hash.h"
 
 #include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-enum {
-    RECORD_FORM = 1,
-    RECORD_NAME_BYTES = 16, /* form, size and number */
-    RECORD_HEAD_BYTES = 64,
-    CHECKED_OFFSET = 32, /* the second checksum covers all from here on */
-    ENTRY_HEAD_BYTES = 24,
-    KEPT_ENTRY_BYTES_MIN = 256, /* a smaller one is copied: where it is takes 48 bytes as well */
-    FLAG_HARD_STATE = 1,
-};
+enum { KEPT_ENTRY_BYTES_MIN = 256 }; /* a smaller one is copied: where it is takes 48 bytes as well */
 
 struct part {
     struct journal_file file;
@@ -47,22 +38,6 @@ struct log_journal {
     size_t active;        /* the part that is written */
 };
 
-/* A decoded record. Its entries are borrowed. */
-struct record {
-    uint64_t number;
-    size_t size; /* in whole blocks */
-    struct log_hard_state hard_state;
-    uint64_t commit_hint;
-    uint32_t flags;
-    uint32_t entries_count;
-    struct storage_reader entries;
-};
-
-static size_t whole_blocks(size_t size)
-{
-    return (size + JOURNAL_BLOCK_BYTES - 1) / JOURNAL_BLOCK_BYTES * JOURNAL_BLOCK_BYTES;
-}
-
 static bool is_empty(const struct part *part)
 {
     return part->end == 0;
@@ -74,102 +49,8 @@ static void make_empty(struct part *part)
     part->last = 0;
 }
 
-/* ---- records ---- */
-
-static size_t record_size(const struct log_write *write)
-{
-    size_t size = RECORD_HEAD_BYTES;
-    for (size_t i = 0; i < write->entries_count; i++) {
-        size += (size_t)ENTRY_HEAD_BYTES + write->entries[i].size;
-    }
-    return whole_blocks(size);
-}
-
-static uint64_t checksum_of_name(const uint8_t *record, uint64_t salt)
-{
-    return storage_hash_chain(salt, record, RECORD_NAME_BYTES);
-}
-
-static uint64_t checksum_of_all(const uint8_t *record, size_t size, uint64_t salt)
-{
-    return storage_hash_chain(checksum_of_name(record, salt), record + CHECKED_OFFSET, size - CHECKED_OFFSET);
-}
-
-static void encode(uint8_t *record, const struct log_write *write, uint64_t number, uint64_t salt)
-{
-    const struct log_hard_state *hard_state = write->hard_state;
-    storage_put_u32(record, RECORD_FORM);
-    storage_put_u64(record + 8, number);
-    storage_put_u64(record + 32, hard_state == NULL ? 0 : hard_state->term);
-    storage_put_u64(record + 40, hard_state == NULL ? 0 : hard_state->vote);
-    storage_put_u64(record + 48, write->commit_hint);
-    storage_put_u32(record + 56, hard_state == NULL ? 0 : FLAG_HARD_STATE);
-    storage_put_u32(record + 60, (uint32_t)write->entries_count);
-    uint8_t *at = record + RECORD_HEAD_BYTES;
-    for (size_t i = 0; i < write->entries_count; i++) {
-        const struct log_entry *entry = &write->entries[i];
-        storage_put_u64(at, entry->id.index);
-        storage_put_u64(at + 8, entry->id.term);
-        storage_put_u32(at + 16, entry->type);
-        storage_put_u32(at + 20, entry->size);
-        if (entry->size > 0) {
-            memcpy(at + ENTRY_HEAD_BYTES, entry->bytes, entry->size);
-        }
-        at += ENTRY_HEAD_BYTES + entry->size;
-    }
-    size_t size = (size_t)(at - record);
-    memset(at, 0, whole_blocks(size) - size);
-    storage_put_u32(record + 4, (uint32_t)size);
-    storage_put_u64(record + 16, checksum_of_name(record, salt));
-    storage_put_u64(record + 24, checksum_of_all(record, size, salt));
-}
-
-/* For a record that is known to be sound. */
-static struct record decode(const uint8_t *bytes)
-{
-    const size_t size = storage_get_u32(bytes + 4);
-    return (struct record){
-        .number = storage_get_u64(bytes + 8),
-        .size = whole_blocks(size),
-        .hard_state = {.term = storage_get_u64(bytes + 32), .vote = storage_get_u64(bytes + 40)},
-        .commit_hint = storage_get_u64(bytes + 48),
-        .flags = storage_get_u32(bytes + 56),
-        .entries_count = storage_get_u32(bytes + 60),
-        .entries = storage_reader_init(bytes + RECORD_HEAD_BYTES, size - RECORD_HEAD_BYTES),
-    };
-}
-
-static struct log_entry next_entry(struct storage_reader *entries)
-{
-    struct log_entry entry;
-    entry.id.index = storage_read_u64(entries);
-    entry.id.term = storage_read_u64(entries);
-    entry.type = storage_read_u32(entries);
-    entry.size = storage_read_u32(entries);
-    entry.bytes = storage_read_bytes(entries, entry.size);
-    assert(!entries->failed);
-    return entry;
-}
-
-/* The number of the record that begins here; 0: none does. The rest of the record may be damaged. */
-static uint64_t number_at(const struct log_journal *journal, const uint8_t *record)
-{
-    return storage_get_u32(record) == RECORD_FORM &&
-                   storage_get_u64(record + 16) == checksum_of_name(record, journal->salt)
-               ? storage_get_u64(record + 8)
-               : 0;
-}
-
-/* Is the record that begins here sound? `room` is what the part has from here on. */
-static bool is_whole(const struct log_journal *journal, const uint8_t *record, size_t room)
-{
-    const size_t size = storage_get_u32(record + 4);
-    return size >= RECORD_HEAD_BYTES && size <= room &&
-           storage_get_u64(record + 24) == checksum_of_all(record, size, journal->salt);
-}
-
 /* Adds a record that stands behind the others of the part. */
-static void count_record(struct part *part, const struct record *record)
+static void count_record(struct part *part, const struct journal_record *record)
 {
     part->last = record->number;
     part->end += record->size;
@@ -244,11 +125,11 @@ static void take_records(struct log_journal *journal, size_t number_of_part)
     struct part *part = &journal->parts[number_of_part];
     while (part->end < journal->part_bytes) {
         const uint8_t *at = part->image + part->end;
-        if (number_at(journal, at) != journal->number + 1 ||
-            !is_whole(journal, at, journal->part_bytes - part->end)) {
+        if (journal_record_number_at(journal->salt, at) != journal->number + 1 ||
+            !journal_record_is_whole(journal->salt, at, journal->part_bytes - part->end)) {
             break;
         }
-        const struct record record = decode(at);
+        const struct journal_record record = journal_record_decode(at);
         count_record(part, &record);
         journal->number = record.number;
         journal->active = number_of_part;
@@ -262,7 +143,7 @@ static enum storage_status check_rest(const struct log_journal *journal, const u
 {
     for (size_t i = 0; i < 2; i++) {
         for (size_t at = 0; at < journal->part_bytes; at += JOURNAL_BLOCK_BYTES) {
-            if (number_at(journal, journal->parts[i].image + at) > journal->number + 1) {
+            if (journal_record_number_at(journal->salt, journal->parts[i].image + at) > journal->number + 1) {
                 return storage_fail(error, STORAGE_CORRUPT,
                                     "%s, files journal-%u and journal-%u: record %llu is missing or damaged, "
                                     "and others follow it. " STORAGE_DAMAGED_ADVICE,
@@ -311,6 +192,20 @@ enum storage_status log_journal_recover(const char *directory, const struct log_
     return STORAGE_OK;
 }
 
+bool log_journal_is_in_doubt(const struct log_journal *journal)
+{
+    for (size_t i = 0; i < 2; i++) {
+        const struct part *part = &journal->parts[i];
+        const size_t room = journal->part_bytes - part->end;
+
+        if (room > 0 &&
+            journal_record_has_trace(journal->salt, part->image + part->end, room, journal->number + 1)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- writing ---- */
 
 /* The part that has room for a record of this size, or NULL. */
@@ -329,18 +224,13 @@ static struct part *choose_part(struct log_journal *journal, size_t size)
     return has_room ? active : NULL;
 }
 
-enum storage_status log_journal_append(struct log_journal *journal, const struct log_write *write,
-                                       struct storage_error *error)
+static enum storage_status append_to(struct log_journal *journal, struct part *part,
+                                     const struct log_write *write, struct storage_error *error)
 {
-    const size_t size = record_size(write);
-    struct part *part = choose_part(journal, size);
-    if (part == NULL) {
-        return storage_fail(error, STORAGE_FULL, "%s: the journal has no room for another record",
-                            journal->directory);
-    }
+    const size_t size = journal_record_size(write);
     uint8_t *at = part->image + part->end;
     const struct journal_file *file = &part->file;
-    encode(at, write, journal->number + 1, journal->salt);
+    journal_record_encode(at, write, journal->number + 1, journal->salt);
     enum storage_status status =
         storage_write_at(file->descriptor, at, size, JOURNAL_BLOCK_BYTES + part->end, file->path, error);
     if (status == STORAGE_FULL) { /* some filesystems take new blocks even to write over old ones */
@@ -351,12 +241,30 @@ enum storage_status log_journal_append(struct log_journal *journal, const struct
     if (status != STORAGE_OK) {
         return status;
     }
-    const struct record record = decode(at);
+    const struct journal_record record = journal_record_decode(at);
     pthread_mutex_lock(&journal->mutex);
     journal->number++;
     count_record(part, &record);
     pthread_mutex_unlock(&journal->mutex);
     return STORAGE_OK;
+}
+
+/* Nobody can tell whether a last record that cannot be read was ever whole. The other members can settle
+ * that for entries, but not for a vote. So a hard state is written twice before it counts. */
+enum storage_status log_journal_append(struct log_journal *journal, const struct log_write *write,
+                                       struct storage_error *error)
+{
+    const struct log_write again = {.hard_state = write->hard_state};
+    struct part *part = choose_part(
+        journal, journal_record_size(write) + (again.hard_state == NULL ? 0 : journal_record_size(&again)));
+
+    if (part == NULL) {
+        return storage_fail(error, STORAGE_FULL, "%s: the journal has no room for another record",
+                            journal->directory);
+    }
+    const enum storage_status status = append_to(journal, part, write, error);
+    return status != STORAGE_OK || again.hard_state == NULL ? status
+                                                            : append_to(journal, part, &again, error);
 }
 
 struct log_journal_mark log_journal_get_mark(const struct log_journal *journal, uint64_t number)
@@ -410,16 +318,17 @@ static void get_parts(struct log_journal *journal, struct part parts[2])
 }
 
 /* Adds a record to `merged`. Where `write` has the same entries, or a hard state, that of `write` counts. */
-static void merge_record(struct record *record, const struct log_write *write, struct log_write *merged,
-                         struct log_entry *entries, struct log_hard_state *hard_state)
+static void merge_record(struct journal_record *record, const struct log_write *write,
+                         struct log_write *merged, struct log_entry *entries,
+                         struct log_hard_state *hard_state)
 {
     for (uint32_t i = 0; i < record->entries_count; i++) {
-        const struct log_entry entry = next_entry(&record->entries);
+        const struct log_entry entry = journal_record_next_entry(&record->entries);
         if (write->entries_count == 0 || entry.id.index < write->entries[0].id.index) {
             entries[merged->entries_count++] = entry;
         }
     }
-    if ((record->flags & FLAG_HARD_STATE) != 0 && write->hard_state == NULL) {
+    if ((record->flags & JOURNAL_RECORD_HAS_HARD_STATE) != 0 && write->hard_state == NULL) {
         *hard_state = record->hard_state;
         merged->hard_state = hard_state;
     }
@@ -440,7 +349,7 @@ struct log_entry *log_journal_merge(struct log_journal *journal, uint64_t last, 
     merged->entries_count = 0;
     for (size_t i = 0; i < 2; i++) {
         for (size_t at = 0; at < parts[i].end;) {
-            struct record record = decode(parts[i].image + at);
+            struct journal_record record = journal_record_decode(parts[i].image + at);
             at += record.size;
             if (record.number <= last) {
                 merge_record(&record, write, merged, entries, hard_state);
@@ -479,10 +388,10 @@ struct kept_file log_journal_get_full(struct log_journal *journal)
     get_parts(journal, parts);
     struct kept_file full = {.number = parts[0].file.number};
     for (size_t at = 0; at < parts[0].end;) {
-        struct record record = decode(parts[0].image + at);
+        struct journal_record record = journal_record_decode(parts[0].image + at);
         at += record.size;
         for (uint32_t i = 0; i < record.entries_count; i++) {
-            const struct log_entry entry = next_entry(&record.entries);
+            const struct log_entry entry = journal_record_next_entry(&record.entries);
             full.entries_bytes += may_stay(&entry) ? entry.size : 0;
             full.last_index = entry.id.index;
         }
@@ -529,8 +438,9 @@ static size_t find_entry(const struct part *part, uint64_t first, uint64_t last)
 {
     size_t at = 0;
     while (at < part->end) {
-        struct record record = decode(part->image + at);
-        const uint64_t begin = record.entries_count > 0 ? next_entry(&record.entries).id.index : 0;
+        struct journal_record record = journal_record_decode(part->image + at);
+        const uint64_t begin =
+            record.entries_count > 0 ? journal_record_next_entry(&record.entries).id.index : 0;
         if (begin + record.entries_count > first) {
             return begin <= last ? at : part->end;
         }
@@ -549,7 +459,7 @@ void log_journal_copy(struct log_journal *journal, uint64_t first, uint64_t last
         size_t begin = copy->size > 0 ? 0 : find_entry(part, first, last);
         size_t end = begin;
         while (end < part->end && copy->size + (end - begin) < bytes_max) {
-            end += decode(part->image + end).size;
+            end += journal_record_decode(part->image + end).size;
         }
         if (begin < end) {
             copy->records = allocate_resized(copy->records, copy->size + (end - begin), 1);
@@ -564,10 +474,10 @@ void log_journal_copy_visit(const struct log_journal_copy *copy, uint64_t number
                             bool (*visit)(void *context, const struct log_entry *entry), void *context)
 {
     for (size_t at = 0; at < copy->size;) {
-        struct record record = decode(copy->records + at);
+        struct journal_record record = journal_record_decode(copy->records + at);
         at += record.size;
         for (uint32_t i = 0; i < record.entries_count && record.number > number; i++) {
-            const struct log_entry entry = next_entry(&record.entries);
+            const struct log_entry entry = journal_record_next_entry(&record.entries);
             if (entry.id.index >= first && !visit(context, &entry)) {
                 return;
             }

@@ -53,11 +53,14 @@ enum storage_status log_journal_create(const char *directory, const struct log_j
                                        struct storage_error *error) STORAGE_MUST_CHECK;
 
 /* Finds the records after the mark, after a crash. They can be read and moved; nothing can be written. A last
- * record that is not whole was never acknowledged, and is ignored. STORAGE_CORRUPT: a file is missing, too
+ * record that is not whole is left out. STORAGE_CORRUPT: a file is missing, too
  * short, or of another journal; or a record is missing or damaged, and others follow it. */
 enum storage_status log_journal_recover(const char *directory, const struct log_journal_mark *mark,
                                         struct log_journal **journal,
                                         struct storage_error *error) STORAGE_MUST_CHECK;
+/* After that: a last record was left out. It may have been unfinished, or acknowledged and damaged later. */
+bool log_journal_is_in_doubt(const struct log_journal *journal);
+
 void log_journal_close(struct log_journal *journal); /* NULL is allowed */
 
 /* Appends a record with the hard state, the entries and the commit hint of a write. The entries follow the

@@ -17,7 +17,7 @@ struct walk {
 };
 
 /* Keeps the first sentence only. */
-static void found(struct walk *walk, const struct storage_error *damage)
+static void found_in_entries(struct walk *walk, const struct storage_error *damage)
 {
     if (!walk->slice->is_damaged) {
         walk->slice->is_damaged = true;
@@ -25,19 +25,26 @@ static void found(struct walk *walk, const struct storage_error *damage)
     }
 }
 
+static void found(struct walk *walk, const struct storage_error *damage)
+{
+    walk->slice->is_beyond_entries = true;
+    found_in_entries(walk, damage);
+}
+
 static void found_entry(struct walk *walk, uint64_t index, const char *what)
 {
     struct storage_error damage;
     (void)storage_fail(&damage, STORAGE_CORRUPT, "%s/data.mdb: log entry %llu %s", walk->store->directory,
                        (unsigned long long)index, what);
-    found(walk, &damage);
+    found_in_entries(walk, &damage);
 }
 
 static void found_failure(struct walk *walk, int result)
 {
     struct storage_error error;
-    (void)storage_fail_lmdb(&error, result, walk->store->directory, "scrubbing the log");
-    found(walk, &error);
+    walk->slice->is_beyond_entries |=
+        storage_fail_lmdb(&error, result, walk->store->directory, "scrubbing the log") == STORAGE_CORRUPT;
+    found_in_entries(walk, &error);
 }
 
 /* ---- at the end of a pass ------------------------------------------------------------------------ */
@@ -51,18 +58,6 @@ static void ignore_stretch(void *context, uint64_t first_index, uint64_t term)
 
 static void check_records(struct walk *walk)
 {
-    static const char *const names[] = {LOG_STATE_FORMAT,      LOG_STATE_HARD_STATE,     LOG_STATE_BASE,
-                                        LOG_STATE_COMMIT_HINT, LOG_STATE_MAP_GENERATION, LOG_STATE_IDENTITY,
-                                        LOG_STATE_LEFT_OVER,   LOG_STATE_JOURNAL};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        const uint8_t *body = NULL;
-        size_t size = 0;
-        struct storage_error error;
-        if (log_store_get_state_record(walk->store, walk->transaction, names[i], &body, &size, &error) !=
-            STORAGE_OK) {
-            found(walk, &error);
-        }
-    }
     const MDB_dbi tables[] = {walk->store->terms, walk->store->memberships};
     for (size_t i = 0; i < 2; i++) {
         int result = log_terms_visit(walk->transaction, tables[i], ignore_stretch, NULL);
@@ -160,11 +155,28 @@ static void scrub(struct walk *walk, uint64_t from_index, uint64_t work_bytes_ma
     mdb_cursor_close(cursor);
 }
 
+/* At the beginning of a pass. */
+static bool check_structure(struct walk *walk)
+{
+    struct storage_error error;
+
+    pthread_mutex_lock(&walk->store->tables_mutex);
+    const bool is_sound = log_structure_check(walk->store, 0, &error) != STORAGE_CORRUPT;
+    pthread_mutex_unlock(&walk->store->tables_mutex);
+    if (!is_sound) {
+        found(walk, &error);
+    }
+    return is_sound;
+}
+
 void log_scrub_run(struct log_store *store, uint64_t from_index, uint64_t work_bytes_max,
                    struct log_scrub_slice *slice)
 {
     *slice = (struct log_scrub_slice){0};
     struct walk walk = {.store = store, .slice = slice};
+    if (from_index <= 1 && !check_structure(&walk)) {
+        return;
+    }
     int result = mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &walk.transaction);
     if (result != 0) {
         found_failure(&walk, result);

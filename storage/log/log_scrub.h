@@ -15,7 +15,8 @@
 struct log_scrub_slice {
     uint64_t next_index; /* where the next slice begins; 0: the pass is over */
     uint64_t work_bytes;
-    bool is_damaged; /* `damage` names the first damage that this slice has found */
+    bool is_damaged;        /* `damage` names the first damage that this slice has found */
+    bool is_beyond_entries; /* it is not only in what entries hold, so a snapshot would not mend it */
     struct storage_error damage;
 };
 

@@ -242,6 +242,19 @@ static enum storage_status log_store_check_ends(struct log_store *store, MDB_txn
                                 : log_store_check_entry(store, transaction, last, &state->last.term, error);
 }
 
+static enum storage_status load_doubt(struct log_store *store, MDB_txn *transaction,
+                                      struct storage_error *error)
+{
+    const uint8_t *body = NULL;
+    size_t size = 0;
+    const enum storage_status status =
+        log_store_get_state_record(store, transaction, LOG_STATE_DOUBT, &body, &size, error);
+
+    store->published.doubt_term =
+        status == STORAGE_OK && size == sizeof(uint64_t) ? storage_get_u64(body) : 0;
+    return status;
+}
+
 static enum storage_status log_store_load(struct log_store *store, struct storage_error *error)
 {
     MDB_txn *transaction = NULL;
@@ -269,6 +282,9 @@ static enum storage_status log_store_load(struct log_store *store, struct storag
     if (status == STORAGE_OK) {
         status = log_store_get_numbers(store, transaction, LOG_STATE_LEFT_OVER, pair, 1, error);
         store->left_over = pair[0];
+    }
+    if (status == STORAGE_OK) {
+        status = load_doubt(store, transaction, error);
     }
     if (status == STORAGE_OK) {
         status = kept_files_load(&store->kept, store->directory, transaction, state->base.index, error);
@@ -308,6 +324,7 @@ enum storage_status log_store_open(const struct log_store_options *options, stru
     struct log_store *opened = allocate_zeroed(1, sizeof *opened);
     opened->directory = allocate_format("%s", options->directory);
     opened->paces_moves = options->paces_moves;
+    opened->has_other_copies = options->has_other_copies;
     int result = pthread_mutex_init(&opened->published_mutex, NULL);
     assert(result == 0);
     result = pthread_mutex_init(&opened->tables_mutex, NULL);

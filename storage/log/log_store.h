@@ -83,6 +83,8 @@ struct log_store_options {
     size_t journal_bytes;
     /* While nobody waits for it, a move of the journal writes its pages bit by bit (paced_sync.h). */
     bool paces_moves;
+    /* Other members can replace this log. So a commit that has either failed or was damaged counts as damage. */
+    bool has_other_copies;
     /* The node that the log must belong to; 0: any. The log of another node can be read, and every write to
      * it fails. Opening may still enlarge its file. */
     uint64_t node_id;
@@ -116,6 +118,9 @@ struct log_store_state {
     struct log_entry_id base; /* the entry before the first one; {0, 0} before the first compaction */
     struct log_entry_id last; /* == base when the log is empty */
     uint64_t commit_hint;     /* entries up to this index are committed; later ones may be */
+    /* The journal ended with a record that could not be read. It may have been unfinished, or it may have held
+ * entries that were acknowledged in this term. 0: there is no such doubt. */
+    uint64_t doubt_term;
 };
 
 /* What is on the disk. Other threads than the writing one may get values that are a moment old. A move of the
@@ -150,6 +155,7 @@ struct log_write {
     uint64_t compact_to;
     uint32_t compact_entries_max;
     bool compact_may_wait; /* this write may go to the journal, which leaves compaction to a later one */
+    bool ends_doubt;       /* see `doubt_term` */
 };
 
 /* STORAGE_OK: all of it is durable. STORAGE_FULL: LMDB's map or the disk has no room. Nothing was written,

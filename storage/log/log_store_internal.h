@@ -23,6 +23,7 @@
 #define LOG_STATE_MAP_GENERATION "map_generation"
 #define LOG_STATE_LEFT_OVER      "left_over"
 #define LOG_STATE_JOURNAL        "journal"
+#define LOG_STATE_DOUBT          "doubt"
 #define LOG_STATE_IDENTITY       "identity"
 
 enum {
@@ -48,7 +49,7 @@ struct log_store {
     struct space_reserve space;
     struct log_journal *journal; /* NULL: all writes go to the tables */
 
-    bool paces_moves;
+    bool paces_moves, has_other_copies;
     struct paced_sync move_sync; /* of the move that is under way */
 
     /* Held by whoever writes the tables: the writing thread, or the one that moves the journal. What follows
@@ -59,6 +60,7 @@ struct log_store {
     _Atomic uint32_t format;             /* the record of this name */
     atomic_bool tables_name_journal;     /* a start will find what is written to the journal */
     atomic_bool tables_have_room;        /* for all that the journal can hold */
+    bool has_new_doubt;                  /* tables_state.doubt_term is not written yet */
     bool ends_journal; /* the present transaction takes the journal's name from the tables */
     struct kept_files kept;
     /* The present transaction keeps the full file of the journal, and the next one takes its place; all zero:
@@ -131,6 +133,10 @@ enum storage_status log_store_write_tables(struct log_store *store, const struct
 enum storage_status log_store_write_merged(struct log_store *store, const struct log_write *write,
                                            uint64_t journal_last,
                                            struct storage_error *error) STORAGE_MUST_CHECK;
+
+/* log_structure.c. It also checks the pages of so many of the oldest entries. The caller holds `tables_mutex`. */
+enum storage_status log_structure_check(const struct log_store *store, uint64_t first_entries,
+                                        struct storage_error *error) STORAGE_MUST_CHECK;
 
 /* ---- log_store_journal.c ---- */
 

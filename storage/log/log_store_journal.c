@@ -44,7 +44,8 @@ static bool is_for_journal(const struct log_store *store, const struct log_write
 {
     return store->journal != NULL && atomic_load(&store->tables_name_journal) &&
            atomic_load(&store->tables_have_room) && !atomic_load(&store->poisoned) && store->left_over == 0 &&
-           write->identity == NULL && (write->compact_to == 0 || write->compact_may_wait) &&
+           !write->ends_doubt && write->identity == NULL &&
+           (write->compact_to == 0 || write->compact_may_wait) &&
            (write->entries_count > 0 || write->hard_state != NULL) && only_appends(store, write);
 }
 
@@ -126,6 +127,10 @@ int log_store_put_journal(struct log_store *store, MDB_txn *transaction, uint64_
         const uint64_t numbers[4] = {mark.salt, mark.number, mark.files[0], mark.files[1]};
         result = log_store_put_numbers(store, transaction, LOG_STATE_JOURNAL, numbers, 4);
     }
+    if (result == 0 && store->has_new_doubt) {
+        result =
+            log_store_put_numbers(store, transaction, LOG_STATE_DOUBT, &store->tables_state.doubt_term, 1);
+    }
     if (result == 0 && *format != store->format) {
         const uint8_t body[4] = {(uint8_t)*format};
         result = log_store_put_state(store, transaction, LOG_STATE_FORMAT, body, sizeof body);
@@ -136,6 +141,7 @@ int log_store_put_journal(struct log_store *store, MDB_txn *transaction, uint64_
 void log_store_forget_journal(struct log_store *store, uint64_t last, uint32_t format)
 {
     store->format = format;
+    store->has_new_doubt = false;
     atomic_store(&store->tables_name_journal, store->journal != NULL && !store->ends_journal);
     if (store->journal == NULL) {
         return;
@@ -247,6 +253,17 @@ static enum storage_status read_mark(struct log_store *store, struct log_journal
     return status;
 }
 
+/* The transaction that ends the journal stores it. */
+static void begin_doubt(struct log_store *store)
+{
+    struct log_hard_state hard_state = store->tables_state.hard_state;
+    struct log_write merged;
+
+    free(log_journal_merge(store->journal, UINT64_MAX, &(struct log_write){0}, &merged, &hard_state));
+    store->tables_state.doubt_term = store->published.doubt_term = hard_state.term;
+    store->has_new_doubt = true;
+}
+
 /* Moves to the tables what is in the journal that they name. */
 static enum storage_status recover(struct log_store *store, struct storage_error *error)
 {
@@ -259,6 +276,9 @@ static enum storage_status recover(struct log_store *store, struct storage_error
     status = log_journal_recover(store->directory, &mark, &store->journal, error);
     if (status != STORAGE_OK) {
         return status;
+    }
+    if (log_journal_is_in_doubt(store->journal)) {
+        begin_doubt(store);
     }
     bool is_empty = log_journal_last(store->journal, false) == 0;
     status = log_store_settle(store, error);

@@ -76,6 +76,20 @@ static bool log_read_take(void *context, const struct log_entry *entry)
     return !read->is_done;
 }
 
+/* LMDB has not found this entry. Should it have? */
+static bool is_lost(struct log_store *store, MDB_txn *transaction, uint64_t index,
+                    struct storage_error *error)
+{
+    uint64_t base[2] = {0}, left_over = 0;
+    MDB_stat entries;
+
+    return log_store_get_numbers(store, transaction, LOG_STATE_BASE, base, 2, error) != STORAGE_OK ||
+           log_store_get_numbers(store, transaction, LOG_STATE_LEFT_OVER, &left_over, 1, error) !=
+               STORAGE_OK ||
+           mdb_stat(transaction, store->entries, &entries) != 0 ||
+           (index > base[1] && index <= (left_over != 0 ? left_over - 1 : base[1]) + entries.ms_entries);
+}
+
 static enum storage_status log_store_read_tables(struct log_store *store, MDB_txn *transaction,
                                                  struct log_read *read, struct storage_error *error)
 {
@@ -89,6 +103,8 @@ static enum storage_status log_store_read_tables(struct log_store *store, MDB_tx
         }
     }
     kept_reader_deinit(&reader);
+    result =
+        result == MDB_NOTFOUND && is_lost(store, transaction, read->next, error) ? MDB_CORRUPTED : result;
     if (result == 0 || result == MDB_NOTFOUND) {
         return STORAGE_OK;
     }

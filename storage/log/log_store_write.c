@@ -97,7 +97,8 @@ static struct space_need log_store_need(const struct log_store *store, const str
 
 /* Begins a write transaction with so much room on the disk. */
 static enum storage_status log_store_begin_with(struct log_store *store, const struct space_need *need,
-                                                MDB_txn **transaction, struct storage_error *error)
+                                                uint32_t dropped_max, MDB_txn **transaction,
+                                                struct storage_error *error)
 {
     if (atomic_load(&store->poisoned)) {
         return storage_fail(
@@ -106,7 +107,10 @@ static enum storage_status log_store_begin_with(struct log_store *store, const s
             "Restart the node once the disk is sound",
             store->directory);
     }
-    enum storage_status status = space_reserve_ensure(&store->space, need, error);
+    enum storage_status status = log_structure_check(store, dropped_max, error);
+    if (status == STORAGE_OK) {
+        status = space_reserve_ensure(&store->space, need, error);
+    }
     if (status != STORAGE_OK) {
         if (status != STORAGE_FULL) {
             atomic_store(&store->poisoned, true);
@@ -125,7 +129,7 @@ enum storage_status log_store_begin(struct log_store *store, MDB_txn **transacti
                                     struct storage_error *error)
 {
     const struct space_need small = {.pages = SPACE_SMALL_PAGES};
-    return log_store_begin_with(store, &small, transaction, error);
+    return log_store_begin_with(store, &small, 0, transaction, error);
 }
 
 enum storage_status log_store_begin_opening(struct log_store *store, MDB_txn **transaction,
@@ -374,7 +378,8 @@ static enum storage_status log_store_try_write(struct log_store *store, const st
 {
     struct log_store_state state = store->tables_state;
     MDB_txn *transaction = NULL;
-    enum storage_status status = log_store_begin_with(store, need, &transaction, error);
+    enum storage_status status =
+        log_store_begin_with(store, need, write->compact_entries_max, &transaction, error);
     if (status != STORAGE_OK) {
         return status;
     }
@@ -468,6 +473,10 @@ enum storage_status log_store_write_tables(struct log_store *store, const struct
 {
     log_store_lock_tables(store);
     store->ends_journal = ends_journal;
+    if (write->ends_doubt) {
+        store->tables_state.doubt_term = 0;
+        store->has_new_doubt = true;
+    }
     uint64_t last = store->journal == NULL ? 0 : log_journal_last(store->journal, false);
     enum storage_status status = log_store_write_merged(store, write, last, error);
     store->ends_journal = false;

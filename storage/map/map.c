@@ -10,7 +10,6 @@
 #include "allocate.h"
 #include "lmdb_environment.h"
 #include "storage_bytes.h"
-#include "storage_error.h"
 
 #include <stdlib.h>
 
@@ -125,11 +124,6 @@ void map_close(struct map *map)
     free(map);
 }
 
-const char *map_error(const struct map *map)
-{
-    return map_store_error(map->store);
-}
-
 const struct map_meta *map_get_meta(const struct map *map)
 {
     return &map->meta;
@@ -187,16 +181,6 @@ bool map_buffers_know(const struct map_part *part, const struct map_name *name)
             write_buffer_find(part->frozen, name->hash, name->bytes, name->size) != NULL);
 }
 
-void map_break_index(struct map *map, const char *index)
-{
-    if (map_has_failed(map)) {
-        return;
-    }
-    map_store_break(map->store,
-                    "%s: the index \"%s\" of the map disagrees with its data. " STORAGE_DAMAGED_ADVICE,
-                    map->store->directory, index);
-}
-
 void map_prefetch_place(const struct map *map, unsigned database, uint64_t hash)
 {
     const struct map_part *part = map_part_of(map, database);
@@ -227,13 +211,12 @@ const struct write_buffer_entry *map_find_entry(const struct map *map, const str
 }
 
 bool map_find(struct map *map, const struct map_part *part, const struct map_name *name,
-              enum map_store_check check, struct map_record *record)
+              struct map_record *record)
 {
     const struct write_buffer_entry *entry = map_find_entry(map, part, name);
     if (entry == NULL) {
-        return !map_hides_store(map, part) &&
-               map_store_find(map->store, map_part_number(map, part), name->bytes, name->size, name->hash,
-                              check, record);
+        return !map_hides_store(map, part) && map_store_find(map->store, map_part_number(map, part),
+                                                             name->bytes, name->size, name->hash, record);
     }
     if (entry->deleted) {
         return false;
@@ -259,14 +242,14 @@ static void count_work(struct map *map, size_t key_size, size_t value_size)
 }
 
 static bool look_up(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
-                    enum map_store_check check, struct map_value *value)
+                    struct map_value *value)
 {
     uint8_t bytes[MAP_NAME_BYTES_MAX];
     struct map_record record;
     struct map_key found;
     const struct map_name name = map_name_key(map, bytes, key, key_size);
     count_work(map, key_size, 0);
-    if (!map_find(map, map_part_of(map, database), &name, check, &record) ||
+    if (!map_find(map, map_part_of(map, database), &name, &record) ||
         !map_name_get_key(name.bytes, name.size, &record.value, &found)) {
         return false;
     }
@@ -276,7 +259,7 @@ static bool look_up(struct map *map, unsigned database, const uint8_t *key, size
 
 bool map_get(struct map *map, unsigned database, const uint8_t *key, size_t key_size, struct map_value *value)
 {
-    const bool is_there = look_up(map, database, key, key_size, MAP_STORE_CHECK_ALL, value);
+    const bool is_there = look_up(map, database, key, key_size, value);
     map->store->checks.work += is_there ? value->size : 0;
     return is_there;
 }
@@ -284,7 +267,7 @@ bool map_get(struct map *map, unsigned database, const uint8_t *key, size_t key_
 bool map_look(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
               struct map_value *value)
 {
-    return look_up(map, database, key, key_size, MAP_STORE_CHECK_SMALL, value);
+    return look_up(map, database, key, key_size, value);
 }
 
 /* Takes a key out of the sums. */
@@ -347,7 +330,7 @@ static bool put_in_draft(struct map *map, struct map_part *part, const struct ma
                          const struct map_value *value)
 {
     struct map_record record;
-    const bool was_there = map_find(map, part, name, MAP_STORE_CHECK_SMALL, &record);
+    const bool was_there = map_find(map, part, name, &record);
     struct write_buffer *draft = map_draft_of(map, part);
     part->draft_keys += (uint64_t)((value != NULL) - was_there);
     if (value != NULL) {
@@ -437,7 +420,7 @@ static bool read_replaced(struct map *map, struct map_part *part, const struct m
         record = (struct map_record){write_buffer_value(entry), entry->content_hash};
     } else if (entry != NULL || map_hides_store(map, part) ||
                !map_store_find(map->store, map_part_number(map, part), name->bytes, name->size, name->hash,
-                               MAP_STORE_CHECK_SMALL, &record)) {
+                               &record)) {
         return false;
     } else if (!record.value.has_nodes) {
         map_remember_neighbours(map, part, name, &record);
@@ -534,7 +517,7 @@ bool map_put_expiry(struct map *map, unsigned database, const uint8_t *key, size
     struct map_part *part = map_part_of(map, database);
     struct map_record record;
     assert(map->in_entry || map->is_drafting);
-    if (!map_find(map, part, &name, MAP_STORE_CHECK_ALL, &record)) {
+    if (!map_find(map, part, &name, &record)) {
         return false;
     }
     const struct hash_cache_value replaced = map_cached_value(&record);

@@ -19,7 +19,8 @@
  *
  * Threads: all calls belong to one thread, unless they say otherwise.
  *
- * Failures: a read of LMDB that fails, or finds a wrong checksum, breaks the map for good (pitfall 27). Reads
+ * Failures: damage stops the task that meets it (map_task.h). Without a task that can be repeated, it breaks
+ * the map for good (pitfall 27). Reads
  * then find nothing, and map_error() says why. The caller asks map_error() before any answer leaves, and
  * stops. It also stops when a checkpoint fails; no other one is written (pitfalls 17, 18).
  *
@@ -63,6 +64,10 @@ void map_close(struct map *map); /* no checkpoint may be running; NULL is allowe
 
 /* NULL while all is well. */
 const char *map_error(const struct map *map);
+
+/* The first damage that was met, also if it has only stopped a task. NULL: none. */
+const char *map_damage(const struct map *map);
+void map_note_damage(struct map *map, const char *damage);
 
 /* As of everything that was applied. Valid until the next call that changes the map. */
 const struct map_meta *map_get_meta(const struct map *map);
@@ -128,7 +133,7 @@ void map_report_damage(struct map *map, unsigned database, const uint8_t *key, s
  * value->bytes is borrowed; map_node.h says how long. */
 bool map_get(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
              struct map_value *value);
-/* The same for whoever needs no bytes of a large value: those over 1 KiB are not read, and not checked. */
+/* The same for whoever needs no bytes: they do not count as work. */
 bool map_look(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
               struct map_value *value);
 /* How many keys there are, and how many of them have an expiry; expired ones that are not purged yet

@@ -42,9 +42,8 @@ void map_count_change(struct map *map, struct map_part *part, const struct map_n
         map_active_of(map, part)->is_uncounted = true;
         return;
     }
-    const uint64_t before = map_find(map, part, name, MAP_STORE_CHECK_SMALL, &old)
-                                ? stored_bytes_of(name->bytes, name->size, &old.value)
-                                : 0;
+    const uint64_t before =
+        map_find(map, part, name, &old) ? stored_bytes_of(name->bytes, name->size, &old.value) : 0;
     const uint64_t after = stored == NULL ? 0 : stored_bytes_of(name->bytes, name->size, stored);
     map_active_of(map, part)->stored_growth += after - before;
 }

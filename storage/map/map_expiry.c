@@ -149,8 +149,7 @@ size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max, map_spare 
     while (purged < keys_max && map_expiry_first(map, &first) && due_ms(map, &first) <= until_ms) {
         struct map_record record;
         const struct map_name name = map_name_again(map, first.name, first.name_size);
-        if (!map_find(map, first.part, &name, MAP_STORE_CHECK_SMALL, &record) ||
-            record.value.expiry_ms != first.expiry_ms) {
+        if (!map_find(map, first.part, &name, &record) || record.value.expiry_ms != first.expiry_ms) {
             map_break_index(map, "expiry");
             break;
         }

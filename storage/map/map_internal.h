@@ -221,7 +221,7 @@ void map_remember_neighbours(struct map *map, struct map_part *part, const struc
 
 /* Looks a name up through all layers. The value is as it is stored (map_name_get_key()). */
 bool map_find(struct map *map, const struct map_part *part, const struct map_name *name,
-              enum map_store_check check, struct map_record *record);
+              struct map_record *record);
 /* True if it was present. */
 bool map_remove(struct map *map, struct map_part *part, const struct map_name *name);
 

@@ -9,8 +9,8 @@
 #include "allocate.h"
 #include "key_sorter.h"
 #include "lmdb_environment.h"
-#include "map_store.h"
 #include "map_stream.h"
+#include "map_structure.h"
 #include "storage_bytes.h"
 #include "storage_file.h"
 #include "storage_hash.h"
@@ -404,6 +404,8 @@ static enum storage_status map_loader_seal(struct map_loader *loader, struct sto
     if (result == 0) {
         loader->stored.part = MAP_DATABASES;
         result = stored_bytes_put(loader->transaction, store->meta, &loader->stored, meta->applied_index);
+        result =
+            result != 0 ? result : map_structure_put_count(store, loader->transaction, meta->applied_index);
     }
     free(meta);
     return result == 0 ? map_loader_commit(loader, error) : map_loader_fail(loader, result, error);

@@ -87,7 +87,14 @@ static size_t remember_run(struct map *map, const struct map_part *part, off_t a
         return 0;
     }
     const ssize_t size = preadv2(file, &piece, 1, at, RWF_NOWAIT); /* not every file system can do that */
-    const size_t copied = size > 0 ? (size_t)size / map->store->page_bytes : 0;
+    const size_t page_bytes = map->store->page_bytes, whole = size > 0 ? (size_t)size / page_bytes : 0;
+    const struct lmdb_tree *tree = &map->store->reading.data[map_part_number(map, part)];
+    size_t copied = 0;
+
+    while (copied < whole &&
+           lmdb_tree_has_leaf(tree, tree->file + at + copied * page_bytes, copies + copied * page_bytes)) {
+        copied++;
+    }
     remember_pages(map, part, copies, copied);
     return copied;
 }

@@ -36,8 +36,7 @@ bool map_preload(struct map *map, unsigned database, const uint8_t *key, size_t 
         const struct map_name name = map_name_key(map, bytes, key, key_size);
         if (!map_hides_store(map, part) && !map_buffers_know(part, &name) &&
             !(replaces && remembers(map, part, &name))) {
-            map_store_ask(map->store, map_part_number(map, part), name.bytes, name.size,
-                          replaces ? MAP_STORE_CHECK_SMALL : MAP_STORE_CHECK_ALL);
+            map_store_ask(map->store, map_part_number(map, part), name.bytes, name.size, name.hash);
         }
     }
     return true;

@@ -81,8 +81,9 @@ static void search_together(struct map_store *store, struct lookup **lookups, si
                 continue;
             }
             if (search->value.mv_data != NULL) {
-                *map_store_prefetched(store, lookups[i]->hash) = (struct map_store_prefetched){
-                    store->shown_count, lookups[i]->hash, search->tree, search->key, search->value};
+                *map_store_prefetched(store, lookups[i]->hash) =
+                    (struct map_store_prefetched){store->shown_count, lookups[i]->hash, search->tree,
+                                                  search->key,        search->value,    search->page};
             }
             lookups[i] = lookups[--count];
         }

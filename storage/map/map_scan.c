@@ -98,8 +98,7 @@ static void map_scan_store(struct map_scan_walk *walk, uint64_t hash)
         walk->prefetched -= walk->prefetched > 0;
         if (!map_tables_know(walk->map, walk->tables, walk->tables_count, &name)) {
             struct map_record record;
-            if (map_store_find(walk->map->store, part, name.bytes, name.size, hash, MAP_STORE_CHECK_SMALL,
-                               &record)) {
+            if (map_store_find(walk->map->store, part, name.bytes, name.size, hash, &record)) {
                 map_scan_show(walk, &name, record.value);
             } else {
                 map_break_index(walk->map, "scan");

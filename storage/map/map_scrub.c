@@ -2,8 +2,9 @@
 #include "map_scrub.h"
 
 #include "allocate.h"
-#include "lmdb_environment.h"
+
 #include "map_internal.h"
+#include "map_structure.h"
 #include "map_subtrees.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
@@ -20,17 +21,21 @@ struct walk {
     struct map_store *store;
     struct scrub_progress *progress;
     MDB_txn *transaction;
-    MDB_cursor *cursor;
-    MDB_cursor *finder; /* of the same table: looks up what `cursor` stands at */
+    struct lmdb_tree trees[MAP_TABLE_NODES + 1]; /* of the part that the pass is at */
     struct map_scrub_slice *slice;
     uint64_t work_bytes_max;
     struct map_meta *meta;
     struct map_databases *databases;
 };
 
-static const struct map_store_part *part_of(const struct walk *walk)
+_Static_assert((int)SCRUB_DATA == MAP_TABLE_DATA && (int)SCRUB_SCAN == MAP_TABLE_SCAN &&
+                   (int)SCRUB_EXPIRY == MAP_TABLE_EXPIRY,
+               "both name the tables of a part");
+
+static bool look_up_in(const struct walk *walk, enum map_table table, const MDB_val *key, MDB_val *value)
 {
-    return &walk->store->parts[walk->progress->part];
+    return lmdb_tree_get(&walk->trees[table], key, value, &(const uint8_t *){NULL}) == 0 &&
+           lmdb_tree_check_value(&walk->trees[table], value);
 }
 
 static bool is_slice_over(const struct walk *walk)
@@ -78,7 +83,7 @@ static bool find_root(const struct walk *walk, struct map_root *root, struct map
     struct scrub_progress *progress = walk->progress;
     MDB_val key = {progress->position_size, progress->position}, value;
     struct map_record record;
-    if (mdb_get(walk->transaction, part_of(walk)->data, &key, &value) != 0 ||
+    if (!look_up_in(walk, MAP_TABLE_DATA, &key, &value) ||
         !map_record_decode(value.mv_data, value.mv_size, &record) || !record.value.has_nodes ||
         !map_record_is_sound(progress->position, progress->position_size, &record)) {
         return false;
@@ -86,7 +91,7 @@ static bool find_root(const struct walk *walk, struct map_root *root, struct map
     *root = map_root_read(progress->position, progress->position_size, &record.value);
     const struct map_node_key list = map_node_make_key(progress->part, root->tree, MAP_SUBTREES_NODE);
     key = node_store_borrow(list.bytes);
-    if (!root->has_subtrees || mdb_get(walk->transaction, walk->store->nodes.nodes, &key, &value) != 0 ||
+    if (!root->has_subtrees || !look_up_in(walk, MAP_TABLE_NODES, &key, &value) ||
         !map_node_decode(list.bytes, sizeof list.bytes, value.mv_data, value.mv_size, subtrees)) {
         *subtrees = (struct map_node){0};
     }
@@ -131,8 +136,7 @@ static enum storage_status check_node(struct walk *walk, MDB_val key, const MDB_
         progress->is_in_tree = false; /* its sum says nothing */
         return STORAGE_OK;
     }
-    if (mdb_get(walk->transaction, walk->store->nodes.nodes, &key, &found) != 0 ||
-        found.mv_data != value->mv_data) {
+    if (!look_up_in(walk, MAP_TABLE_NODES, &key, &found) || found.mv_data != value->mv_data) {
         return fail(walk, "a node of a collection is not found by who looks for it", error);
     }
     progress->sum.nodes += node.hash;
@@ -140,21 +144,27 @@ static enum storage_status check_node(struct walk *walk, MDB_val key, const MDB_
     return STORAGE_OK;
 }
 
-static enum storage_status check_nodes(struct walk *walk, MDB_cursor *cursor, const struct map_root *root,
+static enum storage_status check_nodes(struct walk *walk, const struct map_root *root,
                                        struct storage_error *error)
 {
     struct scrub_progress *progress = walk->progress;
     const struct map_node_key next =
         map_node_make_key(progress->part, root->tree, map_node_get_number(progress->node.bytes) + 1);
-    MDB_val key, value;
-    int result = node_store_seek(cursor, next.bytes, &key, &value);
-    while (result == 0 && key.mv_size == MAP_NODE_KEY_BYTES &&
-           map_node_is_same_tree(key.mv_data, next.bytes)) {
-        const enum storage_status status = check_node(walk, key, &value, error);
+    const MDB_val first = node_store_borrow(next.bytes);
+    struct lmdb_cursor cursor;
+    int result = lmdb_cursor_seek(&cursor, &walk->trees[MAP_TABLE_NODES], &first, NULL);
+
+    while (result == 0 &&
+           map_name_compare(cursor.key.mv_data, cursor.key.mv_size, next.bytes, sizeof next.bytes) < 0) {
+        result = lmdb_cursor_next(&cursor);
+    }
+    while (result == 0 && cursor.key.mv_size == MAP_NODE_KEY_BYTES &&
+           map_node_is_same_tree(cursor.key.mv_data, next.bytes)) {
+        const enum storage_status status = check_node(walk, cursor.key, &cursor.value, error);
         if (status != STORAGE_OK || !progress->is_in_tree || is_slice_over(walk)) {
             return status;
         }
-        result = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
+        result = lmdb_cursor_next(&cursor);
     }
     if (result != 0 && result != MDB_NOTFOUND) {
         return fail_lmdb(walk, result, error);
@@ -174,17 +184,11 @@ static enum storage_status check_tree(struct walk *walk, struct storage_error *e
     do {
         struct map_root root;
         struct map_subtree next = {0};
-        MDB_cursor *cursor = NULL;
         if (!walk->progress->is_in_tree || !find_tree(walk, &root, &next)) {
             walk->progress->is_in_tree = false;
             return STORAGE_OK;
         }
-        const int result = mdb_cursor_open(walk->transaction, walk->store->nodes.nodes, &cursor);
-        if (result != 0) {
-            return fail_lmdb(walk, result, error);
-        }
-        status = check_nodes(walk, cursor, &root, error);
-        mdb_cursor_close(cursor);
+        status = check_nodes(walk, &root, error);
         if (!walk->progress->is_in_tree && next.number != 0) {
             begin_tree(walk->progress, next.tree);
         }
@@ -199,19 +203,11 @@ static enum storage_status check_tree(struct walk *walk, struct storage_error *e
 static enum storage_status check_place(struct walk *walk, const MDB_val *key, const MDB_val *value,
                                        struct storage_error *error)
 {
-    bool is_data = walk->progress->table == SCRUB_DATA;
-    MDB_val wanted = *key;
-    MDB_val stored = *value;
-    /* A renewed cursor begins at the root. Otherwise it would look on its own page first. */
-    int result = mdb_cursor_renew(walk->transaction, walk->finder);
-    if (result == 0) {
-        result = mdb_cursor_get(walk->finder, &wanted, &stored, is_data ? MDB_SET : MDB_GET_BOTH);
-    }
-    if (result == 0 && (!is_data || stored.mv_data == value->mv_data)) {
+    MDB_val stored;
+
+    if (look_up_in(walk, (enum map_table)walk->progress->table, key, &stored) &&
+        (walk->progress->table != SCRUB_DATA || stored.mv_data == value->mv_data)) {
         return STORAGE_OK;
-    }
-    if (result != 0 && result != MDB_NOTFOUND && result != MDB_BAD_VALSIZE) {
-        return fail_lmdb(walk, result, error);
     }
     return fail(walk, "a key is not found by who looks for it, for the tree or the key itself is altered",
                 error);
@@ -221,14 +217,10 @@ static enum storage_status check_place(struct walk *walk, const MDB_val *key, co
  * as absent. */
 static bool is_key_altered(struct walk *walk, const uint8_t *name, size_t name_size)
 {
-    MDB_cursor *cursor = NULL;
     uint64_t hash = map_name_hash(walk->meta->hash_seed, name, name_size);
-    MDB_val key = {sizeof hash, &hash};
-    MDB_val value = map_store_borrow(name, name_size);
-    bool is_there = mdb_cursor_open(walk->transaction, part_of(walk)->scan, &cursor) == 0 &&
-                    mdb_cursor_get(cursor, &key, &value, MDB_GET_BOTH) == 0;
-    lmdb_close_cursor(&cursor);
-    return !is_there;
+    MDB_val value;
+
+    return !look_up_in(walk, MAP_TABLE_SCAN, &(MDB_val){sizeof hash, &hash}, &value);
 }
 
 static enum storage_status check_data(struct walk *walk, const MDB_val *key, const MDB_val *value,
@@ -249,8 +241,10 @@ static enum storage_status check_data(struct walk *walk, const MDB_val *key, con
         report(walk, "has a damaged value (wrong checksum)", name, key->mv_size);
         return STORAGE_OK;
     }
+
     progress->sum.digest += record.hash;
     progress->sum.keys++;
+    progress->sum.unmet_rows += scrub_progress_unmet_rows(progress, name, key->mv_size, &record);
     progress->sum.expiring += record.value.expiry_ms != 0 ? 1 : 0;
     if (record.value.has_nodes) {
         begin_tree(progress, map_root_read(name, key->mv_size, &record.value).tree);
@@ -264,6 +258,8 @@ static void check_scan(struct walk *walk, const MDB_val *key, const MDB_val *val
         map_name_hash(walk->meta->hash_seed, value->mv_data, value->mv_size) !=
             storage_get_u64(key->mv_data)) {
         report(walk, "is damaged in the index \"scan\"", value->mv_data, value->mv_size);
+    } else {
+        walk->progress->sum.unmet_rows -= storage_get_u64(key->mv_data);
     }
 }
 
@@ -273,8 +269,9 @@ static void check_expiry(struct walk *walk, const MDB_val *key, const MDB_val *v
     MDB_val stored;
     struct map_record record;
     walk->slice->work_bytes += LOOKUP_WORK_BYTES;
+    walk->progress->sum.unmet_rows--;
     if (key->mv_size != 8 || !map_name_is_one(value->mv_data, value->mv_size) ||
-        mdb_get(walk->transaction, part_of(walk)->data, &stored_key, &stored) != 0 ||
+        !look_up_in(walk, MAP_TABLE_DATA, &stored_key, &stored) ||
         !map_record_decode(stored.mv_data, stored.mv_size, &record) ||
         record.value.expiry_ms != storage_get_u64_big(key->mv_data)) {
         report(walk, "is damaged in the index \"expiry\"", value->mv_data, value->mv_size);
@@ -285,6 +282,7 @@ static enum storage_status check(struct walk *walk, const MDB_val *key, const MD
                                  struct storage_error *error)
 {
     walk->slice->work_bytes += KEY_WORK_BYTES + key->mv_size;
+
     enum storage_status status = check_place(walk, key, value, error);
     if (status != STORAGE_OK) {
         return status;
@@ -304,49 +302,33 @@ static enum storage_status check(struct walk *walk, const MDB_val *key, const MD
 
 /* ---- the walk ------------------------------------------------------------------------------------ */
 
-static MDB_dbi table_of(const struct walk *walk)
+/* The pass has gone by this record. */
+static bool is_behind(const struct scrub_progress *progress, const struct lmdb_cursor *cursor)
 {
-    const MDB_dbi tables[] = {
-        [SCRUB_DATA] = part_of(walk)->data,
-        [SCRUB_SCAN] = part_of(walk)->scan,
-        [SCRUB_EXPIRY] = part_of(walk)->expiry,
-    };
-    return tables[walk->progress->table];
-}
+    const MDB_val *name = progress->table == SCRUB_DATA ? &cursor->key : &cursor->value;
 
-static bool is_same(const MDB_val *left, const MDB_val *right)
-{
-    return left->mv_size == right->mv_size && memcmp(left->mv_data, right->mv_data, left->mv_size) == 0;
+    if (progress->table != SCRUB_DATA && cursor->key.mv_size == sizeof progress->number &&
+        storage_get_u64(cursor->key.mv_data) != progress->number) {
+        return progress->table == SCRUB_SCAN
+                   ? storage_get_u64(cursor->key.mv_data) < progress->number
+                   : memcmp(cursor->key.mv_data, &progress->number, sizeof progress->number) < 0;
+    }
+    return map_name_compare(name->mv_data, name->mv_size, progress->position, progress->position_size) <= 0;
 }
 
 /* The first place after the last one that was checked. */
-static int seek(struct walk *walk, MDB_val *key, MDB_val *value)
+static int seek(struct walk *walk, struct lmdb_cursor *cursor)
 {
     struct scrub_progress *progress = walk->progress;
     const MDB_val position = {progress->position_size, progress->position};
     const MDB_val number = {sizeof progress->number, &progress->number};
-    if (!progress->has_begun) {
-        return mdb_cursor_get(walk->cursor, key, value, MDB_FIRST);
+    const MDB_val *key = !progress->has_begun ? NULL : progress->table == SCRUB_DATA ? &position : &number;
+    int result = lmdb_cursor_seek(cursor, &walk->trees[progress->table], key, &position);
+
+    while (result == 0 && progress->has_begun && is_behind(progress, cursor)) {
+        result = lmdb_cursor_next(cursor);
     }
-    if (progress->table == SCRUB_DATA) {
-        *key = position;
-        int result = mdb_cursor_get(walk->cursor, key, value, MDB_SET_RANGE);
-        return result == 0 && is_same(key, &position) ? mdb_cursor_get(walk->cursor, key, value, MDB_NEXT)
-                                                      : result;
-    }
-    *key = number;
-    *value = position;
-    int result = mdb_cursor_get(walk->cursor, key, value, MDB_GET_BOTH_RANGE);
-    if (result == 0) { /* which leaves *key as it was given */
-        return mdb_cursor_get(walk->cursor, key, value,
-                              is_same(value, &position) ? MDB_NEXT : MDB_GET_CURRENT);
-    }
-    if (result == MDB_NOTFOUND) { /* no more keys of this number */
-        *key = number;
-        result = mdb_cursor_get(walk->cursor, key, value, MDB_SET_RANGE);
-    }
-    return result == 0 && is_same(key, &number) ? mdb_cursor_get(walk->cursor, key, value, MDB_NEXT_NODUP)
-                                                : result;
+    return result;
 }
 
 /* Where to go on. False: this place cannot be remembered. */
@@ -372,13 +354,6 @@ static enum storage_status check_sum(struct walk *walk, struct storage_error *er
 {
     const struct scrub_sum *sum = &walk->progress->sum;
     const struct map_database *is = &walk->databases->parts[walk->progress->part];
-    MDB_stat expiry = {0};
-    MDB_stat scan = {0};
-    int result = mdb_stat(walk->transaction, part_of(walk)->expiry, &expiry);
-    result = result != 0 ? result : mdb_stat(walk->transaction, part_of(walk)->scan, &scan);
-    if (result != 0) {
-        return fail_lmdb(walk, result, error);
-    }
     enum storage_status status = STORAGE_OK;
     for (int kind = 0; kind < MAP_ROWS_COUNT && status == STORAGE_OK; kind++) {
         MDB_val record;
@@ -394,7 +369,8 @@ static enum storage_status check_sum(struct walk *walk, struct storage_error *er
                     "the keys on the disk are not those that were written: some are missing or too many",
                     error);
     }
-    if (sum->expiring != expiry.ms_entries || sum->keys != scan.ms_entries) {
+    if (sum->expiring != walk->trees[MAP_TABLE_EXPIRY].records_count ||
+        sum->keys != walk->trees[MAP_TABLE_SCAN].records_count) {
         return fail(walk, "an index has not as many keys as it should", error);
     }
     return STORAGE_OK;
@@ -404,14 +380,13 @@ static enum storage_status check_sum(struct walk *walk, struct storage_error *er
 static unsigned find_part(const struct walk *walk, unsigned number)
 {
     for (; number < MAP_DATABASES; number++) {
-        const struct map_store_part *part = &walk->store->parts[number];
-        MDB_stat data, scan, expiry;
-        if (mdb_stat(walk->transaction, part->data, &data) != 0 ||
-            mdb_stat(walk->transaction, part->scan, &scan) != 0 ||
-            mdb_stat(walk->transaction, part->expiry, &expiry) != 0 ||
-            data.ms_entries + scan.ms_entries + expiry.ms_entries > 0 ||
-            walk->databases->parts[number].keys > 0) {
-            break;
+        for (enum map_table table = MAP_TABLE_DATA; table < MAP_TABLE_NODES; table++) {
+            struct lmdb_tree tree;
+
+            if (map_structure_open_tree(walk->store, table, number, &tree) != 0 || tree.records_count > 0 ||
+                walk->databases->parts[number].keys > 0) {
+                return number;
+            }
         }
     }
     return number;
@@ -431,6 +406,9 @@ static enum storage_status end_table(struct walk *walk, struct storage_error *er
         progress->table = SCRUB_EXPIRY;
         break;
     case SCRUB_EXPIRY:
+        if (progress->sum.unmet_rows != 0 && !progress->found_damage) {
+            status = fail(walk, "an index has not the keys that it should", error);
+        }
         *progress = (struct scrub_progress){.part = find_part(walk, progress->part + 1)};
         if (progress->part == MAP_DATABASES) {
             progress->part = 0;
@@ -443,34 +421,41 @@ static enum storage_status end_table(struct walk *walk, struct storage_error *er
 
 static enum storage_status run(struct walk *walk, struct storage_error *error)
 {
-    MDB_val key;
-    MDB_val value;
+    struct lmdb_cursor cursor;
     enum storage_status status = check_tree(walk, error);
     if (status != STORAGE_OK || (walk->slice->work_bytes > 0 && is_slice_over(walk))) {
         return status;
     }
-    int result = mdb_cursor_open(walk->transaction, table_of(walk), &walk->cursor);
-    if (result == 0) {
-        result = mdb_cursor_open(walk->transaction, table_of(walk), &walk->finder);
-    }
-    if (result == 0) {
-        result = seek(walk, &key, &value);
-    }
+    int result = seek(walk, &cursor);
     while (result == 0) {
-        status = check(walk, &key, &value, error);
+        status = check(walk, &cursor.key, &cursor.value, error);
         if (status != STORAGE_OK) {
             return status;
         }
-        if (!remember(walk->progress, &key, &value)) {
+        if (!remember(walk->progress, &cursor.key, &cursor.value)) {
             return end_table(walk, error); /* the damage is reported, but there is no place to go on from */
         }
         status = check_tree(walk, error);
         if (status != STORAGE_OK || is_slice_over(walk)) {
             return status;
         }
-        result = mdb_cursor_get(walk->cursor, &key, &value, MDB_NEXT);
+        result = lmdb_cursor_next(&cursor);
     }
     return result == MDB_NOTFOUND ? end_table(walk, error) : fail_lmdb(walk, result, error);
+}
+
+/* Each pass begins with the branches and the free pages. */
+static int begin_slice(struct walk *walk)
+{
+    const struct scrub_progress *progress = walk->progress;
+    const bool is_first = progress->part == 0 && progress->table == SCRUB_DATA && !progress->has_begun;
+    int result = is_first ? map_structure_check(walk->store) : map_structure_follow(walk->store);
+
+    for (enum map_table table = MAP_TABLE_DATA; table <= MAP_TABLE_NODES && result == 0; table++) {
+        result = map_structure_open_tree(walk->store, table, progress->part, &walk->trees[table]);
+    }
+    return result != 0 ? result
+                       : mdb_txn_begin(walk->store->environment, NULL, MDB_RDONLY, &walk->transaction);
 }
 
 enum storage_status map_scrub_run(struct map *map, uint64_t work_bytes_max, struct map_scrub_slice *slice,
@@ -484,7 +469,7 @@ enum storage_status map_scrub_run(struct map *map, uint64_t work_bytes_max, stru
                         .meta = allocate(sizeof *walk.meta),
                         .databases = allocate(sizeof *walk.databases)};
     bool found_meta = false;
-    int result = mdb_txn_begin(walk.store->environment, NULL, MDB_RDONLY, &walk.transaction);
+    int result = begin_slice(&walk);
     if (result != 0) {
         free(walk.meta);
         free(walk.databases);
@@ -499,10 +484,10 @@ enum storage_status map_scrub_run(struct map *map, uint64_t work_bytes_max, stru
         status = map_store_read_databases(walk.store, walk.transaction, walk.meta, walk.databases, error);
     }
     if (status == STORAGE_OK) {
+        walk.progress->hash_seed = walk.meta->hash_seed;
         status = run(&walk, error);
     }
-    lmdb_close_cursor(&walk.cursor);
-    lmdb_close_cursor(&walk.finder);
+
     mdb_txn_abort(walk.transaction);
     free(walk.meta);
     free(walk.databases);

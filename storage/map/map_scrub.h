@@ -8,15 +8,15 @@
  * - in `data`: the checksum of each value, over key, header and bytes;
  * - at a root: the checksum of each node of its tree, and that their sum is the root's;
  * - in `scan`: that each hash is that of its key; in `expiry`: that the key in `data` has this expiry;
- * - in all three: that a lookup finds each key where it stands;
+ * - in all three: that a lookup finds each key where it stands, and that the indexes lack no key;
  * - at the end of `data`: the number of keys and expiries, and that the sum of all checksums is the digest.
  *
  * Checkpoints between the slices are accounted for (scrub_progress.h).
  *
- * A damaged value or index entry is reported, and the walk goes on: whoever needs it will notice it, and
- * stop. Keys that are missing, or are too many, would not be noticed by anybody. So STORAGE_CORRUPT is
- * returned, and the process must stop, if the sum is not the digest although every value is sound, if a key
- * is altered or is not found, or if a table cannot be walked. The same holds for the nodes of a tree.
+ * A damaged value or index entry is reported, and the walk goes on: whoever needs it will notice it. An old
+ * page would not be noticed by anybody. So STORAGE_CORRUPT is returned, and the map must not be served any more,
+ * if a sum is wrong although every value is sound, if a key is altered or is not found, or if a table cannot
+ * be walked.
  */
 #ifndef MAP_SCRUB_H
 #define MAP_SCRUB_H

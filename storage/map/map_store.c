@@ -7,6 +7,7 @@
 #include "free_pages.h"
 #include "lmdb_environment.h"
 #include "lmdb_page.h"
+#include "map_structure.h"
 #include "minimum.h"
 #include "node_checkpoint.h"
 #include "storage_bytes.h"
@@ -21,19 +22,25 @@
 
 const char *map_store_error(const struct map_store *store)
 {
-    return atomic_load(&store->broken) ? store->error_text : NULL;
+    return atomic_load(&store->broken) ? store->damage : NULL;
 }
 
 void map_store_break(struct map_store *store, const char *format, ...)
 {
-    if (atomic_load(&store->broken)) {
-        return;
+    struct map_task *task = store->checks.task;
+
+    if (store->damage[0] == '\0') {
+        va_list arguments;
+
+        va_start(arguments, format);
+        vsnprintf(store->damage, sizeof store->damage, format, arguments);
+        va_end(arguments);
     }
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(store->error_text, sizeof store->error_text, format, arguments);
-    va_end(arguments);
-    atomic_store(&store->broken, true);
+    if (task == NULL || task->is_final) {
+        atomic_store(&store->broken, true);
+    } else if (task->stop == TASK_GOES_ON) {
+        task->stop = task->pause == NULL ? TASK_MISSED_PAGE : TASK_ABANDONED;
+    }
 }
 
 void map_store_break_lmdb(struct map_store *store, int result, const char *doing)
@@ -188,11 +195,14 @@ static enum storage_status map_store_prepare(struct map_store *store, uint64_t h
     MDB_txn *transaction = NULL;
     MDB_stat statistics = {0};
     bool found = false;
-    enum storage_status status = reserve_for_tables(store, error);
+    int result = map_structure_check(store);
+    enum storage_status status = result == 0
+                                     ? reserve_for_tables(store, error)
+                                     : storage_fail_lmdb(error, result, store->directory, "opening the map");
     if (status != STORAGE_OK) {
         return status;
     }
-    int result = mdb_txn_begin(store->environment, NULL, 0, &transaction);
+    result = mdb_txn_begin(store->environment, NULL, 0, &transaction);
     if (result != 0) {
         return storage_fail_lmdb(error, result, store->directory, "opening the map");
     }
@@ -246,30 +256,21 @@ static int map_store_measure(struct map_store *store)
     return result != 0 ? result : node_store_measure(&store->nodes, store->reading.transaction);
 }
 
-static void open_tree(const struct map_store *store, MDB_txn *transaction, const char *table, unsigned part,
-                      struct lmdb_tree *tree)
-{
-    char name[sizeof "expiry.4294967295"];
-    (void)snprintf(name, sizeof name, part == 0 ? "%s" : "%s.%u", table, part);
-    if (!lmdb_tree_open(tree, transaction, store->tables, name, store->page_bytes)) {
-        *tree = (struct lmdb_tree){0};
-    }
-}
-
 /* LMDB looks a table up when a transaction first uses it. Here it uses all. */
 static int open_trees(const struct map_store *store, struct map_store_reading *reading)
 {
     MDB_txn *const transaction = reading->transaction;
     struct node_store nodes = {.nodes = store->nodes.nodes, .dead = store->nodes.dead};
     int result = node_store_measure(&nodes, transaction);
-    open_tree(store, transaction, "nodes", 0, &reading->nodes);
+    result = result != 0 ? result : map_structure_open_tree(store, MAP_TABLE_NODES, 0, &reading->nodes);
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
         const struct map_store_part *part = &store->parts[i];
         struct map_store_part tables = {.data = part->data, .expiry = part->expiry, .scan = part->scan};
         result = measure_part(&tables, transaction);
-        open_tree(store, transaction, "data", i, &reading->data[i]);
-        open_tree(store, transaction, "expiry", i, &reading->expiry[i]);
-        open_tree(store, transaction, "scan", i, &reading->scan[i]);
+        result = result != 0 ? result : map_structure_open_tree(store, MAP_TABLE_DATA, i, &reading->data[i]);
+        result =
+            result != 0 ? result : map_structure_open_tree(store, MAP_TABLE_EXPIRY, i, &reading->expiry[i]);
+        result = result != 0 ? result : map_structure_open_tree(store, MAP_TABLE_SCAN, i, &reading->scan[i]);
     }
     return result;
 }
@@ -289,18 +290,22 @@ static void end_transaction(struct map_store_reading *reading)
 {
     if (reading->transaction != NULL) {
         mdb_txn_abort(reading->transaction);
+        page_owners_unref(reading->owners);
         reading->transaction = NULL;
     }
 }
 
-enum storage_status map_store_begin_reading(const struct map_store *store, struct map_store_reading *reading,
+enum storage_status map_store_begin_reading(struct map_store *store, struct map_store_reading *reading,
                                             struct storage_error *error)
 {
     uint64_t free_bytes = 0;
     assert(reading->transaction == NULL);
-    int result = mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &reading->transaction);
+    int result = map_structure_follow(store);
+    result =
+        result != 0 ? result : mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &reading->transaction);
+    reading->owners = result == 0 ? page_owners_ref(store->owners) : NULL;
     result = result != 0 ? result : free_pages_bytes(reading->transaction, 0, &free_bytes);
-    result = result != 0 ? result : open_trees(store, reading);
+    result = result != 0 || map_structure_is_partial(store) ? result : open_trees(store, reading);
     lmdb_environment_get_usage(store->environment, &reading->file_bytes, &reading->map_bytes);
     reading->used_bytes = reading->file_bytes - free_bytes;
     const enum storage_status status =
@@ -323,12 +328,12 @@ static enum storage_status begin_first_reading(struct map_store *store, struct s
 /* Pages are not checked in a file that was made where they are larger than here. */
 static void begin_checks(struct map_store *store, enum page_checks_mode mode)
 {
-    struct lmdb_tree meta;
+
     struct page_cache *cache = &store->checks.cache;
-    if (lmdb_tree_open(&meta, store->reading.transaction, store->tables, "meta", store->page_bytes) &&
+    if (store->page_bytes <= (size_t)sysconf(_SC_PAGESIZE) &&
         mdb_env_get_fd(store->environment, &cache->file) == 0) {
         store->checks.mode = mode;
-        cache->begin = meta.file;
+        cache->begin = store->reading.nodes.file;
         cache->page_bytes = (size_t)sysconf(_SC_PAGESIZE);
         cache->is_simulated = mode == PAGE_CHECKS_SIMULATED;
     }
@@ -389,6 +394,7 @@ enum storage_status map_store_open(const struct map_store_options *options, stru
         return status;
     }
     stored_bytes_open(&opened->stored, opened->reading.transaction, opened->meta, meta);
+    opened->hash_seed = meta->hash_seed;
     opened->dirty.bytes_max = options->dirty_bytes_max;
     begin_checks(opened, options->checks);
     *store = opened;
@@ -418,7 +424,8 @@ void map_store_close(struct map_store *store)
         return;
     }
     assert(atomic_load(&store->snapshots_count) == 0);
-    lmdb_close_cursor(&store->last_node.cursor);
+    page_owners_unref(store->owners);
+    free(store->checked_pages);
     end_reading(store);
     end_transaction(&store->next);
     mdb_env_close(store->environment);

@@ -17,7 +17,7 @@
  * All reads go through one read transaction. It shows the same state until map_store_renew(), and borrowed
  * bytes live as long. One thread reads; map_store_write() may run on another one at the same time.
  *
- * Failures: damage that a read finds breaks the store for good (map_store_error()). After a failed write no
+ * Failures: damage that a read finds stops its task, or breaks the store for good (map.h). After a failed write no
  * other one is tried, but reads go on: their transaction is as sound as before.
  */
 #ifndef MAP_STORE_H
@@ -25,11 +25,13 @@
 
 #include "copy_front.h"
 #include "dirty_pages.h"
+#include "lmdb_cursor.h"
 #include "map_databases.h"
 #include "map_record.h"
 #include "map_row.h"
 #include "node_store.h"
 #include "page_checks.h"
+#include "page_owners.h"
 #include "scrub_progress.h"
 #include "space_reserve.h"
 #include "stored_bytes.h"
@@ -38,17 +40,10 @@
 #include <lmdb.h>
 #include <stdatomic.h>
 
-/* Values up to this size lie on the page of their header, so that checking them costs no further read. */
-enum { MAP_STORE_SMALL_VALUE_BYTES = 1024 };
 enum {
     MAP_STORE_KEY_TABLES_MAX = 3 * MAP_DATABASES + 2, /* the first release made one more, which nobody uses */
     MAP_STORE_TABLES_MAX = MAP_STORE_KEY_TABLES_MAX + NODE_STORE_TABLES + DIRTY_PAGES_TABLES,
     MAP_STORE_OLD_TABLES_MAX = 5, /* before rules version 7 */
-};
-
-enum map_store_check {
-    MAP_STORE_CHECK_SMALL, /* check the hashes of small values and roots: the caller needs only the header */
-    MAP_STORE_CHECK_ALL,   /* check all hashes: the caller needs the bytes */
 };
 
 /* A place in `scan` or `expiry`. */
@@ -66,7 +61,7 @@ struct map_store_reading {
     uint64_t applied_index;
     uint64_t used_bytes; /* of all pages in use */
     uint64_t file_bytes, map_bytes;
-    /* The tables as page_checks.h needs them. One without a root is empty, or not as expected. */
+    struct page_owners *owners;
     struct lmdb_tree data[MAP_DATABASES], expiry[MAP_DATABASES], scan[MAP_DATABASES], nodes;
 };
 
@@ -78,7 +73,9 @@ struct map_store_shared {
 
 /* In `scan` or `expiry`. map_store_renew() closes those in `expiry`. */
 struct map_store_cursor {
-    MDB_cursor *lmdb; /* NULL: it is closed, and has no place */
+    struct lmdb_cursor *lmdb; /* NULL: it is closed, and has no place */
+    bool is_checked;          /* the place in `expiry`, against `data` */
+    uint64_t checked_hash;    /* of its name at that time */
     struct map_store_place place;
 };
 
@@ -112,6 +109,7 @@ struct map_store_prefetched {
     uint64_t hash;
     const struct lmdb_tree *tree;
     MDB_val key, value;
+    const uint8_t *leaf;
 };
 
 struct map_store {
@@ -132,11 +130,16 @@ struct map_store {
     struct { /* the node that was read last */
         uintptr_t page;
         uint64_t number;
-        MDB_cursor *cursor;
-        uint64_t cursor_round; /* of `checked`, if the cursor is there */
+        const uint8_t *leaf;
+        uint64_t shown_count;
     } last_node;
     size_t page_bytes;
+    uint64_t hash_seed;
+    char damage[512]; /* map_damage() */
+
     /* For the thread that writes. */
+    struct page_owners *owners;     /* see map_structure.h */
+    uint8_t *checked_pages;         /* in a checkpoint: see write_guard.h */
     struct map_store_reading next;  /* after a checkpoint, until map_store_renew() takes it */
     const struct copy_front *front; /* NULL: it is not the copy of a compaction */
     struct space_reserve space;
@@ -147,8 +150,7 @@ struct map_store {
     /* For all threads. */
     atomic_int snapshots_count; /* open ones (map_snapshot.h), and shared readings */
     atomic_bool write_failed;   /* what is on the disk is in doubt */
-    atomic_bool broken;         /* error_text may be read */
-    char error_text[512];
+    atomic_bool broken;         /* `damage` may be read */
 };
 
 struct map_store_options {
@@ -168,14 +170,15 @@ void map_store_close(struct map_store *store); /* NULL is allowed */
 
 /* NULL while all is well. Any thread. */
 const char *map_store_error(const struct map_store *store);
-/* Breaks the store for good. Later calls change nothing. The thread that reads. */
+/* A read has found damage. This stops a task that can be repeated. Otherwise it breaks the store for good.
+ * The thread that reads. */
 void map_store_break(struct map_store *store, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The same for a result of LMDB. */
 void map_store_break_lmdb(struct map_store *store, int result, const char *doing);
 
 /* All that look something up also find nothing if the waiter has missed a page (map_pages.h). */
 bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
-                    uint64_t hash, enum map_store_check check, struct map_record *record);
+                    uint64_t hash, struct map_record *record);
 /* Its hash is checked, unless it is among store->checked: then *was_checked is set. `place`: any hash of
  * the key. */
 bool map_store_find_node(struct map_store *store, const struct map_node_key *key, uint64_t place,
@@ -201,10 +204,10 @@ map_store_find_known_node(struct map_store *store, const struct map_node_key *ke
 
 /* These two only add what is missing to the task, if page_checks_may_ask(). False: something is. */
 bool map_store_ask(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
-                   enum map_store_check check);
+                   uint64_t hash);
 bool map_store_ask_for_node(struct map_store *store, const struct map_node_key *key);
 
-/* All records on a page in LMDB, without those that are damaged or have large values. `place` is any on it.
+/* All records on a leaf, without those that are damaged or have large values. `place` is any on it.
  * None, if it is no page of `data`. Returns how many; they are borrowed. */
 enum { MAP_STORE_NEIGHBOURS_MAX = 96 };
 struct map_store_neighbour {
@@ -228,18 +231,14 @@ const struct map_store_place *map_store_get_expiry(struct map_store *store, unsi
 const struct map_store_place *map_store_next_expiry(struct map_store *store, unsigned part,
                                                     enum map_expiry_kind kind);
 
-/* Visits the names that begin so, in their order, until visit() says false. `stored` is for
- * map_store_decode(), and for nothing else: it may not be in memory. False: visit() said so. */
-bool map_store_walk_names(struct map_store *store, unsigned part, MDB_val begin,
-                          bool (*visit)(void *context, const uint8_t *name, size_t name_size,
-                                        const MDB_val *stored),
+/* Visits the records whose names begin so, in their order, until visit() says false. False: it said so. */
+typedef bool map_store_visit(void *context, const uint8_t *name, size_t name_size,
+                             const struct map_record *record);
+bool map_store_walk_names(struct map_store *store, unsigned part, MDB_val begin, map_store_visit *visit,
                           void *context);
-/* False: the record is damaged, and so the store is broken now. */
-bool map_store_decode(struct map_store *store, const uint8_t *name, size_t name_size, const MDB_val *stored,
-                      enum map_store_check check, struct map_record *record);
 
-/* Begins a read transaction that sees the last commit. After a failure there is none. Any thread. */
-enum storage_status map_store_begin_reading(const struct map_store *store, struct map_store_reading *reading,
+/* Begins a read transaction that sees the last commit. After a failure there is none. The thread that writes. */
+enum storage_status map_store_begin_reading(struct map_store *store, struct map_store_reading *reading,
                                             struct storage_error *error) STORAGE_MUST_CHECK;
 /* From now on reads see the last commit. It must be that of entry `applied_index`. */
 void map_store_renew(struct map_store *store, uint64_t applied_index);

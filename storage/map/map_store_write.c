@@ -12,6 +12,7 @@
 #include "lmdb_environment.h"
 #include "lmdb_insides.h"
 #include "lmdb_page.h"
+#include "map_structure.h"
 #include "minimum.h"
 #include "node_checkpoint.h"
 #include "page_tail.h"
@@ -37,6 +38,7 @@ struct checkpoint_writer {
     unsigned number; /* of the part */
     MDB_txn *transaction;
     MDB_cursor *data;
+    struct write_guard guards[MAP_TABLE_NODES];
     struct read_ahead ahead; /* of the pages of `data` */
     bool cleared;            /* the tables were emptied: no key was there before */
     /* The keys to write, in their order. Those that are new or removed are then collected at the front: they
@@ -52,16 +54,17 @@ struct checkpoint_writer {
 };
 
 /* An index has an entry exactly if there is such a key. Anything else is damage. */
-static int checkpoint_add_index(MDB_txn *transaction, MDB_dbi table, MDB_val key, MDB_val name)
+static int checkpoint_change_index(struct checkpoint_writer *writer, enum map_table index, bool adds,
+                                   MDB_val key, MDB_val name)
 {
-    int result = mdb_put(transaction, table, &key, &name, MDB_NODUPDATA);
-    return result == MDB_KEYEXIST ? MDB_CORRUPTED : result;
-}
+    const MDB_dbi table = index == MAP_TABLE_SCAN ? writer->part->scan : writer->part->expiry;
+    int result = write_guard_check(&writer->guards[index], &key, index == MAP_TABLE_SCAN ? NULL : &name);
 
-static int checkpoint_remove_index(MDB_txn *transaction, MDB_dbi table, MDB_val key, MDB_val name)
-{
-    int result = mdb_del(transaction, table, &key, &name);
-    return result == MDB_NOTFOUND ? MDB_CORRUPTED : result;
+    if (result == 0) {
+        result = adds ? mdb_put(writer->transaction, table, &key, &name, MDB_NODUPDATA)
+                      : mdb_del(writer->transaction, table, &key, &name);
+    }
+    return result == MDB_KEYEXIST || result == MDB_NOTFOUND ? MDB_CORRUPTED : result;
 }
 
 static bool is_indexed(const struct checkpoint_writer *writer, enum copy_table index, uint64_t number,
@@ -79,11 +82,11 @@ static int checkpoint_change_expiry(struct checkpoint_writer *writer, uint64_t o
     int result = MDB_SUCCESS;
     if (old_ms != 0 && old_ms != new_ms && is_indexed(writer, COPY_EXPIRY, old_ms, name)) {
         storage_put_u64_big(time, old_ms);
-        result = checkpoint_remove_index(writer->transaction, writer->part->expiry, key, name);
+        result = checkpoint_change_index(writer, MAP_TABLE_EXPIRY, false, key, name);
     }
     if (result == 0 && new_ms != 0 && old_ms != new_ms && is_indexed(writer, COPY_EXPIRY, new_ms, name)) {
         storage_put_u64_big(time, new_ms);
-        result = checkpoint_add_index(writer->transaction, writer->part->expiry, key, name);
+        result = checkpoint_change_index(writer, MAP_TABLE_EXPIRY, true, key, name);
     }
     return result;
 }
@@ -162,7 +165,11 @@ static int checkpoint_find_old(struct checkpoint_writer *writer, MDB_val key, st
     if (writer->cleared) {
         return MDB_NOTFOUND;
     }
-    int result = mdb_cursor_get(writer->data, &key, &value, MDB_SET);
+    int result = write_guard_check(&writer->guards[MAP_TABLE_DATA], &key, NULL);
+
+    result = result != 0 ? result : mdb_cursor_get(writer->data, &key, &value, MDB_SET);
+    result =
+        result != 0 ? result : write_guard_check_old_value(&writer->guards[MAP_TABLE_DATA], &key, &value);
     if (result == 0) {
         read_ahead_note(&writer->ahead, value.mv_data);
         result = map_record_decode(value.mv_data, value.mv_size, old) ? MDB_SUCCESS : MDB_CORRUPTED;
@@ -244,8 +251,7 @@ static int checkpoint_write_scan(struct checkpoint_writer *writer)
         if (!is_indexed(writer, COPY_SCAN, hash, name)) {
             continue;
         }
-        result = entry->deleted ? checkpoint_remove_index(writer->transaction, writer->part->scan, key, name)
-                                : checkpoint_add_index(writer->transaction, writer->part->scan, key, name);
+        result = checkpoint_change_index(writer, MAP_TABLE_SCAN, !entry->deleted, key, name);
         result = result != 0 ? result : add_dirty_page(writer, 0);
     }
     return result;
@@ -304,6 +310,9 @@ static int checkpoint_write_part(struct checkpoint_writer *writer, const struct 
             result = mdb_drop(writer->transaction, tables[i], 0);
         }
     }
+    for (enum map_table i = MAP_TABLE_DATA; i < MAP_TABLE_NODES && !table->cleared && result == 0; i++) {
+        result = map_structure_open_guard(writer->store, i, writer->number, &writer->guards[i]);
+    }
     result = result != 0 ? result : checkpoint_write_entries(writer);
     result = result != 0 ? result : checkpoint_write_scan(writer);
     free(writer->sorted);
@@ -326,7 +335,9 @@ static int checkpoint_write_nodes(const struct checkpoint_writer *writer,
         .scrub = &writer->store->scrub,
         .changed = writer->changed,
     };
-    return node_checkpoint_write(&nodes);
+    const int result = map_structure_open_guard(writer->store, MAP_TABLE_NODES, 0, &nodes.guard);
+
+    return result != 0 ? result : node_checkpoint_write(&nodes);
 }
 
 /* Writes everything, but does not commit. */
@@ -359,6 +370,7 @@ static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
     if (result == 0) {
         result = checkpoint_write_rows(store, transaction, changes->rows);
     }
+    result = result != 0 ? result : map_structure_put_count(store, transaction, changes->meta->applied_index);
     return result != 0 ? result : map_store_put_meta(store, transaction, changes->meta);
 }
 
@@ -521,7 +533,9 @@ enum storage_status map_store_write(struct map_store *store, const struct map_st
     struct scrub_sum changed = {0};
     struct stored_count stored = store->stored.count;
     size_t id = 0;
-    int result = lmdb_environment_clear_readers(store->environment);
+    int result = map_structure_check(store);
+
+    result = result != 0 ? result : lmdb_environment_clear_readers(store->environment);
     if (result == 0) {
         status = map_store_make_room(store, changes->tables, need, error);
         if (status != STORAGE_OK) {
@@ -548,6 +562,9 @@ enum storage_status map_store_write(struct map_store *store, const struct map_st
         if (status != STORAGE_OK && status != STORAGE_FULL) {
             return status;
         }
+        result = map_structure_check_copied(store, changes->tables);
+    }
+    if (result == 0) {
         /* If this fails, map_store_renew() tries again, and reports it. */
         const enum storage_status ignored = map_store_begin_reading(store, &store->next, error);
         (void)ignored;

@@ -21,11 +21,12 @@ enum task_stop {
     TASK_GOES_ON,
     TASK_MISSED_PAGE, /* and cannot pause. It goes on for a while, to find what else is missing */
     TASK_TOO_LONG,    /* for one that is_quick */
-    TASK_ABANDONED,   /* nobody wants the result */
+    TASK_ABANDONED, /* nobody wants the result, or it has met damage. Without pauses, that is a missed page */
 };
 
 struct map_task {
     enum task_stop stop;
+    bool is_final; /* it applies the log, so it cannot be repeated: damage breaks the map */
     bool is_quick; /* it stops at a report after PACE_TURN of work, with or without pauses */
     /* Returns when the missing pages are read, or `stop` is set. NULL: the task cannot pause. */
     void (*pause)(struct map_task *task, bool holds_bytes);

@@ -71,26 +71,22 @@ static bool map_walk_table(struct map_walk_state *state, size_t table)
     return true;
 }
 
-static bool map_walk_stored(void *context, const uint8_t *name, size_t name_size, const MDB_val *stored)
+static bool map_walk_stored(void *context, const uint8_t *name, size_t name_size,
+                            const struct map_record *record)
 {
     struct map_walk_state *state = context;
     struct map *map = state->map;
-    struct map_record record;
+    struct map_value value = record->value;
     struct map_key key;
     if (!pace_note(map_pace(state->map), STORE_STEP_WORK_BYTES)) {
         return false;
     }
-    /* A short key is in its name, so its value is read only if it is wanted. */
-    const bool is_long = map_name_is_long(name);
-    const struct map_name known = {name, name_size, 0};
-    if (!is_long && !map_walk_wants(state->walk, &known, &(struct map_value){0}, &key)) {
+    if (!map_walk_wants(state->walk, &(struct map_name){name, name_size, 0}, &value, &key)) {
         return true;
     }
     const struct map_name hashed = map_name_again(map, name, name_size);
-    if (!map_tables_know(state->map, state->tables, state->tables_count, &hashed) &&
-        map_store_decode(map->store, name, name_size, stored, MAP_STORE_CHECK_SMALL, &record) &&
-        (!is_long || map_walk_wants(state->walk, &known, &record.value, &key))) {
-        state->walk->visit(state->walk->context, key.bytes, key.size, &record.value);
+    if (!map_tables_know(state->map, state->tables, state->tables_count, &hashed)) {
+        state->walk->visit(state->walk->context, key.bytes, key.size, &value);
     }
     return true;
 }

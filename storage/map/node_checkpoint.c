@@ -4,6 +4,7 @@
  */
 #include "node_checkpoint.h"
 
+#include "lmdb_cursor.h"
 #include "lmdb_environment.h"
 #include "minimum.h"
 #include "page_fill.h"
@@ -243,7 +244,11 @@ static int write_node(struct node_writer *writer, size_t place)
 {
     struct node_checkpoint *checkpoint = writer->checkpoint;
     const struct write_buffer_entry *entry = writer->sorted[place].entry;
-    MDB_val key, old = {0};
+    MDB_val key = node_store_borrow(entry->key), old = {0};
+
+    if (write_guard_check(&checkpoint->guard, &key, NULL) != 0) {
+        return MDB_CORRUPTED;
+    }
     int result =
         place < writer->run_end ? MDB_NOTFOUND : node_store_seek(writer->cursor, entry->key, &key, &old);
     const bool is_there = result == 0 && memcmp(key.mv_data, entry->key, MAP_NODE_KEY_BYTES) == 0;
@@ -251,6 +256,7 @@ static int write_node(struct node_writer *writer, size_t place)
         return MDB_CORRUPTED;
     }
     if (is_there) {
+        result = write_guard_check_old_value(&checkpoint->guard, &key, &old);
         read_ahead_note(&checkpoint->ahead, old.mv_data);
     } else if (result == 0 && !entry->deleted) {
         result = begin_run(writer, place, key, old);
@@ -341,10 +347,29 @@ static int sweep_trees(struct node_checkpoint *checkpoint, MDB_cursor *nodes, co
         if (value.mv_size > checkpoint->page_bytes / 2) { /* LMDB reads its first page to free it */
             read_ahead_note(&checkpoint->ahead, value.mv_data);
         }
-        result = mdb_cursor_del(nodes, 0);
+        result = write_guard_check(&checkpoint->guard, &key, NULL);
+        result = result != 0 ? result : write_guard_check_old_value(&checkpoint->guard, &key, &value);
+        result = result != 0 ? result : mdb_cursor_del(nodes, 0);
         result = result != 0 ? result : node_store_seek(nodes, trees->first.bytes, &key, &value);
     }
     return result;
+}
+
+/* A living node with an altered key may seem to belong to the dead tree beside it. */
+static int check_edge(const struct lmdb_tree *tree, const struct map_node_key *edge)
+{
+    const MDB_val key = node_store_borrow(edge->bytes);
+    struct lmdb_cursor cursor;
+    struct map_node node;
+    int result = lmdb_cursor_seek(&cursor, tree, &key, NULL);
+
+    for (int side = 0; side < 2 && result == 0; side++) {
+        result = map_node_decode(cursor.key.mv_data, cursor.key.mv_size, cursor.value.mv_data,
+                                 cursor.value.mv_size, &node)
+                     ? lmdb_cursor_next(&cursor)
+                     : MDB_CORRUPTED;
+    }
+    return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
 }
 
 static int sweep(struct node_checkpoint *checkpoint, struct node_work work)
@@ -358,6 +383,9 @@ static int sweep(struct node_checkpoint *checkpoint, struct node_work work)
         MDB_val key, value;
         result = mdb_cursor_get(dead, &key, &value, MDB_FIRST);
         result = result != 0 ? result : node_store_decode_dead(&key, &value, &trees);
+        result = result != 0 ? result : check_edge(&checkpoint->guard.tree, &trees.first);
+        result = result != 0 ? result : check_edge(&checkpoint->guard.tree, &trees.last);
+        checkpoint->guard.leaf = NULL;
         if (result == 0 &&
             (result = sweep_trees(checkpoint, nodes, &trees, &work.sweep_nodes)) == MDB_NOTFOUND) {
             result = mdb_cursor_del(dead, 0);

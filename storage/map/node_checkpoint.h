@@ -11,6 +11,7 @@
 #include "read_ahead.h"
 #include "scrub_progress.h"
 #include "write_buffer.h"
+#include "write_guard.h"
 
 struct node_checkpoint {
     const struct node_store *store;
@@ -18,6 +19,7 @@ struct node_checkpoint {
     const struct write_buffer *const *tables;
     const struct copy_front *front;
     size_t page_bytes;
+    struct write_guard guard;
     struct read_ahead ahead;
     struct dirty_pages *dirty;
     const struct scrub_progress *scrub;

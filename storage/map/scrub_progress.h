@@ -15,6 +15,9 @@ enum scrub_table { SCRUB_DATA, SCRUB_SCAN, SCRUB_EXPIRY };
 /* Sums over keys. They wrap: a difference is one too. */
 struct scrub_sum {
     uint64_t digest, keys, expiring;
+    /* Rows of the indexes that these keys must have, and that the pass has not met. One of `scan` counts as
+ * its hash, one of `expiry` as 1. */
+    uint64_t unmet_rows;
     uint64_t nodes; /* hashes of the nodes of one tree */
 };
 
@@ -27,9 +30,14 @@ struct scrub_progress {
     uint64_t number;          /* in `scan` and `expiry`: the hash or the expiry, as its bytes are there */
     bool is_in_tree;          /* of the root at `position` */
     struct map_node_key node; /* then: the last node that was checked; number 0: none */
+    uint64_t hash_seed;
     struct scrub_sum sum;
     bool found_damage; /* in this pass: the sum says nothing */
 };
+
+/* What this key adds to `unmet_rows`. `record` may be NULL. */
+uint64_t scrub_progress_unmet_rows(const struct scrub_progress *progress, const uint8_t *name,
+                                   size_t name_size, const struct map_record *record);
 
 /* In a checkpoint: adds to *change what becomes of this key, if the pass has gone by it. `old_value` is NULL
  * for a new key, `new_value` for one that is removed. */

@@ -9,8 +9,6 @@
 #include "storage_bytes.h"
 #include "storage_error.h"
 
-#define RECORD_NAME "sizes"
-
 enum {
     RECORD_FORM = 1,
     LMDB_RECORD_BYTES = 10, /* its head and its place on the page */
@@ -47,14 +45,14 @@ void stored_bytes_take(struct stored_bytes *stored, const struct stored_count *c
 static bool read_record(MDB_txn *transaction, MDB_dbi meta_table, uint64_t applied_index,
                         struct stored_count *count)
 {
-    char name[] = RECORD_NAME;
+    char name[] = STORED_BYTES_RECORD;
     MDB_val key = {sizeof name - 1, name}, record;
     struct storage_error error;
     const uint8_t *body = NULL;
     size_t size = 0;
     if (mdb_get(transaction, meta_table, &key, &record) != 0 ||
-        storage_record_open(record.mv_data, record.mv_size, "", RECORD_NAME, RECORD_FORM, &body, &size,
-                            &error) != STORAGE_OK ||
+        storage_record_open(record.mv_data, record.mv_size, "", STORED_BYTES_RECORD, RECORD_FORM, &body,
+                            &size, &error) != STORAGE_OK ||
         size < 8 || size % 8 != 0 || size > 8 + sizeof count->parts ||
         storage_get_u64(body) != applied_index) {
         return false;
@@ -89,8 +87,8 @@ int stored_bytes_put(MDB_txn *transaction, MDB_dbi meta_table, const struct stor
         storage_put_u64(body + 8 * (i + 1), count->parts[i]);
         size = count->parts[i] != 0 ? 8 * (i + 2) : size;
     }
-    storage_record_seal(bytes, RECORD_NAME, RECORD_FORM, size);
-    char name[] = RECORD_NAME;
+    storage_record_seal(bytes, STORED_BYTES_RECORD, RECORD_FORM, size);
+    char name[] = STORED_BYTES_RECORD;
     MDB_val key = {sizeof name - 1, name}, record = {STORAGE_RECORD_HEAD_BYTES + size, bytes};
     return mdb_put(transaction, meta_table, &key, &record, 0);
 }

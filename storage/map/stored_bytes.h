@@ -18,6 +18,8 @@
 #include <lmdb.h>
 #include <stdatomic.h>
 
+#define STORED_BYTES_RECORD "sizes"
+
 #define STORED_BYTES_UNKNOWN UINT64_MAX
 
 struct stored_count {

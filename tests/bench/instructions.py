@@ -21,7 +21,7 @@ from loads import BenchError, Load
 from systems import Kvd, ask, end_on_sigterm
 
 KEY = "key:000000000000"  # bench/load puts one of its keys here
-KEYS = 1000
+KEYS, STORED_KEYS = 1000, 50000
 SCRIPT = "redis.call('HSET', KEYS[1] .. ':job', 'a', ARGV[1], 'b', ARGV[1]) return redis.call('LPUSH', KEYS[1] .. ':queue', ARGV[1])"
 SLOW_NODES = {"election-timeout": "5s", "command-timeout": "30s", "parking-time": "10s", "scrub-rate": "0"}
 
@@ -34,6 +34,12 @@ def cells(pipeline: int) -> list[Load]:
     return [Load("set", 50, pipeline, keys=KEYS), Load("get", 50, pipeline, keys=KEYS),
             Load("lpush", 50, pipeline, keys=KEYS, commands=command("LPUSH", KEY + ":list", "x" * 20)),
             Load("script", 50, pipeline, keys=KEYS, commands=command("EVAL", SCRIPT, "1", KEY, "x" * 20))]
+
+
+def stored_cells(pipeline: int) -> list[Load]:
+    """The keys are in the data file. The writes end with a checkpoint."""
+    return [Load("get", 50, pipeline, keys=STORED_KEYS), Load("missing", 50, pipeline, keys=STORED_KEYS, commands=command("GET", KEY + ":none")),
+            Load("set", 50, pipeline, keys=STORED_KEYS)]
 
 
 class CountedKvd(Kvd):
@@ -49,11 +55,17 @@ class CountedKvd(Kvd):
         for node in self.cluster.nodes:
             node.binary = wrapper
 
+    def save(self) -> None:
+        for node in self.cluster.nodes:
+            ask(node.client_port, "SAVE", timeout=60)
+
     def count(self, load: Load, requests: int, load_build: str) -> float:
         port = self.port()
         for node in self.cluster.nodes:
             ask(node.client_port, "ECHO", "zero")
         done = loads.own_load(load_build, port, load, requests=requests, seed=1).requests
+        if load.keys == STORED_KEYS:
+            self.save()
         for node in self.cluster.nodes:
             ask(node.client_port, "TIME", timeout=30)
         total = 0
@@ -71,9 +83,11 @@ def measure(build: str, options: argparse.Namespace) -> list[float]:
         system = CountedKvd(stack.enter_context(tempfile.TemporaryDirectory(prefix="kvd-bench-")), os.path.abspath(build))
         stack.callback(system.stop)
         system.start()
-        loads.fill(options.build, system.port(), KEYS)
+        loads.fill(options.build, system.port(), options.cells(1)[0].keys)
+        if options.cells is stored_cells:
+            system.save()
         counts = [statistics.median(system.count(load, options.requests, options.build) for _ in range(options.rounds))
-                  for load in cells(options.pipeline)]
+                  for load in options.cells(options.pipeline)]
     return counts
 
 
@@ -84,6 +98,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=5, help="how often each cell is measured (5)")
     parser.add_argument("--requests", type=int, default=10000, help="of a round (10000)")
     parser.add_argument("--pipeline", type=int, default=1, help="requests that a client sends at once (1)")
+    parser.add_argument("--stored", dest="cells", action="store_const", const=stored_cells, default=cells, help="keys in the data file")
     options = parser.parse_args()
     end_on_sigterm()
     try:
@@ -91,7 +106,7 @@ def main() -> int:
     except BenchError as error:
         print("instructions: %s" % error, file=sys.stderr)
         return 1
-    for load, ours, theirs in zip(cells(options.pipeline), *figures):
+    for load, ours, theirs in zip(options.cells(options.pipeline), *figures):
         print("%-7s %6.0f instructions, beside %6.0f: %.3f" % (load.operation.upper(), ours, theirs, ours / theirs))
     return 0
 

@@ -12,7 +12,7 @@ import pytest
 
 from archives import Archive
 from certificates import Authority
-from data_damage import SETTINGS as SCRUBBED, fill, flip
+from data_damage import SETTINGS as SCRUBBED, change_memory, fill, flip
 from gateways import Gateway
 from kvcli import kvcli
 from kvd_cluster import STEADY, Cluster, Node, free_ports, release_ports, wait_until
@@ -109,32 +109,8 @@ def test_data_that_reaches_its_limit() -> None:
         expect(prometheus, "KvdDataNearLimit")
 
 
-def change_memory(node: Node) -> None:
-    """A bit flips in the digest of its data."""
-    os.kill(node.process.pid, signal.SIGSTOP)
-    digest = int(node.known_digest, 16).to_bytes(8, "little")
-    places = []
-    with open(f"/proc/{node.process.pid}/maps", encoding="utf-8") as maps, open(f"/proc/{node.process.pid}/mem", "r+b", 0) as memory:
-        for line in maps:
-            area, rights, *_, name = (line + " -").split(maxsplit=5)[:6]
-            if not rights.startswith("rw") or name.startswith("/"):
-                continue
-            begin, end = (int(place, 16) for place in area.split("-"))
-            memory.seek(begin)
-            content = memory.read(end - begin)
-            place = content.find(digest)
-            while place >= 0:
-                places.append(begin + place)
-                place = content.find(digest, place + 1)
-        for place in places:
-            memory.seek(place)
-            memory.write(bytes([digest[0] ^ 1]))
-    os.kill(node.process.pid, signal.SIGCONT)
-    assert places
-
-
 def test_a_node_with_other_data() -> None:
-    with watched() as (cluster, prometheus):
+    with watched(settings={"self-repair": "no"}) as (cluster, prometheus):
         leader, victim = cluster.wait_for_leader(), cluster.followers()[0]
         assert leader.command("SET", "k", "v") == "OK"
         victim.known_digest = cluster.wait_until_equal()["digest"]
@@ -150,7 +126,7 @@ def test_a_bit_that_flips_on_a_disk() -> None:
         fill(cluster)
         victim = cluster.followers()[0]
         flip(victim, "map-1", b"value-000077-" * 2)
-        expect(prometheus, "KvdDamagedDisk", instance=at(victim))
+        expect(prometheus, "KvdDiskRepaired", instance=at(victim))
 
 
 def test_a_data_directory_that_is_deleted() -> None:

@@ -72,6 +72,7 @@ CASES = [
          ["9m"], ["11m"]),
     Case("other data", "KvdDataDiffers", {'kvd_member_differs{job="kvd",instance="a",member="2"}': "0 1x5"}, ["0m"], ["1m"]),
     Case("damage", "KvdDamagedDisk", three("kvd_damaged", "0 1x5"), ["0m"], ["1m"]),
+    Case("a repair", "KvdDiskRepaired", three("kvd_recent_repairs", "0 1x5"), ["0m"], ["1m"]),
     Case("a clock that is set back a moment", "KvdClockSkew",
          {'kvd_member_clock_skew_seconds{job="kvd",instance="a",member="2"}': "0 -2 0x9"}, ["1m", "3m"], []),
     Case("a clock that stays wrong", "KvdClockSkew",

@@ -31,6 +31,7 @@ var plantedBugs = []page.Bug{
 	{Name: "a dropped job", Finding: " job"},
 	{Name: "a guess at retries", Finding: "retries: not linearizable"},
 	{Name: "a pop after its nil", Finding: "polls: not linearizable"},
+	{Name: "an unchecked miss", Finding: "a hidden key"},
 }
 
 func (p planner) program(name string) string { return filepath.Join(p.build, "report", name) }

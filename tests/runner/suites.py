@@ -27,6 +27,7 @@ LONG_UNIT_TESTS = {
 # These repeat their steps with many seeds, sizes or moments. CI runs them without sanitizers, unless it checks a release.
 REPEATING_UNIT_TESTS = {
     "entries_copied_bytes", "entries_proposal_pace", "lost_disks", "members_story", "members_versions", "raft_cluster", "replica_torn_disk",
+    "commands_damaged_map", "storage_damaged_log",
     "scripts_store", "session_large_writes", "storage_install_crash", "storage_map_model", "storage_power_cut", "storage_space",
 }
 

@@ -2,6 +2,7 @@
  * rate that its knob says. */
 #include "sim_faults.h"
 
+#include "replica_state.h"
 #include "sim_client.h"
 #include "sim_copy.h"
 #include "sim_network.h"
@@ -103,6 +104,23 @@ static void pause_node(struct sim *sim)
         leader->when_entries_are_sent = pause_now;
     } else {
         pause_now(node);
+    }
+}
+
+/* The file stays sound: only the repair is tried here. */
+static void damage_map(struct sim *sim)
+{
+    struct sim_node *node = sim->nodes[sim_random_below(&sim->random, sim->nodes_count)];
+
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        if (sim->nodes[i]->replica != NULL && replica_is_repairing(sim->nodes[i]->replica)) {
+            return;
+        }
+    }
+    if (sim_node_listens(node) && replica_raft(node->replica) != NULL &&
+        raft_get_membership(replica_raft(node->replica))->voters_count >= 3) {
+        map_note_damage(replica_map(node->replica), SIM_DAMAGE);
+        sim_node_wake(node);
     }
 }
 
@@ -471,6 +489,7 @@ static const struct fault faults[] = {
     {SIM_KNOB_clock_jumps_per_minute, jump_clock},
     {SIM_KNOB_outages_per_minute, begin_outage},
     {SIM_KNOB_stream_breaks_per_minute, break_streams},
+    {SIM_KNOB_repairs_per_minute, damage_map},
 };
 enum { FAULTS_COUNT = sizeof faults / sizeof faults[0] };
 

@@ -189,3 +189,4 @@ SIM_KNOB(change_crashes_percent, 0, 5, 60, 500, "of changes that a leader takes,
 SIM_KNOB(old_copies_per_minute, 0, 20, 200, 150, "members whose disk is put back to an older copy")
 SIM_KNOB(twins_per_minute, 0, 3, 60, 100, "copies of a member's disk that are started beside the member")
 SIM_KNOB(two_disks, 0, 1, 1, 200, "1: at the end a learner comes with two disks, one after the other")
+SIM_KNOB(repairs_per_minute, 0, 10, 120, 0, "members that find damage in their map, one at a time")

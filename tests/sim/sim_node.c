@@ -173,7 +173,8 @@ static void log_event(void *context, enum replica_log_level level, const char *e
         fields = ""; /* sizes of files */
         node->has_new_file |= strcmp(event, "compaction-done") == 0;
     }
-    if (strcmp(event, "damage-found") == 0 || strcmp(event, "digest-differs") == 0) {
+    if ((strcmp(event, "damage-found") == 0 && strstr(fields, SIM_DAMAGE) == NULL) ||
+        strcmp(event, "digest-differs") == 0) {
         sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 ": %s %s", node->id, event, fields);
     }
     maybe_die_of_change(node, event);
@@ -236,6 +237,12 @@ static void on_clean(void *target, uint64_t incarnation)
     }
 }
 
+static bool give_up_map(void *context)
+{
+    (void)context;
+    return true;
+}
+
 static void map_replaced(void *context)
 {
     struct sim_node *node = context;
@@ -270,6 +277,7 @@ void sim_node_start(struct sim_node *node)
         .clock_ns = clock_ns,
         .wall_clock_us = wall_clock_us,
         .send_snapshot = sim->knobs.snapshots != 0 ? send_snapshot : NULL,
+        .give_up_map = give_up_map,
         .map_replaced = sim->knobs.snapshots != 0 ? map_replaced : NULL,
     };
     struct storage_error error = {{0}};

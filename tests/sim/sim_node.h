@@ -24,6 +24,8 @@ struct sim_entry_memory {
     int64_t bytes, most_bytes;
 };
 
+#define SIM_DAMAGE "simulated damage"
+
 struct sim_node {
     struct sim *sim;
     uint64_t id;

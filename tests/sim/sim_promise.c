@@ -250,12 +250,14 @@ static void install(struct sim_node *node, const struct disk_job *job)
                  ", which is not committed",
                  node->id, base.index, base.term);
     }
-    if (base.index <= disk->base.index) {
+    if (base.index <
+        disk->base.index + (node->sim->knobs.repairs_per_minute == 0)) { /* a repair needs no newer one */
         sim_fail(node->sim, SIM_CORRECTNESS,
                  "node %" PRIu64 " installs a snapshot up to entry %" PRIu64 ", its log began after %" PRIu64,
                  node->id, base.index, disk->base.index);
     }
-    bool goes_on = base.index <= disk->last.index && disk->terms[base.index] == base.term;
+    bool goes_on = base.index == disk->base.index ||
+                   (base.index <= disk->last.index && disk->terms[base.index] == base.term);
     if (!goes_on && base.index < disk->last.index) {
         /* Nothing that is committed stands behind an entry that conflicts with a committed one. */
         check_dropped(node, base.index + 1, UINT64_MAX);

@@ -147,6 +147,7 @@ static void fill_limits(const struct sim *sim, struct replica_options *options)
     options->unstable_bytes_max = knobs->unstable_bytes;
     options->puts_doubts_back = knobs->workers > 0 && knobs->doubts != 0;
     options->scrub_rate = knobs->scrub_rate;
+    options->self_repair = knobs->repairs_per_minute != 0;
     options->tracked_keys_max = knobs->tracked_keys;
     options->scrub_pause_ms = knobs->election_timeout_ms;
     sim_eviction_set_options(sim, options);

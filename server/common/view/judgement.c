@@ -183,12 +183,50 @@ static bool majority_differs(const struct node_view *view)
     return differing * 2 > voters;
 }
 
+static void judge_repair(struct judgement *judgement, const struct node_view_member *member)
+{
+    const uint64_t id = member->node_id;
+
+    switch (member->repair) {
+    case NODE_VIEW_REPAIR_NONE:
+        break;
+    case NODE_VIEW_COPYING:
+        advise(complain(judgement, false, "repairing", id,
+                        "Node %" PRIu64 " has found damage, and gets its data from a healthy node.", id),
+               "Check the disk of node %" PRIu64 ".", id);
+        break;
+    case NODE_VIEW_NO_COPY:
+        advise(complain(judgement, true, "damaged", id,
+                        "Node %" PRIu64 " is damaged, and reaches no node with a healthy copy.", id),
+               "Start the other nodes. If no healthy one is left, restore a backup (kvd restore).");
+        break;
+    case NODE_VIEW_IN_DOUBT:
+        advise(complain(judgement, false, "log-in-doubt", id,
+                        "Node %" PRIu64
+                        " cannot read its last write, so its vote counts only if all voters agree.",
+                        id),
+               "Start all nodes. If one is lost for good, send RAFT TRUST to node %" PRIu64
+               ". That write may be lost then.",
+               id);
+        break;
+    case NODE_VIEW_REJOINING:
+        advise(complain(judgement, false, "repairing", id,
+                        "Node %" PRIu64 " had a damaged log, and comes back as a new member.", id),
+               "That needs a majority without it. If none is left, run kvd force-new-cluster on a healthy "
+               "node, or restore a backup.");
+        break;
+    }
+}
+
 static void judge_damage(struct judgement *judgement, const struct node_view *view,
                          const struct node_view_member *member)
 {
     const uint64_t id = member->node_id;
     const char *found = member->is_self ? view->damage : member->damage;
     struct judgement_problem *problem;
+    if (member->repair == NODE_VIEW_COPYING || member->repair == NODE_VIEW_NO_COPY) {
+        return;
+    }
     if (found != NULL && found[0] != '\0') {
         problem =
             complain(judgement, true, "damaged", id, "Node %" PRIu64 " is damaged. Found: %s.", id, found);
@@ -392,6 +430,7 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
     }
     for (uint32_t i = 0; i < view->members_count; i++) {
         judge_presence(judgement, view, &view->members[i]);
+        judge_repair(judgement, &view->members[i]);
         judge_damage(judgement, view, &view->members[i]);
         judge_data(judgement, view, &view->members[i]);
         judge_clock(judgement, view, &view->members[i]);

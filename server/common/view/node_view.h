@@ -14,6 +14,22 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* What a node does about damage. */
+enum node_view_repair {
+    NODE_VIEW_REPAIR_NONE,
+    NODE_VIEW_COPYING,
+    NODE_VIEW_NO_COPY,
+    NODE_VIEW_IN_DOUBT,
+    NODE_VIEW_REJOINING
+};
+
+static inline const char *node_view_repair_name(enum node_view_repair repair)
+{
+    static const char *const NAMES[] = {"none", "copying", "no-copy", "in-doubt", "rejoining"};
+
+    return NAMES[repair];
+}
+
 enum {
     NODE_VIEW_MEMBERS_MAX = 17,
     NODE_VIEW_FORCED_MAX = 16,
@@ -133,6 +149,7 @@ struct node_view_member {
     /* Why this node could not connect to it the last time; NULL: it is connected, or nothing is known. */
     const char *bus_problem;
     const char *damage; /* what it has found on its disk; NULL: nothing, or it tells only that it has */
+    enum node_view_repair repair;
     struct node_view_vitals vitals;
 };
 
@@ -295,6 +312,8 @@ struct node_view {
     bool low_space;           /* the disk is nearly full: what makes the data grow is refused */
     uint64_t disk_free_bytes; /* of the filesystem, beyond what this node has reserved */
     const char *damage;       /* what the scrub found on the disk; "": nothing */
+    enum node_view_repair repair;
+    uint64_t recent_repairs;
     uint64_t scrubs_total;
     uint64_t log_room_bytes, map_room_bytes; /* reserved: can be written on a full disk */
     bool checkpoint_running;

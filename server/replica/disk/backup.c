@@ -40,6 +40,9 @@ static const char *find_obstacle(const struct replica *replica)
     if (replica->shutting_down || replica->stopping) {
         return "ERR this node is being stopped: ask another one";
     }
+    if (replica_is_repairing(replica)) {
+        return "ERR this node is repairing its data: ask another one";
+    }
     if (replica->backups->running_count == BACKUPS_MAX) {
         return "ERR this node is streaming as many backups as it may at a time: ask another one, or later";
     }

@@ -168,7 +168,7 @@ void compaction_on_ended(struct replica *replica, const struct disk_job *job)
     struct compaction *compaction = replica->compaction;
     compaction->is_out = false;
     if (job->status != STORAGE_OK) {
-        replica_stop_for_storage(replica, job->status, job->error.text);
+        replica_stop_for_storage(replica, STORAGE_PART_MAP, job->status, job->error.text);
         return;
     }
     map_compaction_destroy(compaction->files);

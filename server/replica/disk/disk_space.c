@@ -372,7 +372,7 @@ void disk_space_on_counted(struct replica *replica, const struct disk_job *job)
     space->count_ms =
         replica->now_ms + (disk_space_is_over_maxmemory(replica) ? 0 : 1 + took_ms * COUNT_PAUSE_FACTOR);
     if (job->status != STORAGE_OK) {
-        replica_stop_for_storage(replica, job->status, job->error.text);
+        replica_stop_for_storage(replica, STORAGE_PART_MAP, job->status, job->error.text);
     }
 }
 

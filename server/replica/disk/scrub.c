@@ -4,13 +4,12 @@
  * A pass reads the log, then the map, in small slices. `scrub_rate` decides how far apart they are. Slices of
  * the map wait while the map's file is written. After each pass there is a pause.
  *
- * Damage is logged (`damage-found`) and shown by RAFT STATUS until a pass finds none. The node goes on:
- * damaged data is never served, because every entry and value is checked again when it is used, and the node
- * stops there (exit code 6). To stop earlier would take a healthy copy of all other data away from the
- * cluster, perhaps on two nodes at once. An operator has to replace the node.
+ * Damage is logged (`damage-found`) and shown by RAFT STATUS until it is repaired (repair.h), or a pass finds
+ * none. Without a repair the node goes on, because every entry and value is checked again when it is used. To
+ * stop would take a healthy copy of all other data away from the cluster, perhaps on two nodes at once.
  *
- * There is one exception. If the map has keys too many or too few, no check of a single value would notice
- * it, so the node stops at once.
+ * There is one exception. No check of a single value notices an old page, so a map with a wrong sum is not
+ * served any more.
  *
  * A snapshot or a backup that meets damage ends. A leader then hands over, so that another node can send what
  * it could not.
@@ -61,7 +60,8 @@ void scrub_tick(struct replica *replica)
     if (scrub->is_out || replica->stopping || replica->now_ms < scrub->next_ms) {
         return;
     }
-    if (snapshot_is_taking_over(replica) || (scrub->is_in_map && replica->map_write != NULL)) {
+    if (snapshot_is_taking_over(replica) || map_damage(replica->map) != NULL ||
+        (scrub->is_in_map && replica->map_write != NULL)) {
         scrub->next_ms = replica->now_ms + RETRY_MS;
         return;
     }
@@ -80,19 +80,29 @@ static void set_damage(struct replica *replica, const char *damage)
 {
     struct storage_error *known = &replica->scrub->found;
     (void)snprintf(known->text, sizeof known->text, "%s", damage);
+    replica->scrub->is_log_unusable &= damage[0] != '\0';
     scrub_show_damage(replica);
 }
 
-static void note_damage(struct replica *replica, const char *damage)
+void scrub_note_damage(struct replica *replica, const char *sentences)
 {
+    const struct storage_error what = storage_without_advice(sentences);
+    const char *damage = what.text;
     struct replica_scrub *scrub = replica->scrub;
     scrub->pass_found_damage = true;
     if (strcmp(scrub->found.text, damage) != 0) {
-        replica_log(replica, REPLICA_LOG_ERROR, "damage-found",
-                    "what=\"%s\" advice=\"this node's disk altered what was written: replace the node\"",
-                    damage);
+        struct storage_error field = what;
+
+        for (char *quote = field.text; (quote = strchr(quote, '"')) != NULL;) {
+            *quote = '\'';
+        }
+        replica_log(
+            replica, REPLICA_LOG_ERROR, "damage-found",
+            "what=\"%s\" advice=\"this node's disk altered what was written: check it, or replace the node\"",
+            field.text);
     }
     if (scrub->found.text[0] == '\0') {
+        scrub->found_ms = replica->now_ms;
         set_damage(replica, damage);
     }
 }
@@ -101,7 +111,7 @@ static void note_damage(struct replica *replica, const char *damage)
 void replica_on_map_damaged(struct replica *replica, const struct map *map, const char *damage)
 {
     if (map == replica->map && !replica->stopping) {
-        note_damage(replica, damage);
+        scrub_note_damage(replica, damage);
         replica_hand_over(replica, "damage");
     }
 }
@@ -109,7 +119,7 @@ void replica_on_map_damaged(struct replica *replica, const struct map *map, cons
 static void end_pass(struct replica *replica)
 {
     struct replica_scrub *scrub = replica->scrub;
-    if (!scrub->pass_found_damage && scrub->found.text[0] != '\0') {
+    if (!scrub->pass_found_damage && map_damage(replica->map) == NULL && scrub->found.text[0] != '\0') {
         replica_log(replica, REPLICA_LOG_INFO, "damage-gone", "was=\"%s\"", scrub->found.text);
         set_damage(replica, "");
     }
@@ -130,7 +140,8 @@ void scrub_on_log_done(struct replica *replica, const struct disk_job *job)
     struct replica_scrub *scrub = replica->scrub;
     scrub->is_out = false;
     if (job->log_slice.is_damaged) {
-        note_damage(replica, job->log_slice.damage.text);
+        scrub->is_log_unusable |= job->log_slice.is_beyond_entries;
+        scrub_note_damage(replica, job->log_slice.damage.text);
     }
     scrub->log_index = job->log_slice.next_index;
     scrub->is_in_map = scrub->log_index == 0;
@@ -142,11 +153,15 @@ void scrub_on_map_done(struct replica *replica, const struct disk_job *job)
     struct replica_scrub *scrub = replica->scrub;
     scrub->is_out = false;
     if (job->status != STORAGE_OK) {
-        replica_stop_for_storage(replica, job->status, job->error.text);
+        if (job->status == STORAGE_CORRUPT) {
+            map_note_damage(replica->map, job->error.text);
+        } else {
+            replica_stop_for_storage(replica, STORAGE_PART_MAP, job->status, job->error.text);
+        }
         return;
     }
     if (job->map_slice.is_damaged) {
-        note_damage(replica, job->map_slice.damage.text);
+        scrub_note_damage(replica, job->map_slice.damage.text);
     }
     plan_next(replica, job->map_slice.work_bytes);
     if (job->map_slice.is_pass_over) {

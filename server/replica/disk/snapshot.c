@@ -53,6 +53,9 @@ static const char *begin_sending(struct replica *replica, uint64_t peer_id)
     if (peer == NULL || !peers_address(peer, &order.address)) {
         return "its address is not known";
     }
+    if (map_damage(replica->map) != NULL) {
+        return "the data of this node is damaged";
+    }
     if (snapshots->outgoing_count == SNAPSHOTS_OUTGOING_MAX) {
         return "enough others are being sent";
     }
@@ -184,6 +187,7 @@ void replica_on_snapshot_failed(struct replica *replica, const char *reason)
     replica_log(replica, REPLICA_LOG_WARNING, "snapshot-not-loaded",
                 "from=%" PRIu64 " index=%" PRIu64 " reason=\"%s\"", replica->snapshots->from,
                 replica->snapshots->upto.index, reason);
+    replica->snapshots->failed_loads_total++;
     put_next_off(replica);
     forget_incoming(replica);
 }
@@ -279,7 +283,7 @@ bool snapshot_take_over(struct replica *replica)
     }
     if (status != STORAGE_OK) { /* the old map stays until the end of the turn */
         map_close(opened);
-        replica_stop_for_storage(replica, status, error.text);
+        replica_stop_for_storage(replica, STORAGE_PART_MAP, status, error.text);
         return false;
     }
     notifications_note_snapshot(replica, opened);

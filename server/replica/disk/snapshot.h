@@ -33,6 +33,7 @@ struct snapshots {
     struct raft_payload *membership;
     uint64_t generation;
     uint64_t begun_ms;
+    uint64_t failed_loads_total;
     uint64_t retry_ms;      /* after a failure, none is accepted before this */
     uint64_t retry_wait_ms; /* grows with each failure in a row */
 };

@@ -19,7 +19,8 @@ static uint64_t match_of(const struct raft_status *status, uint64_t node_id)
 
 static bool has_sound_disk(const struct peer *peer)
 {
-    return peer != NULL && !peer->report.low_space && !peer->vitals.said.is_damaged;
+    return peer != NULL && !peer->report.low_space && !peer->vitals.said.is_damaged &&
+           peer->report.repair == BUS_REPAIR_NONE;
 }
 
 uint64_t successor_find(const struct replica *replica)

@@ -395,7 +395,7 @@ static void apply_entries(void *context)
     uint64_t bytes = 0;
     uint32_t entries = 0;
     const struct bus_users_mark users = users_mark(replica);
-    while (!replica->stopping) {
+    while (!replica->stopping && map_error(replica->map) == NULL) {
         const struct raft_entry *entry;
         if (!replica->is_within_entry) {
             if (apply_waits(replica)) {
@@ -422,7 +422,9 @@ static void apply_entries(void *context)
             replica->application->is_left = !replica->awaits_checkpoint;
             break;
         }
-        note_applied(replica);
+        if (map_error(replica->map) == NULL) {
+            note_applied(replica);
+        }
         entries++;
         replica->application->has_applied = true;
     }
@@ -447,6 +449,7 @@ bool apply_committed(struct replica *replica)
     }
     if (task->function == NULL) { /* apply_offline() leaves it without pauses */
         task_init(task, replica, apply_entries, is_turn_over, replica);
+        task->map.is_final = true;
     }
     application->work_end = find_work_end(replica);
     note_running(replica, application->running);
@@ -461,6 +464,7 @@ bool apply_committed(struct replica *replica)
 bool apply_offline(struct replica *replica, const struct raft_entry *entry)
 {
     assert(replica->raft == NULL && !replica->is_within_entry);
+    replica->application->task.map.is_final = true;
     if (entry->type != RAFT_ENTRY_COMMANDS) {
         return begin_entry(replica, &(struct raft_entry){.id = entry->id, .type = RAFT_ENTRY_NOOP});
     }

@@ -13,6 +13,7 @@
 #include "formation.h"
 #include "forwarding.h"
 #include "leases.h"
+#include "repair.h"
 #include "replica_state.h"
 #include "scrub.h"
 #include "snapshot.h"
@@ -138,7 +139,7 @@ static void ask_for_old_entries(struct replica *replica, const struct raft_log_r
 
 void persist_take_ready(struct replica *replica)
 {
-    while (raft_has_ready(replica->raft)) {
+    while (raft_has_ready(replica->raft) && repair_check_map(replica)) {
         struct raft_ready ready;
         raft_take_ready(replica->raft, &ready);
         for (uint32_t i = 0; i < ready.messages_now_count; i++) {
@@ -270,7 +271,8 @@ static struct disk_job *take_next_write(struct replica *replica)
 void persist_submit(struct replica *replica)
 {
     const bool drops = replica->persist->unwanted_index != 0 && can_drop_unwanted(replica);
-    if ((replica->wants_commit_hint || drops) && replica->persist->gathering_job == NULL) {
+    if ((replica->wants_commit_hint || drops || replica->repair->ends_doubt) &&
+        replica->persist->gathering_job == NULL) {
         replica->persist->gathering_job = disk_job_create(DISK_JOB_LOG_WRITE, replica->options.log);
     }
     replica->wants_commit_hint = false;
@@ -282,6 +284,8 @@ void persist_submit(struct replica *replica)
         return;
     }
     replica->persist->log_job_out = true;
+    job->write.ends_doubt |= replica->repair->ends_doubt;
+    replica->repair->ends_doubt = false;
     uint64_t commit = raft_get_commit(replica->raft);
     uint64_t durable = raft_get_durable(replica->raft);
     job->write.commit_hint = commit < durable ? commit : durable;
@@ -317,7 +321,7 @@ void persist_on_moved(struct replica *replica, const struct disk_job *job)
     if (job->status == STORAGE_OK) {
         note_compaction(replica, job);
     } else if (job->status != STORAGE_FULL) {
-        replica_stop_for_storage(replica, job->status, job->error.text);
+        replica_stop_for_storage(replica, STORAGE_PART_LOG, job->status, job->error.text);
     }
 }
 
@@ -330,6 +334,7 @@ static bool exchange_map(struct replica *replica)
     checkpoint_on_map_replaced(replica);
     disk_space_on_map_replaced(replica);
     scrub_on_map_replaced(replica);
+    repair_on_map_replaced(replica);
     batch_forget(replica, map_get_meta(replica->map)->applied_index);
     forwarding_forget(replica);
     replica->requesters->note_snapshot(replica);
@@ -342,7 +347,7 @@ static void note_written(struct replica *replica, struct disk_job *job)
     assert(replica->persist->log_job_out);
     replica->persist->log_job_out = false;
     if (job->status != STORAGE_OK && job->status != STORAGE_FULL) {
-        replica_stop_for_storage(replica, job->status, job->error.text);
+        replica_stop_for_storage(replica, STORAGE_PART_LOG, job->status, job->error.text);
         return;
     }
     maybe_move_journal(replica);
@@ -374,8 +379,10 @@ void persist_on_read(struct replica *replica, struct disk_job *job)
 {
     assert(replica->persist->reads_out > 0);
     replica->persist->reads_out--;
-    if (job->status != STORAGE_OK) {
-        replica_stop_for_storage(replica, job->status, job->error.text);
+    if (job->status == STORAGE_CORRUPT) {
+        repair_begin(replica, job->error.text, job->read.first_index + job->entries_count);
+    } else if (job->status != STORAGE_OK) {
+        replica_stop_for_storage(replica, STORAGE_PART_LOG, job->status, job->error.text);
         return;
     }
     raft_log_read_done(replica->raft, job->read.read_id, job->entries, job->entries_count);

@@ -96,7 +96,7 @@ static void read_ahead(struct replica *replica)
             log_store_read(replica->options.log, skips->read_index + 1, last, READ_BYTES_PER_TURN,
                            note_read_entry, replica, &error);
         if (status != STORAGE_OK) {
-            replica_stop_for_storage(replica, status, error.text);
+            replica_stop_for_storage(replica, STORAGE_PART_LOG, status, error.text);
         }
     }
 }

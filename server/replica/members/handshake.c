@@ -364,6 +364,7 @@ static bool check_identity(struct replica *replica, const struct bus_hello *hell
 bool replica_check_hello(struct replica *replica, const struct bus_hello *hello, struct bus_message *refused)
 {
     formation_note_hello(replica, hello);
+    join_note_hello(replica, hello);
     return versions_check_bus(hello, refused) && check_replaced(replica, hello, refused) &&
            check_identity(replica, hello, refused) && versions_check_rules(replica, hello, refused);
 }
@@ -464,6 +465,10 @@ void replica_on_refused(struct replica *replica, uint64_t node_id, const struct 
         standby_on_takeover(replica, peer,
                             refused->successor != RAFT_NODE_NONE ? refused->successor : node_id);
         code = BUS_REFUSAL_CLUSTER;
+    }
+    if (refused->has_lost_writes && peer != NULL) {
+        replica_try_restart_without(replica, STORAGE_PART_LOG,
+                                    "its disk has lost writes that it had confirmed");
     }
     if (join_instead_of_forming(replica, code, reason)) {
         return;

@@ -90,6 +90,18 @@ void join_start(struct replica *replica)
     }
 }
 
+/* Nobody looks for a stray copy of a node, or for one that was removed. So these do not become members. */
+void join_note_hello(struct replica *replica, const struct bus_hello *hello)
+{
+    struct replica_member *address = &replica->join->addresses[0];
+
+    if (replica->options.joins_callers && hello->formation == BUS_FORMATION_FORMED && !hello->joining &&
+        hello->bus_port != 0) {
+        memcpy(address->bus_host, hello->bus_host, sizeof address->bus_host);
+        address->bus_port = hello->bus_port;
+    }
+}
+
 bool replica_take_join_target(struct replica *replica, struct replica_member *target)
 {
     struct join *join = replica->join;

@@ -22,6 +22,7 @@ struct join {
     char said[RAFT_NODES_MAX][BUS_REASON_BYTES_MAX + 64]; /* last, of what came of each address */
 };
 
+void join_note_hello(struct replica *replica, const struct bus_hello *hello);
 void join_start(struct replica *replica);
 bool join_is_wanted(const struct replica *replica);
 uint64_t join_deadline_ms(const struct replica *replica);

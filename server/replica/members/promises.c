@@ -57,6 +57,7 @@ static struct log_promise *add(struct replica *replica, uint64_t node_id, uint64
     if (place != NULL) {
         *place = (struct log_promise){.node_id = node_id, .disk_id = disk_id};
     }
+
     return place;
 }
 
@@ -113,13 +114,15 @@ bool promises_check_hello(struct replica *replica, const struct bus_hello *hello
     if (promise == NULL || (hello->state.term >= promise->term && hello->state.index >= promise->index)) {
         return true;
     }
-    return bus_message_refuse(
+    (void)bus_message_refuse(
         refused, BUS_REFUSAL_REMOVED,
         "node %" PRIu64 " came with an older copy of its data (term %" PRIu64 ", log up to entry %" PRIu64
         "; it had confirmed term %" PRIu64 ", entry %" PRIu64
         "), or its disk lost writes: it may have forgotten votes. Start it under a new id with "
         "--join and an empty data directory, then: kvcli replace %" PRIu64 " NEW-ID HOST:PORT",
         hello->from, hello->state.term, hello->state.index, promise->term, promise->index, hello->from);
+    refused->refused.has_lost_writes = hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_REPAIRS;
+    return false;
 }
 
 /* ---- on the own disk ----------------------------------------------------------------------------- */

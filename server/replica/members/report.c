@@ -9,7 +9,7 @@
  * When more than half of the voters agree at an entry, a member with another digest differs from them: its
  * data is not what the log says, because of its memory, its disk, or a bug in kvd. The leader logs that and
  * shows it in RAFT STATUS. If it is the one that differs, it hands leadership over, because new nodes get
- * their data from the leader. An operator has to replace the node.
+ * their data from the leader. Each node also compares its own digest, and repairs itself (repair.h).
  */
 #include "report.h"
 
@@ -76,6 +76,12 @@ void report_send(struct replica *replica, const struct peer *peer)
     }
     struct bus_message message = {.type = BUS_MESSAGE_REPORT};
     fill_report(replica, &message.report);
+    if (peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_REPAIRS) {
+        const struct report_of_repair *repair = &replica->reports->repair;
+
+        message.report.repair = repair->state;
+        message.report.wanted_index = repair->source == peer->member.node_id ? repair->wanted_index : 0;
+    }
     replica->io.send(replica->io.context, peer->member.node_id, &message);
     send_state(replica, peer);
 }
@@ -86,6 +92,16 @@ void report_send_to_all(struct replica *replica)
         report_send(replica, &replica->peers->list[i]);
     }
     replica->reports->repeat_ms = replica->now_ms + REPEAT_INTERVAL_MS;
+}
+
+void report_set_repair(struct replica *replica, struct report_of_repair repair)
+{
+    const struct report_of_repair before = replica->reports->repair;
+
+    replica->reports->repair = repair;
+    if (repair.state != before.state || repair.source != before.source) {
+        report_send_to_all(replica);
+    }
 }
 
 void report_tick(struct replica *replica)
@@ -159,10 +175,20 @@ static bool is_split(const struct replica *replica, const struct digest_row *row
            find_other_voter(replica, row, one->node_id) != NULL;
 }
 
+static void judge_self(struct replica *replica, const struct digest_row *row, uint64_t agreed)
+{
+    if (row->index == replica->reports->own.index) {
+        replica->differs = replica->reports->own.digest != agreed;
+    }
+}
+
 static void judge(struct replica *replica, struct digest_row *row)
 {
     uint64_t agreed = 0;
     bool has_agreed = find_agreed(replica, row, &agreed);
+    if (has_agreed) {
+        judge_self(replica, row, agreed);
+    }
     if (raft_get_role(replica->raft) != RAFT_LEADER || (!has_agreed && !is_split(replica, row))) {
         return;
     }
@@ -178,7 +204,8 @@ static void judge(struct replica *replica, struct digest_row *row)
         if (differs) {
             replica_log(replica, REPLICA_LOG_ERROR, "digest-differs",
                         "node=%" PRIu64 " index=%" PRIu64 " digest=%016" PRIx64 " others=%016" PRIx64
-                        " advice=\"the data of this node is not what the log says: replace it\"",
+                        " advice=\"the data of this node is not what the log says: replace it, unless it "
+                        "repairs itself\"",
                         said->node_id, row->index, said->digest,
                         has_agreed ? agreed : find_other_voter(replica, row, said->node_id)->digest);
         } else if (peer->differs) {
@@ -236,6 +263,9 @@ void report_on_message(struct replica *replica, uint64_t node_id, const struct b
     }
     if (peer->report.low_space != report->low_space) {
         replica_wake(replica);
+    }
+    if (peer->report.repair == BUS_REPAIR_COPYING && report->repair == BUS_REPAIR_NONE) {
+        peer->differs = peer->vitals.said.is_damaged = false;
     }
     peer->report = *report;
     if (report->digest_index > 0) {

@@ -24,7 +24,13 @@ struct digest_row {
     struct digest_said said[RAFT_NODES_MAX];
 };
 
+struct report_of_repair {
+    enum bus_repair state;
+    uint64_t source, wanted_index; /* this member is asked for a snapshot */
+};
+
 struct reports {
+    struct report_of_repair repair;
     struct {
         uint64_t index, digest;
     } own; /* the last digest of this node; index 0: none yet */
@@ -34,6 +40,8 @@ struct reports {
 
 void report_send(struct replica *replica, const struct peer *peer);
 void report_send_to_all(struct replica *replica);
+/* Tells the others if it has changed. */
+void report_set_repair(struct replica *replica, struct report_of_repair repair);
 void report_tick(struct replica *replica);
 uint64_t report_deadline_ms(const struct replica *replica);
 /* Called after each whole entry. */

@@ -1,7 +1,7 @@
 /* bus_codec.c: frames of the bus. See bus_codec.h for the frame; the bodies (little-endian, no padding) are
  *
  *   HELLO      see hello_codec.c
- *   REFUSED    u16 code | u16 reason bytes | reason | perhaps u64 successor
+ *   REFUSED    u16 code | u16 reason bytes | reason | perhaps u64 successor, or u8 1 (lost writes)
  *   PROOF      u8 proof[32]
  *   FORMATION  u32 step | u64 cluster[2] | u32 members | { u64 node | u64 disk }*
  *   JOIN_ANSWER  u16 step | u64 cluster[2] | u8 host bytes | host | u16 port | u16 reason bytes | reason
@@ -11,7 +11,7 @@
  *   RAFT       u64 wall clock | u8 type | u8 flags (1 reject, 2 force) | u16 lease ms | u32 entries
  *              | u64 from | u64 to | u64 term | u64 log term | u64 log index | u64 hint term | u64 hint index
  *              | u64 commit | u64 round | { u64 term | u32 type | u32 bytes | payload }*
- *   REPORT     u32 flags (1 low on space) | u32 zero | u64 digest index | u64 digest
+ *   REPORT     report_codec.c
  *   STATE      u64 term | u64 index | u64 log time
  *   VITALS     see vitals_codec.c
  *   CHANNELS   see channels_codec.c
@@ -30,6 +30,7 @@
 #include "bus_fields.h"
 #include "channels_codec.h"
 #include "hello_codec.h"
+#include "report_codec.h"
 #include "vitals_codec.h"
 
 #include <assert.h>
@@ -44,7 +45,7 @@ enum {
     ENTRY_FIXED_BYTES = 16,
     FLAG_REJECT = 1,
     FLAG_FORCE = 2,
-    FLAG_LOW_SPACE = 1,
+
     /* COMMANDS that were judged by users. There are none before rules version 6, so all members know it. */
     FRAME_JUDGED_COMMANDS = 12,
 };
@@ -76,6 +77,8 @@ static void encode_refused(struct byte_buffer *out, const struct bus_message *me
     put_reason(out, message->refused.reason);
     if (message->refused.successor != RAFT_NODE_NONE) {
         put_number(out, message->refused.successor, 8);
+    } else if (message->refused.has_lost_writes) {
+        put_number(out, 1, 1);
     }
 }
 
@@ -132,14 +135,6 @@ static void encode_raft(struct byte_buffer *out, const struct bus_message *messa
             byte_buffer_append(out, entry->payload->bytes, entry->payload->size);
         }
     }
-}
-
-static void encode_report(struct byte_buffer *out, const struct bus_report *report)
-{
-    put_number(out, report->low_space ? FLAG_LOW_SPACE : 0, 4);
-    put_number(out, 0, 4);
-    put_number(out, report->digest_index, 8);
-    put_number(out, report->digest, 8);
 }
 
 static void encode_snapshot_begin(struct byte_buffer *out, const struct bus_snapshot_begin *begin)
@@ -202,7 +197,7 @@ static void encode_body(struct byte_buffer *out, const struct bus_message *messa
         encode_raft(out, message);
         return;
     case BUS_MESSAGE_REPORT:
-        encode_report(out, &message->report);
+        report_codec_encode(out, &message->report);
         return;
     case BUS_MESSAGE_STATE:
         put_state(out, &message->state);
@@ -287,6 +282,10 @@ static bool decode_refused(struct cursor *cursor, struct bus_message *message)
     }
     message->refused.code = (enum bus_refusal)code;
     if (!take_reason(cursor, message->refused.reason)) {
+        return false;
+    }
+    message->refused.has_lost_writes = code == BUS_REFUSAL_REMOVED && cursor->left > 0;
+    if (message->refused.has_lost_writes && take_number(cursor, 1) != 1) {
         return false;
     }
     const bool has_successor = code == BUS_REFUSAL_TAKEN_OVER && cursor->left > 0;
@@ -469,17 +468,6 @@ static bool decode_raft(struct cursor *cursor, struct bus_message *message)
     return decode_entries(cursor, raft, entries_count);
 }
 
-static bool decode_report(struct cursor *cursor, struct bus_report *report)
-{
-    uint64_t flags = take_number(cursor, 4);
-    uint64_t zero = take_number(cursor, 4);
-
-    report->low_space = (flags & FLAG_LOW_SPACE) != 0;
-    report->digest_index = take_number(cursor, 8);
-    report->digest = take_number(cursor, 8);
-    return !cursor->failed && zero == 0 && (flags & ~(uint64_t)FLAG_LOW_SPACE) == 0;
-}
-
 static bool decode_body(struct cursor *cursor, uint64_t type, struct bus_message *message)
 {
     message->type = type == FRAME_JUDGED_COMMANDS ? BUS_MESSAGE_COMMANDS : (enum bus_message_type)type;
@@ -501,7 +489,7 @@ static bool decode_body(struct cursor *cursor, uint64_t type, struct bus_message
     case BUS_MESSAGE_RAFT:
         return decode_raft(cursor, message);
     case BUS_MESSAGE_REPORT:
-        return decode_report(cursor, &message->report);
+        return report_codec_decode(cursor, &message->report);
     case BUS_MESSAGE_STATE:
         take_state(cursor, &message->state);
         return !cursor->failed;

@@ -16,6 +16,7 @@
 enum {
     /* docs/internals/formats.md says what each version adds. */
     BUS_PROTOCOL_VERSION = 14,
+    BUS_PROTOCOL_VERSION_OF_REPAIRS = 14,    /* in reports and refusals */
     BUS_PROTOCOL_VERSION_OF_SUCCESSORS = 14, /* a refusal names the node that has taken over */
     BUS_PROTOCOL_VERSION_OF_MEMORY = 13,     /* hellos and vitals tell request-memory */
     BUS_PROTOCOL_VERSION_OF_GATEWAYS = 13,   /* members tell which subscribers are behind one */
@@ -204,10 +205,20 @@ struct bus_formation {
 };
 
 /* What a member says of itself, to everybody, again and again. */
+/* What a node does about damage. On-wire numbers. */
+enum bus_repair {
+    BUS_REPAIR_NONE,
+    BUS_REPAIR_COPYING,  /* it gets the data from another member */
+    BUS_REPAIR_NO_COPY,  /* it would, but no healthy one answers */
+    BUS_REPAIR_IN_DOUBT, /* about the end of its log */
+};
+
 struct bus_report {
     bool low_space;        /* its disk is nearly full: it wants no data that grows */
     uint64_t digest_index; /* an entry that it has applied, 0: none yet ... */
     uint64_t digest;       /* ... and the digest of its map at that entry */
+    enum bus_repair repair;
+    uint64_t wanted_index; /* it asks the receiver for a snapshot that has this entry; 0: it does not */
 };
 
 /* What a member answered in a second. */
@@ -293,6 +304,7 @@ struct bus_refused {
     char reason[BUS_REASON_BYTES_MAX + 1];
     uint64_t
         successor; /* BUS_REFUSAL_TAKEN_OVER: the node that has taken over; 0: the one that was dialled */
+    bool has_lost_writes; /* BUS_REFUSAL_REMOVED: that is why (promises.c) */
 };
 
 struct bus_message {

@@ -2,6 +2,7 @@
 #include "disk_job.h"
 
 #include "allocate.h"
+#include "storage_error.h"
 
 #include <assert.h>
 #include <malloc.h>
@@ -114,6 +115,8 @@ static void collect_entry(void *context, const struct log_entry *read)
 
 void disk_job_run(struct disk_job *job)
 {
+    storage_set_part_in_use(job->queue == DISK_QUEUE_LOG || job->queue == DISK_QUEUE_READ ? STORAGE_PART_LOG
+                                                                                          : STORAGE_PART_MAP);
     switch (job->kind) {
     case DISK_JOB_LOG_WRITE:
         run_log_write(job);

@@ -44,6 +44,7 @@
     ROW(peers, peers, NO_STEP, NEVER, NO_STEP)                                                               \
     ROW(priorities, priorities, NO_STEP, NEVER, NO_STEP)                                                     \
     ROW(promises, promises, NO_STEP, NEVER, NO_STEP)                                                         \
+    ROW(repair, repair, NO_STEP, repair_deadline_ms, NO_STEP)                                                \
     ROW(reports, reports, NO_STEP, report_deadline_ms, NO_STEP)                                              \
     ROW(returning_clients, returning_clients, NO_STEP, NEVER, NO_STEP)                                       \
     ROW(scrub, replica_scrub, NO_STEP, scrub_deadline_ms, NO_STEP)                                           \

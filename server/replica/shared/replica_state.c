@@ -34,8 +34,20 @@ void replica_stop(struct replica *replica, enum replica_exit code, const char *r
     }
 }
 
-void replica_stop_for_storage(struct replica *replica, enum storage_status status, const char *reason)
+void replica_try_restart_without(struct replica *replica, enum storage_part part, const char *reason)
 {
+    if (replica->options.self_repair && replica->io.restart_without != NULL && !replica->is_alone &&
+        !replica->stopping && !replica->shutting_down) {
+        replica->io.restart_without(replica->io.context, part, reason);
+    }
+}
+
+void replica_stop_for_storage(struct replica *replica, enum storage_part part, enum storage_status status,
+                              const char *reason)
+{
+    if (status == STORAGE_CORRUPT) {
+        replica_try_restart_without(replica, part, reason);
+    }
     replica_stop(replica, status == STORAGE_CORRUPT ? REPLICA_EXIT_CORRUPT : REPLICA_EXIT_DISK, reason);
 }
 

@@ -60,6 +60,8 @@ struct replica {
     bool is_compacting;         /* no snapshot may replace the map: see compaction.c */
     bool is_low_on_space;       /* see disk_space.c */
     bool is_damaged;            /* its disk: see scrub.c, lost_files.c */
+    bool differs;               /* its digest, from that of a majority: see report.c */
+    bool lacks_map;             /* it has started with an empty one in place of a damaged one: see repair.h */
     bool log_is_full;           /* the last write of the log found no room */
     bool is_alone;              /* this node is the only member */
     uint64_t started_commit;    /* the commit index that its disk had at the start */
@@ -84,6 +86,12 @@ static inline void replica_wake(struct replica *replica)
     replica->is_woken = true;
 }
 
+/* Its map is damaged: see repair.h. */
+static inline bool replica_is_repairing(const struct replica *replica)
+{
+    return replica->map != NULL && map_damage(replica->map) != NULL;
+}
+
 /* Reads the clock. `now_ms` is from the start of the turn. */
 static inline uint64_t replica_now_us(const struct replica *replica)
 {
@@ -106,7 +114,10 @@ static inline uint64_t replica_write_bytes_max(const struct replica *replica)
 void replica_submit(struct replica *replica, struct disk_job *job);
 void replica_stop(struct replica *replica, enum replica_exit code, const char *reason);
 /* The same, with the exit code for an error of log or map. */
-void replica_stop_for_storage(struct replica *replica, enum storage_status status, const char *reason);
+void replica_stop_for_storage(struct replica *replica, enum storage_part part, enum storage_status status,
+                              const char *reason);
+/* Returns only if the node cannot repair itself. */
+void replica_try_restart_without(struct replica *replica, enum storage_part part, const char *reason);
 /* Hands leadership over if another node can take it. Otherwise this node leads on. */
 void replica_hand_over(struct replica *replica, const char *reason);
 void replica_log(struct replica *replica, enum replica_log_level level, const char *event, const char *format,

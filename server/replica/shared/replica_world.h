@@ -130,6 +130,13 @@ struct replica_io {
     void (*map_replaced)(void *context);
     /* The node must never start on this data again. May be NULL. */
     void (*fence)(void *context);
+    /* For `self_repair` (repair.h). The live map is damaged, and no later start may use it. False: this disk
+ * has failed too often. */
+    bool (*give_up_map)(void *context);
+    /* Starts the node again at once, without this part. It returns only if that is not possible. May be NULL. */
+    void (*restart_without)(void *context, enum storage_part part, const char *reason);
+    /* The node has its data again, so the files of the member that it was can go. */
+    void (*remove_old_files)(void *context);
 };
 
 /* The command of the log that is being applied. An index of 0: none is. */
@@ -231,6 +238,9 @@ struct replica_options {
      * between two passes. */
     uint64_t scrub_rate;
     uint64_t scrub_pause_ms;
+    uint64_t self_repair;
+    bool has_old_files; /* it has given up its log, and comes back as a new member */
+    bool joins_callers; /* ... by asking those that look for it at its address, in place of `joins` */
     /* The newest rules that this node claims to know (rules.c). 0: those that kvd knows. */
     uint32_t rules_version_max;
     /* Members compare the digests of their maps after each so many entries; all must have the same number. 0:

@@ -34,6 +34,7 @@
 #include "persist.h"
 #include "priorities.h"
 #include "promises.h"
+#include "repair.h"
 #include "replica_state.h"
 #include "replicated_tables.h"
 #include "report.h"
@@ -162,8 +163,9 @@ static enum storage_status start_raft(struct replica *replica, struct storage_er
     replica->shown_digest = map_digest(replica->map);
     struct run_list list = {0};
     struct membership_list memberships = {0};
+    replica->lacks_map = map_damage(replica->map) != NULL;
     status = versions_check_start(replica, error);
-    if (status == STORAGE_OK) {
+    if (status == STORAGE_OK && !replica->lacks_map) {
         status = check_map_against_log(meta, &state, error);
     }
     if (status == STORAGE_OK) {
@@ -183,14 +185,16 @@ static enum storage_status start_raft(struct replica *replica, struct storage_er
         free(list.runs);
         return status;
     }
+    const uint64_t applied = replica->lacks_map ? state.base.index : meta->applied_index;
     struct raft_restore restore = {
         .hard_state = {.term = state.hard_state.term, .vote = state.hard_state.vote},
         .base = {.term = state.base.term, .index = state.base.index},
         .last_index = state.last.index,
         .runs = list.runs,
         .runs_count = list.count,
-        .commit = state.commit_hint > meta->applied_index ? state.commit_hint : meta->applied_index,
-        .applied = meta->applied_index,
+        .commit = max_u64(state.commit_hint, applied),
+        .applied = applied,
+        .doubt_term = state.doubt_term,
         .memberships = memberships.entries,
         .memberships_count = memberships.count,
     };
@@ -210,6 +214,7 @@ static enum storage_status start_raft(struct replica *replica, struct storage_er
     scrub_start(replica);
     lost_files_start(replica);
     note_raft_started(replica, &restore);
+    repair_start(replica, state.doubt_term != 0);
     return STORAGE_OK;
 }
 

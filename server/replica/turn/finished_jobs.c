@@ -18,7 +18,7 @@ static void on_identity_stored(struct replica *replica, const struct disk_job *j
 {
     replica->formation->is_storing = false;
     if (job->status != STORAGE_OK && job->status != STORAGE_FULL) { /* FULL: the next tick tries again */
-        replica_stop(replica, REPLICA_EXIT_DISK, job->error.text);
+        replica_stop_for_storage(replica, STORAGE_PART_LOG, job->status, job->error.text);
     } else if (job->status == STORAGE_OK && job->promises.count == 0) {
         formation_on_stored(replica, &job->identity);
         if (replica->identity.formation == LOG_FORMATION_FORMED && replica->raft == NULL &&

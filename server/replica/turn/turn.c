@@ -35,6 +35,7 @@
 #include "read_rounds.h"
 #include "reads.h"
 #include "remote_scripts.h"
+#include "repair.h"
 #include "replica_state.h"
 #include "report.h"
 #include "returning_clients.h"
@@ -163,6 +164,9 @@ static void work(struct replica *replica)
             reads_serve(replica); /* they came first: XREAD $ must not miss an XADD that was sent after it */
         }
         bool applied = apply_committed(replica);
+        if (!repair_check_map(replica)) {
+            return;
+        }
         finished_jobs_catch_up(replica);
         changed_users_follow(replica);
         shared_state_follow(replica);
@@ -176,6 +180,12 @@ static void work(struct replica *replica)
             break;
         }
     }
+}
+
+static bool has_open_writes(const struct replica *replica)
+{
+    return replica->batches->in_flight.first != NULL ||
+           replica->forwarding->first != replica->forwarding->end;
 }
 
 static void take_turn(struct replica *replica)
@@ -195,6 +205,10 @@ static void take_turn(struct replica *replica)
         locked_read_go_on(replica);
         long_reads_go_on(replica);
         work(replica);
+        if (!repair_check_map(replica)) {
+            return; /* no answer leaves */
+        }
+        repair_tick(replica, has_open_writes(replica));
         leader_story_follow(replica);
         member_story_follow(replica);
         if (clocks_tick(replica)) {
@@ -211,10 +225,8 @@ static void take_turn(struct replica *replica)
         vitals_tick(replica, replica->sessions->clients_count);
         scrub_tick(replica);
         lost_files_tick(replica);
-        const char *problem = map_error(replica->map);
-        if (problem != NULL) {
-            replica_stop(replica, REPLICA_EXIT_CORRUPT, problem);
-            return; /* no answer leaves */
+        if (!repair_check_map(replica)) {
+            return;
         }
     }
     sessions_end_turn(replica);

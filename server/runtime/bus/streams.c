@@ -1,5 +1,6 @@
 /* streams.c: the threads of streams, and the way back of what they have to tell. */
 #include "allocate.h"
+#include "repair_record.h"
 #include "streams_internal.h"
 
 #include <errno.h>
@@ -211,12 +212,16 @@ static void *clean(void *context)
 
     /* What cannot be removed now is at the next start. */
     (void)!data_directory_remove_other_maps(streams->options.directory, streams->clean_generation, &error);
+    if (streams->repaired != NULL) {
+        (void)!repair_record_remove_old_files(streams->repaired, &error);
+    }
     return NULL;
 }
 
-void streams_clean(struct streams *streams, uint64_t generation)
+void streams_clean(struct streams *streams, uint64_t generation, const char *repaired)
 {
     wait_for_cleaner(streams);
+    streams->repaired = repaired;
     streams->clean_generation = generation;
     streams->cleaning = pthread_create(&streams->cleaner, NULL, clean, streams) == 0;
 }

@@ -57,6 +57,7 @@ struct streams {
     bool cleaning;        /* `cleaner` is to be joined */
     pthread_t cleaner;
     uint64_t clean_generation;
+    const char *repaired; /* see streams_clean() */
     int event_file;
     pthread_mutex_t mutex; /* of the list below */
     struct stream_news *news_first, *news_last;

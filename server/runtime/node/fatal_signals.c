@@ -7,6 +7,7 @@
 
 #include "crash_note.h"
 #include "replica.h"
+#include "self_repair.h"
 #include "storage_error.h"
 
 #include <dlfcn.h>
@@ -79,6 +80,12 @@ static bool is_in_lmdb(const ucontext_t *context)
     return dladdr((const void *)place, &found) != 0 && strstr(found.dli_fname, "liblmdb") != NULL;
 }
 
+static _Noreturn void end_for_damage(void)
+{
+    self_repair_restart(storage_part_in_use());
+    _exit(REPLICA_EXIT_CORRUPT);
+}
+
 /* The action is the default one again: what is raised here ends the process when this returns. But the first
  * process of a container is spared by the default action of a signal that somebody sent. */
 static void on_fatal(int number, siginfo_t *info, void *context)
@@ -90,14 +97,14 @@ static void on_fatal(int number, siginfo_t *info, void *context)
     }
     if (number == SIGBUS && info->si_code == BUS_ADRERR) {
         say(FILE_LOST);
-        _exit(REPLICA_EXIT_CORRUPT);
+        end_for_damage();
     }
     if (number == SIGSEGV && info->si_code > 0 && is_in_lmdb(context)) { /* above 0: nobody has sent it */
         say(PAGES_DAMAGED);
-        _exit(REPLICA_EXIT_CORRUPT);
+        end_for_damage();
     }
     if (number == SIGABRT && storage_has_fatal_damage()) {
-        _exit(REPLICA_EXIT_CORRUPT);
+        end_for_damage();
     }
     say(line);
     crash_note_on_signal(say);

@@ -9,6 +9,7 @@
 #include "config.h"
 #include "data_directory.h"
 #include "forced_cluster.h"
+#include "repair_record.h"
 #include "startup.h"
 #include "storage_error.h"
 #include "time_text.h"
@@ -31,10 +32,9 @@ struct forcing {
 /* The usual advice about damage needs a majority, which is gone. */
 static int fail(const char *where, const char *text, enum storage_status status)
 {
-    const char *advice = strstr(text, ". " STORAGE_DAMAGED_ADVICE);
-    const size_t size = advice != NULL ? (size_t)(advice - text) : strlen(text);
-    (void)fprintf(stderr, "kvd: force-new-cluster: %s%s%.*s. %sNothing was changed.\n", where,
-                  where[0] == '\0' ? "" : ": ", (int)size, text,
+    const struct storage_error found = storage_without_advice(text);
+    (void)fprintf(stderr, "kvd: force-new-cluster: %s%s%s. %sNothing was changed.\n", where,
+                  where[0] == '\0' ? "" : ": ", found.text,
                   status == STORAGE_CORRUPT ? "Use another surviving node, or restore a backup. " : "");
     return (int)replica_exit_at_start(status);
 }
@@ -89,19 +89,22 @@ static enum storage_status refuse_unused_log(const struct config *config, struct
 static enum storage_status open_all(struct config *config, struct forcing *forcing,
                                     struct forced_cluster *found, struct storage_error *error)
 {
+    struct repair_record repairs;
     enum storage_status status = data_directory_open(config->data, &forcing->directory, error);
+    status = status != STORAGE_OK ? status : repair_record_read(config->data, &repairs, error);
     if (status != STORAGE_OK) {
         return status;
     }
-    const struct log_store_options options = {.directory = data_directory_log_path(forcing->directory),
-                                              .map_bytes = (size_t)config->log_map_bytes,
-                                              .node_id = config->set_id};
+    const struct log_store_options options = {
+        .directory = data_directory_log_path(forcing->directory),
+        .map_bytes = (size_t)config->log_map_bytes,
+        .node_id = repair_record_has_other_id(&repairs, config->set_id) ? 0 : config->set_id};
     bool is_known = false;
     status = log_store_open(&options, &forcing->log, error);
     if (status == STORAGE_OK) {
         status = log_store_read_identity(forcing->log, &found->identity, &is_known, error);
     }
-    if (status == STORAGE_OK && is_known && config->set_id == 0) {
+    if (status == STORAGE_OK && is_known && options.node_id == 0) {
         config_follow_disk(config, &found->identity, false);
     }
     if (status == STORAGE_OK && is_known && found->identity.node_id != config->id) {
@@ -110,6 +113,10 @@ static enum storage_status open_all(struct config *config, struct forcing *forci
                        ": give the settings with which the node is started",
                        found->identity.node_id, config->id);
         status = STORAGE_INCOMPATIBLE;
+    }
+    if (status == STORAGE_OK && config->replica.self_repair &&
+        repairs.bad_map == log_store_map_generation(forcing->log)) {
+        status = storage_fail(error, STORAGE_CORRUPT, "its data was found damaged, and is not repaired yet");
     }
     if (status == STORAGE_OK && is_known && found->identity.formation == LOG_FORMATION_FORMED) {
         status = open_map(config, forcing, error);

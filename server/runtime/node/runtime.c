@@ -176,9 +176,10 @@ static void turn(struct runtime *runtime)
     replica_end_turn(runtime->loop.replica);
     runtime_follow_plain_clients(runtime);
     runtime_stay_open_to_administrator(runtime);
+    runtime_note_members(runtime);
     runtime_watch_memory(runtime);
     runtime_watch_tls(runtime);
-    if (runtime->bus != NULL) {
+    if (runtime->bus != NULL && runtime->code != REPLICA_EXIT_CORRUPT) {
         bus_flush(runtime->bus);
     }
     streams_check(runtime->streams, runtime->loop.replica, runtime->loop.now_ms);
@@ -347,11 +348,12 @@ static enum storage_status make_replica(struct runtime *runtime, struct storage_
 {
     const struct config *config = runtime->config;
     struct bus_listener_address announced[BUS_LISTENERS_MAX];
-    const struct replica_io io = runtime_io(runtime);
+    struct replica_io io = runtime_io(runtime);
     struct replica_options options = {
         .node_id = config->id,
         .id_source = config->id_source,
         .may_form = config->may_form,
+        .joins_callers = config->joins_callers,
         .members = config->members,
         .members_count = config->members_count,
         .joins = config->joins,
@@ -369,7 +371,10 @@ static enum storage_status make_replica(struct runtime *runtime, struct storage_
         .gather_idle_turns = GATHER_IDLE_TURNS,
     };
 
+    runtime_offer_repairs(&io);
     runtime_fill_changeable(config, &options);
+    options.has_old_files =
+        runtime->startup.repairs.logs_given_up > 0 && repair_record_has_old_files(config->data);
     runtime_announce_listeners(runtime, announced, &options);
     startup_random(&options.seed, sizeof options.seed);
     startup_random(options.new_cluster_id, sizeof options.new_cluster_id);
@@ -447,7 +452,11 @@ static void log_start(const struct runtime *runtime)
         log_fields_add_text(&fields, "admin-socket", runtime->startup.admin.path);
     }
     log_event(&runtime->log, REPLICA_LOG_INFO, "started", fields.text);
-    tell_that_it_only_joins(runtime);
+    if (replica_options(runtime->loop.replica)->has_old_files) {
+        log_event(&runtime->log, REPLICA_LOG_WARNING, "repair-begun", "part=log");
+    } else {
+        tell_that_it_only_joins(runtime);
+    }
     runtime_warn_of_clients(runtime);
     if (runtime->startup.admin_problem[0] != '\0') {
         struct log_fields reason = {0};
@@ -491,6 +500,7 @@ struct runtime *runtime_create(struct config *config, bool asks, struct startup_
 
     if (status != STORAGE_OK) {
         problem->code = replica_exit_at_start(status);
+        problem->is_log_damaged = status == STORAGE_CORRUPT && runtime->has_opened_map;
         (void)snprintf(problem->text, sizeof problem->text, "%s", error.text);
         runtime_destroy(runtime);
         return NULL;
@@ -509,7 +519,7 @@ void runtime_destroy(struct runtime *runtime)
     close_doors(runtime);
     http_port_destroy(runtime->http);
     runtime->http = NULL;
-    if (runtime->stopping && !replica_lives_again(runtime->code)) {
+    if (runtime->stopping && !replica_lives_again(runtime->code) && runtime->code != REPLICA_EXIT_CORRUPT) {
         runtime->shutting_down = true; /* so a signal ends the wait */
         connections_finish(&runtime->connections, &runtime->at_once);
     }

@@ -36,6 +36,7 @@ struct runtime_memory {
 struct runtime {
     struct config *config;
     struct startup startup;
+    bool has_opened_map;
     /* About the settings, as they were looked for at that time (0: anew), with these facts. */
     char warnings[CONFIG_WARNING_NAMES_BYTES_MAX];
     char certificate_warnings[CONFIG_WARNING_NAMES_BYTES_MAX]; /* as of these files, at that time */
@@ -77,6 +78,9 @@ struct runtime {
 struct replica_io runtime_io(struct runtime *runtime);
 /* What the replica calls, too: `context` is the runtime. The first reason to stop counts. */
 void runtime_stop(void *context, enum replica_exit code, const char *reason);
+/* runtime_map.c. */
+void runtime_offer_repairs(struct replica_io *io);
+void runtime_note_members(struct runtime *runtime); /* for startup_is_alone() */
 enum storage_status runtime_open_map(void *context, uint64_t hash_seed, struct map **map,
                                      struct storage_error *error);
 

@@ -110,7 +110,7 @@ static void io_map_replaced(void *context)
 {
     struct runtime *runtime = context;
 
-    streams_clean(runtime->streams, log_store_map_generation(runtime->startup.log));
+    streams_clean(runtime->streams, log_store_map_generation(runtime->startup.log), NULL);
 }
 
 static void io_fence(void *context)
@@ -240,32 +240,13 @@ static void io_fill_view(void *context, struct node_view *view)
     view->certificate_end_s = runtime->tls_time.end_s;
     view->certificate_whole_s = runtime->tls_time.whole_s;
     view->bind = bind_addresses(runtime);
+    view->recent_repairs =
+        repair_record_count_recent(&runtime->startup.repairs, runtime->loop.wall_clock_ms / 1000);
     view->warnings = name_warnings(runtime);
     view->settings = runtime_settings(runtime);
     view->memory_resident_bytes = runtime->resident_bytes;
     streams_fill_view(runtime->streams, view);
     bus_fill_view(runtime->bus, view);
-}
-
-enum storage_status runtime_open_map(void *context, uint64_t hash_seed, struct map **map,
-                                     struct storage_error *error)
-{
-    struct runtime *runtime = context;
-    uint64_t generation = log_store_map_generation(runtime->startup.log);
-    const struct map_options options = {
-        .directory = data_directory_map_path(runtime->startup.directory, generation),
-        .map_bytes = (size_t)runtime->config->data_map_bytes,
-        .hash_seed = hash_seed,
-        .buffer_bytes_max = (size_t)runtime->config->write_buffer_bytes,
-        .replay_ms = runtime->config->checkpoint_replay_ms,
-        .dirty_bytes_max =
-            min_u64(runtime->config->replica.request_bytes_max / 2, process_memory_limit_bytes() / 16),
-        .reserve_bytes = runtime->config->disk_reserve_bytes,
-        .paces_syncs = true,
-        .checks = PAGE_CHECKS_COLD_DATA,
-    };
-
-    return map_open(&options, map, error);
 }
 
 struct replica_io runtime_io(struct runtime *runtime)

@@ -7,7 +7,9 @@
 
 #include "connection.h"
 #include "http_guests.h"
+#include "self_repair.h"
 #include "socket.h"
+#include "storage_error.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -17,6 +19,7 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/resource.h>
+#include <time.h>
 #include <unistd.h>
 
 enum {
@@ -165,6 +168,25 @@ static bool check_bus(const struct config *config, const struct log_identity *id
                 config->data);
 }
 
+static bool fail_for_log(struct startup_problem *problem, enum storage_status status,
+                         const struct storage_error *error)
+{
+    problem->is_log_damaged = status == STORAGE_CORRUPT;
+    return fail(problem, replica_exit_at_start(status), "%s", error->text);
+}
+
+static bool has_other_id(const struct config *config, const struct startup *startup)
+{
+    return repair_record_has_other_id(&startup->repairs, config->set_id);
+}
+
+bool startup_is_alone(const struct config *config, const struct startup *startup)
+{
+    return startup->repairs.members != 0
+               ? startup->repairs.members == 1
+               : config->members_count <= 1 && config->cluster_count == 0 && config->joins_count == 0;
+}
+
 static bool read_identity(struct config *config, bool asks, struct startup *startup,
                           struct startup_problem *problem)
 {
@@ -173,7 +195,7 @@ static bool read_identity(struct config *config, bool asks, struct startup *star
     enum storage_status status = log_store_read_identity(startup->log, &startup->identity, &found, &error);
 
     if (status != STORAGE_OK) {
-        return fail(problem, replica_exit_at_start(status), "%s", error.text);
+        return fail_for_log(problem, status, &error);
     }
     if (!found && data_directory_has_map(startup->directory)) { /* a node makes its map after its identity */
         return fail(
@@ -186,7 +208,10 @@ static bool read_identity(struct config *config, bool asks, struct startup *star
     if (!found && !make_identity(config, startup, problem)) {
         return false;
     }
-    if (config->set_id == 0) {
+    if (has_other_id(config, startup)) {
+        config_only_rejoin(config);
+    }
+    if (config->set_id == 0 || has_other_id(config, startup)) {
         config_follow_disk(config, &startup->identity, asks);
         startup->identity.node_id = config->id; /* of a new directory: the settings may have changed */
     }
@@ -199,6 +224,36 @@ static bool read_identity(struct config *config, bool asks, struct startup *star
     }
     return startup->identity.formation != LOG_FORMATION_FORMED ||
            check_bus(config, &startup->identity, problem);
+}
+
+enum storage_status startup_give_up_map(const struct config *config, struct startup *startup,
+                                        struct storage_error *error)
+{
+    startup->repairs.bad_map = log_store_map_generation(startup->log);
+    return repair_record_begin(config->data, &startup->repairs, (uint64_t)time(NULL), error);
+}
+
+static enum storage_status read_repairs(const struct config *config, struct startup *startup,
+                                        enum storage_part given_up, struct storage_error *error)
+{
+    struct repair_record *repairs = &startup->repairs;
+    const bool gives_up_log = given_up == STORAGE_PART_LOG;
+    enum storage_status status = repair_record_read(config->data, repairs, error);
+
+    if (status == STORAGE_OK && given_up != STORAGE_PART_NONE && startup_is_alone(config, startup)) {
+        return storage_fail(error, STORAGE_CORRUPT,
+                            "%s is damaged, and no other node has the data: restore a backup (kvd restore)",
+                            config->data);
+    }
+
+    if (status == STORAGE_OK && gives_up_log) {
+        repairs->logs_given_up++;
+        repairs->set_id = config->set_id;
+    }
+    if (status == STORAGE_OK && (gives_up_log || (repairs->is_put_off && config_can_repair(config)))) {
+        status = repair_record_begin(config->data, repairs, (uint64_t)time(NULL), error);
+    }
+    return status != STORAGE_OK ? status : repair_record_move_files(config->data, repairs, error);
 }
 
 static bool open_data(struct config *config, bool asks, struct startup *startup,
@@ -217,24 +272,35 @@ static bool open_data(struct config *config, bool asks, struct startup *startup,
             ": this cluster's standby has taken over. Join it with a new id and an empty data directory.",
             config->data);
     }
+    const enum storage_part given_up = self_repair_take_given_up();
+    status = read_repairs(config, startup, given_up, &error);
+    if (status != STORAGE_OK) {
+        return fail(problem, replica_exit_at_start(status), "%s", error.text);
+    }
     const struct log_store_options options = {
         .directory = data_directory_log_path(startup->directory),
         .map_bytes = (size_t)config->log_map_bytes,
         .reserve_bytes = config->disk_reserve_bytes,
         .journal_bytes = LOG_JOURNAL_BYTES,
         .paces_moves = true,
-        .node_id = config->set_id, /* auto: any */
+        .has_other_copies = config_can_repair(config) && !startup_is_alone(config, startup),
+        .node_id = has_other_id(config, startup) ? 0 : config->set_id, /* auto: any */
     };
 
+    storage_set_part_in_use(STORAGE_PART_LOG);
     status = log_store_open(&options, &startup->log, &error);
+    storage_set_part_in_use(STORAGE_PART_MAP);
     if (status != STORAGE_OK) {
-        return fail(problem, replica_exit_at_start(status), "%s", error.text);
+        return fail_for_log(problem, status, &error);
     }
     if (!read_identity(config, asks, startup, problem)) {
         return false;
     }
     status =
         data_directory_remove_other_maps(startup->directory, log_store_map_generation(startup->log), &error);
+    if (status == STORAGE_OK && given_up == STORAGE_PART_MAP) {
+        status = startup_give_up_map(config, startup, &error);
+    }
     return status == STORAGE_OK || fail(problem, replica_exit_at_start(status), "%s", error.text);
 }
 

@@ -59,6 +59,7 @@ struct config {
     /* As set. Numbers are in the unit of the name; durations in ms, sizes in bytes. */
     struct replica_options replica; /* only the fields that the table names */
     uint64_t set_id;                /* 0: auto */
+    bool joins_callers;             /* see config_only_rejoin() */
     char *cluster;
     char *join;
     char *listen;
@@ -166,6 +167,14 @@ void config_deinit(struct config *config);
 /* With `id auto`: from now on the node has the id and the task that follow from what its disk knows. `asks`:
  * it is known that there is a cluster. */
 void config_follow_disk(struct config *config, const struct log_identity *identity, bool asks);
+/* Before that, for a node that has given up its log: it never forms a cluster, and its id is as with `auto`. */
+void config_only_rejoin(struct config *config);
+
+/* A node without a bus has nobody to get its data from. */
+static inline bool config_can_repair(const struct config *config)
+{
+    return config->replica.self_repair && config->bus_bind_port != 0;
+}
 /* Copies what is set of config->replica. */
 void config_fill_replica(const struct config *config, struct replica_options *options);
 /* Whoever comes by this listener has shown a certificate. */

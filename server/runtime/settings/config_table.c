@@ -325,6 +325,8 @@ const struct setting config_settings[] = {
      "SIZE", "How much of the log and the data is reread each second, to find corruption. 0: none."},
     {GROUP_STORAGE, "scrub-pause", FIXED, SETTING_DURATION, AT(replica.scrub_pause_ms), "10m", 10,
      7 * 24 * 60 * MINUTE, NULL, "TIME", "The pause before each pass of that scrub."},
+    {GROUP_STORAGE, "self-repair", FIXED, SETTING_CHOICE, AT(replica.self_repair), "yes", 0, 0, yes_choices,
+     "yes|no", "no: a damaged node waits for an operator, or exits."},
     {GROUP_STORAGE, "skip-command", FIXED, SETTING_LIST, AT(skip_command), "", 0, 0, NULL,
      "ENTRY.NUMBER:WHAT,...",
      "For a command of the log that crashes every node: the cluster skips it. Copy the value from the log "

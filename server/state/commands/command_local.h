@@ -54,6 +54,7 @@ struct command_local {
     const struct pubsub_functions *pubsub; /* NULL: there are no channels here */
     void (*begin_checkpoint)(struct replica_client *client);
     const char *(*compact)(struct replica_client *client, bool cancels); /* NULL, or why not */
+    const char *(*trust_log)(struct replica_client *client);             /* the same */
     void (*release_memory)(struct replica_client *client);
     command_function run_tracking; /* CLIENT TRACKING and its like, RESET */
     command_function run_gateway, run_acl;

@@ -12,11 +12,14 @@ from random import Random
 
 import pytest
 
-from data_damage import SETTINGS, fill, flip, value_of
+from data_damage import SETTINGS as SCRUBBED, fill, flip, value_of
 from growing import Growing
 from kvcli import SERVER_ERROR, kvcli
 from kvd_cluster import EXIT_CORRUPT, STEADY, Cluster, rounds, run_kvd, runs_under_sanitizer, wait_until
 from resp import ConnectionLost, ErrorReply
+
+NO_REPAIR = {"self-repair": "no"}  # see test_repair.py
+SETTINGS = {**SCRUBBED, **NO_REPAIR}
 
 
 def damage_meta_record(victim):
@@ -170,7 +173,7 @@ def journals_of(node):
 @pytest.mark.parametrize("lose", [lambda path: os.truncate(path, 0), os.remove], ids=["emptied", "removed"])
 def test_a_log_that_has_lost_its_tables_keeps_its_journals(lose):
     """Before a checkpoint they hold the node's only copy of each write. They count again when the file is put back."""
-    with Cluster(3, STEADY) as cluster:
+    with Cluster(3, {**STEADY, **NO_REPAIR}) as cluster:
         victim = cluster.wait_for_leader()
         assert victim.command("SET", "k", "v") == "OK"
         for node in cluster.nodes:
@@ -191,7 +194,7 @@ def test_a_log_that_has_lost_its_tables_keeps_its_journals(lose):
 
 
 def test_force_new_cluster_takes_a_lost_log_for_damage_also_before_a_checkpoint():
-    with Cluster(3, STEADY) as cluster:
+    with Cluster(3, {**STEADY, **NO_REPAIR}) as cluster:
         victim = cluster.wait_for_leader()
         assert victim.command("SET", "k", "v") == "OK"
         victim.kill9()

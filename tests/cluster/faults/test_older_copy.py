@@ -20,7 +20,7 @@ def copy_of(node):
 
 def test_pitfall_28_a_member_with_an_older_copy_of_its_data_says_so_and_is_replaced():
     """It may have forgotten votes and writes that it confirmed: it is as good as an emptied one."""
-    with Growing(4, 3, STEADY) as cluster:
+    with Growing(4, 3, {**STEADY, "self-repair": "no"}) as cluster:
         cluster.start()
         victim = cluster.followers()[0]
         copy = copy_of(victim)

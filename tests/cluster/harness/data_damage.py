@@ -2,6 +2,7 @@
 
 import mmap
 import os
+import signal
 
 from kvd_cluster import STEADY, wait_until
 
@@ -42,3 +43,27 @@ def flip(node, folder, text, name="data.mdb"):
             byte = file.read(1)
             file.seek(place + len(text) // 2)
             file.write(bytes([byte[0] ^ 1]))
+
+
+def change_memory(node):
+    """A bit flips in the digest of its data."""
+    os.kill(node.process.pid, signal.SIGSTOP)
+    digest = int(node.known_digest, 16).to_bytes(8, "little")
+    places = []
+    with open(f"/proc/{node.process.pid}/maps", encoding="utf-8") as maps, open(f"/proc/{node.process.pid}/mem", "r+b", 0) as memory:
+        for line in maps:
+            area, rights, *_, name = (line + " -").split(maxsplit=5)[:6]
+            if not rights.startswith("rw") or name.startswith("/"):
+                continue
+            begin, end = (int(place, 16) for place in area.split("-"))
+            memory.seek(begin)
+            content = memory.read(end - begin)
+            place = content.find(digest)
+            while place >= 0:
+                places.append(begin + place)
+                place = content.find(digest, place + 1)
+        for place in places:
+            memory.seek(place)
+            memory.write(bytes([digest[0] ^ 1]))
+    os.kill(node.process.pid, signal.SIGCONT)
+    assert places

@@ -39,7 +39,7 @@ REQUESTS = """
     object encoding KEY | object freq KEY | object help | object idletime KEY | object refcount KEY | once KEY 1 incr KEY
     persist KEY | pexpire KEY 100000 | pexpireat KEY 9000000000000 | pexpiretime KEY | pfadd KEY | pfcount KEY
     pfdebug encoding KEY | pfmerge KEY | pfselftest | ping | psetex KEY 100000 1 | pttl KEY | quit
-    raft add 1 somewhere:1 | raft address 99 somewhere:1 | raft backup | raft compact cancel | raft help | raft log 1 | raft promote 99 | raft remove 99
+    raft add 1 somewhere:1 | raft address 99 somewhere:1 | raft backup | raft compact cancel | raft trust | raft help | raft log 1 | raft promote 99 | raft remove 99
     raft replace 99 98 somewhere:1 | raft status | raft transfer 99
     randomkey | readonly | readwrite | rename KEY KEY | renamenx KEY KEY | reset | restore KEY 0 a | role
     sentinel ckquorum mymaster | sentinel get-master-addr-by-name mymaster | sentinel help | sentinel master mymaster

@@ -346,7 +346,7 @@ def test_data_whose_log_is_gone_is_refused_and_kept():
 def test_a_damaged_log_stops_the_node_and_is_never_cut_short(place):
     """A flipped byte in an entry is found when it is read back: the node ends with a code of its own and
     says what to do; the others go on. After a crash the entries are in the journal, after a stop in data.mdb."""
-    with Cluster(settings=STEADY) as cluster:
+    with Cluster(settings={**STEADY, "self-repair": "no"}) as cluster:
         leader = cluster.wait_for_leader()
         marker = b"marker-of-an-entry-" + b"x" * 300
         for i in range(20):

@@ -126,17 +126,24 @@ func (s *scene) fill(nodes []*lab.Machine) {
 	s.writeMuch()
 }
 
-// damage lets the node run on a damaged file. It may exit, but no client may get wrong data. Then it is replaced.
+// damage alters a file of a node that runs or is dead. It may exit, but no client may get wrong data. Then it is replaced.
 func (s *scene) damage() {
 	node := s.nodes[0]
-	node.Stop(syscall.SIGKILL)
-	node.Disk.Damage(s.random)
 	node.IsDamaged = true
-	s.system.Start(node)
+	if kvd, isKvd := s.system.(*systems.Kvd); isKvd {
+		kvd.TryDamagedKey(node, s.random)
+	}
+	if s.random.Intn(2) == 0 {
+		node.Disk.Damage(s.random)
+	} else {
+		node.Stop(syscall.SIGKILL)
+		node.Disk.Damage(s.random)
+		s.system.Start(node)
+	}
 	time.Sleep(s.duration)
 	node.Stop(syscall.SIGKILL)
-	node.IsDamaged = false
 	s.replace()
+	node.IsDamaged = false
 }
 
 func (s *scene) replace() {

@@ -3,10 +3,12 @@ package lab
 import (
 	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"math/rand"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -82,34 +84,67 @@ func (d *Disk) Fill() (free func()) {
 	}
 }
 
-// Damage picks one of the server's files. It flips bits there, zeroes a block, or cuts off the end. No process may run.
+// Damage picks one of the server's files. It flips bits there, zeroes a block, or cuts off the end.
 func (d *Disk) Damage(random *rand.Rand) {
 	var paths []string
 	Must(filepath.Walk(d.Data, func(path string, info fs.FileInfo, err error) error {
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
 		if err == nil && info.Mode().IsRegular() && !strings.HasPrefix(info.Name(), "lock") {
 			paths = append(paths, path)
 		}
 		return err
 	}))
 	for _, i := range random.Perm(len(paths)) {
-		content, err := os.ReadFile(paths[i])
-		Must(err)
-		used := len(bytes.TrimRight(content, "\x00"))
-		if used == 0 {
-			continue
+		if damageFile(paths[i], random) {
+			return
 		}
-		switch at := random.Intn(1+(used-1)/blockBytes) * blockBytes; random.Intn(4) {
-		case 0:
-			content = content[:at]
-		case 1:
-			copy(content[at:], make([]byte, blockBytes))
-		default:
-			for flips := 0; flips < 8+used/blockBytes/8; flips++ {
-				content[random.Intn(used)] ^= 1 << random.Intn(8)
-			}
-		}
-		Must(os.WriteFile(paths[i], content, 0o600))
-		return
 	}
 	panic("no file has data to damage")
+}
+
+// damageFile writes only what it alters, because the server may be writing too.
+func damageFile(path string, random *rand.Rand) bool {
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false
+	}
+	Must(err)
+	defer file.Close()
+	content, err := io.ReadAll(file)
+	Must(err)
+	used := len(bytes.TrimRight(content, "\x00"))
+	if used == 0 {
+		return false
+	}
+	switch at := int64(random.Intn(1+(used-1)/blockBytes) * blockBytes); random.Intn(4) {
+	case 0:
+		err = file.Truncate(at)
+	case 1:
+		_, err = file.WriteAt(make([]byte, blockBytes), at)
+	default:
+		for flips := 0; flips < 8+used/blockBytes/8 && err == nil; flips++ {
+			place := random.Intn(used)
+			_, err = file.WriteAt([]byte{content[place] ^ 1<<random.Intn(8)}, int64(place))
+		}
+	}
+	Must(err)
+	return true
+}
+
+// DamageText flips the last bit of this text, wherever the files of this pattern have it.
+func (d *Disk) DamageText(pattern, text string) {
+	paths, err := filepath.Glob(filepath.Join(d.Data, pattern))
+	Must(err)
+	for _, path := range paths {
+		if file, err := os.OpenFile(path, os.O_RDWR, 0); err == nil {
+			content, _ := io.ReadAll(file)
+			for _, place := range regexp.MustCompile(regexp.QuoteMeta(text)).FindAllIndex(content, -1) {
+				_, err = file.WriteAt([]byte{content[place[1]-1] ^ 1}, int64(place[1]-1))
+				Must(err)
+			}
+			Must(file.Close())
+		}
+	}
 }

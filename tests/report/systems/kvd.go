@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -21,6 +22,7 @@ const (
 	standalonePort = 7010
 	gatewayPort    = 7040 // and the next one
 	busPort        = 17000
+	idsApart       = 5 // a node that repairs its log takes the next id
 )
 
 // Released is the file name of the last release.
@@ -154,13 +156,50 @@ func (k *Kvd) tell(isDone func(leader map[string]string) bool, name string, argu
 	})
 }
 
+// removeAllAt removes a damaged node, which may have come back under other ids.
+func (k *Kvd) removeAllAt(port int) error {
+	return lab.Retry(Patience, func() error {
+		for _, node := range k.lab.Nodes {
+			s, _ := status(node)
+			if s["leader_ready"] != "yes" || s["role"] != "leader" || s["membership"] != "stable" {
+				continue
+			}
+			for name, member := range s {
+				if strings.HasPrefix(name, "member_") && strings.Contains(member, fmt.Sprint("bus_port=", port, ",")) {
+					_, err := clients.Ask(node.Address(clusterPort), "RAFT", "REMOVE", strings.TrimPrefix(name, "member_"))
+					return fmt.Errorf("%s is still there: %v", name, err)
+				}
+			}
+			return nil
+		}
+		return errors.New("no node leads")
+	})
+}
+
+// TryDamagedKey alters the name of a key in the data file of a running node, and reads it there. Random damage seldom meets the keys
+// of the loads, which are mostly in memory.
+func (k *Kvd) TryDamagedKey(node *lab.Machine, random *rand.Rand) {
+	key, address := fmt.Sprint("cold:", random.Int63()), node.Address(standalonePort)
+	if _, err := clients.Ask(address, "SET", key, 1); err != nil || filepath.Base(k.programs[node]) == Released {
+		return
+	}
+	if _, err := clients.Ask(address, "SAVE"); err == nil {
+		node.Disk.DamageText("map-*/data.mdb", key)
+		if value, err := clients.Ask(address, "GET", key); err == nil && value == nil {
+			k.recorder.AddFinding(history.Finding{Subject: "nodes", Kind: "a hidden key", Detail: key})
+		}
+	}
+}
+
 // Replace removes a member that runs, so the cluster shrinks and grows. It swaps a dead one in one step.
 func (k *Kvd) Replace(node *lab.Machine) (err error) {
 	old := k.ids[node]
-	k.lastID++
+	k.lastID += idsApart
 	k.ids[node] = k.lastID
 	member := func(s map[string]string, id int) string { return s[fmt.Sprint("member_", id)] }
-	if node.IsRunning("kvd") {
+	if node.IsDamaged {
+		err = k.removeAllAt(busPort + old)
+	} else if node.IsRunning("kvd") {
 		err = k.tell(func(s map[string]string) bool { return member(s, old) == "" }, "RAFT", "REMOVE", old)
 	} else {
 		err = k.tell(func(s map[string]string) bool { return member(s, k.lastID) != "" }, "RAFT", "REPLACE", old, k.lastID, k.bus(node))

@@ -208,6 +208,13 @@ static inline void testing_damage(const char *directory, const char *table, unsi
         MDB_val copy = *value;
         assert_int_equal(mdb_put(transaction, handle, &key, &copy, 0), 0);
     }
+    if (table != NULL &&
+        strcmp(table, "expiry") == 0) { /* as in the file of an older kvd, or the start would notice it */
+        char count[] = "expiring";
+
+        assert_int_equal(mdb_dbi_open(transaction, "meta", 0, &handle), 0);
+        (void)mdb_del(transaction, handle, &(MDB_val){sizeof count - 1, count}, NULL);
+    }
     assert_int_equal(mdb_txn_commit(transaction), 0);
     mdb_env_close(environment);
 }

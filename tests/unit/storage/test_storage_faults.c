@@ -209,7 +209,7 @@ static void a_write_that_cannot_even_begin_poisons_the_log(void **state)
         const struct log_write write = {.hard_state = &hard_state};
         if (log_store_write(store, &write, &error) != STORAGE_OK) {
             refused = true;
-            assert_non_null(strstr(error.text, "beginning a write to the log"));
+            assert_non_null(strstr(error.text, "MDB_PANIC"));
             assert_int_equal(log_store_write(store, &write, &error), STORAGE_FAILED);
             assert_non_null(strstr(error.text, "earlier write failed"));
             assert_int_equal(testing_log_state(store).hard_state.term, 0);

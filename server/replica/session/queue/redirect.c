@@ -2,6 +2,7 @@
 #include "redirect.h"
 
 #include "client.h"
+#include "command_key_use.h"
 #include "old_rules.h"
 #include "peers.h"
 #include "replica_state.h"
@@ -68,4 +69,16 @@ const char *redirect_explain_down(const struct replica_client *client, char text
     (void)snprintf(text, REDIRECT_BYTES_MAX, "CLUSTERDOWN node %" PRIu64 " leads, and has no port %s TLS",
                    leader, peers_address_has_tls(own) ? "with" : "without");
     return text;
+}
+
+bool redirect_has_key(const struct command_call *call)
+{
+    FOR_EACH_COMMAND (walk, call) {
+        struct command room;
+        if (command_first_key(command_with_named_keys(walk.call.command, &room), walk.call.arguments,
+                              walk.call.count) > 0) {
+            return true;
+        }
+    }
+    return false;
 }

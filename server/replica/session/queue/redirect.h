@@ -3,7 +3,7 @@
 #define REDIRECT_H
 
 #include "bus_message.h"
-#include "command.h"
+#include "transaction_walk.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,5 +20,8 @@ bool redirect_write(const struct replica_client *client, const struct command *c
 /* To a client that has waited for a leader in vain: -CLUSTERDOWN, and why, if there is one that it cannot be
  * sent to. The text may be in `text`. */
 const char *redirect_explain_down(const struct replica_client *client, char text[REDIRECT_BYTES_MAX]);
+
+/* The command names a key, or one inside it does. */
+bool redirect_has_key(const struct command_call *call);
 
 #endif

@@ -23,6 +23,7 @@
     ROW(held_logins)                                                                                         \
     ROW(old_rights)                                                                                          \
     ROW(old_rules)                                                                                           \
+    ROW(repair_waits)                                                                                        \
     ROW(standby_reads)                                                                                       \
     ROW(pause)                                                                                               \
     ROW(shared_settings)                                                                                     \

@@ -23,7 +23,6 @@
 #include "caches.h"
 #include "client.h"
 #include "client_description.h"
-#include "command_key_use.h"
 #include "command_local.h"
 #include "command_rows.h"
 #include "databases.h"
@@ -46,6 +45,7 @@
 #include "read_rounds.h"
 #include "reads.h"
 #include "redirect.h"
+#include "repair_waits.h"
 #include "replica_state.h"
 #include "request_memory.h"
 #include "riding_reads.h"
@@ -224,18 +224,6 @@ static enum begin_result redirect(struct replica *replica, const struct request 
 
 /* ---- writes and reads ---------------------------------------------------------------------------- */
 
-static bool names_keys(const struct command_call *call)
-{
-    FOR_EACH_COMMAND (walk, call) {
-        struct command room;
-        if (command_first_key(command_with_named_keys(walk.call.command, &room), walk.call.arguments,
-                              walk.call.count) > 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Cluster clients send CONFIG SET and CLIENT UNPAUSE to every node, and messages to any. */
 static bool may_travel(const struct request *request)
 {
@@ -248,7 +236,7 @@ static bool may_travel(const struct request *request)
  * write. */
 static bool script_may_travel(const struct request *request)
 {
-    return may_travel(request) || request->client->info.readonly || !names_keys(&request->call);
+    return may_travel(request) || request->client->info.readonly || !redirect_has_key(&request->call);
 }
 
 static enum begin_result begin_write(struct replica *replica, const struct request *request)
@@ -353,7 +341,7 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
     if (riding_reads_try(replica, request, &result) || client->proposed_count > 0) {
         return result;
     }
-    if (!leads && !client->info.readonly && !client->info.is_plain && names_keys(&request->call)) {
+    if (!leads && !client->info.readonly && !client->info.is_plain && redirect_has_key(&request->call)) {
         return redirect(replica, request);
     }
     if (slot->awaited.latest != 0 && writes_in_flight_hold_read(client, slot)) {
@@ -520,7 +508,7 @@ static enum begin_result drop(struct replica *replica, const struct request *req
     return BEGUN;
 }
 
-static enum begin_result await_login(const struct request *request, enum users_wait wait)
+static enum begin_result await_patiently(const struct request *request, enum users_wait wait)
 {
     struct replica_client *client = request->client;
     if (request->number == client->first_slot && pop_ticket_is_needed(&request->call) &&
@@ -543,6 +531,10 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
     if (client_is_behind_try(request->client, request->number)) {
         return WAIT_ORDER;
     }
+    if (repair_waits_hold(request->client, &request->call)) {
+        const bool stays = may_travel(request) || !redirect_has_key(&request->call);
+        return stays ? await_patiently(request, USERS_WAIT) : redirect(replica, request);
+    }
     if (old_rules_hold(request->client, &request->call)) {
         return WAIT_LEADER;
     }
@@ -553,7 +545,7 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
                                      ? USERS_ARE_KNOWN
                                      : provisional_logins_hold(request->client, &request->call);
     if (wait != USERS_ARE_KNOWN) {
-        return await_login(request, wait);
+        return await_patiently(request, wait);
     }
     if (request->client->access->is_limited) {
         if (request->client->access->is_confined && !databases_are_known(request->client, request->number)) {

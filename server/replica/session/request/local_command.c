@@ -16,6 +16,7 @@
 #include "minimum.h"
 #include "peers.h"
 #include "pubsub.h"
+#include "repair.h"
 #include "replica_state.h"
 #include "script_reads.h"
 #include "sentinel.h"
@@ -27,6 +28,11 @@
 
 #include <stdlib.h>
 #include <string.h>
+
+static const char *trust_log(struct replica_client *client)
+{
+    return repair_trust_log(client->replica);
+}
 
 static const char *compact(struct replica_client *client, bool cancels)
 {
@@ -78,6 +84,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
         .pubsub = &PUBSUB_FUNCTIONS,
         .begin_checkpoint = begin_checkpoint,
         .compact = compact,
+        .trust_log = trust_log,
         .release_memory = release_memory,
         .run_tracking = tracking_commands_run,
         .run_gateway = gateway_command_run,

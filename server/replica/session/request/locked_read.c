@@ -56,7 +56,11 @@ static void release(struct locked_read *read)
 static void end(struct replica *replica, struct locked_read *read)
 {
     struct replica_client *client = read->run.reader.client;
-    if (read->task.map.stop == TASK_ABANDONED || !client_takes_replies(client)) {
+    if (read->task.map.stop == TASK_ABANDONED && replica_is_repairing(replica) &&
+        client_takes_replies(client) && read->task.map.is_quick) {
+        read_run_undo(&read->run);
+        client_requeue_slot(replica, client, read->run.reader.slot, NULL);
+    } else if (read->task.map.stop == TASK_ABANDONED || !client_takes_replies(client)) {
         read_run_undo(&read->run);
         client_answer_error(replica, client, read->run.reader.slot, REPLICA_CLUSTERDOWN_ERROR);
         client_maybe_free(replica, client);

@@ -187,7 +187,8 @@ void log_export_answer(struct replica_client *client, uint64_t number, int64_t b
     struct reply reply = {&bytes, client->info.protocol};
     note_archive(client, behind_ms);
     client->log_export->answered_ms = replica->wall_clock_ms;
-    if (read->job != NULL && read->job->status != STORAGE_OK) { /* the scrub will report the damage */
+    if (replica->lacks_map ||
+        (read->job != NULL && read->job->status != STORAGE_OK)) { /* the scrub will report the damage */
         reply_error(&reply, "ERR this node cannot read its log: ask another one");
     } else {
         write_reply(replica, read, &reply);

@@ -271,6 +271,16 @@ static bool run_part(struct replica *replica, struct long_read *read)
     return is_well;
 }
 
+/* It must not see later writes of its client. */
+static bool can_wait_for_repair(const struct replica *replica, const struct long_read *read)
+{
+    const struct slot *slot = client_slot(read->client, read->number);
+
+    return replica_is_repairing(replica) && client_takes_replies(read->client) && !read->cannot_fail &&
+           slot->state == SLOT_READING && slot->encoded != NULL &&
+           read->client->next_slot == read->number + 1;
+}
+
 /* `error`: NULL if all of its reply has left. */
 static void end(struct replica *replica, struct long_read *read, const char *error)
 {
@@ -286,7 +296,10 @@ static void end(struct replica *replica, struct long_read *read, const char *err
     if (error != NULL && read->cannot_fail && client_takes_replies(client)) {
         replica_client_cut_off(replica, client);
     }
-    if (error != NULL && client_takes_replies(client)) {
+    if (error != NULL && can_wait_for_repair(replica, read)) {
+        client_slot(client, read->number)->is_long = false;
+        client_requeue_slot(replica, client, read->number, NULL);
+    } else if (error != NULL && client_takes_replies(client)) {
         client_answer_error(replica, client, read->number, error);
     } else {
         client_finish_slot(replica, client, read->number);

@@ -40,6 +40,9 @@ void reads_begin_turn(struct replica *replica)
     struct reads *reads = replica->sessions->reads;
     reads->work -= min_u64(reads->work, READS_WORK_PER_TURN);
     reads->slow_work -= min_u64(reads->slow_work, READS_SLOW_WORK_PER_TURN);
+    if (replica_is_repairing(replica)) {
+        reads_judge_anew(replica); /* they wait with all other requests */
+    }
     read_rounds_expire(replica);
 }
 
@@ -131,6 +134,10 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
         return false;
     }
     const struct slot *slot = client_slot(reader.client, reader.slot);
+
+    if (replica_is_repairing(replica) && (slot->command->flags & COMMAND_LOCAL) == 0) {
+        return true; /* see reads_begin_turn() */
+    }
     if (!command_runs_script(slot->command)) {
         return reader.slot != reader.client->first_slot ||
                (reader.cold != NULL && cold_reads_wait(replica, &reader)) ||

@@ -17,6 +17,7 @@
 #include "peers.h"
 #include "priorities.h"
 #include "replica_state.h"
+#include "report.h"
 #include "request_sizes.h"
 #include "rules.h"
 #include "scripting.h"
@@ -35,6 +36,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+_Static_assert((int)BUS_REPAIR_IN_DOUBT == (int)NODE_VIEW_IN_DOUBT,
+               "a report tells the first states of a repair");
+
+static enum node_view_repair own_repair(const struct replica *replica)
+{
+    return replica->options.has_old_files ? NODE_VIEW_REJOINING
+                                          : (enum node_view_repair)replica->reports->repair.state;
+}
 
 static void visit_clients(struct replica *replica,
                           void (*visit)(void *context, const struct client_info *client), void *context)
@@ -151,6 +161,7 @@ static void fill_member(const struct replica *replica, const struct peer *peer, 
     member->connected = peer->is_self || peer->dialled || peer->accepted;
     member->silent_ms = peer->is_self ? 0 : replica->now_ms - peer->heard_ms;
     member->has_failed = peers_has_failed(replica, peer);
+    member->repair = peer->is_self ? own_repair(replica) : (enum node_view_repair)peer->report.repair;
     member->low_space = peer->is_self ? replica->is_low_on_space : peer->report.low_space;
     member->rules_known = peer->is_self       ? rules_known(replica)
                           : peer->hello_known ? peer->hello.rules_version
@@ -263,6 +274,7 @@ static uint64_t find_write_obstacles(const struct replica *replica)
 
 static void fill_storage(const struct replica *replica, struct node_view *view)
 {
+    view->repair = own_repair(replica);
     struct log_store_usage log_usage;
     log_store_get_usage(replica->options.log, &log_usage);
     view->log_bytes = log_usage.entries_bytes;
@@ -281,6 +293,7 @@ static void fill_storage(const struct replica *replica, struct node_view *view)
     view->map_room_bytes = space.room_bytes;
     view->low_space = replica->is_low_on_space;
     view->write_obstacles = find_write_obstacles(replica);
+
     view->damage = replica->scrub->damage.text;
     view->scrubs_total = replica->scrub->passes_total;
     const struct map_meta *meta = map_get_meta(replica->map);

@@ -106,6 +106,7 @@ static void run_part(struct scripting *scripting)
         task_abandon(&scripting->task);
     }
     (void)task_run(&scripting->task);
+
     const uint64_t ns = script_time_end_part(scripting, is_first);
     if (!has_client) {
         access->account = NULL;
@@ -119,6 +120,8 @@ static void run_part(struct scripting *scripting)
     if (scripting->task.is_paused) {
         seal_earlier(replica);
     } else {
+        /* One that has met damage runs again at a healthy node. */
+        job->is_lost |= task_is_stopped(&scripting->task) && replica_is_repairing(replica);
         scripting->others_wait_ns += ns;
         const uint64_t used_ms = job->used_ns / 1000000;
         if (job->used_ns > (uint64_t)LONG_US * 1000) {

@@ -192,6 +192,8 @@ METRIC_ROW(CHECKPOINT_TIME, COUNTER, MILLISECONDS, node->checkpoints_ms_total, "
            "Time that checkpoints took")
 METRIC_ROW(DAMAGED, GAUGE, PLAIN, node->damage != NULL && node->damage[0] != '\0', "damaged",
            "1 if this node has found damage on its disk")
+METRIC_ROW(RECENT_REPAIRS, GAUGE, PLAIN, node->recent_repairs, "recent_repairs",
+           "Repairs of its own files that this node has begun in the last 24 hours")
 METRIC_ROW(SCRUBS, COUNTER, PLAIN, node->scrubs_total, "scrubs_total",
            "Times that all on this node's disk was checked for damage")
 

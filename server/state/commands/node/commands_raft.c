@@ -35,6 +35,7 @@
  *   digest_differs     the leader: ids of the members whose data is not what the others have, by commas
  *   forgetful          ids of the members whose disk has less than they had confirmed, by commas
  *   damage             what the scrub found on this node's disk; empty: nothing
+ *   repair, recent_repairs   what it does about damage; repairs in the last 24 hours
  *   scrubs_total       passes of the scrub since the start
  *   warnings           about this node's settings, by commas: the events that its log explained at the start
  *   snapshot_from      a snapshot from this member is being loaded; 0: none
@@ -286,6 +287,8 @@ void command_write_raft_status(struct byte_buffer *text, const struct node_view 
     write_members(&writer, "digest_differs", node, differs);
     write_members(&writer, "forgetful", node, is_forgetful);
     write_text(&writer, "damage", node->damage);
+    write_text(&writer, "repair", node_view_repair_name(node->repair));
+    write_metric(&writer, "recent_repairs", node, METRIC_RECENT_REPAIRS);
     write_metric(&writer, "scrubs_total", node, METRIC_SCRUBS);
     write_text(&writer, "warnings", node->warnings);
     write_number(&writer, "snapshot_from", node->snapshot_from);
@@ -452,6 +455,15 @@ static void raft_backup(struct command_context *context)
     }
 }
 
+static void reply_ok_or_obstacle(struct command_context *context, const char *obstacle)
+{
+    if (obstacle != NULL) {
+        reply_error_format(context->reply, "ERR %s", obstacle);
+    } else {
+        reply_simple(context->reply, "OK");
+    }
+}
+
 /* RAFT COMPACT [CANCEL]: see server/replica/disk/compaction.c. */
 static void raft_compact(struct command_context *context)
 {
@@ -460,12 +472,13 @@ static void raft_compact(struct command_context *context)
         reply_error(context->reply, "ERR syntax error");
         return;
     }
-    const char *obstacle = context->local->compact(context->session.handle, cancels);
-    if (obstacle != NULL) {
-        reply_error_format(context->reply, "ERR %s", obstacle);
-    } else {
-        reply_simple(context->reply, "OK");
-    }
+    reply_ok_or_obstacle(context, context->local->compact(context->session.handle, cancels));
+}
+
+/* RAFT TRUST: see raft/raft_doubt.h. */
+static void raft_trust(struct command_context *context)
+{
+    reply_ok_or_obstacle(context, context->local->trust_log(context->session.handle));
 }
 
 /* RAFT LOG index [behind-ms]: see server/replica/session/request/log_export.c. */
@@ -508,5 +521,7 @@ const struct command_subcommand COMMAND_RAFT_SUBCOMMANDS[] = {
      raft_status, "Tells the state of the consensus as this node sees it.", "", NULL},
     {"transfer", -2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_transfer,
      "Hands leadership to another voter.", "[id]", NULL},
+    {"trust", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_trust,
+     "Lets a node vote that is in doubt about its log. That may lose writes.", "", NULL},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},
 };

@@ -126,8 +126,7 @@ static void a_table_that_is_none_is_refused_at_start(void **state)
     char name[] = "terms";
     testing_damage(*state, NULL, 0, (MDB_val){sizeof name - 1, name}, &(MDB_val){3, name});
     assert_int_equal(open_status(*state, &error), STORAGE_CORRUPT);
-    assert_non_null(
-        strstr(error.text, "damaged file found while opening the log's tables (MDB_INCOMPATIBLE"));
+    assert_non_null(strstr(error.text, "damaged file found while checking the log (MDB_CORRUPTED"));
 }
 
 static void an_identity_that_makes_no_sense_is_refused(void **state)

@@ -108,8 +108,10 @@ static void pitfall_19_an_install_that_finds_no_page_changes_nothing(void **stat
     assert_int_equal(mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &reader), 0);
     for (uint32_t size = sizeof bytes; size >= 1024; size /= 2) {
         for (uint32_t i = 0;; i++) {
-            uint32_t name[2] = {size, i};
-            MDB_val key = {sizeof name, name};
+            char name[24];
+            MDB_val key = {(size_t)snprintf(name, sizeof name, "%u-%u", size, i), name};
+
+            storage_record_seal(bytes, name, 1, size - STORAGE_RECORD_HEAD_BYTES);
             MDB_val value = {size, bytes};
             MDB_txn *transaction = NULL;
             assert_int_equal(mdb_txn_begin(store->environment, NULL, 0, &transaction), 0);

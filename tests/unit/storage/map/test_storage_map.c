@@ -147,7 +147,8 @@ static void values_of_0_bytes_to_8_mebibytes_work(void **state)
     const uint64_t work_before = map_work_bytes(map);
     assert_true(map_look(map, 0, (const uint8_t *)"large", 5, &value));
     assert_int_equal(value.size, MAP_VALUE_BYTES_MAX);
-    assert_true(map_work_bytes(map) - work_before < 1000); /* its bytes were not read */
+    assert_true(map_work_bytes(map) - work_before <
+                MAP_VALUE_BYTES_MAX / 4); /* its bytes were only checked */
     assert_true(map_get(map, 0, (const uint8_t *)"large", 5, &value));
     assert_int_equal(value.size, MAP_VALUE_BYTES_MAX);
     assert_memory_equal(value.bytes, bytes, MAP_VALUE_BYTES_MAX);

@@ -1,6 +1,7 @@
 /* test_storage_map_damage.c: a map that others change behind its back, at start and while it is open: what is
  * found is said, and nothing more is served from it or written to it (pitfalls 18, 27).
  */
+#include "lmdb_environment.h"
 #include "map_internal.h"
 #include "storage_bytes.h"
 #include "storage_testing.h"
@@ -229,8 +230,18 @@ static void what_lmdb_aborts_over_is_said_to_be_damage(void **state)
         (void)signal(SIGABRT, SIG_DFL); /* not cmocka's */
         (void)setrlimit(RLIMIT_CORE, &no_core);
         (void)dup2(files[1], STDERR_FILENO);
-        int visited = 0;
-        map_scan(testing_open_map(*state, TESTING_MAP_BYTES), 0, 0, 100, UINT64_MAX, ignore_key, &visited);
+        const struct lmdb_environment_options options = {
+            .directory = *state, .map_bytes = TESTING_MAP_BYTES, .tables_max = 1};
+        MDB_env *environment = NULL;
+        MDB_txn *transaction = NULL;
+        MDB_dbi table = 0;
+        uint64_t hash = 0;
+
+        if (lmdb_environment_open(&options, &environment, &(struct storage_error){{0}}) == STORAGE_OK &&
+            mdb_txn_begin(environment, NULL, MDB_RDONLY, &transaction) == 0 &&
+            mdb_dbi_open(transaction, "scan", 0, &table) == 0) {
+            (void)mdb_get(transaction, table, &(MDB_val){sizeof hash, &hash}, &(MDB_val){0});
+        }
         _exit(0);
     }
     (void)close(files[1]);
@@ -289,6 +300,7 @@ static void a_map_that_is_not_the_one_that_was_written_is_not_served(void **stat
         assert_ok(map_checkpoint_write(checkpoint, &error), error);
         mdb_txn_abort(map->store->next.transaction); /* as if the change came before it was begun */
         map->store->next.transaction = NULL;
+        page_owners_unref(map->store->next.owners);
         if (i == 0) { /* somebody wrote another state after ours */
             MDB_txn *transaction = NULL;
             struct map_meta meta = *map_get_meta(map);

@@ -205,7 +205,7 @@ static void no_key_is_found_after_one_was_missed(void **state)
     end(&disk);
 }
 
-static void of_a_large_value_only_the_first_page_is_preloaded_to_replace_it(void **state)
+static void a_large_value_is_preloaded_once_and_whole(void **state)
 {
     struct disk disk;
     begin(&disk, *state, true);
@@ -214,7 +214,7 @@ static void of_a_large_value_only_the_first_page_is_preloaded_to_replace_it(void
         do {
             assert_true(map_preload(disk.map, 0, (const uint8_t *)"large", 5, replaces));
         } while (map_await_pages(disk.map));
-        assert_in_range(disk.bytes - (replaces ? 0 : LARGE_BYTES), PAGE, 5 * PAGE);
+        assert_in_range(disk.bytes - LARGE_BYTES, PAGE, 5 * PAGE);
     }
     testing_put_text(disk.map, "key:1", "in the write buffer", 0);
     remove_all_pages(disk.map);
@@ -240,7 +240,7 @@ static void damaged_pages_lead_nowhere_else(void **state)
     const struct lmdb_target target = {.key = map_store_borrow(time, sizeof time), .goes_on = true};
     uint64_t seed = 1;
     uint8_t pages[3][PAGE];
-    assert_true(lmdb_tree_open(&tree, map->store->reading.transaction, map->store->tables, "expiry", PAGE));
+    tree = map->store->reading.expiry[0];
     assert_int_equal(tree.levels, 2);
     memcpy(pages[0], lmdb_tree_step(&tree, tree.root, &target.key), PAGE);
     memcpy(pages[1], tree.root, PAGE);
@@ -360,7 +360,7 @@ int main(void)
         testing_in_directory(a_purge_waits_for_its_pages),
         testing_in_directory(the_next_expiry_is_found_behind_many_keys_that_have_changed),
         testing_in_directory(no_key_is_found_after_one_was_missed),
-        testing_in_directory(of_a_large_value_only_the_first_page_is_preloaded_to_replace_it),
+        testing_in_directory(a_large_value_is_preloaded_once_and_whole),
         testing_in_directory(damaged_pages_lead_nowhere_else),
         testing_in_directory(who_checks_all_pages_remembers_them_also_while_data_is_not_cold),
     };

@@ -229,7 +229,7 @@ static void pitfall_27_a_bit_that_flips_in_a_key_or_an_index_is_found(void **sta
         const char *said = scrub_all(*state);
         assert_true(said[0] != '\0');
         if (!has_key(*state, "key:64")) { /* it reads as absent: it is not enough to name what is there */
-            assert_non_null(strstr(said, "found by scrubbing"));
+            assert_non_null(strstr(said, "scrubbing"));
             absent++;
         }
         flip(*state, at + 5, 0);

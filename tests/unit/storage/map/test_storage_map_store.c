@@ -172,7 +172,7 @@ static void the_tables_hold_what_the_readme_says(void **state)
     const struct {
         const char *name;
         size_t count;
-    } tables[] = {{"data", 2}, {"expiry", 2}, {"scan", 2}, {"meta", 2}, {"nodes", 0}, {"dead", 0}};
+    } tables[] = {{"data", 2}, {"expiry", 2}, {"scan", 2}, {"meta", 3}, {"nodes", 0}, {"dead", 0}};
     MDB_stat statistics;
     assert_int_equal(mdb_env_stat(environment, &statistics), 0);
     assert_int_equal(statistics.ms_entries, 3 * MAP_DATABASES + 3); /* there is no other table */

@@ -19,7 +19,8 @@ static const char STATUS[] =
     "compaction:\ncompaction_bytes:0\ncompaction_error:\n"
     "low_space_nodes:\ndigest_differs:"
     "\nforgetful:\n"
-    "damage:\nscrubs_total:0\nwarnings:\nsnapshot_from:0\nsnapshot_index:0\nsnapshot_keys:0\nsnapshot_bytes:"
+    "damage:\nrepair:none\nrecent_repairs:0\nscrubs_total:0\nwarnings:\nsnapshot_from:0\nsnapshot_index:"
+    "0\nsnapshot_keys:0\nsnapshot_bytes:"
     "0\n"
     "snapshots_sent_total:0\nsnapshots_failed_total:0\nsnapshots_installed_total:0\n"
     "gateways:0\nforced:0\nmembership_index:0\nmembership:stable\nmembers:3\n"
@@ -127,9 +128,9 @@ static void members_that_are_in_trouble_are_named(void **state)
     testing->node.warnings = "bus-unprotected,secret-is-odd";
     const char *reply = commands_run(testing, "RAFT STATUS");
     assert_non_null(strstr(reply, "\nlow_space:yes\ndisk_free_bytes:123\n"));
-    assert_non_null(strstr(
-        reply, "\nlow_space_nodes:1,3\ndigest_differs:2\nforgetful:3\ndamage:a bit flipped\nscrubs_total:3\n"
-               "warnings:bus-unprotected,secret-is-odd\n"));
+    assert_non_null(strstr(reply, "\nlow_space_nodes:1,3\ndigest_differs:2\nforgetful:3\ndamage:a bit "
+                                  "flipped\nrepair:none\nrecent_repairs:0\nscrubs_total:3\n"
+                                  "warnings:bus-unprotected,secret-is-odd\n"));
 }
 
 int main(void)

@@ -1,0 +1,417 @@
+/* page_owners.c: see page_owners.h. */
+#include "page_owners.h"
+
+#include "allocate.h"
+#include "lmdb_cursor.h"
+#include "lmdb_layout.h"
+#include "read_ahead.h"
+#include "storage_file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+enum {
+    META_PAGES = 2,
+    TABLE_OF_TABLES = 1, /* its MDB_dbi */
+    TABLE_NAME_BYTES_MAX = 15,
+    TABLE_FLAGS =
+        MDB_REVERSEKEY | MDB_DUPSORT | MDB_INTEGERKEY | MDB_DUPFIXED | MDB_INTEGERDUP | MDB_REVERSEDUP,
+    UNWRITTEN_PAGES_MAX = 1 << 17, /* LMDB may free pages at the end of the file before it has written them */
+};
+#define LMDB_MAGIC UINT32_C(0xBEEFC0DE)
+
+struct owned_table {
+    char name[TABLE_NAME_BYTES_MAX + 1]; /* first: see compare_names() */
+    uint16_t flags;
+    struct lmdb_tree tree;
+};
+
+struct page_owners {
+    atomic_int references;
+    uint64_t transaction;
+    struct lmdb_tree empty; /* what all trees have in common */
+    uint32_t *pages;        /* see struct lmdb_tree */
+    uint32_t next_leaf;
+    uint64_t branches_count;
+    struct owned_table *tables; /* in the order of their names, and so of their leaves */
+    uint32_t tables_count, tables_capacity;
+    bool reads_ahead, has_undone_commit;
+};
+
+/* ---- the first two pages ---- */
+
+static bool is_meta(const struct meta_page *meta, uint64_t number, uint64_t file_bytes)
+{
+    const uint32_t page_bytes = meta->free.page_bytes;
+
+    return meta->head.number == number && meta->head.flags == LMDB_META && meta->magic == LMDB_MAGIC &&
+           page_bytes >= 512 && page_bytes <= 32768 && (page_bytes & (page_bytes - 1)) == 0 &&
+           meta->address == 0 && meta->last_page >= META_PAGES - 1 &&
+           meta->last_page < file_bytes / page_bytes + UNWRITTEN_PAGES_MAX && meta->tables.flags == 0 &&
+           (meta->free.flags & TABLE_FLAGS) == MDB_INTEGERKEY &&
+           (meta->transaction == 0 ? meta->last_page == META_PAGES - 1 : meta->transaction % 2 == number);
+}
+
+/* Transactions write the two in turn. Sorts them: the newer one comes first. */
+static int check_metas(struct meta_page metas[2], uint64_t file_bytes)
+{
+    const struct meta_page first = metas[0];
+
+    if (!is_meta(&metas[0], 0, file_bytes) || !is_meta(&metas[1], 1, file_bytes) ||
+        metas[0].free.page_bytes != metas[1].free.page_bytes || metas[0].version != metas[1].version) {
+        return MDB_CORRUPTED;
+    }
+    if (metas[1].transaction > first.transaction) {
+        metas[0] = metas[1];
+        metas[1] = first;
+    }
+    return metas[0].transaction - metas[1].transaction <= 1 ? MDB_SUCCESS : MDB_CORRUPTED;
+}
+
+static int read_from_file(int file, void *bytes, size_t size, uint64_t offset)
+{
+    const int result = storage_read_all(file, bytes, size, offset);
+
+    return result == ENODATA ? MDB_CORRUPTED : result;
+}
+
+static int read_metas(int file, uint64_t file_bytes, struct meta_page metas[2])
+{
+    int result = read_from_file(file, &metas[0], sizeof metas[0], 0);
+
+    result = result == 0 && metas[0].magic != LMDB_MAGIC ? MDB_INVALID : result;
+    result =
+        result != 0 ? result : read_from_file(file, &metas[1], sizeof metas[1], metas[0].free.page_bytes);
+    return result != 0 ? result : check_metas(metas, file_bytes);
+}
+
+int page_owners_check_head(const char *path)
+{
+    struct meta_page metas[2];
+    struct stat information;
+    const int file = open(path, O_RDONLY | O_CLOEXEC);
+    const int result = file >= 0 && fstat(file, &information) == 0 && information.st_size > 0
+                           ? read_metas(file, (uint64_t)information.st_size, metas)
+                           : MDB_SUCCESS;
+
+    storage_close_file(file);
+    return result;
+}
+
+/* ---- where the file is mapped ---- */
+
+/* Where the name of the first table is in the file. */
+static int find_first_name(int file, const struct meta_page *meta, uint64_t *offset)
+{
+    const size_t page_bytes = meta->free.page_bytes;
+    uint8_t *page = allocate(page_bytes);
+    uint64_t number = meta->tables.root;
+    int result = MDB_SUCCESS;
+
+    for (unsigned levels = meta->tables.levels; levels > 0 && result == 0; levels--) {
+        struct page_record record;
+
+        result = number > meta->last_page ? MDB_CORRUPTED
+                                          : read_from_file(file, page, page_bytes, number * page_bytes);
+        if (result == 0 &&
+            page_check_records(page, page_bytes, levels > 1 ? LMDB_BRANCH : LMDB_LEAF, false) >
+                (levels > 1) &&
+            page_read_record(page, page_bytes, 0, &record)) {
+            *offset = number * page_bytes + (size_t)(record.key - page);
+            number = page_record_child(&record);
+        } else if (result == 0) {
+            result = MDB_CORRUPTED;
+        }
+    }
+    free(page);
+    return result;
+}
+
+/* LMDB does not tell. So it is asked for a key whose place in the file is known. The environment keeps the
+ * answer. */
+static int find_mapping(MDB_env *environment, int file, const struct meta_page *meta)
+{
+    MDB_txn *transaction = NULL;
+    MDB_cursor *cursor = NULL;
+    MDB_val name = {0};
+    uint64_t offset = 0;
+    int result = find_first_name(file, meta, &offset);
+
+    result = result != 0 ? result : mdb_txn_begin(environment, NULL, MDB_RDONLY, &transaction);
+    result = result != 0 ? result : mdb_cursor_open(transaction, TABLE_OF_TABLES, &cursor);
+    result = result != 0 ? result : mdb_cursor_get(cursor, &name, NULL, MDB_FIRST);
+    mdb_cursor_close(cursor);
+    mdb_txn_abort(transaction);
+    return result != 0 ? result : mdb_env_set_userctx(environment, (uint8_t *)name.mv_data - offset);
+}
+
+/* ---- the walk ---- */
+
+static bool claim(struct page_owners *owners, uint64_t number, uint32_t use)
+{
+    if (number < META_PAGES || number >= owners->empty.pages_count ||
+        owners->pages[number] != LMDB_PAGE_OF_VALUES) {
+        return false;
+    }
+    owners->pages[number] = use;
+    return true;
+}
+
+/* Reads no leaf. */
+static bool claim_below(struct page_owners *owners, const struct lmdb_tree *tree, uint64_t number,
+                        unsigned levels)
+{
+    struct page_record record;
+
+    if (levels == 1) {
+        return claim(owners, number, owners->next_leaf++);
+    }
+    if (!claim(owners, number, LMDB_PAGE_BRANCH)) {
+        return false;
+    }
+    const uint8_t *page = lmdb_tree_page(tree, number);
+    const size_t count = page_check_records(page, tree->page_bytes, LMDB_BRANCH, tree->has_integer_keys);
+    bool is_sound = count > 0 && page_read_head(page).number == number;
+
+    owners->branches_count++;
+    for (size_t i = 0; i < count && levels > 2 && owners->reads_ahead; i++) {
+        if (page_read_record(page, tree->page_bytes, i, &record) &&
+            page_record_child(&record) < tree->pages_count) {
+            read_ahead_ask(lmdb_tree_page(tree, page_record_child(&record)), tree->page_bytes);
+        }
+    }
+    for (size_t i = 0; i < count && is_sound; i++) {
+        is_sound = page_read_record(page, tree->page_bytes, i, &record) &&
+                   claim_below(owners, tree, page_record_child(&record), levels - 1);
+    }
+    return is_sound;
+}
+
+static bool claim_tree(struct page_owners *owners, const struct table_record *table, struct lmdb_tree *tree)
+{
+    *tree = owners->empty;
+    tree->root = lmdb_tree_page(tree, table->root);
+    tree->levels = table->levels;
+    tree->has_integer_keys = (table->flags & MDB_INTEGERKEY) != 0;
+    tree->records_count = table->records;
+    tree->first_leaf = owners->next_leaf;
+    owners->branches_count = 0;
+    const bool is_sound = table->levels == 0 ? table->root == UINT64_MAX
+                                             : table->levels <= LMDB_LEVELS_MAX &&
+                                                   claim_below(owners, tree, table->root, table->levels);
+
+    tree->leaves_count = owners->next_leaf - tree->first_leaf;
+    return is_sound && (table->levels == 0) == (table->records == 0) &&
+           tree->leaves_count == table->leaf_pages && owners->branches_count == table->branch_pages &&
+           table->large_value_pages < tree->pages_count;
+}
+
+static bool claim_table(struct page_owners *owners, const MDB_val *name, const MDB_val *value)
+{
+    struct table_record record;
+
+    if (name->mv_size > TABLE_NAME_BYTES_MAX || value->mv_size != sizeof record) {
+        return false;
+    }
+    memcpy(&record, value->mv_data, sizeof record);
+    owners->tables = allocate_reserve(owners->tables, &owners->tables_capacity, owners->tables_count + 1,
+                                      sizeof *owners->tables);
+    struct owned_table *table = &owners->tables[owners->tables_count++];
+
+    *table = (struct owned_table){.flags = record.flags};
+    memcpy(table->name, name->mv_data, name->mv_size);
+    return claim_tree(owners, &record, &table->tree);
+}
+
+/* The key is a transaction. The value is a count, and the pages that it has freed, from the last one down. */
+static bool claim_free_pages(struct page_owners *owners, const MDB_val *key, const MDB_val *value)
+{
+    const uint8_t *words = value->mv_data;
+    bool is_sound = key->mv_size == 8 && value->mv_size >= 8 && storage_get_u64(words) < value->mv_size / 8;
+    const uint64_t count = is_sound ? storage_get_u64(words) : 0;
+    uint64_t before = UINT64_MAX;
+
+    for (uint64_t i = 1; i <= count && is_sound; i++) {
+        const uint64_t number = storage_get_u64(words + 8 * i);
+
+        is_sound = number < before && claim(owners, number, LMDB_PAGE_FREE);
+        before = number;
+    }
+    return is_sound;
+}
+
+/* One of LMDB's own two tables, and what its records name. */
+static bool claim_all(struct page_owners *owners, const struct table_record *table,
+                      bool (*claim_named)(struct page_owners *owners, const MDB_val *key,
+                                          const MDB_val *value))
+{
+    struct lmdb_tree tree;
+    struct lmdb_cursor cursor;
+    uint64_t count = 0;
+    int result =
+        claim_tree(owners, table, &tree) ? lmdb_cursor_seek(&cursor, &tree, NULL, NULL) : MDB_CORRUPTED;
+
+    for (; result == 0 && claim_named(owners, &cursor.key, &cursor.value); count++) {
+        result = lmdb_cursor_next(&cursor);
+    }
+    return result == MDB_NOTFOUND && count == table->records;
+}
+
+/* Each commit frees pages under its own number. So that number is in the file twice. 0: not found. */
+static uint64_t find_last_freeing(const struct page_owners *owners, const struct meta_page *meta)
+{
+    struct lmdb_tree tree = owners->empty;
+    const uint8_t *page = lmdb_tree_page(&tree, meta->free.root);
+    uint64_t last = UINT64_MAX;
+    struct page_record record;
+
+    tree.has_integer_keys = true;
+    for (unsigned level = 1; level < meta->free.levels && page != NULL; level++) {
+        page = lmdb_tree_step(&tree, page, &(MDB_val){sizeof last, &last});
+    }
+    const size_t count = page == NULL ? 0 : page_count_records(page, tree.page_bytes, LMDB_LEAF);
+    return count > 0 && page_read_record(page, tree.page_bytes, count - 1, &record) &&
+                   record.head.key_size == sizeof last
+               ? storage_get_u64(record.key)
+               : 0;
+}
+
+/* One altered bit can make the older of the first two pages look like the newer one. */
+static bool is_last_commit(const struct page_owners *owners, const struct meta_page metas[2])
+{
+    return (metas[0].free.levels == 0 || find_last_freeing(owners, &metas[0]) == metas[0].transaction) &&
+           metas[1].last_page <= metas[0].last_page;
+}
+
+int page_owners_find(MDB_env *environment, struct page_owners **owners)
+{
+    const bool is_first = mdb_env_get_userctx(environment) == NULL;
+    struct meta_page metas[2] = {0};
+    struct stat information = {0};
+    int file = -1;
+    int result = mdb_env_get_fd(environment, &file);
+
+    if (result == 0) {
+        result =
+            fstat(file, &information) == 0 ? read_metas(file, (uint64_t)information.st_size, metas) : errno;
+    }
+    if (result == 0 && is_first && metas[0].transaction > 0) {
+        result = metas[0].tables.levels == 0 ? MDB_CORRUPTED : find_mapping(environment, file, &metas[0]);
+    }
+    if (result != 0) {
+        return result;
+    }
+    struct page_owners *found = allocate_zeroed(1, sizeof *found);
+
+    found->references = 1;
+    found->transaction = metas[0].transaction;
+    found->pages = allocate_zeroed(metas[0].last_page + 1, sizeof *found->pages);
+    found->next_leaf = LMDB_PAGE_FIRST_LEAF;
+    found->reads_ahead = is_first;
+    found->empty = (struct lmdb_tree){.file = mdb_env_get_userctx(environment),
+                                      .page_bytes = metas[0].free.page_bytes,
+                                      .pages_count = metas[0].last_page + 1,
+                                      .owners = found->pages};
+    if (found->transaction > 0 &&
+        (!claim_all(found, &metas[0].free, claim_free_pages) ||
+         !claim_all(found, &metas[0].tables, claim_table) || !is_last_commit(found, metas))) {
+        page_owners_unref(found);
+        return MDB_CORRUPTED;
+    }
+    found->has_undone_commit =
+        found->transaction > 0 && find_last_freeing(found, &metas[1]) == found->transaction + 1;
+    *owners = found;
+    return MDB_SUCCESS;
+}
+
+/* ---- what was found ---- */
+
+struct page_owners *page_owners_ref(struct page_owners *owners)
+{
+    if (owners != NULL) {
+        atomic_fetch_add(&owners->references, 1);
+    }
+    return owners;
+}
+
+void page_owners_unref(struct page_owners *owners)
+{
+    if (owners != NULL && atomic_fetch_sub(&owners->references, 1) == 1) {
+        free(owners->tables);
+        free(owners->pages);
+        free(owners);
+    }
+}
+
+bool page_owners_are_current(const struct page_owners *owners)
+{
+    for (uint64_t i = 0; i < META_PAGES && owners->transaction > 0; i++) {
+        if (storage_get_u64(lmdb_tree_page(&owners->empty, i) + offsetof(struct meta_page, transaction)) >
+            owners->transaction) {
+            return false;
+        }
+    }
+    return owners->transaction > 0;
+}
+
+uint64_t page_owners_transaction(const struct page_owners *owners)
+{
+    return owners == NULL ? 0 : owners->transaction;
+}
+
+bool page_owners_have_undone_commit(const struct page_owners *owners)
+{
+    return owners->has_undone_commit;
+}
+
+size_t page_owners_tables_count(const struct page_owners *owners)
+{
+    return owners->tables_count;
+}
+
+static int compare_names(const void *name, const void *table)
+{
+    return strcmp(name, table);
+}
+
+int page_owners_open_tree(const struct page_owners *owners, const char *name, unsigned flags,
+                          struct lmdb_tree *tree)
+{
+    const struct owned_table *table =
+        owners->tables_count == 0
+            ? NULL
+            : bsearch(name, owners->tables, owners->tables_count, sizeof *table, compare_names);
+
+    *tree = table == NULL ? owners->empty : table->tree;
+    return table == NULL ? MDB_NOTFOUND : table->flags == flags ? MDB_SUCCESS : MDB_CORRUPTED;
+}
+
+static int compare_leaves(const void *wanted, const void *table)
+{
+    const uint32_t leaf = *(const uint32_t *)wanted;
+    const struct lmdb_tree *tree = &((const struct owned_table *)table)->tree;
+
+    return leaf < tree->first_leaf ? -1 : leaf - tree->first_leaf >= tree->leaves_count;
+}
+
+int page_owners_check_replaced(const struct page_owners *before, const struct page_owners *after,
+                               const uint8_t *checked,
+                               bool (*was_dropped)(const void *context, const char *table),
+                               const void *context)
+{
+    for (uint64_t i = 0; i < before->empty.pages_count && i < after->empty.pages_count; i++) {
+        if (before->pages[i] < LMDB_PAGE_FIRST_LEAF || after->pages[i] >= LMDB_PAGE_FIRST_LEAF ||
+            (checked[i / 8] >> i % 8 & 1) != 0) {
+            continue;
+        }
+        const struct owned_table *table =
+            bsearch(&before->pages[i], before->tables, before->tables_count, sizeof *table, compare_leaves);
+        if (table != NULL && !was_dropped(context, table->name) && !lmdb_tree_check_leaf(&table->tree, i)) {
+            return MDB_CORRUPTED;
+        }
+    }
+    return MDB_SUCCESS;
+}

@@ -1,0 +1,52 @@
+/* page_owners.h: what each page of a file is used for, as of one transaction.
+ *
+ * LMDB's pages have no checksums. A record's own checksum does not show whether it is the right record: an
+ * altered page number may lead to an old copy of a leaf, or into another table. So all branches and the list
+ * of free pages are read once, and no page may be named twice. The leaves are numbered on the way, table
+ * after table, in the order of their keys.
+ *
+ * After that nobody has to trust a branch. A leaf's number says which table it belongs to, and which leaf
+ * follows it. That takes 4 bytes of memory for each page.
+ *
+ * Functions that return an int return an LMDB result. MDB_CORRUPTED: the file is damaged.
+ */
+#ifndef PAGE_OWNERS_H
+#define PAGE_OWNERS_H
+
+#include "lmdb_tree.h"
+
+struct page_owners;
+
+/* Checks the first two pages of a file, before LMDB opens it. A file that is missing or empty passes. */
+int page_owners_check_head(const char *path);
+
+/* As of the last commit. No other thread may write meanwhile. */
+int page_owners_find(MDB_env *environment, struct page_owners **owners);
+
+/* Any thread. NULL is allowed. */
+struct page_owners *page_owners_ref(struct page_owners *owners);
+void page_owners_unref(struct page_owners *owners);
+
+/* Nothing was committed since. */
+bool page_owners_are_current(const struct page_owners *owners);
+uint64_t page_owners_transaction(const struct page_owners *owners); /* 0 for NULL */
+size_t page_owners_tables_count(const struct page_owners *owners);
+
+/* The file has a later commit, which does not count. Either its last write has failed, and LMDB has taken it
+ * back, or a bit of its number has flipped. Both leave the same bytes. */
+bool page_owners_have_undone_commit(const struct page_owners *owners);
+
+/* `flags`: those of mdb_dbi_open(). MDB_NOTFOUND: there is no such table. The tree may be read while `owners`
+ * lives, and LMDB keeps the pages of its transaction. */
+int page_owners_open_tree(const struct page_owners *owners, const char *name, unsigned flags,
+                          struct lmdb_tree *tree);
+
+/* Checks the leaves that a commit has replaced, in the tables that it has not dropped. LMDB has copied from
+ * them, and a record that it has overlooked there leaves no trace in the copy. `checked`: as in write_guard.h, which does not
+ * know the neighbours that LMDB merges with. */
+int page_owners_check_replaced(const struct page_owners *before, const struct page_owners *after,
+                               const uint8_t *checked,
+                               bool (*was_dropped)(const void *context, const char *table),
+                               const void *context);
+
+#endif

@@ -1,0 +1,197 @@
+/* map_structure.c: see map_structure.h. */
+#include "map_structure.h"
+
+#include "allocate.h"
+#include "storage_bytes.h"
+#include "storage_record.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define COUNT_NAME "expiring"
+enum { COUNT_FORM = 1, COUNT_BODY_BYTES = 16, RECORD_NAME_BYTES_MAX = 31 };
+
+int map_structure_open_tree(const struct map_store *store, enum map_table table, unsigned part,
+                            struct lmdb_tree *tree)
+{
+    static const struct {
+        const char *name;
+        unsigned flags;
+    } TABLES[] = {{"data", 0}, {"scan", MDB_DUPSORT | MDB_INTEGERKEY}, {"expiry", MDB_DUPSORT}, {"nodes", 0}};
+    char name[sizeof "expiry" + sizeof store->parts[0].data_name];
+
+    strcpy(stpcpy(name, TABLES[table].name),
+           table == MAP_TABLE_NODES ? "" : store->parts[part].data_name + strlen("data"));
+    return page_owners_open_tree(store->owners, name, TABLES[table].flags, tree) == 0 ? MDB_SUCCESS
+                                                                                      : MDB_CORRUPTED;
+}
+
+/* ---- the number of keys that expire ---- */
+
+int map_structure_put_count(const struct map_store *store, MDB_txn *transaction, uint64_t applied_index)
+{
+    uint8_t record[STORAGE_RECORD_HEAD_BYTES + COUNT_BODY_BYTES];
+    char name[] = COUNT_NAME;
+    uint64_t count = 0;
+    int result = MDB_SUCCESS;
+
+    for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
+        MDB_stat table = {0};
+
+        result = mdb_stat(transaction, store->parts[i].expiry, &table);
+        count += table.ms_entries;
+    }
+    storage_put_u64(record + STORAGE_RECORD_HEAD_BYTES, applied_index);
+    storage_put_u64(record + STORAGE_RECORD_HEAD_BYTES + 8, count);
+    storage_record_seal(record, COUNT_NAME, COUNT_FORM, COUNT_BODY_BYTES);
+    return result != 0 ? result
+                       : mdb_put(transaction, store->meta, &(MDB_val){sizeof name - 1, name},
+                                 &(MDB_val){sizeof record, record}, 0);
+}
+
+/* Both bodies begin with the applied index. An older kvd leaves the count as it was. */
+static int check_count(const struct map_store *store, const uint8_t *stored, const uint8_t *meta)
+{
+    const bool has_tables = store->parts[0].data_name[0] != '\0';
+    uint64_t count = 0;
+    int result = MDB_SUCCESS;
+
+    if (!has_tables || stored == NULL || meta == NULL || storage_get_u64(stored) != storage_get_u64(meta)) {
+        return MDB_SUCCESS;
+    }
+    for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
+        struct lmdb_tree tree;
+
+        result = map_structure_open_tree(store, MAP_TABLE_EXPIRY, i, &tree);
+        count += tree.records_count;
+    }
+    return result == 0 && count == storage_get_u64(stored + 8) ? MDB_SUCCESS : MDB_CORRUPTED;
+}
+
+/* ---- the table `meta` ---- */
+
+/* Whoever reads one of these checks it, and can say more. */
+static bool is_checked_by_reader(const char *name)
+{
+    for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
+        if (strcmp(name, map_row_name((enum map_row_kind)kind)) == 0) {
+            return true;
+        }
+    }
+    return strcmp(name, MAP_META_NAME) == 0 || strcmp(name, STORED_BYTES_RECORD) == 0;
+}
+
+/* A record's checksum covers its name. So the users cannot seem to be missing because their name is altered. */
+static bool is_record_sound(const struct lmdb_tree *tree, const struct lmdb_cursor *cursor,
+                            char name[RECORD_NAME_BYTES_MAX + 1])
+{
+    struct storage_error error;
+    const uint8_t *body = NULL;
+    size_t size = 0;
+    MDB_val found;
+
+    if (cursor->key.mv_size > RECORD_NAME_BYTES_MAX || !lmdb_tree_check_value(tree, &cursor->value) ||
+        lmdb_tree_get(tree, &cursor->key, &found, &(const uint8_t *){NULL}) != 0) {
+        return false;
+    }
+    *(char *)mempcpy(name, cursor->key.mv_data, cursor->key.mv_size) = '\0';
+    return strlen(name) == cursor->key.mv_size &&
+           (is_checked_by_reader(name) ||
+            storage_record_open(found.mv_data, found.mv_size, "", name, COUNT_FORM, &body, &size, &error) !=
+                STORAGE_CORRUPT);
+}
+
+static int check_meta_table(const struct map_store *store)
+{
+    const uint8_t *count = NULL, *meta = NULL;
+    struct lmdb_tree tree, dead;
+    struct lmdb_cursor cursor;
+    char name[RECORD_NAME_BYTES_MAX + 1];
+    int result = page_owners_open_tree(store->owners, "meta", 0, &tree);
+
+    result = result != 0 ? result : lmdb_cursor_seek(&cursor, &tree, NULL, NULL);
+    for (; result == 0 && is_record_sound(&tree, &cursor, name); result = lmdb_cursor_next(&cursor)) {
+        if (cursor.value.mv_size >= STORAGE_RECORD_HEAD_BYTES + COUNT_BODY_BYTES) {
+            const uint8_t *body = (const uint8_t *)cursor.value.mv_data + STORAGE_RECORD_HEAD_BYTES;
+
+            count = strcmp(name, COUNT_NAME) == 0 ? body : count;
+            meta = strcmp(name, MAP_META_NAME) == 0 ? body : meta;
+        }
+    }
+    return result == MDB_NOTFOUND && page_owners_open_tree(store->owners, "dead", 0, &dead) != MDB_CORRUPTED
+               ? check_count(store, count, meta)
+               : MDB_CORRUPTED;
+}
+
+/* ---- the pages ---- */
+
+int map_structure_check(struct map_store *store)
+{
+    const uint64_t before = page_owners_transaction(store->owners);
+
+    page_owners_unref(store->owners);
+    store->owners = NULL;
+    free(store->checked_pages);
+    store->checked_pages = NULL;
+    if (map_structure_is_partial(store)) {
+        return MDB_SUCCESS;
+    }
+    const int result = page_owners_find(store->environment, &store->owners);
+    return result != 0                                       ? result
+           : page_owners_transaction(store->owners) < before ? MDB_CORRUPTED
+                                                             : check_meta_table(store);
+}
+
+int map_structure_follow(struct map_store *store)
+{
+    return store->owners != NULL && page_owners_are_current(store->owners) ? check_meta_table(store)
+                                                                           : map_structure_check(store);
+}
+
+int map_structure_open_guard(struct map_store *store, enum map_table table, unsigned part,
+                             struct write_guard *guard)
+{
+    *guard = (struct write_guard){0};
+    if (map_structure_is_partial(store)) {
+        return MDB_SUCCESS;
+    }
+    const int result = map_structure_open_tree(store, table, part, &guard->tree);
+
+    if (store->checked_pages == NULL) {
+        store->checked_pages = allocate_zeroed(guard->tree.pages_count / 8 + 1, 1);
+    }
+    guard->checked = store->checked_pages;
+    return result;
+}
+
+static bool was_dropped(const void *context, const char *table)
+{
+    const struct write_buffer *const *tables = context;
+    const char *dot = strchr(table, '.');
+    const bool is_shared = strcmp(table, "nodes") == 0;
+    const unsigned long part = dot == NULL ? 0 : strtoul(dot + 1, NULL, 10);
+
+    for (unsigned long i = part; i < MAP_DATABASES && (is_shared || i == part); i++) {
+        if (tables[i] != NULL && tables[i]->cleared) {
+            return true;
+        }
+    }
+    return false;
+}
+
+int map_structure_check_copied(struct map_store *store, const struct write_buffer *const *tables)
+{
+    struct page_owners *before = page_owners_ref(store->owners);
+    uint8_t *checked = store->checked_pages;
+
+    store->checked_pages = NULL;
+    int result = map_structure_check(store);
+
+    if (result == 0 && before != NULL) {
+        result =
+            page_owners_check_replaced(before, store->owners, checked, was_dropped, (const void *)tables);
+    }
+    page_owners_unref(before);
+    free(checked);
+    return result;
+}

@@ -1,0 +1,37 @@
+/* map_structure.h: checks what the records' own checksums do not cover: the tables of the map, their pages
+ * and their counts. For the thread that writes. All return an LMDB result. */
+#ifndef MAP_STRUCTURE_H
+#define MAP_STRUCTURE_H
+
+#include "map_store.h"
+#include "write_guard.h"
+
+enum map_table { MAP_TABLE_DATA, MAP_TABLE_SCAN, MAP_TABLE_EXPIRY, MAP_TABLE_NODES };
+
+/* Finds store->owners anew, and checks all records of the table `meta`. */
+int map_structure_check(struct map_store *store);
+
+/* The same, unless store->owners are those of the last commit. */
+int map_structure_follow(struct map_store *store);
+
+/* A table as store->owners know it. */
+int map_structure_open_tree(const struct map_store *store, enum map_table table, unsigned part,
+                            struct lmdb_tree *tree);
+
+/* For a checkpoint that follows map_structure_check(). */
+int map_structure_open_guard(struct map_store *store, enum map_table table, unsigned part,
+                             struct write_guard *guard);
+
+/* After a checkpoint of these tables: checks the leaves from which it has copied. */
+int map_structure_check_copied(struct map_store *store, const struct write_buffer *const *tables);
+
+/* Stores how many keys expire. Otherwise only LMDB would know that, without a checksum. */
+int map_structure_put_count(const struct map_store *store, MDB_txn *transaction, uint64_t applied_index);
+
+/* Nobody reads the copy of a compaction before it is whole. To check it at each step would take too long. */
+static inline bool map_structure_is_partial(const struct map_store *store)
+{
+    return store->front != NULL && store->front->table < COPY_END;
+}
+
+#endif
