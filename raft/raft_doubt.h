@@ -8,8 +8,8 @@
  * Such a vote travels as a refusal with `force`, which an older node takes for a refusal. A candidate with an
  * entry of a later term gets a plain vote: it has all that was committed before that term.
  *
- * The doubt ends when the node has such an entry on its own disk. It also ends when it accepts an APPEND in the
- * term of the doubt: a leader never goes back behind what was acknowledged to it.
+ * The doubt ends when the node has such an entry on its own disk. It also ends when it accepts an APPEND in
+ * the term of the doubt: a leader never goes back behind what was acknowledged to it.
  */
 #ifndef RAFT_DOUBT_H
 #define RAFT_DOUBT_H

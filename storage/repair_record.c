@@ -1,4 +1,5 @@
-/* repair_record.c: see repair_record.h. The file has the numbers of the struct, and their checksum, as text. */
+/* repair_record.c: see repair_record.h. The file has the numbers of the struct, and their checksum, as
+ * text. */
 #include "repair_record.h"
 
 #include "allocate.h"

@@ -1,5 +1,5 @@
-/* repair_record.h: the file REPAIRS of a data directory. It says which files the node has given up, so that no
- * later start uses them, and how often that has happened. */
+/* repair_record.h: the file REPAIRS of a data directory. It says which files the node has given up, so that
+ * no later start uses them, and how often that has happened. */
 #ifndef REPAIR_RECORD_H
 #define REPAIR_RECORD_H
 

@@ -15,7 +15,8 @@ struct write_guard {
     const uint8_t *leaf; /* of the last key */
 };
 
-/* Before this key is put or deleted. `value`: which of its values. Without one, keys must ascend. An LMDB result. */
+/* Before this key is put or deleted. `value`: which of its values. Without one, keys must ascend. An LMDB
+ * result. */
 int write_guard_check(struct write_guard *guard, const MDB_val *key, const MDB_val *value);
 
 /* The same for a value that the transaction has found, and is about to free. */

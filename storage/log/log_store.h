@@ -83,7 +83,8 @@ struct log_store_options {
     size_t journal_bytes;
     /* While nobody waits for it, a move of the journal writes its pages bit by bit (paced_sync.h). */
     bool paces_moves;
-    /* Other members can replace this log. So a commit that has either failed or was damaged counts as damage. */
+    /* Other members can replace this log. So a commit that has either failed or was damaged counts as
+     * damage. */
     bool has_other_copies;
     /* The node that the log must belong to; 0: any. The log of another node can be read, and every write to
      * it fails. Opening may still enlarge its file. */
@@ -118,8 +119,8 @@ struct log_store_state {
     struct log_entry_id base; /* the entry before the first one; {0, 0} before the first compaction */
     struct log_entry_id last; /* == base when the log is empty */
     uint64_t commit_hint;     /* entries up to this index are committed; later ones may be */
-    /* The journal ended with a record that could not be read. It may have been unfinished, or it may have held
- * entries that were acknowledged in this term. 0: there is no such doubt. */
+    /* The journal ended with a record that could not be read. It may have been unfinished, or it may have
+     * held entries that were acknowledged in this term. 0: there is no such doubt. */
     uint64_t doubt_term;
 };
 

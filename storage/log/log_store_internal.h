@@ -134,7 +134,8 @@ enum storage_status log_store_write_merged(struct log_store *store, const struct
                                            uint64_t journal_last,
                                            struct storage_error *error) STORAGE_MUST_CHECK;
 
-/* log_structure.c. It also checks the pages of so many of the oldest entries. The caller holds `tables_mutex`. */
+/* log_structure.c. It also checks the pages of so many of the oldest entries. The caller holds
+ * `tables_mutex`. */
 enum storage_status log_structure_check(const struct log_store *store, uint64_t first_entries,
                                         struct storage_error *error) STORAGE_MUST_CHECK;
 

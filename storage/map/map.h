@@ -20,9 +20,9 @@
  * Threads: all calls belong to one thread, unless they say otherwise.
  *
  * Failures: damage stops the task that meets it (map_task.h). Without a task that can be repeated, it breaks
- * the map for good (pitfall 27). Reads
- * then find nothing, and map_error() says why. The caller asks map_error() before any answer leaves, and
- * stops. It also stops when a checkpoint fails; no other one is written (pitfalls 17, 18).
+ * the map for good (pitfall 27). Reads then find nothing, and map_error() says why. The caller asks
+ * map_error() before any answer leaves, and stops. It also stops when a checkpoint fails; no other one is
+ * written (pitfalls 17, 18).
  *
  * On disk: docs/internals/formats.md.
  */
@@ -157,8 +157,7 @@ bool map_has_wall_clock_expiry(struct map *map);
  * - It also visits fewer once it has done `work_max` of work (map_work_bytes()), that of visit() included.
  * - Keys whose hashes have the same upper 32 bits are visited by the same call. The lower 32 bits of a cursor
  *   are 0.
- * - visit() must not change the map. Key and value are borrowed. The checksums of values over 1 KiB are not
- *   checked; map_get() does that. */
+ * - visit() must not change the map. Key and value are borrowed. */
 uint64_t map_scan(struct map *map, unsigned database, uint64_t cursor, size_t keys_min, uint64_t work_max,
                   void (*visit)(void *context, const uint8_t *key, size_t key_size,
                                 const struct map_value *value),

@@ -47,6 +47,7 @@ static enum storage_status map_snapshot_fail(const struct map_snapshot *snapshot
 static enum storage_status map_snapshot_begin(struct map_snapshot *snapshot, struct storage_error *error)
 {
     struct map_store *store = snapshot->store;
+    const unsigned stored_rows = atomic_load(&store->stored_rows); /* before the transaction begins */
     bool found = false;
     const int result = mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &snapshot->transaction);
     if (result != 0) {
@@ -65,6 +66,9 @@ static enum storage_status map_snapshot_begin(struct map_snapshot *snapshot, str
         struct map_row row;
         status = map_store_read_row(store, snapshot->transaction, (enum map_row_kind)kind,
                                     &snapshot->rows[kind], &row, error);
+        if (status == STORAGE_OK && snapshot->rows[kind].mv_size == 0 && (stored_rows >> kind & 1) != 0) {
+            status = map_snapshot_fail(snapshot, MDB_CORRUPTED, error);
+        }
     }
     return status;
 }

@@ -17,8 +17,8 @@
  * All reads go through one read transaction. It shows the same state until map_store_renew(), and borrowed
  * bytes live as long. One thread reads; map_store_write() may run on another one at the same time.
  *
- * Failures: damage that a read finds stops its task, or breaks the store for good (map.h). After a failed write no
- * other one is tried, but reads go on: their transaction is as sound as before.
+ * Failures: damage that a read finds stops its task, or breaks the store for good (map.h). After a failed
+ * write no other one is tried, but reads go on: their transaction is as sound as before.
  */
 #ifndef MAP_STORE_H
 #define MAP_STORE_H
@@ -149,8 +149,10 @@ struct map_store {
     size_t freed_by; /* the transaction whose freed pages may still be in the page cache; 0: none */
     /* For all threads. */
     atomic_int snapshots_count; /* open ones (map_snapshot.h), and shared readings */
-    atomic_bool write_failed;   /* what is on the disk is in doubt */
-    atomic_bool broken;         /* `damage` may be read */
+    atomic_uint
+        stored_rows; /* a bit for each kind of row that the file is known to have; none is ever removed */
+    atomic_bool write_failed; /* what is on the disk is in doubt */
+    atomic_bool broken;       /* `damage` may be read */
 };
 
 struct map_store_options {
@@ -237,7 +239,8 @@ typedef bool map_store_visit(void *context, const uint8_t *name, size_t name_siz
 bool map_store_walk_names(struct map_store *store, unsigned part, MDB_val begin, map_store_visit *visit,
                           void *context);
 
-/* Begins a read transaction that sees the last commit. After a failure there is none. The thread that writes. */
+/* Begins a read transaction that sees the last commit. After a failure there is none. The thread that
+ * writes. */
 enum storage_status map_store_begin_reading(struct map_store *store, struct map_store_reading *reading,
                                             struct storage_error *error) STORAGE_MUST_CHECK;
 /* From now on reads see the last commit. It must be that of entry `applied_index`. */

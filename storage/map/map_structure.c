@@ -70,18 +70,26 @@ static int check_count(const struct map_store *store, const uint8_t *stored, con
 
 /* ---- the table `meta` ---- */
 
-/* Whoever reads one of these checks it, and can say more. */
-static bool is_checked_by_reader(const char *name)
+/* As in `stored_rows`. 0: it is no row. */
+static unsigned find_row_bit(const char *name)
 {
     for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
         if (strcmp(name, map_row_name((enum map_row_kind)kind)) == 0) {
-            return true;
+            return 1U << kind;
         }
     }
-    return strcmp(name, MAP_META_NAME) == 0 || strcmp(name, STORED_BYTES_RECORD) == 0;
+    return 0;
 }
 
-/* A record's checksum covers its name. So the users cannot seem to be missing because their name is altered. */
+/* Whoever reads one of these checks it, and can say more. */
+static bool is_checked_by_reader(const char *name)
+{
+    return find_row_bit(name) != 0 || strcmp(name, MAP_META_NAME) == 0 ||
+           strcmp(name, STORED_BYTES_RECORD) == 0;
+}
+
+/* A record's checksum covers its name. So the users cannot seem to be missing because their name is
+ * altered. */
 static bool is_record_sound(const struct lmdb_tree *tree, const struct lmdb_cursor *cursor,
                             char name[RECORD_NAME_BYTES_MAX + 1])
 {
@@ -101,7 +109,7 @@ static bool is_record_sound(const struct lmdb_tree *tree, const struct lmdb_curs
                 STORAGE_CORRUPT);
 }
 
-static int check_meta_table(const struct map_store *store)
+static int check_meta_table(struct map_store *store)
 {
     const uint8_t *count = NULL, *meta = NULL;
     struct lmdb_tree tree, dead;
@@ -111,6 +119,7 @@ static int check_meta_table(const struct map_store *store)
 
     result = result != 0 ? result : lmdb_cursor_seek(&cursor, &tree, NULL, NULL);
     for (; result == 0 && is_record_sound(&tree, &cursor, name); result = lmdb_cursor_next(&cursor)) {
+        atomic_fetch_or(&store->stored_rows, find_row_bit(name));
         if (cursor.value.mv_size >= STORAGE_RECORD_HEAD_BYTES + COUNT_BODY_BYTES) {
             const uint8_t *body = (const uint8_t *)cursor.value.mv_data + STORAGE_RECORD_HEAD_BYTES;
 

@@ -3,9 +3,12 @@
 import collections
 import os
 from concurrent.futures import ProcessPoolExecutor
+from pathlib import Path
 
+from control_groups import Limits
+from data_damage import flip
 from disk_faults import try_one_fault
-from kvd_cluster import rounds
+from kvd_cluster import Cluster, rounds, standalone
 
 
 def outcome_of(seed):
@@ -20,3 +23,18 @@ def test_300_faults():
         outcomes = collections.Counter(pool.map(outcome_of, range(rounds(300))))
     print("repair, and whether the node's own client met an error or a closed connection:", *outcomes.items(), sep="\n")
     assert all(how != "failed" for how, _ in outcomes)
+
+
+def test_a_node_of_256_mib_repairs_twice_as_much_data():
+    with Limits() as limits, Cluster(3, plain=True, configure=lambda cluster: limits.limit_memory(cluster.nodes[2], 256)) as cluster:
+        node = cluster.nodes[2]
+        with standalone(cluster.wait_for_leader()) as client:
+            for first in range(0, 500_000, 500):
+                assert client.pipeline([("SET", f"key:{i}", b"%01000d" % i) for i in range(first, first + 500)]) == ["OK"] * 500
+        cluster.wait_until_equal()
+        assert node.command("SAVE", timeout=120) == "OK"
+        flip(node, next(Path(node.directory).glob("map-*")).name, b"kkey:77\x01\x01")
+        with standalone(node) as client:
+            assert client.command("GET", "key:77", timeout=300) == b"%01000d" % 77
+        assert node.status()["recent_repairs"] == 1
+        cluster.wait_until_equal()

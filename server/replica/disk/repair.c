@@ -201,7 +201,8 @@ bool repair_check_map(struct replica *replica)
     return map_damage(replica->map) == NULL || !replica->stopping;
 }
 
-/* Every answer is checked anyway. So a node goes on with what the scrub has found, until a member can help. */
+/* Every answer is checked anyway. So a node goes on with what the scrub has found, until a member can
+ * help. */
 static void maybe_begin(struct replica *replica)
 {
     const struct replica_scrub *scrub = replica->scrub;

@@ -31,7 +31,8 @@ struct repair {
 /* When Raft has started. */
 void repair_start(struct replica *replica, bool is_in_doubt);
 
-/* The map, or the log up to this entry, must not be used any more. If it cannot be repaired, the node stops. */
+/* The map, or the log up to this entry, must not be used any more. If it cannot be repaired, the node
+ * stops. */
 void repair_begin(struct replica *replica, const char *damage, uint64_t index);
 
 /* False: the map is broken, and the node stops. Nothing that was worked out since the last call may leave. */

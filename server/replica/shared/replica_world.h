@@ -133,7 +133,8 @@ struct replica_io {
     /* For `self_repair` (repair.h). The live map is damaged, and no later start may use it. False: this disk
  * has failed too often. */
     bool (*give_up_map)(void *context);
-    /* Starts the node again at once, without this part. It returns only if that is not possible. May be NULL. */
+    /* Starts the node again at once, without this part. It returns only if that is not possible. May be
+     * NULL. */
     void (*restart_without)(void *context, enum storage_part part, const char *reason);
     /* The node has its data again, so the files of the member that it was can go. */
     void (*remove_old_files)(void *context);

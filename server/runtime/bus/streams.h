@@ -55,8 +55,8 @@ void streams_receive(struct streams *streams, struct transport transport, const 
                      struct raft_entry_id upto, uint64_t generation);
 /* replica_io.start_backup: on the connection of a client, which is taken over. */
 void streams_back_up(struct streams *streams, struct transport transport, const struct backup_order *order);
-/* Removes what is left of other maps than this one, on a thread. `repaired`, if not NULL, is the data directory: the files that
- * a repair has put aside go too. */
+/* Removes what is left of other maps than this one, on a thread. `repaired`, if not NULL, is the data
+ * directory: the files that a repair has put aside go too. */
 void streams_clean(struct streams *streams, uint64_t generation, const char *repaired);
 
 /* Readable while there is news. */

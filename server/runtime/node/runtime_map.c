@@ -1,4 +1,5 @@
-/* runtime_map.c: opens the node's map, or an empty one in place of a damaged one; what else a repair needs. */
+/* runtime_map.c: opens the node's map, or an empty one in place of a damaged one; what else a repair
+ * needs. */
 #include "runtime_internal.h"
 
 #include "minimum.h"

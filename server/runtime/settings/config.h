@@ -167,7 +167,8 @@ void config_deinit(struct config *config);
 /* With `id auto`: from now on the node has the id and the task that follow from what its disk knows. `asks`:
  * it is known that there is a cluster. */
 void config_follow_disk(struct config *config, const struct log_identity *identity, bool asks);
-/* Before that, for a node that has given up its log: it never forms a cluster, and its id is as with `auto`. */
+/* Before that, for a node that has given up its log: it never forms a cluster, and its id is as with
+ * `auto`. */
 void config_only_rejoin(struct config *config);
 
 /* A node without a bus has nobody to get its data from. */

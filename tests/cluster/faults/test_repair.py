@@ -73,6 +73,16 @@ def test_a_script_that_meets_damage_runs_once_at_a_healthy_node(cluster):
     wait_for_repair(cluster, leader)
 
 
+def test_a_gateway_does_not_wait_for_a_slow_repair():
+    with Cluster(3, {**NO_SCRUB, "snapshot-rate": "64KiB"}) as cluster:
+        leader = cluster.wait_for_leader()
+        assert leader.command("SET", "ballast", "x" * 4_000_000) == "OK"
+        with Gateway(filled(cluster)) as gateway, gateway.connect() as client:
+            hide_key(leader)
+            assert client.command("GET", "key:77") == VALUE
+            assert "gets its data from a healthy node" in " ".join(kvcli(cluster.nodes, "status").stdout.split())
+
+
 def test_a_write_that_meets_damage_is_answered_through_a_gateway(cluster):
     leader = cluster.wait_for_leader()
     with Gateway(cluster) as gateway, gateway.connect() as client:

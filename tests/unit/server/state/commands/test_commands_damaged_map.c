@@ -1,9 +1,10 @@
-/* test_commands_damaged_map.c: whatever fault the data file has, a command answers as on a sound one, or meets
- * the damage. Also after a checkpoint has written over the damaged pages. */
+/* test_commands_damaged_map.c: whatever fault the data file has, a command answers as on a sound one, or
+ * meets the damage. Also after a checkpoint has written over the damaged pages. */
 #include "commands_testing.h"
 #include "disk_faults.h"
 #include "map_pace.h"
 #include "map_scrub.h"
+#include "map_snapshot.h"
 #include "storage_hash.h"
 #include "storage_testing.h"
 
@@ -20,7 +21,7 @@ struct scene {
     char *sound, *copy, *file;
     uint64_t answers[ANSWERS_MAX], index, start_ms;
     size_t next;
-    bool is_learning, is_wrong;
+    bool is_learning, sends;
 };
 
 static void compare(struct scene *scene, uint64_t answer, bool counts, const char *what)
@@ -28,10 +29,9 @@ static void compare(struct scene *scene, uint64_t answer, bool counts, const cha
     assert_true(scene->next < ANSWERS_MAX);
     if (scene->is_learning) {
         scene->answers[scene->next] = answer;
-    } else if (counts && !scene->is_wrong && map_error(scene->testing->map) == NULL &&
-               scene->answers[scene->next] != answer) {
+    } else if (counts && map_error(scene->testing->map) == NULL && scene->answers[scene->next] != answer) {
         print_error("a wrong answer to %.40s\n", what);
-        scene->is_wrong = true;
+        _exit(FAULT_WRONG); /* before a crash can hide it */
     }
     scene->next++;
 }
@@ -124,6 +124,22 @@ static void read_all(struct scene *scene)
 }
 
 /* False: it has met damage. */
+static bool try_snapshot(struct map *map, uint64_t *hash)
+{
+    static uint8_t chunk[MAP_CHUNK_BYTES_MAX];
+    struct map_snapshot *snapshot = NULL;
+    struct storage_error error;
+    enum storage_status status = map_snapshot_open(map, &snapshot, &error);
+
+    for (size_t size = 1; status == STORAGE_OK && size > 0;) {
+        status = map_snapshot_read(snapshot, chunk, sizeof chunk, &size, &error);
+        *hash = storage_hash_chain(*hash, chunk, status == STORAGE_OK ? size : 0);
+    }
+    map_snapshot_close(snapshot);
+    return status == STORAGE_OK;
+}
+
+/* False: it has met damage. */
 static bool try_checkpoint(struct map *map)
 {
     struct storage_error error = {{0}};
@@ -148,6 +164,12 @@ static enum fault_outcome play(struct scene *scene)
     scene->next = 0;
     scene->testing->index = scene->index;
     read_all(scene);
+
+    uint64_t hash = 0;
+    const bool is_sent = scene->sends && try_snapshot(map, &hash);
+
+    compare(scene, hash, is_sent, "a snapshot");
+
     write_some(scene, 29);
     const bool is_written = try_checkpoint(map);
     if (is_written) {
@@ -157,9 +179,7 @@ static enum fault_outcome play(struct scene *scene)
             compare(scene, map_digest(map), true, "a purge");
         }
     }
-    return scene->is_wrong                          ? FAULT_WRONG
-           : !is_written || map_damage(map) != NULL ? FAULT_FOUND
-                                                    : FAULT_HARMLESS;
+    return !is_written || map_damage(map) != NULL ? FAULT_FOUND : FAULT_HARMLESS;
 }
 
 /* False: it is damaged. A node finds by its log that a map is too old. */
@@ -181,6 +201,8 @@ static enum fault_outcome look(void *context, uint64_t seed)
     struct scene *scene = context;
     const bool is_running = seed % 2 == 0;
 
+    scene->sends = seed % 3 == 0;
+
     disk_faults_copy(scene->sound, scene->copy);
     assert_true(!is_running || open_copy(scene));
     disk_faults_damage(scene->file, &seed);
@@ -196,7 +218,8 @@ static void close_map(struct scene *scene)
 /* Old copies of most pages lie in the file. */
 static void begin_scene(struct scene *scene, struct commands_testing *testing)
 {
-    *scene = (struct scene){.testing = testing, .is_learning = true, .start_ms = testing->log_time_ms};
+    *scene = (struct scene){
+        .testing = testing, .is_learning = true, .sends = true, .start_ms = testing->log_time_ms};
     scene->sound = temp_directory_join(testing->directory, "map-1");
     scene->copy = temp_directory_join(testing->directory, "copy");
     scene->file = temp_directory_join(scene->copy, "data.mdb");
@@ -231,6 +254,25 @@ static void no_fault_of_the_data_file_gives_a_wrong_answer(void **state)
     end_scene(&scene);
 }
 
+static void a_snapshot_does_not_leave_out_the_users_if_their_name_is_altered(void **state)
+{
+    static uint8_t content[1 << 20];
+    struct commands_testing *testing = *state;
+    char *path = temp_directory_join(testing->directory, "map-1/data.mdb");
+    const int file = open(path, O_RDWR | O_CLOEXEC);
+
+    testing_begin(testing->map);
+    map_replace_row(testing->map, MAP_ROW_USERS, (const uint8_t *)"row", 3);
+    map_end_entry(testing->map, 1);
+    testing_checkpoint(testing->map);
+    assert_true(try_snapshot(testing->map, &(uint64_t){0}) && read(file, content, sizeof content) > 0);
+    assert_int_equal(pwrite(file, "w", 1, (uint8_t *)memmem(content, sizeof content, "users", 5) - content),
+                     1);
+    assert_false(try_snapshot(testing->map, &(uint64_t){0}));
+    (void)close(file);
+    free(path);
+}
+
 static bool scrub_finds_damage(struct map *map)
 {
     struct map_scrub_slice slice = {0};
@@ -244,7 +286,8 @@ static bool scrub_finds_damage(struct map *map)
     return slice.is_damaged;
 }
 
-/* At its worst, the old content is that of the same leaf. So a leaf takes that of one with the same first key. */
+/* At its worst, the old content is that of the same leaf. So a leaf takes that of one with the same first
+ * key. */
 static enum fault_outcome look_at_old_page(void *context, uint64_t seed)
 {
     enum { PAGE = 4096, PAGES_MAX = 512 };
@@ -282,6 +325,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         commands_test(no_fault_of_the_data_file_gives_a_wrong_answer),
+        commands_test(a_snapshot_does_not_leave_out_the_users_if_their_name_is_altered),
         commands_test(the_scrub_finds_a_page_that_has_kept_its_older_content),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
