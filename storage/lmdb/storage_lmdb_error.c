@@ -30,7 +30,6 @@ enum storage_status storage_fail_lmdb(struct storage_error *error, int lmdb_resu
     case MDB_INVALID:
     case MDB_PAGE_FULL:    /* a page whose sizes do not add up */
     case MDB_MAP_RESIZED:  /* only kvd writes the file, so its last page is wrong */
-    case MDB_BAD_TXN:      /* LMDB has met one of these errors before, and not told */
     case MDB_CURSOR_FULL:  /* a tree that is deeper than any */
     case MDB_INCOMPATIBLE: /* a table that is none, or of another kind: kvd always opens them alike */
         return storage_fail(error, STORAGE_CORRUPT,

@@ -103,8 +103,10 @@ static enum storage_status log_store_read_tables(struct log_store *store, MDB_tx
         }
     }
     kept_reader_deinit(&reader);
-    result =
-        result == MDB_NOTFOUND && is_lost(store, transaction, read->next, error) ? MDB_CORRUPTED : result;
+    /* LMDB gives the first of these if it cannot find the table. */
+    if (result == MDB_BAD_TXN || (result == MDB_NOTFOUND && is_lost(store, transaction, read->next, error))) {
+        result = MDB_CORRUPTED;
+    }
     if (result == 0 || result == MDB_NOTFOUND) {
         return STORAGE_OK;
     }
