@@ -363,7 +363,7 @@ static void bytes_that_follow_a_message_in_its_frame_are_refused(void **state)
         append_message(),
         bus_frame_hello(),
         {.type = BUS_MESSAGE_PROOF},
-        {.type = BUS_MESSAGE_REFUSED, .refused = {BUS_REFUSAL_DISK, "x", 0}},
+        {.type = BUS_MESSAGE_REFUSED, .refused = {BUS_REFUSAL_DISK, "x", 0, false}},
         {.type = BUS_MESSAGE_FORMATION, .formation = {.step = BUS_FORMATION_PROPOSE}}};
 
     (void)state;
@@ -567,7 +567,8 @@ static void states_survive(void **state)
 
 static void strange_refusals_are_refused(void **state)
 {
-    struct bus_message message = {.type = BUS_MESSAGE_REFUSED, .refused = {BUS_REFUSAL_DISK, "because", 0}};
+    struct bus_message message = {.type = BUS_MESSAGE_REFUSED,
+                                  .refused = {BUS_REFUSAL_DISK, "because", 0, false}};
     static const uint8_t codes[] = {0, 11, 255};
 
     (void)state;
