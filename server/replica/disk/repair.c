@@ -249,7 +249,7 @@ const char *repair_trust_log(struct replica *replica)
     return NULL;
 }
 
-/* As a new member, it has the data, and has taken the place of the one that it was. */
+/* Whether the node, under its new id, has the data and has replaced its old member. */
 static bool is_back(const struct replica *replica)
 {
     const struct replica_member *self =

@@ -8,7 +8,7 @@
 #include "self_repair.h"
 #include "storage_error.h"
 
-/* No live map ever has it. So this one is removed with the damaged one. */
+/* No live map has this generation, so the empty map is removed together with the damaged one. */
 #define EMPTY_MAP_GENERATION ((uint64_t)INT64_MAX)
 
 static enum storage_status open_generation(struct runtime *runtime, uint64_t generation, uint64_t hash_seed,
