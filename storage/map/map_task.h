@@ -26,7 +26,7 @@ enum task_stop {
 
 struct map_task {
     enum task_stop stop;
-    bool is_final; /* it applies the log, so it cannot be repeated: damage breaks the map */
+    bool is_final; /* nobody can repeat it, or replace the map: damage breaks the map */
     bool is_quick; /* it stops at a report after PACE_TURN of work, with or without pauses */
     /* Returns when the missing pages are read, or `stop` is set. NULL: the task cannot pause. */
     void (*pause)(struct map_task *task, bool holds_bytes);

@@ -21,7 +21,7 @@ def outcome_of(seed):
 def test_300_faults():
     with ProcessPoolExecutor(3 * os.cpu_count()) as pool:
         outcomes = collections.Counter(pool.map(outcome_of, range(rounds(300))))
-    print("repair, and whether the node's own client met an error or a closed connection:", *outcomes.items(), sep="\n")
+    print("repair, and what the node's own client noticed:", *outcomes.items(), sep="\n")
     assert all(how != "failed" for how, _ in outcomes)
 
 

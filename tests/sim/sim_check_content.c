@@ -7,6 +7,7 @@
 #include "command_codec.h"
 #include "entry_codec.h"
 #include "map_inspection.h"
+#include "replica_state.h"
 #include "transaction_walk.h"
 
 #include <inttypes.h>
@@ -101,6 +102,9 @@ void sim_check_content(struct sim_node *node)
     const struct map_meta *meta = map_get_meta(map);
     uint64_t key_count;
     uint64_t digest;
+    if (node->replica->is_stuck) {
+        return; /* it is never used again */
+    }
     map_recount(map, &key_count, &digest);
     if (key_count != meta->key_count || digest != meta->digest) {
         sim_fail(node->sim, SIM_CORRECTNESS,

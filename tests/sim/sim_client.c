@@ -163,13 +163,14 @@ static void check_is_fresh(struct sim_client *client, const struct sim_command *
     }
 }
 
-/* A snapshot may hold its command unseen, and a node that was removed waits for no leader. */
+/* A snapshot may hold its command unseen, also one that is still to come, and a node that was removed waits
+ * for no leader. */
 bool sim_client_has_waited(const struct sim *sim, uint64_t sent_us)
 {
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         const struct sim_node *node = sim->nodes[i];
         if (node->snapshot_us >= sent_us || node->gone_us >= sent_us ||
-            (node->replica != NULL && node->replica->membership->left)) {
+            (node->replica != NULL && (node->replica->membership->left || node->replica->is_stuck))) {
             return true;
         }
     }

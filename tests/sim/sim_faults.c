@@ -2,6 +2,7 @@
  * rate that its knob says. */
 #include "sim_faults.h"
 
+#include "application.h"
 #include "replica_state.h"
 #include "sim_client.h"
 #include "sim_copy.h"
@@ -107,20 +108,42 @@ static void pause_node(struct sim *sim)
     }
 }
 
-/* The file stays sound: only the repair is tried here. */
+/* The file stays sound: only the repair is tried here. False: no healthy majority would be left. */
+static bool note_damage(struct sim_node *node)
+{
+    const struct sim *sim = node->sim;
+
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        if (sim->nodes[i]->replica != NULL && replica_is_repairing(sim->nodes[i]->replica)) {
+            return false;
+        }
+    }
+    if (!sim_node_listens(node) || replica_raft(node->replica) == NULL ||
+        raft_get_membership(replica_raft(node->replica))->voters_count < 3) {
+        return false;
+    }
+    map_note_damage(replica_map(node->replica), SIM_DAMAGE);
+    sim_node_wake(node);
+    return true;
+}
+
 static void damage_map(struct sim *sim)
 {
     struct sim_node *node = sim->nodes[sim_random_below(&sim->random, sim->nodes_count)];
 
-    for (uint32_t i = 0; i < sim->nodes_count; i++) {
-        if (sim->nodes[i]->replica != NULL && replica_is_repairing(sim->nodes[i]->replica)) {
-            return;
-        }
+    node->next_pause_is_damage = sim->knobs.cold_data != 0;
+    if (!node->next_pause_is_damage) {
+        (void)note_damage(node);
     }
-    if (sim_node_listens(node) && replica_raft(node->replica) != NULL &&
-        raft_get_membership(replica_raft(node->replica))->voters_count >= 3) {
-        map_note_damage(replica_map(node->replica), SIM_DAMAGE);
-        sim_node_wake(node);
+}
+
+void sim_faults_watch(struct sim_node *node)
+{
+    if (node->next_pause_is_damage && node->replica->application->task.locks_map) {
+        node->next_pause_is_damage = false;
+        if (node->sim->faults_may_begin && note_damage(node)) {
+            task_abandon(&node->replica->application->task);
+        }
     }
 }
 

@@ -5,6 +5,7 @@
 #include "sim_compactions.h"
 #include "sim_connection.h"
 #include "sim_copy.h"
+#include "sim_faults.h"
 #include "sim_join.h"
 #include "sim_learner.h"
 #include "sim_members.h"
@@ -582,6 +583,7 @@ static void on_turn(void *target, uint64_t number)
         check_failure_ends_it(node);
         sim_check_turn(node);
         sim_compactions_watch(node);
+        sim_faults_watch(node);
         sim_disk_maybe_slow_sweep(node);
         plan_next(node, left);
         if (sim->knobs.snapshots != 0) {

@@ -88,7 +88,8 @@ struct sim_node {
     /* A fault that waits for the end of a turn in which entries were sent; NULL: none does. */
     void (*when_entries_are_sent)(struct sim_node *node);
     bool entries_were_sent;
-    bool has_new_file; /* a compaction has ended in this turn */
+    bool next_pause_is_damage; /* of a command that it applies */
+    bool has_new_file;         /* a compaction has ended in this turn */
     struct sim_handovers handovers;
 };
 

@@ -192,16 +192,11 @@ static void renew_phase(struct replica *replica)
     }
 }
 
-static bool is_map_given_up(const struct replica *replica)
-{
-    return snapshot_is_taking_over(replica) || map_damage(replica->map) != NULL;
-}
-
 void checkpoint_tick(struct replica *replica)
 {
     map_free_retired_memory(replica->map);
     checkpoint_set_speed(replica);
-    if (replica->stopping || is_map_given_up(replica)) {
+    if (replica->stopping || snapshot_will_replace_map(replica)) {
         return;
     }
     if (is_replaying(replica) && has_grown(replica)) {
@@ -246,7 +241,7 @@ void checkpoint_on_done(struct replica *replica, const struct disk_job *job)
     assert(checkpointing->frozen == job->checkpoint && checkpointing->is_out);
     checkpointing->is_out = false;
     if (job->status != STORAGE_OK && job->status != STORAGE_FULL) {
-        replica_stop_for_storage(replica, STORAGE_PART_MAP, job->status, job->error.text);
+        replica_note_map_failure(replica, job->status, job->error.text);
         return;
     }
     disk_space_note_map(replica, job);
@@ -285,7 +280,7 @@ static bool waits_for_log(const struct replica *replica)
 
 uint64_t checkpoint_deadline_ms(const struct replica *replica)
 {
-    if (is_map_given_up(replica)) {
+    if (snapshot_will_replace_map(replica)) {
         return UINT64_MAX;
     }
     uint64_t deadline_ms = UINT64_MAX;

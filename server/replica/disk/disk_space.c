@@ -314,7 +314,7 @@ static void maybe_reserve_for_map(struct replica *replica)
 {
     struct disk_space *space = replica->disk_space;
     struct map_room wanted;
-    if (replica->map_write != NULL || snapshot_is_taking_over(replica)) {
+    if (replica->map_write != NULL || snapshot_will_replace_map(replica)) {
         return;
     }
     map_get_room_wanted(replica->map, &wanted);
@@ -335,7 +335,7 @@ static void maybe_reserve_for_map(struct replica *replica)
 void disk_space_on_map_job_done(struct replica *replica, const struct disk_job *job)
 {
     if (job->status != STORAGE_OK && job->status != STORAGE_FULL) {
-        replica_stop(replica, REPLICA_EXIT_DISK, job->error.text);
+        replica_note_map_failure(replica, job->status, job->error.text);
         return;
     }
     disk_space_note_map(replica, job);
@@ -344,7 +344,7 @@ void disk_space_on_map_job_done(struct replica *replica, const struct disk_job *
 static uint64_t count_due_ms(const struct replica *replica)
 {
     const struct disk_space *space = replica->disk_space;
-    return space->is_counting || map_is_counted(replica->map) || snapshot_is_taking_over(replica)
+    return space->is_counting || map_is_counted(replica->map) || snapshot_will_replace_map(replica)
                ? UINT64_MAX
                : space->count_ms;
 }
@@ -372,7 +372,7 @@ void disk_space_on_counted(struct replica *replica, const struct disk_job *job)
     space->count_ms =
         replica->now_ms + (disk_space_is_over_maxmemory(replica) ? 0 : 1 + took_ms * COUNT_PAUSE_FACTOR);
     if (job->status != STORAGE_OK) {
-        replica_stop_for_storage(replica, STORAGE_PART_MAP, job->status, job->error.text);
+        replica_note_map_failure(replica, job->status, job->error.text);
     }
 }
 

@@ -79,7 +79,7 @@ bool page_reads_hold_up_writes(const struct replica *replica)
 {
     const struct page_reads *reads = replica->page_reads;
     if (reads->locks_count > 0 || replica->is_within_command) {
-        return !page_reads_hang(replica);
+        return !replica->is_stuck && !page_reads_hang(replica);
     }
     return replica->map_write != NULL && replica->now_ms - reads->checkpoint_moved_ms < MOVED_LATELY_MS &&
            (replica->awaits_checkpoint || map_is_full(replica->map));

@@ -94,8 +94,8 @@ static void send_copies(struct replica *replica)
 static void begin_copying(struct replica *replica)
 {
     struct repair *repair = replica->repair;
-    const uint64_t applied =
-        max_u64(map_get_meta(replica->map)->applied_index, raft_first_index(replica->raft) - 1);
+    const uint64_t applied = max_u64(map_get_meta(replica->map)->applied_index + replica->is_stuck,
+                                     raft_first_index(replica->raft) - 1);
 
     repair->step = REPAIR_COPYING;
     repair->index_min = max_u64(max_u64(repair->index_min, applied), 1);
@@ -134,7 +134,7 @@ static void drain(struct replica *replica, bool has_writes)
     if (successor != RAFT_NODE_NONE && replica_transfer_leadership(replica, successor)) {
         replica_log(replica, REPLICA_LOG_WARNING, "handing-over", "reason=damage to=%" PRIu64, successor);
     }
-    if (!replica->is_within_entry && (is_late || (!has_writes && !replica_is_leader(replica)))) {
+    if (!replica_is_applying(replica) && (is_late || (!has_writes && !replica_is_leader(replica)))) {
         begin_copying(replica);
     }
 }
@@ -305,7 +305,7 @@ void repair_tick(struct replica *replica, bool has_writes)
         send_copies(replica);
     }
     if (repair->step == REPAIR_DRAINING && replica->snapshots->state != SNAPSHOT_INSTALLING) {
-        drain(replica, has_writes);
+        drain(replica, has_writes && !replica->is_stuck);
     }
     if (repair->step == REPAIR_COPYING) {
         ask_for_copy(replica);

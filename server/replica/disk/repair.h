@@ -1,14 +1,18 @@
 /* repair.h: a node whose data is damaged gets it again from a healthy member.
  *
- * Damage that a read, the scrub or the digest has shown is repaired while the node runs:
+ * Damage that a request, a checkpoint, the scrub or the digest has shown is repaired while the node runs:
  * 1. New requests wait, or are redirected. The node hands over the lead, and answers the writes that are on
  *    their way.
  * 2. It stops applying, but goes on voting and taking entries. It asks a member for a snapshot.
  * 3. The snapshot replaces the map, and the entries that it covers. The requests go on.
  *
- * Damage that a write meets leaves the map half changed. Then the node starts again with an empty map, and
- * begins at step 2. If its log is damaged beyond single entries, it may have lost its vote. Then it starts
- * again as a new member (server/runtime/node/self_repair.h).
+ * A write that meets damage leaves the map half changed, so applying ends right there. The others apply it,
+ * but keep its reply only for a gateway. This node's other clients get UNKNOWN for the writes that are on
+ * their way.
+ *
+ * After a crash in LMDB, the node starts again with an empty map, and begins at step 2. If its log is damaged
+ * beyond single entries, it may have lost its vote. Then it starts again as a new member
+ * (server/runtime/node/self_repair.h).
  */
 #ifndef REPAIR_H
 #define REPAIR_H

@@ -60,8 +60,7 @@ void scrub_tick(struct replica *replica)
     if (scrub->is_out || replica->stopping || replica->now_ms < scrub->next_ms) {
         return;
     }
-    if (snapshot_is_taking_over(replica) || map_damage(replica->map) != NULL ||
-        (scrub->is_in_map && replica->map_write != NULL)) {
+    if (snapshot_will_replace_map(replica) || (scrub->is_in_map && replica->map_write != NULL)) {
         scrub->next_ms = replica->now_ms + RETRY_MS;
         return;
     }
@@ -153,11 +152,7 @@ void scrub_on_map_done(struct replica *replica, const struct disk_job *job)
     struct replica_scrub *scrub = replica->scrub;
     scrub->is_out = false;
     if (job->status != STORAGE_OK) {
-        if (job->status == STORAGE_CORRUPT) {
-            map_note_damage(replica->map, job->error.text);
-        } else {
-            replica_stop_for_storage(replica, STORAGE_PART_MAP, job->status, job->error.text);
-        }
+        replica_note_map_failure(replica, job->status, job->error.text);
         return;
     }
     if (job->map_slice.is_damaged) {

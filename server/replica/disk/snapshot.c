@@ -245,7 +245,7 @@ void snapshot_tick(struct replica *replica, bool is_log_idle)
 {
     struct snapshots *snapshots = replica->snapshots;
     if (snapshots->state != SNAPSHOT_LOADED || !is_log_idle || replica->jobs_out > 0 ||
-        replica->is_within_entry || replica->page_reads->locks_count > 0 || replica->is_compacting) {
+        replica_is_applying(replica) || replica->page_reads->locks_count > 0 || replica->is_compacting) {
         return;
     }
     if (!raft_install_snapshot(replica->raft, snapshots->upto, snapshots->membership)) {
@@ -274,7 +274,7 @@ bool snapshot_take_over(struct replica *replica)
     struct snapshots *snapshots = replica->snapshots;
     struct storage_error error = {{0}};
     assert(snapshots->state == SNAPSHOT_INSTALLING && replica->map_write == NULL &&
-           !replica->is_within_entry);
+           !replica_is_applying(replica));
     struct map *opened = NULL;
     enum storage_status status =
         replica->options.open_map(replica->io.context, replica->identity.cluster_id[0], &opened, &error);
@@ -309,6 +309,11 @@ bool snapshot_is_taking_over(const struct replica *replica)
 {
     return replica->snapshots->state == SNAPSHOT_INSTALLING ||
            (replica->snapshots->state == SNAPSHOT_LOADED && !replica->log_is_full);
+}
+
+bool snapshot_will_replace_map(const struct replica *replica)
+{
+    return snapshot_is_taking_over(replica) || replica_is_repairing(replica);
 }
 
 void snapshot_destroy(struct replica *replica)

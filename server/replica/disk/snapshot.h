@@ -49,6 +49,8 @@ void snapshot_fill_install(const struct replica *replica, struct disk_job *job);
 bool snapshot_take_over(struct replica *replica);
 /* While true, no checkpoint begins. */
 bool snapshot_is_taking_over(const struct replica *replica);
+/* The same, or the map is damaged and needs one. */
+bool snapshot_will_replace_map(const struct replica *replica);
 void snapshot_destroy(struct replica *replica);
 
 #endif

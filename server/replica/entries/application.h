@@ -51,4 +51,9 @@ struct application {
     struct key_events events;    /* of the last command */
 };
 
+/* Its clients are in flight again. */
+void application_put_batch_back(struct replica *replica);
+/* Forgets an entry that is half applied. Its map must not be used again. */
+void application_drop_entry(struct replica *replica);
+
 #endif

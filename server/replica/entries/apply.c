@@ -57,10 +57,24 @@ static const uint8_t *riding_read(const struct application *application, uint32_
     return byte_buffer_front(&batch->reads) + batch->waiters[waiter].offset;
 }
 
+/* A command has met damage. So this node can answer neither it, nor any that follows in the log. */
+static void give_up(struct replica *replica, struct requester requester, bool is_read, const uint8_t *encoded)
+{
+    replica->is_within_command = replica->is_stuck = true;
+    application_put_batch_back(replica);
+    forwarding_forget(replica);
+    batch_give_up_waiters(replica, UINT64_MAX);
+    if (requester.client != NULL) {
+        replica->requesters->leave_unknown(replica, requester, is_read, encoded);
+    }
+}
+
 static void run_read(struct replica *replica, struct requester requester, const uint8_t *encoded)
 {
     const struct command_call call = command_call_read_own(encoded, &replica->application->read_arguments);
-    apply_command(replica, &call, requester, 0, true);
+    if (!apply_command(replica, &call, requester, 0, true)) {
+        give_up(replica, requester, true, encoded);
+    }
 }
 
 /* While data is cold, the pages of the next commands are read together. */
@@ -101,7 +115,7 @@ static bool run_riding_reads(struct replica *replica)
     const struct batch *batch = application->batch;
     while (batch != NULL && application->next_waiter < batch->waiters_count &&
            batch->waiters[application->next_waiter].is_read) {
-        if (!apply_has_time(replica)) {
+        if (replica->is_stuck || !apply_has_time(replica)) {
             return false;
         }
         const uint32_t waiter = application->next_waiter;
@@ -110,7 +124,7 @@ static bool run_riding_reads(struct replica *replica)
             run_read(replica, requester, riding_read(application, waiter));
         }
     }
-    return true;
+    return !replica->is_stuck;
 }
 
 /* The entry was written by a newer kvd, or is damaged although its checksum is right. If this node went on,
@@ -256,8 +270,10 @@ static void apply_next_command(struct replica *replica)
         application->is_skipped =
             replica->skips->are_in_force &&
             skips_cover(replica, (struct skip_place){application->entry.id.index, number}, &call);
-        apply_command(replica, &call, requester, number,
-                      (call.command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) == 0);
+        const bool is_read = (call.command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) == 0;
+        if (!apply_command(replica, &call, requester, number, is_read)) {
+            give_up(replica, requester, false, encoded);
+        }
         application->running = NULL;
         application->is_skipped = false;
         note_running(replica, NULL);
@@ -443,19 +459,21 @@ bool apply_committed(struct replica *replica)
     struct application *application = replica->application;
     struct task *task = &application->task;
     application->is_left = application->has_applied = false;
-    if (!apply_is_due(replica) || !task_can_go_on(task) ||
+    if (replica->is_stuck || !apply_is_due(replica) || !task_can_go_on(task) ||
         replica->page_reads->locks_count > (task->locks_map ? 1 : 0)) {
         return false;
     }
     if (task->function == NULL) { /* apply_offline() leaves it without pauses */
         task_init(task, replica, apply_entries, is_turn_over, replica);
-        task->map.is_final = true;
     }
     application->work_end = find_work_end(replica);
     note_running(replica, application->running);
     if (!task_run(task)) {
         note_running(replica, NULL);
         application->is_left = task_can_go_on(task);
+    } else if (task_is_stopped(task)) {
+        application->is_left = false;
+        give_up(replica, (struct requester){0}, false, NULL);
     }
     return application->has_applied;
 }
@@ -489,14 +507,7 @@ void apply_destroy(struct replica *replica)
     task_deinit(&application->task);
     byte_buffer_deinit(&application->reply);
     byte_buffer_deinit(&application->deferred);
-    byte_buffer_deinit(&application->events.waiting);
-    if (replica->is_within_entry) {
-        replica->is_within_entry = false;
-        raft_payload_unref(application->entry.payload);
-        if (application->batch != NULL) {
-            batch_put_back(replica, application->batch);
-        }
-    }
+    application_drop_entry(replica);
     entry_commands_deinit(&application->commands);
     argument_list_deinit(&application->read_arguments);
 }

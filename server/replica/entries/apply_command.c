@@ -79,7 +79,7 @@ static void run_on_map(struct replica *replica, struct command_context *context,
         apply_marked_keep(replica, context, pop);
     }
     (void)map_set_task(replica->map, NULL);
-    replica->is_within_command = false;
+    replica->is_within_command = replica->is_stuck = application->task.map.stop == TASK_ABANDONED;
 }
 
 /* Tells its client, if it has one here. `out`: where the reply belongs. */
@@ -121,14 +121,19 @@ static bool is_counted_here(const struct application *application, const struct 
            (opcode != COMMAND_OPCODE_POP || (has_client && call->count > TRANSACTION_FIRST_COMMAND + 1));
 }
 
-void apply_command(struct replica *replica, const struct command_call *call, struct requester requester,
+static struct answer begin_answer(struct replica *replica, struct requester requester)
+{
+    return requester.client != NULL                  ? replica->requesters->begin_answer(replica, requester)
+           : replica->application->mark.gateway != 0 ? apply_marked_answer(replica)
+                                                     : (struct answer){.reply.protocol = 2};
+}
+
+bool apply_command(struct replica *replica, const struct command_call *call, struct requester requester,
                    uint32_t number, bool is_read)
 {
     struct application *application = replica->application;
     const bool is_marked = application->mark.gateway != 0;
-    struct answer answer = requester.client != NULL ? replica->requesters->begin_answer(replica, requester)
-                           : is_marked              ? apply_marked_answer(replica)
-                                                    : (struct answer){.reply.protocol = 2};
+    struct answer answer = begin_answer(replica, requester);
     struct byte_buffer *out = answer.reply.out;
     const uint64_t pauses_count = application->task.map.pauses_count;
     const bool is_pop = call->command->opcode == COMMAND_OPCODE_POP; /* its reply may have to be undone */
@@ -173,18 +178,22 @@ void apply_command(struct replica *replica, const struct command_call *call, str
     struct applied_pop pop;
     run_on_map(replica, &context, answer.info, is_counted_here(application, call, &answer),
                is_pop ? &pop : NULL);
+    /* A script brings its reply. */
+    const bool has_reply = !replica->is_stuck || call->command->opcode == COMMAND_OPCODE_EFFECTS;
     const bool has_paused = application->task.map.pauses_count != pauses_count;
     if (has_paused) {
         application->work_end = 0; /* reads get their turn before the next command */
     }
     if (is_pop) {
-        pop.reply = task_is_stopped(&application->task) ? NULL : pop.reply;
-        replica->requesters->end_pop(replica, requester, &pop);
+        if (has_reply) {
+            replica->requesters->end_pop(replica, requester, &pop);
+        }
         pop_ticket_end(&pop.content);
-    } else { /* after a pause the reply may belong elsewhere */
+    } else if (has_reply) { /* after a pause the reply may belong elsewhere */
         const bool has_moved = has_paused && requester.client != NULL;
         end_command(replica, &context, requester,
                     has_moved ? replica->requesters->begin_answer(replica, requester).reply.out : out);
     }
     clear_reply(application);
+    return has_reply;
 }

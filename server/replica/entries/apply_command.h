@@ -16,8 +16,8 @@ static inline bool apply_has_time(const struct replica *replica)
     return map_work_bytes(replica->map) < replica->application->work_end;
 }
 
-/* `number`: the command's place in the entry; 0 for a read. */
-void apply_command(struct replica *replica, const struct command_call *call, struct requester requester,
+/* `number`: the command's place in the entry; 0 for a read. False: it has met damage, and has no reply. */
+bool apply_command(struct replica *replica, const struct command_call *call, struct requester requester,
                    uint32_t number, bool is_read);
 
 #endif

@@ -87,6 +87,9 @@ void apply_waiters_end_command(struct replica *replica, const struct command_con
                                struct applied_pop *pop, uint64_t term)
 {
     struct waiters *waiters = replica->waiters;
+    if (replica->application->task.map.stop == TASK_ABANDONED) {
+        return;
+    }
     if (pop != NULL && pop->runs && !pop->content.news.is_v8) {
         pop->reply = hand_over_keep(waiters, context, &pop->content);
     } else if (pop != NULL) {

@@ -450,7 +450,7 @@ static void expire_waiters(struct replica *replica, struct batch *batch, bool al
 {
     batch->look_ms = UINT64_MAX;
     for (uint32_t i = 0; i < batch->waiters_count; i++) {
-        struct waiter *waiter = &batch->waiters[i];
+        struct waiter *waiter = &batch->waiters[all ? batch->waiters_count - 1 - i : i];
         const struct requester requester = waiter->requester;
         if (requester.client == NULL || (!all && !is_due(replica, batch, waiter))) {
             continue;
@@ -524,13 +524,27 @@ void batch_expire(struct replica *replica)
     }
 }
 
+void batch_give_up_waiters(struct replica *replica, uint64_t upto_index)
+{
+    for (const struct batch *done = NULL; done != replica->batches->in_flight.first;) {
+        struct batch *batch = replica->batches->in_flight.first;
+
+        while (batch->next != done) {
+            batch = batch->next;
+        }
+        if (batch->id.index <= upto_index) {
+            expire_waiters(replica, batch, true);
+        }
+        done = batch;
+    }
+}
+
 void batch_forget(struct replica *replica, uint64_t upto_index)
 {
+    batch_give_up_waiters(replica, upto_index);
     while (replica->batches->in_flight.first != NULL &&
            replica->batches->in_flight.first->id.index <= upto_index) {
-        struct batch *batch = list_take_first(&replica->batches->in_flight);
-        expire_waiters(replica, batch, true);
-        batch_release(replica, batch);
+        batch_release(replica, list_take_first(&replica->batches->in_flight));
     }
 }
 

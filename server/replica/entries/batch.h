@@ -112,6 +112,9 @@ uint64_t batch_deadline_ms(const struct replica *replica);
 struct batch *batch_take_committed(struct replica *replica, struct raft_entry_id id);
 /* Undoes batch_take_committed(). */
 void batch_put_back(struct replica *replica, struct batch *batch);
+/* This node will not apply the entries up to this one. The last request hears of it first, so that the reads
+ * at the end of a pipeline can begin again. */
+void batch_give_up_waiters(struct replica *replica, uint64_t upto_index);
 /* A snapshot has brought the state up to this entry. The outcome of earlier commands stays unknown. */
 void batch_forget(struct replica *replica, uint64_t upto_index);
 void batch_release(struct replica *replica, struct batch *batch);

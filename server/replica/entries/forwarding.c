@@ -293,8 +293,8 @@ struct forwarded forwarding_take(struct replica *replica, uint64_t number)
 void forwarding_forget(struct replica *replica)
 {
     struct forwarding *forwarding = replica->forwarding;
-    while (forwarding->first != forwarding->end) {
-        struct forwarded forwarded = take_out(forwarding, forwarding->first);
+    for (uint64_t n = forwarding->end; n > forwarding->first; n--) {
+        struct forwarded forwarded = forwarding_take(replica, n - 1);
         if (forwarded.requester.client != NULL) {
             replica->requesters->leave_unknown(replica, forwarded.requester, forwarded.is_read,
                                                forwarded.encoded);

@@ -7,6 +7,7 @@
 #include "persist.h"
 
 #include "allocate.h"
+#include "application.h"
 #include "batch.h"
 #include "checkpoint.h"
 #include "disk_space.h"
@@ -331,6 +332,7 @@ static bool exchange_map(struct replica *replica)
     if (!snapshot_take_over(replica)) {
         return false;
     }
+    application_drop_entry(replica);
     checkpoint_on_map_replaced(replica);
     disk_space_on_map_replaced(replica);
     scrub_on_map_replaced(replica);

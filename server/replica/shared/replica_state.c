@@ -42,6 +42,15 @@ void replica_try_restart_without(struct replica *replica, enum storage_part part
     }
 }
 
+void replica_note_map_failure(struct replica *replica, enum storage_status status, const char *reason)
+{
+    if (status == STORAGE_CORRUPT) {
+        map_note_damage(replica->map, reason);
+    } else {
+        replica_stop_for_storage(replica, STORAGE_PART_MAP, status, reason);
+    }
+}
+
 void replica_stop_for_storage(struct replica *replica, enum storage_part part, enum storage_status status,
                               const char *reason)
 {

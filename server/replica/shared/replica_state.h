@@ -56,6 +56,7 @@ struct replica {
     bool is_within_entry;       /* only a part of an entry is applied: the map is between two states */
     bool awaits_checkpoint;     /* the next command needs the memory that it frees */
     bool is_within_command;     /* ... and only a part of a command: nobody may read the map */
+    bool is_stuck;              /* ... which has met damage. Both stay so until a snapshot replaces the map */
     bool wakes_between_entries; /* requests are looked at again when the entry is applied */
     bool is_compacting;         /* no snapshot may replace the map: see compaction.c */
     bool is_low_on_space;       /* see disk_space.c */
@@ -92,6 +93,12 @@ static inline bool replica_is_repairing(const struct replica *replica)
     return replica->map != NULL && map_damage(replica->map) != NULL;
 }
 
+/* An entry is half applied, and will be finished. */
+static inline bool replica_is_applying(const struct replica *replica)
+{
+    return replica->is_within_entry && !replica->is_stuck;
+}
+
 /* Reads the clock. `now_ms` is from the start of the turn. */
 static inline uint64_t replica_now_us(const struct replica *replica)
 {
@@ -116,6 +123,8 @@ void replica_stop(struct replica *replica, enum replica_exit code, const char *r
 /* The same, with the exit code for an error of log or map. */
 void replica_stop_for_storage(struct replica *replica, enum storage_part part, enum storage_status status,
                               const char *reason);
+/* A job on the live map has failed. If it has met damage, a repair begins. Otherwise the node stops. */
+void replica_note_map_failure(struct replica *replica, enum storage_status status, const char *reason);
 /* Returns only if the node cannot repair itself. */
 void replica_try_restart_without(struct replica *replica, enum storage_part part, const char *reason);
 /* Hands leadership over if another node can take it. Otherwise this node leads on. */

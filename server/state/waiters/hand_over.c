@@ -284,6 +284,11 @@ static bool serve_one(struct waiters *waiters, const struct command_context *con
         waiter->expiry_ms = held_items_find_expiry(context, &content);
     }
     enum pop_state state = asks_again ? POP_WAITING : run_pop(context, &content, &reply, &asks_again);
+    if (map_task_is_stopped(context->map)) { /* it has met damage, so the reply may be wrong */
+        byte_buffer_deinit(&reply);
+        pop_ticket_end(&content);
+        return false;
+    }
     if (asks_again) {
         byte_buffer_deinit(&reply);
         pop_ticket_end(&content);

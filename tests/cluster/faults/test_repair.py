@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from data_damage import SETTINGS, change_memory, flip, value_of
-from disk_faults import is_whole, try_one_fault
+from disk_faults import PAGE, is_whole, try_one_fault
 from gateways import Gateway
 from kvcli import kvcli
 from kvd_cluster import EXIT_CORRUPT, Cluster, rounds, run_kvd, runs_under_sanitizer, standalone, wait_until
@@ -90,6 +90,50 @@ def test_a_write_that_meets_damage_is_answered_through_a_gateway(cluster):
         assert client.command("APPEND", "key:77", "!") == len(VALUE) + 1
         wait_for_repair(cluster, leader)
     assert leader.read("GET", "key:77") == VALUE + b"!"
+
+
+@pytest.mark.parametrize("leads", [True, False])
+def test_a_write_that_meets_damage_closes_no_connection(cluster, leads):
+    node = cluster.wait_for_leader() if leads else cluster.followers()[0]
+    with standalone(node) as writer, standalone(node) as worker:
+        worker.send("BLPOP", "jobs", 0)
+        wait_until(lambda: b"blocked_clients:1" in writer.command("INFO", "clients"), 30, "the worker")
+        hide_key(node)
+        assert writer.command("GETSET", "key:77", "new").code == "UNKNOWN"
+        assert writer.pipeline([("GET", "key:77"), ("RPUSH", "jobs", "job")]) == [b"new", 1]
+        assert worker.read_reply() == [b"jobs", b"job"]
+    wait_for_repair(cluster, node)
+
+
+def test_a_script_whose_writes_meet_damage_at_a_follower_has_its_reply(cluster):
+    node = cluster.followers()[0]
+    hide_key(node)
+    with standalone(node) as client:
+        replies = client.pipeline([("EVAL", "return redis.call('APPEND', 'key:77', '!')", 0), *[("GET", "key:77")] * 3])
+    assert replies == [len(VALUE) + 1, *[VALUE + b"!"] * 3]
+    wait_for_repair(cluster, node)
+
+
+@pytest.mark.parametrize("leads", [True, False])
+def test_reads_that_meet_damage_behind_a_write_get_their_answers(cluster, leads):
+    node = cluster.wait_for_leader() if leads else cluster.followers()[0]
+    items = [b"item %030d" % i for i in range(300)]
+    with standalone(node) as client:
+        assert client.pipeline([("RPUSH", "list", *items), ("SAVE",)]) == [300, "OK"]
+        flip(node, "map-1", items[150])
+        assert client.pipeline([("INCR", "n"), ("LINDEX", "list", 150), ("GET", "n"), ("GET", "n")]) == [1, items[150], b"1", b"1"]
+    wait_for_repair(cluster, node)
+
+
+def test_a_checkpoint_that_meets_damage_closes_no_connection(cluster):
+    node = cluster.wait_for_leader()
+    with standalone(node) as client:
+        assert client.command("SET", "key:77", "new") == "OK"
+        with Path(node.directory, "map-1", "data.mdb").open("r+b") as file:
+            file.seek(file.read().index(b"kkey:77\x01\x01") // PAGE * PAGE)
+            file.write(bytes(PAGE))
+        assert client.pipeline([("SAVE",), ("GET", "key:77")]) == ["OK", b"new"]
+    wait_for_repair(cluster, node)
 
 
 @pytest.mark.parametrize("folder", ["map-1", "log"])

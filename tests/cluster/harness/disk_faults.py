@@ -67,7 +67,7 @@ def wait_until_scrubbed_and_whole(cluster, node):
 
 
 def try_one_fault(seed):
-    """Returns how the node was repaired, and whether its client has noticed it."""
+    """Returns how the node was repaired, and what its client has noticed."""
     random = Random(seed)
     files, kind = random.choice(["map-1/data.mdb", "map-1/data.mdb", "log/data.mdb", "log/journal-*"]), random.choice(["bit", "bit", "zeros", "misplaced", "cut"])
     leads, runs = random.random() < 0.5, random.random() < 0.5
@@ -99,4 +99,8 @@ def try_one_fault(seed):
         wait_until(lambda: not os.path.exists(os.path.join(node.directory, "damaged")), 30, "the old files to go")
         status = node.status()
         how = "new member" if status["node_id"] != node.id else "new copy" if status["recent_repairs"] else "not needed"
-        return how, not replies or any(isinstance(reply, ErrorReply) for reply in replies)
+        errors = {reply.code for reply in replies if isinstance(reply, ErrorReply)}
+        if how != "new member":
+            assert replies or any(crash in node.log_text() for crash in ("SIGBUS", "SIGSEGV", "LMDB stumbled")), "the connection was closed"
+            assert not errors or "UNKNOWN" in errors, "a read failed, and no write was in flight"
+        return how, " ".join(sorted(errors)) if replies else "closed"

@@ -177,7 +177,7 @@ static void follow_in_line(struct blocked *blocked, const struct pop_waiter *wai
 
 void tickets_follow(struct replica *replica, struct ticket name)
 {
-    if (name.process_id != replica->process_id) {
+    if (name.process_id != replica->process_id || map_task_is_stopped(replica->map)) {
         return;
     }
     struct own_ticket *ticket = ticket_reports_find(replica, name.number);

@@ -133,10 +133,12 @@ static void leave_unknown(struct replica *replica, struct requester requester, b
 {
     struct replica_client *client = requester.client;
     tried_pops_forget(requester, true);
-    const bool is_last = client->proposed_count == 1 && client->unknown_end <= requester.number;
-    if (!client->open || (is_read && is_last)) {
+    const bool is_last = (client->proposed_count == 1 || client->next_slot == requester.number + 1) &&
+                         client->unknown_end <= requester.number;
+    const bool only_reads = is_read || client_slot(client, requester.number)->joined_reads;
+    if (!client->open || (only_reads && is_last)) {
         give_back(replica, requester, encoded);
-    } else if (is_read || client_slot(client, requester.number)->joined_reads) {
+    } else if (only_reads) {
         refuse(replica, requester);
     } else {
         replica->statistics->counts.unknown_total++;

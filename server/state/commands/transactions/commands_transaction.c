@@ -216,7 +216,8 @@ static enum opening read_opening(struct command_context *context, struct once *o
     if (error != NULL) {
         reply_error(context->reply, error);
     }
-    return error != NULL ? IS_ANSWERED : opening;
+    return error != NULL || (opening != OPENS_PLAINLY && map_task_is_stopped(context->map)) ? IS_ANSWERED
+                                                                                            : opening;
 }
 
 void command_transaction(struct command_context *context)
