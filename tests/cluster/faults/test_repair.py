@@ -1,6 +1,7 @@
 """A node whose files are damaged repairs itself. test_damage.py has what happens with `self-repair no`."""
 
 import os
+import time
 from pathlib import Path
 
 import pytest
@@ -121,8 +122,18 @@ def test_reads_that_meet_damage_behind_a_write_get_their_answers(cluster, leads)
     with standalone(node) as client:
         assert client.pipeline([("RPUSH", "list", *items), ("SAVE",)]) == [300, "OK"]
         flip(node, "map-1", items[150])
-        assert client.pipeline([("INCR", "n"), ("LINDEX", "list", 150), ("GET", "n"), ("GET", "n")]) == [1, items[150], b"1", b"1"]
+        time.sleep(0.5)  # right after a page fault, reads take no place in the log
+        replies = client.pipeline([("INCR", "n"), ("LINDEX", "list", 150), ("GET", "n"), ("SELECT", 1), ("GET", "n")])
+    assert replies == [1, items[150], b"1", "OK", None]
     wait_for_repair(cluster, node)
+
+
+def test_an_exec_with_select_whose_outcome_is_unknown_ends_its_connection(cluster):
+    node = cluster.wait_for_leader()
+    hide_key(node)
+    with standalone(node) as client:
+        replies = client.pipeline([("MULTI",), ("GETSET", "key:77", "new"), ("SELECT", 1), ("EXEC",)])
+        assert replies[-1].code == "UNKNOWN" and client.read_until_closed() == b""
 
 
 def test_a_checkpoint_that_meets_damage_closes_no_connection(cluster):

@@ -126,6 +126,16 @@ static void refuse(struct replica *replica, struct requester requester)
     client_maybe_free(replica, requester.client);
 }
 
+static bool is_last_in_flight(const struct replica_client *client, uint64_t number)
+{
+    uint64_t next = number + 1;
+
+    while (next < client->next_slot && client_slot(client, next)->state == SLOT_DONE) {
+        next++;
+    }
+    return (client->proposed_count == 1 || next == client->next_slot) && client->unknown_end <= number;
+}
+
 /* A read can be tried again. But if later writes of its connection are on their way or were left unknown, it
  * might see them, so it is refused. */
 static void leave_unknown(struct replica *replica, struct requester requester, bool is_read,
@@ -133,8 +143,7 @@ static void leave_unknown(struct replica *replica, struct requester requester, b
 {
     struct replica_client *client = requester.client;
     tried_pops_forget(requester, true);
-    const bool is_last = (client->proposed_count == 1 || client->next_slot == requester.number + 1) &&
-                         client->unknown_end <= requester.number;
+    const bool is_last = is_last_in_flight(client, requester.number);
     const bool only_reads = is_read || client_slot(client, requester.number)->joined_reads;
     if (!client->open || (only_reads && is_last)) {
         give_back(replica, requester, encoded);
@@ -143,6 +152,10 @@ static void leave_unknown(struct replica *replica, struct requester requester, b
     } else {
         replica->statistics->counts.unknown_total++;
         client->unknown_end = max_u64(client->unknown_end, requester.number + 1);
+        if (client_slot(client, requester.number)->selects && !client_is_lane(client)) {
+            client_drop_behind(replica, client, requester.number); /* nobody knows its database now */
+            client->closing = true;
+        }
         client_answer_error(replica, client, requester.number, REPLICA_UNKNOWN_ERROR);
         client_maybe_free(replica, client);
     }
