@@ -157,8 +157,7 @@ static void plan_next(struct application *it, struct sim *sim)
         const char *pop = sim->now_us % 2 == 0 ? "BLPOP qjobs qa qb 0.02" : "BLPOP qjobs qb qa 0.02";
         plan(it, JOB, "%s", it->key % 2 == 0 ? pop : "BLMOVE qjobs qtaken LEFT LEFT 0.05");
     } else if (all->phase == WORKING && it->key % 3 == 0 && it->user == 0 &&
-               !sim_workload_may_lack_room(sim) &&
-               sim_has_rules(sim, COMMAND_RULES_VERSION_OF_GATEWAY_KEYS)) {
+               !sim_workload_may_lack_room(sim) && sim_has_rules(sim, COMMAND_RULES_VERSION_SERVED)) {
         plan_login(it);
     } else if (all->phase == WORKING) {
         if (it->user != 0) {

@@ -3,8 +3,8 @@
  * The node sends frames back to back. The gateway packs whole frames into requests of one argument. All
  * structs travel as they are in memory.
  *
- * What is marked "2" or "3" needs that GATEWAY_LEVEL at both ends. The node says its level in
- * FRAME_ATTACHED, and the gateway by using FRAME_OPEN_FROM. Both skip what follows the fields that they know.
+ * What is marked "3" needs that GATEWAY_LEVEL at both ends. The node says its level in FRAME_ATTACHED. Both
+ * skip what follows the fields that they know.
  */
 #ifndef GATEWAY_FRAMES_H
 #define GATEWAY_FRAMES_H
@@ -26,7 +26,6 @@ enum { GATEWAY_LOCKOUT_LOGIN = 1, GATEWAY_LOCKOUT_CONNECTION = 2 };
 
 enum {
     GATEWAY_LEVEL = 3,
-    GATEWAY_LEVEL_OF_ORIGINS = 2,
     GATEWAY_LEVEL_OF_APPENDING = 3,
     GATEWAY_LANES_MAX = UINT16_MAX + 1,
     GATEWAY_NAME_BYTES_MAX = 64, /* with its terminator */
@@ -37,7 +36,7 @@ enum {
     GATEWAY_NARROW_BYTES = 16 * 1024,       /* see FLIGHT_IS_NARROW */
     GATEWAY_SMALL_FLIGHT_BYTES = 32 * 1024, /* a larger one waits for FRAME_GO */
     GATEWAY_FLIGHT_REQUESTS_MAX = 4096,
-    GATEWAY_FLIGHT_TRIES = 256, /* 2: flights are numbered in such steps. Those between are for repeats */
+    GATEWAY_FLIGHT_TRIES = 256, /* flights are numbered in such steps. Those between are for repeats */
     GATEWAY_SHORTCUT_BYTES_MAX = 128 * 1024, /* of a flight with FLIGHT_ONLY_PUBLISHES */
     GATEWAY_MESSAGES_BYTES_MAX = 4 << 20,    /* that FRAME_MESSAGES brings beyond the last FRAME_RECEIPT */
     GATEWAY_KEPT_BYTES_MAX = 64 << 20,       /* of all replies that a node keeps */
@@ -49,13 +48,13 @@ enum frame_kind {
     FRAME_DATA = 1, /* bytes of requests, or of replies and notes */
     FRAME_CLOSE,    /* the node sends exactly one for each FRAME_OPEN */
     /* To the node: */
-    FRAME_OPEN,    /* struct frame_open, then the watched keys */
-    FRAME_FLIGHT,  /* struct frame_flight */
-    FRAME_CREDIT,  /* u32: so many more bytes may come */
-    FRAME_HANG_UP, /* the application has left: its blocking command ends */
-    FRAME_PING,    /* u8: the gateway could not log in again */
-    FRAME_RELEASE, /* struct frame_release for each lane */
-    FRAME_LEAVE,   /* the gateway stops for good */
+    FRAME_OLD_OPEN, /* of a gateway before 0.5.0: its clients get an error */
+    FRAME_FLIGHT,   /* struct frame_flight */
+    FRAME_CREDIT,   /* u32: so many more bytes may come */
+    FRAME_HANG_UP,  /* the application has left: its blocking command ends */
+    FRAME_PING,     /* u8: the gateway could not log in again */
+    FRAME_RELEASE,  /* struct frame_release for each lane */
+    FRAME_LEAVE,    /* the gateway stops for good */
     /* To the gateway: */
     FRAME_KEPT,     /* u64 flight, then each struct kept_reply with its bytes */
     FRAME_ATTACHED, /* u32 the gateway's id, u32 the node's level. No FRAME_KEPT follows */
@@ -63,15 +62,15 @@ enum frame_kind {
     FRAME_PONG,        /* struct frame_pong */
     FRAME_NODES,       /* the answer of GATEWAY NODES */
     FRAME_NEEDS_LOGIN, /* the lane may send only small requests until then */
-    /* 2, to the node: struct frame_open, struct lane_origin, the lane's token, then the watched keys */
-    FRAME_OPEN_FROM,
-    /* 2, to the gateway: a struct message_place. Its subscribers have got all earlier messages, but for the
+    /* To the node: struct frame_open, struct lane_origin, the lane's token, then the watched keys */
+    FRAME_OPEN,
+    /* To the gateway: a struct message_place. Its subscribers have got all earlier messages, but for the
      * lanes that follow (u16 each) */
     FRAME_PLACE,
-    /* 2, to the gateway: struct frame_messages, then a FRAME_DATA for each subscriber. An empty one stands
+    /* To the gateway: struct frame_messages, then a FRAME_DATA for each subscriber. An empty one stands
      * for the same bytes again. The frame's own lane is the publisher's, at its gateway */
     FRAME_MESSAGES,
-    FRAME_RECEIPT, /* 2, to the node: struct frame_receipt */
+    FRAME_RECEIPT, /* To the node: struct frame_receipt */
     /* 3, to the node: one more request for a small flight with FLIGHT_ASKS_STATE, which stays small */
     FRAME_APPEND,
 };
@@ -82,8 +81,8 @@ enum {
     NOTE_STATE = '@',      /* the same, with a struct lane_state */
     NOTE_MORE_STATE = '&', /* the same; its watched keys follow those that the gateway has */
     NOTE_REWRITTEN = '^',  /* the next request waits. After a failover, send this one instead */
-    NOTE_TOKEN = '/',      /* 2: at the next node, this proves the lane's login. Empty: it has none */
-    NOTE_PLACE = '`',      /* 2: a struct place_note follows at once */
+    NOTE_TOKEN = '/',      /* at the next node, this proves the lane's login. Empty: it has none */
+    NOTE_PLACE = '`',      /* a struct place_note follows at once */
     NOTE_RANK = '<',       /* the next request waits with this struct wait_rank: see FLIGHT_HAS_RANK */
 };
 
@@ -132,7 +131,7 @@ struct frame_receipt {
 
 struct frame_pong {
     uint8_t can_serve;     /* the node is in contact with a leader, or leads a majority */
-    uint32_t logins;       /* 2: another number whenever passwords may have changed */
+    uint32_t logins;       /* another number whenever passwords may have changed */
     uint8_t is_announcing; /* 3: some members have yet to hear of the messages whose replies were kept */
 } __attribute__((packed));
 
@@ -140,11 +139,11 @@ enum {
     FLIGHT_ASKS_STATE = 1, /* its last request is answered with NOTE_STATE */
     FLIGHT_RESTORES = 2,   /* it repeats answered requests, and must not touch any data */
     /* The node sends only GATEWAY_NARROW_BYTES more until the next FRAME_CREDIT or flight. That saves the
-     * gateway memory, and nothing depends on it: nodes of 0.4.0 take no notice. */
+     * gateway memory, and nothing depends on it. */
     FLIGHT_IS_NARROW = 4,
-    FLIGHT_TAKES_MORE_STATE = 8, /* the gateway knows NOTE_MORE_STATE, which that of 0.4.0 does not */
+    FLIGHT_TAKES_MORE_STATE = 8, /* always with FLIGHT_ASKS_STATE: nodes of 0.5.0 need it */
     FLIGHT_PUTS_BACK = 16,       /* it returns what was popped for an application that has left */
-    FLIGHT_ONLY_PUBLISHES = 32,  /* 2: and it is no repeat. So it may take the shortcut */
+    FLIGHT_ONLY_PUBLISHES = 32,  /* and it is no repeat. So it may take the shortcut */
     /* 3: the struct wait_rank of its blocking command follows, and the gateway knows NOTE_RANK. Nodes use
      * both from rules version 11 on. */
     FLIGHT_HAS_RANK = 64,

@@ -127,9 +127,8 @@ static bool take_frame(struct gateway *gateway, struct frame frame)
     struct gateway_lane *lane = frame.lane < gateway->slots_count ? gateway->slots[frame.lane].lane : NULL;
     uint32_t id;
     if (!gateway_is_attached(gateway)) {
-        if (frame.kind == FRAME_ATTACHED && frame_take_fixed(&frame.body, &id, sizeof id)) {
-            gateway->node->level = 1;
-            (void)frame_take_fixed(&frame.body, &gateway->node->level, sizeof gateway->node->level);
+        if (frame.kind == FRAME_ATTACHED && frame_take_fixed(&frame.body, &id, sizeof id) &&
+            frame_take_fixed(&frame.body, &gateway->node->level, sizeof gateway->node->level)) {
             nodes_note_attached(gateway, id);
             return true;
         }

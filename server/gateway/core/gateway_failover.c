@@ -204,9 +204,6 @@ void failover_end(struct gateway *gateway, bool is_known)
             lane_drop(lane);
         }
         shortcut_prepare_repeat(lane);
-        if (gateway->node->level < GATEWAY_LEVEL_OF_ORIGINS) {
-            messages_forget(lane);
-        }
         if (!is_known) {
             byte_buffer_deinit(&lane->token);
             lane->rank = (struct wait_rank){0};

@@ -222,7 +222,6 @@ void flights_open_lane(struct gateway_lane *lane)
     if (lane->at_node != LANE_CLOSED || lane->is_over) {
         return;
     }
-    const bool has_origin = lane->gateway->node->level >= GATEWAY_LEVEL_OF_ORIGINS;
     struct lane_origin origin = {.age_ms = lane->gateway->now_ms - lane->created_ms,
                                  .place = lane->messages.place,
                                  .token_bytes = (uint32_t)byte_buffer_size(&lane->token),
@@ -230,12 +229,10 @@ void flights_open_lane(struct gateway_lane *lane)
     struct byte_buffer head = {0};
     memcpy(origin.host, lane->peer.host, sizeof origin.host);
     byte_buffer_append(&head, &lane->open, sizeof lane->open);
-    if (has_origin) {
-        byte_buffer_append(&head, &origin, sizeof origin);
-        byte_buffer_append(&head, byte_buffer_front(&lane->token), origin.token_bytes);
-    }
+    byte_buffer_append(&head, &origin, sizeof origin);
+    byte_buffer_append(&head, byte_buffer_front(&lane->token), origin.token_bytes);
     lane->at_node = LANE_OPEN;
-    send_frame(lane, has_origin ? FRAME_OPEN_FROM : FRAME_OPEN, argument_of_buffer(&head),
+    send_frame(lane, FRAME_OPEN, argument_of_buffer(&head),
                (struct argument){byte_buffer_front(&lane->state_bytes), lane->state.watched_bytes});
     byte_buffer_deinit(&head);
 }

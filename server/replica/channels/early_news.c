@@ -17,7 +17,7 @@ static void say(struct replica *replica, struct relay *relay, struct raft_entry_
     relay->changes++;
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
-        if (link->now.is_known && link->knows_gateways) {
+        if (link->now.is_known) {
             relay_say_after(replica, relay, link);
             relay_say(replica, link,
                       &(struct channels_record){.type = CHANNELS_RECORD_SOON, .name = {bytes, sizeof bytes}});

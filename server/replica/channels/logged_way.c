@@ -3,7 +3,6 @@
 
 #include "channels.h"
 #include "gateway_table.h"
-#include "rules.h"
 
 static bool may_lack_subscriptions(const struct replica *replica)
 {
@@ -32,12 +31,6 @@ static void look(struct replica *replica)
     channels->looked_ms = replica->now_ms;
 }
 
-static bool is_in_force(const struct replica *replica)
-{
-    return gateway_table_has_any(replica->gateways) &&
-           rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_LONE_MESSAGES;
-}
-
 bool logged_way_expects_gateways(const struct replica *replica)
 {
     return replica->now_ms < replica->channels->relay.expects_gateways_until_ms;
@@ -45,7 +38,7 @@ bool logged_way_expects_gateways(const struct replica *replica)
 
 bool logged_way_is_needed(struct replica *replica, const struct published *message)
 {
-    if (!is_in_force(replica)) {
+    if (!gateway_table_has_any(replica->gateways)) {
         return false;
     }
     look(replica);
@@ -59,7 +52,7 @@ bool logged_way_is_needed(struct replica *replica, const struct published *messa
 bool logged_way_has_shortcut(struct replica *replica)
 {
     const struct channels *channels = replica->channels;
-    if (!is_in_force(replica) ||
+    if (!gateway_table_has_any(replica->gateways) ||
         (!replica_is_leader(replica) && !relay_knows_all(replica, &channels->relay))) {
         return false;
     }

@@ -55,12 +55,12 @@ static void say_interest(const struct replica *replica, struct relay_link *link,
                          const struct channel *channel, struct channel_gateway gateway)
 {
     _Static_assert(sizeof gateway == CHANNELS_RECORD_GATEWAY_BYTES, "it travels as it is");
-    const struct channels_record record = {
-        .type = link->knows_gateways && gateway.id != 0 ? CHANNELS_RECORD_GATEWAY : CHANNELS_RECORD_INTEREST,
-        .kind = (uint8_t)channel->kind,
-        .name = channel_name(channel),
-        .number = link->knows_gateways ? channel_count_here(channel, gateway) : channel->here_count,
-        .text = (const uint8_t *)&gateway};
+    const struct channels_record record = {.type = gateway.id != 0 ? CHANNELS_RECORD_GATEWAY
+                                                                   : CHANNELS_RECORD_INTEREST,
+                                           .kind = (uint8_t)channel->kind,
+                                           .name = channel_name(channel),
+                                           .number = channel_count_here(channel, gateway),
+                                           .text = (const uint8_t *)&gateway};
     relay_say(replica, link, &record);
 }
 
@@ -68,7 +68,7 @@ static void say_all_interest(const struct replica *replica, struct relay_link *l
                              const struct channel *channel)
 {
     say_interest(replica, link, channel, (struct channel_gateway){0});
-    for (uint32_t i = 0; i < channel->interests_count && link->knows_gateways; i++) {
+    for (uint32_t i = 0; i < channel->interests_count; i++) {
         if (channel->interests[i].member == CHANNEL_MEMBER_HERE) {
             say_interest(replica, link, channel, channel->interests[i].gateway);
         }
@@ -109,7 +109,7 @@ void relay_tell_of_lost_gateway(struct replica *replica, struct relay *relay)
 {
     relay_expect_gateways(replica, relay);
     for (uint32_t i = 0; i < relay->links_end; i++) {
-        if (relay->links[i].now.is_open && relay->links[i].knows_gateways) {
+        if (relay->links[i].now.is_open) {
             relay_say(replica, &relay->links[i], &(struct channels_record){.type = CHANNELS_RECORD_LOST});
         }
     }
@@ -160,7 +160,7 @@ uint64_t relay_announce_entry(struct replica *replica, struct relay *relay, uint
             gate = relay_awaits_gateways(replica, link) ? ++relay->changes : gate;
             continue;
         }
-        if (early > relay->early.taken_back && early > link->now.ready && link->knows_gateways) {
+        if (early > relay->early.taken_back && early > link->now.ready) {
             gate = max_u64(gate, early);
             continue;
         }
@@ -185,8 +185,8 @@ static bool tell_missed_channels(const struct replica *replica, const struct rel
          channel != NULL && channel->change > link->safe;
          channel = TAILQ_PREV(channel, recent_channel_list, of_all)) {
         const struct channels_record record = {
-            .type = channel->bus_change <= link->safe && link->knows_gateways ? CHANNELS_RECORD_MISSED_AT_NODE
-                                                                              : CHANNELS_RECORD_MISSED,
+            .type =
+                channel->bus_change <= link->safe ? CHANNELS_RECORD_MISSED_AT_NODE : CHANNELS_RECORD_MISSED,
             .kind = (uint8_t)channel->kind,
             .name = {channel->name, channel->name_size},
             .number = (uint32_t)min_u64(replica->now_ms - channel->published_ms, UINT32_MAX)};

@@ -224,8 +224,6 @@ static void follow_peer(const struct replica *replica, struct relay *relay, stru
     link->breaks = peer->breaks;
     link->is_standby = standby_is(peer);
     link->process_id = process_id;
-    link->knows_gateways =
-        peer->hello_known && peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_GATEWAYS;
     if (!link->now.is_open && peer->dialled) {
         relay_begin_session(replica, relay, link, link->session + 1);
     }

@@ -36,7 +36,6 @@ struct relay_link {
     uint64_t due_ms;     /* when it is given up, if it owes an answer and says nothing */
     bool is_overdue;     /* that time has come once */
     uint64_t safe;       /* its subscribers have missed no message up to this change, or it was told so */
-    bool knows_gateways; /* it knows BUS_PROTOCOL_VERSION_OF_GATEWAYS */
     bool is_standby;     /* no client waits for it, whatever `is_awaited` says */
     uint64_t shortcuts_end_ms; /* when it must have noticed that we lost it; 0: it has */
     struct relay_session {

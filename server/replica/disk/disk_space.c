@@ -188,7 +188,7 @@ static bool leader_has_room(const struct replica *replica)
     const struct peer *leader =
         replica->raft == NULL ? NULL : peers_find(replica, raft_leader(replica->raft));
     return leader != NULL && !leader->is_self &&
-           map_get_meta(replica->map)->rules_version >= COMMAND_RULES_VERSION_OF_SHARED_STATE &&
+
            leader->vitals.maxmemory.settings == shared_row_changes(replica->map) + 1 &&
            (leader->vitals.maxmemory.bytes == 0 || data_bytes(replica) <= leader->vitals.maxmemory.bytes);
 }

@@ -13,7 +13,6 @@
 #include "disk_space.h"
 #include "formation.h"
 #include "forwarding.h"
-#include "leases.h"
 #include "repair.h"
 #include "replica_state.h"
 #include "scrub.h"
@@ -30,7 +29,6 @@ void persist_send(struct replica *replica, const struct raft_message *message)
 {
     struct bus_message out = {.type = BUS_MESSAGE_RAFT, .wall_clock_ms = replica->wall_clock_ms};
     out.raft = *message; /* borrowed for the call */
-    leases_fit_to_peer(replica, &out.raft);
     replica->io.send(replica->io.context, message->to, &out);
 }
 

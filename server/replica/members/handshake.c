@@ -90,8 +90,7 @@ static bool check_replaced(const struct replica *replica, const struct bus_hello
     }
     const bool takes_successor = hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_SUCCESSORS &&
                                  !hello->joining && forced->node_id != replica->options.node_id;
-    const bool seeks_successor =
-        hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_STANDBYS && hello->to == forced->node_id;
+    const bool seeks_successor = hello->to == forced->node_id;
     (void)bus_message_refuse(
         refused, takes_successor || seeks_successor ? BUS_REFUSAL_TAKEN_OVER : BUS_REFUSAL_CLUSTER,
         "node %" PRIu64 " belongs to cluster %016" PRIx64 ", whose majority was given up: "

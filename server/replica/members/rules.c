@@ -1,6 +1,7 @@
 /* rules.c: see rules.h. */
 #include "rules.h"
 
+#include "minimum.h"
 #include "replica_state.h"
 
 #include "command.h"
@@ -24,6 +25,6 @@ uint32_t rules_in_force(const struct replica *replica)
 
 uint32_t rules_served(const struct replica *replica)
 {
-    const uint32_t known = rules_known(replica);
-    return known < COMMAND_RULES_VERSION_SERVED ? known : COMMAND_RULES_VERSION_SERVED;
+    const uint32_t served = replica->options.rules_version_served;
+    return (uint32_t)min_u64(rules_known(replica), served != 0 ? served : COMMAND_RULES_VERSION_SERVED);
 }

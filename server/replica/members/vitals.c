@@ -108,12 +108,10 @@ static void tell(struct replica *replica)
 {
     struct bus_message message = {.type = BUS_MESSAGE_VITALS, .vitals = replica->vitals->own};
     priorities_tell_own(replica, &message.vitals.priority);
+    message.vitals.request_bytes_max = replica_request_bytes_max(replica);
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
         if (!peer->is_self && peer->hello_known) {
-            message.vitals.request_bytes_max = peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_MEMORY
-                                                   ? replica_request_bytes_max(replica)
-                                                   : 0;
             replica->io.send(replica->io.context, peer->member.node_id, &message);
         }
     }

@@ -18,13 +18,7 @@ enum {
     BUS_PROTOCOL_VERSION = 14,
     BUS_PROTOCOL_VERSION_OF_REPAIRS = 14,    /* in reports and refusals */
     BUS_PROTOCOL_VERSION_OF_SUCCESSORS = 14, /* a refusal names the node that has taken over */
-    BUS_PROTOCOL_VERSION_OF_MEMORY = 13,     /* hellos and vitals tell request-memory */
-    BUS_PROTOCOL_VERSION_OF_GATEWAYS = 13,   /* members tell which subscribers are behind one */
-    BUS_PROTOCOL_VERSION_OF_CLIENTS = 13,    /* sent to nodes of this version and later */
-    BUS_PROTOCOL_VERSION_OF_ROLE_PORTS = 13, /* hellos tell them */
-    BUS_PROTOCOL_VERSION_OF_LEASES = 13,     /* in messages of Raft; earlier nodes take only 0 */
-    BUS_PROTOCOL_VERSION_OF_STANDBYS = 13,   /* BUS_REFUSAL_TAKEN_OVER */
-    BUS_PROTOCOL_VERSION_MIN = 12,           /* of 0.4.0: older nodes are refused */
+    BUS_PROTOCOL_VERSION_MIN = 13,           /* of 0.5.0: older nodes are refused */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
     BUS_NAME_BYTES_MAX = 31,
@@ -149,7 +143,7 @@ struct bus_hello {
     uint64_t process_id;        /* random, new with each start */
     struct bus_state state;     /* its index: the last entry on the disk, committed or not */
     struct bus_plain_listeners plain;
-    uint64_t request_bytes_max; /* since version 13; 0 from an older node */
+    uint64_t request_bytes_max;
 };
 
 enum bus_refusal {
@@ -251,7 +245,7 @@ struct bus_vitals {
     /* About its settings: names, separated by commas. Older versions do not say it. */
     char warnings[BUS_WARNINGS_BYTES_MAX + 1];
     struct bus_priority priority;
-    uint64_t request_bytes_max; /* since version 13; 0 from an older node */
+    uint64_t request_bytes_max;
     struct bus_maxmemory {
         uint64_t bytes;    /* above which it refuses writes; 0: no limit */
         uint64_t settings; /* how often shared settings had changed, plus 1; 0: it does not say */

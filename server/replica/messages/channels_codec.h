@@ -17,15 +17,14 @@ enum {
 
 enum channels_record_type {
     CHANNELS_RECORD_OPEN = 1,     /* it only asks for an acknowledgement */
-    CHANNELS_RECORD_INTEREST = 2, /* kind and name have `number` subscribers at the sender */
+    CHANNELS_RECORD_INTEREST = 2, /* kind and name have `number` of the sender's own subscribers */
     CHANNELS_RECORD_TOLD = 3,     /* that was all that it had when the session began */
     CHANNELS_RECORD_READY = 4,    /* it has the receiver's TOLD. `number`: 1 if any channel may have a gap */
     CHANNELS_RECORD_MESSAGE = 5,  /* to kind and name, of `number` bytes */
     CHANNELS_RECORD_MISSED = 6,   /* kind and name had a message `number` ms ago, which may not have come */
     /* Later messages follow those of this log entry. `name`: its index, as u64. `number`: 1 if it changes
-     * users, which nodes before BUS_PROTOCOL_VERSION_OF_GATEWAYS neither say nor notice */
+     * users */
     CHANNELS_RECORD_AFTER = 7,
-    /* From BUS_PROTOCOL_VERSION_OF_GATEWAYS on, where INTEREST counts only the node's own clients: */
     CHANNELS_RECORD_GATEWAY = 8,         /* the same as INTEREST, for those of the gateway in `text` */
     CHANNELS_RECORD_LOST = 9,            /* a gateway with subscribers has lost the sender */
     CHANNELS_RECORD_MISSED_AT_NODE = 10, /* the same as MISSED, but subscribers behind gateways have it */

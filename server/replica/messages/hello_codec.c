@@ -94,12 +94,8 @@ void hello_codec_encode(struct byte_buffer *out, const struct bus_hello *hello)
     put_state(out, &hello->state);
     encode_plain(out, &hello->plain, LIST_OF_FIRST_PORTS);
     encode_plain(out, &hello->plain, LIST_OF_REPLICA_PORTS);
-    if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_MEMORY) {
-        put_number(out, hello->request_bytes_max, 8);
-    }
-    if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_ROLE_PORTS) {
-        encode_plain(out, &hello->plain, LIST_OF_ROLE_PORTS);
-    }
+    put_number(out, hello->request_bytes_max, 8);
+    encode_plain(out, &hello->plain, LIST_OF_ROLE_PORTS);
 }
 
 static bool decode_plain(struct cursor *cursor, struct bus_plain_listeners *plain, enum plain_list list)
@@ -182,11 +178,8 @@ bool hello_codec_decode(struct cursor *cursor, struct bus_hello *hello)
         !decode_plain(cursor, &hello->plain, LIST_OF_REPLICA_PORTS)) {
         return false;
     }
-    if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_MEMORY) {
-        hello->request_bytes_max = take_number(cursor, 8);
-    }
-    if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_ROLE_PORTS &&
-        !decode_plain(cursor, &hello->plain, LIST_OF_ROLE_PORTS)) {
+    hello->request_bytes_max = take_number(cursor, 8);
+    if (!decode_plain(cursor, &hello->plain, LIST_OF_ROLE_PORTS)) {
         return false;
     }
     if (hello->rules_version_min > hello->rules_version) {

@@ -244,6 +244,7 @@ struct replica_options {
     bool joins_callers; /* ... by asking those that look for it at its address, in place of `joins` */
     /* The newest rules that this node claims to know (rules.c). 0: those that kvd knows. */
     uint32_t rules_version_max;
+    uint32_t rules_version_served; /* for tests too; 0: COMMAND_RULES_VERSION_SERVED */
     /* Members compare the digests of their maps after each so many entries; all must have the same number. 0:
      * kvd's own. */
     uint64_t digest_interval;

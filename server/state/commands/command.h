@@ -500,7 +500,8 @@ static inline bool command_shares(const struct command *command)
 static inline bool command_is_internal_write(const struct command *command)
 {
     return command->opcode == COMMAND_OPCODE_PIECE || command->opcode == COMMAND_OPCODE_DROP_UPLOAD ||
-           command->opcode == COMMAND_OPCODE_GATEWAY || command->opcode == COMMAND_OPCODE_END_SESSION;
+           command->opcode == COMMAND_OPCODE_GATEWAY || command->opcode == COMMAND_OPCODE_END_SESSION ||
+           command->opcode == COMMAND_OPCODE_SHARE_MEMORY;
 }
 
 #endif

@@ -22,15 +22,9 @@ enum {
     COMMAND_RULES_VERSION_OF_SKIPS = 10,
     COMMAND_RULES_VERSION_OF_BUDGETS = 10, /* room for replies of pops; the least memory; 8 MiB of WATCH */
     COMMAND_RULES_VERSION_OF_SHARED_STATE = 10,
-    COMMAND_RULES_VERSION_OF_GATEWAY_KEYS = 10,
-    COMMAND_RULES_VERSION_OF_LONE_MESSAGES = 10, /* a PUBLISH without a gateway's mark in an entry */
-    COMMAND_RULES_VERSION_OF_TICKET_USERS = 10,  /* a blocking pop names its user */
-    COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10,  /* the row of scripts has those of EVAL apart */
     COMMAND_RULES_VERSION_OF_WHOLE_SCANS = 10,   /* of small collections, in what ONCE keeps */
     COMMAND_RULES_VERSION_OF_NEWER_SERVERS = 10, /* forms that Redis 8.2 to 8.6 send to a replica */
     COMMAND_RULES_VERSION_OF_TABLE_DIGESTS = 10, /* that members report to each other */
-    COMMAND_RULES_VERSION_OF_LEASES = 10,        /* every member waits for the lease of the last leader */
-    COMMAND_RULES_VERSION_OF_CHAINS = 10,        /* pops that only try, and commands that depend on them */
     COMMAND_RULES_VERSION_OF_INCREX = 10,
     COMMAND_RULES_VERSION_OF_CONFINED_USERS = 10, /* the ACL rule db= */
     COMMAND_RULES_VERSION_OF_STANDBYS = 10,
@@ -40,7 +34,7 @@ enum {
     COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES = 11, /* the limit of XREADGROUP follows the memory */
     COMMAND_RULES_VERSION_OF_ENDED_SESSIONS = 11,   /* COMMAND_OPCODE_END_SESSION */
     COMMAND_RULES_VERSION_OF_SECRET_KEYS = 11,      /* GATEWAY_GETS_SECRET_KEY */
-    COMMAND_RULES_VERSION_SERVED = 9,               /* of 0.4.0: clients are not served under older ones */
+    COMMAND_RULES_VERSION_SERVED = 10,              /* of 0.5.0: clients are not served under older ones */
     COMMAND_RULES_VERSION_MIN = 1,                  /* the oldest whose entries this kvd can apply */
 };
 

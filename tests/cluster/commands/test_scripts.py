@@ -136,9 +136,8 @@ def test_a_script_that_was_sent_is_known_while_its_connection_lives():
             assert behind.pipeline([("SCRIPT", "FLUSH"), ("SCRIPT", "EXISTS", sha1_of(senders[-1].text))]) == ["OK", [0]]
 
 
-@pytest.mark.oldest_releases
-def test_members_of_0_4_0_learn_sent_scripts_and_pass_on_calls_for_monitors():
-    released = earlier.released(earlier.FOURTH_RELEASE)
+def test_members_of_the_last_release_learn_sent_scripts_and_pass_on_calls_for_monitors():
+    released = earlier.released(earlier.LAST_RELEASE)
     with Cluster(3, start=False, plain=True) as cluster:
         for node in cluster.nodes:
             node.binary = released
@@ -158,7 +157,7 @@ def test_members_of_0_4_0_learn_sent_scripts_and_pass_on_calls_for_monitors():
             let_lead(cluster, old)
             sender.run()
         cluster.wait_until_equal()
-        assert rules(cluster) == [9, 9, 9]
+        assert rules(cluster) == [10, 10, 10]
 
 
 def test_a_monitor_behind_a_gateway_sees_the_calls_of_scripts():

@@ -17,7 +17,7 @@ from job_flow import Jobs
 from kvcli import command, kvcli
 from kvd_cluster import kvd_binary, wait_until
 from resp import Connection, ConnectionLost, encode_command
-from test_upgrade import LAST_RULES, SERVED_RULES, PlainLoad, check_all, finalize_with_a_member_down, roll, start_rolling, tell_gaps, wait_for_rules
+from test_upgrade import LAST_RULES, PlainLoad, check_all, finalize_with_a_member_down, roll, start_rolling, tell_gaps, wait_for_rules
 from upgrades import expect_no_way_back, let_lead, plain, restart_with, rules
 from workload import Workload
 
@@ -182,23 +182,19 @@ def begin_gateway(cluster, binary):
 
 
 @pytest.mark.seconds(400)
-@pytest.mark.parametrize("release, rules_before", [
-    (earlier.LAST_RELEASE, LAST_RULES), pytest.param(earlier.FOURTH_RELEASE, SERVED_RULES, marks=pytest.mark.oldest_releases)], ids=["0.5.0", "0.4.0"])
-def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgrade_is_finalized(release, rules_before, capsys):
-    released, is_last = earlier.released(release), release == earlier.LAST_RELEASE
-    streams_before = (7, 50001) if is_last else (0, 50000)
+def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgrade_is_finalized(capsys):
+    released = earlier.released(earlier.LAST_RELEASE)
     with Growing(3, 3, {**SETTINGS, "script-timeout": "60s"}, plain=True) as cluster:
         with contextlib.ExitStack() as stack:
             load = stack.enter_context(start_rolling(cluster, released))
             load.wait_for_success(0, wait_until)
-            wait_for_rules(cluster, rules_before)
+            wait_for_rules(cluster, LAST_RULES)
             fill = "for i = 1, 50001 do redis.call('XADD', KEYS[1], i, 'f', 'v') end return redis.call('XGROUP', 'CREATE', KEYS[1], 'g', 0)"
             assert cluster.leader().command("EVAL", fill, 1, "events") == "OK"
             gateways = [stack.enter_context(begin_gateway(cluster, binary)) for binary in (released, kvd_binary())]
             addresses = ["%s:%d" % (node.host, node.plain_port) for node in cluster.nodes] + [gateway.address for gateway in gateways]
             loads = [stack.enter_context(one) for one in (PlainLoad(cluster), GatewayLoad(gateways), MessageLoad(addresses))]
-            if is_last:
-                loads += [stack.enter_context(kind(addresses, lasting=addresses[3:])) for kind in (PollingLoad, PipelineLoad)]
+            loads += [stack.enter_context(kind(addresses, lasting=addresses[3:])) for kind in (PollingLoad, PipelineLoad)]
             jobs = stack.enter_context(Jobs(cluster))
 
             def all_go_on():
@@ -213,21 +209,20 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
                 let_lead(cluster, changed)
                 refused = kvcli(cluster.nodes, "finalize")
                 assert refused.returncode == 1 and re.search("member . does not support .*: upgrade it", refused.stderr), refused
-                assert try_streams(changed) == streams_before
-                assert is_last or [reply.code for reply in try_new_forms(changed)] == ["ERR"] * 2
+                assert try_streams(changed) == (7, 50001)
                 try_old_kvcli(released, cluster)
 
             moments = []
             for binary in (kvd_binary(), released, kvd_binary()):
                 moments += roll(cluster, load, binary, while_mixed)
                 all_go_on()
-                assert try_streams(cluster.followers()[0]) == streams_before
-                assert binary == released or try_sharing(cluster, cluster.followers()[0]) == (3 if is_last else 1)
-                assert rules(cluster) == [rules_before] * 3
+                assert try_streams(cluster.followers()[0]) == (7, 50001)
+                assert binary == released or try_sharing(cluster, cluster.followers()[0]) == 3
+                assert rules(cluster) == [LAST_RULES] * 3
             finalize_with_a_member_down(cluster)
             assert cluster.leader().command("FEED", "CREATE", "changes", "PREFIX", "nothing:") == "OK"
             finalized = kvcli(cluster.nodes, "finalize")
-            assert finalized.stdout == "the cluster version is %d now; it was %d\n" % (RULES_AFTER, rules_before)
+            assert finalized.stdout == "the cluster version is %d now; it was %d\n" % (RULES_AFTER, LAST_RULES)
             assert "kvcli backup" in finalized.stderr
             wait_for_rules(cluster, RULES_AFTER)
             assert try_streams(cluster.followers()[0]) == (7, 50001)
@@ -246,4 +241,4 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
                 expect_a_nil_to_take_nothing(*pair)
         check_all(cluster, load)
         tell_gaps(capsys, "9 restarts", load, moments)
-        expect_no_way_back(cluster, cluster.followers()[0], released, rules_before)
+        expect_no_way_back(cluster, cluster.followers()[0], released, LAST_RULES)

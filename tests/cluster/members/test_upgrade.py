@@ -26,7 +26,7 @@ from upgrades import end_cleanly, let_lead, plain, pretender, restart_with, rule
 from workload import WriterLoad, Workload, describe_times
 
 LAST_RULES = 10  # of the last release
-SERVED_RULES = 9  # of 0.4.0. Older ones rise to these unasked
+SERVED_RULES = LAST_RULES  # older ones rise to these unasked
 
 
 # ---- rolling ----------------------------------------------------------------------------------------
@@ -268,16 +268,16 @@ class DrawingLoad(PlainLoad):
 
 @pytest.mark.oldest_releases
 @pytest.mark.seconds(300)
-@pytest.mark.parametrize("release, first", [(earlier.SECOND_RELEASE, "leads"), (earlier.THIRD_RELEASE, "follows")])
-def test_an_older_release_is_upgraded_by_way_of_0_4_0_which_was_never_finalized(release, first, capsys):
+@pytest.mark.parametrize("first", ["leads", "follows"])
+def test_an_older_release_is_upgraded_by_way_of_0_5_0_which_was_never_finalized(first, capsys):
     """Under load, at all kinds of listeners. The first new node has the rules raised, and the way back stays open."""
-    last = earlier.released(earlier.FOURTH_RELEASE)
+    last = earlier.released(earlier.LAST_RELEASE)
     with Growing(3, 3, {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "64KiB"}, plain=True) as cluster:
-        with start_rolling(cluster, earlier.released(release)) as load:
+        with start_rolling(cluster, earlier.released(earlier.FOURTH_RELEASE)) as load:
             load.wait_for_success(0, wait_until)
             before = cluster.node(1).status()["rules_known"]
             wait_for_rules(cluster, before)
-            with (DrawingLoad if release == earlier.THIRD_RELEASE else PlainLoad)(cluster) as plain_load:
+            with DrawingLoad(cluster) as plain_load:
 
                 def all_go_on(_=None):
                     counts = dict(plain_load.counts)
@@ -312,15 +312,15 @@ def test_an_older_release_is_upgraded_by_way_of_0_4_0_which_was_never_finalized(
 
 @pytest.mark.oldest_releases
 @pytest.mark.seconds(200)
-def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_0_4_0_alone():
+def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_0_5_0_alone():
     """That leader cannot raise the rules while a member is away. It would hand over at each command that needs them."""
     with Growing(5, 5, STEADY, plain=True) as cluster:
         for node in cluster.nodes:
-            node.binary = earlier.released(earlier.THIRD_RELEASE)
+            node.binary = earlier.released(earlier.FOURTH_RELEASE)
         cluster.start()
-        wait_until(lambda: cluster.leader().command("SADD", "set", 1) in (0, 1) and rules(cluster) == [8] * 5, 40, "rules 8")
+        wait_until(lambda: cluster.leader().command("SADD", "set", 1) in (0, 1) and rules(cluster) == [9] * 5, 40, "rules 9")
         for node in cluster.nodes:
-            restart_with(cluster, node, earlier.released(earlier.FOURTH_RELEASE))
+            restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
         leader, (away, new, *_) = cluster.leader(), cluster.followers()
         term = leader.status()["term"]
         end_cleanly(away)
@@ -329,15 +329,25 @@ def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_0_4_0_al
         restart_with(cluster, new, kvd_binary())
         with Gateway(cluster, waits=False, nodes=new.address):
             with plain(new) as client:
-                assert "below cluster version 9" in client.command("GET", "k")
+                assert "below cluster version 10" in client.command("GET", "k")
             with pytest.raises(urllib.error.HTTPError, match="503"):
                 urllib.request.build_opener(urllib.request.ProxyHandler({})).open("http://127.0.0.1:%d/ready" % http_port, timeout=10)
-            assert leader.status()["term"] == term and rules(cluster) == [8] * 4
+            assert leader.status()["term"] == term and rules(cluster) == [9] * 4
             away.start()
             wait_until(away.status, 40, "the node")
             wait_for_rules(cluster, SERVED_RULES)
             with plain(new) as client:
                 assert client.command("SCARD", "set") == 1
+
+
+@pytest.mark.oldest_releases
+def test_the_clients_of_a_gateway_of_0_4_0_are_told_to_upgrade_it():
+    with Growing(3, 3) as cluster:
+        cluster.start()
+        gateway = Gateway(cluster, waits=False)
+        gateway.binary = earlier.released(earlier.FOURTH_RELEASE)
+        with gateway, wait_until(lambda: "attached" in gateway.log_text() and gateway.connect(), 30, "the gateway") as client:
+            assert "upgrade it" in client.command("GET", "k")
 
 
 def value_for_the_way_back(number):

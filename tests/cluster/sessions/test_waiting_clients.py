@@ -2,7 +2,6 @@
 
 import pytest
 
-import earlier
 from gateways import Gateway
 from kvd_cluster import STEADY, Cluster, wait_until
 from resp import Connection, encode_command
@@ -60,27 +59,6 @@ def test_a_message_that_follows_the_change_is_not_delivered(place):
             assert subscriber.command("SUBSCRIBE", "news") == [b"subscribe", b"news", 1]
             assert admin.pipeline([("ACL", "DELUSER", "app"), ("PUBLISH", "news", "secret")])[0] == 1
             assert subscriber.read_until_closed() == b""
-
-
-@pytest.mark.oldest_releases
-def test_workers_wait_and_lose_their_rights_beside_0_4_0():
-    """That release stops at a ticket with a login, so none may be written."""
-    released = earlier.released(earlier.FOURTH_RELEASE)
-
-    def configure(cluster):
-        cluster.nodes[0].binary = released
-
-    with Cluster(3, STEADY, plain=True, configure=configure) as cluster, Connection(plain(cluster.find_leader())) as admin:
-        for node in cluster.nodes[1:]:
-            with connect_app(admin, plain(node)) as worker:
-                assert admin.command("RPUSH", "jobs", "first") == 1
-                assert worker.command(*POPS[0]) == [b"jobs", b"first"]
-                worker.send(*POPS[0])
-                await_waiter(admin, plain(node))
-                assert admin.pipeline([("ACL", "SETUSER", "app", "resetkeys"), ("RPUSH", "jobs", "job")]) == ["OK", 1]
-                assert worker.read_reply().code == "NOPERM"
-                assert admin.command("BLPOP", "jobs", 20) == [b"jobs", b"job"]
-        cluster.wait_until_equal()
 
 
 @pytest.mark.parametrize("waits", [

@@ -5,7 +5,6 @@
 #include "minimum.h"
 #include "replica.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "waiters.h"
 
 enum {
@@ -38,8 +37,7 @@ uint32_t pop_room_bytes(const struct replica *replica)
 bool pop_room_is_full(const struct replica *replica)
 {
     return !waiters_have_room(waiters_find_process(replica->waiters, replica->process_id),
-                              pop_room_bytes(replica)) &&
-           rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_BUDGETS;
+                              pop_room_bytes(replica));
 }
 
 /* Without a leader no room is freed, and pops wait for one as all writes do. */

@@ -37,8 +37,7 @@ struct ticket_news tickets_describe(const struct replica_client *client, struct 
         .led_term = replica_leads(replica) && !polls ? raft_get_term(replica->raft) : 0,
         .confirmed = ticket_reports_take_confirmed(replica),
         .login = login,
-        .room_bytes =
-            rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_TICKET_USERS ? pop_room_bytes(replica) : 0,
+        .room_bytes = pop_room_bytes(replica),
     };
 }
 

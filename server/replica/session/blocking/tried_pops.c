@@ -8,7 +8,6 @@
 #include "minimum.h"
 #include "pop_room.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "ticket_reports.h"
 #include "tickets.h"
 
@@ -26,8 +25,7 @@ static bool may_try(const struct replica *replica, const struct replica_client *
 {
     return replica->raft != NULL && client->wait == NULL && !blocked_is_gone(client) &&
            !replica->shutting_down && (client->info.is_plain || replica_leads(replica)) &&
-           rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_CHAINS && tickets_can_be_followed(replica) &&
-           !pop_room_is_full(replica);
+           tickets_can_be_followed(replica) && !pop_room_is_full(replica);
 }
 
 static bool has_any_key(struct replica *replica, const struct pop_content *content)

@@ -23,9 +23,9 @@ static bool is_host(const char host[GATEWAY_APPLICATION_HOST_BYTES])
 bool lane_opening_read(struct lane_opening *opening, struct frame frame)
 {
     struct lane_origin *origin = &opening->origin;
-    *opening = (struct lane_opening){.has_origin = frame.kind == FRAME_OPEN_FROM};
+    *opening = (struct lane_opening){.is_too_old = frame.kind == FRAME_OLD_OPEN};
     if (!frame_take_fixed(&frame.body, &opening->open, sizeof opening->open) ||
-        (opening->has_origin && !frame_take_fixed(&frame.body, origin, sizeof *origin)) ||
+        (!opening->is_too_old && !frame_take_fixed(&frame.body, origin, sizeof *origin)) ||
         origin->token_bytes > frame.body.size || !is_host(origin->host)) {
         return false;
     }
@@ -70,7 +70,7 @@ struct client_info lane_opening_describe(const struct replica_client *link, uint
 
 static bool is_denied(const struct replica *replica, const struct lane_opening *opening)
 {
-    return opening->has_origin && (opening->origin.flags & (ORIGIN_IS_LOCAL | ORIGIN_HAS_CERTIFICATE)) == 0 &&
+    return (opening->origin.flags & (ORIGIN_IS_LOCAL | ORIGIN_HAS_CERTIFICATE)) == 0 &&
            replica->options.protected_mode != 0 && !replica_wants_login(replica);
 }
 
@@ -79,14 +79,15 @@ void lane_opening_admit(struct replica_client *client, const struct lane_opening
 {
     struct replica *replica = client->replica;
     client->info.created_ms -= min_u64(opening->origin.age_ms, client->info.created_ms);
-    client->lane.takes_notes = opening->has_origin;
     client->transaction.has_watched = opening->watched.size > 0;
     byte_buffer_append(&client->transaction.watched, opening->watched.bytes, opening->watched.size);
     watching_maybe_begin(replica, client);
     if (opening->token.size > 0) {
         client->closing = !lane_token_take(client, opening->token, login);
-    } else if (is_denied(replica, opening)) {
-        reply_error(&(struct reply){&client->output, 2}, REPLICA_DENIED_ERROR);
+    } else if (opening->is_too_old || is_denied(replica, opening)) {
+        reply_error(&(struct reply){&client->output, 2},
+                    opening->is_too_old ? "ERR this gateway is too old for the nodes: upgrade it"
+                                        : REPLICA_DENIED_ERROR);
         client_count_output(replica, client);
         client->closing = true;
     }

@@ -5,10 +5,10 @@
 #include "gateway_frames.h"
 #include "lane_token.h"
 
-/* What FRAME_OPEN and FRAME_OPEN_FROM say. */
+/* What FRAME_OPEN says. */
 struct lane_opening {
     struct frame_open open;
-    bool has_origin;
+    bool is_too_old;
     struct lane_origin origin;
     struct argument token, watched;
 };

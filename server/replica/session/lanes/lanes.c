@@ -189,7 +189,6 @@ static bool open_lane(struct gateway_link *link, struct frame frame)
     }
     assert(link->is.id != 0 && links_of(link)->lanes_count < LANES_MAX);
     const struct client_info info = lane_opening_describe(link->client, link->is.id, &opening);
-    link->takes_notes = opening.has_origin;
     link->lanes =
         allocate_reserve(link->lanes, &link->lanes_capacity, frame.lane + 1u, sizeof(struct node_lane *));
     memset(link->lanes + capacity, 0, (link->lanes_capacity - capacity) * sizeof(struct node_lane *));
@@ -302,7 +301,7 @@ bool lanes_take_frame(struct gateway_link *link, struct frame frame)
 {
     struct node_lane *lane = frame.lane < link->lanes_capacity ? link->lanes[frame.lane] : NULL;
     uint32_t credit;
-    if (frame.kind == FRAME_OPEN || frame.kind == FRAME_OPEN_FROM) {
+    if (frame.kind == FRAME_OPEN || frame.kind == FRAME_OLD_OPEN) {
         return lane == NULL && open_lane(link, frame);
     }
     if (frame.kind == FRAME_APPEND) {
@@ -360,8 +359,7 @@ static void maybe_send_token(struct node_lane *lane)
 {
     struct replica_client *client = lane->client;
     const bool is_restored = lane->login.account == 0 || (lane->flight.number != 0 && !lane->restores);
-    if (lane->link->has_key && client->lane.takes_notes && is_restored && client->long_count == 0 &&
-        !client->closing) {
+    if (lane->link->has_key && is_restored && client->long_count == 0 && !client->closing) {
         lane_token_maybe_send(client, &lane->login);
     }
 }
@@ -373,7 +371,7 @@ void lanes_maybe_send_state(struct node_lane *lane)
         return;
     }
     const size_t size = byte_buffer_size(&lane->client->transaction.watched);
-    const bool adds = (lane->flight.flags & FLIGHT_TAKES_MORE_STATE) != 0 && size >= lane->watched_bytes;
+    const bool adds = size >= lane->watched_bytes;
     maybe_send_token(lane);
     lane->client->lane.state_end = 0;
     lane_state_send(lane->client, adds ? lane->watched_bytes : 0);

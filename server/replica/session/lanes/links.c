@@ -160,7 +160,7 @@ static void maybe_send_place(struct gateway_link *link)
     const struct replica *replica = link->client->replica;
     const struct message_place place = channels_handed_place(replica);
     struct byte_buffer behind = {0};
-    if (!link->takes_notes || !channels_have_subscribers_here(replica) || !TAILQ_EMPTY(&link->ended) ||
+    if (link->lanes_capacity == 0 || !channels_have_subscribers_here(replica) || !TAILQ_EMPTY(&link->ended) ||
         !message_place_is_before(link->told_place, place)) {
         return;
     }
@@ -270,8 +270,7 @@ static void maybe_ask_for_key(struct replica *replica, struct gateway_link *link
                               const struct known_gateway *known)
 {
     uint8_t key[sizeof known->key];
-    if (!known->has_key && !link->asks_for_key &&
-        rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_GATEWAY_KEYS) {
+    if (!known->has_key && !link->asks_for_key) {
         link->asks_for_key = true;
         replica->io.fill_random(replica->io.context, key, sizeof key);
         link->writes_end = change_table(link,

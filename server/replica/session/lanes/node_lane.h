@@ -36,7 +36,6 @@ struct gateway_link {
     uint64_t gate;            /* of the relay, for the messages from before that; 0: it is confirmed */
     bool leaves;
     bool asks_for_key, has_key;      /* see lane_token.h */
-    bool takes_notes;                /* it has GATEWAY_LEVEL 2 */
     uint8_t lockout;                 /* GATEWAY_LOCKOUT_ bits: why it could not log in again */
     struct message_place told_place; /* in the last FRAME_PLACE that was for all lanes */
     bool is_complete;                /* its lanes have all their subscriptions again */

@@ -73,7 +73,7 @@ static bool read_messages(struct attempt *attempt)
 /* A message must not overtake what the subscriber has yet to get. */
 static bool can_take(const struct attempt *attempt, const struct replica_client *client, size_t size)
 {
-    if (!client->lane.takes_notes || client == attempt->publisher->client ||
+    if (!client_is_lane(client) || client == attempt->publisher->client ||
         client->subscribers->skipped_index != 0) {
         return false;
     }
@@ -217,8 +217,8 @@ static uint64_t send_frames(struct attempt *attempt)
 
 static bool may_try(struct replica *replica, const struct replica_client *client)
 {
-    return client->lane.takes_notes && !replica->batches->is_paused &&
-           gateway_table_admits(replica->gateways, &client->lane.mark) && logged_way_has_shortcut(replica);
+    return !replica->batches->is_paused && gateway_table_admits(replica->gateways, &client->lane.mark) &&
+           logged_way_has_shortcut(replica);
 }
 
 bool shortcut_holds(struct node_lane *lane)

@@ -64,7 +64,7 @@ static void subscribe(struct command_context *context, enum channel_kind kind)
     struct byte_buffer replies = {0};
     struct reply reply = {&replies, client->info.protocol};
     const bool resumes = client->resuming->place.index != 0 && !resuming_is_over(client);
-    if (client->lane.takes_notes && !resumes) {
+    if (client_is_lane(client) && !resumes) {
         frame_write_place(&replies,
                           (struct place_note){.stamp.place = channels_handed_place(client->replica)});
     }

@@ -121,7 +121,7 @@ static void hand_to_all(struct replica *replica, const struct handout *handout)
             (is_event && database_set_has(&client->info.hidden_events, database))) {
             continue;
         }
-        const bool with_places = client->lane.takes_notes && handout->source != FROM_BUS;
+        const bool with_places = client_is_lane(client) && handout->source != FROM_BUS;
         if (with_places && handout->index > client->subscribers->skipped_index) {
             client->subscribers->skipped_index = 0;
         }

@@ -136,7 +136,6 @@ struct client_lane {
     bool is_unanswered;        /* it closes, and its blocking command gets no reply */
     bool may_return_job;       /* it had left when this flight began, so no pause drops the flight */
     bool puts_back;            /* FLIGHT_PUTS_BACK */
-    bool takes_notes;          /* of GATEWAY_LEVEL 2 */
     bool takes_rank;           /* FLIGHT_HAS_RANK */
     struct lane_grants grants; /* are on while its state is restored */
     uint32_t waited_ms;        /* by the first request of its flight, at other nodes */

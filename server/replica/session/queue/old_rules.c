@@ -1,10 +1,10 @@
 /* old_rules.c: see old_rules.h.
  *
- * A node finds such rules in the data of an older release, in a restored backup, or in a cluster of 0.4.0
+ * A node finds such rules in the data of an older release, in a restored backup, or in a cluster of 0.5.0
  * that was never finalized. It has them raised at once, with a write that needs the served rules and changes
  * nothing. Meanwhile it applies the log, and answers only commands that need no data.
  *
- * A leader of this release raises the rules even if a member is away. A leader of 0.4.0 cannot: it hands over
+ * A leader of this release raises the rules even if a member is away. A leader of 0.5.0 cannot: it hands over
  * when it gets such a write. So a follower forwards nothing to it until all members have announced the served
  * rules. The leader may still be cut off from a member that the follower hears. So the follower waits
  * PAUSE_MS before it tries the next leader.
@@ -15,7 +15,6 @@
 #include "peers.h"
 #include "replica_state.h"
 #include "rules.h"
-#include "upload.h"
 #include "versions.h"
 
 #include <inttypes.h>
@@ -25,7 +24,7 @@ enum { WARNING_AFTER_MS = 5000, PAUSE_MS = 10 * 1000 };
 struct old_rules {
     uint64_t raise_end; /* internal_writes_done_count() once the rules are raised */
     uint64_t since_ms;  /* a leader is known, and clients have to wait; 0: they do not */
-    uint64_t term;      /* in which this node may forward to a leader of 0.4.0 */
+    uint64_t term;      /* in which this node may forward to a leader of 0.5.0 */
     uint64_t pause_ms;  /* when it may do so in a later term */
     bool has_warned, may_forward;
 };
@@ -38,7 +37,7 @@ static bool last_release_leads(const struct replica *replica)
 }
 
 /* A new cluster gets its rules with its first write. But a node that has just joined looks like a new
- * cluster, and a leader of 0.4.0 may still go by older rules. */
+ * cluster, and a leader of 0.5.0 may still go by older rules. */
 bool old_rules_are_in_force(const struct replica *replica)
 {
     const uint32_t in_force = rules_in_force(replica);
@@ -59,14 +58,12 @@ bool old_rules_hold(const struct replica_client *client, const struct command_ca
            !command_is_local(call->command, call->arguments, call->count);
 }
 
-/* Drops an upload that cannot exist: they came with the served rules, and none has the id 0. */
+/* kvd.memory came with the served rules. Without a size it changes nothing. */
 static uint64_t send_raise(struct replica *replica)
 {
-    const struct command *command = command_by_opcode(COMMAND_OPCODE_DROP_UPLOAD);
-    const struct upload_label label = {0};
-    const struct argument arguments[] = {
-        command_name_argument(command), {(const uint8_t *)&label, sizeof label}, {0}};
-    return internal_writes_add(replica, &(struct command_call){command, arguments, 3, 0});
+    const struct command *command = command_by_opcode(COMMAND_OPCODE_SHARE_MEMORY);
+    const struct argument arguments[] = {command_name_argument(command), {0}};
+    return internal_writes_add(replica, &(struct command_call){command, arguments, 2, 0});
 }
 
 static void follow_leader(struct replica *replica, struct old_rules *old)
@@ -103,7 +100,7 @@ static void tick(struct replica *replica)
         old->has_warned = true;
         replica_log(replica, REPLICA_LOG_WARNING, "rules-too-old",
                     "version=%" PRIu32 " reason=\"this node serves no clients below cluster version %" PRIu32
-                    ". Start all members with kvd 0.4.0 or later, or let this node lead\"",
+                    ". Start all members with kvd 0.5.0 or later, or let this node lead\"",
                     rules_in_force(replica), rules_served(replica));
     }
 }

@@ -11,7 +11,6 @@
 #include "peers.h"
 #include "replica_state.h"
 #include "request_memory.h"
-#include "versions.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -81,7 +80,7 @@ static void forget(struct replica *replica, struct replica_client *client)
 static bool may_answer(const struct replica *replica, const struct peer *peer)
 {
     return !peer->is_self && peer->dialled && peer->hello_known &&
-           peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_CLIENTS &&
+
            replica->now_ms - peer->heard_ms <= SILENT_MS_MAX;
 }
 
@@ -121,8 +120,7 @@ static bool has_asked(const struct replica_client *client)
 bool all_clients_hold(struct replica_client *client, const struct command_call *call)
 {
     const struct client_info *info = &client->info;
-    if (!is_about_clients(call) || !info->is_plain || info->is_administrator || info->is_sentinel ||
-        versions_bus() < BUS_PROTOCOL_VERSION_OF_CLIENTS) {
+    if (!is_about_clients(call) || !info->is_plain || info->is_administrator || info->is_sentinel) {
         return false;
     }
     if (!has_asked(client)) {

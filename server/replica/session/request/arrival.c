@@ -19,7 +19,6 @@
 #include "replica.h"
 #include "replica_state.h"
 #include "request_sizes.h"
-#include "rules.h"
 #include "scripting.h"
 #include "sentinel.h"
 #include "sentinel_access.h"
@@ -309,15 +308,10 @@ static void arrive(struct replica *replica, struct replica_client *client, const
                    const struct argument *arguments, uint32_t count, enum users_known users)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *answer = NULL;
     if (command != NULL && command->subcommands != NULL) {
-        const struct command_call call = {command, arguments, count, 0};
-        answer = users == USERS_OF_NOW && shared_state_is_undecided(client, &call) ? COMES_AGAIN : NULL;
-        command = answer == NULL ? find_led(client, &call) : command;
+        command = find_led(client, &(struct command_call){command, arguments, count, 0});
     }
-    if (answer == NULL) {
-        answer = judge(replica, client, command, arguments, count, users, buffer);
-    }
+    const char *answer = judge(replica, client, command, arguments, count, users, buffer);
     if (command != NULL && answer == COMES_AGAIN) {
         come_again(replica, client, command, arguments, count);
         return;

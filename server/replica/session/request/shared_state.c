@@ -3,9 +3,6 @@
  * The leader runs such a command as it runs a script, and the log gets the change (shared_row.h). Like a
  * change of users, it is the last one of its entry, and whatever was begun without it begins again
  * (users_mark.h). So no write follows a pause in the log, and none is admitted under an old maxmemory.
- *
- * Until the rules for it are in force, both commands stay with one node: an old command must not end the way
- * back to an older kvd.
  */
 #include "shared_state.h"
 
@@ -16,15 +13,12 @@
 #include "command_rows.h"
 #include "command_text.h"
 #include "forwarding.h"
-#include "old_rights.h"
 #include "pause.h"
 #include "reads.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "shared_row.h"
 #include "shared_settings.h"
-#include "versions.h"
 
 struct shared_state {
     uint64_t followed; /* changes of the row */
@@ -52,7 +46,8 @@ static bool ends_pause_of_cluster(const struct replica_client *client)
            (client->info.is_administrator && pause->own.until_ms == 0);
 }
 
-static const struct command *find_wanted(const struct replica_client *client, const struct command_call *call)
+const struct command *shared_state_find_led(const struct replica_client *client,
+                                            const struct command_call *call)
 {
     const bool is_shared = sees_one_server(client);
     if ((is_shared && has_subcommand(call, OPCODE_client, "pause")) ||
@@ -63,32 +58,6 @@ static const struct command *find_wanted(const struct replica_client *client, co
                    command_config_is_shared(call->arguments, call->count)
                ? command_by_opcode(COMMAND_OPCODE_LED_CONFIG)
                : NULL;
-}
-
-/* A new cluster takes the newest rules with its first entry. */
-static bool has_rules(const struct replica *replica, const struct command_call *led)
-{
-    char buffer[COMMAND_ERROR_BYTES_MAX];
-    const uint32_t in_force = rules_in_force(replica);
-    return in_force >= led->command->rules ||
-           (in_force == COMMAND_RULES_VERSION_MIN &&
-            (versions_are_awaited(replica, led) || versions_refuse_command(replica, led, buffer) == NULL));
-}
-
-const struct command *shared_state_find_led(const struct replica_client *client,
-                                            const struct command_call *call)
-{
-    struct command_call led = *call;
-    led.command = find_wanted(client, call);
-    return led.command != NULL && has_rules(client->replica, &led) ? led.command : NULL;
-}
-
-bool shared_state_is_undecided(const struct replica_client *client, const struct command_call *call)
-{
-    const struct replica *replica = client->replica;
-    return replica->sessions->freshness.known_ms == 0 &&
-           rules_in_force(replica) < COMMAND_RULES_VERSION_OF_SHARED_STATE &&
-           find_wanted(client, call) != NULL && old_rights_may_lack_some(client, replica->now_ms);
 }
 
 bool shared_state_may_mislead(const struct replica_client *client, const struct command_call *call)

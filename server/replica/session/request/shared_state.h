@@ -12,9 +12,6 @@ struct replica_client;
 /* The command that the leader runs in place of this one. NULL: it is about this node alone. */
 const struct command *shared_state_find_led(const struct replica_client *client,
                                             const struct command_call *call);
-/* That depends on the cluster's rules, which this node may not know yet. It asks, and waiting requests are
- * looked at when it knows. */
-bool shared_state_is_undecided(const struct replica_client *client, const struct command_call *call);
 /* It would answer with settings that may be old, so it waits for a read index. */
 bool shared_state_may_mislead(const struct replica_client *client, const struct command_call *call);
 

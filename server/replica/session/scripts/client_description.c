@@ -4,8 +4,6 @@
  * - the protocol, which shapes the reply: '2' or '3';
  * - flags (1 byte), number of the account (u64, little-endian);
  * - the client's address (its size in 1 byte, then the text), name of the account.
- *
- * A node of 0.4.0 may send only the protocol, and then " other database", while it knows of no users.
  */
 #include "client_description.h"
 
@@ -26,7 +24,7 @@ enum {
     FLAG_LOGGED_IN = 4,
     FLAG_TRACKED = 8,    /* see script_reads.h */
     FLAG_MONITORED = 16, /* see shown_calls.c */
-    FLAG_COUNTED = 64,   /* see counted_calls.h. Not 32: that is the space before "other database" */
+    FLAG_COUNTED = 64,   /* always set: a leader of 0.5.0 needs it for counted_calls.h */
     FLAG_ALONE = 128,    /* see led_requests.h */
     ACCOUNT_AT = 2,      /* behind protocol and flags */
     ADDRESS_SIZE_AT = ACCOUNT_AT + sizeof(uint64_t),
@@ -57,9 +55,9 @@ void client_description_write(struct byte_buffer *to, const struct replica_clien
     }
 }
 
-static bool tells_user(struct argument description)
+static bool is_whole(struct argument description)
 {
-    return description.size >= ADDRESS_AT && description.bytes[1] != ' ' &&
+    return description.size >= ADDRESS_AT &&
            description.size >= ADDRESS_AT + (size_t)description.bytes[ADDRESS_SIZE_AT];
 }
 
@@ -76,14 +74,11 @@ static void take_address(struct argument description, char address[CLIENT_ADDRES
 static struct user_account *find_account(const struct replica *replica, struct argument description)
 {
     const struct user_store *store = &replica->sessions->access->store;
-    uint64_t number = 0; /* which the first default user has */
-    struct argument name = argument_of_text(USER_DEFAULT_NAME);
-    if (tells_user(description)) {
-        const size_t name_at = ADDRESS_AT + (size_t)description.bytes[ADDRESS_SIZE_AT];
-        name = (struct argument){.bytes = description.bytes + name_at, .size = description.size - name_at};
-        memcpy(&number, description.bytes + ACCOUNT_AT, sizeof number);
-    }
-    struct user_account *account = user_store_find(store, name.bytes, name.size);
+    const size_t name_at = ADDRESS_AT + (size_t)description.bytes[ADDRESS_SIZE_AT];
+    uint64_t number;
+    memcpy(&number, description.bytes + ACCOUNT_AT, sizeof number);
+    struct user_account *account =
+        user_store_find(store, description.bytes + name_at, description.size - name_at);
     if (account == NULL || account->number != le64toh(number)) {
         return NULL;
     }
@@ -93,16 +88,14 @@ static struct user_account *find_account(const struct replica *replica, struct a
 
 void client_description_take(struct argument description, struct replica_client *client)
 {
-    const uint8_t flags = tells_user(description) ? description.bytes[1] : 0;
+    static const uint8_t NOBODY[ADDRESS_AT] = {'2'};
+    description = is_whole(description) ? description : (struct argument){NOBODY, sizeof NOBODY};
+    const uint8_t flags = description.bytes[1];
     client->scripting->is_monitored_elsewhere = (flags & FLAG_MONITORED) != 0;
     client->scripting->is_alone_elsewhere = (flags & FLAG_ALONE) != 0;
-    client->scripting->is_counted_elsewhere = (flags & FLAG_COUNTED) != 0;
-    client->access->log_script_denial =
-        client->scripting->is_counted_elsewhere ? counted_calls_note_denial : NULL;
-    client->info.protocol = description.size > 0 && description.bytes[0] == '3' ? 3 : 2;
-    if (tells_user(description)) {
-        take_address(description, client->info.address);
-    }
+    client->access->log_script_denial = counted_calls_note_denial;
+    client->info.protocol = description.bytes[0] == '3' ? 3 : 2;
+    take_address(description, client->info.address);
     client->info.is_administrator = (flags & FLAG_ADMINISTRATOR) != 0;
     access_become(client, client->info.is_administrator ? NULL : find_account(client->replica, description));
     client->access->has_logged_in = (flags & FLAG_LOGGED_IN) != 0;

@@ -160,7 +160,7 @@ static void note_rejected(struct scripting *scripting, const struct script_call 
     }
     const struct command *command = command_find(name->bytes, name->size);
     (void)note_error(scripting, asked->reply->out, begin);
-    if (scripting->client->scripting->is_counted_elsewhere) {
+    if (scripting->client->kind == CLIENT_REMOTE) {
         counted_calls_note_refusal(scripting, command, scripting->call_error);
     } else {
         statistics_note_refusal(scripting->replica, command, scripting->call_error);
@@ -181,7 +181,7 @@ static void run_counted(struct scripting *scripting, struct command_context *run
         command_run(run);
         return;
     }
-    if (scripting->client->scripting->is_counted_elsewhere) {
+    if (scripting->client->kind == CLIENT_REMOTE) {
         const uint64_t ns = statistics_run_for_other_node(scripting->replica, run, &scripting->client->info);
         counted_calls_note_run(scripting, run, ns, note_error(scripting, reply, begin));
     } else {

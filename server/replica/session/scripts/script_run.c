@@ -6,7 +6,6 @@
 #include "counted_calls.h"
 #include "disk_space.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "script_commands.h"
 #include "statistics.h"
 #include "storage_hash.h"
@@ -97,28 +96,21 @@ static void share(struct command_context *context, const struct command_call *ch
     scripting->has_written = scripting->changes_users = scripting->has_shared = true;
 }
 
-/* False: it is refused. A node that has just joined may have taken the cluster for a new one. */
-static bool prepare_sharing(struct scripting *scripting, struct command_context *context)
+static void prepare_sharing(struct scripting *scripting, struct command_context *context)
 {
     struct replica *replica = scripting->replica;
     script_output_clear(&scripting->writes);
-    if (rules_in_force(replica) < context->command->rules &&
-        rules_in_force(replica) != COMMAND_RULES_VERSION_MIN) {
-        reply_error(context->reply, "TRYAGAIN this node has not caught up with the cluster yet");
-        return false;
-    }
     replica->sessions->fill_local_command(scripting->client, context, context->local);
     context->local->share = share;
     context->local->sets_caches = scripting->sets_caches;
     context->local->cluster = replica->identity.cluster_id[0];
-    return true;
 }
 
 void script_run_counted(struct scripting *scripting, struct command_context *context)
 {
     const struct replica_client *client = scripting->client;
-    if (command_shares(context->command) && !prepare_sharing(scripting, context)) {
-        return;
+    if (command_shares(context->command)) {
+        prepare_sharing(scripting, context);
     }
     context->local->run_script = run_script;
     context->local->counted_error = scripting->call_error;

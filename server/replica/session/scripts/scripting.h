@@ -15,7 +15,6 @@ struct scripting;
 struct client_scripting {
     bool is_tracked_elsewhere;   /* of CLIENT_REMOTE: its node wants to know which keys it reads */
     bool is_monitored_elsewhere; /* ... and what it calls */
-    bool is_counted_elsewhere;   /* ... and it counts these calls */
     bool is_alone_elsewhere;     /* ... and its EXEC stands for one command */
     bool script_travels; /* while it has proposed slots: its script runs on the leader, and others wait */
     uint64_t round, round_end; /* its requests up to before `round_end` are in this round of scripts */

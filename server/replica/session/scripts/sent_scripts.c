@@ -11,8 +11,6 @@
 #include "batch.h"
 #include "disk_space.h"
 #include "replica_state.h"
-#include "rules.h"
-#include "script_change.h"
 
 struct script_texts *sent_scripts_unkept(struct scripting *scripting)
 {
@@ -21,13 +19,6 @@ struct script_texts *sent_scripts_unkept(struct scripting *scripting)
         script_texts_clear(&scripting->unkept.texts);
     }
     return &scripting->unkept.texts;
-}
-
-/* Older members know only loaded texts, and an EVAL must not end the way back to their version. So until then
- * sent texts count as loaded ones, while there are few of these. */
-static bool has_sent_texts(const struct scripting *scripting)
-{
-    return rules_in_force(scripting->replica) >= COMMAND_RULES_VERSION_OF_SENT_SCRIPTS;
 }
 
 /* The whole store may go into the entry, too. */
@@ -45,7 +36,7 @@ static bool disk_has_room(const struct scripting *scripting, const struct script
 {
     enum { RESERVE_BYTES = 512 * 1024 };
     const struct script_store *store = &scripting->state.store;
-    return (has_sent_texts(scripting) && store->sent.bytes + unkept->bytes <= RESERVE_BYTES) ||
+    return store->sent.bytes + unkept->bytes <= RESERVE_BYTES ||
            disk_space_refuses_growth(scripting->replica) == NULL;
 }
 
@@ -54,10 +45,7 @@ bool sent_scripts_are_due(struct scripting *scripting)
     const struct script_texts *unkept = sent_scripts_unkept(scripting);
     const bool is_store_wrong =
         scripting->was_stopped && scripting->changes_scripts; /* until the next round */
-    return unkept->count > 0 && !is_store_wrong && leaves_room(scripting) &&
-           disk_has_room(scripting, unkept) &&
-           (has_sent_texts(scripting) ||
-            scripting->state.store.bytes + unkept->bytes <= SCRIPT_STORE_SENT_BYTES_MAX);
+    return unkept->count > 0 && !is_store_wrong && leaves_room(scripting) && disk_has_room(scripting, unkept);
 }
 
 void sent_scripts_propose(struct scripting *scripting)
@@ -65,14 +53,7 @@ void sent_scripts_propose(struct scripting *scripting)
     struct script_texts *unkept = &scripting->unkept.texts;
     struct byte_buffer change = {0};
     assert(unkept->count > 0 && batch_has_scripts(scripting->replica));
-    if (has_sent_texts(scripting)) {
-        script_store_write_sent(&scripting->state.store, unkept, &change);
-    } else {
-        for (const struct script_text *text = TAILQ_FIRST(&unkept->by_use); text != NULL;
-             text = TAILQ_NEXT(text, by_use)) {
-            script_change_add_text(&change, text->bytes, text->size);
-        }
-    }
+    script_store_write_sent(&scripting->state.store, unkept, &change);
     const struct script_state_entry entry = script_state_change(&scripting->state, &change);
     const struct command *command = command_by_opcode(entry.opcode);
     const struct argument arguments[] = {command_name_argument(command), entry.bytes};

@@ -292,7 +292,7 @@ static void what_may_publish_waits_for_earlier_subscriptions_only(void **state)
 static void other_requests_wait_only_until_it_is_sent(void **state)
 {
     struct scene *scene = *state;
-    fail_over(scene, GATEWAY_LEVEL_OF_ORIGINS);
+    fail_over(scene, GATEWAY_LEVEL_OF_APPENDING - 1);
     ask(scene, FIRST, "SUBSCRIBE a\n");
     ask(scene, FIRST, "SUBSCRIBE b\nSUBSCRIBE c\n");
     ask(scene, SECOND, "LPUSH jobs j\n");

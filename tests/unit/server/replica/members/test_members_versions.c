@@ -16,12 +16,13 @@
 
 #include <cmocka.h>
 
-enum { OLD = COMMAND_RULES_VERSION_SERVED, NEW, NEWEST };
-_Static_assert(OLD == 9, "the texts below say so");
+/* No command needs the newest rules. So these nodes serve those before BITOP ONE. */
+enum { OLD = 9, NEW, NEWEST };
 
 static void start(struct cluster_node *node, uint32_t rules)
 {
     node->cluster->defaults.rules_version_max = rules;
+    node->cluster->defaults.rules_version_served = OLD;
     assert_true(cluster_start_node(node));
 }
 

@@ -11,13 +11,14 @@
 #include <cmocka.h>
 
 enum { BEFORE = COMMAND_RULES_VERSION_SERVED, NEWEST = COMMAND_RULES_VERSION, LINES_MAX = 8 };
+enum { WITHOUT_BITOP_ONE = 9 }; /* no command needs the newest rules, so some tests serve these */
 
 #define X64      "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
 #define LONG_KEY X64 X64 X64 X64 X64 X64 X64 X64
 
 static void restart(struct cluster_node *node, uint32_t rules)
 {
-    if (node->running) { /* one that is older than 0.4.0 stops when this release leads */
+    if (node->running) { /* one that is older than 0.5.0 stops when this release leads */
         cluster_crash(node);
     }
     node->cluster->defaults.rules_version_max = rules;
@@ -31,6 +32,7 @@ static struct cluster *create_upgraded(uint32_t rules)
 {
     struct cluster *cluster = cluster_create(3, 30);
     cluster->defaults.rules_version_max = rules;
+    cluster->defaults.rules_version_served = rules == WITHOUT_BITOP_ONE ? rules : 0;
     cluster_start_all(cluster);
     (void)cluster_await_leader(cluster);
     cluster_run(cluster, 1000);
@@ -95,7 +97,7 @@ static void test_the_first_use_of_something_new_brings_the_newest_rules(void **s
 {
     (void)state;
     for (size_t i = 0; i < NEW_USES_COUNT; i++) {
-        struct cluster *cluster = create_upgraded(BEFORE);
+        struct cluster *cluster = create_upgraded(WITHOUT_BITOP_ONE);
         struct cluster_node *node = i % 2 ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
         if (answers(node, NEW_USES[i], "-E") || rules_of(cluster) != NEWEST) {
             fail_msg("use %zu has failed, or has not brought the rules", i);
@@ -107,8 +109,8 @@ static void test_the_first_use_of_something_new_brings_the_newest_rules(void **s
 static void test_nothing_new_is_taken_while_a_member_has_gone_back(void **state)
 {
     (void)state;
-    struct cluster *cluster = create_upgraded(BEFORE);
-    restart(cluster_follower(cluster, 1), BEFORE);
+    struct cluster *cluster = create_upgraded(WITHOUT_BITOP_ONE);
+    restart(cluster_follower(cluster, 1), WITHOUT_BITOP_ONE);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     for (size_t i = 0; i < NEW_USES_COUNT; i++) {
         if (!answers(leader, NEW_USES[i], "needs rules version") ||
@@ -116,7 +118,7 @@ static void test_nothing_new_is_taken_while_a_member_has_gone_back(void **state)
             fail_msg("use %zu was not refused", i);
         }
     }
-    assert_int_equal(rules_of(cluster), BEFORE);
+    assert_int_equal(rules_of(cluster), WITHOUT_BITOP_ONE);
     cluster_destroy(cluster);
 }
 
@@ -125,7 +127,7 @@ static void test_the_first_use_needs_all_members(void **state)
 {
     (void)state;
     static const char *const sets[] = {"SET a 1", NULL};
-    struct cluster *cluster = create_upgraded(BEFORE);
+    struct cluster *cluster = create_upgraded(WITHOUT_BITOP_ONE);
     struct cluster_node *leader = cluster_find_leader(cluster), *away = cluster_follower(cluster, 0);
     cluster_crash(away);
     cluster_run(cluster, 1000);

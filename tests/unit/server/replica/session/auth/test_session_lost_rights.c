@@ -129,34 +129,10 @@ static void an_offer_that_is_passed_on_is_not_replaced(void **state)
     end_with(cluster, "y");
 }
 
-/* Their tickets name no user, so the job is taken, and goes back. */
-static void under_older_rules_a_later_job_is_not_delivered(void **state)
-{
-    (void)state;
-    for (uint32_t i = 0; i < 3 * POPS_COUNT; i++) {
-        struct cluster *cluster = create_with_bob(7, COMMAND_RULES_VERSION_OF_TICKET_USERS - 1);
-        struct cluster_node *node = cluster_node(cluster, 1 + i % 3);
-        struct cluster_client *worker = bob_waits(node, POPS[i / 3]);
-        FOR_EACH_WAITER (waiter, node->replica->waiters) {
-            assert_int_equal(command_codec_first_argument(waiter->encoded).size, POP_TICKET_BYTES);
-        }
-        if (node != cluster_await_leader(cluster)) {
-            cluster_hold_links_to(cluster, node->id);
-        }
-        cluster_send_lines(connect_plain(cluster_await_leader(cluster)),
-                           LINES("ACL SETUSER bob resetkeys", "RPUSH q x"));
-        cluster_run(cluster, 20);
-        cluster_heal(cluster);
-        cluster_expect_prefix(worker, "-NOPERM");
-        end_with(cluster, "x");
-    }
-}
-
 static void a_job_in_a_snapshot_is_not_delivered(void **state)
 {
     (void)state;
     struct cluster *cluster = cluster_create(3, 8);
-    cluster->defaults.rules_version_max = COMMAND_RULES_VERSION_OF_TICKET_USERS - 1;
     cluster->defaults.log_tail_bytes = 2 * 1000;
     cluster->defaults.checkpoint_log_bytes = 1000;
     cluster_start_all(cluster);
@@ -333,7 +309,6 @@ int main(void)
         cmocka_unit_test(other_workers_keep_their_places),
         cmocka_unit_test(an_earlier_job_is_delivered),
         cmocka_unit_test(an_offer_that_is_passed_on_is_not_replaced),
-        cmocka_unit_test(under_older_rules_a_later_job_is_not_delivered),
         cmocka_unit_test(a_job_in_a_snapshot_is_not_delivered),
         cmocka_unit_test(a_subscriber_at_a_node_that_lags_gets_no_later_message),
         cmocka_unit_test(a_change_is_answered_when_all_members_have_heard_of_it),

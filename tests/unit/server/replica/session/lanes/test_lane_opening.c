@@ -19,8 +19,8 @@ static bool read_frame(struct lane_opening *opening, const char *host, size_t mi
     memcpy(bytes, &open, sizeof open);
     memcpy(bytes + sizeof open, &origin, sizeof origin);
     memcpy(bytes + sizeof open + sizeof origin, "tokenkeys", sizeof "tokenkeys");
-    return lane_opening_read(
-        opening, (struct frame){.kind = FRAME_OPEN_FROM, .body = {bytes, sizeof bytes - 1 - missing}});
+    return lane_opening_read(opening,
+                             (struct frame){.kind = FRAME_OPEN, .body = {bytes, sizeof bytes - 1 - missing}});
 }
 
 static void the_token_and_the_watched_keys_are_told_apart(void **state)

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum { BEFORE = COMMAND_RULES_VERSION_SERVED, NEWEST = COMMAND_RULES_VERSION };
+enum { NEWEST = COMMAND_RULES_VERSION };
 enum { DRAWS = 100, BY_CHANCE_MIN = 22, MEMBERS = 30, IN_LEAF_MAX = 6 }; /* chance leaves one member out */
 
 /* They are so long that the set is a tree. There a member that is put back stays in its leaf. */
@@ -192,19 +192,6 @@ static void test_the_script_that_brings_the_first_set_draws_as_its_entry_does(vo
     "EVAL \"for i = 1, 9 do redis.call('XADD', 'x', '*', 'f', string.rep('v', 5000)) end "                   \
     "return redis.call('XTRIM', 'x', 'MAXLEN', '~', 2)\" 0"
 
-static void test_a_script_trims_by_the_rules_in_force(void **state)
-{
-    (void)state;
-    struct cluster *cluster = create_upgraded(BEFORE, 3);
-    cluster_tell_leader(cluster, ADD_AND_TRIM, ":0\r");
-    cluster_tell_leader(cluster, "SWAPDB 0 0", "+OK");
-    assert_int_equal(cluster_meta(cluster_find_leader(cluster))->rules_version, NEWEST);
-    cluster_tell_leader(cluster, "XLEN x", ":9\r");
-    cluster_tell_leader(cluster, ADD_AND_TRIM, ":16\r");
-    cluster_tell_leader(cluster, "XLEN x", ":2\r");
-    cluster_destroy(cluster);
-}
-
 static void test_a_script_that_has_drawn_trims_as_its_entry_does(void **state)
 {
     (void)state;
@@ -225,7 +212,6 @@ int main(void)
         cmocka_unit_test(test_scripts_that_share_an_entry_are_told_what_it_takes),
         cmocka_unit_test(test_a_long_script_is_told_what_its_entry_takes_although_another_one_comes_before),
         cmocka_unit_test(test_the_script_that_brings_the_first_set_draws_as_its_entry_does),
-        cmocka_unit_test(test_a_script_trims_by_the_rules_in_force),
         cmocka_unit_test(test_a_script_that_has_drawn_trims_as_its_entry_does),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

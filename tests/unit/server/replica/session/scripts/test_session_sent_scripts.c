@@ -137,29 +137,6 @@ static void test_a_flood_of_texts_pushes_out_only_unused_ones_of_its_kind(void *
     cluster_destroy(cluster);
 }
 
-static void test_under_older_rules_texts_are_kept_as_loaded_ones_while_there_is_room(void **state)
-{
-    (void)state;
-    struct cluster *cluster = cluster_create_with_rules(3, 1, COMMAND_RULES_VERSION_OF_SENT_SCRIPTS - 1);
-    cluster_tell_leader(cluster, "SCRIPT LOAD \"return 2\"", "$40");
-    cluster_tell_leader(cluster, "EVAL \"return 1\" 0", ":1");
-    flood(cluster, "DBSIZE");
-    fail_over(cluster);
-    assert_string_equal(ask_exists(cluster, "return 1"), KNOWN);
-    assert_string_equal(ask_exists(cluster, "return 2"), KNOWN);
-    const struct map_row row =
-        map_get_row(replica_map(cluster_find_leader(cluster)->replica), MAP_ROW_SCRIPTS);
-    struct argument_list arguments = {0};
-    uint16_t step;
-    for (size_t at = 0; at < row.size;) {
-        at += command_codec_read(row.bytes + at, row.size - at, &step, &arguments);
-        assert_int_equal(step, SCRIPT_CHANGE_ADD_TEXT);
-    }
-    assert_in_range(row.size, 1, SCRIPT_STORE_SENT_BYTES_MAX);
-    argument_list_deinit(&arguments);
-    cluster_destroy(cluster);
-}
-
 static void set_room(struct cluster *cluster, enum cluster_disk_room room)
 {
     for (uint64_t id = 1; id <= 3; id++) {
@@ -204,7 +181,6 @@ int main(void)
         cmocka_unit_test(test_a_flush_forgets_what_was_sent_before_it),
         cmocka_unit_test(test_a_read_needs_an_entry_only_while_its_text_is_new),
         cmocka_unit_test(test_a_flood_of_texts_pushes_out_only_unused_ones_of_its_kind),
-        cmocka_unit_test(test_under_older_rules_texts_are_kept_as_loaded_ones_while_there_is_room),
         cmocka_unit_test(test_a_few_texts_are_kept_on_full_disks),
         cmocka_unit_test(test_more_texts_that_met_full_disks_are_kept_when_there_is_room),
     };
