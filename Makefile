@@ -187,11 +187,17 @@ $(call folder,server/replica/session/lanes,storage/format protocol commands gate
 $(call folder,server/replica/session/scripts,storage/format storage/map protocol commands commands/keys commands/feeds commands/cost \
 	commands/transactions commands/table gateways rights scripts/store scripts/lua scripts waiters messages shared members disk entries \
 	session/queue session/pubsub session/auth session/tracking)
-$(call folder,server/replica/session/request,raft storage/format storage/map protocol streams rdb view commands commands/keys \
-	commands/node commands/feeds commands/cost commands/transactions commands/table gateways rights waiters shared members channels disk \
-	entries session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking session/lanes session/scripts)
-$(call folder,server/replica/turn,storage/format storage/map waiters shared members channels disk entries \
-	session/queue session/auth session/scripts session/request)
+$(call folder,server/replica/session/local,storage/map protocol streams view commands commands/node commands/table waiters shared \
+	members channels disk entries session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking \
+	session/lanes session/scripts)
+$(call folder,server/replica/session/reads,raft storage/format storage/map protocol commands commands/node commands/transactions \
+	gateways shared members channels disk entries session/queue session/pubsub session/blocking session/auth session/tracking \
+	session/scripts session/local)
+$(call folder,server/replica/session/request,storage/map protocol rdb commands commands/keys commands/feeds commands/cost \
+	commands/transactions commands/table rights waiters shared members channels disk entries session/queue session/pubsub session/blocking \
+	session/sentinel session/auth session/tracking session/lanes session/scripts session/local session/reads)
+$(call folder,server/replica/turn,storage/format storage/map waiters shared members channels disk entries session/queue session/auth \
+	session/scripts session/local session/reads session/request)
 $(call folder,server/runtime/http,protocol view commands commands/metrics shared members)
 $(call folder,server/runtime/system,view messages shared)
 $(call folder,server/runtime/bus,storage/format storage/map storage tls view messages shared system)

@@ -481,7 +481,7 @@ static void raft_trust(struct command_context *context)
     reply_ok_or_obstacle(context, context->local->trust_log(context->session.handle));
 }
 
-/* RAFT LOG index [behind-ms]: see server/replica/session/request/log_export.c. */
+/* RAFT LOG index [behind-ms]: see server/replica/session/reads/log_export.c. */
 static void raft_log(struct command_context *context)
 {
     int64_t first, behind_ms = -1;
