@@ -162,6 +162,7 @@ $(call folder,server/state/scripts/lua,storage/format protocol commands scripts/
 $(call folder,server/state/scripts,protocol commands commands/transactions scripts/store scripts/lua)
 $(call folder,server/state/waiters,storage/format storage/map protocol collections commands commands/types commands/streams commands/feeds \
 	commands/transactions gateways)
+$(call folder,server/state/plan,commands commands/keys commands/node commands/transactions waiters)
 $(call folder,server/replica/messages,raft protocol)
 $(call folder,server/replica/shared,raft storage/format storage/lmdb storage/log storage/map storage storage/compaction protocol \
 	view commands commands/metrics gateways waiters messages)
@@ -206,7 +207,7 @@ $(call folder,server/runtime/settings,storage/format storage/log protocol tls vi
 $(call folder,server/runtime/node,storage/format storage/log storage protocol tls view commands shared members http system bus \
 	clients settings)
 $(call folder,server/gateway/core,storage/format protocol collections view commands commands/types commands/keys commands/node \
-	commands/transactions waiters)
+	commands/transactions waiters plan)
 $(call folder,server/gateway/process,storage/format protocol tls view http system clients settings gateway/core)
 $(call folder,server,system settings node gateway/process)
 $(call folder,client/cluster,protocol tls)

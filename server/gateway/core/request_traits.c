@@ -3,24 +3,12 @@
 
 #include "blocking_pop.h"
 #include "command_text.h"
-#include "commands_databases.h"
-#include "key_rows.h"
 #include "node_rows.h"
-#include "once.h"
-#include "pop_ticket.h"
-#include "pubsub_rows.h"
+#include "request_plan.h"
 #include "request_sizes.h"
 #include "transaction_rows.h"
 
 #include <assert.h>
-
-static bool blocks(struct command_call call)
-{
-    call = once_unwrap(call);
-    return call.command != NULL && command_arity_fits(call.command->arity, call.count) &&
-           (pop_ticket_may_wait(&call) || call.command->opcode == OPCODE_wait ||
-            call.command->opcode == OPCODE_waitaof);
-}
 
 static bool takes_job(const struct command_call *call)
 {
@@ -36,26 +24,6 @@ static bool is_client(const struct command_call *call, const char *subcommand)
            command_word_is(&call->arguments[1], subcommand);
 }
 
-static uint64_t subcommand_flags(const struct command_call *call)
-{
-    const struct command_subcommand *subcommand =
-        call->count > 1 ? command_find_subcommand(call->command, &call->arguments[1]) : NULL;
-    return subcommand == NULL ? 0 : subcommand->flags;
-}
-
-static bool changes_state(const struct command_call *call)
-{
-    return (call->command->flags & (COMMAND_SETS_CONNECTION | COMMAND_NO_AUTH | COMMAND_SUBSCRIBES)) != 0 &&
-           (subcommand_flags(call) & COMMAND_ONLY_ASKS) == 0;
-}
-
-static bool is_not_repeated(const struct command_call *call)
-{
-    const uint64_t own = subcommand_flags(call);
-    return ((call->command->flags | own) & COMMAND_ADMIN) != 0 &&
-           (own & (COMMAND_ONLY_ASKS | COMMAND_SETS_CONNECTION)) == 0;
-}
-
 static unsigned traits_alone(const struct command_call *call)
 {
     const struct command *command = call->command;
@@ -65,43 +33,32 @@ static unsigned traits_alone(const struct command_call *call)
     if (!command_arity_fits(command->arity, call->count)) {
         return 0;
     }
-    const unsigned waits = !blocks(*call)    ? 0
-                           : takes_job(call) ? REQUEST_BLOCKS | REQUEST_TAKES_JOB
-                                             : REQUEST_BLOCKS;
-    if (command_is_local(command, call->arguments, call->count) &&
-        is_not_repeated(call)) { /* CONFIG SET and ACL may write */
+    const struct request_plan plan = request_plan_make(call);
+    unsigned traits = 0;
+
+    if ((plan.changes & CHANGES_NODE) != 0) { /* CONFIG SET and ACL may write */
         return REQUEST_IS_NOT_REPEATED | REQUEST_WRITES | REQUEST_CHANGES_STATE;
     }
-    if (command_runs_script(command) && (subcommand_flags(call) & COMMAND_ALLOW_BUSY) != 0) {
-        return REQUEST_WRITES; /* SCRIPT KILL uses no data */
-    }
-    if ((command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0 &&
-        !command_is_local(command, call->arguments, call->count)) {
-        const bool runs_others = command_runs_script(command) || once_is(command);
-        return REQUEST_WRITES | REQUEST_MAY_BE_LOGGED | waits | (runs_others ? REQUEST_SEES_SUBSCRIBERS : 0);
-    }
-    if (command->opcode == OPCODE_pubsub) {
-        return REQUEST_SEES_SUBSCRIBERS;
-    }
-    if ((command->flags & COMMAND_PUBLISHES) != 0) {
+    if (request_plan_only_publishes(plan)) {
         return REQUEST_WRITES | REQUEST_MAY_BE_LOGGED | REQUEST_PUBLISHES;
     }
-    return command_may_be_logged(command) ? REQUEST_MAY_BE_LOGGED
-           : changes_state(call)          ? REQUEST_CHANGES_STATE
-                                          : waits;
+    if ((plan.changes & CHANGES_DATA) != 0) {
+        traits = (plan.needs & NEEDS_DATA) != 0 ? REQUEST_WRITES | REQUEST_MAY_BE_LOGGED : REQUEST_WRITES;
+    } else if (plan.changes != 0) {
+        traits = REQUEST_CHANGES_STATE;
+    } else if (command_may_be_logged(command)) {
+        traits = REQUEST_MAY_BE_LOGGED;
+    }
+    if ((plan.needs & NEEDS_EVENT) != 0) {
+        traits |= takes_job(call) ? REQUEST_BLOCKS | REQUEST_TAKES_JOB : REQUEST_BLOCKS;
+    }
+    return traits | ((plan.needs & NEEDS_SUBSCRIBERS) != 0 ? REQUEST_SEES_SUBSCRIBERS : 0);
 }
 
 bool request_needs_its_node(const struct command_call *call)
 {
-    const struct command *command = call->command;
-    if (command == NULL || !command_arity_fits(command->arity, call->count) ||
-        !command_is_local(command, call->arguments, call->count)) {
-        return false;
-    }
-    const uint16_t opcode = command->opcode;
-    return (command->flags & COMMAND_PUBLISHES) == 0 && opcode != OPCODE_ping && opcode != OPCODE_echo &&
-           opcode != OPCODE_time && opcode != OPCODE_unwatch &&
-           !command_selects(call, &(struct selection){0});
+    return call->command != NULL && command_arity_fits(call->command->arity, call->count) &&
+           (request_plan_make(call).needs & NEEDS_NODE) != 0;
 }
 
 static unsigned traits_inside(struct request_mode *mode, const struct command_call *call)

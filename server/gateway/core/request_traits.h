@@ -1,4 +1,5 @@
-/* request_traits.h: what a gateway has to know of a request. It goes by the command table. */
+/* request_traits.h: what a request's plan (request_plan.h) means for a gateway, inside and outside of
+ * MULTI. */
 #ifndef REQUEST_TRAITS_H
 #define REQUEST_TRAITS_H
 

@@ -113,9 +113,7 @@ static const char *refuse_sizes(const struct replica_client *client, struct comm
 {
     const bool has_inner = once_is(call.command) && !client->transaction.is_open;
     if (has_inner) {
-        call.arguments += 3;
-        call.count -= 3;
-        call.command = command_find(call.arguments[0].bytes, call.arguments[0].size);
+        call = once_unwrap(call);
     }
     return request_sizes_refuse(replica_write_bytes_max(client->replica), &call,
                                 has_inner || client->transaction.is_open, buffer);
