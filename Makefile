@@ -172,8 +172,8 @@ $(call folder,server/replica/channels,raft storage/format storage/map protocol c
 $(call folder,server/replica/disk,raft storage/map view commands gateways shared members channels)
 $(call folder,server/replica/entries,raft storage/map protocol collections commands commands/keys commands/node commands/feeds \
 	commands/cost commands/streams commands/transactions gateways waiters messages shared members channels disk)
-$(call folder,server/replica/session/queue,protocol view commands commands/keys commands/transactions commands/table messages shared \
-	members channels entries)
+$(call folder,server/replica/session/queue,protocol view commands commands/keys commands/transactions commands/table plan messages \
+	shared members channels entries)
 $(call folder,server/replica/session/pubsub,storage/format protocol commands commands/keys commands/node commands/table rights \
 	shared members channels session/queue)
 $(call folder,server/replica/session/blocking,storage/format storage/map commands commands/streams \
@@ -194,9 +194,9 @@ $(call folder,server/replica/session/local,storage/map protocol streams view com
 $(call folder,server/replica/session/reads,raft storage/format storage/map protocol commands commands/node commands/transactions \
 	gateways shared members channels disk entries session/queue session/pubsub session/blocking session/auth session/tracking \
 	session/scripts session/local)
-$(call folder,server/replica/session/request,storage/map protocol rdb commands commands/keys commands/feeds commands/cost \
-	commands/transactions commands/table rights waiters shared members channels disk entries session/queue session/pubsub session/blocking \
-	session/sentinel session/auth session/tracking session/lanes session/scripts session/local session/reads)
+$(call folder,server/replica/session/request,storage/map protocol rdb commands commands/feeds commands/cost commands/transactions \
+	commands/table rights waiters shared members channels disk entries session/queue session/pubsub session/blocking session/sentinel \
+	session/auth session/tracking session/lanes session/scripts session/local session/reads)
 $(call folder,server/replica/turn,storage/format storage/map waiters shared members channels disk entries session/queue session/auth \
 	session/scripts session/local session/reads session/request)
 $(call folder,server/runtime/http,protocol view commands commands/metrics shared members)

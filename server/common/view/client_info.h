@@ -79,7 +79,8 @@ struct client_info {
     uint64_t query_bytes;                        /* input from the present request on */
     uint64_t query_room_bytes;                   /* memory that is kept for more of it */
     /* Filled when they are asked for: */
-    bool is_blocked; /* BLPOP and its like, WAIT */
+    bool is_blocked;      /* BLPOP and its like, WAIT */
+    const char *waits[2]; /* in CLIENT LIST: of its oldest request in flight, and of its next one; or NULL */
     uint32_t watched_keys;
     uint64_t queued_commands;
     int64_t transaction_commands; /* since MULTI; -1: no transaction is open */

@@ -58,8 +58,8 @@ void audit_begun(struct replica *replica, struct replica_client *client, uint64_
                  const struct command_call *call)
 {
     struct slot *slot = client_slot(client, number);
-    if (slot->state == SLOT_PROPOSED || slot->state == SLOT_READING) {
-        slot->has_order = false; /* it may come back, and begin again */
+    if (slot_is_in_flight(slot)) {
+        slot->needs_audit = false; /* it may come back, and begin again */
         audit_order(replica, &client->info, call->command, call->arguments, call->count);
     }
 }

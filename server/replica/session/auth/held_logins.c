@@ -78,7 +78,7 @@ void held_logins_add(struct replica *replica, struct requester requester)
     struct held_logins *held = replica->sessions->held_logins;
     const struct guess guess = guess_of(requester.client);
     const uint64_t due_ms = guesses_due_ms(&held->guesses, &guess, replica->now_ms);
-    assert(client_slot(requester.client, requester.number)->state == SLOT_READING);
+    assert(client_slot(requester.client, requester.number)->state == SLOT_DELAYED);
     held->due_ms = due_ms < held->due_ms ? due_ms : held->due_ms;
     held->list = allocate_reserve(held->list, &held->capacity, held->count + 1, sizeof *held->list);
     held->list[held->count++] = requester;

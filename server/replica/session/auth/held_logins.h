@@ -24,7 +24,7 @@ bool held_logins_admit(struct replica_client *client, const struct argument *use
 /* It was right. */
 void held_logins_note_right(const struct replica_client *client);
 
-/* The command waits in SLOT_READING, and begins again by itself. */
+/* The command waits in SLOT_DELAYED, and begins again by itself. */
 void held_logins_add(struct replica *replica, struct requester requester);
 
 #endif

@@ -93,8 +93,7 @@ struct replica_client *blocked_reads_take_ready(struct replica *replica)
             assert(!blocked_has_pop_in_flight(reader->blocked));
             reader->blocked->wait.is_asleep = false;
             client_give_new_time(replica, client);
-            client_slot(client, client->first_slot)->state = SLOT_READING;
-            client->reading_count++;
+            client_move_slot(client, client_slot(client, client->first_slot), SLOT_READING);
             client->next_slot = client->first_slot + 1;
             return client;
         }

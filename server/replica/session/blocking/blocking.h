@@ -4,13 +4,6 @@
 
 #include "blocked.h"
 
-/* True: this request of the client does not begin. It sleeps, or stands behind a blocking command. The client
- * need not be parked. */
-static inline bool blocking_holds(const struct replica_client *client, uint64_t number)
-{
-    return client->wait != NULL && (client->wait->is_asleep || number != client->first_slot);
-}
-
 enum blocking_step {
     BLOCKING_IS_OVER,
     BLOCKING_POPS,  /* `pop` is to be sent */

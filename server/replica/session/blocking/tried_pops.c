@@ -80,7 +80,6 @@ void tried_pops_end_begin(struct requester requester)
         slot->ticket = 0;
         return;
     }
-    client->tried_end = requester.number + 1;
     ticket_reports_await_reply(client, ticket_reports_add(client->replica, slot->ticket));
     client->lane.ticket = slot->ticket;
 }
@@ -164,7 +163,7 @@ static void tick(struct replica *replica)
         return;
     }
     FOR_EACH_CLIENT (client, replica) {
-        for (uint64_t n = client->first_slot; n < client->tried_end; n++) {
+        for (uint64_t n = client->first_slot; n < client->end_slot; n++) {
             struct own_ticket *ticket = find_open_ticket(replica, client_slot(client, n));
             if (ticket != NULL && client_slot(client, n)->state == SLOT_PROPOSED) {
                 ticket_reports_set_fate(replica, ticket, TICKET_ABANDONED);

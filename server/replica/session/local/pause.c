@@ -120,7 +120,7 @@ static bool has_write_on_way(const struct replica_client *client)
 {
     for (uint64_t number = client->first_slot; number < client->end_slot; number++) {
         const struct slot *slot = client_slot(client, number);
-        if ((slot->state == SLOT_PROPOSED || slot->state == SLOT_READING) &&
+        if (slot_is_in_flight(slot) &&
             ((slot->command->flags & COMMAND_WRITE) != 0 || is_script(slot->command))) {
             return true;
         }
@@ -131,7 +131,7 @@ static bool has_write_on_way(const struct replica_client *client)
 static bool is_settled(const struct replica *replica)
 {
     FOR_EACH_CLIENT (client, replica) {
-        if (is_meant(client) && client->proposed_count + client->reading_count > 0 &&
+        if (is_meant(client) && client->proposed_count + client->unlogged_count > 0 &&
             has_write_on_way(client)) {
             return false;
         }

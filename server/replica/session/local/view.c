@@ -29,6 +29,7 @@
 #include "tracking.h"
 #include "view_queues.h"
 #include "vitals.h"
+#include "wait_names.h"
 #include "waiters.h"
 
 #include <inttypes.h>
@@ -53,7 +54,10 @@ static void visit_clients(struct replica *replica,
         if (!client_is_connected(client) || client->link != NULL) {
             continue;
         }
+        client->info.waits[0] = wait_names_in_flight(client);
+        client->info.waits[1] = wait_names_queued(client);
         visit(context, client_describe(client));
+        client->info.waits[0] = client->info.waits[1] = NULL;
     }
 }
 
@@ -353,7 +357,7 @@ static void fill_counters(const struct replica *replica, struct node_view *view)
         view->snapshot_index = replica->snapshots->upto.index;
     }
     FOR_EACH_CLIENT (client, replica) {
-        view->reads_pending += client->reading_count;
+        view->reads_pending += client->unlogged_count;
         view->writes_pending += client->proposed_count;
         const bool is_blocked = client_is_blocked(client) && !client->is_paused;
         view->clients_blocked += is_blocked;

@@ -282,11 +282,12 @@ void monitors_on_run(struct replica *replica, struct requester requester, const 
     if (command_is_internal_write(call->command)) {
         return;
     }
-    if (!command_runs_script(slot->command) && !slot->is_uploaded) {
+    if (!command_runs_script(slot->command) && slot->detour != DETOUR_UPLOAD) {
         monitors_tell(replica, requester.client, call);
-    } else if (!is_own || slot->is_uploaded) { /* what was sent is told, and not what came of it */
+    } else if (!is_own ||
+               slot->detour == DETOUR_UPLOAD) { /* what was sent is told, and not what came of it */
         const struct argument_list *sent = client_decode(replica, slot->command, slot->encoded);
         const struct command_call whole = {slot->command, sent->items, sent->count, call->database};
-        tell_request(replica, requester.client, &whole, slot->is_uploaded ? &whole : call);
+        tell_request(replica, requester.client, &whole, slot->detour == DETOUR_UPLOAD ? &whole : call);
     }
 }

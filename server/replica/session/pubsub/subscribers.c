@@ -10,6 +10,7 @@
 #include "command_rows.h"
 #include "logged_way.h"
 #include "minimum.h"
+#include "pipeline_order.h"
 #include "resuming.h"
 #include "rights_check.h"
 #include "storage_hash.h"
@@ -217,13 +218,11 @@ static bool waits_for_relayed(struct replica_client *client, const struct comman
 {
     struct client_subscribers *state = client->subscribers;
     if ((command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) == 0 && !needs_log) {
-        state->relays_end = client->next_slot + 1;
+        pipeline_order_note(client, client->next_slot, MARK_BUS_MESSAGE);
         return false;
     }
     state->has_relayed = state->has_relayed && client_has_closed_gate(client);
-    const bool is_behind_one =
-        client->first_slot < state->relays_end && state->relays_end <= client->next_slot;
-    return state->has_relayed || is_behind_one;
+    return state->has_relayed || !pipeline_order_allows(client, client->next_slot, STEP_LOG_MESSAGE);
 }
 
 /* What was published here before a request is handed out before it runs. So PING comes behind those messages,

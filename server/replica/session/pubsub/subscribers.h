@@ -29,7 +29,6 @@ struct client_subscribers {
     uint64_t awaited_index; /* ... and before that, until this entry is applied */
     bool has_messages;      /* it has got a message since it became a subscriber */
     bool has_relayed;       /* it has sent a message that other nodes may not have yet */
-    uint64_t relays_end;    /* the number behind its last request that may send one */
     struct channels_share published;
     LIST_ENTRY(client_subscribers) of_held;
     bool is_among_held;

@@ -109,15 +109,42 @@ struct slot *client_push_slot(struct replica *replica, struct replica_client *cl
     return slot;
 }
 
-static void end_proposal(struct replica *replica, struct replica_client *client, const struct slot *slot)
+static void end_proposal(struct replica_client *client, const struct slot *slot)
 {
     assert(client->proposed_count > 0);
     if (--client->proposed_count == 0) {
-        client->tried_end = 0;
+        client->forwards_scripts = false;
     }
     if (slot->work > 0) {
-        replica->sessions->work_in_flight -= slot->work;
-        replica_wake(replica);
+        client->replica->sessions->work_in_flight -= slot->work;
+        replica_wake(client->replica);
+    }
+}
+
+void client_move_slot(struct replica_client *client, struct slot *slot, enum slot_state state)
+{
+    /* For each state, those that may come before it. */
+    static const uint8_t SOURCES[] = {
+        [SLOT_QUEUED] = UINT8_MAX & ~(1 << SLOT_QUEUED),
+        [SLOT_PROPOSED] = 1 << SLOT_QUEUED | 1 << SLOT_READING | 1 << SLOT_SCRIPT,
+        [SLOT_READING] = 1 << SLOT_QUEUED,
+        [SLOT_SCRIPT] = 1 << SLOT_QUEUED,
+        [SLOT_STREAMING] = 1 << SLOT_PROPOSED | 1 << SLOT_READING | 1 << SLOT_SCRIPT | 1 << SLOT_DELAYED,
+        [SLOT_DELAYED] = 1 << SLOT_QUEUED,
+        [SLOT_DONE] = UINT8_MAX & ~(1 << SLOT_DONE),
+    };
+
+    assert((SOURCES[state] >> slot->state & 1) != 0);
+    if (slot->state == SLOT_PROPOSED) {
+        end_proposal(client, slot);
+    } else if (slot_is_in_flight(slot)) {
+        client->unlogged_count--;
+    }
+    slot->state = state;
+    if (state == SLOT_PROPOSED) {
+        client->proposed_count++;
+    } else if (slot_is_in_flight(slot)) {
+        client->unlogged_count++;
     }
 }
 
@@ -174,8 +201,11 @@ static void drop_front_slot(struct replica_client *client)
     }
 }
 
-static void end_slot(struct replica *replica, struct slot *slot)
+static void end_slot(struct replica *replica, struct replica_client *client, struct slot *slot)
 {
+    if (slot->state == SLOT_DONE) {
+        return;
+    }
     if (slot->write_serial != 0) {
         replica->sessions->end_write(replica, slot);
     }
@@ -183,7 +213,7 @@ static void end_slot(struct replica *replica, struct slot *slot)
         free(slot->awaited.others);
         slot->awaited = (struct awaited_writes){0};
     }
-    slot->state = SLOT_DONE;
+    client_move_slot(client, slot, SLOT_DONE);
     client_drop_encoded(slot);
 }
 
@@ -196,13 +226,7 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
     if (was_served && client->kind != CLIENT_REMOTE && client_takes_replies(client)) {
         answer_times_end(replica, slot->command, slot->state == SLOT_PROPOSED, slot->arrived_ns);
     }
-    if (slot->state == SLOT_PROPOSED) {
-        end_proposal(replica, client, slot);
-    } else if (slot->state == SLOT_READING) {
-        assert(client->reading_count > 0);
-        client->reading_count--;
-    }
-    end_slot(replica, slot);
+    end_slot(replica, client, slot);
     client->reply_guesses -= slot->reply_guess;
     if (slot->ends_silent && client_takes_replies(client)) {
         silence_end_transaction(&client->silence, client_reply_target(client, number));
@@ -272,18 +296,13 @@ void client_requeue_slot(struct replica *replica, struct replica_client *client,
                          const uint8_t *encoded)
 {
     struct slot *slot = client_slot(client, number);
-    if (slot->state == SLOT_PROPOSED) {
-        end_proposal(replica, client, slot);
-    } else {
-        assert(slot->state == SLOT_READING);
-        client->reading_count--;
-    }
+    assert(slot_is_in_flight(slot));
     if (encoded != NULL && slot->encoded == NULL) {
         size_t size = command_codec_whole_size(encoded);
         memcpy(client_keep_encoded(slot, size), encoded, size);
     }
     assert(slot->encoded != NULL);
-    slot->state = SLOT_QUEUED;
+    client_move_slot(client, slot, SLOT_QUEUED);
     if (number < client->next_slot) {
         client->next_slot = number;
     }
@@ -291,42 +310,25 @@ void client_requeue_slot(struct replica *replica, struct replica_client *client,
     replica_wake(replica);
 }
 
-bool client_is_fenced(const struct replica *replica, const struct replica_client *client)
-{
-    return client->proposed_count > 0 && client->proposed_term != raft_get_term(replica->raft);
-}
-
 void client_note_proposed(struct replica *replica, struct replica_client *client, uint64_t number)
 {
     struct slot *slot = client_slot(client, number);
-    assert(slot->state == SLOT_QUEUED || slot->state == SLOT_READING);
-    if (slot->state == SLOT_READING) {
-        assert(client->reading_count > 0);
-        client->reading_count--;
-    }
-    slot->state = SLOT_PROPOSED;
+    client_move_slot(client, slot, SLOT_PROPOSED);
     /* Scripts and blocking commands run again from what the client sent. */
     if (client->wait != NULL) {
         assert(number == client->first_slot && !client->wait->is_asleep);
         client->wait->was_sent = true;
-    } else if (!command_runs_script(slot->command) && !slot->is_uploaded && slot->ticket == 0) {
+    } else if (slot->plan.route != ROUTE_SCRIPT && slot->detour != DETOUR_UPLOAD && slot->ticket == 0) {
         client_drop_encoded(slot);
     }
-    client->proposed_count++;
     replica->sessions->work_in_flight += slot->work;
     client->proposed_term = raft_get_term(replica->raft);
 }
 
-void client_begin_long_reply(struct replica *replica, struct replica_client *client, uint64_t number)
+void client_begin_long_reply(struct replica_client *client, uint64_t number)
 {
     struct slot *slot = client_slot(client, number);
-    if (slot->state == SLOT_PROPOSED) {
-        end_proposal(replica, client, slot);
-        slot->state = SLOT_READING;
-        client->reading_count++;
-    }
-    assert(slot->state == SLOT_READING);
-    slot->is_long = true;
+    client_move_slot(client, slot, SLOT_STREAMING);
     slot->arrived_ns = 0; /* its time depends on the client */
     client->long_count++;
 }
@@ -335,7 +337,7 @@ void client_end_long_reply(struct replica *replica, struct replica_client *clien
 {
     client->long_count--;
     if (client_takes_replies(client) &&
-        (client->long_count == 0 || !client_slot(client, client->first_slot)->is_long)) {
+        (client->long_count == 0 || client_slot(client, client->first_slot)->state != SLOT_STREAMING)) {
         byte_buffer_move(&client->output, &client->held);
         client_count_output(replica, client);
     }
@@ -351,7 +353,7 @@ static bool has_room(const struct replica *replica, const struct replica_client 
 {
     uint64_t bytes = client->pending_bytes + byte_buffer_size(&client->output);
     if (client->next_slot < client->end_slot &&
-        (client->awaits_room || client_output_is_full(replica, client, true))) {
+        (wait_reason_stops_input(client->waits_for) || client_output_is_full(replica, client, true))) {
         return false;
     }
     return bytes < replica->options.client_pending_bytes_max &&
@@ -427,7 +429,7 @@ static void drop_unbegun_slots(struct replica *replica, struct replica_client *c
         struct slot *slot = client_slot(client, n);
         byte_buffer_deinit(&slot->reply);
         if (slot->state == SLOT_QUEUED || slot->state == SLOT_DONE) {
-            end_slot(replica, slot);
+            end_slot(replica, client, slot);
             client_count_slot(replica, client, slot, 0);
         }
     }
@@ -439,7 +441,7 @@ void client_drop_behind(struct replica *replica, struct replica_client *client, 
     for (uint64_t n = number + 1; n < client->end_slot; n++) {
         struct slot *slot = client_slot(client, n);
         assert(slot->state == SLOT_QUEUED || slot->state == SLOT_DONE);
-        end_slot(replica, slot);
+        end_slot(replica, client, slot);
         byte_buffer_deinit(&slot->reply);
         client_count_slot(replica, client, slot, 0);
     }
@@ -449,7 +451,7 @@ void client_drop_behind(struct replica *replica, struct replica_client *client, 
 
 void client_maybe_free(struct replica *replica, struct replica_client *client)
 {
-    if (client->open || client->proposed_count > 0 || client->reading_count > 0 || client->parked ||
+    if (client->open || client->proposed_count > 0 || client->unlogged_count > 0 || client->parked ||
         client->ready) {
         return;
     }

@@ -13,8 +13,10 @@
 #include "requester.h"
 #include "session_features.h"
 #include "silence.h"
+#include "slot.h"
 #include "transaction.h"
 #include "wait_rank.h"
+#include "wait_reason.h"
 
 #include <assert.h>
 #include <stdbool.h>
@@ -23,74 +25,14 @@
 
 struct replica;
 
-/* A request goes from SLOT_QUEUED to SLOT_DONE: at once, or by one of the other two, from which it may come
- * back. A read or a script may also go from SLOT_READING to SLOT_PROPOSED. */
-enum slot_state {
-    SLOT_QUEUED,   /* has not begun: waits for a leader, or for an earlier request */
-    SLOT_PROPOSED, /* in a batch, as a write or as a read at that place of the log */
-    SLOT_READING,  /* waits for a read index, for its turn to run, or as a login that is held */
-    SLOT_DONE,     /* `reply` is complete, but those before it are not */
-};
-
-enum { SLOT_ROOM_BYTES = 48 }; /* most reads fit: a command with one key of 32 bytes */
-
-enum { CACHING_YES = 1, CACHING_NO = 2 }; /* bits: what CLIENT CACHING has said of a request */
-
-/* The earlier writes that a request must not pass, by their serial numbers: see writes_in_flight.h. */
-struct awaited_writes {
-    uint32_t latest; /* 0: there are none */
-    uint32_t others_count;
-    uint32_t *others; /* its capacity follows from the count, which keeps slots small */
-};
-
-/* One request, from its arrival until its reply is in the client's output. */
-struct slot {
-    /* In all states: */
-    const struct command *command; /* NULL: it was answered when it arrived, so SLOT_DONE */
-    enum slot_state state;
-    uint32_t bytes;           /* counted in pending_bytes */
-    struct byte_buffer reply; /* empty in the first slot, which writes into the output, unless is_silent */
-    bool is_silent;           /* CLIENT REPLY: its reply is thrown away */
-    bool ran_ahead;           /* a SELECT that is SLOT_DONE before earlier writes: see databases.c */
-    uint8_t database_before, database; /* ... and what it has changed */
-    bool ends_watch;                   /* an EXEC behind WATCH */
-    uint64_t ticket;                   /* of a pop that only tries (tried_pops.h), or is answered; 0: none */
-    /* Before SLOT_DONE: */
-    bool selects;        /* an EXEC with SELECT inside */
-    bool replies_alone;  /* an EXEC that stands for one command: see led_requests.h */
-    bool is_joined;      /* it shares a round with scripts: see joined_commands.h */
-    bool joined_reads;   /* ... and was a read before that */
-    bool ends_silent;    /* an EXEC whose last command is CLIENT REPLY OFF: see silence.c */
-    bool only_publishes; /* an EXEC that is a write for the sake of its messages: see logged_way.h */
-    bool has_order;      /* the log is still to tell of it: see audit.h */
-    bool was_begun;      /* it has left SLOT_QUEUED, and may have come back */
-    bool was_counted;    /* a script that runs again, because it only read */
-    bool only_reads;     /* a script that most likely writes nothing: see script_guess.h */
-    bool needs_entry;    /* a write or script that goes into the log, whatever it changes: see dry_runs.c */
-    bool is_taken;       /* `encoded` lies within the memory of its connection, whose address is in `room` */
-    bool is_uploaded;    /* its pieces are in the log: see uploads.h */
-    uint8_t caching;     /* CACHING_ bits */
-    uint32_t arrival;    /* counts the requests of this node, and wraps */
-    uint32_t capitals;   /* in its name, as it was sent: see command_spell() */
-    uint32_t judged;     /* its client's access->version when it was found to be allowed; 0: never */
-    uint64_t waiting_since_ms; /* when its time began: see patience.c */
-    uint64_t arrived_ns;       /* to measure how long its client waits; 0: it is not measured */
-    struct awaited_writes awaited;
-    uint32_t write_serial; /* see writes_in_flight.h; 0: it is no write */
-    uint32_t reply_guess;  /* counted in its client's `reply_guesses` */
-    /* In SLOT_PROPOSED: */
-    uint32_t work; /* counted in work_in_flight; 0: it is no long write (write_preflight.c) */
-    /* In SLOT_READING: */
-    uint64_t behind_batch; /* a script runs when the batches up to this one have left */
-    uint32_t round_place;  /* in the list of its read round */
-    bool is_long;          /* long_reads.c has it, perhaps without `encoded` */
-    bool is_unconfirmed;   /* a script that runs before the leader knows that it still leads */
-    /* waiting_since_ms when it asked for a read index. Before that: when it got `awaited`. */
-    uint64_t read_begun_ms;
-    /* As command_codec.h writes it, in `room` if it fits. Always there in SLOT_QUEUED and SLOT_READING, and
-     * never in SLOT_DONE. In SLOT_PROPOSED only scripts, uploads and blocking commands have it. */
-    uint8_t *encoded;
-    uint8_t room[SLOT_ROOM_BYTES];
+/* What a request may mean for others of its pipeline. Only pipeline_order.c reads these marks. */
+enum pipeline_mark {
+    MARK_BARRIER,     /* nothing begins until it is answered */
+    MARK_RIGHTS,      /* CHANGES_RIGHTS */
+    MARK_LARGE_MOVE,  /* it puts much data under another key */
+    MARK_BUS_MESSAGE, /* it may publish without the log, which could overtake its message */
+    MARK_UNKNOWN,     /* it was answered with UNKNOWN, and may still run */
+    MARKS_COUNT,
 };
 
 /* Of a client that has subscribed, or published to other nodes: see client_mail.c. */
@@ -158,7 +100,7 @@ struct replica_client {
     struct gateway_link *link;   /* not NULL: it is a gateway, and sends only frames */
     void *connection;            /* the runtime's; NULL unless it is an open CLIENT_LOCAL with a socket */
 
-    /* It is open, then perhaps closing, then not open. It is freed when no slot is proposed or reading. */
+    /* It is open, then perhaps closing, then not open. It is freed when no slot is in flight. */
     bool open;        /* it is in the list of all clients */
     bool closing;     /* it takes no more requests: QUIT, or an error */
     bool cut_off;     /* closing, and nothing more is written: it did not read its replies */
@@ -184,30 +126,26 @@ struct replica_client {
     struct slot *slots;
     uint32_t slots_capacity;
     uint64_t first_slot, next_slot, end_slot;
-    uint64_t pending_bytes;  /* the sum of their `bytes` */
-    uint32_t reading_count;  /* of them in SLOT_READING */
-    uint32_t proposed_count; /* ... and in SLOT_PROPOSED */
-    /* While proposed_count > 0: the term in which they were proposed. If another term has begun, later writes
-     * wait until these are decided, so that a pipeline keeps its order when the leader changes. */
-    uint64_t proposed_term;
-    uint64_t tried_end;      /* ... and the number behind a pop among them that only tries; else 0 */
-    uint64_t select_end;     /* requests from here on wait for those before: one has SELECT or a setting */
-    uint64_t ahead_end;      /* the number behind its last slot with `ran_ahead` */
-    uint64_t writes_end;     /* the number behind its last write that has begun */
-    uint64_t unknown_end;    /* the number behind its last request that was answered with UNKNOWN */
-    uint64_t reply_guesses;  /* bytes that its reads in the log will answer: see riding_reads.h */
-    uint32_t shown_capitals; /* in the name of the request that runs */
+    uint64_t pending_bytes;      /* the sum of their `bytes` */
+    uint32_t proposed_count;     /* of them in SLOT_PROPOSED */
+    uint32_t unlogged_count;     /* ... and in flight in any other state */
+    uint64_t proposed_term;      /* in which the former were proposed */
+    bool forwards_scripts;       /* they are scripts, which another node has to run first */
+    uint64_t marks[MARKS_COUNT]; /* the number behind the last request with each mark */
+    uint64_t ahead_end;          /* ... and behind the last with DETOUR_AHEAD */
+    uint64_t reply_guesses;      /* bytes that its reads in the log will answer: see riding_reads.h */
+    uint32_t shown_capitals;     /* in the name of the request that runs */
     struct {
         uint64_t number;
         uint8_t caching;
     } running; /* see tracking_begin_run() */
 
     /* While it has requests, and is open: */
-    bool awaits_room;          /* the next one waited for room when dispatch.c looked last */
-    bool is_paused;            /* the next one waits for the end of a pause: see pause.c */
-    struct client_wait *wait;  /* of the first one; NULL: it has none */
-    uint64_t patient_until_ms; /* with `wait`, or CLIENT_INTERNAL: so long it waits for the cluster */
-    uint64_t backup_index;     /* RAFT BACKUP waits until the map on disk has this entry; 0: none does */
+    enum wait_reason waits_for; /* of the next one, when it was last looked at */
+    bool is_paused;             /* the next one waits for the end of a pause: see pause.c */
+    struct client_wait *wait;   /* of the first one; NULL: it has none */
+    uint64_t patient_until_ms;  /* with `wait`, or CLIENT_INTERNAL: so long it waits for the cluster */
+    uint64_t backup_index;      /* RAFT BACKUP waits until the map on disk has this entry; 0: none does */
 
     /* Its output, which is empty unless client_takes_replies(): */
     struct byte_buffer output;
@@ -215,7 +153,7 @@ struct replica_client {
     uint64_t output_moved_ms; /* when the client last took some of it, or when it became empty */
     size_t output_open;       /* its first bytes, which the runtime may be sending */
     struct client_mail *mail; /* NULL: it has never needed any, or is not open */
-    uint32_t long_count;      /* slots with `is_long`; nothing may come in the middle of their replies */
+    uint32_t long_count;      /* slots in SLOT_STREAMING; nothing may come in the middle of their replies */
     struct byte_buffer held;  /* ... so messages wait here */
     uint64_t sent_bytes;      /* that its socket has taken so far */
     size_t doubted_bytes;     /* with `is_deaf`: it may have taken so many more */
@@ -328,12 +266,6 @@ static inline bool client_is_connected(const struct replica_client *client)
 static inline bool client_must_log(const struct replica_client *client, uint64_t number)
 {
     return number < client->lane.logged_end;
-}
-
-/* It stands behind a pop that only tries (tried_pops.h), and so has to wait. */
-static inline bool client_is_behind_try(const struct replica_client *client, uint64_t number)
-{
-    return client->tried_end != 0 && number >= client->tried_end;
 }
 
 /* The messages of its flight have left. So none of its requests may be refused any more. */
@@ -485,13 +417,12 @@ void client_requeue_slot(struct replica *replica, struct replica_client *client,
 /* Frees a client if its connection is gone and nothing refers to it any more. */
 void client_maybe_free(struct replica *replica, struct replica_client *client);
 void clients_release_throttled(struct replica *replica);
-/* True: commands that were proposed in another term are undecided, and later ones must wait (see
- * dispatch.c). */
-bool client_is_fenced(const struct replica *replica, const struct replica_client *client);
+/* Each change of state goes through here. */
+void client_move_slot(struct replica_client *client, struct slot *slot, enum slot_state state);
 /* The slot's command is in a batch now, which holds its bytes. */
 void client_note_proposed(struct replica *replica, struct replica_client *client, uint64_t number);
-/* The slot is SLOT_READING, and its reply comes in parts. The second call follows client_finish_slot(). */
-void client_begin_long_reply(struct replica *replica, struct replica_client *client, uint64_t number);
+/* Its reply comes in parts. The second call follows client_finish_slot(). */
+void client_begin_long_reply(struct replica_client *client, uint64_t number);
 void client_end_long_reply(struct replica *replica, struct replica_client *client);
 
 #endif

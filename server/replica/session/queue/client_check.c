@@ -14,12 +14,18 @@ static void check_slot(const struct replica_client *client, uint64_t number)
         break;
     case SLOT_PROPOSED:
         assert(slot->was_begun);
-        assert((slot->encoded != NULL) == (command_runs_script(slot->command) || slot->is_uploaded ||
-                                           slot->ticket != 0 || client->wait != NULL));
+        assert((slot->encoded != NULL) ==
+               (command_runs_script(slot->command) || slot->detour == DETOUR_UPLOAD || slot->ticket != 0 ||
+                client->wait != NULL));
         break;
     case SLOT_READING:
-        assert((slot->encoded != NULL || slot->is_long) && slot->was_begun);
-        assert(!slot->is_unconfirmed || command_runs_script(slot->command));
+    case SLOT_SCRIPT:
+    case SLOT_DELAYED:
+        assert(slot->encoded != NULL && slot->was_begun);
+        assert((slot->state == SLOT_SCRIPT) == (slot->plan.route == ROUTE_SCRIPT));
+        break;
+    case SLOT_STREAMING:
+        assert(slot->was_begun);
         break;
     case SLOT_DONE:
         assert(slot->encoded == NULL && !is_first);
@@ -38,8 +44,10 @@ static void check_requests(const struct replica_client *client)
         counts[client_slot(client, number)->state]++;
     }
     assert(bytes == client->pending_bytes);
-    assert(counts[SLOT_READING] == client->reading_count && counts[SLOT_PROPOSED] == client->proposed_count);
-    assert(client->tried_end == 0 || (client->proposed_count > 0 && client->wait == NULL));
+    assert(counts[SLOT_PROPOSED] == client->proposed_count && counts[SLOT_STREAMING] == client->long_count);
+    assert(counts[SLOT_READING] + counts[SLOT_SCRIPT] + counts[SLOT_STREAMING] + counts[SLOT_DELAYED] ==
+           client->unlogged_count);
+    assert(!client->forwards_scripts || client->proposed_count > 0);
     /* No request is forgotten. */
     assert(counts[SLOT_QUEUED] == 0 || client->parked || client->wait != NULL || client->cut_off ||
            client_slot(client, client->first_slot)->state != SLOT_QUEUED);
@@ -49,7 +57,7 @@ static void check_requests(const struct replica_client *client)
     } else {
         const enum slot_state first = client_slot(client, client->first_slot)->state;
         assert(!wait->is_asleep || (first == SLOT_QUEUED && wait->kind != WAITS_NOT_YET));
-        assert(client->reading_count == (first == SLOT_READING) &&
+        assert(client->unlogged_count == (first != SLOT_QUEUED && first != SLOT_PROPOSED) &&
                client->proposed_count == (first == SLOT_PROPOSED));
     }
 }

@@ -17,17 +17,6 @@
 #include "number_parse.h"
 #include "transaction_walk.h"
 
-bool databases_are_known(struct replica_client *client, uint64_t number)
-{
-    if (client->first_slot < client->select_end && client->select_end <= number) {
-        return false;
-    }
-    if (client_slot(client, number)->selects) {
-        client->select_end = number + 1;
-    }
-    return true;
-}
-
 void databases_choose(struct replica_client *client, struct slot *slot)
 {
     if (client->kind == CLIENT_REMOTE) {
@@ -47,7 +36,7 @@ void databases_choose(struct replica_client *client, struct slot *slot)
     argument_list_deinit(&arguments);
 }
 
-static void queue_select(struct slot *slot)
+static void queue_select(struct replica_client *client, struct slot *slot)
 {
     char text[NUMBER_TEXT_BYTES_MAX];
     const struct argument arguments[] = {command_name_argument(slot->command),
@@ -55,8 +44,20 @@ static void queue_select(struct slot *slot)
     const struct command_call call = {slot->command, arguments, 2, 0};
     command_call_write(client_keep_encoded(slot, command_call_size(&call)), &call);
     byte_buffer_deinit(&slot->reply);
-    slot->state = SLOT_QUEUED;
-    slot->ran_ahead = false;
+    client_move_slot(client, slot, SLOT_QUEUED);
+    slot->detour = DETOUR_NONE;
+}
+
+void databases_note_ahead(struct replica_client *client, uint64_t number, const struct command_call *select)
+{
+    struct slot *slot = client_slot(client, number);
+    struct selection chosen = {0};
+
+    (void)command_selects(select, &chosen);
+    slot->detour = DETOUR_AHEAD;
+    slot->database_before = client->info.selection.database;
+    slot->database = chosen.database;
+    client->ahead_end = number + 1;
 }
 
 void databases_take_back(struct replica_client *client, uint64_t number)
@@ -64,9 +65,9 @@ void databases_take_back(struct replica_client *client, uint64_t number)
     for (; client->ahead_end > number + 1; client->ahead_end--) {
         struct slot *slot =
             client->ahead_end <= client->end_slot ? client_slot(client, client->ahead_end - 1) : NULL;
-        if (slot != NULL && slot->ran_ahead) {
+        if (slot != NULL && slot->detour == DETOUR_AHEAD) {
             client->info.selection.database = slot->database_before;
-            queue_select(slot);
+            queue_select(client, slot);
         }
     }
 }

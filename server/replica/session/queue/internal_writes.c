@@ -28,6 +28,7 @@ uint64_t internal_writes_add(struct replica *replica, const struct command_call 
     struct replica_client *client = own_client(replica);
     const size_t size = command_call_size(call);
     struct slot *slot = client_push_slot(replica, client, call->command, sizeof *slot + size);
+    slot->plan = request_plan_make(call);
     command_call_write(client_keep_encoded(slot, size), call);
     client_mark_parked(replica, client);
     replica_wake(replica);

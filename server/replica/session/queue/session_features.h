@@ -34,12 +34,10 @@
     ROW(reads)                                                                                               \
     ROW(riding_reads)                                                                                        \
     ROW(joined_commands)                                                                                     \
-    ROW(running_ahead)                                                                                       \
     ROW(locked_read)                                                                                         \
     ROW(long_reads)                                                                                          \
     ROW(log_export)                                                                                          \
     ROW(uploads)                                                                                             \
-    ROW(write_preflight)                                                                                     \
     ROW(sentinel) /* before plain clients are sent away */                                                   \
     ROW(plain_clients)                                                                                       \
     ROW(role_ports)                                                                                          \

@@ -14,7 +14,7 @@ struct transaction {
     bool is_open;              /* MULTI came, and neither EXEC nor DISCARD since */
     bool is_aborted;           /* a command was refused, so EXEC will be too */
     bool has_write, has_script, has_clear, has_select, has_message; /* among the commands */
-    bool only_publishes;                                            /* at its EXEC: as in struct slot */
+    bool only_publishes;                                            /* an EXEC in the log for its messages */
     bool is_once;                                                   /* ONCE is the first command */
     bool has_watched;            /* WATCH came, and nothing since that ends it: keys are watched */
     struct selection selection;  /* with has_select: by the last one */

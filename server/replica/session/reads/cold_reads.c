@@ -44,7 +44,8 @@ static void preload_pipeline(struct replica *replica, const struct reader *reade
     for (uint64_t n = reader->slot + 1;
          takes_more && n < client->end_slot && n < reader->slot + COMMAND_PRELOAD_STEP; n++) {
         const struct slot *slot = client_slot(client, n);
-        if (slot->state == SLOT_READING && !slot->is_long && (slot->command->flags & COMMAND_READ) != 0) {
+        if ((slot->state == SLOT_READING || slot->state == SLOT_SCRIPT) &&
+            (slot->command->flags & COMMAND_READ) != 0) {
             const struct argument_list *arguments = client_decode(replica, slot->command, slot->encoded);
             const struct command_call call = {slot->command, arguments->items, arguments->count,
                                               client->info.selection.database};

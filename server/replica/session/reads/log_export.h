@@ -7,7 +7,7 @@
 
 /* For the client's first request. False: the entries are being read; ask again after replica_wake(). */
 bool log_export_is_ready(struct replica_client *client, uint64_t first);
-/* Then this answers the request, whose slot is SLOT_READING. */
+/* Then this answers the request, whose slot is SLOT_DELAYED. */
 void log_export_answer(struct replica_client *client, uint64_t number, int64_t behind_ms);
 void log_export_on_read(struct replica *replica, struct disk_job *job); /* takes the job */
 

@@ -141,7 +141,7 @@ static struct long_read *add(struct replica_client *client, uint64_t number)
         (struct reply_stream){.part_bytes = test_bytes != 0 ? test_bytes : PART_BYTES, .send = send};
     read->client = client;
     read->number = number;
-    client_begin_long_reply(replica, client, number);
+    client_begin_long_reply(client, number);
     TAILQ_INSERT_TAIL(&replica->sessions->long_reads->all, read, link);
     replica->sessions->long_reads->count++;
     return read;
@@ -277,8 +277,7 @@ static bool can_wait_for_repair(const struct replica *replica, const struct long
     const struct slot *slot = client_slot(read->client, read->number);
 
     return replica_is_repairing(replica) && client_takes_replies(read->client) && !read->cannot_fail &&
-           slot->state == SLOT_READING && slot->encoded != NULL &&
-           read->client->next_slot == read->number + 1;
+           slot->encoded != NULL && read->client->next_slot == read->number + 1;
 }
 
 /* `error`: NULL if all of its reply has left. */
@@ -297,7 +296,6 @@ static void end(struct replica *replica, struct long_read *read, const char *err
         replica_client_cut_off(replica, client);
     }
     if (error != NULL && can_wait_for_repair(replica, read)) {
-        client_slot(client, read->number)->is_long = false;
         client_requeue_slot(replica, client, read->number, NULL);
     } else if (error != NULL && client_takes_replies(client)) {
         client_answer_error(replica, client, read->number, error);

@@ -12,6 +12,7 @@
 #include "local_command.h"
 #include "monitors.h"
 #include "patience.h"
+#include "pipeline_order.h"
 #include "pubsub.h"
 #include "replica_state.h"
 #include "subscribers.h"
@@ -40,7 +41,7 @@ static void ride_after_expiry(struct replica *replica, struct replica_client *cl
 {
     const struct requester requester = {client, number};
     const bool leads = replica_leads(replica);
-    if (client_is_fenced(replica, client) ||
+    if (!pipeline_order_allows(client, number, STEP_READ_IN_LOG) ||
         (!leads && !(replica_has_fresh_leader(replica) && forwarding_has_room(replica)))) {
         client_requeue_slot(replica, client, number, NULL);
         return;

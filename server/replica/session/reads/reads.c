@@ -50,8 +50,8 @@ void reads_begin_turn(struct replica *replica)
 static bool has_waited_too_long(const struct replica *replica, struct reader reader)
 {
     const struct slot *slot = client_slot(reader.client, reader.slot);
-    return (command_runs_script(slot->command) || page_reads_hang(replica)) &&
-           reader.client->kind != CLIENT_REMOTE && reader.slot == reader.client->first_slot &&
+    return (slot->state == SLOT_SCRIPT || page_reads_hang(replica)) && reader.client->kind != CLIENT_REMOTE &&
+           reader.slot == reader.client->first_slot &&
            replica->now_ms - slot->waiting_since_ms >= replica->options.command_timeout_ms;
 }
 
@@ -94,8 +94,8 @@ static bool run(struct replica *replica, struct reader *reader)
         return true;
     }
     const struct slot *slot = client_slot(client, number);
-    assert(slot->state == SLOT_READING && slot->encoded != NULL);
-    if (command_runs_script(slot->command)) {
+    assert(slot->state == SLOT_READING || slot->state == SLOT_SCRIPT);
+    if (slot->state == SLOT_SCRIPT) {
         run_script(replica, client, number);
         return true;
     }
@@ -138,7 +138,7 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
     if (replica_is_repairing(replica) && (slot->command->flags & COMMAND_LOCAL) == 0) {
         return true; /* see reads_begin_turn() */
     }
-    if (!command_runs_script(slot->command)) {
+    if (slot->state != SLOT_SCRIPT) {
         return reader.slot != reader.client->first_slot ||
                (reader.cold != NULL && cold_reads_wait(replica, &reader)) ||
                (is_slow(slot) && slow_share_is_used_up(replica));
@@ -283,7 +283,7 @@ bool reads_scripts_are_left(const struct replica *replica)
     const struct reader_list *list = &replica->sessions->reads->waiting_turn;
     for (uint32_t i = 0; i < list->count && share_is_used_up(replica); i++) {
         const struct reader *reader = &list->readers[i];
-        if (command_runs_script(client_slot(reader->client, reader->slot)->command) &&
+        if (client_slot(reader->client, reader->slot)->state == SLOT_SCRIPT &&
             scripting_fits_round(replica, reader->client, reader->slot)) {
             return true;
         }

@@ -419,7 +419,7 @@ bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t 
 {
     struct slot *slot = client_slot(client, number);
     const unsigned ahead = ways_of(client->replica->sessions->writes_in_flight, &slot->awaited);
-    const unsigned in_order = WAY_SCRIPT | (slot->only_reads ? WAY_READING_SCRIPT : 0);
+    const unsigned in_order = WAY_SCRIPT | (slot->guess != GUESS_WRITES ? WAY_READING_SCRIPT : 0);
     const bool follows = (ahead & ~in_order) == 0;
     const bool is_read = (slot->command->flags & COMMAND_ONLY_READS) != 0;
     const bool holds =

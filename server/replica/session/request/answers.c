@@ -11,11 +11,11 @@
 #include "invalidations.h"
 #include "local_command.h"
 #include "long_reads.h"
-#include "minimum.h"
 #include "monitors.h"
 #include "old_rights.h"
 #include "patience.h"
 #include "pipeline.h"
+#include "pipeline_order.h"
 #include "read_rounds.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
@@ -126,16 +126,6 @@ static void refuse(struct replica *replica, struct requester requester)
     client_maybe_free(replica, requester.client);
 }
 
-static bool is_last_in_flight(const struct replica_client *client, uint64_t number)
-{
-    uint64_t next = number + 1;
-
-    while (next < client->next_slot && client_slot(client, next)->state == SLOT_DONE) {
-        next++;
-    }
-    return (client->proposed_count == 1 || next == client->next_slot) && client->unknown_end <= number;
-}
-
 /* A read can be tried again. But if later writes of its connection are on their way or were left unknown, it
  * might see them, so it is refused. */
 static void leave_unknown(struct replica *replica, struct requester requester, bool is_read,
@@ -143,16 +133,18 @@ static void leave_unknown(struct replica *replica, struct requester requester, b
 {
     struct replica_client *client = requester.client;
     tried_pops_forget(requester, true);
-    const bool is_last = is_last_in_flight(client, requester.number);
-    const bool only_reads = is_read || client_slot(client, requester.number)->joined_reads;
+    const bool is_last = pipeline_order_allows_retry(client, requester.number);
+    const struct slot *slot = client_slot(client, requester.number);
+    const bool only_reads =
+        is_read || (slot->detour == DETOUR_WITH_SCRIPTS && (slot->plan.changes & CHANGES_DATA) == 0);
     if (!client->open || (only_reads && is_last)) {
         give_back(replica, requester, encoded);
     } else if (only_reads) {
         refuse(replica, requester);
     } else {
         replica->statistics->counts.unknown_total++;
-        client->unknown_end = max_u64(client->unknown_end, requester.number + 1);
-        if (client_slot(client, requester.number)->selects && !client_is_lane(client)) {
+        pipeline_order_note(client, requester.number, MARK_UNKNOWN);
+        if ((slot->plan.changes & CHANGES_DATABASE) != 0 && !client_is_lane(client)) {
             client_drop_behind(replica, client, requester.number); /* nobody knows its database now */
             client->closing = true;
         }

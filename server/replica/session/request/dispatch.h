@@ -1,9 +1,10 @@
-/* dispatch.h: what happens to a request. See dispatch.c. */
+/* dispatch.h: begins a request. See dispatch.c. */
 #ifndef DISPATCH_H
 #define DISPATCH_H
 
-#include "dispatch_write.h"
+#include "request_steps.h"
 
-enum begin_result dispatch_begin(struct replica *replica, const struct request *request);
+/* All earlier requests of its connection have begun, and it may take STEP_ANY. */
+enum wait_reason dispatch_begin(struct replica *replica, const struct request *request);
 
 #endif

@@ -4,7 +4,6 @@
 #include "admission.h"
 #include "batch.h"
 #include "caches.h"
-#include "client.h"
 #include "disk_space.h"
 #include "forwarding.h"
 #include "old_rules.h"
@@ -14,23 +13,14 @@
 #include "uploads.h"
 #include "versions.h"
 
-void dispatch_keep(struct slot *slot, const struct request *request)
-{
-    if (slot->encoded != NULL) {
-        return;
-    }
-    command_call_write(client_keep_encoded(slot, command_call_size(&request->call)), &request->call);
-}
-
-enum begin_result dispatch_refuse(struct replica *replica, const struct request *request, const char *refusal)
+enum wait_reason dispatch_refuse(struct replica *replica, const struct request *request, const char *refusal)
 {
     if (versions_are_awaited(replica, &request->call) &&
         !patience_with_leader_is_over(replica, request->client)) {
-        return WAIT_LEADER;
+        return WAIT_VERSION;
     }
-    client_answer_error(
-        replica, request->client, request->number,
-        admission_word_refusal(refusal, client_slot(request->client, request->number)->replies_alone));
+    client_answer_error(replica, request->client, request->number,
+                        admission_word_refusal(refusal, request->slot->replies_alone));
     return BEGUN;
 }
 
@@ -41,7 +31,7 @@ static bool is_never_refused(const struct request *request)
            (request->client->lane.puts_back && put_back_is_push(&request->call));
 }
 
-enum begin_result dispatch_forward(struct replica *replica, const struct request *request, bool is_read)
+enum wait_reason dispatch_forward(struct replica *replica, const struct request *request, bool is_read)
 {
     struct replica_client *client = request->client;
     char buffer[COMMAND_ERROR_BYTES_MAX];
@@ -56,17 +46,17 @@ enum begin_result dispatch_forward(struct replica *replica, const struct request
     if (refusal != NULL) {
         return dispatch_refuse(replica, request, refusal);
     }
-    patience_begin(replica, client_slot(client, request->number));
+    patience_begin(replica, request->slot);
     forwarding_add(replica, (struct requester){client, request->number}, &request->call, is_read);
     client_note_proposed(replica, client, request->number);
     return BEGUN;
 }
 
-static inline enum begin_result propose(struct replica *replica, const struct request *request)
+static inline enum wait_reason propose(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
     if (replica->caches->holds_writes && client->kind != CLIENT_INTERNAL && admission_grows(&request->call)) {
-        return WAIT_ROOM;
+        return WAIT_EVICTION;
     }
     if (!replica_leads(replica)) {
         return dispatch_forward(replica, request, false);
@@ -75,7 +65,7 @@ static inline enum begin_result propose(struct replica *replica, const struct re
         return WAIT_ROOM;
     }
     if (disk_space_may_hand_over(replica) && admission_grows(&request->call)) {
-        return WAIT_ORDER;
+        return WAIT_NODES;
     }
     char buffer[COMMAND_ERROR_BYTES_MAX];
     const char *refusal =
@@ -83,7 +73,7 @@ static inline enum begin_result propose(struct replica *replica, const struct re
     if (refusal != NULL) {
         return dispatch_refuse(replica, request, refusal);
     }
-    patience_begin(replica, client_slot(client, request->number));
+    patience_begin(replica, request->slot);
     batch_add_write(replica, (struct requester){client, request->number}, &request->call);
     client_note_proposed(replica, client, request->number);
     return BEGUN;
@@ -91,19 +81,18 @@ static inline enum begin_result propose(struct replica *replica, const struct re
 
 static bool is_uploaded(const struct request *request)
 {
-    return client_slot(request->client, request->number)->bytes >
-               sizeof(struct slot) + uploads_threshold_bytes(request->client) &&
+    return request->slot->bytes > sizeof(struct slot) + uploads_threshold_bytes(request->client) &&
            request->client->kind == CLIENT_LOCAL && request->call.command->opcode != COMMAND_OPCODE_POP &&
            request->call.command->opcode != COMMAND_OPCODE_CLUSTER_CONFIG;
 }
 
-static enum begin_result begin_upload(struct replica *replica, const struct request *request)
+static enum wait_reason begin_upload(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
-    struct slot *slot = client_slot(client, request->number);
+    struct slot *slot = request->slot;
     struct request last = *request;
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    if (request->number != client->first_slot) {
+    if (!request_may(request, STEP_ALONE)) {
         return WAIT_ORDER;
     }
     if (!replica_leads(replica) && !replica_has_fresh_leader(replica)) {
@@ -113,15 +102,16 @@ static enum begin_result begin_upload(struct replica *replica, const struct requ
     if (refusal != NULL) {
         return dispatch_refuse(replica, request, refusal);
     }
-    dispatch_keep(slot, request);
+    request_keep(request);
     const enum upload_step step = uploads_continue(client, &request->call, &last.call);
-    slot->is_uploaded = true;
-    return step == UPLOAD_GOES_ON ? WAIT_ORDER
+    slot->detour = DETOUR_UPLOAD;
+    pipeline_order_note(client, request->number, MARK_BARRIER); /* it begins again if its pieces are gone */
+    return step == UPLOAD_GOES_ON ? WAIT_UPLOAD
            : step == UPLOAD_FAILS ? dispatch_refuse(replica, request, ERROR_UPLOAD)
                                   : propose(replica, &last);
 }
 
-enum begin_result dispatch_write(struct replica *replica, const struct request *request)
+enum wait_reason dispatch_write(struct replica *replica, const struct request *request)
 {
     return is_uploaded(request) ? begin_upload(replica, request) : propose(replica, request);
 }

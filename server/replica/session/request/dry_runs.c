@@ -22,9 +22,8 @@ bool dry_runs_are_worth_it(struct replica_client *client, uint64_t number, const
     struct replica *replica = client->replica;
     struct slot *slot = client_slot(client, number);
     if (slot->needs_entry || client_must_log(client, number) || call->count > ARGUMENTS_MAX ||
-        client->proposed_count > 0 || client->kind == CLIENT_REMOTE ||
-        !(replica_leads(replica) || client->info.is_plain) || replica->is_within_command ||
-        map_is_cold(replica->map)) {
+        client->kind == CLIENT_REMOTE || !(replica_leads(replica) || client->info.is_plain) ||
+        replica->is_within_command || map_is_cold(replica->map)) {
         return false;
     }
     if ((call->command->flags & COMMAND_MAY_STORE) != 0) {

@@ -7,9 +7,9 @@
 #include "client.h"
 #include "led_requests.h"
 #include "once.h"
+#include "pipeline_order.h"
 #include "replica_state.h"
 #include "riding_reads.h"
-#include "scripting.h"
 #include "transaction_walk.h"
 #include "uploads.h"
 
@@ -48,7 +48,7 @@ bool joined_commands_note(struct replica_client *client, uint64_t number)
     const uint64_t flags = slot->command->flags;
     if (command_runs_script(slot->command)) {
         joined->scripts_end = number + 1;
-        joined->writes_end = slot->only_reads ? joined->writes_end : number + 1;
+        joined->writes_end = slot->guess != GUESS_WRITES ? joined->writes_end : number + 1;
         if (client->next_slot < number) {
             replica_wake(client->replica); /* what waits before it may join now */
         }
@@ -104,10 +104,11 @@ static bool is_worth_it(const struct replica *replica, const struct replica_clie
 static bool would_differ(const struct replica *replica, const struct request *request)
 {
     const struct replica_client *client = request->client;
-    const struct slot *slot = client_slot(client, request->number);
+    const struct slot *slot = request->slot;
     char buffer[COMMAND_ERROR_BYTES_MAX];
     return replica->has_monitors || replica->batches->is_paused || slot->ends_watch ||
-           slot->bytes > BYTES_MAX || slot->bytes > uploads_threshold_bytes(client) || slot->is_uploaded ||
+           slot->bytes > BYTES_MAX || slot->bytes > uploads_threshold_bytes(client) ||
+           slot->detour == DETOUR_UPLOAD ||
            (client->access->is_limited && slot->judged != client->access->version &&
             !access_allows(client, &request->call)) ||
            replica->sessions->has_leavers || admission_refuses(replica, &request->call, buffer) != NULL;
@@ -120,14 +121,11 @@ bool joined_commands_try(struct replica *replica, const struct request *request)
     if (client->joined_commands->scripts_end <= client->first_slot || replica->raft == NULL ||
         client->wait != NULL || command_runs_script(request->call.command) ||
         !is_near_script(replica, client, number) || !is_worth_it(replica, client) ||
-        (number != client->first_slot && !scripting_may_be_followed(replica, client, number)) ||
-        !is_plain(&request->call) || would_differ(replica, request) ||
-        !riding_reads_reserve(replica, request)) {
+        !pipeline_order_allows(client, number, STEP_JOIN) || !is_plain(&request->call) ||
+        would_differ(replica, request) || !riding_reads_reserve(replica, request)) {
         return false;
     }
-    struct slot *slot = client_slot(client, number);
-    slot->is_joined = true;
-    slot->joined_reads = (slot->command->flags & COMMAND_WRITE) == 0;
+    client_slot(client, number)->detour = DETOUR_WITH_SCRIPTS;
     led_requests_wrap(client, number, &request->call);
     return true;
 }

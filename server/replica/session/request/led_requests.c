@@ -27,4 +27,5 @@ void led_requests_wrap(struct replica_client *client, uint64_t number, const str
     memcpy(client_replace_encoded(slot, size), byte_buffer_front(&encoded), size);
     byte_buffer_deinit(&encoded);
     slot->command = led.command;
+    slot->plan.route = ROUTE_SCRIPT;
 }

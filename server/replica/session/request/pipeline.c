@@ -7,22 +7,21 @@
 #include "blocking.h"
 #include "client.h"
 #include "joined_commands.h"
-#include "pop_ticket.h"
+#include "pipeline_order.h"
 #include "replica_state.h"
 #include "returning_clients.h"
 #include "riding_reads.h"
-#include "running_ahead.h"
 #include "script_guess.h"
 #include "subscribers.h"
 #include "transaction_walk.h"
 #include "writes_in_flight.h"
 
-/* The command at next_slot waits. If neither earlier requests nor a missing leader are the reason, the client
- * itself is, so the command's time begins anew. */
+/* The command at next_slot waits. Its time begins anew, unless it waits for the cluster or for earlier
+ * requests. */
 void pipeline_keep_waiting(struct replica *replica, struct replica_client *client, struct slot *slot,
-                           enum begin_result why)
+                           enum wait_reason why)
 {
-    if (why != WAIT_LEADER && client->next_slot == client->first_slot) {
+    if (!wait_reason_times_out(why) && client->next_slot == client->first_slot) {
         slot->waiting_since_ms = replica->now_ms;
         slot->was_begun = false;
         if (client_output_is_full(replica, client, true)) {
@@ -31,7 +30,7 @@ void pipeline_keep_waiting(struct replica *replica, struct replica_client *clien
     }
     replica->sessions->has_parked_writes |=
         slot->write_serial != 0 && client->next_slot == client->first_slot;
-    client->awaits_room = why == WAIT_ROOM;
+    client->waits_for = why;
     client_mark_parked(replica, client);
 }
 
@@ -54,7 +53,7 @@ static void keep_large(struct replica *replica, struct slot *slot, const struct 
     if ((slot->command->flags & COMMAND_TAKES_LARGE) != 0) {
         client_take_input(slot, client->lent, &request->call);
     }
-    dispatch_keep(slot, request);
+    request_keep(request);
     client_mark_parked(replica, client);
     replica_wake(replica);
 }
@@ -66,43 +65,64 @@ static bool would_pass_parked_writes(const struct replica_client *client, const 
            client->kind == CLIENT_LOCAL && (command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0;
 }
 
+static void describe_exec(struct replica_client *client, struct slot *slot, uint64_t number)
+{
+    const struct transaction *transaction = &client->transaction;
+
+    slot->plan.changes = transaction->only_publishes ? CHANGES_CHANNELS : slot->plan.changes;
+    slot->plan.changes |= transaction->has_select ? CHANGES_DATABASE : 0;
+    slot->ends_watch = transaction->has_watched;
+    slot->needs_audit = transaction->has_clear;
+    slot->ends_silent = client->silence.is_queued && !client->is_silent;
+    client->awaits_exec = slot->ends_silent && number == client->first_slot;
+    client->holds_input |= slot->ends_silent;
+}
+
+static void describe_command(struct replica_client *client, struct slot *slot)
+{
+    const struct command *command = slot->command;
+
+    if (client->transaction.has_watched) {
+        returning_clients_await_exec(client->replica);
+    }
+    slot->needs_audit = (command->flags & COMMAND_CLEARS) != 0 ||
+                        command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
+                        command->opcode == COMMAND_OPCODE_LED_CONFIG;
+    client->awaits_exec = false;
+    /* arrival.c has checked its rights, but could only guess its database. */
+    slot->judged = client->access->is_confined ? 0 : client->access->version;
+}
+
 void pipeline_add(struct replica *replica, struct replica_client *client, const struct command *command,
                   const struct argument *arguments, uint32_t count)
 {
-    bool is_next = client->next_slot == client->end_slot && client->wait == NULL;
+    bool is_next =
+        client->next_slot == client->end_slot && pipeline_order_allows(client, client->end_slot, STEP_ANY);
     const uint64_t number = client->end_slot;
     const uint8_t database = client->info.selection.database;
-    const struct request request = {client, number, {command, arguments, count, database}};
-    struct slot *slot =
+    struct request request = {client, number, NULL, {command, arguments, count, database}};
+    struct slot *slot = request.slot =
         client_push_slot(replica, client, command, sizeof *slot + command_call_size(&request.call));
     slot->arrived_ns = answer_times_begin(replica);
     slot->arrival = (uint32_t)replica->returning_clients->arrived++;
-    if (client->transaction.has_watched && !transaction_is(command)) {
-        returning_clients_await_exec(replica);
-    }
-    slot->ends_watch = transaction_is(command) && client->transaction.has_watched;
-    slot->has_order = (command->flags & COMMAND_CLEARS) != 0 ||
-                      command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
-                      command->opcode == COMMAND_OPCODE_LED_CONFIG ||
-                      (transaction_is(command) && client->transaction.has_clear);
+    slot->plan = request_plan_make(&request.call);
     slot->caching = client->caching;
-    slot->only_publishes = transaction_is(command) && client->transaction.only_publishes;
-    slot->ends_silent = transaction_is(command) && client->silence.is_queued && !client->is_silent;
-    client->awaits_exec = slot->ends_silent && number == client->first_slot;
-    client->holds_input |= slot->ends_silent;
-    slot->selects = transaction_is(command) && client->transaction.has_select;
-    client->blocking->pops_end =
-        pop_ticket_is_needed(&request.call) ? client->end_slot : client->blocking->pops_end;
-    /* The client may do this: arrival.c has looked. A transaction is still to be judged, and so is the
-     * database. */
-    slot->judged = transaction_is(command) || client->access->is_confined ? 0 : client->access->version;
+    if (transaction_is(command)) {
+        describe_exec(client, slot, number);
+    } else {
+        describe_command(client, slot);
+    }
+    if (request_plan_blocks_on_keys(slot->plan)) {
+        client->blocking->pops_end = client->end_slot;
+    }
     if (client->kind == CLIENT_LOCAL && client->wait == NULL &&
         client->blocking->pops_end <= client->first_slot) {
         writes_in_flight_note(replica, slot, &request.call);
     }
-    slot->only_reads = command_runs_script(command) && script_guess_only_reads(replica, &request.call);
+    if (slot->plan.route == ROUTE_SCRIPT && script_guess_only_reads(replica, &request.call)) {
+        slot->guess = GUESS_READS;
+    }
     riding_reads_note(client, slot);
-    running_ahead_note(client, number);
     const bool waits_for_scripts = joined_commands_note(client, number);
     if (client->lent != NULL) {
         keep_large(replica, slot, &request);
@@ -113,13 +133,12 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
         replica_wake(replica);
         is_next = false;
     }
-    enum begin_result result = is_next ? dispatch_begin(replica, &request) : WAIT_ORDER;
+    enum wait_reason result = is_next ? dispatch_begin(replica, &request) : WAIT_ORDER;
     if (result == BEGUN) {
         pipeline_note_begun(client, number);
         return;
     }
-    slot = client_slot(client, number);
-    dispatch_keep(slot, &request);
+    request_keep(&request);
     subscribers_note_waiting(client, number, &request.call);
     if (is_next) {
         pipeline_keep_waiting(replica, client, slot, result);

@@ -9,7 +9,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
                   const struct argument *arguments, uint32_t count);
 /* The request at next_slot cannot begin, so its client is parked. */
 void pipeline_keep_waiting(struct replica *replica, struct replica_client *client, struct slot *slot,
-                           enum begin_result why);
+                           enum wait_reason why);
 /* dispatch_begin() has said BEGUN. */
 void pipeline_note_begun(struct replica_client *client, uint64_t number);
 

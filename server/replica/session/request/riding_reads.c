@@ -33,7 +33,7 @@ void riding_reads_note(struct replica_client *client, const struct slot *slot)
         riding->written_bytes = 0;
     }
     uint64_t bytes = (slot->command->flags & COMMAND_WRITE) != 0 ? slot->bytes : 0;
-    if (command_runs_script(slot->command) && !slot->only_reads) {
+    if (slot->plan.route == ROUTE_SCRIPT && slot->guess == GUESS_WRITES) {
         bytes = max_u64(slot->bytes, client->replica->options.client_pending_bytes_max / BEHIND_SCRIPTS_MAX);
     }
     if (bytes > 0 && bytes >= riding->written_bytes) {
@@ -45,7 +45,7 @@ void riding_reads_note(struct replica_client *client, const struct slot *slot)
 static bool try_count(const struct request *request, uint64_t bytes)
 {
     struct replica_client *client = request->client;
-    struct slot *slot = client_slot(client, request->number);
+    struct slot *slot = request->slot;
     const uint64_t others = client->reply_guesses - slot->reply_guess;
     if (others + bytes > client->replica->options.client_pending_bytes_max) {
         return false;
@@ -80,12 +80,12 @@ static bool may_take_place(const struct replica *replica, const struct request *
             (request->client->info.is_plain && versions_needed(replica, &request->call) == 0));
 }
 
-bool riding_reads_try(struct replica *replica, const struct request *request, enum begin_result *result)
+bool riding_reads_try(struct replica *replica, const struct request *request, enum wait_reason *result)
 {
     struct replica_client *client = request->client;
     const bool is_taken_back = request->number < client->riding_reads->taken_back_end;
-    if ((client->proposed_count == 0 && !is_taken_back) || client->reading_count > 0 ||
-        !may_take_place(replica, request)) {
+    if ((client->proposed_count == 0 && !is_taken_back) || client->unlogged_count > 0 ||
+        !request_may(request, STEP_LOG) || !may_take_place(replica, request)) {
         return false;
     }
     const bool has_room =
@@ -97,7 +97,7 @@ bool riding_reads_try(struct replica *replica, const struct request *request, en
         *result = dispatch_forward(replica, request, true);
         return true;
     }
-    patience_begin(replica, client_slot(client, request->number));
+    patience_begin(replica, request->slot);
     batch_add_read(replica, (struct requester){client, request->number}, &request->call);
     client_note_proposed(replica, client, request->number);
     *result = BEGUN;
@@ -108,8 +108,7 @@ static bool may_be_taken_back(struct replica *replica, struct replica_client *cl
 {
     const struct slot *slot = client_slot(client, number);
     return slot->state == SLOT_DONE ||
-           (slot->state == SLOT_READING &&
-            (slot->command->flags & (COMMAND_LOCAL | COMMAND_RUNS_SCRIPT)) == 0 &&
+           (slot->state == SLOT_READING && (slot->command->flags & COMMAND_LOCAL) == 0 &&
             !transaction_watches(slot->command) && read_rounds_find(replica, client, number) != NULL);
 }
 
@@ -117,7 +116,7 @@ void riding_reads_take_back(struct replica *replica, const struct request *reque
 {
     struct replica_client *client = request->client;
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    if (request->number < client->riding_reads->taken_back_end ||
+    if (client->unlogged_count == 0 || request->number < client->riding_reads->taken_back_end ||
         request->number - client->first_slot > TAKEN_BACK_MAX || map_is_cold(replica->map) ||
         !(replica_leads(replica) || client->info.is_plain)) {
         return;

@@ -12,7 +12,7 @@
 #include "dispatch_write.h"
 
 /* The read takes a place if it may. False: it may not, and nothing has happened. */
-bool riding_reads_try(struct replica *replica, const struct request *request, enum begin_result *result);
+bool riding_reads_try(struct replica *replica, const struct request *request, enum wait_reason *result);
 /* For a write behind reads. If it can, it sends them back to their queue, where they begin again. */
 void riding_reads_take_back(struct replica *replica, const struct request *request);
 /* True: the request's reply is short enough for the log, at its worst, and is counted. */

@@ -9,7 +9,6 @@
 #include "allocate.h"
 #include "answers.h"
 #include "arrival.h"
-#include "blocking.h"
 #include "databases.h"
 #include "joined_commands.h"
 #include "links.h"
@@ -18,6 +17,7 @@
 #include "patience.h"
 #include "pause.h"
 #include "pipeline.h"
+#include "pipeline_order.h"
 #include "redirect.h"
 #include "replica.h"
 #include "replica_state.h"
@@ -77,19 +77,19 @@ static void begin_requests(struct replica *replica, struct replica_client *clien
 {
     char problem[REDIRECT_BYTES_MAX];
     size_t bytes = 0;
-    while (client_takes_replies(client) && arrival_repeat(replica, client) &&
-           client->next_slot < client->end_slot) {
+    while (client_takes_replies(client) && pipeline_order_allows(client, client->next_slot, STEP_ANY) &&
+           arrival_repeat(replica, client) && client->next_slot < client->end_slot) {
         uint64_t number = client->next_slot;
         struct slot *slot = client_slot(client, number);
         if (slot->state != SLOT_QUEUED) {
             client->next_slot++;
             continue;
         }
-        if (blocking_holds(client, number)) {
+        if (client->wait != NULL && client->wait->is_asleep) {
             return;
         }
         if (uploads_hold(client)) {
-            pipeline_keep_waiting(replica, client, slot, WAIT_ORDER);
+            pipeline_keep_waiting(replica, client, slot, WAIT_UPLOAD);
             return;
         }
         if (bytes >= bytes_max) {
@@ -104,29 +104,30 @@ static void begin_requests(struct replica *replica, struct replica_client *clien
         databases_choose(client, slot);
         /* The arguments of a local command, and what the log tells of, must live longer than its slot. */
         const bool is_local = (slot->command->flags & COMMAND_LOCAL) != 0 && number == client->first_slot;
-        uint8_t *held = is_local || slot->has_order ? client_copy_encoded(slot) : NULL;
+        uint8_t *held = is_local || slot->needs_audit ? client_copy_encoded(slot) : NULL;
         const struct argument_list *arguments =
             client_decode(replica, slot->command, held == NULL ? slot->encoded : held);
         const uint8_t database = client->info.selection.database;
         const struct request request = {
-            client, number, {slot->command, arguments->items, arguments->count, database}};
+            client, number, slot, {slot->command, arguments->items, arguments->count, database}};
         if (joined_commands_try(replica, &request)) {
             free(held);
             continue;
         }
         bytes += slot->bytes;
-        enum begin_result result = dispatch_begin(replica, &request);
+        enum wait_reason result = dispatch_begin(replica, &request);
         free(held);
         if (result == BEGUN) {
             pipeline_note_begun(client, number);
             continue;
         }
-        if (result == WAIT_LEADER && patience_with_leader_is_over(replica, client)) {
+        if (wait_reason_times_out(result) && patience_with_leader_is_over(replica, client)) {
             client_answer_error(replica, client, number, redirect_explain_down(client, problem));
             continue;
         }
         pipeline_keep_waiting(replica, client, slot, result);
-        if (result == WAIT_ROOM && bytes == slot->bytes && replica->sessions->parked_next_one == NULL) {
+        if (wait_reason_stops_input(result) && bytes == slot->bytes &&
+            replica->sessions->parked_next_one == NULL) {
             replica->sessions->parked_next_one = client;
         }
         return;

@@ -190,7 +190,7 @@ enum upload_step uploads_continue(struct replica_client *client, const struct co
 static bool is_forwarded(const struct replica_client *client)
 {
     const struct slot *slot = client_slot(client, client->first_slot);
-    return client->info.is_plain || (slot->command->flags & COMMAND_PUBLISHES) != 0 || slot->only_publishes;
+    return client->info.is_plain || request_plan_only_publishes(slot->plan);
 }
 
 bool uploads_hold(const struct replica_client *client)

@@ -31,12 +31,6 @@ enum upload_step {
 /* For the client's first request, whose slot has it encoded. */
 enum upload_step uploads_continue(struct replica_client *client, const struct command_call *call,
                                   struct command_call *last);
-/* The last command of an upload may find its pieces gone, and then the upload begins again. So nothing of the
- * client may follow it into the log. */
-static inline bool uploads_hold_later(const struct replica_client *client)
-{
-    return client->proposed_count > 0 && client_slot(client, client->first_slot)->is_uploaded;
-}
 
 /* Its first request is being sent, and need not be looked at. */
 bool uploads_hold(const struct replica_client *client);

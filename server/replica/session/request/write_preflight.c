@@ -16,6 +16,7 @@
 #include "led_requests.h"
 #include "long_reads.h"
 #include "minimum.h"
+#include "pipeline_order.h"
 #include "replica_state.h"
 #include "request_sizes.h"
 #include "transaction_walk.h"
@@ -26,12 +27,6 @@ enum {
     LONG_WORK_MIN = 8 * 1024,
 };
 
-struct client_write_preflight {
-    uint64_t moves_end; /* writes from here on that need a budget wait for those before */
-};
-
-const struct feature write_preflight_feature = {.client_bytes = sizeof(struct client_write_preflight)};
-
 /* Not a pop that waits for items, and nothing that is too large for a transaction. */
 static bool can_be_led(const struct replica *replica, const struct command_call *call)
 {
@@ -41,10 +36,10 @@ static bool can_be_led(const struct replica *replica, const struct command_call 
            command_call_size(call) <= bytes_max + COMMAND_CODEC_HEADER_BYTES + call->count * sizeof(uint32_t);
 }
 
-static enum begin_result begin_on_draft(struct replica *replica, const struct request *request)
+static enum wait_reason begin_on_draft(struct replica *replica, const struct request *request)
 {
     if (map_frozen_is_oversized(replica->map) && replica->map_write != NULL) {
-        return WAIT_ORDER; /* its draft needs the memory that the checkpoint frees */
+        return WAIT_DISKS; /* its draft needs the memory that the checkpoint frees */
     }
     struct request_memory memory = {.bytes_max = replica_write_bytes_max(replica)};
     char buffer[COMMAND_ERROR_BYTES_MAX];
@@ -56,28 +51,27 @@ static enum begin_result begin_on_draft(struct replica *replica, const struct re
     }
     led_requests_wrap(request->client, request->number, &request->call);
     replica_wake(replica);
-    return WAIT_ORDER; /* it begins again, as what it is now */
+    return WAIT_TURN; /* it begins again, as what it is now */
 }
 
 /* An upload was checked before its first piece. A large RESTORE keeps to the limit by itself. */
 static bool is_exempt(const struct replica *replica, const struct request *request)
 {
-    return client_slot(request->client, request->number)->is_uploaded ||
+    return request->slot->detour == DETOUR_UPLOAD ||
            (request->call.command->cost == COST_PAYLOAD && !can_be_led(replica, &request->call));
 }
 
-bool write_preflight_holds(struct replica *replica, const struct request *request, enum begin_result *result)
+bool write_preflight_holds(struct replica *replica, const struct request *request, enum wait_reason *result)
 {
     struct replica_client *client = request->client;
     const uint64_t number = request->number;
-    uint64_t *moves_end = &client->write_preflight->moves_end;
     const bool needs_budget = (write_cost_needs_budget(&request->call) || feeds_exist(replica->map)) &&
                               client->kind != CLIENT_INTERNAL;
     *result = WAIT_ORDER;
     if (!needs_budget && !write_cost_may_be_long(&request->call)) {
         return false;
     }
-    if (needs_budget && client->first_slot < *moves_end && *moves_end <= number) {
+    if (needs_budget && !pipeline_order_allows(client, number, STEP_MEASURE)) {
         return true;
     }
     const struct write_budget budget = {.bytes_max = replica_write_bytes_max(replica),
@@ -86,7 +80,9 @@ bool write_preflight_holds(struct replica *replica, const struct request *reques
                                         .may_dry_run = !replica->is_within_command};
     const struct write_cost cost = write_cost_guess(
         replica->map, &request->call, needs_budget && !is_exempt(replica, request) ? &budget : NULL);
-    *moves_end = cost.moves_much ? number + 1 : *moves_end;
+    if (cost.moves_much) {
+        pipeline_order_note(client, number, MARK_LARGE_MOVE);
+    }
     if (cost.memory > budget.bytes_max) {
         *result = begin_on_draft(replica, request);
         return true;
@@ -97,5 +93,6 @@ bool write_preflight_holds(struct replica *replica, const struct request *reques
         *result = WAIT_ROOM;
         return true;
     }
+    *result = WAIT_OUTPUT;
     return cost.reply > 0 && long_reads_hold_reply(replica, cost.reply);
 }

@@ -5,6 +5,6 @@
 #include "dispatch_write.h"
 
 /* For a write that is about to begin. False: it may go on. Else it waits or is refused, as *result says. */
-bool write_preflight_holds(struct replica *replica, const struct request *request, enum begin_result *result);
+bool write_preflight_holds(struct replica *replica, const struct request *request, enum wait_reason *result);
 
 #endif

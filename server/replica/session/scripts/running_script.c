@@ -83,8 +83,7 @@ static enum script_busy find_busy_for(const struct replica_client *client)
         return client == replica->sessions->scripting->client ? SCRIPT_NOT_BUSY
                                                               : running_script_find_busy(replica);
     }
-    const bool may_be_its_own = client->scripting->script_travels && client->proposed_count > 0;
-    return client->info.is_plain && !client->info.expects_replica && !may_be_its_own
+    return client->info.is_plain && !client->info.expects_replica && !client->forwards_scripts
                ? remote_scripts_busy_leader(replica)
                : SCRIPT_NOT_BUSY;
 }

@@ -50,6 +50,12 @@ void script_guess_note(struct replica *replica, const struct command_call *call,
     }
 }
 
+bool script_guess_skips_read_index(const struct replica_client *client, const struct slot *slot)
+{
+    return slot->plan.route == ROUTE_SCRIPT &&
+           (client->kind == CLIENT_REMOTE || slot->guess == GUESS_WRITES || slot->needs_entry);
+}
+
 /* Then it will most likely see a draft, and so go through the log in any case. */
 static bool is_among_writers(const struct replica_client *client, uint64_t number)
 {
@@ -59,12 +65,12 @@ static bool is_among_writers(const struct replica_client *client, uint64_t numbe
         return true;
     }
     return number != client->first_slot &&
-           client_slot(client, client_open_before(client, number))->is_unconfirmed;
+           script_guess_skips_read_index(client, client_slot(client, client_open_before(client, number)));
 }
 
 bool script_guess_choose_path(struct replica_client *client, uint64_t number)
 {
     struct slot *slot = client_slot(client, number);
-    slot->needs_entry = slot->only_reads && is_among_writers(client, number);
-    return client->kind == CLIENT_REMOTE || !slot->only_reads || slot->needs_entry;
+    slot->needs_entry = slot->guess != GUESS_WRITES && is_among_writers(client, number);
+    return script_guess_skips_read_index(client, slot);
 }

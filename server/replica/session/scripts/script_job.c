@@ -13,6 +13,7 @@
 #include "monitors.h"
 #include "old_rights.h"
 #include "patience.h"
+#include "pipeline_order.h"
 #include "replica_state.h"
 #include "script_guess.h"
 #include "script_reads.h"
@@ -64,7 +65,7 @@ void script_job_propose(struct replica *replica, struct replica_client *client, 
         client->scripting->round = scripting->round.number;
         client->scripting->round_end = number + 1;
         if (scripting->has_shared) { /* later requests are judged by the new settings */
-            client->select_end = number + 1;
+            pipeline_order_note(client, number, MARK_BARRIER);
         } else if (client->next_slot < client->end_slot) {
             replica_wake(replica); /* what is behind it may follow it into the log */
         }
@@ -75,7 +76,7 @@ void script_job_propose(struct replica *replica, struct replica_client *client, 
 void script_job_answer(struct replica *replica, struct replica_client *client, uint64_t number,
                        const struct byte_buffer *answer)
 {
-    assert(client_slot(client, number)->state == SLOT_READING);
+    assert(client_slot(client, number)->state == SLOT_SCRIPT);
     old_rights_hold_reply(client, client_slot(client, number)->command);
     struct byte_buffer *out = client_reply_target(client, number);
     if (out != NULL) {
@@ -210,7 +211,7 @@ static bool needs_entry(const struct replica_client *client, uint64_t number)
 {
     const struct slot *slot = client_slot(client, number);
     return client_must_log(client, number) ||
-           (slot->is_unconfirmed && (slot->needs_entry || client->reading_count > 1));
+           (script_guess_skips_read_index(client, slot) && (slot->needs_entry || client->unlogged_count > 1));
 }
 
 /* An error, such as NOSCRIPT, says nothing about the script. */
@@ -260,7 +261,7 @@ void scripting_end_job(struct scripting *scripting)
     } else if (job->is_lost) {
         give_back_request(replica, client, job->number);
     } else if (job->is_unconfirmed && !scripting->was_stopped) {
-        client_slot(client, job->number)->was_counted = client_slot(client, job->number)->only_reads = true;
+        client_slot(client, job->number)->guess = GUESS_HAS_READ;
         give_back_request(replica, client, job->number);
     } else {
         if (client->info.tracking.is_on) {

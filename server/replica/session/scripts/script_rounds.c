@@ -155,7 +155,7 @@ void scripting_take_place(struct replica_client *client, uint64_t number)
     if (client->kind == CLIENT_REMOTE) { /* they keep their order, and any EXEC may be a joined one */
         *of_others = transaction_is(slot->command) ? replica->batches->last_number : *of_others;
         slot->behind_batch = *of_others;
-    } else if (slot->is_joined) {
+    } else if (slot->detour == DETOUR_WITH_SCRIPTS) {
         slot->behind_batch = replica->batches->last_number;
     }
 }
@@ -172,36 +172,6 @@ bool scripting_is_its_turn(struct replica *replica, const struct replica_client 
     scripting_maybe_end_round(replica);
     return scripting->round.is_on && client->scripting->round == scripting->round.number &&
            client->scripting->round_end == client_open_before(client, number) + 1;
-}
-
-/* The EXEC of a client may have to be tried again, or change what its connection may do. */
-static bool travels_alone(const struct slot *slot)
-{
-    return transaction_is(slot->command) && !slot->is_joined;
-}
-
-bool scripting_may_be_followed(const struct replica *replica, const struct replica_client *client,
-                               uint64_t number)
-{
-    /* How many scripts of one client may be on their way to the leader. They run even if the client
-     * disconnects, and other scripts wait meanwhile. */
-    enum { TRAVELLING_SCRIPTS_MAX = 100 };
-    const struct slot *before = client_slot(client, client_open_before(client, number));
-    if (replica_leads(replica)) {
-        return before->state == SLOT_READING && (before->command->flags & COMMAND_LOCAL) == 0;
-    }
-    return before->state == SLOT_PROPOSED && client->scripting->script_travels && !travels_alone(before) &&
-           command_runs_script(before->command) && before->command->opcode != COMMAND_OPCODE_LED_ACL &&
-           client->proposed_count < TRAVELLING_SCRIPTS_MAX;
-}
-
-bool scripting_may_follow(const struct replica *replica, const struct replica_client *client, uint64_t number)
-{
-    const struct slot *slot = client_slot(client, number);
-    /* What is shared takes an entry of its own, so others would wait for a long pipeline of it. */
-    return number != client->first_slot && command_runs_script(slot->command) &&
-           !command_shares(slot->command) && (replica_leads(replica) || !travels_alone(slot)) &&
-           scripting_may_be_followed(replica, client, number);
 }
 
 static void note_change(struct replica *replica, const struct key_change *change)

@@ -14,6 +14,7 @@
 #include "bus_message.h"
 #include "monitors.h"
 #include "replica_state.h"
+#include "script_guess.h"
 
 #include "command_codec.h"
 #include "script_commands.h"
@@ -142,7 +143,7 @@ void scripting_run(struct replica *replica, struct replica_client *client, uint6
 {
     struct scripting *scripting = replica->sessions->scripting;
     const struct slot *slot = client_slot(client, number);
-    assert(replica_leads(replica) && slot->state == SLOT_READING && command_runs_script(slot->command));
+    assert(replica_leads(replica) && slot->state == SLOT_SCRIPT);
     if (scripting->task.is_paused) {
         run_beside_job(replica, client, number);
         return;
@@ -154,8 +155,8 @@ void scripting_run(struct replica *replica, struct replica_client *client, uint6
     *job = (struct script_job){
         .number = number,
         .command = slot->command,
-        .was_counted = slot->was_counted,
-        .is_unconfirmed = slot->is_unconfirmed,
+        .was_counted = slot->guess == GUESS_HAS_READ,
+        .is_unconfirmed = script_guess_skips_read_index(client, slot),
         .shows_calls = client->scripting->is_monitored_elsewhere,
         .saw_draft = script_rounds_enter(replica),
         .reply = {.out = &job->answer, .protocol = client->info.protocol},

@@ -16,8 +16,7 @@ struct client_scripting {
     bool is_tracked_elsewhere;   /* of CLIENT_REMOTE: its node wants to know which keys it reads */
     bool is_monitored_elsewhere; /* ... and what it calls */
     bool is_alone_elsewhere;     /* ... and its EXEC stands for one command */
-    bool script_travels; /* while it has proposed slots: its script runs on the leader, and others wait */
-    uint64_t round, round_end; /* its requests up to before `round_end` are in this round of scripts */
+    uint64_t round, round_end;   /* its requests up to before `round_end` are in this round of scripts */
 };
 
 /* The EXEC stands for one command. */
@@ -43,13 +42,6 @@ void scripting_take_place(struct replica_client *client, uint64_t number);
 /* All earlier requests of the client are answered, or in the present round. A joined command would pass no
  * write. */
 bool scripting_is_its_turn(struct replica *replica, const struct replica_client *client, uint64_t number);
-/* A script with this number, which is not the client's first, may begin: it will run behind the earlier
- * requests. */
-bool scripting_may_be_followed(const struct replica *replica, const struct replica_client *client,
-                               uint64_t number);
-/* The request is such a script. */
-bool scripting_may_follow(const struct replica *replica, const struct replica_client *client,
-                          uint64_t number);
 /* The client's request, whose read index is confirmed. Answers it, or proposes what the script wrote, now or
  * in a later turn. */
 void scripting_run(struct replica *replica, struct replica_client *client, uint64_t number);

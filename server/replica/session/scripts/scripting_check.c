@@ -27,7 +27,7 @@ static void check_job(const struct scripting *scripting)
     const struct replica_client *client = scripting->client;
     assert(client->first_slot <= job->number && job->number < client->end_slot);
     const struct slot *slot = client_slot(client, job->number);
-    assert(slot->state == SLOT_READING && slot->command == job->command);
+    assert(slot->state == SLOT_SCRIPT && slot->command == job->command);
     assert(!job->is_lost && job->term <= raft_get_term(scripting->replica->raft));
     assert(!job->shows_calls || client->kind == CLIENT_REMOTE);
 }

@@ -81,7 +81,7 @@ struct running_script {
 
 struct scripting {
     struct script_engine *engine;
-    struct task task; /* of the job. While it is paused, the job's slot is SLOT_READING */
+    struct task task; /* of the job. While it is paused, the job's slot is SLOT_SCRIPT */
     struct script_job job;
     struct running_script running;
     uint64_t seeds_count;      /* that scripts have had for their random numbers */

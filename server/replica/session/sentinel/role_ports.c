@@ -22,7 +22,7 @@ bool role_ports_is_outdated(const struct replica_client *client)
 
 static bool has_begun_later_request(const struct replica_client *client)
 {
-    bool has = client->proposed_count + client->reading_count > 0;
+    bool has = client->proposed_count + client->unlogged_count > 0;
     for (uint64_t number = client->first_slot + 1; number < client->end_slot && !has; number++) {
         const struct slot *slot = client_slot(client, number);
         has = slot->state == SLOT_DONE && slot->was_begun;

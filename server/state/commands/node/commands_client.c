@@ -303,9 +303,15 @@ void command_describe_client(struct byte_buffer *text, const struct client_info 
         client->last_subcommand == NULL ? "" : "|",
         client->last_subcommand == NULL ? "" : client->last_subcommand->name, user_name(client),
         (long long)client_info_redirect(client), client->protocol);
-    command_text_append(text, " lib-name=%s lib-ver=%s watch=%u queued=%llu\n", client->library_name,
+    command_text_append(text, " lib-name=%s lib-ver=%s watch=%u queued=%llu", client->library_name,
                         client->library_version, (unsigned)client->watched_keys,
                         (unsigned long long)client->queued_commands);
+    for (int i = 0, shown = 0; i < 2; i++) {
+        if (client->waits[i] != NULL) {
+            command_text_append(text, "%s%s", shown++ == 0 ? " wait=" : ",", client->waits[i]);
+        }
+    }
+    byte_buffer_append(text, "\n", 1);
 }
 
 static void client_info_command(struct command_context *context)

@@ -1,0 +1,156 @@
+/* pipeline_order.c: the states of a request, and the rule that orders a pipeline.
+ *
+ *                        .--------- a local command, an error, a redirect -----------.
+ *                        |                                                           v
+ *     arrival --> QUEUED-+--> PROPOSED ----------- its entry is applied ---------> DONE
+ *                        |     ^  ^  |                                               ^
+ *                        |     1  2  '-- 3 --> STREAMING --- the last part leaves ---+
+ *                        |     |  |              ^                                   |
+ *                        +-----|- READING -- 3 --'                                   |
+ *                        |     |     '------------ it has run -----------------------+
+ *                        +--> SCRIPT ------------- it has only read -----------------+
+ *                        '--> DELAYED ------------ RAFT LOG has its entries ---------'
+ *
+ * 1. The script has written, or has seen the writes of scripts that are not committed yet.
+ * 2. The read has met an expired key, which only the log may remove.
+ * 3. It takes long, or its reply is large.
+ *
+ * A timeout leads from any state to DONE. A request that has certainly had no effect goes back to QUEUED:
+ * when its entry is lost, users have changed, a pop has found nothing, or a login's delay is over. From DONE
+ * only a SELECT goes back (databases.c). client_move_slot() checks each transition.
+ *
+ * Requests begin in their order, and replies leave in it. In between many are in flight. The rule:
+ *
+ *     A request waits while an earlier one may still change what it needs, or see what it changes,
+ *     unless both go the same way.
+ *
+ * There are three ways, and each keeps the order by itself: the log, the queue of reads and scripts on this
+ * node, and the link that takes scripts to the leader. pipeline_order_allows() has the rule for each step.
+ *
+ * To save the wait, a request may take the way of its neighbours: see riding_reads.h and joined_commands.h.
+ * The order between different connections is in writes_in_flight.h.
+ */
+#include "pipeline_order.h"
+
+#include "minimum.h"
+#include "replica_state.h"
+#include "transaction_walk.h"
+
+/* They run even if their client disconnects, and other scripts wait meanwhile. */
+enum { FORWARDED_SCRIPTS_MAX = 100 };
+
+void pipeline_order_note(struct replica_client *client, uint64_t number, enum pipeline_mark mark)
+{
+    client->marks[mark] = mark == MARK_UNKNOWN ? max_u64(client->marks[mark], number + 1) : number + 1;
+}
+
+void pipeline_order_note_plan(struct replica_client *client, uint64_t number, struct request_plan plan)
+{
+    /* A SELECT in an EXEC counts only if that is carried out. */
+    if ((plan.needs & NEEDS_EVENT) != 0 ||
+        ((plan.changes & CHANGES_DATABASE) != 0 && plan.route != ROUTE_LOCAL)) {
+        pipeline_order_note(client, number, MARK_BARRIER);
+    }
+    if ((plan.changes & CHANGES_RIGHTS) != 0) {
+        pipeline_order_note(client, number, MARK_RIGHTS);
+    }
+}
+
+/* ---- what is in flight before a request ---- */
+
+static bool is_behind(const struct replica_client *client, uint64_t number, enum pipeline_mark mark)
+{
+    return client->first_slot < client->marks[mark] && client->marks[mark] <= number;
+}
+
+/* Their entries may be lost. They would then be proposed again, behind later requests. */
+static bool has_entries_of_old_term(const struct replica_client *client)
+{
+    return client->proposed_count > 0 && client->proposed_term != raft_get_term(client->replica->raft);
+}
+
+static bool are_all_in_log(const struct replica_client *client, uint64_t number)
+{
+    return (client->unlogged_count == 0 || number == client->first_slot) && !client->forwards_scripts;
+}
+
+/* The EXEC of a client may have to be tried again, or change what its connection may do. */
+static bool is_forwarded_alone(const struct slot *slot)
+{
+    return transaction_is(slot->command) && slot->detour != DETOUR_WITH_SCRIPTS;
+}
+
+static bool go_way_of_scripts(const struct replica_client *client, uint64_t number)
+{
+    const struct slot *before = client_slot(client, client_open_before(client, number));
+
+    if (replica_leads(client->replica)) {
+        return before->state != SLOT_PROPOSED && (before->command->flags & COMMAND_LOCAL) == 0;
+    }
+    return before->state == SLOT_PROPOSED && client->forwards_scripts && before->plan.route == ROUTE_SCRIPT &&
+           !is_forwarded_alone(before) && before->command->opcode != COMMAND_OPCODE_LED_ACL &&
+           client->proposed_count < FORWARDED_SCRIPTS_MAX;
+}
+
+static bool allows_script(const struct replica_client *client, uint64_t number)
+{
+    const struct slot *slot = client_slot(client, number);
+
+    if (number == client->first_slot) {
+        return !client->forwards_scripts;
+    }
+    /* A setting for all nodes takes an entry of its own, so others would wait for a long pipeline of them. */
+    return !command_shares(slot->command) && (replica_leads(client->replica) || !is_forwarded_alone(slot)) &&
+           go_way_of_scripts(client, number);
+}
+
+/* Those that earlier requests cause come before the next reply. */
+static bool gets_pushes(const struct replica_client *client)
+{
+    return client->info.tracking.is_on || client_info_is_subscriber(&client->info);
+}
+
+/* ---- the rule ---- */
+
+bool pipeline_order_allows(const struct replica_client *client, uint64_t number, enum pipeline_step step)
+{
+    switch (step) {
+    case STEP_ANY:
+        return !is_behind(client, number, MARK_BARRIER) &&
+               (client->wait == NULL || number == client->first_slot);
+    case STEP_ALONE:
+        return number == client->first_slot;
+    case STEP_ECHO: /* a monitor would see it too early */
+        return !client->replica->has_monitors && !gets_pushes(client) &&
+               !is_behind(client, number, MARK_RIGHTS);
+    case STEP_SELECT: /* requests in the log have their database with them */
+        return !client->replica->has_monitors && are_all_in_log(client, number) &&
+               !is_behind(client, number, MARK_RIGHTS);
+    case STEP_LOG:
+        return are_all_in_log(client, number) && !has_entries_of_old_term(client);
+    case STEP_READ:
+        return client->proposed_count == 0;
+    case STEP_SCRIPT:
+        return allows_script(client, number) && !has_entries_of_old_term(client);
+    case STEP_JOIN:
+        return number == client->first_slot || go_way_of_scripts(client, number);
+    case STEP_MEASURE:
+        return !is_behind(client, number, MARK_LARGE_MOVE);
+    case STEP_LOG_MESSAGE:
+        return !is_behind(client, number, MARK_BUS_MESSAGE);
+    case STEP_READ_IN_LOG:
+        return !has_entries_of_old_term(client);
+    }
+    return false;
+}
+
+bool pipeline_order_allows_retry(const struct replica_client *client, uint64_t number)
+{
+    uint64_t next = number + 1;
+
+    while (next < client->next_slot && client_slot(client, next)->state == SLOT_DONE) {
+        next++;
+    }
+    return (client->proposed_count == 1 || next == client->next_slot) &&
+           client->marks[MARK_UNKNOWN] <= number;
+}
