@@ -151,7 +151,8 @@ $(call folder,server/state/commands/node,storage/format protocol collections vie
 $(call folder,server/state/commands/streams,storage/format storage/map collections streams commands commands/types)
 $(call folder,server/state/commands/feeds,storage/format storage/map collections streams commands commands/keys commands/streams)
 $(call folder,server/state/commands/cost,storage/map rdb commands commands/types commands/keys commands/feeds)
-$(call folder,server/state/commands/transactions,storage/format storage/map protocol commands commands/feeds)
+$(call folder,server/state/commands/transactions,storage/format storage/map protocol commands commands/keys commands/node \
+	commands/feeds)
 $(call folder,server/state/commands/table,commands commands/strings commands/types commands/keys commands/node commands/streams \
 	commands/feeds commands/transactions)
 $(call folder,server/state/gateways,storage/format storage/map protocol)
@@ -174,8 +175,8 @@ $(call folder,server/replica/entries,raft storage/map protocol collections comma
 	commands/cost commands/streams commands/transactions gateways waiters messages shared members channels disk)
 $(call folder,server/replica/session/queue,protocol view commands commands/keys commands/transactions commands/table plan messages \
 	shared members channels entries)
-$(call folder,server/replica/session/pubsub,storage/format protocol commands commands/keys commands/node commands/table rights \
-	shared members channels session/queue)
+$(call folder,server/replica/session/pubsub,storage/format protocol commands commands/keys commands/node commands/transactions \
+	commands/table rights shared members channels session/queue)
 $(call folder,server/replica/session/blocking,storage/format storage/map commands commands/streams \
 	commands/table waiters shared members disk entries session/queue session/pubsub)
 $(call folder,server/replica/session/sentinel,view commands commands/table shared members session/queue session/pubsub)

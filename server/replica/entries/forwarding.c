@@ -20,6 +20,7 @@
 #include "entry_commands.h"
 #include "minimum.h"
 #include "replica_state.h"
+#include "rules.h"
 #include "senders.h"
 #include "users_mark.h"
 #include "versions.h"
@@ -36,9 +37,18 @@ enum {
     LINK_LOOK_MS = 1, /* while the link to the leader is busy */
 };
 
-/* Stands for a read, and for a command that need not be sent again: an origin with an empty argument. */
-static const uint8_t PLACE[COMMAND_CODEC_HEADER_BYTES + sizeof(uint32_t)] = {
-    12, 0, 0, 0, COMMAND_OPCODE_ORIGIN & 0xff, COMMAND_OPCODE_ORIGIN >> 8, 0, 0, 1};
+enum { PLACE_BYTES = COMMAND_CODEC_HEADER_BYTES + sizeof(uint32_t) };
+
+/* For a read, and for a command that need not be sent again. Older rules take kvd.origin for it. Both have
+ * one empty argument. */
+static const uint8_t *encoded_place(const struct replica *replica)
+{
+    static const uint8_t FORMS[][PLACE_BYTES] = {
+        {12, 0, 0, 0, COMMAND_OPCODE_ORIGIN & 0xff, COMMAND_OPCODE_ORIGIN >> 8, 0, 0, 1},
+        {12, 0, 0, 0, COMMAND_OPCODE_PLACE & 0xff, COMMAND_OPCODE_PLACE >> 8, 0, 0, 1}};
+
+    return FORMS[rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_NOTES];
+}
 
 static struct forwarded *find_forwarded(const struct forwarding *forwarding, uint64_t number)
 {
@@ -59,9 +69,9 @@ static void grow(struct forwarding *forwarding)
 }
 
 /* What the leader gets. */
-static const uint8_t *form_to_send(const struct forwarded *forwarded)
+static const uint8_t *form_to_send(const struct replica *replica, const struct forwarded *forwarded)
 {
-    return forwarded->encoded == NULL || forwarded->is_read ? PLACE : forwarded->encoded;
+    return forwarded->encoded == NULL || forwarded->is_read ? encoded_place(replica) : forwarded->encoded;
 }
 
 /* ---- this node's commands ------------------------------------------------------------------------ */
@@ -114,7 +124,7 @@ static uint64_t send(struct replica *replica, uint64_t number)
     size_t size = 0;
     uint64_t end = number;
     while (end < forwarding->end && (end == number || size < MESSAGE_BYTES)) {
-        size += command_codec_whole_size(form_to_send(find_forwarded(forwarding, end++)));
+        size += command_codec_whole_size(form_to_send(replica, find_forwarded(forwarding, end++)));
     }
     *commands = (struct bus_commands){
         .process_id = replica->process_id,
@@ -125,7 +135,7 @@ static uint64_t send(struct replica *replica, uint64_t number)
         .payload = raft_payload_create((uint32_t)size),
     };
     for (uint64_t n = number; n < end; n++) {
-        const uint8_t *encoded = form_to_send(find_forwarded(forwarding, n));
+        const uint8_t *encoded = form_to_send(replica, find_forwarded(forwarding, n));
         const size_t bytes = command_codec_whole_size(encoded);
         memcpy(commands->payload->bytes + commands->payload->size, encoded, bytes);
         commands->payload->size += (uint32_t)bytes;
@@ -158,9 +168,9 @@ static struct forwarded take_out(struct forwarding *forwarding, uint64_t number)
 static void keep_only_place(struct replica *replica, struct forwarded *forwarded)
 {
     replica->forwarding->bytes -= command_codec_whole_size(forwarded->encoded);
-    replica->forwarding->bytes += sizeof PLACE;
+    replica->forwarding->bytes += PLACE_BYTES;
     free(forwarded->encoded);
-    forwarded->encoded = memcpy(allocate(sizeof PLACE), PLACE, sizeof PLACE);
+    forwarded->encoded = memcpy(allocate(PLACE_BYTES), encoded_place(replica), PLACE_BYTES);
     replica_wake(replica);
 }
 

@@ -487,6 +487,8 @@ enum { COMMAND_OPCODE_LED_CLIENT = 922, COMMAND_OPCODE_LED_CONFIG = 923 };
 enum { COMMAND_OPCODE_SHARE_PAUSE = 924, COMMAND_OPCODE_SHARE_SETTING = 925 };
 enum { COMMAND_OPCODE_SHARE_MEMORY = 926 }; /* internal: the members' least request-memory (shared_row.h) */
 enum { COMMAND_OPCODE_END_SESSION = 927 };  /* internal: see late_messages.h */
+enum { COMMAND_OPCODE_NOTE = 928 };         /* internal: see script_note.h */
+enum { COMMAND_OPCODE_PLACE = 929 }; /* internal: a follower runs a read here, or has given up a command */
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */
 enum { COMMAND_OPCODE_ORIGIN = 904, COMMAND_ORIGIN_BYTES = 20 };

@@ -49,7 +49,9 @@ static bool may_serve(const struct waiters *waiters, struct map *map, const stru
 {
     switch (call->command->opcode) {
     case COMMAND_OPCODE_CLOCK:
+    case COMMAND_OPCODE_NOTE:
     case COMMAND_OPCODE_ORIGIN:
+    case COMMAND_OPCODE_PLACE:
     case COMMAND_OPCODE_SEED:
         return false;
     case COMMAND_OPCODE_PURGE: /* who waits for a stream hears that it is gone */

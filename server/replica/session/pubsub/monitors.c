@@ -16,6 +16,7 @@
 #include "client.h"
 #include "minimum.h"
 #include "replica_state.h"
+#include "script_note.h"
 
 #include "command_rows.h"
 #include "command_secrets.h"
@@ -212,9 +213,8 @@ static void tell_recorded_calls(struct replica *replica, const struct command_ca
         return;
     }
     FOR_EACH_COMMAND (walk, done) {
-        if (walk.call.command->opcode == OPCODE_echo && walk.call.count == 2) {
-            texts = walk.call.arguments[1];
-        }
+        const struct script_note note = script_note_read(&walk.call);
+        texts = note.kind == SCRIPT_NOTE_MONITOR_LINES ? note.content : texts;
     }
     for (const uint8_t *end; texts.size > 0 && (end = memchr(texts.bytes, '\n', texts.size)) != NULL;) {
         const size_t size = (size_t)(end - texts.bytes) + 1;

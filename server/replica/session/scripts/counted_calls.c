@@ -1,8 +1,7 @@
-/* counted_calls.c: see counted_calls.h. The PING has one sum after the other, each followed by its text. */
+/* counted_calls.c: see counted_calls.h. The note has one sum after the other, each followed by its text. */
 #include "counted_calls.h"
 
 #include "access.h"
-#include "command_rows.h"
 #include "minimum.h"
 #include "replica_state.h"
 #include "scripting_internal.h"
@@ -22,7 +21,7 @@ enum sum_kind {
     SUM_DENIALS = 4,  /* subject: the reason; text: the object */
 };
 
-/* Little-endian in the PING. */
+/* Little-endian in the note. */
 struct sum {
     uint16_t kind, subject;
     uint32_t text_size;
@@ -128,7 +127,7 @@ void counted_calls_record(struct scripting *scripting, const char *own_error)
     struct byte_buffer *sums = &scripting->job.sums;
     if (byte_buffer_size(sums) > 0) {
         add_errors(scripting, own_error, -1); /* the other node counts it with the script's reply */
-        script_output_add_note(scripting, command_by_opcode(OPCODE_ping), sums);
+        (void)script_output_add_note(scripting, SCRIPT_NOTE_STATISTICS, argument_of_buffer(sums));
         byte_buffer_append(&scripting->job.recorded_sums, byte_buffer_front(sums), byte_buffer_size(sums));
     }
     byte_buffer_deinit(sums);
@@ -138,7 +137,7 @@ void counted_calls_end_job(struct scripting *scripting)
 {
     struct byte_buffer *sums = &scripting->job.recorded_sums;
     if (scripting->was_stopped && byte_buffer_size(sums) > 0) {
-        script_output_add_note(scripting, command_by_opcode(OPCODE_ping), sums);
+        (void)script_output_add_note(scripting, SCRIPT_NOTE_STATISTICS, argument_of_buffer(sums));
     }
     byte_buffer_deinit(sums);
 }
@@ -201,8 +200,9 @@ static void take_of_script(struct replica_client *client, const struct command_c
         return;
     }
     FOR_EACH_COMMAND (walk, effects) {
-        if (walk.call.command->opcode == OPCODE_ping && walk.call.count == 2) {
-            take_sums(client, walk.call.arguments[1]);
+        const struct script_note note = script_note_read(&walk.call);
+        if (note.kind == SCRIPT_NOTE_STATISTICS) {
+            take_sums(client, note.content);
         }
     }
 }

@@ -1,8 +1,7 @@
 /* counted_calls.h: how INFO and ACL LOG at another node learn what a script has called.
  *
  * A script runs on the leader, but its calls count at the node of its client. The leader adds them up, and
- * leaves the sums in a PING behind the script's writes. Only the client's node looks at it. An older node
- * does not ask for this, and an older leader does not do it: then the leader counts.
+ * leaves the sums in a note (script_note.h).
  */
 #ifndef COUNTED_CALLS_H
 #define COUNTED_CALLS_H

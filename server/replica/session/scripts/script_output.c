@@ -2,6 +2,7 @@
 #include "disk_space.h"
 #include "minimum.h"
 #include "replica_state.h"
+#include "rules.h"
 #include "scripting_internal.h"
 #include <stdio.h>
 
@@ -45,13 +46,18 @@ void script_output_add_removal(struct script_output *output, const struct comman
     output->keys_count++;
 }
 
-void script_output_add_note(struct scripting *scripting, const struct command *command,
-                            const struct byte_buffer *note)
+size_t script_output_add_note(struct scripting *scripting, enum script_note_kind kind,
+                              struct argument content)
 {
-    const struct argument arguments[] = {command_name_argument(command), argument_of_buffer(note)};
+    const struct script_note note = {(uint8_t)kind, content};
+    struct argument words[SCRIPT_NOTE_WORDS];
+    const struct command_call call = script_note_write(&note, rules_in_force(scripting->replica), words);
     const size_t before = script_output_size(&scripting->writes);
-    script_output_add(&scripting->writes, &(struct command_call){command, arguments, 2, 0});
-    scripting->job.notes_bytes += script_output_size(&scripting->writes) - before;
+
+    script_output_add(&scripting->writes, &call);
+    const size_t bytes = script_output_size(&scripting->writes) - before;
+    scripting->job.notes_bytes += bytes;
+    return bytes;
 }
 
 void script_output_clear(struct script_output *output)

@@ -2,7 +2,7 @@
 #include "script_reads.h"
 
 #include "command_key_use.h"
-#include "command_rows.h"
+#include "minimum.h"
 #include "replica_state.h"
 #include "scripting.h"
 #include "scripting_internal.h"
@@ -18,15 +18,17 @@ bool script_reads_are_wanted(const struct replica_client *client, uint64_t numbe
 
 static void record_keys(struct scripting *scripting, const struct command_call *call)
 {
-    const struct command *touch = command_by_opcode(OPCODE_touch);
     size_t *bytes = &scripting->job.read_records_bytes;
     for (uint32_t at = 0; *bytes <= RECORDS_BYTES_MAX &&
                           (at = command_next_key(call->command, call->arguments, call->count, at)) != 0;) {
-        const struct argument arguments[] = {command_name_argument(touch), call->arguments[at]};
-        const struct command_call record = {touch, arguments, 2, 0};
-        const struct command_call all = {command_by_opcode(OPCODE_dbsize), arguments, 1, 0};
-        *bytes += command_call_size(&record);
-        script_output_add(&scripting->writes, *bytes <= RECORDS_BYTES_MAX ? &record : &all);
+        const struct argument key = call->arguments[at];
+        if (*bytes + key.size < RECORDS_BYTES_MAX) {
+            *bytes = min_u64(*bytes + script_output_add_note(scripting, SCRIPT_NOTE_READ_KEY, key),
+                             RECORDS_BYTES_MAX);
+        } else {
+            *bytes = RECORDS_BYTES_MAX +
+                     script_output_add_note(scripting, SCRIPT_NOTE_READ_MORE, argument_of_text(""));
+        }
         scripting->writes.reads_count++;
     }
 }
@@ -46,10 +48,14 @@ void script_reads_record(struct scripting *scripting, const struct command_call 
 
 void script_reads_note(struct replica_client *client, const struct command_call *record)
 {
-    if (record->command->opcode == OPCODE_dbsize) {
+    const struct script_note note = script_note_read(record);
+
+    if (note.kind == SCRIPT_NOTE_READ_MORE) {
         tracking_note_unknown_reads(client);
-    } else {
+    } else if (record->command->opcode != COMMAND_OPCODE_NOTE) {
         tracking_note_read(client, record, false);
+    } else if (note.kind == SCRIPT_NOTE_READ_KEY) {
+        tracking_note_read_key(client, &note.content);
     }
 }
 

@@ -8,6 +8,7 @@
 #include "hand_over.h"
 #include "request_memory.h"
 #include "script_engine.h"
+#include "script_note.h"
 #include "script_state.h"
 #include "task.h"
 #include "transaction_walk.h"
@@ -234,9 +235,9 @@ void script_output_add(struct script_output *output, const struct command_call *
 /* The same for a DEL or UNLINK of one key. */
 void script_output_add_removal(struct script_output *output, const struct command_call *call);
 /* A note is a command behind a script's writes that only its client's node looks at. It counts for none of
- * the script's limits. */
-void script_output_add_note(struct scripting *scripting, const struct command *command,
-                            const struct byte_buffer *note);
+ * the script's limits. Returns its size. */
+size_t script_output_add_note(struct scripting *scripting, enum script_note_kind kind,
+                              struct argument content);
 /* In the log, as arguments of one command. */
 size_t script_output_size(const struct script_output *output);
 /* Of what a script writes, with its reply. */

@@ -1,13 +1,12 @@
 /* shown_calls.c: how MONITOR at another node learns what a script has called.
  *
- * That node says with the request that it has monitors. Then the leader leaves their lines in an ECHO behind
+ * That node says with the request that it has monitors. Then the leader leaves their lines in a note behind
  * the script's writes. Only the client's node looks at it (monitors.c). The lines count for none of the
  * script's limits, so they have their own.
  */
 #include "scripting.h"
 #include "scripting_internal.h"
 
-#include "command_rows.h"
 #include "command_text.h"
 #include "monitors.h"
 
@@ -36,7 +35,7 @@ void shown_calls_record(struct scripting *scripting)
     struct script_job *job = &scripting->job;
     if (byte_buffer_size(&job->shown) > 0) {
         job->shown_bytes += byte_buffer_size(&job->shown);
-        script_output_add_note(scripting, command_by_opcode(OPCODE_echo), &job->shown);
+        (void)script_output_add_note(scripting, SCRIPT_NOTE_MONITOR_LINES, argument_of_buffer(&job->shown));
     }
     byte_buffer_deinit(&job->shown);
 }

@@ -68,10 +68,28 @@ static void remove_closed_readers(struct replica *replica, struct tracking_row *
     }
 }
 
+static void remember(const struct replica_client *client, const struct argument *key)
+{
+    struct tracking *tracking = client->replica->sessions->tracking;
+    struct tracking_row *row = tracking_table_add(&tracking->keys, key, client->info.id);
+
+    if (row != NULL && row->ids_count == row->ids_capacity) {
+        remove_closed_readers(client->replica, row);
+    }
+    tracking->reads_count++;
+}
+
+void tracking_note_read_key(struct replica_client *client, const struct argument *key)
+{
+    invalidations_follow_reply(client);
+    if (tracking_remembers(client, client->running.caching)) {
+        remember(client, key);
+    }
+}
+
 void tracking_note_read(struct replica_client *client, const struct command_call *call,
                         bool is_answered_at_once)
 {
-    struct tracking *tracking = client->replica->sessions->tracking;
     if ((call->command->flags & COMMAND_READ) == 0 || transaction_watches(call->command)) {
         return;
     }
@@ -82,11 +100,7 @@ void tracking_note_read(struct replica_client *client, const struct command_call
         return;
     }
     for (uint32_t at = 0; (at = command_next_key(call->command, call->arguments, call->count, at)) != 0;) {
-        struct tracking_row *row = tracking_table_add(&tracking->keys, &call->arguments[at], client->info.id);
-        if (row != NULL && row->ids_count == row->ids_capacity) {
-            remove_closed_readers(client->replica, row);
-        }
-        tracking->reads_count++;
+        remember(client, &call->arguments[at]);
     }
 }
 

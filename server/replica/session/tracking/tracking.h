@@ -27,6 +27,8 @@ bool tracking_remembers(const struct replica_client *client, uint8_t caching);
  * ignored. `is_answered_at_once`: no key can change before its reply is in the client's output. */
 void tracking_note_read(struct replica_client *client, const struct command_call *call,
                         bool is_answered_at_once);
+/* The same for a key that its script has read. */
+void tracking_note_read_key(struct replica_client *client, const struct argument *key);
 /* The request has read keys that this node cannot name. Behind its reply, the client has to drop all keys. */
 void tracking_note_unknown_reads(struct replica_client *client);
 

@@ -75,6 +75,8 @@ static const struct command INTERNAL[] = {
     INTERNAL_ROW(GATEWAY, "kvd.gateway", command_note, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC),
     INTERNAL_ROW(END_SESSION, "kvd.end-session", command_note, COMMAND_WRITE, .arity = 2,
                  .group = GROUP_GENERIC),
+    INTERNAL_ROW(NOTE, "kvd.note", command_note, COMMAND_READ, .arity = 3, .group = GROUP_SCRIPTING),
+    INTERNAL_ROW(PLACE, "kvd.place", command_note, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC),
     INTERNAL_ROW(SKIP, "kvd.skip", command_note, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC,
                  .rules = COMMAND_RULES_VERSION_OF_SKIPS),
     INTERNAL_ROW(PIECE, "kvd.piece", upload_add_piece, COMMAND_WRITE | COMMAND_GROWS, .arity = 3,
