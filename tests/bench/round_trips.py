@@ -33,6 +33,7 @@ SET, GET, WATCH = ("SET", "a####", "x" * 100), ("GET", "nothing"), ("WATCH", "a#
 SCRIPT, READER = ("EVAL", "return redis.call('INCR', KEYS[1])", 1, "n"), ("EVAL", "return redis.call('EXISTS', KEYS[1])", 1, "n")
 OTHER = ("SET", "other", "x" * 100)
 EXEC = [("MULTI",), SET, ("EXEC",)]
+PUBLISHER = [("MULTI",), SET, ("PUBLISH", "c", "m"), ("EXEC",)]
 WAITAOF = ("WAITAOF", 1, 1, 10000)
 LINES = {"EXEC": 2, "WAITAOF": 3}  # of the replies in the tables of rates; all others have one
 OTHERS, CLIENTS = 20, 50
@@ -43,9 +44,14 @@ class Row:
     title: str
     steps: Sequence[Step] = ()  # each waits for the one before. No steps: the commands of one connection come at random moments
     others: Request | None = None
+    has_subscriber: bool = False
 
 
 UNITS = [
+    # These come first: they need to know that the link is long, and must do so in a cluster's first second.
+    Row("a transaction that publishes", [PUBLISHER]),
+    Row("the same, to a subscriber at another node", [PUBLISHER], has_subscriber=True),
+    Row("the same, among writers that pause at random", [PUBLISHER], OTHER, has_subscriber=True),
     Row("SET", [[SET]]),
     Row("GET", [[GET]]),
     Row("SET among others", [[SET]], OTHER),
@@ -54,7 +60,6 @@ UNITS = [
     Row("a script", [[SCRIPT]]),
     Row("a script that reads, among scripts", [[READER]], SCRIPT),
     Row("WATCH, GET, EXEC", [[WATCH], [GET], EXEC]),
-    Row("a transaction that publishes", [[("MULTI",), SET, ("PUBLISH", "c", "m"), ("EXEC",)]]),
     Row("one connection, at random moments"),
     Row("100 commands: SET, EVAL", [[SET, SCRIPT] * 50]),
     Row("100 commands: EVAL, GET", [[SCRIPT, GET] * 50]),
@@ -89,6 +94,7 @@ class Target:
     title: str
     port: int
     leader_port: int
+    subscriber_port: int
     is_valkey: bool = False
     has_lease: bool = False
 
@@ -108,6 +114,17 @@ def others_send(build: str, target: Target, request: Request | None, distance: D
     with process(os.path.join(build, "bench", "load"), "--port", str(target.leader_port), "--clients", str(OTHERS), "--seconds", "600",
                  "--rate", str(OTHERS / 2 / distance.unit), "--commands", encode(step).decode(), "--replies", str(len(step))):
         yield
+
+
+@contextlib.contextmanager
+def subscriber_listens(target: Target, is_wanted: bool) -> Iterator[None]:
+    if not is_wanted:
+        yield
+        return
+    with Connection("127.0.0.1:%d" % target.subscriber_port) as subscriber:
+        subscriber.command("SUBSCRIBE", "c")
+        yield
+        assert subscriber.read_reply() == [b"message", b"c", b"m"]
 
 
 def time_steps(connection: Connection, steps: Sequence[Step], distance: Distance, tries: int) -> list[float]:
@@ -144,7 +161,8 @@ def time_stream(connection: Connection, steps: Sequence[Step], distance: Distanc
 
 def count_units(options: argparse.Namespace, target: Target, row: Row, distance: Distance) -> float:
     steps = target.adapt(row.steps or MIXED)
-    with others_send(options.build, target, row.others, distance), Connection("127.0.0.1:%d" % target.port, timeout=60) as connection:
+    with (others_send(options.build, target, row.others, distance), subscriber_listens(target, row.has_subscriber),
+          Connection("127.0.0.1:%d" % target.port, timeout=60) as connection):
         if not row.steps:
             return statistics.mean(time_stream(connection, steps, distance, 20 * options.tries)) / distance.unit
         times = time_steps(connection, steps, distance, options.tries * (3 if row.others else 1))
@@ -163,16 +181,16 @@ def rate(options: argparse.Namespace, target: Target, steps: Sequence[Step], cli
 def targets(options: argparse.Namespace, distance: Distance, all_ways: bool = False) -> Iterator[list[Target]]:
     with contextlib.ExitStack() as stack:
         cluster = stack.enter_context(far_kvd(options.build, distance, options.kvd or os.path.join(options.build, "kvd")))
-        leader = cluster.wait_for_leader().plain_port
-        found = [Target("leader", leader, leader)]
+        leader, other = cluster.wait_for_leader().plain_port, cluster.followers()[1].plain_port
+        found = [Target("leader", leader, leader, other)]
         if all_ways:
-            found.append(Target("gateway", stack.enter_context(Gateway(cluster)).client_port, leader))
-            found.append(Target("follower", cluster.followers()[0].plain_port, leader))
+            found.append(Target("gateway", stack.enter_context(Gateway(cluster)).client_port, leader, other))
+            found.append(Target("follower", cluster.followers()[0].plain_port, leader, other))
         if ask(leader, "CONFIG", "GET", "leader-reads"):
-            found.append(Target("lease", leader, leader, has_lease=True))
+            found.append(Target("lease", leader, leader, other, has_lease=True))
         try:
             primary = stack.enter_context(far_valkey(options.build, distance, find_valkey(options)[0]))
-            found.append(Target("Valkey", primary, primary, is_valkey=True))
+            found.append(Target("Valkey", primary, primary, primary, is_valkey=True))
         except NotInstalled as missing:
             print(missing)
         yield found

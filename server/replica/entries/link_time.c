@@ -1,15 +1,40 @@
 /* link_time.c: see link_time.h. */
 #include "link_time.h"
 
+#include "membership.h"
 #include "minimum.h"
 #include "replica_state.h"
 
-enum { LONG_US = 300, MINUTE_MS = 60 * 1000 };
+enum {
+    LONG_US = 300,
+    MINUTE_MS = 60 * 1000,
+    CHANGE_US = 2000, /* more than an idle machine needs to wake up */
+    CHANGE_ROUNDS = 4,
+};
+
+static void forget(struct link_time *link)
+{
+    link->least_us[0] = link->least_us[1] = link->minute_end_ms = 0;
+    link->slow_count = 0;
+}
+
+/* No load explains rounds that are slow while nothing else is in flight. */
+static void look_for_change(struct replica *replica, uint64_t us)
+{
+    struct link_time *link = replica->link_time;
+
+    if (us < 2 * link_time_round_trip_us(replica) + CHANGE_US) {
+        link->slow_count = 0;
+    } else if (link->was_idle && ++link->slow_count == CHANGE_ROUNDS) {
+        forget(link);
+    }
+}
 
 /* A minute without rounds does not count, so an idle follower keeps what it knows. */
 static void note_round(struct replica *replica, uint64_t us)
 {
     struct link_time *link = replica->link_time;
+    look_for_change(replica, us);
     if (replica->now_ms >= link->minute_end_ms) {
         link->minute_end_ms = replica->now_ms + MINUTE_MS;
         link->least_us[1] = link->least_us[0] == 0 ? us : link->least_us[0];
@@ -22,7 +47,10 @@ void link_time_follow(struct replica *replica)
 {
     struct link_time *link = replica->link_time;
     const struct raft_rounds rounds = raft_get_rounds(replica->raft);
-    if (link->term != raft_get_term(replica->raft) || link->leader != raft_leader(replica->raft)) {
+    if (link->term != raft_get_term(replica->raft) || link->leader != raft_leader(replica->raft) ||
+        link->members_index != membership_index(replica)) {
+        forget(link);
+        link->members_index = membership_index(replica);
         link->term = raft_get_term(replica->raft);
         link->leader = raft_leader(replica->raft);
         link->seen_round = rounds.begun;
@@ -34,6 +62,8 @@ void link_time_follow(struct replica *replica)
     }
     if (link->timed_round == 0 && rounds.begun > link->seen_round) {
         link->timed_round = rounds.begun;
+        link->was_idle =
+            replica->pending_bytes == 0 && raft_get_commit(replica->raft) == raft_last_index(replica->raft);
         link->timed_since_us = replica_now_us(replica);
     }
     link->seen_round = rounds.begun;

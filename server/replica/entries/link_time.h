@@ -5,6 +5,8 @@
  * trip has passed since the last.
  *
  * The round trip is the shortest round of the last minute or two. Queues and load only make rounds longer.
+ * Earlier rounds are forgotten when the leader or the members change: a node that was alone has confirmed its
+ * rounds at once. So they are when an idle link stays slow.
  */
 #ifndef LINK_TIME_H
 #define LINK_TIME_H
@@ -18,10 +20,12 @@ enum { LINK_TIME_FACTOR = 8 }; /* so many times as much may be in flight on a lo
 struct link_time {
     uint64_t least_us[2]; /* in this minute and in the one before; 0: no round was timed */
     uint64_t minute_end_ms;
-    uint64_t term; /* with this leader the rounds below were counted */
+    uint32_t slow_count;          /* idle rounds in a row that took much longer */
+    uint64_t term, members_index; /* with this leader and these members, the rounds were counted */
     raft_node_id leader;
     uint64_t seen_round;
     uint64_t timed_round, timed_since_us; /* 0: none is being timed */
+    bool was_idle;                        /* when that one began */
     uint64_t due_ms;                      /* when the pace lets something leave that waits */
 };
 

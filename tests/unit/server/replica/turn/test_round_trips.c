@@ -4,6 +4,7 @@
  * one round trip with one sync inside, which is what a lone write takes. A count may be 0.3 above its mark.
  */
 #include "replica_cluster.h"
+#include "replica_cluster_members.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -146,6 +147,52 @@ static void test_the_first_script_of_a_connection(void **state)
     cluster_destroy(world.cluster);
 }
 
+static void judge_publisher(struct cluster *cluster, const char *name)
+{
+    struct world world = {cluster,
+                          .client = cluster_connect(cluster_await_leader(cluster), CLUSTER_PLAIN_LISTENER)};
+    const uint64_t begun_ms = cluster->now_ms;
+
+    run_step(&world, (struct step){PUBLISHER, 6}, 1);
+    judge(name, (double)(cluster->now_ms - begun_ms) / UNIT_MS, 1);
+    cluster_destroy(cluster);
+}
+
+static void move_apart(struct cluster *cluster)
+{
+    cluster->has_long_links = true;
+    cluster->delay_ms_min = cluster->delay_ms_max = DELAY_MS;
+    cluster->disk_ms_min = cluster->disk_ms_max = DISK_STEP_MS;
+}
+
+static void test_a_cluster_that_began_as_one_node_knows_its_long_links(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_partly(3, 1, 1);
+
+    move_apart(cluster);
+    cluster_tell_leader(cluster, SET, "+OK");
+    cluster_tell_leader(cluster, GET, "$-1");
+    cluster_start_joining(cluster, 2, 1);
+    cluster_await_members(cluster, "1,2", NULL);
+    cluster_run(cluster, 500);
+    judge_publisher(cluster, "after a node has joined");
+}
+
+static void test_links_that_become_long_are_noticed_within_a_second(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 1);
+
+    cluster->delay_ms_min = cluster->delay_ms_max = 0;
+    cluster_start_all(cluster);
+    cluster_tell_leader(cluster, SET, "+OK");
+    cluster_run(cluster, 500);
+    move_apart(cluster);
+    cluster_run(cluster, 1000);
+    judge_publisher(cluster, "after the links have changed");
+}
+
 /* A fifth are scripts, and five come in a unit. */
 static void test_one_connection_with_commands_at_random_moments(void **state)
 {
@@ -219,8 +266,10 @@ static struct row ROWS[] = {
 int main(void)
 {
     enum { COUNT = sizeof ROWS / sizeof ROWS[0] };
-    struct CMUnitTest tests[COUNT + 2] = {
+    struct CMUnitTest tests[COUNT + 4] = {
         [COUNT] = cmocka_unit_test(test_the_first_script_of_a_connection),
+        cmocka_unit_test(test_a_cluster_that_began_as_one_node_knows_its_long_links),
+        cmocka_unit_test(test_links_that_become_long_are_noticed_within_a_second),
         cmocka_unit_test(test_one_connection_with_commands_at_random_moments)};
     for (int i = 0; i < COUNT; i++) {
         tests[i] =
