@@ -1,4 +1,5 @@
 /* test_disk_scrub.c: what a disk altered is found by a node that runs, and named (pitfall 27). */
+#include "flipped_bits.h"
 #include "map_internal.h"
 #include "replica_cluster.h"
 #include "temp_directory.h"
@@ -59,46 +60,6 @@ static void run_pass(struct cluster_node *node)
 static bool is_sound(struct cluster_node *node)
 {
     return strstr(cluster_ask(node, "RAFT STATUS"), "\ndamage:\n") != NULL;
-}
-
-/* Flips a bit in the middle of every stretch of `size` times `letter`, in a file that is in use. */
-static int flip_in_file(const char *path, char letter, size_t size)
-{
-    int file = open(path, O_RDWR | O_CLOEXEC);
-    if (file < 0) {
-        return 0;
-    }
-    off_t end = lseek(file, 0, SEEK_END);
-    char *content = malloc((size_t)end);
-    char *wanted = malloc(size);
-    assert_true(content != NULL && wanted != NULL);
-    assert_int_equal(pread(file, content, (size_t)end, 0), end);
-    memset(wanted, letter, size);
-    int count = 0;
-    for (char *at = content; (at = memmem(at, (size_t)(content + end - at), wanted, size)) != NULL;
-         at += size) {
-        char byte = (char)(letter ^ 1);
-        assert_int_equal(pwrite(file, &byte, 1, at - content + (off_t)size / 2), 1);
-        count++;
-    }
-    free(content);
-    free(wanted);
-    close(file);
-    return count;
-}
-
-static void flip(const struct cluster_node *node, const char *folder, char letter, size_t size)
-{
-    int count = 0;
-    for (int i = 0; i < 20; i++) { /* what is in the log may be in a file of its journal */
-        char path[4096], name[32] = "data.mdb";
-        if (i > 0) {
-            (void)snprintf(name, sizeof name, "journal-%d", i);
-        }
-        (void)snprintf(path, sizeof path, "%s/%s/%s", node->directory, folder, name);
-        count += flip_in_file(path, letter, size);
-    }
-    assert_true(count > 0);
 }
 
 static void test_sound_nodes_are_walked_again_and_again_under_load(void **state)

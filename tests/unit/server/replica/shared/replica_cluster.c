@@ -103,6 +103,12 @@ static void log_event(void *context, enum replica_log_level level, const char *e
     }
 }
 
+static bool give_up_map(void *context)
+{
+    (void)context;
+    return true;
+}
+
 static void note_map_replaced(void *context)
 {
     ((struct cluster_node *)context)->maps_replaced++;
@@ -263,6 +269,7 @@ bool cluster_start_node(struct cluster_node *node)
         .send_snapshot = cluster_send_snapshot,
         .map_replaced = note_map_replaced,
         .start_backup = start_backup,
+        .give_up_map = give_up_map,
     };
     node->stopped = false;
     node->paused = false;
