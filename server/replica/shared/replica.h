@@ -133,10 +133,25 @@ void replica_client_close(struct replica *replica, struct replica_client *client
  * requests. True: there was a password in it, and its bytes should be wiped. */
 bool replica_client_request(struct replica *replica, struct replica_client *client,
                             const struct argument *arguments, uint32_t arguments_count);
-/* The same for one over COMMAND_REQUEST_BYTES_MAX. `input` holds it in RESP; its memory may be taken. */
-bool replica_client_large_request(struct replica *replica, struct replica_client *client,
-                                  const struct argument *arguments, uint32_t count,
-                                  struct byte_buffer *input);
+
+struct client_read {
+    enum {
+        CLIENT_READ_REQUEST, /* one was taken, or skipped to its end */
+        CLIENT_READ_LARGE,   /* one was taken with its memory; `buffer` now has only what follows it */
+        CLIENT_READ_NEEDS_MORE,
+        CLIENT_READ_HELD,      /* the client takes no requests now */
+        CLIENT_READ_TOO_LARGE, /* it is refused, and the parser skips the rest of it */
+        CLIENT_READ_BAD,       /* the client gets an error, and closes */
+        CLIENT_READ_FORBIDDEN, /* the connection must end at once */
+    } result;
+    bool had_password; /* it is wiped in `input` */
+    size_t bytes;      /* of `input`, which are used up */
+};
+
+/* Parses the next request of a socket or of a gateway's client, and takes it. If that is over
+ * COMMAND_REQUEST_BYTES_MAX, `input` must be the end of `buffer`. */
+struct client_read replica_client_read(struct replica_client *client, struct resp_parser *parser,
+                                       struct argument input, struct byte_buffer *buffer);
 /* It takes no replies, and others need its memory. */
 void replica_client_cut_off(struct replica *replica, struct replica_client *client);
 /* The client sent a request that is too large to be read. "-ERR <text>" is the answer, in its turn. The

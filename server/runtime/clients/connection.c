@@ -135,11 +135,8 @@ static void on_closed(void *context, struct transport transport)
 /* ---- input ----------------------------------------------------------------------------------- */
 
 /* Nothing that this client sends is understood any more. */
-static void stop_listening(struct connection *connection, const char *error)
+static void stop_listening(struct connection *connection)
 {
-    if (error != NULL && !connection->end_told) {
-        replica_client_protocol_error(connection->owner->loop->replica, connection->client, error);
-    }
     connection->input_ended = true;
     connection->end_told = true;
     connection_on_ready(connection);
@@ -148,7 +145,7 @@ static void stop_listening(struct connection *connection, const char *error)
 void connection_deny(struct connection *connection, const char *error)
 {
     replica_client_deny(connection->owner->loop->replica, connection->client, error);
-    stop_listening(connection, NULL);
+    stop_listening(connection);
 }
 
 void connection_mark_end(struct connection *connection)
@@ -158,84 +155,53 @@ void connection_mark_end(struct connection *connection)
     connection_on_ready(connection);
 }
 
-static void wipe_request(struct connection *connection, const uint8_t *bytes, size_t size)
-{
-    resp_parser_wipe(&connection->parser, bytes, size);
-    connection->had_password = true;
-}
-
-/* It is in `input`, and the replica may take that memory. What follows it is parsed in the next turn. */
-static void hand_over_large(struct connection *connection, size_t at, size_t size)
-{
-    struct byte_buffer request = connection->input;
-    const uint8_t *bytes = byte_buffer_front(&request) + at;
-    connection->input = (struct byte_buffer){0};
-    byte_buffer_append(&connection->input, bytes + size, byte_buffer_size(&request) - at - size);
-    if (replica_client_large_request(connection->owner->loop->replica, connection->client,
-                                     connection->parser.arguments, connection->parser.arguments_count,
-                                     &request)) {
-        wipe_request(connection, bytes, size);
-    }
-    byte_buffer_deinit(&request);
-    connections_push_resume(connection);
-}
-
 /* Hands complete requests to the replica; returns how many bytes they were. */
 static size_t parse(struct connection *connection, const uint8_t *bytes, size_t size)
 {
-    struct replica *replica = connection->owner->loop->replica;
     size_t at = 0;
     uint32_t requests = 0;
 
     connection->held_back = false;
     while (at < size) {
-        size_t consumed = 0;
+        const struct client_read read =
+            replica_client_read(connection->client, &connection->parser,
+                                (struct argument){bytes + at, size - at}, &connection->input);
 
-        if (!replica_client_wants_input(replica, connection->client)) {
+        at += read.bytes;
+        connection->had_password |= read.had_password;
+        switch (read.result) {
+        case CLIENT_READ_HELD:
             connection->held_back = true;
             return at;
-        }
-        connection->parser.is_stranger = replica_client_is_stranger(connection->client);
-        switch (resp_parser_feed(&connection->parser, bytes + at, size - at, &consumed)) {
-        case RESP_PARSER_NEED_MORE: /* a client whose request arrives slowly is not idle */
+        case CLIENT_READ_NEEDS_MORE: /* a client whose request arrives slowly is not idle */
             replica_client_info(connection->client)->last_command_ms = connection->owner->loop->now_ms;
             if (!connection->parser.skipping &&
                 resp_parser_bytes_wanted(&connection->parser) > MAP_VALUE_BYTES_MAX) {
                 connection_admit_large(connection);
             }
-            return at + consumed;
-        case RESP_PARSER_REQUEST:
-            if (consumed > COMMAND_REQUEST_BYTES_MAX) {
+            return at;
+        case CLIENT_READ_LARGE: /* what follows it is parsed in the next turn */
+            connection->large = (struct connection_large){.bytes = connection->large.bytes};
+            connections_push_resume(connection);
+            return 0;
+        case CLIENT_READ_REQUEST:
+            if (read.bytes > COMMAND_REQUEST_BYTES_MAX) {
                 connection->large = (struct connection_large){.bytes = connection->large.bytes};
-                if (bytes[at] == '*' && connection->parser.arguments_count > 0 && size - at < 2 * consumed) {
-                    hand_over_large(connection, at, consumed);
-                    return 0;
-                }
             }
-            if (connection->parser.arguments_count > 0) {
-                replica_client_info(connection->client)->query_bytes = size - at;
-                if (replica_client_request(replica, connection->client, connection->parser.arguments,
-                                           connection->parser.arguments_count)) {
-                    wipe_request(connection, bytes + at, consumed);
-                }
-            }
-            at += consumed;
             if (size - at > INPUT_BYTES_SMALL && ++requests % REQUESTS_BEFORE_LOOK == 0 &&
                 loop_share_is_over(connection->owner->loop)) {
                 connections_push_resume(connection);
                 return at;
             }
             break;
-        case RESP_PARSER_ERROR:
-            if (connection->parser.skipping) {
-                connection_release_large(connection);
-                replica_client_refuse_request(replica, connection->client, connection->parser.error);
-                break;
-            }
-            stop_listening(connection, connection->parser.error);
+        case CLIENT_READ_TOO_LARGE:
+            connection_release_large(connection);
+            break;
+        case CLIENT_READ_BAD:
+            stop_listening(connection);
             return size;
-        case RESP_PARSER_FORBIDDEN:
-            stop_listening(connection, NULL);
+        case CLIENT_READ_FORBIDDEN:
+            stop_listening(connection);
             connection->broken = true;
             return size;
         }

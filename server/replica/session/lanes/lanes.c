@@ -70,7 +70,7 @@ void lanes_admit(struct replica *replica)
 /* ---- requests ---- */
 
 /* If a repeated MULTI is refused, the commands behind it must not run. */
-static bool belongs_to_flight(const struct node_lane *lane)
+bool lanes_expect_request(const struct node_lane *lane)
 {
     const struct replica_client *client = lane->client;
     if (client->end_slot - client->lane.first_slot >= lane->flight.count) {
@@ -82,33 +82,6 @@ static bool belongs_to_flight(const struct node_lane *lane)
     const struct command *command =
         command_find(lane->parser.arguments[0].bytes, lane->parser.arguments[0].size);
     return command != NULL && (command->flags & (COMMAND_LOCAL | COMMAND_PUBLISHES)) == COMMAND_LOCAL;
-}
-
-/* It has these bytes at the front of the input. The client may take the memory of a large one. */
-static void hand_over(struct node_lane *lane, size_t size)
-{
-    struct replica_client *client = lane->client;
-    struct replica *replica = client->replica;
-    const struct resp_parser *parser = &lane->parser;
-    const struct argument request = {byte_buffer_front(&lane->input), size};
-    const bool lends =
-        size > COMMAND_REQUEST_BYTES_MAX && size == byte_buffer_size(&lane->input) && request.bytes[0] == '*';
-    assert(size <= byte_buffer_size(&lane->input));
-    client->info.query_bytes = byte_buffer_size(&lane->input);
-    if (lane->refusal != NULL) {
-        replica->sessions->refuse_request(replica, client, lane->refusal);
-        free(lane->refusal);
-        lane->refusal = NULL;
-    } else if (parser->arguments_count > 0 && !belongs_to_flight(lane)) {
-        client_cut_off(replica, client);
-    } else if (parser->arguments_count > 0 &&
-               replica->sessions->take_request(replica, client, parser->arguments, parser->arguments_count,
-                                               lends ? &lane->input : NULL)) {
-        resp_parser_wipe(parser, request.bytes, size);
-        lane->link->had_secret = true;
-    }
-    byte_buffer_consume(&lane->input, lends ? byte_buffer_size(&lane->input) : size);
-    client->info.query_bytes = byte_buffer_size(&lane->input);
 }
 
 /* True: the request that is arriving is too large, and is skipped. */
@@ -128,37 +101,34 @@ static bool maybe_skip(struct node_lane *lane)
     return true;
 }
 
-/* False: more bytes are needed. */
+/* False: more bytes are needed, or the client takes none now. */
 static bool parse_next(struct node_lane *lane)
 {
-    struct replica *replica = lane->client->replica;
-    size_t size = 0;
-    lane->parser.is_stranger = lane->client->info.is_stranger;
-    switch (resp_parser_feed(&lane->parser, byte_buffer_front(&lane->input), byte_buffer_size(&lane->input),
-                             &size)) {
-    case RESP_PARSER_NEED_MORE:
-        byte_buffer_consume(&lane->input, size);
-        return maybe_skip(lane);
-    case RESP_PARSER_REQUEST:
-        hand_over(lane, size);
-        break;
-    case RESP_PARSER_ERROR:
-        replica->sessions->end_with_error(replica, lane->client, lane->parser.error);
-        break;
-    case RESP_PARSER_FORBIDDEN:
-        client_cut_off(replica, lane->client);
-        break;
+    struct replica_client *client = lane->client;
+    struct replica *replica = client->replica;
+    const struct client_read read = replica->sessions->read_request(
+        client, &lane->parser, argument_of_buffer(&lane->input), &lane->input);
+
+    byte_buffer_consume(&lane->input, read.bytes);
+    lane->link->had_secret |= read.had_password;
+    lane->is_held = read.result == CLIENT_READ_HELD;
+    if (read.result == CLIENT_READ_FORBIDDEN) {
+        client_cut_off(replica, client);
+    } else if (read.result == CLIENT_READ_REQUEST && lane->refusal != NULL) {
+        replica->sessions->refuse_request(replica, client, lane->refusal);
+        free(lane->refusal);
+        lane->refusal = NULL;
     }
-    return true;
+    return read.result == CLIENT_READ_NEEDS_MORE ? maybe_skip(lane) : !lane->is_held;
 }
 
 static void parse(struct node_lane *lane)
 {
     enum { IDLE_INPUT_BYTES = 4096 };
-    do {
-        lane->is_held = byte_buffer_size(&lane->input) > 0 &&
-                        !replica_client_wants_input(lane->client->replica, lane->client);
-    } while (!lane->is_held && byte_buffer_size(&lane->input) > 0 && parse_next(lane));
+    lane->is_held = false;
+    while (byte_buffer_size(&lane->input) > 0 && parse_next(lane)) {
+        lane->client->info.query_bytes = byte_buffer_size(&lane->input);
+    }
     if (lane->missing_bytes == 0 && byte_buffer_size(&lane->input) == 0 && !is_large(lane)) {
         reserve(lane, 0);
     }

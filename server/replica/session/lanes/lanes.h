@@ -9,6 +9,8 @@
 /* False: the frame breaks the protocol. */
 bool lanes_take_frame(struct gateway_link *link, struct frame frame);
 void lanes_parse_held(struct links *links);
+/* False: the request that was just parsed does not fit what the gateway has announced. */
+bool lanes_expect_request(const struct node_lane *lane);
 /* `lane` is the `connection` of its client. */
 void lanes_mark_ready(struct node_lane *lane);
 /* If the last request of its flight is answered, and has asked for that. */

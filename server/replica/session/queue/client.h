@@ -203,13 +203,12 @@ struct sessions {
                                struct command_local *local);
     void (*lane_ready)(struct node_lane *lane);
     void (*end_lane_request)(struct node_lane *lane);
-    bool (*take_request)(struct replica *replica, struct replica_client *client,
-                         const struct argument *arguments, uint32_t count, struct byte_buffer *lent);
+    struct client_read (*read_request)(struct replica_client *client, struct resp_parser *parser,
+                                       struct argument input, struct byte_buffer *buffer);
     bool (*would_begin)(struct replica_client *client, const struct command_call *call);
     void (*end_write)(struct replica *replica, struct slot *slot);
     void (*end_pop)(struct replica_client *client, const struct slot *slot);
     void (*refuse_request)(struct replica *replica, struct replica_client *client, const char *text);
-    void (*end_with_error)(struct replica *replica, struct replica_client *client, const char *text);
 #define NODE_STATE(name) struct name *name;
     SESSION_FEATURES(NODE_STATE)
 };

@@ -418,15 +418,6 @@ struct large_requests *replica_large_requests(struct replica *replica)
     return &replica->large_requests;
 }
 
-bool replica_client_large_request(struct replica *replica, struct replica_client *client,
-                                  const struct argument *arguments, uint32_t count, struct byte_buffer *input)
-{
-    client->lent = input;
-    const bool has_secret = replica_client_request(replica, client, arguments, count);
-    client->lent = NULL;
-    return has_secret;
-}
-
 void replica_client_refuse_request(struct replica *replica, struct replica_client *client, const char *text)
 {
     if (client->closing || replica->stopping) {

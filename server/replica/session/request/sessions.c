@@ -45,12 +45,11 @@ void sessions_start(struct replica *replica)
     sessions->fill_local_command = local_command_fill;
     sessions->lane_ready = lanes_mark_ready;
     sessions->end_lane_request = lanes_maybe_send_state;
-    sessions->take_request = replica_client_large_request;
+    sessions->read_request = replica_client_read;
     sessions->would_begin = arrival_would_begin;
     sessions->end_write = writes_in_flight_remove;
     sessions->end_pop = ticket_reports_await_socket;
     sessions->refuse_request = replica_client_refuse_request;
-    sessions->end_with_error = replica_client_protocol_error;
 #define ALLOCATE_STATE(name) sessions->name = allocate_zeroed(1, name##_feature.node_bytes);
     SESSION_FEATURES(ALLOCATE_STATE)
     CALL_FEATURES(start, replica);
