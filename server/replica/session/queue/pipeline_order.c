@@ -13,7 +13,7 @@
  *
  * 1. The script has written, or has seen the writes of scripts that are not committed yet.
  * 2. The read has met an expired key, which only the log may remove.
- * 3. It takes long, or its reply is large.
+ * 3. It takes long, or its reply is large. Large replies of SCRIPT and DELAYED go there too.
  *
  * A timeout leads from any state to DONE. A request that has certainly had no effect goes back to QUEUED:
  * when its entry is lost, users have changed, a pop has found nothing, or a login's delay is over. From DONE
