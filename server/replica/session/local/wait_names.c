@@ -3,6 +3,7 @@
 
 #include "node_rows.h"
 #include "pipeline_order.h"
+#include "replica_state.h"
 
 static const char *const REASONS[] = {
     [WAIT_ORDER] = "pipeline",
@@ -53,6 +54,9 @@ const char *wait_names_queued(const struct replica_client *client)
     }
     if (!pipeline_order_allows(client, client->next_slot, STEP_ANY)) {
         return REASONS[WAIT_ORDER];
+    }
+    if (client->waits_for == WAIT_USERS && client->replica->seen.leader == RAFT_NODE_NONE) {
+        return REASONS[WAIT_LEADER]; /* who knows the newest users */
     }
     return REASONS[client->waits_for == BEGUN && client->parked ? WAIT_TURN : client->waits_for];
 }

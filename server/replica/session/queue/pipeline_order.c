@@ -26,6 +26,8 @@
  *
  * There are three ways, and each keeps the order by itself: the log, the queue of reads and scripts on this
  * node, and the link that takes scripts to the leader. pipeline_order_allows() has the rule for each step.
+ * Nothing at all passes a barrier: a request that may block, an upload, or one after which the database or
+ * the settings are not known yet.
  *
  * To save the wait, a request may take the way of its neighbours: see riding_reads.h and joined_commands.h.
  * The order between different connections is in writes_in_flight.h.
@@ -110,6 +112,18 @@ static bool gets_pushes(const struct replica_client *client)
     return client->info.tracking.is_on || client_info_is_subscriber(&client->info);
 }
 
+/* A monitor would see it too early. */
+static bool may_run_ahead(const struct replica_client *client, uint64_t number)
+{
+    return !client->replica->has_monitors && !is_behind(client, number, MARK_RIGHTS);
+}
+
+static bool follows_write(const struct replica_client *client, uint64_t number)
+{
+    return number != client->first_slot && are_all_in_log(client, number) &&
+           client_slot(client, client_open_before(client, number))->plan.route != ROUTE_SCRIPT;
+}
+
 /* ---- the rule ---- */
 
 bool pipeline_order_allows(const struct replica_client *client, uint64_t number, enum pipeline_step step)
@@ -120,12 +134,14 @@ bool pipeline_order_allows(const struct replica_client *client, uint64_t number,
                (client->wait == NULL || number == client->first_slot);
     case STEP_ALONE:
         return number == client->first_slot;
-    case STEP_ECHO: /* a monitor would see it too early */
-        return !client->replica->has_monitors && !gets_pushes(client) &&
-               !is_behind(client, number, MARK_RIGHTS);
+    case STEP_ECHO:
+        return may_run_ahead(client, number) && !gets_pushes(client);
     case STEP_SELECT: /* requests in the log have their database with them */
-        return !client->replica->has_monitors && are_all_in_log(client, number) &&
-               !is_behind(client, number, MARK_RIGHTS);
+        return may_run_ahead(client, number) && are_all_in_log(client, number);
+    case STEP_CACHING:
+        return may_run_ahead(client, number) || number == client->first_slot;
+    case STEP_PLACE: /* a subscriber gets earlier messages before the reply to its own */
+        return follows_write(client, number) && !client_info_is_subscriber(&client->info);
     case STEP_LOG:
         return are_all_in_log(client, number) && !has_entries_of_old_term(client);
     case STEP_READ:

@@ -11,6 +11,8 @@ enum pipeline_step {
     STEP_ALONE,       /* it depends on all earlier requests, as most local commands do */
     STEP_ECHO,        /* PING or ECHO is answered at once */
     STEP_SELECT,      /* the same for SELECT */
+    STEP_CACHING,     /* ... and for CLIENT CACHING */
+    STEP_PLACE,       /* TIME or PUBLISH takes a place in the log, behind a write */
     STEP_LOG,         /* it goes into the log */
     STEP_READ,        /* it waits for a read index */
     STEP_SCRIPT,      /* it goes to the leader's scripts */

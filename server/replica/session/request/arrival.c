@@ -302,12 +302,28 @@ static const struct command *find_led(const struct replica_client *client, const
     return led != NULL ? led : call->command;
 }
 
+/* Then what follows is checked by its new rights, as after AUTH. */
+static bool changes_own_user(const struct replica_client *client, const struct command_call *call)
+{
+    const struct user_account *account = client->access->account;
+
+    for (uint32_t i = 2;
+         call->command->opcode == COMMAND_OPCODE_LED_ACL && account != NULL && i < call->count; i++) {
+        if (call->arguments[i].size == account->name_size &&
+            memcmp(call->arguments[i].bytes, account->name, account->name_size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void arrive(struct replica *replica, struct replica_client *client, const struct command *command,
                    const struct argument *arguments, uint32_t count, enum users_known users)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
     if (command != NULL && command->subcommands != NULL) {
         command = find_led(client, &(struct command_call){command, arguments, count, 0});
+        client->holds_input |= changes_own_user(client, &(struct command_call){command, arguments, count, 0});
     }
     const char *answer = judge(replica, client, command, arguments, count, users, buffer);
     if (command != NULL && answer == COMES_AGAIN) {

@@ -147,14 +147,12 @@ static enum wait_reason begin_blocking(struct replica *replica, const struct req
     return BEGUN;
 }
 
-/* Behind a write, PUBLISH and TIME take a place in the log as a read does. But a subscriber gets earlier
- * messages before the reply to its own. */
+/* So the writes behind PUBLISH and TIME need not wait. */
 static bool goes_as_read(const struct request *request)
 {
     const uint8_t needs = request->slot->plan.needs;
 
-    return (needs == NEEDS_CLOCK || needs == NEEDS_SUBSCRIBERS) && !request_may(request, STEP_ALONE) &&
-           request_may(request, STEP_LOG) && !client_info_is_subscriber(&request->client->info);
+    return (needs == NEEDS_CLOCK || needs == NEEDS_SUBSCRIBERS) && request_may(request, STEP_PLACE);
 }
 
 static enum wait_reason begin_by_route(struct replica *replica, const struct request *request, bool needs_log)

@@ -160,7 +160,8 @@ enum wait_reason dispatch_local(struct replica *replica, const struct request *r
 {
     const struct request_plan plan = request->slot->plan;
 
-    if (tracking_commands_answer_ahead(request->client, request->number, &request->call)) {
+    if (request_may(request, STEP_CACHING) &&
+        tracking_commands_answer_ahead(request->client, request->number, &request->call)) {
         return BEGUN;
     }
     if (client_output_is_full(replica, request->client, false)) {

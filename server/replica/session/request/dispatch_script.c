@@ -74,7 +74,7 @@ enum wait_reason dispatch_script(struct replica *replica, const struct request *
     if (replica->raft == NULL) {
         return WAIT_LEADER;
     }
-    if (!replica_leads(replica) && !may_be_forwarded(request) && !request->client->forwards_scripts) {
+    if (!replica_leads(replica) && !may_be_forwarded(request)) {
         return request_redirect(replica, request);
     }
     if (!request_may(request, STEP_SCRIPT)) {

@@ -99,6 +99,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     bool is_next =
         client->next_slot == client->end_slot && pipeline_order_allows(client, client->end_slot, STEP_ANY);
     const uint64_t number = client->end_slot;
+    client->waits_for = client->next_slot == number ? BEGUN : client->waits_for;
     const uint8_t database = client->info.selection.database;
     struct request request = {client, number, NULL, {command, arguments, count, database}};
     struct slot *slot = request.slot =

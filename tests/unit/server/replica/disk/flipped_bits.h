@@ -2,6 +2,7 @@
 #ifndef FLIPPED_BITS_H
 #define FLIPPED_BITS_H
 
+#include "allocate.h"
 #include "replica_cluster.h"
 
 #include <fcntl.h>
@@ -22,9 +23,8 @@ static inline int flip_in_file(const char *path, char letter, size_t size)
         return 0;
     }
     off_t end = lseek(file, 0, SEEK_END);
-    char *content = malloc((size_t)end);
-    char *wanted = malloc(size);
-    assert_true(content != NULL && wanted != NULL);
+    char *content = allocate((size_t)end);
+    char *wanted = allocate(size);
     assert_int_equal(pread(file, content, (size_t)end, 0), end);
     memset(wanted, letter, size);
     int count = 0;

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-enum trouble { NO_TROUBLE, SLOW_FOLLOWERS, PAUSED, OTHER_WRITER };
+enum trouble { NO_TROUBLE, SLOW_FOLLOWERS, PAUSED, OTHER_WRITER, NO_LEADER };
 
 static const struct {
     enum trouble trouble;
@@ -20,6 +20,7 @@ static const struct {
     {SLOW_FOLLOWERS, {"SET k v", "PING", "GET k"}, " wait=commit\n"},
     {SLOW_FOLLOWERS, {"SET k v", "INFO"}, " wait=commit,pipeline\n"},
     {SLOW_FOLLOWERS, {"BLPOP q 0", "PING"}, " wait=commit,pipeline\n"},
+    {NO_LEADER, {"EVAL \"return 1\" 0"}, " wait=leader\n"},
     {OTHER_WRITER, {"GET k"}, " wait=earlier-write\n"},
     {OTHER_WRITER, {"EVAL \"return 1\" 0"}, " wait=script\n"},
 };
@@ -42,6 +43,7 @@ static void each_wait_has_its_name(void **state)
             cluster_send(cluster_connect(leader, CLUSTER_PLAIN_LISTENER), "SET k other");
             cluster_run(cluster, 2);
         }
+        cluster_run(cluster, trouble == NO_LEADER ? 5000 : 0);
         cluster_send_lines(cluster_connect(leader, CLUSTER_PLAIN_LISTENER), CASES[i].lines);
         cluster_run(cluster, 20);
         const char *list = cluster_ask(leader, "CLIENT LIST");

@@ -170,6 +170,57 @@ static void large_reads_beside_a_write_wait_for_their_client(void **state)
 #test " at a follower", test, .initial_state = &at_follower                                          \
     }
 
+static void a_script_behind_a_forwarded_one_is_redirected(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create(20);
+    struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), 0);
+
+    cluster_send_lines(client, (const char *const[]){"EVAL \"return 7\" 0", INCR_SCRIPT, NULL});
+    cluster_run(cluster, 200);
+    assert_non_null(strstr(cluster_received(client), ":7\r\n-MOVED"));
+    cluster_destroy(cluster);
+}
+
+static void client_caching_does_not_pass_a_pause(void **state)
+{
+    struct cluster *cluster = create(21);
+    struct cluster_client *client = plain_client(node_of(cluster, state));
+
+    cluster_send_lines(client, (const char *const[]){"CLIENT TRACKING on OPTIN", "CLIENT PAUSE 2000",
+                                                     "CLIENT CACHING yes", NULL});
+    cluster_run(cluster, 1000);
+    assert_string_equal(cluster_received(client), "+OK\r\n+OK\r\n");
+    cluster_expect(client, "+OK\r\n+OK\r\n+OK\r\n");
+    cluster_destroy(cluster);
+}
+
+static void time_behind_a_script_needs_no_majority(void **state)
+{
+    struct cluster *cluster = create(22);
+    struct cluster_client *client = plain_client(node_of(cluster, state));
+
+    cluster_isolate(cluster, cluster_find_leader(cluster)->id);
+    cluster_send_lines(client, (const char *const[]){INCR_SCRIPT, "TIME", NULL});
+    cluster_run(cluster, 20000);
+    assert_non_null(strstr(cluster_received(client), "\r\n*2\r\n"));
+    cluster_destroy(cluster);
+}
+
+static void a_change_of_its_own_user_comes_before_the_rest_of_a_pipeline(void **state)
+{
+    struct cluster *cluster = create(23);
+    struct cluster_client *client = plain_client(node_of(cluster, state));
+
+    cluster_tell_leader(cluster, "ACL SETUSER u on nopass +@all", "+OK");
+    cluster_send_lines(client, (const char *const[]){"AUTH u x", "ACL SETUSER u -ping", "MULTI", "PING",
+                                                     "DISCARD", "ACL DELUSER u", "TIME", NULL});
+    cluster_run(cluster, 2000);
+    assert_non_null(strstr(cluster_received(client), "+OK\r\n-NOPERM"));
+    assert_string_equal(strrchr(cluster_received(client), '+'), "+OK\r\n:1\r\n");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     static int at_follower;
@@ -182,6 +233,10 @@ int main(void)
         AT_BOTH(writes_of_two_connections_keep_their_order),
         AT_BOTH(a_ping_comes_behind_the_invalidations_of_earlier_writes),
         AT_BOTH(large_reads_beside_a_write_wait_for_their_client),
+        cmocka_unit_test(a_script_behind_a_forwarded_one_is_redirected),
+        AT_BOTH(client_caching_does_not_pass_a_pause),
+        cmocka_unit_test(time_behind_a_script_needs_no_majority),
+        AT_BOTH(a_change_of_its_own_user_comes_before_the_rest_of_a_pipeline),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
