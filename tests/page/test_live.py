@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from archives import Archive
 from browser import Browser
+from data_damage import flip
 from gateways import Gateway
 from http_port import ask, login, open_http_ports
 from kvd_cluster import Cluster, wait_until
@@ -128,6 +129,17 @@ def test_it_shows_the_archive(browser: Browser) -> None:
     with Cluster(size=1, configure=open_http_ports) as cluster, Archive(cluster.nodes, os.path.join(cluster.directory, "archive")):
         browser.get(f"http://127.0.0.1:{cluster.nodes[0].http_port}/")
         wait_until(lambda: "s behind" in browser.text("#archive"), 20, "the archive")
+
+
+def test_it_tells_of_a_repair(browser: Browser) -> None:
+    with Cluster(3, {"snapshot-rate": "64KiB", "scrub-pause": "100ms"}, configure=open_http_ports) as cluster:
+        leader, node = cluster.wait_for_leader(), cluster.followers()[0]
+        assert leader.command("MSET", "k", "a short value", "ballast", "x" * 4_000_000) == "OK"
+        cluster.wait_until_equal()
+        assert node.command("SAVE") == "OK"
+        flip(node, "map-1", b"a short value")
+        browser.get(f"http://127.0.0.1:{leader.http_port}/")
+        wait_until(lambda: f"Node {node.id} has found damage, and gets its data" in browser.text("body"), 30, "the sentence")
 
 
 def test_it_shows_the_gateways(browser: Browser) -> None:
