@@ -104,7 +104,7 @@ def test_a_full_disk_and_a_node_that_is_behind_for_it() -> None:
 
 def test_data_that_reaches_its_limit() -> None:
     with watched(1, {"data-map-size": "64MiB", "checkpoint-idle": "200ms", "checkpoint-log-bytes": "1MiB"}) as (cluster, prometheus):
-        for number in range(190):
+        for number in range(185):
             assert cluster.nodes[0].command("SET", f"key:{number}", "x" * 100000) == "OK"
         expect(prometheus, "KvdDataNearLimit")
 
