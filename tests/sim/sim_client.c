@@ -163,8 +163,8 @@ static void check_is_fresh(struct sim_client *client, const struct sim_command *
     }
 }
 
-/* A snapshot may hold its command unseen, also one that is still to come, and a node that was removed waits
- * for no leader. */
+/* A node may give a command up early if it has got a snapshot or needs one, since that may include the
+ * command. So may a node that was removed. */
 bool sim_client_has_waited(const struct sim *sim, uint64_t sent_us)
 {
     for (uint32_t i = 0; i < sim->nodes_count; i++) {

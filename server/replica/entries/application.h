@@ -51,7 +51,7 @@ struct application {
     struct key_events events;    /* of the last command */
 };
 
-/* Its clients are in flight again. */
+/* Returns the batch that is being applied to the batches in flight. */
 void application_put_batch_back(struct replica *replica);
 /* Forgets an entry that is half applied. Its map must not be used again. */
 void application_drop_entry(struct replica *replica);

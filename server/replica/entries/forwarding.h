@@ -53,8 +53,8 @@ void forwarding_judge_anew(struct replica *replica, bool also_scripts);
 /* The command with this number is decided. Perhaps nobody waits for it any more. The caller frees what is
  * encoded. */
 struct forwarded forwarding_take(struct replica *replica, uint64_t number);
-/* A snapshot brings what may hold some of them: nobody knows. The order is that of
- * batch_give_up_waiters(). */
+/* Gives up all forwarded commands, because a snapshot may include some of them. It goes from the last to the
+ * first, like batch_give_up_waiters(). */
 void forwarding_forget(struct replica *replica);
 void forwarding_destroy(struct replica *replica);
 

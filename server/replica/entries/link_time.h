@@ -6,7 +6,7 @@
  *
  * The round trip is the shortest round of the last minute or two. Queues and load only make rounds longer.
  * Earlier rounds are forgotten when the leader or the members change: a node that was alone has confirmed its
- * rounds at once. So they are when an idle link stays slow.
+ * rounds at once. They are also forgotten when an idle link stays slow.
  */
 #ifndef LINK_TIME_H
 #define LINK_TIME_H

@@ -138,6 +138,7 @@ void client_move_slot(struct replica_client *client, struct slot *slot, enum slo
     if (slot->state == SLOT_PROPOSED) {
         end_proposal(client, slot);
     } else if (slot_is_in_flight(slot)) {
+        assert(client->unlogged_count > 0);
         client->unlogged_count--;
     }
     slot->state = state;

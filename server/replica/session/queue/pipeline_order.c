@@ -106,13 +106,13 @@ static bool allows_script(const struct replica_client *client, uint64_t number)
            go_way_of_scripts(client, number);
 }
 
-/* Those that earlier requests cause come before the next reply. */
+/* A push that an earlier request causes must come before the next reply. */
 static bool gets_pushes(const struct replica_client *client)
 {
     return client->info.tracking.is_on || client_info_is_subscriber(&client->info);
 }
 
-/* A monitor would see it too early. */
+/* A monitor would see a command that runs ahead too early. */
 static bool may_run_ahead(const struct replica_client *client, uint64_t number)
 {
     return !client->replica->has_monitors && !is_behind(client, number, MARK_RIGHTS);
@@ -164,9 +164,11 @@ bool pipeline_order_allows_retry(const struct replica_client *client, uint64_t n
 {
     uint64_t next = number + 1;
 
+    if (client->marks[MARK_UNKNOWN] > number) {
+        return false;
+    }
     while (next < client->next_slot && client_slot(client, next)->state == SLOT_DONE) {
         next++;
     }
-    return (client->proposed_count == 1 || next == client->next_slot) &&
-           client->marks[MARK_UNKNOWN] <= number;
+    return client->proposed_count == 1 || next == client->next_slot;
 }

@@ -7,7 +7,7 @@
 enum wait_reason {
     BEGUN, /* it does not wait: it is answered, or in flight */
 
-    /* Its timeout rests. */
+    /* Its timeout is paused. */
     WAIT_ORDER,         /* an earlier request of its connection */
     WAIT_TURN,          /* other clients, for a moment */
     WAIT_OUTPUT,        /* clients must read their replies */
@@ -30,7 +30,7 @@ enum wait_reason {
     WAIT_REPAIR,       /* of this node's data */
     WAIT_VERSION,      /* the cluster version must rise */
 
-    /* Its timeout rests, and no more requests are read from its connection. */
+    /* Its timeout is paused, and no more requests are read from its connection. */
     WAIT_ROOM,     /* too many writes are in flight */
     WAIT_EVICTION, /* keys must make room */
 };

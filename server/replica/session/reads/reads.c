@@ -94,7 +94,7 @@ static bool run(struct replica *replica, struct reader *reader)
         return true;
     }
     const struct slot *slot = client_slot(client, number);
-    assert(slot->state == SLOT_READING || slot->state == SLOT_SCRIPT);
+    assert((slot->state == SLOT_READING || slot->state == SLOT_SCRIPT) && slot->encoded != NULL);
     if (slot->state == SLOT_SCRIPT) {
         run_script(replica, client, number);
         return true;

@@ -133,11 +133,10 @@ static void leave_unknown(struct replica *replica, struct requester requester, b
 {
     struct replica_client *client = requester.client;
     tried_pops_forget(requester, true);
-    const bool is_last = pipeline_order_allows_retry(client, requester.number);
     const struct slot *slot = client_slot(client, requester.number);
     const bool only_reads =
         is_read || (slot->detour == DETOUR_WITH_SCRIPTS && (slot->plan.changes & CHANGES_DATA) == 0);
-    if (!client->open || (only_reads && is_last)) {
+    if (!client->open || (only_reads && pipeline_order_allows_retry(client, requester.number))) {
         give_back(replica, requester, encoded);
     } else if (only_reads) {
         refuse(replica, requester);

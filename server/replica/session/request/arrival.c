@@ -302,13 +302,15 @@ static const struct command *find_led(const struct replica_client *client, const
     return led != NULL ? led : call->command;
 }
 
-/* Then what follows is checked by its new rights, as after AUTH. */
+/* If so, later requests are checked against the user's new rights, as after AUTH. */
 static bool changes_own_user(const struct replica_client *client, const struct command_call *call)
 {
     const struct user_account *account = client->access->account;
 
-    for (uint32_t i = 2;
-         call->command->opcode == COMMAND_OPCODE_LED_ACL && account != NULL && i < call->count; i++) {
+    if (call->command->opcode != COMMAND_OPCODE_LED_ACL || account == NULL) {
+        return false;
+    }
+    for (uint32_t i = 2; i < call->count; i++) {
         if (call->arguments[i].size == account->name_size &&
             memcmp(call->arguments[i].bytes, account->name, account->name_size) == 0) {
             return true;

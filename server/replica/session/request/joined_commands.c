@@ -121,11 +121,11 @@ bool joined_commands_try(struct replica *replica, const struct request *request)
     if (client->joined_commands->scripts_end <= client->first_slot || replica->raft == NULL ||
         client->wait != NULL || command_runs_script(request->call.command) ||
         !is_near_script(replica, client, number) || !is_worth_it(replica, client) ||
-        !pipeline_order_allows(client, number, STEP_JOIN) || !is_plain(&request->call) ||
-        would_differ(replica, request) || !riding_reads_reserve(replica, request)) {
+        !request_may(request, STEP_JOIN) || !is_plain(&request->call) || would_differ(replica, request) ||
+        !riding_reads_reserve(replica, request)) {
         return false;
     }
-    client_slot(client, number)->detour = DETOUR_WITH_SCRIPTS;
+    request->slot->detour = DETOUR_WITH_SCRIPTS;
     led_requests_wrap(client, number, &request->call);
     return true;
 }

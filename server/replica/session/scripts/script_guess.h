@@ -14,7 +14,7 @@ bool script_guess_only_reads(struct replica *replica, const struct command_call 
 void script_guess_note(struct replica *replica, const struct command_call *call, bool has_written);
 /* The script begins, on the leader. Sets its slot's `needs_entry`. True: it runs without a read index. */
 bool script_guess_choose_path(struct replica_client *client, uint64_t number);
-/* What that has returned for this request. */
+/* What script_guess_choose_path() returned for this request. */
 bool script_guess_skips_read_index(const struct replica_client *client, const struct slot *slot);
 
 #endif
