@@ -190,7 +190,8 @@ class Run:
         return set(self.results) == set(self.done)
 
     def lost(self):
-        return self.acknowledged - set(self.done)
+        """A job that a worker has begun counts too, even if the reply to its push died with the leader."""
+        return (self.acknowledged | self.held) - set(self.done)
 
     def twice(self):
         return {number for number, count in collections.Counter(self.done).items() if count > 1}
