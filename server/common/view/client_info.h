@@ -78,6 +78,7 @@ struct client_info {
     uint32_t channels, patterns, shard_channels; /* to which it has subscribed */
     uint64_t query_bytes;                        /* input from the present request on */
     uint64_t query_room_bytes;                   /* memory that is kept for more of it */
+    uint64_t last_query_bytes;                   /* query_bytes when its last request was parsed */
     /* Filled when they are asked for: */
     bool is_blocked;      /* BLPOP and its like, WAIT */
     const char *waits[2]; /* in CLIENT LIST: of its oldest request in flight, and of its next one; or NULL */

@@ -69,13 +69,28 @@ def test_no_item_goes_to_clients_that_have_closed(steady):
         assert sorted(int(item) for item in taken + pusher.command("LRANGE", "closing", 0, -1)) == list(range(150))
 
 
-@pytest.mark.parametrize("behind", [b"RESET\r\nPING\r\n", b"PING\r\n" * 100000], ids=["login", "pipeline"])
+@pytest.mark.parametrize("behind", [b"RESET\r\nPING\r\n", b"PING\r\n" * 100000, b"*x\r\n"], ids=["login", "pipeline", "rubbish"])
 def test_a_client_is_seen_to_close_while_its_requests_are_held_back(steady, behind):
     node = steady.nodes[0]
     with socket.create_connection(("127.0.0.1", node.plain_port), 10) as worker:
         worker.sendall(b"BLPOP held 0\r\n" + behind)
         await_blocked(node, 1)
     await_blocked(node, 0)
+
+
+@pytest.mark.parametrize("rubbish", [b"*x\r\n", b"*2\r\n$3\r\nGET\r\n!\r\n", b'GET "open\r\n'], ids=["count", "bulk", "quote"])
+def test_a_pop_is_answered_before_the_protocol_error_behind_it(steady, rubbish):
+    for node in steady.nodes:
+        with socket.create_connection(("127.0.0.1", node.plain_port), 10) as worker, Connection(plain(node), 10) as pusher:
+            worker.sendall(b"BLPOP before 0\r\n" + rubbish)
+            await_blocked(node, 1)
+            pusher.command("RPUSH", "before", "job")
+            assert worker.makefile("rb").read().startswith(b"*2\r\n$6\r\nbefore\r\n$3\r\njob\r\n-ERR Protocol error")
+
+
+def test_client_list_shows_its_own_request_after_it_has_waited_for_the_other_nodes(steady):
+    with Connection(plain(steady.nodes[0]), 10) as client:
+        assert b" qbuf=26 " in next(line for line in client.command("CLIENT", "LIST").splitlines() if b"cmd=client|list" in line)
 
 
 def test_a_job_goes_back_that_the_socket_has_not_taken(steady):

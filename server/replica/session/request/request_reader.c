@@ -35,10 +35,28 @@ static bool hand_over_with_memory(struct replica_client *client, const struct re
     return has_password;
 }
 
+/* The error closes the connection, which would end a blocked pop before it. So the bytes are parsed again
+ * when all is answered. That is impossible if the request's beginning was thrown away. */
+static struct client_read take_error(struct replica_client *client, struct resp_parser *parser, bool is_whole)
+{
+    if (parser->skipping) {
+        replica_client_refuse_request(client->replica, client, parser->error);
+        return (struct client_read){.result = CLIENT_READ_TOO_LARGE};
+    }
+    if (is_whole && client->first_slot != client->end_slot) {
+        resp_parser_deinit(parser);
+        client->holds_input = true;
+        return (struct client_read){.result = CLIENT_READ_HELD};
+    }
+    replica_client_protocol_error(client->replica, client, parser->error);
+    return (struct client_read){.result = CLIENT_READ_BAD};
+}
+
 struct client_read replica_client_read(struct replica_client *client, struct resp_parser *parser,
                                        struct argument input, struct byte_buffer *buffer)
 {
     struct replica *replica = client->replica;
+    const bool is_whole = !parser->skipping;
     size_t size = 0;
 
     if (!replica_client_wants_input(replica, client)) {
@@ -51,12 +69,7 @@ struct client_read replica_client_read(struct replica_client *client, struct res
     case RESP_PARSER_NEED_MORE:
         return (struct client_read){CLIENT_READ_NEEDS_MORE, false, size};
     case RESP_PARSER_ERROR:
-        if (parser->skipping) {
-            replica_client_refuse_request(replica, client, parser->error);
-            return (struct client_read){.result = CLIENT_READ_TOO_LARGE};
-        }
-        replica_client_protocol_error(replica, client, parser->error);
-        return (struct client_read){.result = CLIENT_READ_BAD};
+        return take_error(client, parser, is_whole);
     case RESP_PARSER_FORBIDDEN:
         return (struct client_read){.result = CLIENT_READ_FORBIDDEN};
     }
@@ -67,7 +80,7 @@ struct client_read replica_client_read(struct replica_client *client, struct res
         return (struct client_read){.result = CLIENT_READ_FORBIDDEN};
     }
     const struct argument request = {input.bytes, size};
-    client->info.query_bytes = input.size;
+    client->info.query_bytes = client->info.last_query_bytes = input.size;
     if (size > COMMAND_REQUEST_BYTES_MAX && input.bytes[0] == '*' && input.size < 2 * size) {
         return (struct client_read){CLIENT_READ_LARGE, hand_over_with_memory(client, parser, request, buffer),
                                     0};

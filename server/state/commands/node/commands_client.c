@@ -281,6 +281,10 @@ static void write_flags(const struct client_info *client, char flags[FLAGS_BYTES
 void command_describe_client(struct byte_buffer *text, const struct client_info *client, uint64_t now_ms)
 {
     char flags[FLAGS_BYTES_MAX];
+    /* Redis keeps a request in this buffer until it has run, or blocks. */
+    const bool is_running = client->queued_commands > 0 && !client->is_blocked;
+    const uint64_t query_bytes =
+        is_running && client->query_bytes == 0 ? client->last_query_bytes : client->query_bytes;
     write_flags(client, flags);
     command_text_append(
         text,
@@ -292,7 +296,7 @@ void command_describe_client(struct byte_buffer *text, const struct client_info 
         (unsigned)client->shard_channels);
     command_text_append(
         text, " multi=%lld qbuf=%llu qbuf-free=%llu argv-mem=%llu multi-mem=%llu rbs=%llu rbp=%llu obl=%llu",
-        (long long)client->transaction_commands, (unsigned long long)client->query_bytes,
+        (long long)client->transaction_commands, (unsigned long long)query_bytes,
         (unsigned long long)client->query_room_bytes, (unsigned long long)client->pending_bytes,
         (unsigned long long)client->transaction_bytes, (unsigned long long)client->output_room_bytes,
         (unsigned long long)client->output_room_bytes, (unsigned long long)client->output_bytes);
