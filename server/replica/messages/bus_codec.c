@@ -16,7 +16,7 @@
  *   VITALS     see vitals_codec.c
  *   CHANNELS   see channels_codec.c
  *   USES       { u32 tag | u8 frequency }*
- *   CLIENTS    see all_clients.c
+ *   CLIENTS    see all_nodes.c
  *   POLLS      see deferred_polls.h
  *
  * Entries carry no index: they follow log.index one by one, so that a gap cannot be said.

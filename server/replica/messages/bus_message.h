@@ -315,7 +315,7 @@ struct bus_message {
         struct bus_commands commands;
         struct bus_channels channels;
         /* USES: the news of server/state/commands/key_uses.h. CLIENTS: see
-         * server/replica/session/local/all_clients.c. Owned. */
+         * server/replica/session/local/all_nodes.c. Owned. */
         struct raft_payload *bytes;
         struct bus_join_answer join_answer;
         struct bus_snapshot_begin snapshot_begin;

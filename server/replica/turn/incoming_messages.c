@@ -1,5 +1,5 @@
 /* incoming_messages.c: hands each message of another node to its part. */
-#include "all_clients.h"
+#include "all_nodes.h"
 #include "caches.h"
 #include "channels.h"
 #include "clocks.h"
@@ -108,7 +108,7 @@ void replica_on_message(struct replica *replica, uint64_t peer, const struct bus
         key_uses_take_news(&replica->caches->uses, message->bytes->bytes, message->bytes->size);
         return;
     case BUS_MESSAGE_CLIENTS:
-        all_clients_on_message(replica, peer, message->bytes);
+        all_nodes_on_message(replica, peer, message->bytes);
         return;
     case BUS_MESSAGE_POLLS:
         deferred_polls_on_message(replica, peer, message->bytes);

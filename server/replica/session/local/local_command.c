@@ -2,7 +2,7 @@
 #include "local_command.h"
 
 #include "acl.h"
-#include "all_clients.h"
+#include "all_nodes.h"
 #include "apply.h"
 #include "checkpoint.h"
 #include "client.h"
@@ -101,7 +101,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
 
         replica_fill_view(replica, client->info.listener, view);
         hide_databases(view, &client->info.hidden_databases);
-        view->others = all_clients_answers(client);
+        view->others = all_nodes_answers(client);
         if (client->info.is_plain) {
             const char *port = strrchr(client->info.local_address, ':');
 

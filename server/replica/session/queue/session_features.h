@@ -28,7 +28,7 @@
     ROW(pause)                                                                                               \
     ROW(shared_settings)                                                                                     \
     ROW(shared_state)                                                                                        \
-    ROW(all_clients)                                                                                         \
+    ROW(all_nodes)                                                                                           \
     ROW(writes_in_flight)                                                                                    \
     ROW(read_rounds)                                                                                         \
     ROW(reads)                                                                                               \

@@ -1,7 +1,7 @@
 /* dispatch_local.c: see dispatch_local.h. */
 #include "dispatch_local.h"
 
-#include "all_clients.h"
+#include "all_nodes.h"
 #include "audit.h"
 #include "backup.h"
 #include "command_local.h"
@@ -91,7 +91,7 @@ static enum wait_reason run_in_turn(struct replica *replica, const struct reques
     if (disk_waits_hold(replica, client, &request->call)) {
         return WAIT_DISKS;
     }
-    if (all_clients_hold(client, &request->call)) {
+    if (all_nodes_hold(client, &request->call)) {
         return WAIT_NODES;
     }
     enum users_wait wait = login_has_password(&request->call) ? login_hold(client)

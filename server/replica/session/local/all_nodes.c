@@ -1,6 +1,6 @@
-/* all_clients.c: see all_clients.h. A message is a struct head, and then the encoded command, or the lines of
+/* all_nodes.c: see all_nodes.h. A message is a struct head, and then the encoded command, or the lines of
  * CLIENT LIST. */
-#include "all_clients.h"
+#include "all_nodes.h"
 
 #include "access.h"
 #include "command_local.h"
@@ -28,18 +28,18 @@ struct head {
     uint8_t is_answer;
 } __attribute__((packed));
 
-struct client_all_clients {
+struct client_all_nodes {
     struct replica_client *client; /* NULL: it has asked nothing */
     uint64_t slot, number, due_ms;
     uint32_t awaited_count;
     uint64_t count;
     struct byte_buffer text;
-    LIST_ENTRY(client_all_clients) of_asking;
+    LIST_ENTRY(client_all_nodes) of_asking;
 };
 
-struct all_clients {
+struct all_nodes {
     uint64_t last_number;
-    LIST_HEAD(, client_all_clients) asking;
+    LIST_HEAD(, client_all_nodes) asking;
 };
 
 static void send_to(struct replica *replica, uint64_t node_id, struct head head, struct argument rest)
@@ -68,12 +68,12 @@ static bool is_about_clients(const struct command_call *call)
 
 static void forget(struct replica *replica, struct replica_client *client)
 {
-    struct client_all_clients *question = client->all_clients;
+    struct client_all_nodes *question = client->all_nodes;
     (void)replica;
     if (question->client != NULL) {
         LIST_REMOVE(question, of_asking);
         byte_buffer_deinit(&question->text);
-        *question = (struct client_all_clients){0};
+        *question = (struct client_all_nodes){0};
     }
 }
 
@@ -87,11 +87,11 @@ static bool may_answer(const struct replica *replica, const struct peer *peer)
 static void ask(struct replica_client *client, const struct command_call *call)
 {
     struct replica *replica = client->replica;
-    struct all_clients *all = replica->sessions->all_clients;
-    struct client_all_clients *question = client->all_clients;
+    struct all_nodes *all = replica->sessions->all_nodes;
+    struct client_all_nodes *question = client->all_nodes;
     struct byte_buffer encoded = {0};
     forget(replica, client);
-    *question = (struct client_all_clients){
+    *question = (struct client_all_nodes){
         .client = client,
         .slot = client->first_slot,
         .number = ++all->last_number,
@@ -114,10 +114,10 @@ static void ask(struct replica_client *client, const struct command_call *call)
 
 static bool has_asked(const struct replica_client *client)
 {
-    return client->all_clients->client != NULL && client->all_clients->slot == client->first_slot;
+    return client->all_nodes->client != NULL && client->all_nodes->slot == client->first_slot;
 }
 
-bool all_clients_hold(struct replica_client *client, const struct command_call *call)
+bool all_nodes_hold(struct replica_client *client, const struct command_call *call)
 {
     const struct client_info *info = &client->info;
     if (!is_about_clients(call) || !info->is_plain || info->is_administrator || info->is_sentinel) {
@@ -126,19 +126,19 @@ bool all_clients_hold(struct replica_client *client, const struct command_call *
     if (!has_asked(client)) {
         ask(client, call);
     }
-    return client->all_clients->awaited_count > 0;
+    return client->all_nodes->awaited_count > 0;
 }
 
-struct node_view_others all_clients_answers(const struct replica_client *client)
+struct node_view_others all_nodes_answers(const struct replica_client *client)
 {
-    const struct client_all_clients *question = client->all_clients;
+    const struct client_all_nodes *question = client->all_nodes;
     return has_asked(client) ? (struct node_view_others){argument_of_buffer(&question->text), question->count}
                              : (struct node_view_others){0};
 }
 
 static void take_answer(struct replica *replica, struct head head, struct argument text)
 {
-    struct client_all_clients *question = LIST_FIRST(&replica->sessions->all_clients->asking);
+    struct client_all_nodes *question = LIST_FIRST(&replica->sessions->all_nodes->asking);
     while (question != NULL && question->number != head.number) {
         question = LIST_NEXT(question, of_asking);
     }
@@ -152,7 +152,7 @@ static void take_answer(struct replica *replica, struct head head, struct argume
 
 static void tick(struct replica *replica)
 {
-    for (struct client_all_clients *question = LIST_FIRST(&replica->sessions->all_clients->asking), *next;
+    for (struct client_all_nodes *question = LIST_FIRST(&replica->sessions->all_nodes->asking), *next;
          question != NULL; question = next) {
         next = LIST_NEXT(question, of_asking);
         if (!has_asked(question->client)) {
@@ -167,7 +167,7 @@ static void tick(struct replica *replica)
 static uint64_t deadline_ms(const struct replica *replica)
 {
     uint64_t due_ms = UINT64_MAX;
-    for (const struct client_all_clients *question = LIST_FIRST(&replica->sessions->all_clients->asking);
+    for (const struct client_all_nodes *question = LIST_FIRST(&replica->sessions->all_nodes->asking);
          question != NULL; question = LIST_NEXT(question, of_asking)) {
         due_ms = question->awaited_count > 0 ? min_u64(due_ms, question->due_ms) : due_ms;
     }
@@ -201,7 +201,7 @@ static void answer(struct replica *replica, uint64_t node_id, struct head head,
     byte_buffer_deinit(&out);
 }
 
-void all_clients_on_message(struct replica *replica, uint64_t node_id, const struct raft_payload *message)
+void all_nodes_on_message(struct replica *replica, uint64_t node_id, const struct raft_payload *message)
 {
     struct argument rest = {message->bytes, message->size};
     struct argument_list arguments = {0};
@@ -221,8 +221,8 @@ void all_clients_on_message(struct replica *replica, uint64_t node_id, const str
     argument_list_deinit(&arguments);
 }
 
-const struct feature all_clients_feature = {.node_bytes = sizeof(struct all_clients),
-                                            .client_bytes = sizeof(struct client_all_clients),
-                                            .close = forget,
-                                            .tick = tick,
-                                            .deadline_ms = deadline_ms};
+const struct feature all_nodes_feature = {.node_bytes = sizeof(struct all_nodes),
+                                          .client_bytes = sizeof(struct client_all_nodes),
+                                          .close = forget,
+                                          .tick = tick,
+                                          .deadline_ms = deadline_ms};
