@@ -206,6 +206,14 @@ def test_the_slow_log_shows_what_that_of_redis_shows(scratch):
         assert seen[0] == seen[1] and [b"Set", b"k", b"v"] in seen[0]
 
 
+def test_a_monitor_gets_large_values_whole_up_to_its_limit():
+    with Cluster(size=1, settings={"pending-bytes": "256MiB"}) as cluster, cluster.wait_for_leader().connect() as monitor:
+        monitor.command("MONITOR")
+        for size, end in ((2 << 20, '\\xaf"'), (5 << 20, '... (1048576 more bytes)"')):
+            cluster.nodes[0].command("SET", "k", b"\xaf" * size)
+            assert monitor.read_reply()[-len(end):] == end
+
+
 SEEN_BY_MONITORS = [
     ("Set", "k", 'a "b\\ \n\r\t\a\b\x00\xe4'), ("GET", "k"), ("incr", "k"), ("get",), ("nosuch",), ("ping", "a"),
     ("MULTI",), ("SET", "k", "1"), ("INCR", "k"), ("EXEC",), ("multi",), ("get", "k"), ("discard",),

@@ -62,16 +62,23 @@ const struct feature monitors_feature = {
 
 /* ---- the lines ----------------------------------------------------------------------------------- */
 
-enum {
-    LINE_BYTES_MAX = 4 << 20
-}; /* the rest is left out: each monitor gets a copy, and bytes may become four */
+enum { LINE_BYTES_LEAST = 4 << 20 };
 
-static void append_quoted(struct byte_buffer *line, const struct argument *argument)
+/* The rest is left out: each monitor gets a copy, and must stay within its limits (client_output.c). */
+static size_t line_bytes_max(const struct replica *replica)
+{
+    const struct replica_options *options = &replica->options;
+
+    return max_u64(LINE_BYTES_LEAST,
+                   min_u64(4 * options->client_pending_bytes_max, options->pending_bytes_max / 8));
+}
+
+static void append_quoted(struct byte_buffer *line, const struct argument *argument, size_t bytes_max)
 {
     static const char DIGITS[] = "0123456789abcdef";
     static const char SHORT[] = "\\\"\n\r\t\a\b", LETTERS[] = "\\\"nrtab";
     enum { ESCAPED_BYTES = 4 };
-    const size_t room = min_u64(ESCAPED_BYTES * argument->size + 1, LINE_BYTES_MAX);
+    const size_t room = min_u64(ESCAPED_BYTES * argument->size + 1, bytes_max);
     char *to = (char *)byte_buffer_reserve(line, room + ESCAPED_BYTES);
     size_t size = 0, i = 0;
     to[size++] = '"';
@@ -111,7 +118,7 @@ static void send_line(struct replica *replica, struct replica_client *monitor, c
 
 /* Appends its line without the time, or nothing if it is not shown. `name`: as it was sent. */
 static void write_text(struct byte_buffer *text, const char *who, const struct argument *name,
-                       const struct command_call *call)
+                       const struct command_call *call, size_t bytes_max)
 {
     const struct command *command = call->command;
     const struct argument *arguments = call->arguments;
@@ -130,11 +137,11 @@ static void write_text(struct byte_buffer *text, const char *who, const struct a
     for (uint32_t i = 0; i < count; i++) {
         const bool is_hidden = command_argument_is_secret(command, arguments, i);
         byte_buffer_append(text, " ", 1);
-        if (byte_buffer_size(text) - begin > LINE_BYTES_MAX) {
+        if (byte_buffer_size(text) - begin > bytes_max) {
             command_text_append(text, "\"(%u more arguments)\"", count - i);
             break;
         }
-        append_quoted(text, i == 0 ? name : is_hidden ? &hidden : &arguments[i]);
+        append_quoted(text, i == 0 ? name : is_hidden ? &hidden : &arguments[i], bytes_max);
     }
     byte_buffer_append(text, "\r\n", 2);
 }
@@ -166,7 +173,7 @@ static void tell(struct replica *replica, const char *who, const struct argument
     struct byte_buffer line = {0};
     begin_line(replica, &line);
     const size_t time_size = byte_buffer_size(&line);
-    write_text(&line, who, name, call);
+    write_text(&line, who, name, call, line_bytes_max(replica));
     if (byte_buffer_size(&line) > time_size) {
         send_to_all(replica, &line);
     }
@@ -202,7 +209,7 @@ static bool ends_transaction(const struct command *command)
 
 void monitors_write_call(struct byte_buffer *texts, const struct command_call *call)
 {
-    write_text(texts, "lua", &call->arguments[0], call);
+    write_text(texts, "lua", &call->arguments[0], call, LINE_BYTES_LEAST);
 }
 
 /* `done`: a command in the log. If it is what a script did, its last command may have the script's calls. */
