@@ -24,7 +24,16 @@ void client_mark_ready(struct replica *replica, struct replica_client *client)
 /* A plain client has nobody else to ask. */
 uint64_t client_leader_wait_ms(const struct replica *replica, const struct replica_client *client)
 {
-    return client->info.is_plain ? replica->options.command_timeout_ms : replica->options.parking_ms;
+    const struct replica_options *options = &replica->options;
+    const enum wait_reason why = client->waits_for;
+
+    if (client->info.is_plain) {
+        return options->command_timeout_ms;
+    }
+    /* parking-time may be shorter than a round trip, for which requests also wait in a healthy cluster. */
+    const bool is_outage = why == BEGUN || why == WAIT_LEADER || why == WAIT_REPAIR || why == WAIT_VERSION ||
+                           (wait_reason_times_out(why) && replica->seen.leader == RAFT_NODE_NONE);
+    return is_outage ? options->parking_ms : max_u64(options->parking_ms, options->command_timeout_ms);
 }
 
 void client_mark_parked(struct replica *replica, struct replica_client *client)

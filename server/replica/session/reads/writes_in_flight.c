@@ -351,7 +351,7 @@ bool writes_in_flight_hold_read(const struct replica_client *client, const struc
 {
     const struct replica *replica = client->replica;
     const uint64_t due_ms =
-        slot->read_begun_ms + min_u64(WAIT_MS_MAX, client_leader_wait_ms(replica, client) / 2);
+        slot->read_begun_ms + min_u64(WAIT_MS_MAX, replica->options.command_timeout_ms / 2);
     if (!has_reason_to_wait(replica, slot) || replica->now_ms >= due_ms) {
         return false;
     }

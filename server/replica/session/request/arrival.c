@@ -366,9 +366,9 @@ bool arrival_repeat(struct replica *replica, struct replica_client *client)
         return true;
     }
     const struct slot *slot = client_slot(client, number);
+    client->waits_for = WAIT_USERS;
     const bool is_over = patience_with_leader_is_over(replica, client);
     if (!is_over && old_rights_may_lack_some(client, slot->waiting_since_ms)) {
-        client->waits_for = WAIT_USERS;
         client_mark_parked(replica, client);
         return false;
     }

@@ -120,6 +120,7 @@ static void begin_requests(struct replica *replica, struct replica_client *clien
             pipeline_note_begun(client, number);
             continue;
         }
+        client->waits_for = result;
         if (wait_reason_times_out(result) && patience_with_leader_is_over(replica, client)) {
             client_answer_error(replica, client, number, redirect_explain_down(client, problem));
             continue;

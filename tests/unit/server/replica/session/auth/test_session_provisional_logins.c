@@ -213,10 +213,22 @@ static void test_old_rights_do_not_change_a_node_that_is_behind(void **state)
     cluster_destroy(node->cluster);
 }
 
+static void test_a_short_parking_time_does_not_end_the_wait_for_the_newest_users(void **state)
+{
+    struct cluster_node *node = begin(false);
+    (void)state;
+    replica_options(node->replica)->parking_ms = 0;
+    struct cluster_client *client = cluster_connect(node, 0);
+    cluster_send(client, "SLOWLOG GET");
+    cluster_expect(client, "*0\r\n");
+    cluster_destroy(node->cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_old_password_sees_only_the_status),
+        cmocka_unit_test(test_a_short_parking_time_does_not_end_the_wait_for_the_newest_users),
         cmocka_unit_test(test_a_confirmed_login_outlives_its_password),
         cmocka_unit_test(test_a_node_that_restarts_alone_has_its_newest_users),
         cmocka_unit_test(test_a_certificate_counts_by_the_current_users),
