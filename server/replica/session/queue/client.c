@@ -121,7 +121,7 @@ static void end_proposal(struct replica_client *client, const struct slot *slot)
     }
 }
 
-void client_move_slot(struct replica_client *client, struct slot *slot, enum slot_state state)
+inline void client_move_slot(struct replica_client *client, struct slot *slot, enum slot_state state)
 {
     /* For each state, those that may come before it. */
     static const uint8_t SOURCES[] = {

@@ -49,9 +49,11 @@ void reads_begin_turn(struct replica *replica)
 /* The disk hangs, or others' scripts take too long. */
 static bool has_waited_too_long(const struct replica *replica, struct reader reader)
 {
+    if (reader.slot != reader.client->first_slot || reader.client->kind == CLIENT_REMOTE) {
+        return false;
+    }
     const struct slot *slot = client_slot(reader.client, reader.slot);
-    return (slot->state == SLOT_SCRIPT || page_reads_hang(replica)) && reader.client->kind != CLIENT_REMOTE &&
-           reader.slot == reader.client->first_slot &&
+    return (slot->state == SLOT_SCRIPT || page_reads_hang(replica)) &&
            replica->now_ms - slot->waiting_since_ms >= replica->options.command_timeout_ms;
 }
 

@@ -16,7 +16,7 @@ void request_keep(const struct request *request)
     }
 }
 
-void request_leave_queue(const struct request *request, enum slot_state state)
+inline void request_leave_queue(const struct request *request, enum slot_state state)
 {
     struct slot *slot = request->slot;
 
