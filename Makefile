@@ -30,6 +30,7 @@
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
 #   make disk-faults
 #                   10,000 faults in the files of one node, and 300 with real servers that repair themselves
+#   make troubles   planted troubles, which kvcli top and the web UI have to name; 5 minutes, as root
 #   make large      large values, reads and results on nodes of 2 GiB, beside Redis; 40 minutes
 #   make migration  imports at full size, and Sidekiq there and back; 15 minutes, 50 GB. SAMPLES=DIRECTORY adds RDB files
 #   make upgrades   upgrades from every release, not only the last one
@@ -142,12 +143,13 @@ $(call folder,server/common/streams,protocol collections)
 $(call folder,server/common/rdb,storage/format protocol collections streams)
 $(call folder,server/common/tls,protocol)
 $(call folder,server/common/view,protocol)
+$(call folder,server/common/load,storage/format protocol view)
 $(call folder,server/state/commands,storage/format storage/map protocol collections streams rdb view)
-$(call folder,server/state/commands/metrics,protocol view commands)
+$(call folder,server/state/commands/metrics,protocol view load commands)
 $(call folder,server/state/commands/strings,storage/format storage/map protocol commands)
 $(call folder,server/state/commands/types,storage/format storage/map protocol collections streams view commands)
 $(call folder,server/state/commands/keys,storage/format storage/map protocol collections rdb view commands commands/types)
-$(call folder,server/state/commands/node,storage/format protocol collections view commands commands/metrics commands/types)
+$(call folder,server/state/commands/node,storage/format protocol collections view load commands commands/metrics commands/types)
 $(call folder,server/state/commands/streams,storage/format storage/map collections streams commands commands/types)
 $(call folder,server/state/commands/feeds,storage/format storage/map collections streams commands commands/keys commands/streams)
 $(call folder,server/state/commands/cost,storage/map rdb commands commands/types commands/keys commands/feeds)
@@ -166,7 +168,7 @@ $(call folder,server/state/waiters,storage/format storage/map protocol collectio
 $(call folder,server/state/plan,commands commands/keys commands/node commands/transactions waiters)
 $(call folder,server/replica/messages,raft protocol)
 $(call folder,server/replica/shared,raft storage/format storage/lmdb storage/log storage/map storage storage/compaction protocol \
-	view commands commands/metrics gateways waiters messages)
+	view load commands commands/metrics gateways scripts/store waiters messages)
 $(call folder,server/replica/members,raft storage/format storage/log storage/map protocol view commands commands/metrics \
 	commands/keys gateways messages shared)
 $(call folder,server/replica/channels,raft storage/format storage/map protocol commands commands/node gateways messages shared members)
@@ -200,7 +202,7 @@ $(call folder,server/replica/session/request,storage/map protocol rdb commands c
 	session/auth session/tracking session/lanes session/scripts session/local session/reads)
 $(call folder,server/replica/turn,storage/format storage/map waiters shared members channels disk entries session/queue session/auth \
 	session/scripts session/local session/reads session/request)
-$(call folder,server/runtime/http,protocol view commands commands/metrics shared members)
+$(call folder,server/runtime/http,protocol view load commands commands/metrics shared members)
 $(call folder,server/runtime/system,view messages shared)
 $(call folder,server/runtime/bus,storage/format storage/map storage tls view messages shared system)
 $(call folder,server/runtime/clients,storage protocol collections rdb tls commands shared system)
@@ -240,7 +242,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto -lm
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications report demo queues stream-suites proofs disk-faults large upgrades migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications report demo queues stream-suites proofs disk-faults troubles large upgrades migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
 
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
@@ -467,7 +469,7 @@ pictures:
 	tests/bench/headline.py --draw
 
 # What CI leaves out: tests/long_runs.py.
-report demo queues stream-suites proofs disk-faults large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
+report demo queues stream-suites proofs disk-faults troubles large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
 applications:
 	@BUILD=$(B) tests/run applications-all

@@ -17,6 +17,7 @@
 #include "standard_files.h"
 #include "status_command.h"
 #include "text.h"
+#include "top_command.h"
 
 #include <errno.h>
 #include <langinfo.h>
@@ -180,6 +181,8 @@ static int run_action(const struct options *options, int argc, char **argv)
         return EXIT_CODE_OK;
     case OPTIONS_STATUS:
         return run_status(options);
+    case OPTIONS_TOP:
+        return top_command_run(options, stdout, stderr);
     case OPTIONS_MOVE:
         move_commands_run(options);
     case OPTIONS_BACKUP:

@@ -18,6 +18,7 @@ PROGRAMS = TREE / "tests" / "applications" / "programs"
 QUEUE_TESTS = [f"tests/applications/test_{name}.py" for name in ("lost_replies", "consumer_groups", "queues", "asynq_suite")]
 STREAM_SUITES = "tests/applications/test_stream_suites.py"
 DISK_FAULTS = "tests/proofs/test_disk_faults.py"
+TROUBLES = "tests/proofs/test_troubles.py"
 LARGE, MIGRATION, RANDOM_MOVES = (f"tests/proofs/test_{name}.py" for name in ("large_things", "migration", "random_moves"))
 CHART_TOOLS = os.environ.get("CHART_TOOLS", str(TREE / "build" / "chart-tools"))
 VERSIONS = "redis-6.0 redis-7.0 redis-8.0 redis-8.6 valkey-8.1 valkey-9.1"
@@ -86,7 +87,7 @@ def stream_suites() -> None:
 def proofs() -> None:
     """failovers, little memory, cold data"""
     prepare("test", "programs")
-    pytest("-vs", "tests/proofs", f"--ignore={MIGRATION}", f"--ignore={LARGE}", f"--ignore={DISK_FAULTS}")
+    pytest("-vs", "tests/proofs", f"--ignore={MIGRATION}", f"--ignore={LARGE}", f"--ignore={DISK_FAULTS}", f"--ignore={TROUBLES}")
 
 
 def disk_faults() -> None:
@@ -96,6 +97,12 @@ def disk_faults() -> None:
     for program in programs:
         step(program, KVD_TEST_FAULTS="5000", TMPDIR="/dev/shm")
     pytest("-vs", DISK_FAULTS)
+
+
+def troubles() -> None:
+    """kvcli top and the web UI name planted troubles"""
+    prepare("test", "programs", "bench-programs")
+    pytest("-vs", TROUBLES)
 
 
 def report() -> None:
@@ -190,7 +197,7 @@ def kubernetes() -> None:
 
 LONG_RUNS: dict[str, Callable[[], None]] = {
     "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
-    "disk-faults": disk_faults, "upgrades": upgrades, "migration": migration, "report": report, "demo": demo,
+    "disk-faults": disk_faults, "troubles": troubles, "upgrades": upgrades, "migration": migration, "report": report, "demo": demo,
     "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis,
     "monitoring": monitoring, "test-package": package, "test-chart": chart, "test-kubernetes": kubernetes}
 

@@ -2,119 +2,12 @@
 #include "cluster_status.h"
 
 #include "allocate.h"
-#include "request.h"
-#include "text.h"
 #include "votes.h"
 
-#include <assert.h>
-#include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* ---- asking ---------------------------------------------------------------------------------- */
-
-struct probe {
-    struct cluster_status_node *node; /* its own; nobody else looks at it until the thread is joined */
-    const struct node_access *access;
-    uint64_t timeout_ms;
-};
-
-static void probe_take_answer(struct cluster_status_node *node, const struct answer *answer)
-{
-    bool text = answer->type == ANSWER_STRING || answer->type == ANSWER_VERBATIM;
-    node->answered = true;
-    if (text && node_status_parse(&node->status, answer->text, answer->size)) {
-        node->reachable = true;
-        node->id = node->status.node_id;
-        return;
-    }
-    if (answer->type != ANSWER_ERROR) {
-        snprintf(node->error, sizeof node->error, "its answer cannot be understood");
-        return;
-    }
-    node->denied = node_access_is_refused(answer);
-    struct byte_buffer message = {0};
-    text_append_escaped(&message, answer->text, answer->size < 200 ? answer->size : 200, false);
-    snprintf(node->error, sizeof node->error, "%s", text_c_string(&message));
-    byte_buffer_deinit(&message);
-}
-
-static void *probe_thread(void *argument)
-{
-    static const char *const words[] = {"RAFT", "STATUS"};
-    struct probe *probe = argument;
-    struct node_connection connection;
-    struct byte_buffer request = {0};
-    struct answer answer = {0};
-    struct deadline deadline = deadline_in(probe->timeout_ms, -1);
-    struct node_access access = *probe->access;
-    access.clusters = NULL; /* the answer tells the same */
-    node_connection_init(&connection);
-    request_append_words(&request, words, 2);
-    enum node_connection_result result =
-        node_access_open(&access, &connection, &probe->node->address, &deadline, &answer);
-    if (result == NODE_CONNECTION_OK) {
-        result = node_connection_send(&connection, byte_buffer_front(&request), byte_buffer_size(&request),
-                                      &deadline);
-    }
-    if (result == NODE_CONNECTION_OK || result == NODE_CONNECTION_ANSWERED) {
-        result = node_connection_receive(&connection, &answer, &deadline);
-    }
-    if (result == NODE_CONNECTION_OK) {
-        probe_take_answer(probe->node, &answer);
-        if (probe->node->reachable && probe->access->clusters != NULL) {
-            (void)known_clusters_admit(probe->access->clusters, answer.text);
-        }
-    } else {
-        probe->node->answered = probe->node->denied = result == NODE_CONNECTION_DENIED;
-        snprintf(probe->node->error, sizeof probe->node->error, "%s", connection.error);
-    }
-    answer_deinit(&answer);
-    byte_buffer_deinit(&request);
-    node_connection_deinit(&connection);
-    return NULL;
-}
-
-static void leave_out_replaced(struct cluster_status_node *nodes, size_t count,
-                               struct known_clusters *clusters)
-{
-    const struct replaced_clusters replaced = known_clusters_get(clusters);
-    for (size_t i = 0; i < count; i++) {
-        if (nodes[i].reachable && replaced_clusters_have(&replaced, nodes[i].status.cluster_id)) {
-            nodes[i].reachable = false;
-            snprintf(nodes[i].error, sizeof nodes[i].error, REPLACED_CLUSTERS_PROBLEM);
-        }
-    }
-}
-
-/* Asks all at once; those that have no address are left alone. */
-static void status_probe(struct cluster_status_node *nodes, size_t count, const struct node_access *access,
-                         uint64_t timeout_ms)
-{
-    struct probe probes[ENDPOINT_LIST_MAX];
-    pthread_t threads[ENDPOINT_LIST_MAX];
-    bool started[ENDPOINT_LIST_MAX];
-    assert(count <= ENDPOINT_LIST_MAX);
-    for (size_t i = 0; i < count; i++) {
-        probes[i] = (struct probe){.node = &nodes[i], .access = access, .timeout_ms = timeout_ms};
-        started[i] =
-            nodes[i].address.port != 0 && pthread_create(&threads[i], NULL, probe_thread, &probes[i]) == 0;
-        if (!started[i]) {
-            snprintf(nodes[i].error, sizeof nodes[i].error,
-                     nodes[i].address.port == 0 ? "its address is not known" : "cannot start a thread");
-        }
-    }
-    for (size_t i = 0; i < count; i++) {
-        if (started[i]) {
-            pthread_join(threads[i], NULL);
-        }
-    }
-    if (access->clusters != NULL) {
-        leave_out_replaced(nodes, count, access->clusters);
-    }
-}
 
 const struct cluster_status_node *cluster_status_find(const struct cluster_status *status, uint64_t id)
 {
@@ -126,21 +19,8 @@ const struct cluster_status_node *cluster_status_find(const struct cluster_statu
     return NULL;
 }
 
-static struct cluster_status_node *nodes_find_address(struct cluster_status_node *nodes, size_t count,
-                                                      const struct endpoint *address)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (endpoint_equal(&nodes[i].address, address)) {
-            return &nodes[i];
-        }
-    }
-    return NULL;
-}
-
-/* The answer to believe about who is a member: a leader's, of the highest term; else that of the highest
- * term. */
-static const struct cluster_status_node *nodes_authority(const struct cluster_status_node *nodes,
-                                                         size_t count)
+const struct cluster_status_node *cluster_status_authority(const struct cluster_status_node *nodes,
+                                                           size_t count)
 {
     const struct cluster_status_node *best = NULL;
     bool best_leads = false;
@@ -155,102 +35,6 @@ static const struct cluster_status_node *nodes_authority(const struct cluster_st
     }
     return best;
 }
-
-/* Copies what answered, once per node, from `asked` to the status. */
-static void status_take_reachable(struct cluster_status *status, const struct cluster_status_node *asked,
-                                  size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        bool known = cluster_status_find(status, asked[i].id) != NULL;
-        if (asked[i].reachable && !known && status->count < ENDPOINT_LIST_MAX) {
-            status->nodes[status->count++] = asked[i];
-        }
-    }
-}
-
-/* Asks the members that have not answered under an address that was given, and adds them, reachable or not.
- */
-static void status_add_members(struct cluster_status *status, struct cluster_status_node *asked,
-                               size_t asked_count, const struct node_access *access, uint64_t timeout_ms)
-{
-    const struct cluster_status_node *authority = nodes_authority(status->nodes, status->count);
-    struct cluster_status_node missing[NODE_STATUS_MEMBERS_MAX];
-    size_t count = 0;
-    size_t unasked = 0;
-    memset(missing, 0, sizeof missing);
-    for (int failed = 0; failed < 2;
-         failed++) { /* first those to be asked, then those that were asked in vain */
-        for (size_t i = 0; authority != NULL && i < authority->status.members_count; i++) {
-            const struct node_status_member *member = &authority->status.members[i];
-            struct cluster_status_node *before = nodes_find_address(asked, asked_count, &member->address);
-            bool in_vain = before != NULL && !before->reachable;
-            if (cluster_status_find(status, member->id) == NULL && in_vain == (failed == 1)) {
-                missing[count].address = member->address;
-                missing[count].id = member->id;
-                missing[count].answered = in_vain && before->answered;
-                missing[count].denied = in_vain && before->denied;
-                snprintf(missing[count].error, sizeof missing[count].error, "%s",
-                         in_vain ? before->error : "");
-                count++;
-            }
-        }
-        unasked = failed == 0 ? count : unasked;
-    }
-    uint64_t ids[NODE_STATUS_MEMBERS_MAX];
-    for (size_t i = 0; i < count; i++) {
-        ids[i] = missing[i].id;
-    }
-    status_probe(missing, unasked, access, timeout_ms);
-    for (size_t i = 0; i < count && status->count < ENDPOINT_LIST_MAX; i++) {
-        if (missing[i].reachable && missing[i].id != ids[i]) {
-            snprintf(missing[i].error, sizeof missing[i].error, "node %llu answers at its address",
-                     (unsigned long long)missing[i].id);
-            missing[i].id = ids[i];
-            missing[i].reachable = false;
-        }
-        status->nodes[status->count++] = missing[i];
-    }
-}
-
-static int nodes_compare(const void *a, const void *b)
-{
-    const struct cluster_status_node *left = a;
-    const struct cluster_status_node *right = b;
-    uint64_t left_id = left->id == 0 ? UINT64_MAX : left->id;
-    uint64_t right_id = right->id == 0 ? UINT64_MAX : right->id;
-    return (left_id > right_id) - (left_id < right_id);
-}
-
-void cluster_status_collect(struct cluster_status *status, struct endpoint_list *nodes,
-                            const struct node_access *access, uint64_t timeout_ms)
-{
-    size_t asked_count = nodes->count;
-    struct cluster_status_node *asked = allocate_zeroed(asked_count, sizeof *asked);
-    memset(status, 0, sizeof *status);
-    for (size_t i = 0; i < asked_count; i++) {
-        asked[i].address = nodes->items[i];
-    }
-    status_probe(asked, asked_count, access, timeout_ms);
-    status_take_reachable(status, asked, asked_count);
-    bool members_known =
-        status->count > 0 && nodes_authority(status->nodes, status->count)->status.members_count > 0;
-    status_add_members(status, asked, asked_count, access, timeout_ms);
-    for (size_t i = 0; !members_known && i < asked_count && status->count < ENDPOINT_LIST_MAX; i++) {
-        if (!asked[i].reachable) {
-            status->nodes[status->count++] = asked[i];
-        }
-    }
-    free(asked);
-    for (size_t i = 0; i < status->count; i++) {
-        if (status->nodes[i].reachable) {
-            endpoint_list_add(nodes, &status->nodes[i].address);
-        }
-    }
-    qsort(status->nodes, status->count, sizeof status->nodes[0], nodes_compare);
-    cluster_status_judge(status);
-}
-
-/* ---- judging --------------------------------------------------------------------------------- */
 
 const char *cluster_health_name(enum cluster_health health)
 {
@@ -368,19 +152,35 @@ static void node_judge_data(struct cluster_status_node *node, const struct clust
     if (node->is_forgetful) {
         node_add_trouble(node, "has lost writes");
     }
+    if (node->reachable || node->is_behind_firewall) {
+        if (node->is_loading) {
+            node_add_trouble(node, "loading");
+        } else if (node->stalled_ms >= JUDGEMENT_STALLED_MS) {
+            node_add_trouble(node, "stalled");
+        }
+    }
     if (node->low_on_space) {
         node_add_trouble(node, "low on space");
     }
 }
 
-/* It knows its lag best, if it answers. */
-static void node_note_standby(struct cluster_status_node *node, const struct cluster_status_node *authority)
+/* It knows its lag best, if it answers. But a node that is still loading does not know that it is a
+ * standby. */
+static void node_note_progress(struct cluster_status_node *node, const struct cluster_status_node *authority)
 {
-    const struct cluster_status_node *teller = node->reachable ? node : authority;
-    const struct node_status_member *member =
-        teller == NULL ? NULL : node_status_find_member(&teller->status, node->id);
-    node->is_standby = member != NULL && member->is_standby;
-    node->standby_lag_ms = node->is_standby ? member->lag_ms : 0;
+    static const struct node_status_member NOBODY;
+    const struct node_status_member *told =
+        authority == NULL ? NULL : node_status_find_member(&authority->status, node->id);
+    const struct node_status_member *own =
+        node->reachable ? node_status_find_member(&node->status, node->id) : NULL;
+
+    told = told == NULL ? &NOBODY : told;
+    own = own == NULL ? told : own;
+    node->is_standby = own->is_standby || told->is_standby;
+    node->standby_lag_ms = own->lag_ms;
+    node->is_loading = own->is_loading || told->is_loading || (told->is_standby && !own->is_standby);
+    node->stalled_ms = own->stalled_ms;
+    node->is_behind_firewall = !node->answered && told->is_standby && told->connected && told->active;
 }
 
 static void node_judge(struct cluster_status_node *node, const struct cluster_status_node *leader,
@@ -389,11 +189,13 @@ static void node_judge(struct cluster_status_node *node, const struct cluster_st
     bool leads = node->reachable && strcmp(node->status.role, "leader") == 0;
     node->is_leader = node == leader;
     node->lag = 0;
-    node_note_standby(node, authority);
+    node_note_progress(node, authority);
     if (leader != NULL && node->reachable && leader->status.commit_index > node->status.applied_index) {
         node->lag = leader->status.commit_index - node->status.applied_index;
     }
-    if (!node->reachable) {
+    if (node->is_behind_firewall) {
+        node_set_state(node, false, "ok, as the leader hears");
+    } else if (!node->reachable) {
         node_set_state(node, true, node->answered ? "gives no status: %s" : "unreachable: %s", node->error);
     } else if (!nodes_same_cluster(node, authority)) {
         node_set_state(node, true,
@@ -480,6 +282,9 @@ static void view_add(struct node_view *view, const struct cluster_status *status
     seen->disk_known = member == NULL || strcmp(member->goal, "join") != 0;
     seen->is_standby = node->is_standby;
     seen->standby_lag_ms = node->standby_lag_ms;
+    seen->vitals.is_loading = node->is_loading;
+    seen->vitals.stalled_ms = node->stalled_ms;
+    seen->rules_known = member == NULL ? 0 : (uint32_t)member->rules;
     seen->low_space = node->low_on_space;
     seen->differs = node->differs;
     seen->is_forgetful = node->is_forgetful;
@@ -487,8 +292,21 @@ static void view_add(struct node_view *view, const struct cluster_status *status
         seen->clock_skew_ms = node->status.clock_skew_ms;
         seen->damage = node->status.damage;
         seen->repair = node->status.repair;
+        snprintf(seen->vitals.version, sizeof seen->vitals.version, "%.*s",
+                 (int)sizeof seen->vitals.version - 1, node->status.version);
         snprintf(seen->vitals.warnings, sizeof seen->vitals.warnings, "%.*s",
                  (int)sizeof seen->vitals.warnings - 1, node->status.warnings);
+    }
+}
+
+/* A node that was restarted has forgotten them. So the one that knows most counts. */
+static void view_add_lost_gateways(struct node_view *view, const struct cluster_status_node *node)
+{
+    if (node->reachable && node->status.lost_gateways_count > view->lost_gateways_count) {
+        view->lost_gateways_count = node->status.lost_gateways_count;
+        for (uint32_t i = 0; i < view->lost_gateways_count; i++) {
+            view->lost_gateways[i] = node->status.lost_gateways[i];
+        }
     }
 }
 
@@ -503,11 +321,14 @@ static void status_fill_view(const struct cluster_status *status, const struct c
     view->leader_id = leader != NULL ? leader->id : 0;
     view->write_obstacles = authority->status.write_obstacles;
     view->archive = authority->status.archive;
+    view->rules_version = (uint32_t)authority->status.rules_version;
+    view->read_error = status->read_error[0] == '\0' ? NULL : status->read_error;
     view->wall_clock_ms = authority->status.wall_clock_ms;
     for (size_t i = 0; i < status->count && view->members_count < NODE_VIEW_MEMBERS_MAX; i++) {
         const struct cluster_status_node *node = &status->nodes[i];
         if (node->id != 0 && (!node->reachable || nodes_same_cluster(node, authority))) {
             view_add(view, status, node, authority);
+            view_add_lost_gateways(view, node);
         }
     }
 }
@@ -552,7 +373,7 @@ static void status_judge_whole(struct cluster_status *status, const struct clust
 
 void cluster_status_judge(struct cluster_status *status)
 {
-    const struct cluster_status_node *authority = nodes_authority(status->nodes, status->count);
+    const struct cluster_status_node *authority = cluster_status_authority(status->nodes, status->count);
     bool leads = status_leads(status, authority);
     bool trouble = false;
     status->leader = leads ? authority : NULL;
@@ -562,7 +383,8 @@ void cluster_status_judge(struct cluster_status *status)
         struct cluster_status_node *node = &status->nodes[i];
         node->is_forgetful = authority != NULL && status_names_forgetful(status, authority, node->id);
         node_judge(node, status->leader, authority);
-        status->members_up += node->reachable && nodes_same_cluster(node, authority);
+        status->members_up +=
+            node->is_behind_firewall || (node->reachable && nodes_same_cluster(node, authority));
         trouble = trouble || node->troubled;
     }
     status->members_count = authority != NULL && authority->status.members_count > 0

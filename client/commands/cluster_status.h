@@ -27,7 +27,9 @@ struct cluster_status_node {
     struct node_status status;                  /* when reachable */
     /* judged */
     bool is_leader;
-    bool is_standby;
+    bool is_standby, is_loading;
+    bool is_behind_firewall; /* a standby that only the bus reaches */
+    uint64_t stalled_ms;
     uint64_t standby_lag_ms;
     uint64_t lag; /* entries that the leader has committed and this node has not applied; when reachable and
                    * there is a leader */
@@ -54,6 +56,7 @@ enum cluster_digests {
 struct cluster_status {
     struct cluster_status_node nodes[ENDPOINT_LIST_MAX]; /* by id; those without one last */
     size_t count;
+    char read_error[CLUSTER_STATUS_ERROR_BYTES_MAX]; /* "": no read has failed */
     /* judged */
     enum cluster_health health;
     size_t members_count; /* as the leader, or the one who answered first, says; else the nodes asked */
@@ -70,6 +73,12 @@ struct cluster_status {
  * that answered are added to the list. Then judges. */
 void cluster_status_collect(struct cluster_status *status, struct endpoint_list *nodes,
                             const struct node_access *access, uint64_t timeout_ms);
+/* Afterwards, if all seems well: reads through the leader, and judges again if that fails. */
+void cluster_status_try_read(struct cluster_status *status, const struct node_access *access);
+/* Whom to believe about the members: a leader before others, and then the highest term. NULL: nobody has
+ * answered. */
+const struct cluster_status_node *cluster_status_authority(const struct cluster_status_node *nodes,
+                                                           size_t count);
 /* NULL: no node has this id. */
 const struct cluster_status_node *cluster_status_find(const struct cluster_status *status, uint64_t id);
 /* It leads, as others say, but we are not let in, or do not trust it; NULL: there is no such node. */

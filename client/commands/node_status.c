@@ -119,6 +119,8 @@ static void member_parse_field(struct node_status_member *member, struct span ke
         {"rules", .number = &member->rules},
         {"lag_ms", .number = &member->lag_ms},
         {"standby", .yes = &member->is_standby},
+        {"loading", .yes = &member->is_loading},
+        {"stalled_ms", .number = &member->stalled_ms},
         {"match", .number = &member->match_index},
         {"snapshot_keys", .number = &member->snapshot_keys},
         {"snapshot_keys_total", .number = &member->snapshot_keys_total},
@@ -216,9 +218,8 @@ static enum node_view_repair parse_repair(struct span name)
     return repair;
 }
 
-static void status_parse_field(struct node_status *status, struct span key, struct span value)
+static void status_parse_plain(struct node_status *status, struct span key, struct span value)
 {
-    struct span id;
     const struct field fields[] = {
         {"node_id", .number = &status->node_id},
         {"import_state", .number = &status->import_state},
@@ -258,6 +259,12 @@ static void status_parse_field(struct node_status *status, struct span key, stru
         {"membership", .word = status->membership, .word_bytes = sizeof status->membership},
         {"warnings", .word = status->warnings, .word_bytes = sizeof status->warnings},
     };
+    (void)take_field(fields, sizeof fields / sizeof fields[0], key, value);
+}
+
+static void status_parse_field(struct node_status *status, struct span key, struct span value)
+{
+    struct span id;
     if (span_is(key, "clock_skew_ms")) {
         const bool is_behind = value.size > 0 && value.text[0] == '-';
         const uint64_t away = span_number((struct span){value.text + is_behind, value.size - is_behind});
@@ -276,6 +283,9 @@ static void status_parse_field(struct node_status *status, struct span key, stru
         status_parse_member(status, id, value);
     } else if (span_follows(key, "gateway_", &id)) {
         status_parse_gateway(status, value);
+    } else if (span_follows(key, "lost_gateway_", &id) &&
+               status->lost_gateways_count < NODE_VIEW_LOST_GATEWAYS_MAX) {
+        span_copy(value, status->lost_gateways[status->lost_gateways_count++], NODE_STATUS_NAME_BYTES_MAX);
     } else if (span_follows(key, "setting_", &id) && status->settings_count < NODE_STATUS_SETTINGS_MAX) {
         struct node_status_setting *setting = &status->settings[status->settings_count++];
         span_copy_sentence(id, setting->name, sizeof setting->name);
@@ -283,7 +293,7 @@ static void status_parse_field(struct node_status *status, struct span key, stru
     } else if (span_follows(key, "problem_", &id)) {
         status_parse_problem(status, id, value);
     } else {
-        (void)take_field(fields, sizeof fields / sizeof fields[0], key, value);
+        status_parse_plain(status, key, value);
     }
 }
 

@@ -31,7 +31,8 @@ struct node_status_member {
     bool progress_known;     /* the rest is known to a leader only */
     char progress[NODE_STATUS_WORD_BYTES_MAX];
     uint64_t match_index;
-    bool active, is_standby;
+    bool active, is_standby, is_loading;
+    uint64_t stalled_ms;
     uint64_t lag_ms;                       /* of a standby */
     uint64_t rules;                        /* the highest cluster version that it supports; 0: not known */
     struct endpoint bus;                   /* where the others reach it; port 0: not known */
@@ -83,6 +84,8 @@ struct node_status {
         uint64_t node_id;
     } gateways[NODE_STATUS_GATEWAYS_MAX];
     size_t named_gateways_count;
+    char lost_gateways[NODE_VIEW_LOST_GATEWAYS_MAX][NODE_STATUS_NAME_BYTES_MAX];
+    uint32_t lost_gateways_count;
     struct node_status_setting {
         char name[NODE_STATUS_WORD_BYTES_MAX], value[NODE_STATUS_VALUE_BYTES_MAX];
     } settings[NODE_STATUS_SETTINGS_MAX]; /* that should be the same on all nodes */

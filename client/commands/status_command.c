@@ -3,25 +3,14 @@
 
 #include "allocate.h"
 #include "cluster_status.h"
-#include "deadline.h"
-#include "interrupt.h"
+#include "screen.h"
 #include "status_print.h"
 #include "text.h"
 
-#include <poll.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
-#include <termios.h>
 #include <time.h>
 #include <unistd.h>
-
-/* What --watch changes and restores. */
-struct screen {
-    bool drawing; /* `out` is a terminal */
-    bool keys;    /* stdin is a terminal; `before` is what it was */
-    struct termios before;
-    struct interrupt interrupt;
-};
 
 static int status_exit_code(const struct cluster_status *status)
 {
@@ -52,6 +41,7 @@ static int status_look(struct byte_buffer *text, struct endpoint_list *nodes,
 {
     struct cluster_status *status = allocate_zeroed(1, sizeof *status);
     cluster_status_collect(status, nodes, access, timeout_ms);
+    cluster_status_try_read(status, access);
     if (form == OUTPUT_JSON) {
         status_print_json(text, status);
     } else {
@@ -73,57 +63,6 @@ int status_command_once(struct endpoint_list *nodes, const struct node_access *a
     return exit_code;
 }
 
-static void screen_begin(struct screen *screen, FILE *out, enum output_form form)
-{
-    interrupt_begin(&screen->interrupt);
-    screen->drawing = isatty(fileno(out)) && form != OUTPUT_JSON;
-    screen->keys = screen->drawing && tcgetattr(STDIN_FILENO, &screen->before) == 0;
-    if (screen->keys) {
-        struct termios keys = screen->before;
-        keys.c_lflag &= ~(tcflag_t)(ICANON | ECHO);
-        keys.c_cc[VMIN] = 1;
-        keys.c_cc[VTIME] = 0;
-        tcsetattr(STDIN_FILENO, TCSANOW, &keys);
-    }
-    if (screen->drawing) {
-        fputs("\033[?1049h\033[?25l", out); /* alternate screen, no cursor */
-        fflush(out);
-    }
-}
-
-static void screen_end(struct screen *screen, FILE *out)
-{
-    if (screen->drawing) {
-        fputs("\033[?25h\033[?1049l", out);
-        fflush(out);
-    }
-    if (screen->keys) {
-        tcsetattr(STDIN_FILENO, TCSANOW, &screen->before);
-    }
-    interrupt_end(&screen->interrupt);
-}
-
-/* False: somebody wants an end. */
-static bool screen_wait(const struct screen *screen, uint64_t milliseconds)
-{
-    struct deadline deadline = deadline_in(milliseconds, screen->interrupt.fd);
-    for (;;) {
-        switch (deadline_wait(&deadline, screen->keys ? STDIN_FILENO : -1, POLLIN)) {
-        case DEADLINE_PASSED:
-            return true;
-        case DEADLINE_CANCELLED:
-            return false;
-        case DEADLINE_READY:
-            break;
-        }
-        char key;
-        ssize_t got = read(STDIN_FILENO, &key, 1);
-        if (got <= 0 || key == 'q' || key == 'Q') {
-            return false;
-        }
-    }
-}
-
 static void frame_append_title(struct byte_buffer *text, uint64_t interval_ms)
 {
     char clock[32];
@@ -133,20 +72,6 @@ static void frame_append_title(struct byte_buffer *text, uint64_t interval_ms)
     strftime(clock, sizeof clock, "%H:%M:%S", &broken_down);
     text_append_format(text, "kvcli status at %s, every %.1fs; q ends\n\n", clock,
                        (double)interval_ms / 1000);
-}
-
-/* Ends each line by clearing what an older, longer one left, and clears below: no flicker. */
-static void frame_draw(const struct byte_buffer *text, FILE *out)
-{
-    const uint8_t *at = byte_buffer_front(text);
-    fputs("\033[H", out);
-    for (size_t i = 0; i < byte_buffer_size(text); i++) {
-        if (at[i] == '\n') {
-            fputs("\033[K", out);
-        }
-        fputc(at[i], out);
-    }
-    fputs("\033[J", out);
 }
 
 int status_command_watch(struct endpoint_list *nodes, const struct node_access *access,
@@ -167,7 +92,7 @@ int status_command_watch(struct endpoint_list *nodes, const struct node_access *
         exit_code = status_look(&text, nodes, access, timeout_ms, options->output, wants_colours(out),
                                 known ? size.ws_col : 0);
         if (screen.drawing) {
-            frame_draw(&text, out);
+            screen_draw(&text, out);
         } else {
             text_write(&text, out);
         }

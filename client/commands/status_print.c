@@ -339,7 +339,7 @@ static cJSON *json_node(const struct cluster_status_node *node, bool has_leader)
     json_add(item, "reachable", cJSON_CreateBool(up));
     json_add_word(item, "state", node->state, true);
     json_add(item, "is_leader", cJSON_CreateBool(node->is_leader));
-    json_add_word(item, "role", status->role, up);
+    json_add_word(item, "role", node->is_standby ? "standby" : status->role, up || node->is_behind_firewall);
     json_add_number(item, "leader_priority", status->leader_priority, up);
     json_add_number(item, "term", status->term, up);
     json_add_number(item, "leader_id", status->leader_id, up && status->leader_id != 0);

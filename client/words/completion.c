@@ -64,7 +64,8 @@ void completion_find(const struct command_list *list, const char *line, size_t c
             }
         }
         for (size_t i = 0; i < OWN_WORDS_COUNT; i++) {
-            if (OWN_WORDS[i].kind != OWN_WORD_MOVE && OWN_WORDS[i].kind != OWN_WORD_ARCHIVE) {
+            if (OWN_WORDS[i].kind != OWN_WORD_MOVE && OWN_WORDS[i].kind != OWN_WORD_ARCHIVE &&
+                OWN_WORDS[i].kind != OWN_WORD_TOP) {
                 completion_add(completion, OWN_WORDS[i].name, prefix, prefix_size);
             }
         }

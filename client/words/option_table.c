@@ -42,7 +42,7 @@ const struct option_row OPTION_ROWS[] = {
     {'3', NULL, NULL, "speak RESP3"},
     {OPTION_WATCH, "watch", NULL, "status: again and again, until q or Ctrl-C"},
     {OPTION_INTERVAL, "interval", "TIME",
-     "status --watch: time between two looks, default 1s; archive: between two log files, default 10s"},
+     "top, status --watch: time between two looks, default 1s; archive: between two log files, default 10s"},
     {OPTION_NO_WAIT, "no-wait", NULL,
      "add, promote, ...: end when the change is begun; else its progress is shown until it is done"},
     {OPTION_FROM, "from", "HOST:PORT",

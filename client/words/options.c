@@ -20,6 +20,7 @@ void options_append_help(struct byte_buffer *text)
     text_append(text,
                 "usage: kvcli [options] [command [argument...]]\n"
                 "       kvcli [options] status [--watch] [--interval 1s]\n"
+                "       kvcli [options] top [--interval 1s]\n"
                 "       kvcli [options] add ID HOST:PORT [learner | standby] | promote ID | remove ID\n"
                 "                       | replace OLD-ID NEW-ID HOST:PORT | address ID HOST:PORT\n"
                 "                       | transfer [ID] [--no-wait]\n"
@@ -395,6 +396,8 @@ static enum options_action options_word_action(enum own_word_kind kind)
     switch (kind) {
     case OWN_WORD_STATUS:
         return OPTIONS_STATUS;
+    case OWN_WORD_TOP:
+        return OPTIONS_TOP;
     case OWN_WORD_CHANGE:
         return OPTIONS_CHANGE;
     case OWN_WORD_FINALIZE:

@@ -26,6 +26,7 @@ enum exit_code {
 enum options_action {
     OPTIONS_COMMAND, /* argv[first_argument...] is a command; with none: interactive, or lines from stdin */
     OPTIONS_STATUS,
+    OPTIONS_TOP,
     OPTIONS_CHANGE, /* word and arguments are a change of the members, or of who leads */
     OPTIONS_FINALIZE,
     OPTIONS_COMPACT,

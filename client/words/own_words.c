@@ -30,6 +30,7 @@ const struct own_word OWN_WORDS[] = {
      OWN_WORD_CHANGE, 3, 3},
     {"status", "", "every node and its state", OWN_WORD_STATUS, 0, 0},
     {"switch", "url | --back", "moves the writes from Redis to kvd, or back", OWN_WORD_MOVE, 0, 1},
+    {"top", "", "why the cluster is slow, and who causes its load", OWN_WORD_TOP, 0, 0},
     {"transfer", "[id]", "hands leadership over", OWN_WORD_CHANGE, 0, 1},
     {"verify", "file", "checks every byte of a backup", OWN_WORD_VERIFY, 1, 1},
 };

@@ -9,6 +9,7 @@ enum own_word_kind {
     OWN_WORD_PROMPT, /* in interactive use only */
     OWN_WORD_HELP,
     OWN_WORD_STATUS,
+    OWN_WORD_TOP,    /* on the command line only */
     OWN_WORD_CHANGE, /* of the members, or of who leads */
     OWN_WORD_FINALIZE,
     OWN_WORD_COMPACT,

@@ -151,7 +151,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "One in a hundred writes to {{ $labels.job }} takes {{ $value | humanizeDuration }} or more"
-          description: Look at the disks and the processors of the nodes.
+          description: Run kvcli top, which names the cause.
+
+      - alert: KvdSlowDisk
+        expr: histogram_quantile(0.5, rate(kvd_stage_duration_seconds_bucket{stage="sync"}[5m])) > 0.025
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A sync at {{ $labels.instance }} of {{ $labels.job }} takes {{ $value | humanizeDuration }}"
+          description: Give the node a faster disk, or one of its own. Writes wait as soon as a majority is slow.
 
       - alert: KvdQueueWaits
         # Of the lists and consumer groups that the setting `queues` names. Sorted sets mostly hold jobs whose time has not come.

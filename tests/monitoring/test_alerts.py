@@ -243,6 +243,7 @@ def test_slow_disks(scratch: str) -> None:
         for _ in range(3):
             assert leader.command("SET", "k", "v") == "OK"
         expect(prometheus, "KvdSlow")
+        expect(prometheus, "KvdSlowDisk")
 
 
 def test_a_gateway_that_loses_its_login_its_leader_and_its_life() -> None:

@@ -107,6 +107,9 @@ CASES = [
     Case("a gateway finds no leader", "KvdGatewayNotReady", gateway("kvd_gateway_ready", "1x3 0x3 1x9"), ["4m", "9m"], ["5m"]),
     Case("a gateway has an old password", "KvdGatewayLockedOut", gateway("kvd_gateway_locked_out", "0x3 1x9"), ["4m"], ["6m"]),
     Case("a gateway gives up writes", "KvdGatewayUnknownWrites", gateway("kvd_gateway_unknown_total", "0x3 2x30"), ["2m", "20m"], ["5m"]),
+    Case("a slow disk", "KvdSlowDisk",
+         {'kvd_stage_duration_seconds_bucket{job="kvd",instance="a",stage="sync",le="%s"}' % le: counts
+          for le, counts in (("0.025", "0+1x30"), ("0.05", "0+10x30"), ("+Inf", "0+10x30"))}, ["10m"], ["13m"]),
     Case("slow writes", "KvdSlow",
          {'kvd_write_duration_seconds_bucket{job="kvd",instance="a",le="1"}': "0x30",
           'kvd_write_duration_seconds_bucket{job="kvd",instance="a",le="2.5"}': "0+10x30",

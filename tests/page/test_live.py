@@ -159,3 +159,12 @@ def test_it_shows_the_queues_that_the_setting_names(browser: Browser) -> None:
                          ("CONFIG", "SET", "queues", "mail, orders")])
         wait_until(lambda: "Queues" in browser.text("main"), 20, "the queues")
         assert browser.text("#queue-rows").split() == "mail list 1,200 orders group <i> 3 0".split()
+
+
+def test_a_hot_key_is_named_and_stays_text(browser: Browser) -> None:
+    with Cluster(1, configure=open_http_ports) as cluster, cluster.wait_for_leader().connect() as client:
+        browser.get(f"http://127.0.0.1:{cluster.nodes[0].http_port}/")
+        wait_until(lambda: client.command("MGET", *["<b>sale</b>"] * 1000) and 'The key "<b>sale</b>" is hot' in browser.text("#top-summary"),
+                   30, "the sentence", 0.2)
+        assert browser.text("#cause") and "<b>sale</b>" in browser.text("#top-keys")
+        browser.get("about:blank")

@@ -65,6 +65,7 @@ def rest() -> list[Job]:
         simulate("preferred leaders that fail", "1:6", PREFERRED_LEADERS, "--neutral"),
         *(simulate(f"repairs {seeds}", seeds, "snapshots=1 sites=0 repairs_per_minute=60") for seeds in ("11:10", "54:1", "177:1")),
         simulate("writes that meet damage", "8:6", "snapshots=1 sites=0 repairs_per_minute=100 cold_data=1"),
+        simulate("the status while writes wait", "1:12", "status_writers=4 duration_ms=20000 clients=1 think_ms=200", "--neutral"),
         simulate("two sites", "1:20", "sites=1 snapshots=1"),
         check("mutants apply and compile", "mutants/run --check"),
         check("some mutants are killed", f"mutants/run --in-turn {MUTANTS_IN_TURN} --clean-seeds 1", TOOLS),

@@ -42,6 +42,7 @@
 #include "sim_settings.h"
 #include "sim_silence.h"
 #include "sim_sites.h"
+#include "sim_status.h"
 #include "sim_stream.h"
 #include "sim_users.h"
 #include "sim_verdict.h"
@@ -328,6 +329,7 @@ static void start_clients(struct sim *sim)
     sim_monitors_start(sim);
     sim_dumps_start(sim);
     sim_silence_start(sim);
+    sim_status_start(sim);
     sim_kills_start(sim);
     sim_pauses_start(sim);
     sim_settings_start(sim);

@@ -190,3 +190,5 @@ SIM_KNOB(old_copies_per_minute, 0, 20, 200, 150, "members whose disk is put back
 SIM_KNOB(twins_per_minute, 0, 3, 60, 100, "copies of a member's disk that are started beside the member")
 SIM_KNOB(two_disks, 0, 1, 1, 200, "1: at the end a learner comes with two disks, one after the other")
 SIM_KNOB(repairs_per_minute, 0, 10, 120, 0, "members that find damage in their map, one at a time")
+SIM_KNOB(status_writers, 0, 1, 5, 0,
+         "clients that look at the status while their write waits; nodes wait four times as long")

@@ -123,6 +123,10 @@ static void judge_leader(struct judgement *judgement, const struct node_view *vi
 {
     if (!has_majority(view)) {
         judge_majority(judgement, view);
+    } else if (view->read_error != NULL) {
+        advise(complain(judgement, true, "read-failed", view->leader_id,
+                        "A read through the leader has failed: %s.", view->read_error),
+               "Look at its log, and for the cause: kvcli top.");
     } else if (view->leader_id == 0) {
         struct judgement_problem *problem =
             complain(judgement, !view->state_ok, "no-leader", 0, "No node leads: an election is under way.");
@@ -294,6 +298,26 @@ static void judge_standby(struct judgement *judgement, const struct node_view_me
     }
 }
 
+static void judge_progress(struct judgement *judgement, const struct node_view *view,
+                           const struct node_view_member *member)
+{
+    const uint64_t id = member->node_id;
+
+    if (!view->formed || view->leader_id == 0 || !votes_reaches(member) ||
+        member->repair != NODE_VIEW_REPAIR_NONE) {
+        return;
+    }
+    if (node_view_is_loading(member) ||
+        (member->is_self && view->members_count == 1 && is_kind(member, "none"))) {
+        (void)complain(judgement, false, "loading", id, "Node %" PRIu64 " is still loading the data.", id);
+    } else if (member->vitals.stalled_ms >= JUDGEMENT_STALLED_MS) {
+        advise(complain(judgement, member->is_leader, "stalled", id,
+                        "Writes have been waiting at node %" PRIu64 " for %d s or more.", id,
+                        JUDGEMENT_STALLED_MS / 1000),
+               "Look at its log, and for the cause: kvcli top.");
+    }
+}
+
 static void judge_import(struct judgement *judgement, const struct node_view *view)
 {
     if (view->import_state == IMPORT_FOLLOWING) {
@@ -343,6 +367,42 @@ static void judge_archive(struct judgement *judgement, const struct node_view *v
     }
     if (problem != NULL) {
         advise(problem, "Look at the output of kvcli archive, and at its disk.");
+    }
+}
+
+/* An upgrade is under way, so scripts for rolling restarts must go on. */
+static void judge_releases(struct judgement *judgement, const struct node_view *view)
+{
+    const struct node_view_member *first = NULL;
+    bool may_finalize = view->rules_version > 1; /* a new cluster gets its version with its first write */
+
+    for (const struct node_view_member *member = node_view_next_member(view, 0); member != NULL;
+         member = node_view_next_member(view, member->node_id)) {
+        may_finalize = may_finalize && votes_reaches(member) && member->rules_known > view->rules_version;
+        if (member->vitals.version[0] == '\0') {
+            continue;
+        }
+        first = first == NULL ? member : first;
+        if (strcmp(first->vitals.version, member->vitals.version) != 0) {
+            advise(complain(judgement, false, "mixed-releases", 0,
+                            "Node %" PRIu64 " runs kvd %s, and node %" PRIu64 " runs %s.", first->node_id,
+                            first->vitals.version, member->node_id, member->vitals.version),
+                   "Finish the upgrade.");
+            return;
+        }
+    }
+    if (may_finalize) {
+        advise(complain(judgement, false, "finalize-due", 0, "The upgrade is not finalized."),
+               "When you no longer need the way back: kvcli finalize.");
+    }
+}
+
+static void judge_gateways(struct judgement *judgement, const struct node_view *view)
+{
+    for (uint32_t i = 0; i < view->lost_gateways_count; i++) {
+        advise(complain(judgement, false, "gateway-lost", 0, "The gateway %s is gone, and was not stopped.",
+                        view->lost_gateways[i]),
+               "Check its process, and its network.");
     }
 }
 
@@ -435,6 +495,7 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
         judge_data(judgement, view, &view->members[i]);
         judge_clock(judgement, view, &view->members[i]);
         judge_standby(judgement, &view->members[i]);
+        judge_progress(judgement, view, &view->members[i]);
     }
     judge_import(judgement, view);
     judge_writes(judgement, view);
@@ -445,6 +506,8 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
     judgement->advice = judgement->problems_count == 0 ? "" : judgement->problems[0].advice;
     summarize(judgement, view);
     judge_archive(judgement, view);
+    judge_gateways(judgement, view);
+    judge_releases(judgement, view);
     judge_settings(judgement, view);
     if ((view->write_obstacles & WRITES_PAUSED) != 0) { /* somebody wants that, so it is no trouble */
         (void)complain(judgement, false, "paused", 0,

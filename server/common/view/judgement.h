@@ -17,6 +17,7 @@ enum {
     JUDGEMENT_ADVICE_BYTES_MAX = 384,
     JUDGEMENT_STANDBY_LAG_MS_MAX = 60 * 1000,
     JUDGEMENT_CLOCK_SKEW_MS_MAX = 1000,
+    JUDGEMENT_STALLED_MS = 5000,
 };
 
 /* With these words a member refuses a node that it does not know. */

@@ -42,11 +42,15 @@ enum {
     NODE_VIEW_VERSION_BYTES_MAX = 32,
     NODE_VIEW_SECONDS_MAX = 300, /* five minutes */
     NODE_VIEW_HAPPENINGS_MAX = 64,
+    NODE_VIEW_NAME_BYTES_MAX = 64,
+    NODE_VIEW_LOST_GATEWAYS_MAX = 8,
     NODE_VIEW_WARNINGS_BYTES_MAX = 256,
 };
 
 struct command_statistics;
+struct load_history;
 struct replica;
+struct replica_client;
 struct time_histogram;
 
 /* How a member is, as it said last. */
@@ -57,6 +61,8 @@ struct node_view_vitals {
     char http_host[NODE_HOST_BYTES_MAX]; /* "": it serves no HTTP */
     uint16_t http_port;
     bool is_http_tls;
+    bool is_loading;                             /* it does not have the data yet */
+    uint64_t stalled_ms;                         /* for so long its oldest entry or write has been waiting */
     bool is_damaged;                             /* it has found damage on its disk */
     char warnings[NODE_VIEW_WARNINGS_BYTES_MAX]; /* about its settings, as those of the node below */
     uint64_t disk_free_bytes, data_bytes, clients, applied_index;
@@ -91,11 +97,13 @@ struct node_view_happening {
      * "cut-off"          this node, `node`, lost the others
      * "cut-off-ended"    ... and found them again
      * "member-added", "member-promoted", "member-removed"
-     * "snapshot-begun", "snapshot-ended"   `node` is being sent all data */
+     * "snapshot-begun", "snapshot-ended"   `node` is being sent all data
+     * "gateway-lost", "gateway-back"       `gateway` was at `node`, or is */
     const char *kind;
     uint64_t node;     /* whom it is about; 0: see `from` and `to` */
     uint64_t from, to; /* 0 if there is none */
     uint64_t without_writes_ms;
+    char gateway[NODE_VIEW_NAME_BYTES_MAX];
 };
 
 /* The last of them, the newest one last. */
@@ -215,10 +223,18 @@ struct queue_state;
 
 enum node_view_reset { NODE_VIEW_RESET_COUNTS, NODE_VIEW_RESET_SLOW_LOG, NODE_VIEW_RESET_LATENCY };
 
-/* What the other nodes have answered to CLIENT LIST, KILL or UNBLOCK. */
+/* What the other nodes have answered: see all_nodes.h. */
 struct node_view_others {
+    enum { OTHERS_ARE_LEFT_OUT, OTHERS_ARE_ASKED, OTHERS_ASK } part; /* in SLOWLOG */
     struct argument lines;
     uint64_t count;
+};
+
+/* Which names the client may see in the top lists. Zeros: none. */
+struct node_view_reader {
+    const struct replica_client *client;
+    bool (*may_see_key)(const struct replica_client *client, uint8_t database, const struct argument *key);
+    bool may_see_clients;
 };
 
 /* Bits: why writes are refused or held, beside an import and a leader that is low on space. */
@@ -261,7 +277,8 @@ struct node_view {
     uint64_t election_age_ms; /* how long no leader has been known; 0 when one is */
     bool state_ok;            /* a leader is known, or the election is younger than the parking time */
     bool formed;
-    char cluster_id[33]; /* 32 hex digits */
+    const char *read_error; /* kvcli has tried a read through the leader in vain; else NULL */
+    char cluster_id[33];    /* 32 hex digits */
     char disk_id[17];
     /* state machine */
     uint64_t value_bytes_max;
@@ -282,11 +299,15 @@ struct node_view {
     struct node_view_counts counts_before; /* the part of them from before the last CONFIG RESETSTAT */
     struct node_view_usage usage;
     const struct command_statistics *statistics;
+    uint64_t slow_commands_max;
     uint64_t reads_total, writes_total;                    /* of clients, carried out */
     const struct time_histogram *read_times, *write_times; /* from their arrival to their replies */
     const struct time_histogram *commit_times;             /* from an entry's proposal to its commit */
-    int64_t certificate_end_s;                             /* Unix time; 0: this node has none */
-    int64_t certificate_whole_s;                           /* from its first moment to its last one */
+    const struct time_histogram *stage_times;              /* one for each of load_stage.h */
+    struct load_history *load;
+    struct node_view_reader reader;
+    int64_t certificate_end_s;   /* Unix time; 0: this node has none */
+    int64_t certificate_whole_s; /* from its first moment to its last one */
     uint64_t requests_per_second, input_bytes_per_second, output_bytes_per_second;
     uint64_t input_events_total, output_events_total; /* times that something was read, or written */
     uint64_t clients_connected, clients_max;
@@ -351,6 +372,8 @@ struct node_view {
         const char *name;
         uint64_t node_id;
     } gateways[NODE_VIEW_GATEWAYS_MAX]; /* the first ones by name */
+    uint32_t lost_gateways_count;
+    const char *lost_gateways[NODE_VIEW_LOST_GATEWAYS_MAX]; /* names */
     struct node_view_others others;
     /* Calls visit for every connected client, by id. */
     void (*for_each_client)(struct replica *replica,
@@ -367,10 +390,17 @@ struct node_view {
     struct replica *replica; /* for these functions */
 };
 
-/* How far the leader knows its log to reach. A new leader has only its last word of a dead member. */
+/* How far the leader knows its log to reach. A new leader has only its last word of a dead or frozen
+ * member. */
 static inline uint64_t node_view_known_index(const struct node_view_member *member)
 {
-    return member->match_index != 0 || member->connected ? member->match_index : member->vitals.applied_index;
+    return member->match_index != 0 ? member->match_index : member->vitals.applied_index;
+}
+
+/* By its own word, or by the leader's. */
+static inline bool node_view_is_loading(const struct node_view_member *member)
+{
+    return member->vitals.is_loading || member->snapshot_keys_total > 0;
 }
 
 /* Members by their ids: the first one behind `before`; NULL: there is none. */

@@ -2,6 +2,7 @@
 #include "page_reads.h"
 
 #include "replica_state.h"
+#include "statistics.h"
 
 #include <fcntl.h>
 
@@ -99,6 +100,21 @@ static void maybe_hand_over(struct replica *replica)
     }
 }
 
+/* A long wait counts in pieces, so that it shows while it lasts. */
+static void time_checkpoint_wait(struct replica *replica, bool is_awaited)
+{
+    enum { PIECE_MS = 1000 };
+    uint64_t *since_ms = &replica->page_reads->checkpoint_awaited_ms;
+
+    if (*since_ms != 0 && (!is_awaited || replica->now_ms - *since_ms >= PIECE_MS)) {
+        statistics_note_stage(replica, STAGE_CHECKPOINT, (replica->now_ms - *since_ms) * 1000000);
+        *since_ms = 0;
+    }
+    if (*since_ms == 0 && is_awaited) {
+        *since_ms = replica->now_ms;
+    }
+}
+
 void page_reads_note_progress(struct replica *replica)
 {
     struct page_reads *reads = replica->page_reads;
@@ -109,6 +125,7 @@ void page_reads_note_progress(struct replica *replica)
         reads->checkpoint_progress = progress;
         reads->checkpoint_moved_ms = replica->now_ms;
     }
+    time_checkpoint_wait(replica, is_awaited);
     if (page_reads_hold_up_writes(replica)) {
         reads->held_up_ms = replica->now_ms;
     }
@@ -140,6 +157,7 @@ void page_reads_tick(struct replica *replica)
 void page_reads_on_done(struct replica *replica, const struct disk_job *job)
 {
     replica->page_reads->jobs_done++;
+    statistics_note_stage(replica, STAGE_COLD_READ, job->took_ns);
     map_note_read(replica->map, &job->pages);
     page_reads_tick(replica); /* the disk goes on while the turn runs */
 }

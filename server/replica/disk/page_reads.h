@@ -32,9 +32,10 @@ struct page_reads {
     uint64_t held_up_ms;            /* when page_reads_hold_up_writes() was last true */
     uint64_t checkpoint_progress;
     uint64_t checkpoint_moved_ms;
-    struct page_wait of_expiry;   /* of the leader, which looks for keys that are due */
-    struct page_wait of_eviction; /* of the leader, which looks for keys to evict */
-    struct disk_job *postponed;   /* a checkpoint that is written, and ends when the map is not locked */
+    uint64_t checkpoint_awaited_ms; /* since when; 0: none is */
+    struct page_wait of_expiry;     /* of the leader, which looks for keys that are due */
+    struct page_wait of_eviction;   /* of the leader, which looks for keys to evict */
+    struct disk_job *postponed;     /* a checkpoint that is written, and ends when the map is not locked */
 };
 
 void page_reads_start(struct replica *replica);

@@ -466,6 +466,7 @@ bool apply_committed(struct replica *replica)
     if (task->function == NULL) { /* apply_offline() leaves it without pauses */
         task_init(task, replica, apply_entries, is_turn_over, replica);
     }
+    const uint64_t begun_us = replica_now_us(replica);
     application->work_end = find_work_end(replica);
     note_running(replica, application->running);
     if (!task_run(task)) {
@@ -474,6 +475,9 @@ bool apply_committed(struct replica *replica)
     } else if (task_is_stopped(task)) {
         application->is_left = false;
         give_up(replica, (struct requester){0}, false, NULL);
+    }
+    if (application->has_applied || application->is_left) {
+        statistics_note_stage(replica, STAGE_APPLY, (replica_now_us(replica) - begun_us) * 1000);
     }
     return application->has_applied;
 }

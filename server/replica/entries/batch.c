@@ -94,6 +94,7 @@ static struct batch *batch_create(struct replica *replica)
     batch->payload = raft_payload_create(PAYLOAD_CAPACITY_MIN);
     batch->payload->size = ENTRY_HEADER_BYTES;
     batch->look_ms = UINT64_MAX;
+    batch->opened_us = replica_now_us(replica);
     return batch;
 }
 

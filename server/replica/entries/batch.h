@@ -49,7 +49,8 @@ struct batch {
     struct entry_rules rules;
     uint32_t clients_writes; /* of its commands: not the purge, which nobody waits for */
     struct raft_entry_id id; /* once proposed */
-    uint64_t look_ms;        /* when somebody in it may have waited too long: no sooner */
+    uint64_t opened_us;
+    uint64_t look_ms; /* when somebody in it may have waited too long: no sooner */
 };
 
 struct batch_list {

@@ -4,6 +4,7 @@
 #include "membership.h"
 #include "minimum.h"
 #include "replica_state.h"
+#include "statistics.h"
 
 enum {
     LONG_US = 300,
@@ -34,6 +35,7 @@ static void look_for_change(struct replica *replica, uint64_t us)
 static void note_round(struct replica *replica, uint64_t us)
 {
     struct link_time *link = replica->link_time;
+    statistics_note_stage(replica, STAGE_READ_INDEX, us * 1000);
     look_for_change(replica, us);
     if (replica->now_ms >= link->minute_end_ms) {
         link->minute_end_ms = replica->now_ms + MINUTE_MS;

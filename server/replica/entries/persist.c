@@ -17,6 +17,7 @@
 #include "replica_state.h"
 #include "scrub.h"
 #include "snapshot.h"
+#include "statistics.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -366,6 +367,9 @@ static void note_written(struct replica *replica, struct disk_job *job)
 
 void persist_on_written(struct replica *replica, struct disk_job *job)
 {
+    if (job->entries_count > 0) {
+        statistics_note_stage(replica, STAGE_SYNC, job->took_ns);
+    }
     note_written(replica, job);
     if (job->status == STORAGE_FULL && job->sequence > 0 && !replica->stopping) {
         job->next = replica->persist->log_waiting_first; /* it is tried again before all others */

@@ -13,6 +13,7 @@
 #include "proposal_pace.h"
 #include "replica_state.h"
 #include "rules.h"
+#include "statistics.h"
 #include "versions.h"
 
 enum {
@@ -143,6 +144,8 @@ void sealing_propose(struct replica *replica)
             proposal_pace_note(replica, batch->payload->size);
             replica->batches->sealed_us = replica_now_us(replica);
             commit_times_begin(replica, batch->id);
+            statistics_note_stage(replica, STAGE_BATCH,
+                                  (replica->batches->sealed_us - batch->opened_us) * 1000);
             if (announces_commit(replica, batch)) {
                 raft_await_commit(replica->raft, batch->id.index);
             }

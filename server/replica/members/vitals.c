@@ -11,7 +11,9 @@
  */
 #include "vitals.h"
 
+#include "gateway_story.h"
 #include "history.h"
+#include "minimum.h"
 #include "peers.h"
 #include "priorities.h"
 #include "replica_state.h"
@@ -104,14 +106,34 @@ static void find_out(struct replica *replica, uint64_t clients)
     vitals->told_ms = replica->now_ms;
 }
 
-static void tell(struct replica *replica)
+static struct raft_payload *report_load(struct replica *replica)
+{
+    struct load_meter *meter = &replica->statistics->load;
+    struct byte_buffer report = {0};
+
+    load_meter_end_second(meter, replica->now_ms - max_u64(replica->vitals->told_ms, replica->started_ms),
+                          &report);
+    load_history_add(&meter->history, replica->options.node_id, replica->now_ms, argument_of_buffer(&report));
+    struct raft_payload *load =
+        raft_payload_copy(byte_buffer_front(&report), (uint32_t)byte_buffer_size(&report));
+    byte_buffer_deinit(&report);
+    return load;
+}
+
+static void tell(struct replica *replica, struct raft_payload *load)
 {
     struct bus_message message = {.type = BUS_MESSAGE_VITALS, .vitals = replica->vitals->own};
     priorities_tell_own(replica, &message.vitals.priority);
+    message.vitals.load = load;
+    message.vitals.sent_us = replica_now_us(replica);
     message.vitals.request_bytes_max = replica_request_bytes_max(replica);
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
         if (!peer->is_self && peer->hello_known) {
+            message.vitals.echo_us =
+                peer->vitals.sent_us == 0
+                    ? 0
+                    : peer->vitals.sent_us + (message.vitals.sent_us - peer->vitals.heard_us);
             replica->io.send(replica->io.context, peer->member.node_id, &message);
         }
     }
@@ -128,8 +150,11 @@ void vitals_tick(struct replica *replica, uint64_t clients)
     if (replica->now_ms < vitals_deadline_ms(replica)) {
         return;
     }
+    struct raft_payload *load = report_load(replica);
     find_out(replica, clients);
-    tell(replica);
+    tell(replica, load);
+    raft_payload_unref(load);
+    gateway_story_follow(replica);
     uint64_t second = replica->vitals->own.second;
     uint64_t late_ms = (replica->now_ms - replica->started_ms) % HISTORY_SECOND_MS;
     history_add(replica->history, second, &replica->vitals->own);
@@ -165,6 +190,8 @@ static void show(const struct bus_vitals *vitals, struct node_view_vitals *shown
         .http_port = vitals->http.port,
         .is_http_tls = vitals->http.has_tls,
         .is_damaged = vitals->is_damaged,
+        .is_loading = vitals->is_loading,
+        .stalled_ms = vitals->stalled_ms,
         .disk_free_bytes = vitals->disk_free_bytes,
         .data_bytes = vitals->data_bytes,
         .clients = vitals->clients,
@@ -190,6 +217,23 @@ static void hear_of_archive(struct replica *replica, const struct bus_vitals *vi
     }
 }
 
+static void hear_of_load(struct replica *replica, struct peer *peer, const struct bus_vitals *vitals)
+{
+    const uint64_t now_us = replica_now_us(replica), id = peer->member.node_id;
+
+    /* Its first message may answer an earlier process of this node. */
+    if (id == raft_leader(replica->raft) && peer->vitals.sent_us != 0 &&
+        vitals->echo_us > replica->started_ms * 1000 && vitals->echo_us <= now_us) {
+        statistics_note_stage(replica, STAGE_NETWORK, (now_us - vitals->echo_us) * 1000);
+    }
+    peer->vitals.sent_us = vitals->sent_us;
+    peer->vitals.heard_us = now_us;
+    if (vitals->load != NULL) {
+        load_history_add(&replica->statistics->load.history, id, replica->now_ms,
+                         (struct argument){vitals->load->bytes, vitals->load->size});
+    }
+}
+
 void vitals_on_message(struct replica *replica, uint64_t node_id, const struct bus_vitals *vitals)
 {
     struct peer *peer = peers_find(replica, node_id);
@@ -205,6 +249,7 @@ void vitals_on_message(struct replica *replica, uint64_t node_id, const struct b
         *last_backup_ms = vitals->last_backup_ms; /* a wrong clock may say that it was in the future */
     }
     hear_of_archive(replica, vitals);
+    hear_of_load(replica, peer, vitals);
     const uint64_t commit = raft_get_commit(replica->raft);
     show(vitals, &peer->vitals.said);
     peer->vitals.said.lag_entries = commit > vitals->applied_index ? commit - vitals->applied_index : 0;

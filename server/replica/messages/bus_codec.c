@@ -575,6 +575,8 @@ void bus_message_deinit(struct bus_message *message)
     } else if (message->type == BUS_MESSAGE_USES || message->type == BUS_MESSAGE_CLIENTS ||
                message->type == BUS_MESSAGE_POLLS) {
         raft_payload_unref(message->bytes);
+    } else if (message->type == BUS_MESSAGE_VITALS) {
+        raft_payload_unref(message->vitals.load);
     } else if (message->type == BUS_MESSAGE_SNAPSHOT_BEGIN) {
         raft_payload_unref(message->snapshot_begin.membership);
     }

@@ -16,15 +16,6 @@
 
 _Static_assert(BUS_HOST_BYTES_MAX <= UINT8_MAX && BUS_NAME_BYTES_MAX <= UINT8_MAX, "lengths are one byte");
 
-static inline void put_number(struct byte_buffer *out, uint64_t value, size_t bytes)
-{
-    uint8_t little[8];
-
-    assert(bytes <= sizeof little);
-    (void)store_number(little, value, bytes);
-    byte_buffer_append(out, little, bytes);
-}
-
 static inline void put_text(struct byte_buffer *out, const char *text, size_t bytes_max)
 {
     size_t size = strnlen(text, bytes_max);

@@ -18,6 +18,7 @@ enum {
     BUS_PROTOCOL_VERSION = 14,
     BUS_PROTOCOL_VERSION_OF_REPAIRS = 14,    /* in reports and refusals */
     BUS_PROTOCOL_VERSION_OF_SUCCESSORS = 14, /* a refusal names the node that has taken over */
+    BUS_PROTOCOL_VERSION_OF_SLOW_LOGS = 14,  /* CLIENTS may carry SLOWLOG */
     BUS_PROTOCOL_VERSION_MIN = 13,           /* of 0.5.0: older nodes are refused */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
@@ -253,6 +254,11 @@ struct bus_vitals {
     uint64_t standby_lag_ms;                        /* 0: it is no standby */
     bool has_stale_reads;                           /* see users_lease.h */
     uint64_t archive_heard_ms, archive_complete_ms; /* see archive_state.h */
+    uint64_t stalled_ms;                            /* see stalls.c */
+    bool is_loading;                                /* it does not have the data yet */
+    uint64_t sent_us;                               /* by the sender's monotonic clock */
+    uint64_t echo_us; /* the receiver's last sent_us, plus the time since that arrived; 0: none has */
+    struct raft_payload *load; /* see load_report.h; NULL: none */
 };
 
 /* Tells one state of the users from any other: server/replica/entries/users_mark.h. 0, 0: nobody has changed

@@ -7,7 +7,8 @@
  *   | u32 priority | u8 voters in touch | u64 fit | u64 chosen term
  *   | u64 request-memory | u64 maxmemory | u64 changes of shared settings
  *   | u64 when an archive was heard | u64 until when it is complete
- *   | u64 lag of a standby | what later versions add
+ *   | u64 lag of a standby | u8 stale reads (0, 1) | u8 loading (0, 1) | u64 stalled
+ *   | u64 sent | u64 echo | u32 size | report of the load | what later versions add
  *
  * Answers are: u64 a second | u8 classes | { u8 class | u32 count }*, by class, without those that are 0.
  *
@@ -71,8 +72,14 @@ void vitals_codec_encode(struct byte_buffer *out, const struct bus_vitals *vital
         put_number(out, vitals->archive_heard_ms, 8);
         put_number(out, vitals->archive_complete_ms, 8);
         put_number(out, vitals->standby_lag_ms, 8);
-        if (vitals->has_stale_reads) {
-            put_number(out, 1, 1);
+        put_number(out, vitals->has_stale_reads ? 1 : 0, 1);
+        put_number(out, vitals->is_loading ? 1 : 0, 1);
+        put_number(out, vitals->stalled_ms, 8);
+        put_number(out, vitals->sent_us, 8);
+        put_number(out, vitals->echo_us, 8);
+        put_number(out, vitals->load == NULL ? 0 : vitals->load->size, 4);
+        if (vitals->load != NULL) {
+            byte_buffer_append(out, vitals->load->bytes, vitals->load->size);
         }
     }
 }
@@ -92,6 +99,22 @@ static bool take_answers(struct cursor *cursor, struct bus_answers *answers)
         next = class + 1;
     }
     return !cursor->failed;
+}
+
+/* 0.5.0 ends before this. */
+static bool take_state_of_node(struct cursor *cursor, struct bus_vitals *vitals)
+{
+    const uint64_t has_stale_reads = take_number(cursor, 1), is_loading = take_number(cursor, 1);
+
+    vitals->has_stale_reads = has_stale_reads == 1;
+    vitals->is_loading = is_loading == 1;
+    vitals->stalled_ms = take_number(cursor, 8);
+    vitals->sent_us = take_number(cursor, 8);
+    vitals->echo_us = take_number(cursor, 8);
+    const uint32_t size = (uint32_t)take_number(cursor, 4);
+    const uint8_t *load = take_bytes(cursor, size);
+    vitals->load = cursor->failed || size == 0 ? NULL : raft_payload_copy(load, size);
+    return has_stale_reads <= 1 && is_loading <= 1;
 }
 
 bool vitals_codec_decode(struct cursor *cursor, struct bus_vitals *vitals)
@@ -131,7 +154,9 @@ bool vitals_codec_decode(struct cursor *cursor, struct bus_vitals *vitals)
         vitals->archive_heard_ms = take_number(cursor, 8);
         vitals->archive_complete_ms = take_number(cursor, 8);
         vitals->standby_lag_ms = take_number(cursor, 8);
-        vitals->has_stale_reads = cursor->left > 0 && take_number(cursor, 1) == 1;
+    }
+    if (cursor->left > 0 && !take_state_of_node(cursor, vitals)) {
+        return false;
     }
     cursor->left = 0; /* words of a later version */
     return !cursor->failed;

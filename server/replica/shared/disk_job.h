@@ -89,6 +89,7 @@ struct disk_job {
 
     /* result */
     enum storage_status status;
+    uint64_t took_ns; /* set by a thread that has run it; else 0 */
     struct storage_error error;
     struct log_store_state log_state; /* after a LOG_WRITE or a LOG_MOVE */
     struct storage_space space; /* of the log after a LOG_WRITE, of the map after CHECKPOINT and MAP_ROOM */

@@ -209,6 +209,10 @@ bool replica_has_other_password(const struct replica *replica, const char *hash)
 void replica_tell_of_logins(struct replica *replica);
 /* True: it has to log in first. So it may send short requests only. */
 bool replica_client_is_stranger(const struct replica_client *client);
+/* True: in a moment it is known whether the client may see names in the top lists. */
+bool replica_client_awaits_names(const struct replica_client *client);
+/* Valid while the client is open. */
+struct node_view_reader replica_client_as_reader(const struct replica_client *client);
 /* For CLIENT LIST. The runtime updates query_bytes and its like here. */
 struct client_info *replica_client_info(struct replica_client *client);
 

@@ -4,8 +4,11 @@
 #include "replica_state.h"
 
 #include "allocate.h"
+#include "command_local.h"
 #include "command_secrets.h"
 #include "command_text.h"
+#include "minimum.h"
+#include "number_parse.h"
 #include "transaction_walk.h"
 
 #include <stdio.h>
@@ -97,6 +100,10 @@ static void keep(const struct replica *replica, struct command_slow_log *log,
     byte_buffer_deinit(&slow->arguments);
     *slow = (struct command_slow){
         .id = log->end, .unix_ms = replica->wall_clock_ms, .microseconds = microseconds};
+    if (context->command->opcode != COMMAND_OPCODE_EFFECTS) {
+        slow->cluster_id = log->last_cluster_id =
+            max_u64(log->last_cluster_id + 1, replica->io.wall_clock_us(replica->io.context));
+    }
     keep_arguments(&slow->arguments, context);
     if (client != NULL) {
         memcpy(slow->address, client->address, sizeof slow->address);
@@ -116,30 +123,33 @@ static void note_latency(const struct replica *replica, struct command_statistic
     }
 }
 
+/* A CONFIG SET for all nodes runs before its entry is applied, but is judged by what it sets. */
+static uint64_t find_threshold_us(const struct replica *replica, const struct command_context *context)
+{
+    const bool sets = context->local != NULL && context->local->has_shared;
+
+    for (uint32_t i = 2; sets && i + 1 < context->arguments_count; i += 2) {
+        const struct argument *value = &context->arguments[i + 1];
+        int64_t us;
+
+        if (command_word_is(&context->arguments[i], "slowlog-log-slower-than") &&
+            number_parse_int64(value->bytes, value->size, &us)) {
+            return us < 0 ? UINT64_MAX : (uint64_t)us;
+        }
+    }
+    return replica->options.slow_command_us;
+}
+
 void slow_commands_note(const struct replica *replica, struct command_statistics *commands,
                         const struct command_context *context, const struct client_info *client,
                         uint64_t microseconds)
 {
-    if (microseconds >= replica->options.slow_command_us) {
+    if (microseconds >= find_threshold_us(replica, context)) {
         keep(replica, &commands->slow_log, context, client, microseconds);
     }
     if (replica->options.latency_event_us != 0 && microseconds >= replica->options.latency_event_us) {
         note_latency(replica, commands, microseconds);
     }
-}
-
-void slow_commands_note_served(const struct replica *replica, struct command_statistics *commands,
-                               const struct client_info *client, const uint8_t *encoded, uint32_t capitals)
-{
-    struct argument_list arguments = {0};
-    struct command_call call;
-    if (replica->options.slow_command_us == 0 &&
-        command_call_read(encoded, command_codec_whole_size(encoded), &arguments, &call) > 0) {
-        struct command_context context = command_call_context(COMMAND_IN_ENTRY, &call, NULL, NULL, 0);
-        context.counts.capitals = capitals;
-        keep(replica, &commands->slow_log, &context, client, 0);
-    }
-    argument_list_deinit(&arguments);
 }
 
 bool slow_commands_want_quick_ones(const struct replica *replica)

@@ -14,9 +14,6 @@ struct replica;
 void slow_commands_note(const struct replica *replica, struct command_statistics *commands,
                         const struct command_context *context, const struct client_info *client,
                         uint64_t microseconds);
-/* A blocked client was served within the write of another one. So its request has taken no time. */
-void slow_commands_note_served(const struct replica *replica, struct command_statistics *commands,
-                               const struct client_info *client, const uint8_t *encoded, uint32_t capitals);
 /* The slow log wants commands of which nobody would say that they are slow: all have to be timed. */
 bool slow_commands_want_quick_ones(const struct replica *replica);
 void slow_commands_deinit(struct command_slow_log *log);

@@ -14,6 +14,7 @@
 #include "command_local.h"
 #include "large_replies.h"
 #include "map_pages.h"
+#include "minimum.h"
 #include "transaction_walk.h"
 
 #include <stdio.h>
@@ -182,6 +183,33 @@ static void note_sample(const struct replica *replica, struct command_sampling *
 {
     sampling->untimed = timing.calls > 0 ? 0 : sampling->untimed + 1;
     sampling->timed_ms = replica->now_ms;
+    if (timing.calls > 0 && timing.nanoseconds < LOAD_METER_LONG_NS) {
+        sampling->quick_ns = (uint32_t)timing.nanoseconds;
+    }
+}
+
+/* `reply_begin`: the size of the output before it ran. */
+static inline void note_load(struct replica *replica, const struct command_context *context,
+                             const struct client_info *client, uint64_t ns, size_t reply_begin)
+{
+    struct load_meter *meter = &replica->statistics->load;
+    struct reply_stream *stream = context->read.stream;
+    struct load_sample sample = {load_meter_draw(meter), ns,
+                                 byte_buffer_size(context->reply->out) - reply_begin};
+
+    if (stream != NULL) {
+        sample.reply_bytes += stream->uncounted_bytes;
+        sample.ns -= min_u64(ns, stream->uncounted_wait_ns);
+        stream->uncounted_bytes = stream->uncounted_wait_ns = 0;
+    }
+    if (ns >= LOAD_METER_LONG_NS || context->command->cost == COST_UPLOAD ||
+        sample.reply_bytes + context->arguments[context->arguments_count - 1].size >=
+            LOAD_METER_LARGE_BYTES) {
+        sample.calls = 1;
+    }
+    if (sample.calls > 0) {
+        load_meter_note_call(meter, context, client, sample);
+    }
 }
 
 /* NULL: the command is always timed, and its count is looked up after it has run. Only then its subcommand is
@@ -198,6 +226,7 @@ uint64_t statistics_run_for_other_node(struct replica *replica, struct command_c
                                        const struct client_info *client)
 {
     struct command_count *count = find_sampled(replica, context, context->command);
+    const size_t before = byte_buffer_size(context->reply->out);
     const struct timing timing =
         run_timed(replica, context, count == NULL ? NULL : &count->sampling_elsewhere);
     if (count != NULL) {
@@ -207,6 +236,9 @@ uint64_t statistics_run_for_other_node(struct replica *replica, struct command_c
         slow_commands_note(replica, &replica->statistics->commands, context, client,
                            timing.nanoseconds / 1000);
     }
+    note_load(replica, context, client,
+              count == NULL || timing.calls > 0 ? timing.nanoseconds : count->sampling_elsewhere.quick_ns,
+              before);
     if (!answers_keys(context)) {
         context->counts.keys_found = context->counts.keys_missed = 0;
     }
@@ -241,11 +273,40 @@ void statistics_run(struct replica *replica, struct command_context *context,
     if (timing.calls > 0) {
         note_time(replica, context, client, count, timing.nanoseconds, timing.calls);
     }
+    note_load(replica, context, client, timing.calls > 0 ? timing.nanoseconds : count->sampling.quick_ns,
+              before);
     if (byte_buffer_size(out) > before) {
         const char *reply = (const char *)byte_buffer_front(out) + before;
         note_answer(statistics, context, count, reply,
                     reply[0] == '-' && large_reply_parts_count(context) == parts_count);
     }
+}
+
+void statistics_note_served(struct replica *replica, const struct client_info *client, const uint8_t *encoded,
+                            uint32_t capitals, size_t reply_bytes)
+{
+    struct load_meter *meter = &replica->statistics->load;
+    const uint64_t calls = reply_bytes >= LOAD_METER_LARGE_BYTES ? 1 : load_meter_draw(meter);
+    struct argument_list arguments = {0};
+    struct command_call call;
+
+    if ((calls > 0 || replica->options.slow_command_us == 0) &&
+        command_call_read(encoded, command_codec_whole_size(encoded), &arguments, &call) > 0) {
+        struct command_context context = command_call_context(COMMAND_IN_ENTRY, &call, NULL, NULL, 0);
+
+        context.database = client->selection.database;
+        context.counts.capitals = capitals;
+        slow_commands_note(replica, &replica->statistics->commands, &context, client, 0);
+        if (calls > 0) {
+            load_meter_note_call(meter, &context, client, (struct load_sample){calls, 0, reply_bytes});
+        }
+    }
+    argument_list_deinit(&arguments);
+}
+
+void statistics_note_stage(const struct replica *replica, enum load_stage stage, uint64_t ns)
+{
+    load_meter_note_stage(&replica->statistics->load, stage, ns);
 }
 
 void statistics_note_request(struct replica *replica)
@@ -307,4 +368,5 @@ void statistics_deinit(struct replica *replica)
         free(statistics->commands.counts_before[i]);
     }
     slow_commands_deinit(&statistics->commands.slow_log);
+    load_meter_deinit(&statistics->load);
 }

@@ -4,6 +4,7 @@
 
 #include "client_info.h"
 #include "command_statistics.h"
+#include "load_meter.h"
 #include "node_view.h"
 #include "raft.h"
 #include "rate_meter.h"
@@ -37,6 +38,7 @@ struct statistics {
     uint32_t arrivals_to_skip;
     struct command_statistics commands;
     struct rate_meter requests;
+    struct load_meter load;
 };
 
 /* For measuring how long something takes; 0 without a clock. */
@@ -51,6 +53,7 @@ void statistics_run(struct replica *replica, struct command_context *context,
  * count there, in nanoseconds. */
 uint64_t statistics_run_for_other_node(struct replica *replica, struct command_context *context,
                                        const struct client_info *client);
+void statistics_note_stage(const struct replica *replica, enum load_stage stage, uint64_t ns);
 /* A request has arrived. */
 void statistics_note_request(struct replica *replica);
 /* A command was carried out that takes no time. */
@@ -58,6 +61,10 @@ void statistics_note_done(struct replica *replica, const struct command *command
 /* The same with its reply, which may be an error. */
 void statistics_note_reply(struct replica *replica, const struct command *command,
                            const struct byte_buffer *reply);
+/* For the slow log and the top lists: a blocked client was served within the write of another one. So its
+ * request has taken no time. */
+void statistics_note_served(struct replica *replica, const struct client_info *client, const uint8_t *encoded,
+                            uint32_t capitals, size_t reply_bytes);
 /* A request was answered with this error and did not run. `command`: NULL for an unknown one. */
 void statistics_note_refusal(struct replica *replica, const struct command *command, const char *error);
 /* Commands of a script have answered so many errors with this code. */

@@ -80,6 +80,7 @@ struct http_port {
     char *page_policy;
     /* Of the answer that is being made. */
     struct node_view view;
+    struct node_view_reader reader;
     struct judgement judgement;
     struct byte_buffer text;
 };
@@ -171,6 +172,7 @@ static void answer_status(struct http_port *port, struct evhttp_request *request
             "HOST:PORT@NAME:PORT.");
         return;
     }
+    port->view.reader = port->reader;
     judgement_make(&port->judgement, &port->view);
     status_json_write(&port->text, &port->view, &port->judgement);
     send_answer(request, HTTP_OK, "application/json", byte_buffer_front(&port->text),
@@ -238,13 +240,15 @@ static bool try_answer(struct http_port *port, struct asker *asker)
     struct evhttp_request *request = asker->request;
     const enum http_login login = http_login_look(&asker->login);
     const bool has_turn = login != HTTP_LOGIN_ALLOWED || port->answers_left > 0;
-    if ((login == HTTP_LOGIN_WAITS || !has_turn) && !port->is_closing) {
+    const bool awaits_names = login == HTTP_LOGIN_ALLOWED && asker->route->answer == answer_status &&
+                              replica_client_awaits_names(asker->login.client);
+    if ((login == HTTP_LOGIN_WAITS || !has_turn || awaits_names) && !port->is_closing) {
         return false;
     }
-    http_login_end(&asker->login, port->world.replica);
     switch (login) {
     case HTTP_LOGIN_ALLOWED:
         port->answers_left -= has_turn;
+        port->reader = replica_client_as_reader(asker->login.client);
         asker->route->answer(port, request);
         break;
     case HTTP_LOGIN_NEEDED:
@@ -259,6 +263,7 @@ static bool try_answer(struct http_port *port, struct asker *asker)
         send_line(request, HTTP_SERVUNAVAIL, "This node cannot tell now who may see this. Try again.");
         break;
     }
+    http_login_end(&asker->login, port->world.replica);
     return true;
 }
 

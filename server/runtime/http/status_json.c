@@ -2,6 +2,7 @@
 #include "status_json.h"
 
 #include "json_text.h"
+#include "load_json.h"
 #include "queue_names.h"
 #include "votes.h"
 
@@ -58,7 +59,8 @@ static void write_lag(struct json_text *json, const struct node_view *view,
                       const struct node_view_member *member)
 {
     const uint64_t has = member->is_self ? view->applied_index : node_view_known_index(member);
-    const bool is_counted = member->is_self || (member->progress_known && (has != 0 || member->connected));
+    const bool is_counted =
+        member->is_self || (member->progress_known && (has != 0 || has_fresh_vitals(member)));
     const uint64_t counted = view->commit_index > has ? view->commit_index - has : 0;
     json_text_add_known(json, "lag_entries", is_counted || has_fresh_vitals(member),
                         is_counted ? counted : member->vitals.lag_entries);
@@ -201,6 +203,9 @@ static void write_happening(struct json_text *json, const struct node_view_happe
         json_text_add_known(json, "from", happening->from != 0, happening->from);
         json_text_add_known(json, "to", happening->to != 0, happening->to);
     }
+    if (happening->gateway[0] != '\0') {
+        json_text_add_text(json, "gateway", happening->gateway);
+    }
     if (strcmp(happening->kind, "failover") == 0) {
         json_text_add_number(json, "without_writes_ms", happening->without_writes_ms);
     }
@@ -301,6 +306,9 @@ void status_json_write(struct byte_buffer *text, const struct node_view *view,
     write_archive(&json, view);
     write_history(&json, view);
     write_story(&json, view->story);
+    if (view->load != NULL) {
+        load_json_write(&json, "top", view);
+    }
     json_text_close(&json, '}');
     byte_buffer_append(text, "\n", 1);
 }

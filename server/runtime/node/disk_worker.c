@@ -3,6 +3,7 @@
 #include "disk_worker.h"
 
 #include "allocate.h"
+#include "clock.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -91,7 +92,10 @@ static void *work(void *context)
     struct disk_job *job;
 
     while ((job = wait_for_job(worker)) != NULL) {
+        const uint64_t begun_ns = clock_read_ns(CLOCK_MONOTONIC);
+
         worker->owner->run(job);
+        job->took_ns = clock_read_ns(CLOCK_MONOTONIC) - begun_ns;
         give_back(worker->owner, job);
     }
     return NULL;

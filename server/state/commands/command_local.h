@@ -78,6 +78,7 @@ struct command_local {
     const char *counted_error; /* of a script's command: if the script answers the same, it counts once */
     /* Gives the log a change for all nodes (shared_row.h). NULL: the command is about this node. */
     void (*share)(struct command_context *context, const struct command_call *change);
+    bool has_shared;  /* out: `share` was called */
     bool sets_caches; /* with `share`: an earlier command of its transaction names cache-databases */
     uint64_t cluster; /* with `share`: a part of its id */
     const struct user_store *users;   /* that ACL changes */

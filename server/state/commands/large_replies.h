@@ -14,9 +14,10 @@
 #include "pieces.h"
 
 struct reply_stream {
-    size_t part_bytes;                         /* so much is worth sending */
-    void (*send)(struct reply_stream *stream); /* returns when more may be written */
-    uint64_t parts_count;                      /* that have left */
+    size_t part_bytes;                           /* so much is worth sending */
+    void (*send)(struct reply_stream *stream);   /* returns when more may be written */
+    uint64_t parts_count;                        /* that have left */
+    uint64_t uncounted_bytes, uncounted_wait_ns; /* of these parts, for statistics.c */
 };
 
 static inline uint64_t large_reply_parts_count(const struct command_context *context)

@@ -122,6 +122,14 @@ static void run_request(struct command_context *context, struct argument encoded
     argument_list_deinit(&arguments);
 }
 
+struct argument upload_request(const struct command_context *context, uint64_t *size)
+{
+    *size = read_label(context).size;
+    return context->arguments[2].size > 0 || context->session.uploaded == NULL
+               ? context->arguments[2]
+               : (struct argument){context->session.uploaded, *size};
+}
+
 void upload_carry_out(struct command_context *context)
 {
     const struct upload_label label = read_label(context);

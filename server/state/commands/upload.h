@@ -38,4 +38,8 @@ uint64_t upload_size(struct map *map, uint8_t database, const struct upload_labe
 /* How many of the database's keys are uploads. */
 uint64_t upload_count_keys(struct map *map, uint8_t database);
 
+/* For statistics, of such a command: its request, encoded, if that is at hand; the size of what was sent
+ * ahead. */
+struct argument upload_request(const struct command_context *context, uint64_t *size);
+
 #endif

@@ -39,6 +39,10 @@ struct known_gateway {
     struct gateway_record is;
     bool has_key;
     uint8_t key[32]; /* with which nodes sign the tokens of its lanes. It never gets it */
+    struct gateway_sighting {
+        uint64_t node_id; /* where it was last; 0: it is not missed */
+        uint32_t missed_seconds;
+    } seen; /* by this node, and not replicated: see gateway_story.h */
     LIST_HEAD(, kept_flight) flights;
     TAILQ_ENTRY(known_gateway) of_all;
 };

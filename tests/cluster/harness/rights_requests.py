@@ -40,7 +40,7 @@ REQUESTS = """
     persist KEY | pexpire KEY 100000 | pexpireat KEY 9000000000000 | pexpiretime KEY | pfadd KEY | pfcount KEY
     pfdebug encoding KEY | pfmerge KEY | pfselftest | ping | psetex KEY 100000 1 | pttl KEY | quit
     raft add 1 somewhere:1 | raft address 99 somewhere:1 | raft backup | raft compact cancel | raft trust | raft help | raft log 1 | raft promote 99 | raft remove 99
-    raft replace 99 98 somewhere:1 | raft status | raft transfer 99
+    raft replace 99 98 somewhere:1 | raft status | raft top | raft transfer 99
     randomkey | readonly | readwrite | rename KEY KEY | renamenx KEY KEY | reset | restore KEY 0 a | role
     sentinel ckquorum mymaster | sentinel get-master-addr-by-name mymaster | sentinel help | sentinel master mymaster
     sentinel masters | sentinel myid | sentinel replicas mymaster | sentinel sentinels mymaster | sentinel slaves mymaster
@@ -48,7 +48,7 @@ REQUESTS = """
     increx KEY | module help | module list | replicaof no one | slaveof no one
     scan 0 | script debug no | script exists a | script flush | script help | script kill | script load return~1 | select 0
     set KEY 1 | setbit KEY 1 1 | setex KEY 100 1 | setnx KEY 1 | setrange KEY 0 1 | slowlog get | slowlog help | slowlog len
-    slowlog reset | strlen KEY | substr KEY 0 1 | swapdb 0 1
+    hotkeys get | hotkeys help | hotkeys reset | slowlog reset | strlen KEY | substr KEY 0 1 | swapdb 0 1
     bgrewriteaof | bgsave | lastsave | save | memory purge | memory stats | waitaof 0 0 0
     time | touch KEY | ttl KEY | type KEY | unlink KEY | unwatch | wait 0 0 | watch KEY
     psubscribe a | publish a b | pubsub channels | pubsub help | pubsub numpat | pubsub numsub | pubsub shardchannels

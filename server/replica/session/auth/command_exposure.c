@@ -33,7 +33,7 @@ static const struct harmless {
     {OPCODE_module, NULL},
     {OPCODE_ping, NULL},
     {OPCODE_quit, NULL},
-    {OPCODE_raft, SUBCOMMANDS("backup", "log", "status")}, /* see old_rights_hold_export() */
+    {OPCODE_raft, SUBCOMMANDS("backup", "log", "status", "top")}, /* see old_rights_hold_export() */
     {OPCODE_readonly, NULL},
     {OPCODE_readwrite, NULL},
     {OPCODE_reset, NULL},

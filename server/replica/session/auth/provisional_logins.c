@@ -4,7 +4,9 @@
 #include "access.h"
 #include "audit.h"
 #include "command_exposure.h"
+#include "command_text.h"
 #include "login.h"
+#include "node_rows.h"
 #include "replica.h"
 #include "replica_state.h"
 
@@ -102,6 +104,13 @@ void provisional_logins_check_again(struct replica *replica)
 
 /* ---- requests ------------------------------------------------------------------------------------ */
 
+/* It also works without a majority, but then without names: see shown_names.c. */
+static bool asks_for_top(const struct command_call *call)
+{
+    return call->command->opcode == OPCODE_raft && call->count > 1 &&
+           command_word_is(&call->arguments[1], "top");
+}
+
 /* The leader cannot check a password or a certificate, and it runs scripts that old users have allowed. So
  * those wait here. Other writes are checked again anyway (users_mark.h). */
 enum users_wait provisional_logins_hold(struct replica_client *client, const struct command_call *call)
@@ -120,7 +129,7 @@ enum users_wait provisional_logins_hold(struct replica_client *client, const str
         (old_rights_matter(replica) && (exposure & (EXPOSES_NODE | EXPOSES_MESSAGES)) != 0)) {
         return old_rights_wait(replica, login->question);
     }
-    return login->proof == PROOF_CERTIFICATE || (exposure & EXPOSES_NODE) != 0
+    return login->proof == PROOF_CERTIFICATE || (exposure & EXPOSES_NODE) != 0 || asks_for_top(call)
                ? old_rights_wait_briefly(replica, login->question)
                : USERS_ARE_KNOWN;
 }

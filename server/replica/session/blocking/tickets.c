@@ -11,7 +11,6 @@
 #include "pop_room.h"
 #include "replica_state.h"
 #include "rules.h"
-#include "slow_commands.h"
 #include "snapshot.h"
 #include "statistics.h"
 #include "ticket_reports.h"
@@ -168,8 +167,8 @@ static void follow_in_line(struct blocked *blocked, const struct pop_waiter *wai
     } else if (waiter->state == POP_CLAIMED) {
         const struct slot *slot = client_slot(client, client->first_slot);
         statistics_note_reply(client->replica, slot->command, &waiter->reply);
-        slow_commands_note_served(client->replica, &client->replica->statistics->commands, &client->info,
-                                  slot->encoded, slot->capitals);
+        statistics_note_served(client->replica, &client->info, slot->encoded, slot->capitals,
+                               byte_buffer_size(&waiter->reply));
         deliver(blocked, &waiter->reply);
     }
 }

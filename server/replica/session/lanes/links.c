@@ -7,6 +7,7 @@
 #include "command_text.h"
 #include "forwarding.h"
 #include "gateway_row.h"
+#include "gateway_story.h"
 #include "internal_writes.h"
 #include "logged_way.h"
 #include "membership.h"
@@ -306,6 +307,7 @@ static void finish_attaching(struct replica *replica, struct gateway_link *link)
     }
     assert(link->is.id == 0 && known->is.id != 0);
     link->is.id = known->is.id;
+    gateway_story_note_attached(replica, link->is.id);
     struct relay *relay = &replica->channels->relay;
     if (link->is.generation > 1 && relay->message_index != 0) { /* its last node may not have done this */
         link->gate = relay_announce_entry(replica, relay, 0);
@@ -428,36 +430,10 @@ const struct feature links_feature = {.node_bytes = sizeof(struct links),
 
 /* ---- for people ---- */
 
-static bool is_attached(const struct replica *replica, const struct gateway_record *gateway)
-{
-    const struct peer *peer = peers_find(replica, gateway->node_id);
-    return gateway->process_id == replica->process_id ||
-           (peer != NULL && peer->hello_known && peer->hello.process_id == gateway->process_id &&
-            !peers_has_failed(replica, peer));
-}
-
-static void show(struct node_view *view, const struct gateway_record *gateway)
-{
-    size_t at = min_u64(view->gateways_count++, NODE_VIEW_GATEWAYS_MAX);
-    for (; at > 0 && strcmp(view->gateways[at - 1].name, gateway->name) > 0; at--) {
-        if (at < NODE_VIEW_GATEWAYS_MAX) {
-            view->gateways[at] = view->gateways[at - 1];
-        }
-    }
-    if (at < NODE_VIEW_GATEWAYS_MAX) {
-        view->gateways[at] = (struct node_view_gateway){gateway->name, gateway->node_id};
-    }
-}
-
 void links_fill_view(const struct replica *replica, struct node_view *view)
 {
     view->clients_connected += replica->sessions->links->lanes_count;
     FOR_EACH_LINK (link, replica) {
         view->clients_connected--;
-    }
-    FOR_EACH_GATEWAY (gateway, replica->gateways) {
-        if (is_attached(replica, &gateway->is)) {
-            show(view, &gateway->is);
-        }
     }
 }

@@ -1,5 +1,5 @@
-/* all_nodes.c: see all_nodes.h. A message is a struct head, and then the encoded command, or the lines of
- * CLIENT LIST. */
+/* all_nodes.c: see all_nodes.h. A message is a struct head, and then the encoded command, or the text of
+ * its reply. */
 #include "all_nodes.h"
 
 #include "access.h"
@@ -11,6 +11,7 @@
 #include "peers.h"
 #include "replica_state.h"
 #include "request_memory.h"
+#include "transaction_walk.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +24,7 @@ enum {
 
 struct head {
     uint64_t process_id, number; /* of the question */
-    uint64_t count;              /* of clients that were closed or woken */
+    uint64_t count;              /* its reply, if that is a number */
     uint64_t applied_index;      /* of the node that asks */
     uint8_t is_answer;
 } __attribute__((packed));
@@ -64,6 +65,11 @@ static bool is_about_clients(const struct command_call *call)
             command_word_is(&call->arguments[1], "unblock"));
 }
 
+static bool is_about_slow_log(const struct command_call *call)
+{
+    return call->command->opcode == OPCODE_slowlog;
+}
+
 /* ---- the node that asks ---- */
 
 static void forget(struct replica *replica, struct replica_client *client)
@@ -77,11 +83,12 @@ static void forget(struct replica *replica, struct replica_client *client)
     }
 }
 
-static bool may_answer(const struct replica *replica, const struct peer *peer)
+static bool may_answer(const struct replica *replica, const struct peer *peer,
+                       const struct command_call *call)
 {
     return !peer->is_self && peer->dialled && peer->hello_known &&
-
-           replica->now_ms - peer->heard_ms <= SILENT_MS_MAX;
+           replica->now_ms - peer->heard_ms <= SILENT_MS_MAX &&
+           (!is_about_slow_log(call) || peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_SLOW_LOGS);
 }
 
 static void ask(struct replica_client *client, const struct command_call *call)
@@ -99,7 +106,7 @@ static void ask(struct replica_client *client, const struct command_call *call)
     LIST_INSERT_HEAD(&all->asking, question, of_asking);
     command_call_append(&encoded, call);
     for (uint32_t i = 0; i < replica->peers->count; i++) {
-        if (may_answer(replica, &replica->peers->list[i])) {
+        if (may_answer(replica, &replica->peers->list[i], call)) {
             question->awaited_count++;
             send_to(replica, replica->peers->list[i].member.node_id,
                     (struct head){.process_id = replica->process_id,
@@ -120,7 +127,9 @@ static bool has_asked(const struct replica_client *client)
 bool all_nodes_hold(struct replica_client *client, const struct command_call *call)
 {
     const struct client_info *info = &client->info;
-    if (!is_about_clients(call) || !info->is_plain || info->is_administrator || info->is_sentinel) {
+    const bool sees_one_server = info->is_plain && !info->is_administrator && !info->is_sentinel;
+    if (!(is_about_clients(call) && sees_one_server) &&
+        !(is_about_slow_log(call) && client_is_lane(client))) {
         return false;
     }
     if (!has_asked(client)) {
@@ -129,11 +138,45 @@ bool all_nodes_hold(struct replica_client *client, const struct command_call *ca
     return client->all_nodes->awaited_count > 0;
 }
 
+bool all_nodes_are_needed_by_exec(const struct command_call *call)
+{
+    bool are_needed = false;
+
+    FOR_EACH_COMMAND (walk, call) {
+        are_needed = are_needed || is_about_slow_log(&walk.call);
+    }
+    return are_needed;
+}
+
+bool all_nodes_hold_exec(struct replica_client *client)
+{
+    const struct command *command = command_by_opcode(OPCODE_slowlog);
+    const struct argument arguments[] = {command_name_argument(command), argument_of_text("get"),
+                                         argument_of_text("-1")};
+
+    return all_nodes_hold(client, &(struct command_call){command, arguments, 3, 0});
+}
+
+void all_nodes_note_run_inside(struct replica_client *client, const struct command_call *call)
+{
+    if (is_about_slow_log(call) && has_asked(client) && call->count == 2 &&
+        command_word_is(&call->arguments[1], "reset")) {
+        ask(client, call);
+        forget(client->replica, client);
+    }
+}
+
 struct node_view_others all_nodes_answers(const struct replica_client *client)
 {
     const struct client_all_nodes *question = client->all_nodes;
-    return has_asked(client) ? (struct node_view_others){argument_of_buffer(&question->text), question->count}
-                             : (struct node_view_others){0};
+    struct node_view_others others = {.part =
+                                          client_is_lane(client) ? OTHERS_ARE_ASKED : OTHERS_ARE_LEFT_OUT};
+
+    if (has_asked(client)) {
+        others.lines = argument_of_buffer(&question->text);
+        others.count = question->count;
+    }
+    return others;
 }
 
 static void take_answer(struct replica *replica, struct head head, struct argument text)
@@ -184,6 +227,7 @@ static void answer(struct replica *replica, uint64_t node_id, struct head head,
     struct node_view *view = &replica->sessions->view;
     struct argument text = {0};
     replica_fill_view(replica, 0, view);
+    view->others.part = OTHERS_ASK;
     struct command_context context =
         command_call_context(COMMAND_AS_LOCAL, call, &(struct reply){&out, 2}, NULL, 0);
     context.local = &(struct command_local){.client = &(struct client_info){0}, .node = view};
@@ -215,7 +259,8 @@ void all_nodes_on_message(struct replica *replica, uint64_t node_id, const struc
     } else if (head.applied_index < replica->sessions->access->changed_index) {
         head.is_answer = true; /* it may have let its client in by old users */
         send_to(replica, node_id, head, (struct argument){0});
-    } else if (command_call_read(rest.bytes, rest.size, &arguments, &call) > 0 && is_about_clients(&call)) {
+    } else if (command_call_read(rest.bytes, rest.size, &arguments, &call) > 0 &&
+               (is_about_clients(&call) || is_about_slow_log(&call))) {
         answer(replica, node_id, head, &call);
     }
     argument_list_deinit(&arguments);

@@ -102,6 +102,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
         replica_fill_view(replica, client->info.listener, view);
         hide_databases(view, &client->info.hidden_databases);
         view->others = all_nodes_answers(client);
+        view->reader = replica_client_as_reader(client);
         if (client->info.is_plain) {
             const char *port = strrchr(client->info.local_address, ':');
 
@@ -152,6 +153,7 @@ void local_command_run_inside(struct command_context *context)
         }
     } else if (command_is_local(call.command, call.arguments, call.count)) {
         run_local(client, context);
+        all_nodes_note_run_inside(client, &call);
     } else if (was_counted(client->replica, context->command)) {
         command_run(context);
     } else {

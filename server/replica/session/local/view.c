@@ -9,6 +9,7 @@
 #include "clocks.h"
 #include "compaction.h"
 #include "disk_space.h"
+#include "gateway_story.h"
 #include "history.h"
 #include "import_row.h"
 #include "links.h"
@@ -323,6 +324,7 @@ static void fill_counters(const struct replica *replica, struct node_view *view)
     view->clock_skew_ms = clocks_skew_ms(replica);
     const struct statistics *statistics = replica->statistics;
     view->statistics = &statistics->commands;
+    view->slow_commands_max = replica->options.slow_commands_max;
     view->counts = statistics->counts;
     view->counts_before = statistics->counts_before;
     view->reads_total = statistics->reads_total;
@@ -330,6 +332,8 @@ static void fill_counters(const struct replica *replica, struct node_view *view)
     view->read_times = &statistics->read_times;
     view->write_times = &statistics->write_times;
     view->commit_times = &statistics->commit_times;
+    view->stage_times = statistics->load.stages;
+    view->load = &replica->statistics->load.history;
     view->requests_per_second = rate_meter_per_second(&statistics->requests, replica->now_ms);
     view->entries_applied_total = statistics->entries_applied_total;
     view->elections_total = statistics->elections_total;
@@ -436,5 +440,6 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     view->replica = replica;
     replica->io.fill_view(replica->io.context, view);
     links_fill_view(replica, view);
+    gateway_story_fill_view(replica, view);
     raise_memory_peak(replica, view);
 }

@@ -14,10 +14,10 @@
 #include "statistics.h"
 
 enum {
-    /* At the same moment, one of 9 to 24 is measured: with a fixed step, some command of a regular pipeline
+    /* At the same moment, one of 9 to 25 is measured: with a fixed step, some command of a regular pipeline
      * might never be. */
     SKIPPED_MIN = 8,
-    SKIPPED_VARIES = 16,
+    SKIPPED_VARIES = 17, /* a prime: some clocks have only even readings */
 };
 
 uint64_t answer_times_begin(struct replica *replica)
@@ -31,6 +31,12 @@ uint64_t answer_times_begin(struct replica *replica)
     statistics->arrivals_ms = replica->now_ms;
     statistics->arrivals_to_skip = SKIPPED_MIN + (uint32_t)(now_ns % SKIPPED_VARIES);
     return now_ns;
+}
+
+void answer_times_note_begun(const struct replica *replica, bool is_write, uint64_t arrived_ns)
+{
+    statistics_note_stage(replica, is_write ? STAGE_WRITE_QUEUE : STAGE_READ_QUEUE,
+                          statistics_clock_ns(replica) - arrived_ns);
 }
 
 void answer_times_end(struct replica *replica, const struct command *command, bool was_proposed,

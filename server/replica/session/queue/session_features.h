@@ -29,6 +29,7 @@
     ROW(shared_settings)                                                                                     \
     ROW(shared_state)                                                                                        \
     ROW(all_nodes)                                                                                           \
+    ROW(stalls)                                                                                              \
     ROW(writes_in_flight)                                                                                    \
     ROW(read_rounds)                                                                                         \
     ROW(reads)                                                                                               \

@@ -107,8 +107,13 @@ static void send(struct reply_stream *stream)
 {
     struct long_read *read = (struct long_read *)(void *)stream;
     if (!read->is_whole) {
+        const struct replica *replica = read->client->replica;
+        const uint64_t begun_us = replica_now_us(replica);
+
+        stream->uncounted_bytes += byte_buffer_size(&read->unsent);
         read->is_sending = true;
         map_pause(read->map);
+        stream->uncounted_wait_ns += (replica_now_us(replica) - begun_us) * 1000;
     }
     if (!read->is_whole) {
         reply_cut(&read->run.reply, 0);

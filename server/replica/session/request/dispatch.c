@@ -12,6 +12,7 @@
 #include "dispatch.h"
 
 #include "access.h"
+#include "all_nodes.h"
 #include "audit.h"
 #include "blocking.h"
 #include "dispatch_local.h"
@@ -25,6 +26,7 @@
 #include "replica_state.h"
 #include "riding_reads.h"
 #include "subscribers.h"
+#include "transaction_walk.h"
 #include "tried_pops.h"
 #include "write_preflight.h"
 #include "writes_in_flight.h"
@@ -159,6 +161,15 @@ static enum wait_reason begin_by_route(struct replica *replica, const struct req
 {
     const struct request_plan plan = request->slot->plan;
 
+    if (transaction_is(request->call.command) && client_is_lane(request->client) &&
+        all_nodes_are_needed_by_exec(&request->call)) {
+        if (!request_may(request, STEP_ALONE)) {
+            return WAIT_ORDER;
+        }
+        if (all_nodes_hold_exec(request->client)) {
+            return WAIT_NODES;
+        }
+    }
     if (plan.route == ROUTE_SCRIPT) {
         return dispatch_script(replica, request);
     }

@@ -3,20 +3,25 @@
  * The bytes:
  * - the protocol, which shapes the reply: '2' or '3';
  * - flags (1 byte), number of the account (u64, little-endian);
- * - the client's address (its size in 1 byte, then the text), name of the account.
+ * - the client's address (its size in 1 byte, then the text), name of the account;
+ * - from COMMAND_RULES_VERSION_OF_CLIENT_NAMES on: a blank, the capitals of the command's name (u32), and
+ *   the client's name.
  */
 #include "client_description.h"
 
 #include "access.h"
+#include "byte_cursor.h"
 #include "client.h"
 #include "counted_calls.h"
 #include "replica_state.h"
+#include "rules.h"
 #include "script_reads.h"
 #include "scripting.h"
 #include "scripting_internal.h"
 #include "shown_text.h"
 
 #include <endian.h>
+#include <stdio.h>
 #include <string.h>
 
 enum {
@@ -53,6 +58,11 @@ void client_description_write(struct byte_buffer *to, const struct replica_clien
     if (account != NULL) {
         byte_buffer_append(to, account->name, account->name_size);
     }
+    if (rules_in_force(client->replica) >= COMMAND_RULES_VERSION_OF_CLIENT_NAMES) {
+        byte_buffer_append(to, " ", 1);
+        put_number(to, client_slot(client, request)->capitals, 4);
+        byte_buffer_append(to, client->info.name, strlen(client->info.name));
+    }
 }
 
 static bool is_whole(struct argument description)
@@ -68,6 +78,24 @@ static void take_address(struct argument description, char address[CLIENT_ADDRES
     if (size < CLIENT_ADDRESS_BYTES_MAX) {
         (void)shown_text_add(address, 0, CLIENT_ADDRESS_BYTES_MAX, description.bytes + ADDRESS_AT, size);
     }
+}
+
+/* For the slow log and the top lists. Returns what stands before them. */
+static struct argument take_names(struct argument description, struct replica_client *client)
+{
+    const size_t from = ADDRESS_AT + (size_t)description.bytes[ADDRESS_SIZE_AT];
+    const uint8_t *blank = memchr(description.bytes + from, ' ', description.size - from);
+
+    if (blank != NULL) {
+        const size_t before = (size_t)(blank - description.bytes);
+
+        struct cursor cursor = {.bytes = blank + 1, .left = description.size - before - 1};
+        client->capitals = (uint32_t)take_number(&cursor, 4);
+        (void)snprintf(client->info.name, sizeof client->info.name, "%.*s", (int)cursor.left,
+                       (const char *)cursor.bytes);
+        description.size = before;
+    }
+    return description;
 }
 
 /* Held. NULL: he was removed. */
@@ -96,6 +124,7 @@ void client_description_take(struct argument description, struct replica_client 
     client->access->log_script_denial = counted_calls_note_denial;
     client->info.protocol = description.bytes[0] == '3' ? 3 : 2;
     take_address(description, client->info.address);
+    description = take_names(description, client);
     client->info.is_administrator = (flags & FLAG_ADMINISTRATOR) != 0;
     access_become(client, client->info.is_administrator ? NULL : find_account(client->replica, description));
     client->access->has_logged_in = (flags & FLAG_LOGGED_IN) != 0;

@@ -94,6 +94,7 @@ static void share(struct command_context *context, const struct command_call *ch
     struct scripting *scripting = client->replica->sessions->scripting;
     script_output_add(&scripting->writes, change);
     scripting->has_written = scripting->changes_users = scripting->has_shared = true;
+    context->local->has_shared = true;
 }
 
 static void prepare_sharing(struct scripting *scripting, struct command_context *context)

@@ -20,6 +20,7 @@
 #include "remote_scripts.h"
 #include "replica_state.h"
 #include "sealing.h"
+#include "statistics.h"
 
 #include <assert.h>
 
@@ -81,6 +82,22 @@ void script_turns_init(struct replica *replica)
     task_init(&scripting->task, replica, run_job, script_time_is_turn_over, scripting);
 }
 
+/* A long script shows while it runs. */
+static void note_part(const struct scripting *scripting, uint64_t ns)
+{
+    struct load_meter *meter = &scripting->replica->statistics->load;
+    const struct running_script *running = &scripting->running;
+
+    if (!scripting->task.is_paused) {
+        load_meter_note_stage(meter, STAGE_SCRIPT, scripting->job.used_ns);
+        meter->script_ns = 0;
+    } else if (running->count > 0) {
+        load_meter_note_script_part(
+            meter, &(struct command_call){running->command, running->arguments, running->count, 0},
+            &scripting->client->info, ns);
+    }
+}
+
 /* The next part, or the first one. */
 static void run_part(struct scripting *scripting)
 {
@@ -117,6 +134,7 @@ static void run_part(struct scripting *scripting)
     map_add_work(replica->map, ns * MAP_WORK_BYTES_PER_US / 1000);
     job->used_ns += ns;
     job->paused_ns = job->resumed_ns + ns;
+    note_part(scripting, ns);
     if (scripting->task.is_paused) {
         seal_earlier(replica);
     } else {

@@ -16,6 +16,7 @@ const SERIES = ["reads_per_second", "writes_per_second", "read_p99_us", "write_p
  */
 function isSame(one, other) {
     return one.kind === other.kind && one.node === other.node && one.from === other.from && one.to === other.to &&
+        one.gateway === other.gateway &&
         Math.abs(one.time_ms - other.time_ms) < SAME_MOMENT_MS;
 }
 

@@ -136,6 +136,7 @@ function showStatus(status) {
     showGateways(status);
     showArchive(status);
     showQueues(status);
+    showTop(status);
     story.show(status);
     charts.show(status);
     setText(byId("cluster"), `kvd ${status.version}${status.state === "forming" ? "" : `, cluster ${status.cluster}`}`);

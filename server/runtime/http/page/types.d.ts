@@ -56,6 +56,7 @@ interface Happening {
     from?: number | null;
     to?: number | null;
     without_writes_ms?: number | null;
+    gateway?: string;
 }
 
 /* A time in which nothing could be written. */
@@ -64,7 +65,22 @@ interface Outage {
     end_ms: number;
 }
 
+/* Rows by their order: by_calls, by_time or by_bytes. */
+type TopList = Record<string, { label: string; calls: number; time_us: number; bytes: number }[]>;
+
+interface Top {
+    summary: string;
+    causes: { code: string; text: string }[];
+    nodes: { id: number; reports: boolean; stages_us: Record<string, number | null> }[];
+    span_ms: number;
+    commands: TopList;
+    scripts: TopList;
+    keys: TopList;
+    clients: TopList;
+}
+
 interface Status {
+    top?: Top;
     time_ms: number;
     node: number;
     cluster: string;

@@ -112,6 +112,10 @@ function tell(happening) {
         return `${node} does not answer.`;
     case "node-back":
         return `${node} is back.`;
+    case "gateway-lost":
+        return `The gateway ${happening.gateway} is gone, and was not stopped.`;
+    case "gateway-back":
+        return `The gateway ${happening.gateway} is back.`;
     case "cut-off":
         return `${node} does not reach the others.`;
     case "cut-off-ended":

@@ -30,6 +30,7 @@ enum { COMMAND_TIMED_EVERY = 16 };
 struct command_sampling {
     uint64_t timed_ms; /* when one was timed last */
     uint32_t untimed;
+    uint32_t quick_ns; /* of the last one that was timed, and not long */
 };
 
 struct command_count {
@@ -52,6 +53,9 @@ struct command_error_count {
 
 struct command_slow {
     uint64_t id; /* from 0 on, never used again */
+    /* Its id behind a gateway: its Unix time in microseconds. 0: it is what a script did at another node,
+     * which has the script itself. */
+    uint64_t cluster_id;
     uint64_t unix_ms, microseconds;
     struct byte_buffer arguments; /* shortened, as the array of a reply */
     char address[CLIENT_ADDRESS_BYTES_MAX];
@@ -61,6 +65,7 @@ struct command_slow {
 struct command_slow_log {
     uint64_t end;   /* the next one's id; number n is at items[n % room] */
     uint64_t begin; /* those before were forgotten by SLOWLOG RESET, or for want of room */
+    uint64_t last_cluster_id;
     uint32_t room;
     struct command_slow *items;
 };

@@ -91,6 +91,8 @@ METRIC_SERIES(HISTOGRAM, metric_series_read_times, "read_duration_seconds",
               "Time from the arrival of a read to its reply")
 METRIC_SERIES(HISTOGRAM, metric_series_write_times, "write_duration_seconds",
               "Time from the arrival of a write to its reply")
+METRIC_SERIES(HISTOGRAM, metric_series_stage_times, "stage_duration_seconds",
+              "Time of each stage of requests at this node")
 METRIC_ROW(REDIRECTS, COUNTER, PLAIN, COUNTED(redirects_total), "redirects_total",
            "Requests that were sent to the leader (MOVED)")
 METRIC_ROW(ITEMS_PUT_BACK, COUNTER, PLAIN, COUNTED(items_put_back_total), "items_put_back_total",

@@ -8,6 +8,7 @@
 
 #include "command_counts.h"
 #include "command_text.h"
+#include "load_stage.h"
 #include "minimum.h"
 #include "queue_names.h"
 #include "votes.h"
@@ -107,6 +108,13 @@ void metric_series_write_times(struct byte_buffer *text, const char *name, const
 void metric_series_commit_times(struct byte_buffer *text, const char *name, const struct node_view *node)
 {
     write_histogram(text, name, NULL, NULL, node->commit_times);
+}
+
+void metric_series_stage_times(struct byte_buffer *text, const char *name, const struct node_view *node)
+{
+    for (enum load_stage stage = 0; stage < STAGES_COUNT; stage++) {
+        write_histogram(text, name, "stage", load_stage_name(stage), &node->stage_times[stage]);
+    }
 }
 
 /* ---- the node and its members ---- */

@@ -52,11 +52,13 @@
  *   member_<id>:host=,port=,bus_host=,bus_port=,self=yes|no,leader=yes|no,connected=yes|no,
  *               progress=,match=,next=,active=yes|no,kind=voter|learner|outgoing|none,goal=,rules=,
  *               snapshot_keys=,snapshot_keys_total=,snapshot_bytes=,bus_tls=yes|no,bus_secret=yes|old|no
- *               and for a standby standby=yes,lag_ms= (0: not known)   (all in one line)
+ *               and for a standby standby=yes,lag_ms= (0: not known); loading=yes and stalled_ms=
+ *               if they apply   (all in one line)
  *   problem_<id>       why this node could not connect to that member the last time; only while it is not
  *                      connected
  *   write_obstacles    if any, a sum: 1 above maxmemory, 2 there is no room, 4 CLIENT PAUSE; not in INFO
  *   wall_clock_ms, archive_heard_ms, archive_complete_ms   if an archive is known; not in INFO
+ *   lost_gateway_<n>   its name; not in INFO
  *   setting_<name>     each one that can be set for all nodes; not in INFO
  *
  * One member line for each member, the leader (or the last known one) first, then by id. progress, match,
@@ -71,6 +73,8 @@
 #include "backup_form.h"
 #include "command_local.h"
 #include "command_text.h"
+#include "judgement.h"
+#include "load_json.h"
 #include "metrics.h"
 #include "minimum.h"
 #include "node_rows.h"
@@ -214,6 +218,12 @@ static void write_member(const struct status_writer *writer, const struct node_v
         command_text_append(writer->text, ",standby=yes,lag_ms=%llu",
                             (unsigned long long)member->standby_lag_ms);
     }
+    if (node_view_is_loading(member)) {
+        command_text_append(writer->text, ",loading=yes");
+    }
+    if (member->vitals.stalled_ms >= JUDGEMENT_STALLED_MS) {
+        command_text_append(writer->text, ",stalled_ms=%llu", (unsigned long long)member->vitals.stalled_ms);
+    }
     command_text_append(writer->text, "%s", writer->line_end);
     if (member->bus_problem != NULL) {
         write_problem(writer, member);
@@ -332,15 +342,38 @@ static void write_archive(const struct status_writer *writer, const struct node_
     }
 }
 
+/* RAFT STATUS [READ]. With READ it goes the way of a read, and so needs a majority. */
 static void raft_status(struct command_context *context)
 {
     struct byte_buffer text = {0};
+    if (context->arguments_count > 2) {
+        if (context->arguments_count > 3 || !command_word_is(&context->arguments[2], "read")) {
+            reply_error(context->reply, ERROR_SYNTAX);
+            return;
+        }
+        if (!context->local->is_up_to_date) {
+            command_end_as(context, COMMAND_NEEDS_READ_INDEX);
+            return;
+        }
+    }
     command_write_raft_status(&text, context->local->node, "", "\n");
     if (context->local->node->write_obstacles != 0) {
         command_text_append(&text, "write_obstacles:%u\n", (unsigned)context->local->node->write_obstacles);
     }
     write_archive(&(struct status_writer){&text, "", "\n"}, context->local->node);
+    for (uint32_t i = 0; i < context->local->node->lost_gateways_count; i++) {
+        command_text_append(&text, "lost_gateway_%u:%s\n", i, context->local->node->lost_gateways[i]);
+    }
     write_settings(&text, &context->local->node->settings);
+    reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text));
+    byte_buffer_deinit(&text);
+}
+
+static void raft_top(struct command_context *context)
+{
+    struct byte_buffer text = {0};
+
+    load_json_write(&(struct json_text){.to = &text}, NULL, context->local->node);
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text));
     byte_buffer_deinit(&text);
 }
@@ -517,8 +550,10 @@ const struct command_subcommand COMMAND_RAFT_SUBCOMMANDS[] = {
     {"replace", 5, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_replace,
      "Puts a new node in the place of a member, in one step, when it has caught up.",
      "old-id new-id host:port", NULL},
-    {"status", 2, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE | COMMAND_ALLOW_BUSY,
-     raft_status, "Tells the state of the consensus as this node sees it.", "", NULL},
+    {"status", -2, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE | COMMAND_ALLOW_BUSY,
+     raft_status, "Tells the state of the consensus as this node sees it.", "[READ]", NULL},
+    {"top", 2, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE | COMMAND_ALLOW_BUSY,
+     raft_top, "Tells where the time goes and who causes the load, as JSON: for kvcli top.", "", NULL},
     {"transfer", -2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_transfer,
      "Hands leadership to another voter.", "[id]", NULL},
     {"trust", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_trust,

@@ -1,4 +1,4 @@
-/* commands_statistics.c: what is counted of commands (command_statistics.h): three sections of INFO, SLOWLOG,
+/* commands_statistics.c: what is counted of commands (command_statistics.h): three sections of INFO,
  * and LATENCY.
  *
  * LATENCY knows one event, "command": one that took COMMAND_LATENCY_US. Its DOCTOR and GRAPH are not here.
@@ -7,7 +7,6 @@
 #include "command_local.h"
 #include "command_text.h"
 #include "node_rows.h"
-#include "number_parse.h"
 #include "request_memory.h"
 
 #include <stdio.h>
@@ -15,7 +14,6 @@
 
 typedef unsigned long long ull;
 
-enum { SLOW_SHOWN_DEFAULT = 10 };
 static const char EVENT[] = "command";
 
 static void append_reply(struct reply *reply, const struct byte_buffer *ready)
@@ -67,64 +65,6 @@ void command_write_latencies(struct byte_buffer *text, const struct node_view *n
 {
     command_counts_visit(node->statistics, COMMAND_COUNTS_FOR_INFO, NULL, write_percentiles, text);
 }
-
-/* ---- SLOWLOG ---- */
-
-static void slowlog_get(struct command_context *context)
-{
-    const struct command_slow_log *log = &context->local->node->statistics->slow_log;
-    int64_t wanted = SLOW_SHOWN_DEFAULT;
-    if (context->arguments_count > 3) {
-        command_reply_wrong_options(context->reply, &context->arguments[1], "SLOWLOG");
-        return;
-    }
-    if (context->arguments_count == 3) {
-        const struct argument *word = &context->arguments[2];
-        if (!number_parse_int64(word->bytes, word->size, &wanted) || wanted < -1) {
-            reply_error(context->reply, "ERR count should be greater than or equal to -1");
-            return;
-        }
-    }
-    uint64_t count = log->end - log->begin;
-    if (wanted >= 0 && (uint64_t)wanted < count) {
-        count = (uint64_t)wanted;
-    }
-    reply_array(context->reply, (size_t)count);
-    for (uint64_t i = 1; i <= count; i++) { /* the newest first */
-        const struct command_slow *slow = &log->items[(log->end - i) % log->room];
-        reply_array(context->reply, 6);
-        reply_integer(context->reply, (int64_t)slow->id);
-        reply_integer(context->reply, (int64_t)(slow->unix_ms / 1000));
-        reply_integer(context->reply, (int64_t)slow->microseconds);
-        append_reply(context->reply, &slow->arguments);
-        reply_bulk_text(context->reply, slow->address);
-        reply_bulk_text(context->reply, slow->client_name);
-    }
-}
-
-static void slowlog_len(struct command_context *context)
-{
-    const struct command_slow_log *log = &context->local->node->statistics->slow_log;
-    reply_integer(context->reply, (int64_t)(log->end - log->begin));
-}
-
-static void slowlog_reset(struct command_context *context)
-{
-    context->local->node->reset(context->local->node->replica, NODE_VIEW_RESET_SLOW_LOG);
-    reply_simple(context->reply, "OK");
-}
-
-const struct command_subcommand COMMAND_SLOWLOG_SUBCOMMANDS[] = {
-    {"get", -2, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_get,
-     "Returns the last commands that took this node longer than slowlog-log-slower-than.", "[count]",
-     "request_policy:all_nodes nondeterministic_output"},
-    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"len", 2, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_len,
-     "Counts them.", "", "request_policy:all_nodes response_policy:agg_sum nondeterministic_output"},
-    {"reset", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_reset, "Forgets them.", "",
-     "request_policy:all_nodes response_policy:all_succeeded"},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
-};
 
 /* ---- LATENCY ---- */
 

@@ -71,6 +71,8 @@ COMMAND_ROW(hello, 403, command_hello,
             .arity = -1, .secrets = SECRETS_OF_HELLO, .group = GROUP_CONNECTION, .since = "6.0.0",
             .complexity = "O(1)", .summary = "Chooses the protocol version and names the connection.",
             .syntax = "[protover [AUTH username password] [SETNAME clientname]]")
+CONTAINER_ROW(hotkeys, 323, COMMAND_HOTKEYS_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_NEEDS_VIEW,
+              .group = GROUP_SERVER, .since = "kvd 0.6", .summary = "About the keys that are used most.")
 COMMAND_ROW(info, 304, command_info,
             COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_LOADING | COMMAND_STALE | COMMAND_DANGEROUS,
             .arity = -1, .group = GROUP_SERVER, .since = "1.0.0", .complexity = "O(1)",

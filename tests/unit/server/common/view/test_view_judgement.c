@@ -69,6 +69,25 @@ static void expect_problem(const struct judgement *judgement, uint32_t place, co
     assert_string_equal(judgement->problems[place].advice, advice);
 }
 
+static void an_upgrade_is_told_and_changes_no_state(void **state)
+{
+    (void)state;
+    for (int is_done = 0; is_done <= 1; is_done++) {
+        struct node_view *view = make_view(2);
+        view->rules_version = 10;
+        view->members[0].vitals = (struct node_view_vitals){.version = "0.6.0"};
+        view->members[1].vitals =
+            is_done ? view->members[0].vitals : (struct node_view_vitals){.version = "0.5.0"};
+        view->members[0].rules_known = 11;
+        view->members[1].rules_known = is_done ? 11 : 10;
+        struct judgement *judgement = judge(view);
+        expect(judgement, JUDGEMENT_OK, "All 2 nodes are well.", 0);
+        assert_int_equal(judgement->problems_count, 1);
+        assert_string_equal(judgement->problems[0].code, is_done ? "finalize-due" : "mixed-releases");
+        free(judgement);
+    }
+}
+
 static void all_is_well(void **state)
 {
     (void)state;
@@ -456,6 +475,7 @@ int main(void)
         cmocka_unit_test(a_cluster_that_is_being_formed),
         cmocka_unit_test(an_archive_in_trouble_is_named_and_the_nodes_are_well),
         cmocka_unit_test(who_can_serve),
+        cmocka_unit_test(an_upgrade_is_told_and_changes_no_state),
         cmocka_unit_test(who_has_caught_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,7 +36,8 @@ enum {
     AT_CLASSES = AT_READS + 8,
     AT_SECOND_CLASS = AT_CLASSES + 1 + 5,
     PRIORITY_BYTES = 4 + 1 + 8 + 8,
-    MEMORY_BYTES = 6 * 8, /* with the archive and the standby */
+    MEMORY_BYTES = 6 * 8,            /* with the archive and the standby */
+    STATE_BYTES = 1 + 1 + 3 * 8 + 4, /* which 0.5.0 lacks */
 };
 
 static void vitals_come_back_whole(void **state)
@@ -98,7 +99,8 @@ static void what_a_later_version_adds_is_skipped(void **state)
 static void a_body_cut_anywhere_is_refused(void **state)
 {
     struct byte_buffer whole = bus_frame_encode(vitals_message());
-    const size_t end_of_priority = byte_buffer_size(&whole) - MEMORY_BYTES;
+    const size_t end_of_memory = byte_buffer_size(&whole) - STATE_BYTES;
+    const size_t end_of_priority = end_of_memory - MEMORY_BYTES;
     const size_t end_of_warnings = end_of_priority - PRIORITY_BYTES;
     const size_t end_of_older_ones = end_of_warnings - strlen(vitals_message().vitals.warnings) - 1;
 
@@ -108,7 +110,8 @@ static void a_body_cut_anywhere_is_refused(void **state)
         struct bus_message got;
 
         byte_buffer_append(&frame, byte_buffer_front(&whole), cut);
-        if (cut != end_of_older_ones && cut != end_of_warnings && cut != end_of_priority) {
+        if (cut != end_of_older_ones && cut != end_of_warnings && cut != end_of_priority &&
+            cut != end_of_memory) {
             bus_frame_expect_refused(&frame);
             continue;
         }
@@ -116,8 +119,8 @@ static void a_body_cut_anywhere_is_refused(void **state)
         assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
         assert_string_equal(got.vitals.warnings,
                             cut >= end_of_warnings ? vitals_message().vitals.warnings : "");
-        assert_int_equal(got.vitals.priority.priority, cut == end_of_priority ? UINT32_MAX : 0);
-        assert_int_equal(got.vitals.request_bytes_max, 0);
+        assert_int_equal(got.vitals.priority.priority, cut >= end_of_priority ? UINT32_MAX : 0);
+        assert_int_equal(got.vitals.request_bytes_max, cut == end_of_memory ? 10 : 0);
         byte_buffer_deinit(&frame);
     }
     byte_buffer_deinit(&whole);

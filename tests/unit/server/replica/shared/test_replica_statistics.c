@@ -58,8 +58,8 @@ static void test_times_of_quick_successions_are_those_of_some(void **state)
     }
     cluster_run(cluster, 100);
     uint64_t looks = node->clock_ns / 2000;
-    const uint64_t requests_measured = 8; /* of 80: see server/replica/session/queue/answer_times.c */
-    assert_int_equal(looks, 2 * (3 + 40 + requests_measured));
+    const uint64_t requests_measured = 4; /* of 80: see server/replica/session/queue/answer_times.c */
+    assert_int_equal(looks, 2 * (3 + 40) + 3 * requests_measured);
     expect_line(node, "cmdstat_get:calls=40,usec=66,usec_per_call=2.00,");
     expect_line(node, "cmdstat_exists:calls=40,usec=80,usec_per_call=2.00,");
     cluster_destroy(cluster);

@@ -6,6 +6,7 @@
 #include "checkpoint.h"
 #include "client.h"
 #include "membership.h"
+#include "plain_clients.h"
 #include "replica_state.h"
 #include "reply_scanner.h"
 #include "standby.h"
@@ -33,7 +34,7 @@ struct user {
     struct cluster_client *client;
     uint32_t listener, mode;
     int owed_count; /* replies */
-    bool quits, came_to_leader;
+    bool quits, came_to_leader, may_block;
 };
 
 struct scene {
@@ -106,6 +107,10 @@ static bool is_served(struct user *user)
     if (user->listener == ROLE &&
         user->came_to_leader != (cluster_status(user->client->node).role == RAFT_LEADER)) {
         return true; /* a role port closes when the role changes */
+    }
+    if (user->may_block && user->client->node->running &&
+        !plain_clients_are_taken(user->client->node->replica)) {
+        return true; /* a node that is long without a leader sends blocked clients away: plain_clients.c */
     }
     /* A node closes connections when it stops, and when they may have missed invalidations or messages. */
     return user->quits || user->owed_count == 0 || (user->mode & (TRACKS | SUBSCRIBES)) != 0 ||
@@ -180,6 +185,10 @@ static void send_request(struct scene *scene, const struct example_request *requ
             say(user, "MULTI");
         }
         say(user, request->line);
+        const struct command *command =
+            command_find((const uint8_t *)request->line, strcspn(request->line, " "));
+        user->may_block =
+            command != NULL && (command->flags & COMMAND_BLOCKS) != 0 && (user->mode & IN_MULTI) == 0;
         if ((user->mode & IN_MULTI) != 0) {
             say(user, "EXEC");
         }

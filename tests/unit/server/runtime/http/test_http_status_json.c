@@ -121,8 +121,11 @@ static void the_whole_form(void **state)
     assert_string_equal(
         text,
         "{\"time_ms\":1798000000000,\"node\":2,\"cluster\":\"0123456789abcdef0123456789abcdef\","
-        "\"version\":\"0.1.0\",\"state\":\"ok\",\"summary\":\"All 3 nodes are well.\",\"advice\":\"\","
-        "\"problems\":[],\"can_lose\":0,\"leader\":3,\"leaderless_ms\":0,\"membership\":\"stable\","
+        "\"version\":\"0.1.0\",\"state\":\"warning\",\"summary\":\"Node 4 is still loading the "
+        "data.\",\"advice\":\"\","
+        "\"problems\":[{\"severity\":\"warning\",\"code\":\"loading\",\"node\":4,"
+        "\"text\":\"Node 4 is still loading the "
+        "data.\",\"advice\":\"\"}],\"can_lose\":0,\"leader\":3,\"leaderless_ms\":0,\"membership\":\"stable\","
         "\"keys\":5,\"data_bytes\":4096,\"nodes\":["
         "{\"id\":2,\"address\":\"node2:7000\",\"http\":\"http://node2:8000\",\"role\":\"follower\","
         "\"reachable\":true,\"silent_ms\":0,\"lag_entries\":10,\"version\":\"0.1.0\",\"disk_free_bytes\":1,"
@@ -197,6 +200,11 @@ static void the_lag_of_others_is_what_they_said_unless_the_leader_counts_it(void
                       "\"silent_ms\":0,\"lag_entries\":3,");
     expect_part(text, "\"address\":\"node4:7000\",\"http\":null,\"role\":\"follower\",\"reachable\":true,"
                       "\"silent_ms\":0,\"lag_entries\":7,");
+    free(text);
+    counted->match_index = 0; /* it is frozen, and has never answered this leader */
+    counted->vitals.applied_index = 95;
+    text = write_status(view);
+    expect_part(text, "\"lag_entries\":5,");
     free(text);
     free(view);
 }

@@ -118,15 +118,13 @@ static void each_node_shows_its_own_clients_and_the_leader_all_scripts(void **st
 #define SCRIPT WHO "\"EVAL\" \"redis.call('del',KEYS[1])\" \"1\" \"k\"\n"
 #define CALL   "lua] \"del\" \"k\"\n"
     assert_string_equal(seen(cluster, there), SCRIPT CALL);
-    /* How the name was sent does not travel. */
-#define SCRIPT_OF_OTHER WHO "\"eval\" \"redis.call('del',KEYS[1])\" \"1\" \"k\"\n"
-    assert_string_equal(seen(cluster, at_leader), SCRIPT_OF_OTHER CALL);
+    assert_string_equal(seen(cluster, at_leader), SCRIPT CALL);
     cluster_send_lines(client, (const char *const[]){"MULTI", "GET k",
                                                      "EVAL \"redis.call('del',KEYS[1])\" 1 k", "EXEC", NULL});
     assert_string_equal(seen(cluster, there),
                         WHO "\"MULTI\"\n" WHO "\"GET\" \"k\"\n" SCRIPT CALL WHO "\"EXEC\"\n");
     assert_string_equal(seen(cluster, at_leader),
-                        WHO "\"multi\"\n" WHO "\"get\" \"k\"\n" SCRIPT_OF_OTHER CALL WHO "\"exec\"\n");
+                        WHO "\"MULTI\"\n" WHO "\"GET\" \"k\"\n" SCRIPT CALL WHO "\"EXEC\"\n");
     cluster_destroy(cluster);
 }
 

@@ -1,5 +1,6 @@
 /* test_commands_metrics.c: the page of metrics, and that INFO shows the same numbers. */
 #include "commands_testing.h"
+#include "load_stage.h"
 #include "metrics.h"
 #include "prometheus_text.h"
 
@@ -15,11 +16,12 @@ static const char *write_page(struct commands_testing *testing)
 
 static int setup(void **state)
 {
-    static struct time_histogram times;
+    static struct time_histogram times, stage_times[STAGES_COUNT];
     const int result = commands_testing_setup(state);
     struct commands_testing *testing = *state;
     times = (struct time_histogram){0};
     testing->node.read_times = testing->node.write_times = testing->node.commit_times = &times;
+    testing->node.stage_times = stage_times;
     return result;
 }
 

@@ -93,6 +93,7 @@ static const struct {
     {309, "latency"},
     {310, "memory"},
     {311, "slowlog"},
+    {323, "hotkeys"},
     {314, "monitor"},
     {401, "ping"},
     {313, "acl"},

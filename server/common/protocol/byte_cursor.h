@@ -5,6 +5,9 @@
 #ifndef BYTE_CURSOR_H
 #define BYTE_CURSOR_H
 
+#include "byte_buffer.h"
+
+#include <assert.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -45,6 +48,15 @@ static inline uint8_t *store_number(uint8_t *to, uint64_t value, size_t bytes)
         *to++ = (uint8_t)(value >> (8 * i));
     }
     return to;
+}
+
+static inline void put_number(struct byte_buffer *out, uint64_t value, size_t bytes)
+{
+    uint8_t little[8];
+
+    assert(bytes <= sizeof little);
+    (void)store_number(little, value, bytes);
+    byte_buffer_append(out, little, bytes);
 }
 
 #endif

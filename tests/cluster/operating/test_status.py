@@ -1,0 +1,65 @@
+"""kvcli status and /status.json tell the truth about gateways, standbys and reads that fail."""
+
+import json
+import os
+
+import pytest
+
+from gateways import Gateway
+from growing import Growing
+from http_port import ask, open_http_ports
+from kvcli import kvcli
+from kvd_cluster import STEADY, Cluster, wait_until
+
+pytestmark = pytest.mark.without_tls
+
+
+def status(nodes):
+    return json.loads(kvcli(nodes, "--json", "status").stdout)
+
+
+def test_a_gateway_that_dies_is_missed_and_one_that_is_stopped_is_not():
+    with Cluster(1, configure=open_http_ports) as cluster:
+        node = cluster.wait_for_leader()
+
+        def story():
+            return [(one["kind"], one["gateway"]) for one in ask(node, "/status.json").json()["story"] if "gateway" in one]
+
+        with Gateway(cluster, name="killed") as killed:
+            with Gateway(cluster, name="stopped"):
+                pass
+            killed.kill9()
+        wait_until(story, 20, "the loss", 0.3)
+        shown = kvcli([node], "status")
+        assert shown.returncode == 0 and "the gateway killed is gone" in shown.stdout and "event=gateway-lost" in node.log_text()
+        with Gateway(cluster, name="killed"):
+            wait_until(lambda: story() == [("gateway-lost", "killed"), ("gateway-back", "killed")], 10, "its return", 0.3)
+            assert "is gone" not in kvcli([node], "status").stdout
+
+
+def test_a_standby_behind_a_firewall_is_healthy_once_it_has_the_data():
+    settings = {**STEADY, "snapshot-rate": "1MiB", "log-tail-bytes": "1MiB", "checkpoint-log-bytes": "256KiB", "checkpoint-idle": "100ms"}
+    with Growing(4, 3, settings, plain=True) as cluster:
+        cluster.start()
+        leader, standby = cluster.wait_for_leader(), cluster.node(4)
+        for i in range(60):
+            leader.command("SET", i, os.urandom(100000))
+        wait_until(lambda: leader.command("INCR", "n") and int(leader.status()["first_index"]) > 1, 30, "a shorter log", 0.3)
+        standby.settings["plain-listen"] = None
+        standby.listeners = "%s@127.0.0.1:%d" % (standby.address, standby.plain_port)
+        assert kvcli([leader], "add", 4, "127.0.0.1:%d" % standby.bus_port, "standby", "--no-wait").returncode == 0
+        cluster.join(standby, leader)
+        for health, state in (("degraded", "loading"), ("healthy", "ok, as the leader hears")):
+            wait_until(lambda: (lambda now: (now["health"], now["nodes"][3]["state"]))(status([leader])) == (health, state), 40, state, 0.2)
+        assert status([leader])["nodes"][3]["role"] == "standby"
+        standby.kill9()
+        wait_until(lambda: kvcli([leader], "status").returncode == 1, 10, "the loss", 0.2)
+
+
+def test_it_is_not_healthy_while_a_read_fails():
+    with Cluster(1, {"busy-reply-threshold": 100}) as cluster, cluster.wait_for_leader().connect() as client:
+        client.send("EVAL", "while true do end", 0)
+        wait_until(lambda: str(cluster.nodes[0].command("PING")).startswith("BUSY"), 10, "the script")
+        shown = kvcli(cluster.nodes, "status")
+        assert cluster.nodes[0].command("SCRIPT", "KILL") == "OK"
+        assert shown.returncode == 1 and "a read through the leader has failed" in shown.stdout
