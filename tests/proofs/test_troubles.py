@@ -41,7 +41,7 @@ class Scene(contextlib.ExitStack):
     def __init__(self, browser):
         super().__init__()
         self.browser, self.errors = browser, []
-        self.cluster = Cluster(3, {**STEADY, "checkpoint-idle": "1s", "scrub-rate": "0"}, configure=open_http_ports)
+        self.cluster = Cluster(3, {**STEADY, "checkpoint-idle": "1s", "scrub-rate": "0", "busy-reply-threshold": 5000}, configure=open_http_ports)
 
     def start(self, prepare=None):
         self.enter_context(self.cluster)

@@ -242,3 +242,29 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
         check_all(cluster, load)
         tell_gaps(capsys, "9 restarts", load, moments)
         expect_no_way_back(cluster, cluster.followers()[0], released, LAST_RULES)
+
+
+def test_status_top_and_the_slow_log_during_an_upgrade():
+    with Growing(3, 3, SETTINGS) as cluster:
+        for node in cluster.nodes:
+            node.binary = earlier.released(earlier.LAST_RELEASE)
+        cluster.start()
+        cluster.wait_for_leader().command("SET", "k", "v")
+
+        def status_says(words):
+            done = kvcli(cluster.nodes, "status")
+            return done.returncode == 0 and words in done.stdout
+
+        new, *old = cluster.nodes
+        restart_with(cluster, new, None)
+        let_lead(cluster, new)
+        with Gateway(cluster, nodes=new.address) as gateway:
+            assert gateway.command("SLOWLOG", "RESET") == "OK"
+        let_lead(cluster, old[0])
+        wait_until(lambda: status_says("and node 2 runs 0.5.0"), 20, "mixed releases", 0.2)
+        wait_until(lambda: kvcli([new], "top").stdout.count("is not counted") == 2, 10, "a report", 0.2)
+        assert "it needs kvd 0.6.0" in kvcli(old, "top").stderr
+        for node in old:
+            restart_with(cluster, node, None)
+        wait_until(lambda: status_says("kvcli finalize"), 20, "the advice", 0.2)
+        assert kvcli(cluster.nodes, "finalize").returncode == 0 and not status_says("finalize")
