@@ -39,4 +39,10 @@ bool sim_knobs_parse(struct sim_knobs *knobs, const char *text);
 void sim_knobs_print(const struct sim_knobs *knobs, FILE *out);
 void sim_knobs_print_help(FILE *out);
 
+/* Of the nodes. */
+static inline uint64_t sim_knobs_command_timeout_ms(const struct sim_knobs *knobs)
+{
+    return knobs->command_timeout_ms * (knobs->status_writers > 0 ? 4 : 1);
+}
+
 #endif

@@ -453,8 +453,8 @@ void sim_queues_end(struct sim *sim)
     if (sim->knobs.workers == 0) {
         return;
     }
-    const uint64_t doubts_ms =
-        sim->knobs.doubts * DOUBT_TIMEOUTS * (sim->knobs.command_timeout_ms + sim->knobs.election_timeout_ms);
+    const uint64_t doubts_ms = sim->knobs.doubts * DOUBT_TIMEOUTS *
+                               (sim_knobs_command_timeout_ms(&sim->knobs) + sim->knobs.election_timeout_ms);
     sim_run_until(sim, sim->now_us + (PUT_BACK_TIMEOUTS * sim->knobs.election_timeout_ms + doubts_ms) * 1000);
     sim_queue_note_lives(sim);
 }

@@ -121,7 +121,7 @@ static void fill_limits(const struct sim *sim, struct replica_options *options)
     options->heartbeat_interval_ms = (uint32_t)(knobs->election_timeout_ms / knobs->heartbeats);
     options->unreachable_delay_ms = (uint32_t)knobs->unreachable_delay_ms;
     options->parking_ms = (uint32_t)knobs->parking_ms;
-    options->command_timeout_ms = (uint32_t)knobs->command_timeout_ms * (knobs->status_writers > 0 ? 4 : 1);
+    options->command_timeout_ms = (uint32_t)sim_knobs_command_timeout_ms(knobs);
     options->script_timeout_ms = 5000;
     options->follower_reads_stale = options->standby_reads_stale =
         knobs->sites != 0 && knobs->stale_reads != 0;

@@ -47,7 +47,7 @@ enum {
 static uint64_t patience_us(const struct sim *sim)
 {
     const struct sim_knobs *knobs = &sim->knobs;
-    return (PATIENCE_MS + knobs->election_timeout_ms * 30 + knobs->command_timeout_ms * 4) * 1000;
+    return (PATIENCE_MS + knobs->election_timeout_ms * 30 + sim_knobs_command_timeout_ms(knobs) * 4) * 1000;
 }
 
 static bool comes_true(struct sim *sim, bool (*is_true)(struct sim *sim))
