@@ -268,6 +268,16 @@ bool relay_knows_all(const struct replica *replica, const struct relay *relay)
     return i == relay->links_end;
 }
 
+bool relay_is_told_by_all(const struct replica *replica, const struct relay *relay)
+{
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        if (relay->links[i].node_id != 0 && !relay->links[i].now.knows_us) {
+            return false;
+        }
+    }
+    return relay_knows_all(replica, relay);
+}
+
 /* ---- silence ---- */
 
 /* A large entry may take seconds, and our frames or the member's answer are behind it. Then the member's time

@@ -117,6 +117,8 @@ void relay_note_gateway(const struct replica *replica, struct relay *relay);
 /* The table has each subscription that this node has confirmed. True for one that is no other member. */
 bool relay_knows(const struct replica *replica, const struct relay *relay, uint64_t node_id);
 bool relay_knows_all(const struct replica *replica, const struct relay *relay);
+/* Each member tells this node of a message in the log before it answers the publisher. */
+bool relay_is_told_by_all(const struct replica *replica, const struct relay *relay);
 /* Returns each abandoned session once, so that late_messages.c can put it into the log. */
 bool relay_take_abandoned(const struct replica *replica, struct relay *relay, struct relay_session_id *id);
 /* Ends the session that such an entry names. What still arrives on it is dropped. */

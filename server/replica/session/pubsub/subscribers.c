@@ -212,6 +212,29 @@ static bool waits_for_entry(struct replica *replica, struct replica_client *clie
     return true;
 }
 
+/* A member that has lost this node does not tell of such entries, so the leader is asked. Only a gateway's
+ * subscribers need that: they are never closed for a gap. */
+static bool waits_for_read_index(struct replica *replica, struct replica_client *client)
+{
+    struct sessions *sessions = replica->sessions;
+    struct client_subscribers *state = client->subscribers;
+    if (!client_is_lane(client) || client->lane.grants.are_on) {
+        return false;
+    }
+    if (state->round_flight != client->lane.first_slot + 1) {
+        const bool is_sure =
+            replica_leads(replica) || relay_is_told_by_all(replica, &replica->channels->relay);
+        state->round_flight = client->lane.first_slot + 1;
+        state->awaited_round = is_sure ? 0 : sessions->freshness.begun_round + 1;
+    }
+    if (state->awaited_round <= sessions->freshness.known_round) {
+        return false;
+    }
+    sessions->freshness.wanted_round = max_u64(sessions->freshness.wanted_round, state->awaited_round);
+    sessions->freshness.is_awaited = true;
+    return true;
+}
+
 /* The log could overtake the bus. So what may publish by the log waits for the earlier messages of its
  * client. */
 static bool waits_for_relayed(struct replica_client *client, const struct command *command, bool needs_log)
@@ -279,7 +302,8 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
         return true;
     }
     const bool subscribes = (command->flags & COMMAND_SUBSCRIBES) != 0;
-    if (!subscribes && client->mail != NULL && client->mail->gate != 0) {
+    if (subscribes ? waits_for_read_index(replica, client)
+                   : client->mail != NULL && client->mail->gate != 0) {
         return true;
     }
     if ((command->flags & COMMAND_PUBLISHES) != 0 && lacks_gateways(replica)) {
@@ -397,6 +421,8 @@ bool subscribers_lack_leader(const struct replica_client *client)
 {
     const struct channels *channels = client->replica->channels;
     return lacks_gateways(client->replica) ||
+           client->subscribers->awaited_round > client->replica->sessions->freshness.known_round ||
+
            (client->subscribers->awaited_index > channels->delivery.applied_index &&
             channels->relay.old_index > channels->delivery.applied_index);
 }

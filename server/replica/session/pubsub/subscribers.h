@@ -27,6 +27,8 @@ struct client_subscribers {
     uint64_t since;         /* the change (relay.h) by which it became a subscriber; 0: it is none */
     uint64_t awaited;       /* its next request waits until so many messages are handed out; 0: it does not */
     uint64_t awaited_index; /* ... and before that, until this entry is applied */
+    uint64_t awaited_round; /* ... and before that, for this read round */
+    uint64_t round_flight;  /* the first slot of the flight that has asked for it, plus 1 */
     bool has_messages;      /* it has got a message since it became a subscriber */
     bool has_relayed;       /* it has sent a message that other nodes may not have yet */
     struct channels_share published;

@@ -108,6 +108,30 @@ static void workers_are_closed_with_the_subscriber_of_their_application(void **s
     cluster_expect(mover, "$5\r\nthird\r\n");
 }
 
+static void unsubscribe_follows_a_message_that_its_node_has_not_heard_of(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster *cluster = scene->cluster;
+    struct cluster_node *here = scene->wire->node;
+    struct cluster_node *other = cluster_follower(cluster, cluster_follower(cluster, 0) == here);
+    struct cluster_client *subscriber = scene_connect(scene, "SUBSCRIBE c");
+    struct cluster_client *publisher = cluster_connect(other, CLUSTER_PLAIN_LISTENER);
+    struct cluster_link *from_leader = cluster_link(cluster, cluster_find_leader(cluster)->id, here->id);
+    cluster_expect_prefix(subscriber, "*3");
+    cluster_cut(cluster, here->id, other->id);
+    cluster_cut(cluster, other->id, here->id);
+    cluster_reset_link(cluster, here->id, other->id);
+    cluster_run(cluster, 5000);
+
+    from_leader->held = true;
+    cluster_send(publisher, "PUBLISH c m");
+    cluster_expect_prefix(publisher, ":");
+    scene_send(subscriber, "UNSUBSCRIBE c");
+    from_leader->held = false;
+    cluster_expect(subscriber, "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n"
+                               "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -117,6 +141,8 @@ int main(void)
         SCENE(the_jobs_of_an_abandoned_pipeline_go_back, at_only_node),
         SCENE(unsent_writes_are_dropped_if_their_client_leaves_before_the_outage_is_noticed, at_only_node),
         SCENE(workers_are_closed_with_the_subscriber_of_their_application, at_only_node),
+        SCENE(unsubscribe_follows_a_message_that_its_node_has_not_heard_of, at_follower),
+
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
