@@ -133,6 +133,7 @@ def test_a_long_script(scene, steps):
     named = r"The script %s\.\.\. of user shop takes \d+ %% of the leader's time" % hashlib.sha1(SCRIPT.encode()).hexdigest()[:8]
     scene.expect(named)
     if steps > 10 ** 9:
+        scene.send("reader", lambda: [("GET", any_key())], 0.05)
         wait_until(lambda: scene.errors, 20, "BUSY")
         scene.expect(named)
 
