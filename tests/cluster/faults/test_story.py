@@ -44,4 +44,6 @@ def test_survivors_tell_for_how_long_nothing_could_be_written(capsys):
         report(capsys, "ms without writes, seen by clients: %s; told by survivors: %s" % (
             ", ".join("%.0f" % gap for gap in seen), ", ".join("%d" % ms for _, ms in told)))
         for kill, ms in told:
-            assert abs(seen[kill] - ms) < TOLERANCE_MS, (seen, told)
+            # Clients may have waited for a slow sync before the kill. That is no part of the failover.
+            since_kill = min(seen[kill], (moments[2 * kill + 1] - moments[2 * kill]) * 1000)
+            assert since_kill - TOLERANCE_MS < ms < seen[kill] + TOLERANCE_MS, (since_kill, seen, told)
