@@ -411,8 +411,7 @@ static bool line_is_for_shell(const struct interactive *interactive, const struc
 {
     const struct command_argument *name = &line->arguments[0];
     const struct own_word *word = own_words_find(name->bytes);
-    return word != NULL &&
-           (word->kind == OWN_WORD_MOVE || word->kind == OWN_WORD_ARCHIVE || word->kind == OWN_WORD_TOP) &&
+    return word != NULL && own_word_is_for_shell(word) &&
            (!command_line_is(line, "import") ||
             has_wrong_subcommand(
                 command_list_find(&interactive->runner->client->commands, name->bytes, name->size), line));

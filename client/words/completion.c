@@ -64,8 +64,7 @@ void completion_find(const struct command_list *list, const char *line, size_t c
             }
         }
         for (size_t i = 0; i < OWN_WORDS_COUNT; i++) {
-            if (OWN_WORDS[i].kind != OWN_WORD_MOVE && OWN_WORDS[i].kind != OWN_WORD_ARCHIVE &&
-                OWN_WORDS[i].kind != OWN_WORD_TOP) {
+            if (!own_word_is_for_shell(&OWN_WORDS[i])) {
                 completion_add(completion, OWN_WORDS[i].name, prefix, prefix_size);
             }
         }

@@ -3,6 +3,7 @@
 #ifndef OWN_WORDS_H
 #define OWN_WORDS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 enum own_word_kind {
@@ -34,5 +35,11 @@ extern const size_t OWN_WORDS_COUNT;
 
 /* In any case; NULL: it is none. */
 const struct own_word *own_words_find(const char *name);
+
+/* It runs on the command line only, and not at the prompt. */
+static inline bool own_word_is_for_shell(const struct own_word *word)
+{
+    return word->kind == OWN_WORD_MOVE || word->kind == OWN_WORD_ARCHIVE || word->kind == OWN_WORD_TOP;
+}
 
 #endif

@@ -252,7 +252,7 @@ static void find_slow_parts(const struct search *search, bool needed)
     }
 }
 
-/* What never ends is never timed. */
+/* Stages are timed when they end, so a write that hangs shows in none of them. */
 static void find_stalls(const struct search *search)
 {
     for (uint32_t i = 0; i < search->view->members_count; i++) {

@@ -3,8 +3,8 @@
  *   milliseconds | stages | { count | nanoseconds }* | for each kind: total | rows | row* | later additions
  *
  * An amount is: calls | nanoseconds | bytes | samples | large calls | their bytes.
- * A row is: u64 hash | u8 database | u8 cut | size | name
- * | amount. Numbers without a type are LEB128, so the report of an idle node is tiny.
+ * A row is: u64 hash | u8 database | u8 cut | size | name | amount.
+ * Numbers without a type are LEB128, so the report of an idle node is tiny.
  */
 #ifndef LOAD_REPORT_H
 #define LOAD_REPORT_H

@@ -8,8 +8,8 @@
 #include "node_view.h"
 
 void gateway_story_follow(struct replica *replica); /* once a second */
-void gateway_story_note_attached(struct replica *replica,
-                                 uint32_t id); /* here: it may not live for a second */
+/* A gateway has attached to this node. Noted at once, since it may die within the second. */
+void gateway_story_note_attached(struct replica *replica, uint32_t id);
 /* Those that are attached to any member, and those that were lost in the last hour. */
 void gateway_story_fill_view(const struct replica *replica, struct node_view *view);
 

@@ -1,7 +1,6 @@
 /* shown_names.c: who sees the names of keys and clients in the top lists.
  *
- * Those of clients are for users who may run CLIENT LIST. That of a key is for those who may run HOTKEYS GET,
- * and may read the key.
+ * To see clients, a user needs CLIENT LIST. To see a key, it needs HOTKEYS GET and the right to read it.
  */
 #include "client.h"
 #include "node_rows.h"

@@ -213,7 +213,7 @@ static bool waits_for_entry(struct replica *replica, struct replica_client *clie
 }
 
 /* A member that has lost this node does not tell of such entries, so the leader is asked. Only a gateway's
- * subscribers need that: they are never closed for a gap. */
+ * subscribers need that: they are promised every message. */
 static bool waits_for_read_index(struct replica *replica, struct replica_client *client)
 {
     struct sessions *sessions = replica->sessions;
@@ -422,7 +422,6 @@ bool subscribers_lack_leader(const struct replica_client *client)
     const struct channels *channels = client->replica->channels;
     return lacks_gateways(client->replica) ||
            client->subscribers->awaited_round > client->replica->sessions->freshness.known_round ||
-
            (client->subscribers->awaited_index > channels->delivery.applied_index &&
             channels->relay.old_index > channels->delivery.applied_index);
 }
