@@ -157,7 +157,10 @@ uint64_t relay_announce_entry(struct replica *replica, struct relay *relay, uint
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
         if (!link->now.is_known) {
-            gate = relay_awaits_gateways(replica, link) ? ++relay->changes : gate;
+            /* It may not have heard yet that the last session is over. */
+            const bool relies_on_us =
+                (link->is_awaited && link->now.is_open) || relay_awaits_gateways(replica, link);
+            gate = relies_on_us ? ++relay->changes : gate;
             continue;
         }
         if (early > relay->early.taken_back && early > link->now.ready) {

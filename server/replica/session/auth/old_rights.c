@@ -64,12 +64,7 @@ bool old_rights_is_answered(const struct replica *replica, struct users_question
 
 enum users_wait old_rights_wait(struct replica *replica, struct users_question question)
 {
-    if (old_rights_is_answered(replica, question)) {
-        return USERS_ARE_KNOWN;
-    }
-    old_rights_ask(replica, question);
-    replica->sessions->freshness.is_awaited = true;
-    return USERS_WAIT;
+    return sessions_await_round(replica->sessions, question.round) ? USERS_WAIT : USERS_ARE_KNOWN;
 }
 
 /* It had applied more before its start, and so may have had newer users. */

@@ -227,12 +227,7 @@ static bool waits_for_read_index(struct replica *replica, struct replica_client 
         state->round_flight = client->lane.first_slot + 1;
         state->awaited_round = is_sure ? 0 : sessions->freshness.begun_round + 1;
     }
-    if (state->awaited_round <= sessions->freshness.known_round) {
-        return false;
-    }
-    sessions->freshness.wanted_round = max_u64(sessions->freshness.wanted_round, state->awaited_round);
-    sessions->freshness.is_awaited = true;
-    return true;
+    return sessions_await_round(sessions, state->awaited_round);
 }
 
 /* The log could overtake the bus. So what may publish by the log waits for the earlier messages of its

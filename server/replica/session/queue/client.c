@@ -536,3 +536,15 @@ struct client_info *replica_client_info(struct replica_client *client)
 {
     return &client->info;
 }
+
+bool sessions_await_round(struct sessions *sessions, uint64_t round)
+{
+    if (round <= sessions->freshness.known_round) {
+        return false;
+    }
+    if (round > sessions->freshness.wanted_round) {
+        sessions->freshness.wanted_round = round;
+    }
+    sessions->freshness.is_awaited = true;
+    return true;
+}

@@ -416,6 +416,8 @@ void client_requeue_slot(struct replica *replica, struct replica_client *client,
 /* Frees a client if its connection is gone and nothing refers to it any more. */
 void client_maybe_free(struct replica *replica, struct replica_client *client);
 void clients_release_throttled(struct replica *replica);
+/* False: this read round is applied. Otherwise it is asked for, and waiting requests are looked at then. */
+bool sessions_await_round(struct sessions *sessions, uint64_t round);
 /* Each change of state goes through here. */
 void client_move_slot(struct replica_client *client, struct slot *slot, enum slot_state state);
 /* The slot's command is in a batch now, which holds its bytes. */

@@ -132,6 +132,40 @@ static void unsubscribe_follows_a_message_that_its_node_has_not_heard_of(void **
                                "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n");
 }
 
+static void unsubscribe_follows_a_message_when_only_the_publishers_node_has_missed_a_frame(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster *cluster = scene->cluster;
+    struct cluster_node *here = scene->wire->node, *leader = cluster_find_leader(cluster);
+    struct cluster_link *to_leader = cluster_link(cluster, here->id, leader->id);
+    struct cluster_link *from_leader = cluster_link(cluster, leader->id, here->id);
+    const uint64_t other = cluster_follower(cluster, cluster_follower(cluster, 0) == here)->id;
+    struct cluster_client *subscriber = scene_connect(scene, "SUBSCRIBE c");
+    struct cluster_client *publisher = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
+    cluster_expect_prefix(subscriber, "*3");
+    cluster_cut(cluster, leader->id, other);
+    cluster_cut(cluster, other, leader->id);
+    cluster_reset_link(cluster, leader->id, other);
+    cluster_run(cluster, 5000);
+
+    to_leader->cut = true;
+    cluster_send(cluster_connect(here, CLUSTER_PLAIN_LISTENER), "SUBSCRIBE lost");
+    cluster_run(cluster, 10);
+    to_leader->cut = false;
+    to_leader->held = true;
+    cluster_send(cluster_connect(here, CLUSTER_PLAIN_LISTENER), "SUBSCRIBE next");
+    cluster_run(cluster, 10);
+    cluster_send(publisher, "PUBLISH c m");
+    cluster_run(cluster, 10);
+    from_leader->held = true;
+    to_leader->held = false;
+    cluster_expect_prefix(publisher, ":");
+    scene_send(subscriber, "UNSUBSCRIBE c");
+    from_leader->held = false;
+    cluster_expect(subscriber, "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n"
+                               "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -142,6 +176,7 @@ int main(void)
         SCENE(unsent_writes_are_dropped_if_their_client_leaves_before_the_outage_is_noticed, at_only_node),
         SCENE(workers_are_closed_with_the_subscriber_of_their_application, at_only_node),
         SCENE(unsubscribe_follows_a_message_that_its_node_has_not_heard_of, at_follower),
+        SCENE(unsubscribe_follows_a_message_when_only_the_publishers_node_has_missed_a_frame, at_follower),
 
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
