@@ -227,9 +227,17 @@ static uint64_t list_bytes(const struct batch_list *list, bool of_clients)
     return bytes;
 }
 
+bool batch_is_crowded(const struct replica *replica)
+{
+    return list_bytes(&replica->batches->unsealed, true) / ENTRIES_AHEAD >= replica->options.entry_bytes_max;
+}
+
+/* Followers may forward many entries' worth. This node's clients get a third of such a queue, or they would
+ * starve. */
 bool batch_has_room(const struct replica *replica)
 {
-    return list_bytes(&replica->batches->unsealed, true) / ENTRIES_AHEAD < replica->options.entry_bytes_max;
+    const struct batch_list *unsealed = &replica->batches->unsealed;
+    return !batch_is_crowded(replica) || 3 * list_bytes(unsealed, true) < list_bytes(unsealed, false);
 }
 
 void batch_add_write(struct replica *replica, struct requester requester, const struct command_call *call)

@@ -79,6 +79,8 @@ struct batches {
 
 /* False: so many commands of this node's clients wait to be proposed that others have to wait with them. */
 bool batch_has_room(const struct replica *replica);
+/* Some may have found no room. */
+bool batch_is_crowded(const struct replica *replica);
 
 /* Nobody requests kvd's own commands. */
 void batch_add_write(struct replica *replica, struct requester requester, const struct command_call *call);

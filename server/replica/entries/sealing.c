@@ -119,7 +119,7 @@ void sealing_propose(struct replica *replica)
            !awaits_announcements(replica) && proposal_pace_allows(replica) &&
            (replica->map == NULL || !map_is_full(replica->map))) {
         struct batch *batch = replica->batches->unsealed.first;
-        const bool had_room = batch_has_room(replica);
+        const bool was_crowded = batch_is_crowded(replica);
         const uint32_t rules = versions_of_entry(replica, &batch->rules);
         if (rules == 0) { /* members have come or gone since: begin_write() looks again */
             if (batch_has_forwarded(&replica->batches->unsealed)) {
@@ -156,7 +156,7 @@ void sealing_propose(struct replica *replica)
             replica->batches->has_only_scripts &=
                 batch->script_clock_ms != 0 && !batch->changes_users && rules <= rules_in_force(replica);
             batch_note_sealed(replica);
-            if (!had_room && batch_has_room(replica)) {
+            if (was_crowded && batch_has_room(replica)) {
                 replica_wake(replica);
             }
             break;

@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -257,6 +258,28 @@ static void test_an_entry_takes_no_more_commands_than_its_limit_of_bytes(void **
     cluster_destroy(cluster);
 }
 
+static void test_forwarded_writes_do_not_starve_the_clients_of_the_leader(void **state)
+{
+    (void)state;
+    enum { CLIENTS = 200 };
+    struct cluster *cluster = cluster_create(3, 3);
+    cluster->defaults.entry_bytes_max = 100;
+    cluster->defaults.entries_in_flight_max = 1;
+    cluster_start_all(cluster);
+    struct cluster_node *leader = cluster_await_leader(cluster);
+    for (int i = 0; i < CLIENTS; i++) {
+        struct cluster_client *far = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
+        far->repeats = "INCR theirs";
+        cluster_send(far, far->repeats);
+        (void)connect_repeating(leader, "INCR ours");
+    }
+    cluster_run(cluster, 2000);
+    const long ours = strtol(strchr(cluster_ask(leader, "GET ours"), '\n'), NULL, 10);
+    const long theirs = strtol(strchr(cluster_ask(leader, "GET theirs"), '\n'), NULL, 10);
+    assert_in_range(ours, theirs / 2, theirs * 2);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -270,6 +293,7 @@ int main(void)
         cmocka_unit_test(test_an_entry_leaves_before_the_last_one_is_applied),
         cmocka_unit_test(test_a_small_entry_leaves_before_a_large_one_is_applied),
         cmocka_unit_test(test_an_entry_takes_no_more_commands_than_its_limit_of_bytes),
+        cmocka_unit_test(test_forwarded_writes_do_not_starve_the_clients_of_the_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
