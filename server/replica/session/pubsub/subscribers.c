@@ -213,8 +213,10 @@ static bool waits_for_entry(struct replica *replica, struct replica_client *clie
 }
 
 /* A member that has lost this node does not tell of such entries, so the leader is asked. Only a gateway's
- * subscribers need that: they are promised every message. */
-static bool waits_for_read_index(struct replica *replica, struct replica_client *client)
+ * subscribers need that: they are promised every message. A node that was frozen may not know that it is
+ * lost, so UNSUBSCRIBE always asks. */
+static bool waits_for_read_index(struct replica *replica, struct replica_client *client,
+                                 const struct command *command)
 {
     struct sessions *sessions = replica->sessions;
     struct client_subscribers *state = client->subscribers;
@@ -222,10 +224,12 @@ static bool waits_for_read_index(struct replica *replica, struct replica_client 
         return false;
     }
     if (state->round_flight != client->lane.first_slot + 1) {
-        const bool is_sure =
-            replica_leads(replica) || relay_is_told_by_all(replica, &replica->channels->relay);
+        if (!command_unsubscribes(command) &&
+            (replica_leads(replica) || relay_is_told_by_all(replica, &replica->channels->relay))) {
+            return false;
+        }
         state->round_flight = client->lane.first_slot + 1;
-        state->awaited_round = is_sure ? 0 : sessions->freshness.begun_round + 1;
+        state->awaited_round = sessions->freshness.begun_round + 1;
     }
     return sessions_await_round(sessions, state->awaited_round);
 }
@@ -297,7 +301,7 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
         return true;
     }
     const bool subscribes = (command->flags & COMMAND_SUBSCRIBES) != 0;
-    if (subscribes ? waits_for_read_index(replica, client)
+    if (subscribes ? waits_for_read_index(replica, client, command)
                    : client->mail != NULL && client->mail->gate != 0) {
         return true;
     }

@@ -166,6 +166,26 @@ static void unsubscribe_follows_a_message_when_only_the_publishers_node_has_miss
                                "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n");
 }
 
+static void unsubscribe_follows_a_message_that_a_frozen_leader_has_missed(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster *cluster = scene->cluster;
+    struct cluster_node *here = scene->wire->node, *other = cluster_follower(cluster, 0);
+    struct cluster_client *subscriber = scene_connect(scene, "SUBSCRIBE c");
+    struct cluster_client *publisher = cluster_connect(other, CLUSTER_PLAIN_LISTENER);
+    cluster_expect_prefix(subscriber, "*3");
+    cluster_hold_links_to(cluster, here->id);
+    cluster_pause(here);
+    cluster_send(publisher, "PUBLISH c m");
+    cluster_expect_prefix(publisher, ":");
+    scene_send(subscriber, "UNSUBSCRIBE c");
+    cluster_resume(here);
+    cluster_run(cluster, 10);
+    cluster_heal(cluster);
+    cluster_expect(subscriber, "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n"
+                               "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +198,7 @@ int main(void)
         SCENE(unsubscribe_follows_a_message_that_its_node_has_not_heard_of, at_follower),
         SCENE(unsubscribe_follows_a_message_when_only_the_publishers_node_has_missed_a_frame, at_follower),
 
+        SCENE(unsubscribe_follows_a_message_that_a_frozen_leader_has_missed, at_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
