@@ -4,11 +4,12 @@
 #   make run        a three-node cluster on 127.0.0.1, clients on 7000, 7001, 7002
 #   make install    programs, manual pages and what a service needs, below PREFIX (/usr/local), or DESTDIR and PREFIX
 #   make deb        a Debian package in build/, for the Debian that this machine runs
+#   make dist       the files of a release in build/dist, on Debian 12; PARTS="tarballs package chart images" chooses
 #   make image      the container image for amd64 and arm64; IMAGE=registry.example.org/kvd names it, PUSH=1 pushes it
 #   make test       the main tests, in about three minutes; `make check` is the same
 #   make test-all   the rest of what CI runs: sanitizers, linters, a browser, containers. Before a release: CHECK_ALL=1
 #   make test-package
-#                   the Debian package, in fresh systems of Debian 12 and 13; PYTEST="-k trixie" and the like are handed on
+#                   the Debian package and the tarballs, in fresh systems of Debian 12 and 13; PYTEST="-k trixie" and the like are handed on
 #   make unit       unit tests only          make unit V=asan   under address/leak/UB sanitizers
 #   make fuzz       the fuzzers, FUZZ_SECONDS (60) each
 #   make coverage   lines of raft/ and storage/ that the tests run
@@ -37,6 +38,7 @@
 #   make move-versions
 #                   migrations from six versions of Redis and Valkey, also with random commands; VERSIONS=valkey-9.1
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
+#   make bucket     backups in an S3 server that is down, slow or damaged; 25 minutes; needs Go 1.26
 #   make redis-suite REDIS_TREE=...
 #                   Redis' own tests, in a checkout of Redis 7.0.15, against tests/redis-suite/results.md; UNITS="expire keyspace"
 #   make newer-redis
@@ -92,10 +94,10 @@ LDFLAGS = $(OPTIMISE_$(V)) -pthread
 # The server is optimised as a whole. Its objects also have plain code, so the other programs link quickly.
 # PLAIN_CODE= leaves that out, which is faster if only kvd and kvcli are built.
 PLAIN_CODE := -ffat-lto-objects
-ifneq ($(filter release-gcc release-%-gcc package-gcc,$(V)-$(CC)),)
+ifneq ($(filter release-gcc release-%-gcc package-gcc package-%-gcc,$(V)-$(CC)),)
 CFLAGS += -fno-plt $(if $(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),-mstringop-strategy=libcall)
 LTO = $(if $(filter server/% storage/% raft/%,$(filter-out %/http_page.c,$<)),-flto $(PLAIN_CODE) -frandom-seed=$<)
-LDFLAGS += $(if $(and $(PLAIN_CODE),$(filter-out $(B)/kvd,$@)),-fno-lto,-flto=auto)
+LDFLAGS += $(if $(and $(PLAIN_CODE),$(filter-out %/kvd,$@)),-fno-lto,-flto=auto)
 endif
 
 # Commands are shown in short; VERBOSE=1 shows them whole.
@@ -216,14 +218,15 @@ $(call folder,server,system settings node gateway/process)
 $(call folder,client/cluster,protocol tls)
 $(call folder,client/words,protocol tls client/cluster)
 $(call folder,client/commands,storage/format protocol collections view client/cluster client/words)
-$(call folder,client/archive,storage/format protocol view client/cluster client/words client/commands)
+$(call folder,client/bucket,storage/format client/cluster client/commands)
+$(call folder,client/archive,storage/format protocol view client/cluster client/words client/commands client/bucket)
 $(call folder,client/move/servers,storage/format protocol rdb client/cluster client/words client/commands)
 $(call folder,client/move/keys,storage/format protocol collections rdb client/cluster client/move/servers)
 $(call folder,client/move/files,protocol collections rdb client/cluster client/move/servers client/move/keys)
 $(call folder,client/move/live,storage/format protocol collections rdb client/cluster client/move/servers client/move/keys \
 	client/move/files)
 $(call folder,client/move,storage/format protocol collections view client/cluster client/words client/commands client/move/servers \
-	client/move/keys client/move/files client/move/live)
+	client/move/keys client/move/files client/move/live client/bucket)
 $(call folder,client,protocol client/cluster client/words client/commands client/archive client/move)
 $(call folder,tests/bench,protocol)
 $(call folder,tests/world,storage/format storage/map storage messages shared)
@@ -239,7 +242,7 @@ STORAGE_LINK := -llmdb -lsodium -lxxhash
 # Lua is linked statically, so that one of its functions can be replaced: server/state/scripts/lua/script_strings.h.
 NODE_LINK := -Wl,--wrap=luaS_newlstr -l:liblua5.1.a -lcrypto -lm $(STORAGE_LINK)
 SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl $(NODE_LINK)
-CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto -lm
+CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lzstd -lssl -lcrypto -lm
 
 .DEFAULT_GOAL := all
 .PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications report demo queues stream-suites proofs disk-faults troubles large upgrades migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
@@ -278,6 +281,19 @@ $(B)/kvd: $(B)/objects/server/main.o $(SERVER_LIBRARIES)
 $(B)/kvcli: $(B)/objects/client/main.o $(call libraries,$(SEES_client))
 	$(call say,LD,$@)
 	$(Q)$(link) $(CLIENT_LINK)
+
+# For the tarball (deploy/make-tarball). libbsd has arc4random, which libevent would take from glibc 2.36.
+static = -L$(STATIC_LIBRARIES)/usr/lib/$(shell $(CC) -print-multiarch) -Wl,-Bstatic $(filter-out -lm -lcjson,$(1)) -lbsd -lmd -Wl,-Bdynamic -lm
+.PHONY: static-programs $(B)/static/kvd $(B)/static/kvcli # the libraries may be newer
+static-programs: $(B)/static/kvd $(B)/static/kvcli
+$(B)/static/kvd: $(B)/objects/server/main.o $(SERVER_LIBRARIES)
+	@mkdir -p $(@D)
+	$(call say,LD,$@)
+	$(Q)$(link) $(call static,$(SERVER_LINK))
+$(B)/static/kvcli: $(B)/objects/client/main.o $(call libraries,$(SEES_client))
+	@mkdir -p $(@D)
+	$(call say,LD,$@)
+	$(Q)$(link) $(STATIC_LIBRARIES)/cjson/cJSON.c $(call static,$(CLIENT_LINK) -ltinfo)
 
 # A server that pretends to be the next release, for tests of upgrades (server/replica/members/versions.c).
 PRETEND := '-DKVD_TEST_RULES_VERSION=(COMMAND_RULES_VERSION + 1)' '-DKVD_TEST_BUS_VERSION=(BUS_PROTOCOL_VERSION + 1)' \
@@ -342,6 +358,11 @@ deb:
 	@tests/install-packages package
 	@$(MAKE) --no-print-directory -j2 V=package programs documents
 	@deploy/make-deb "$(RELEASE)" "$(BUILD_NAME)"
+
+.PHONY: dist
+dist:
+	@tests/install-packages dist
+	@deploy/make-dist "$(RELEASE)" "$(BUILD_NAME)" $(PARTS)
 
 IMAGE ?= kvd
 .PHONY: image
@@ -470,6 +491,9 @@ pictures:
 
 # What CI leaves out: tests/long_runs.py.
 report demo queues stream-suites proofs disk-faults troubles large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
+	@BUILD=$(B) tests/run $@
+.PHONY: bucket
+bucket:
 	@BUILD=$(B) tests/run $@
 applications:
 	@BUILD=$(B) tests/run applications-all

@@ -5,6 +5,7 @@
 #include "byte_buffer.h"
 #include "cluster_client.h"
 #include "command_line.h"
+#include "fitness_command.h"
 #include "help.h"
 #include "interactive.h"
 #include "interrupt.h"
@@ -18,6 +19,7 @@
 #include "status_command.h"
 #include "text.h"
 #include "top_command.h"
+#include "usage.h"
 
 #include <errno.h>
 #include <langinfo.h>
@@ -173,7 +175,7 @@ static int run_action(const struct options *options, int argc, char **argv)
 {
     switch (options->action) {
     case OPTIONS_HELP:
-        return print_text(options_append_help);
+        return print_text(usage_append);
     case OPTIONS_PRINT_TABLES:
         return print_text(option_table_append_lines);
     case OPTIONS_VERSION:
@@ -181,6 +183,8 @@ static int run_action(const struct options *options, int argc, char **argv)
         return EXIT_CODE_OK;
     case OPTIONS_STATUS:
         return run_status(options);
+    case OPTIONS_CHECK:
+        return fitness_command_run(options, stdout);
     case OPTIONS_TOP:
         return top_command_run(options, stdout, stderr);
     case OPTIONS_MOVE:

@@ -1,7 +1,7 @@
 # kvd in a container. From the top of the tree:  docker build -f deploy/Dockerfile -t kvd .
 # `make image` builds it for amd64 and arm64.
 #
-# The first stage builds, the second holds the two programs and the libraries that they need at run time. It runs
+# The first stage builds, the second holds the two programs, their libraries, and rclone for object storage. It runs
 # as user kvd (7000:7000), keeps everything in the volume /var/lib/kvd, and stops cleanly on SIGTERM (it hands
 # leadership over first). Settings: environment variables KVD_..., or arguments after the image's name.
 ARG BASE_IMAGE=debian:bookworm-slim
@@ -18,7 +18,7 @@ RUN own=$(dpkg --print-architecture) && target=${TARGETARCH:-$own} \
     && apt-get update \
     && apt-get install -y --no-install-recommends make "$(echo "gcc-$tools" | tr _ - | sed 's/-$//')" \
         $(printf "%s:$target " libc6-dev libcjson-dev libedit-dev libevent-dev liblmdb-dev liblua5.1-0-dev libsodium-dev \
-            libssl-dev libxxhash-dev) \
+            libssl-dev libxxhash-dev libzstd-dev) \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
 WORKDIR /src
 COPY Makefile ./
@@ -33,17 +33,18 @@ RUN tools=$(cat /tools-prefix) \
     && "${tools}strip" build/kvd build/kvcli
 
 FROM --platform=${PLATFORM} ${BASE_IMAGE}
-# Compose adds telnet, for a first try.
+# telnet is for a first try.
 ARG EXTRA_PACKAGES=
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libcjson1 libedit2 libevent-core-2.1-7 libevent-extra-2.1-7 \
-        libevent-openssl-2.1-7 libevent-pthreads-2.1-7 liblmdb0 libsodium23 libssl3 libxxhash0 ${EXTRA_PACKAGES} \
+        libevent-openssl-2.1-7 libevent-pthreads-2.1-7 liblmdb0 libsodium23 libssl3 libxxhash0 libzstd1 \
+        ca-certificates rclone telnet ${EXTRA_PACKAGES} \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old \
     && groupadd --gid 7000 kvd \
     && useradd --uid 7000 --gid 7000 --home-dir /var/lib/kvd --no-create-home --shell /usr/sbin/nologin kvd \
     && install -d -o kvd -g kvd -m 0750 /var/lib/kvd
 COPY --from=build /src/build/kvd /src/build/kvcli /usr/local/bin/
-ENV KVD_DATA=/var/lib/kvd KVD_LISTEN=0.0.0.0:7000
+ENV KVD_DATA=/var/lib/kvd KVD_LISTEN=0.0.0.0:7000 TMPDIR=/tmp
 USER 7000:7000
 WORKDIR /var/lib/kvd
 VOLUME /var/lib/kvd

@@ -1,4 +1,4 @@
-# Three nodes of kvd. From the top of the tree:  docker-compose -f deploy/docker-compose.yml up --build
+# Three nodes of kvd. From the top of the tree:  docker-compose -f deploy/docker-compose.yml up
 # (Compose 1.29 or 2.)
 #
 # Each node has two client listeners. Containers of this network use node1:7000, node2:7000, node3:7000; the host uses
@@ -16,15 +16,12 @@
 # COMPOSE_NODE1_ROLE_PORT (7051), COMPOSE_NODE1_HTTP_PORT (7021) and so on, COMPOSE_GATEWAY_PORT (7040).
 # KVD_SKIP_COMMAND is handed on to the nodes, if it is set: see docs/troubleshooting.md.
 #
-# Every service builds the image, from one cache: builders that work in parallel refuse to write one name several times.
+# All services use one image, COMPOSE_KVD_IMAGE. If it is not there, node1 builds it: builders that work in parallel refuse to write one
+# name several times.
 
 x-node: &node
-  build:
-    context: ..
-    dockerfile: deploy/Dockerfile
-    args:
-      BUILD_NAME: ${COMPOSE_KVD_BUILD:-unknown}
-      EXTRA_PACKAGES: telnet
+  image: ${COMPOSE_KVD_IMAGE:-kvd:0.6.0}
+  pull_policy: never
   restart: unless-stopped # ... also of one that ended with code 2, 4 or 6: see docs/install-docker.md
   stop_grace_period: 20s
   # kvd writes to its volume only. /tmp is for backups on their way out: `docker cp` reads volumes, but no tmpfs.
@@ -35,6 +32,11 @@ x-node: &node
 services:
   node1:
     <<: *node
+    build:
+      context: ..
+      dockerfile: deploy/Dockerfile
+      args:
+        BUILD_NAME: ${COMPOSE_KVD_BUILD:-unknown}
     environment:
       KVD_ID: "1"
       KVD_LEADER_PRIORITY: "1" # so `telnet node1 7000` reaches the leader

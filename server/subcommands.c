@@ -11,6 +11,8 @@ static const struct subcommand commands[] = {
      "makes a backup or an archive the data of a new cluster of one node, and ends", offline_restore},
     {"force-new-cluster", "[--accept-data-loss] [settings]",
      "the majority is lost for good: makes this node a cluster of its own", offline_force_new_cluster},
+    {"check", "[--json] [settings]", "says whether this machine is fit for a node", offline_check},
+    {"new-ca", "CERT-FILE KEY-FILE", "makes a certificate authority for a cluster", offline_new_authority},
     {"gateway", "--nodes HOST:PORT,... [settings]",
      "runs beside an application, and hides the failure of any node from it", gateway_main},
 };

@@ -31,22 +31,40 @@ struct data_directory {
     int lock;
 };
 
-const char *data_directory_refused_filesystem(uint32_t filesystem_type)
+struct filesystem {
+    const char *name;
+    uint32_t type;
+    bool is_refused;
+};
+
+static struct filesystem find_filesystem(uint32_t type)
 {
-    static const struct {
-        uint32_t type;
-        const char *name;
-    } refused[] = {
-        {0x00006969U, "nfs"},       {0x0000517BU, "smb"}, {0xFE534D42U, "smb2"},
-        {0xFF534D42U, "cifs"},      {0x01021997U, "9p"},  {0x00C36400U, "ceph"},
-        {0x794C7630U, "overlayfs"}, {0x5346414FU, "afs"}, {0x73757245U, "coda"},
+    static const struct filesystem known[] = {
+        {"nfs", 0x00006969U, true},       {"smb", 0x0000517BU, true},   {"smb2", 0xFE534D42U, true},
+        {"cifs", 0xFF534D42U, true},      {"9p", 0x01021997U, true},    {"ceph", 0x00C36400U, true},
+        {"overlayfs", 0x794C7630U, true}, {"afs", 0x5346414FU, true},   {"coda", 0x73757245U, true},
+        {"ext4", 0x0000EF53U, false},     {"xfs", 0x58465342U, false},  {"btrfs", 0x9123683EU, false},
+        {"zfs", 0x2FC12FC1U, false},      {"f2fs", 0xF2F52010U, false}, {"tmpfs", 0x01021994U, false},
+        {"ramfs", 0x858458F6U, false},    {"fuse", 0x65735546U, false},
     };
-    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++) {
-        if (refused[i].type == filesystem_type) {
-            return refused[i].name;
+    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
+        if (known[i].type == type) {
+            return known[i];
         }
     }
-    return NULL;
+    return (struct filesystem){"unknown", type, false};
+}
+
+const char *data_directory_refused_filesystem(uint32_t filesystem_type)
+{
+    const struct filesystem filesystem = find_filesystem(filesystem_type);
+    return filesystem.is_refused ? filesystem.name : NULL;
+}
+
+const char *data_directory_name_filesystem(const char *path)
+{
+    struct statfs information;
+    return find_filesystem(statfs(path, &information) == 0 ? (uint32_t)information.f_type : 0).name;
 }
 
 bool data_directory_parse_map_name(const char *name, uint64_t *generation)

@@ -53,4 +53,7 @@ enum storage_status data_directory_fence(const struct data_directory *directory,
                                          struct storage_error *error) STORAGE_MUST_CHECK;
 bool data_directory_is_fenced(const struct data_directory *directory);
 
+/* Such as "ext4", or "unknown". */
+const char *data_directory_name_filesystem(const char *path);
+
 #endif

@@ -173,6 +173,13 @@ def monitoring() -> None:
     pytest("-v", "tests/monitoring")
 
 
+def bucket() -> None:
+    """backups in an S3 server that is down, slow or damaged, and the loss of all machines"""
+    prepare("monitoring", "programs")
+    step(GO, "install", "github.com/johannesboyne/gofakes3/cmd/gofakes3@v1.2.0", GOBIN=f"{BUILD}/bucket", CGO_ENABLED="0")
+    pytest("-vs", "tests/bucket", KVD_TEST_GOFAKES3=f"{BUILD}/bucket/gofakes3")
+
+
 def package() -> None:
     """the Debian package, in fresh systems of Debian 12 and 13"""
     prepare("test-package")
@@ -198,7 +205,7 @@ def kubernetes() -> None:
 LONG_RUNS: dict[str, Callable[[], None]] = {
     "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
     "disk-faults": disk_faults, "troubles": troubles, "upgrades": upgrades, "migration": migration, "report": report, "demo": demo,
-    "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis,
+    "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis, "bucket": bucket,
     "monitoring": monitoring, "test-package": package, "test-chart": chart, "test-kubernetes": kubernetes}
 
 

@@ -27,7 +27,7 @@ line() { sed -n "s/^$1=//p" /etc/kvd.service; }
 as_kvd='setpriv --reuid kvd --regid kvd --clear-groups'
 umask 077
 export KVD_ELECTION_TIMEOUT=3s  # a busy machine costs no leader its role
-MAINPID=$(cat /var/lib/kvd.pid 2> /dev/null)
+export MAINPID=$(cat /var/lib/kvd.pid 2> /dev/null)
 case $1 in
 reload)
     eval "$(line ExecReload)"

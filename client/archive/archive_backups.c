@@ -26,25 +26,18 @@ static unsigned remove_file(const struct archive_backups *backups, const char *p
     return 1;
 }
 
-/* Ages count from the newest backup, and not from now: an archive that has stood still keeps what it has. The
- * clocks of this machine and of the nodes must agree on it, so a single wrong one removes nothing. */
-static bool is_too_old(const struct archive_backups *backups, const struct archive_backup *backup,
-                       const struct archive_backup *newest)
+uint64_t archive_backups_keep_ms(const struct options *options)
 {
-    const uint64_t given_ms = backups->options->archive.keep_ms;
-    const uint64_t keep_ms = given_ms != 0 ? given_ms : (uint64_t)KEEP_DAYS * DAY_MS;
-    return backup->asked_ms + keep_ms <= newest->asked_ms &&
-           backup->summary.head.created_ms + keep_ms <= newest->summary.head.created_ms;
+    return options->archive.keep_ms != 0 ? options->archive.keep_ms : (uint64_t)KEEP_DAYS * DAY_MS;
 }
 
-/* The newest backup that is too old stays, because the moments after it need it. */
 static void remove_old_files(const struct archive_backups *backups, const struct archive_directory *files)
 {
-    uint32_t oldest = 0;
+    uint32_t oldest = archive_directory_count_too_old(files, archive_backups_keep_ms(backups->options));
     unsigned backups_count = 0, logs_count = 0;
-    for (uint32_t i = 1; i < files->backups_count; i++) {
-        oldest =
-            is_too_old(backups, &files->backups[i], &files->backups[files->backups_count - 1]) ? i : oldest;
+    while (backups->options->archive.bucket != NULL && oldest > 0 &&
+           files->backups[oldest].summary.applied_index > backups->copied_index) {
+        oldest--;
     }
     for (uint32_t i = 0; i < oldest; i++) {
         backups_count += remove_file(backups, files->backups[i].path);

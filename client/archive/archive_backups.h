@@ -16,6 +16,7 @@ struct archive_backups {
     bool has_one;
     struct backup_summary newest; /* as it was found at the start, or made since */
     uint64_t tried_count;
+    uint64_t copied_index; /* with --bucket: files beyond this entry are not there yet, and stay */
     uint64_t wanted_count, served_count; /* if they differ, `newest` will not do */
     uint64_t wanted_pause_ms;
     uint64_t made_ms,
@@ -35,6 +36,8 @@ void archive_backups_init(struct archive_backups *backups, const struct options 
                           const struct archive_directory *files, struct progress *progress);
 /* Gives up one that is being made. */
 void archive_backups_deinit(struct archive_backups *backups);
+
+uint64_t archive_backups_keep_ms(const struct options *options);
 
 /* The files so far may not lead to the cluster's data. A backup that begins after now mends that. */
 void archive_backups_want(struct archive_backups *backups);

@@ -3,7 +3,6 @@
 
 #include "archive_log.h"
 #include "deadline.h"
-#include "map_stream.h"
 #include "minimum.h"
 #include "storage_error.h"
 
@@ -20,36 +19,11 @@ enum {
 
 /* ---- on its thread ------------------------------------------------------------------------------- */
 
-struct backup_reader {
-    const struct archive_check *check;
-    struct map_stream *stream;
-};
-
-static enum storage_status take_chunk(void *context, const uint8_t *chunk, size_t size,
-                                      struct storage_error *error)
-{
-    const struct backup_reader *reader = context;
-    return atomic_load(&reader->check->is_cancelled) ? STORAGE_FAILED
-                                                     : map_stream_add(reader->stream, chunk, size, error);
-}
-
 static bool is_to_be_read(const struct archive_check *check, const char *path)
 {
     struct stat information;
     return !atomic_load(&check->is_cancelled) &&
            (stat(path, &information) != 0 || information.st_ctime >= check->read_since);
-}
-
-static enum storage_status read_backup(struct archive_check *check, const char *path)
-{
-    struct backup_reader reader = {check, map_stream_create(NULL, NULL)};
-    const struct backup_reading reading = {.take_chunk = take_chunk, .context = &reader};
-    struct storage_error error = {{0}};
-    const enum storage_status status = backup_file_read(path, &reading, &(struct backup_head){0}, &error);
-    map_stream_destroy(reader.stream);
-    return status == STORAGE_OK
-               ? status
-               : storage_fail(&check->error, status, "%s is not sound: %s", path, error.text);
 }
 
 static enum storage_status read_log(struct archive_check *check, const struct archive_log_name *name)
@@ -74,8 +48,9 @@ static enum storage_status check_files(struct archive_check *check)
         return storage_fail(&check->error, STORAGE_CORRUPT, "the log file with entry %" PRIu64 " is gone",
                             last + 1);
     }
-    enum storage_status status =
-        is_to_be_read(check, backup->path) ? read_backup(check, backup->path) : STORAGE_OK;
+    enum storage_status status = is_to_be_read(check, backup->path)
+                                     ? backup_file_check(backup->path, &check->is_cancelled, &check->error)
+                                     : STORAGE_OK;
     for (uint32_t at = begin; status == STORAGE_OK && at < end; at++) {
         const struct archive_log_name *name = &files->logs[at];
         if (at > begin && name->first <= name[-1].last) {

@@ -9,6 +9,7 @@
 
 #include "allocate.h"
 #include "archive_backups.h"
+#include "archive_bucket.h"
 #include "archive_check.h"
 #include "archive_find.h"
 #include "archive_history.h"
@@ -26,6 +27,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/timerfd.h>
+#include <unistd.h>
 
 enum { INTERVAL_MS = 10000, POLL_MS = 250, RETRY_MS = 250, FILE_BYTES = 64 << 20, STOP_SECONDS = 5 };
 enum { EARLIER_ENTRIES = 16 }; /* with which a log begins, so that there is something to compare */
@@ -40,6 +42,7 @@ struct archive {
     struct log_source source;
     struct archive_backups backups;
     struct archive_check check;
+    struct archive_bucket bucket;
     struct archive_extent extent;
     struct archive_log log; /* what is in no file yet */
     uint64_t next;          /* the entry that it needs; 0: whichever comes next */
@@ -128,6 +131,22 @@ static enum storage_status read_directory(struct archive *archive, struct storag
     return status;
 }
 
+static uint64_t interval_ms(const struct archive *archive)
+{
+    return archive->options->interval_given ? archive->options->interval_ms : INTERVAL_MS;
+}
+
+static int start_uploads(struct archive *archive)
+{
+    if (archive->next == 0) { /* an empty directory takes any cluster, so it must not keep its folder */
+        char *mark = allocate_format("%s/" ARCHIVE_BUCKET_MARK, archive->directory);
+        (void)unlink(mark);
+        free(mark);
+    }
+    const int exit_code = archive_bucket_start(&archive->bucket, archive->options, interval_ms(archive));
+    return exit_code == EXIT_CODE_OK ? exit_code : fail(archive, exit_code, archive->bucket.work.error.text);
+}
+
 static int begin(struct archive *archive)
 {
     struct storage_error error = {{0}};
@@ -137,7 +156,7 @@ static int begin(struct archive *archive)
         return fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
     }
     (void)replaced_clusters_learn(&archive->options->access->clusters->replaced, archive->replaced.ids, "");
-    return EXIT_CODE_OK;
+    return start_uploads(archive);
 }
 
 /* ---- following ----------------------------------------------------------------------------------- */
@@ -155,11 +174,6 @@ static int write_log(struct archive *archive)
     archive_log_clear(&archive->log);
     archive->complete_ms = status == STORAGE_OK ? archive->caught_up_ms : 0;
     return status == STORAGE_OK ? EXIT_CODE_OK : fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
-}
-
-static uint64_t interval_ms(const struct archive *archive)
-{
-    return archive->options->interval_given ? archive->options->interval_ms : INTERVAL_MS;
 }
 
 /* The files should reach the newest backup: else a new start cannot compare them with the cluster's log. */
@@ -189,6 +203,7 @@ static int begin_anew(struct archive *archive)
 {
     struct storage_error error = {{0}};
     const int exit_code = write_log(archive);
+    archive_bucket_stop(&archive->bucket);
     archive_check_deinit(&archive->check);
     archive_backups_deinit(&archive->backups);
     archive->is_in_doubt = false;
@@ -200,7 +215,7 @@ static int begin_anew(struct archive *archive)
          read_directory(archive, &error) != STORAGE_OK)) {
         return fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
     }
-    return exit_code;
+    return exit_code == EXIT_CODE_OK ? start_uploads(archive) : exit_code;
 }
 
 /* After a gap there is nothing to compare. */
@@ -336,17 +351,32 @@ static int maybe_keep_replaced(struct archive *archive)
                : fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
 }
 
+static struct archive_reach reach_of_files(const struct archive *archive)
+{
+    const bool is_restorable =
+        archive_backups_suffice(&archive->backups) && archive->check.verdict == ARCHIVE_SOUND;
+    return (struct archive_reach){archive->extent.written_index, is_restorable ? archive->complete_ms : 0};
+}
+
+static void follow_bucket(struct archive *archive)
+{
+    const struct archive_reach copied = archive_bucket_exchange(&archive->bucket, reach_of_files(archive));
+    archive->backups.copied_index = copied.index;
+    if (!log_source_tell_offsite(&archive->source, copied.complete_ms)) {
+        progress_say(&archive->progress, "warning", "status and alerts will not know of the bucket: %s",
+                     archive->source.problem);
+    }
+}
+
 /* Returns an exit code. While no node serves, that is 0. */
 static int fetch(struct archive *archive, bool *has_more)
 {
     struct log_part part;
-    const bool is_restorable =
-        archive_backups_suffice(&archive->backups) && archive->check.verdict == ARCHIVE_SOUND;
     *has_more = false;
     archive->source.known_index =
         max_u64(archive->next - (archive->next != 0), archive->backups.newest.applied_index);
-    int exit_code = log_source_fetch(&archive->source, asked_next(archive),
-                                     is_restorable ? archive->complete_ms : 0, &part);
+    int exit_code =
+        log_source_fetch(&archive->source, asked_next(archive), reach_of_files(archive).complete_ms, &part);
     if (exit_code == EXIT_CODE_OK) {
         exit_code = take_part(archive, &part, has_more);
     } else if (exit_code == EXIT_CODE_NOT_EXECUTED) {
@@ -380,6 +410,9 @@ static int step(struct archive *archive, int cancel_fd)
         exit_code = archive_backups_tick(&archive->backups, &archive->node);
         archive_check_tick(&archive->check, &archive->backups, &archive->extent);
     }
+    if (exit_code == EXIT_CODE_OK && archive->bucket.is_running) {
+        follow_bucket(archive);
+    }
     const uint64_t pause_ms = has_more ? 0 : archive->is_waiting ? RETRY_MS : POLL_MS;
     return exit_code == EXIT_CODE_OK ? wait_for(min_u64(pause_ms, interval_ms(archive)), cancel_fd)
                                      : exit_code;
@@ -407,10 +440,17 @@ static int stop(struct archive *archive)
     if (write_log(archive) != EXIT_CODE_OK) {
         return EXIT_CODE_SERVER_ERROR;
     }
+    const bool is_uploaded =
+        !archive->bucket.is_running || archive_bucket_try_finish(&archive->bucket, reach_of_files(archive));
+    archive_bucket_stop(&archive->bucket);
     progress_say(&archive->progress, "stopped", "stopped before entry %" PRIu64, archive->next);
     if (archive->caught_up_ms < stopped_ms) {
         return fail(archive, EXIT_CODE_SERVER_ERROR,
                     "it could not fetch the last writes. They are missing until it runs again");
+    }
+    if (!is_uploaded) {
+        return fail(archive, EXIT_CODE_SERVER_ERROR,
+                    "the bucket lacks the last writes until the archive runs again");
     }
     return archive_backups_suffice(&archive->backups) && archive->check.verdict != ARCHIVE_UNSOUND
                ? EXIT_CODE_OK
@@ -436,6 +476,7 @@ int archive_command_run(const struct options *options, int cancel_fd)
     } else {
         (void)write_log(&archive);
     }
+    archive_bucket_stop(&archive.bucket);
     archive_log_deinit(&archive.log);
     archive_check_deinit(&archive.check);
     archive_backups_deinit(&archive.backups);

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { BARRIER_MS = 200, STUCK_MS_MAX = 10000, HEX_DIGITS = 16, SHOWN_BYTES_MAX = 300 };
+enum { BARRIER_MS = 200, OFFSITE_MS = 1000, STUCK_MS_MAX = 10000, HEX_DIGITS = 16, SHOWN_BYTES_MAX = 300 };
 
 void log_source_init(struct log_source *source, const struct options *options, int cancel_fd)
 {
@@ -283,6 +283,31 @@ static bool shows_change(const struct log_part *part)
         }
     }
     return false;
+}
+
+bool log_source_tell_offsite(struct log_source *source, uint64_t complete_ms)
+{
+    if (source->connection.fd < 0 || source->answered_ms < source->offsite_told_ms + OFFSITE_MS) {
+        return true;
+    }
+    const struct deadline deadline = deadline_in(source->options->timeout_ms, source->cancel_fd);
+    const bool was_refused = source->is_offsite_refused;
+    struct answer answer = {0};
+    char behind[24];
+    const char *const words[] = {"RAFT", "OFFSITE", "ARCHIVE", behind};
+    (void)snprintf(behind, sizeof behind, "%" PRIu64,
+                   complete_ms == 0 ? ARCHIVE_CANNOT_BE_RESTORED : source->answered_ms - complete_ms);
+    source->offsite_told_ms = source->answered_ms;
+    if (request_ask(&source->connection, words, 4, &answer, &deadline) != NODE_CONNECTION_OK) {
+        node_connection_close(&source->connection);
+    }
+    source->is_offsite_refused =
+        node_access_is_refused(&answer) || server_error_begins(&answer, "ERR unknown subcommand");
+    (void)snprintf(source->problem, sizeof source->problem, "%s",
+                   node_access_is_refused(&answer) ? "its user needs +raft|offsite"
+                                                   : "the node is older than 0.6.0");
+    answer_deinit(&answer);
+    return was_refused || !source->is_offsite_refused;
 }
 
 void log_source_hurry(struct log_source *source, int cancel_fd)

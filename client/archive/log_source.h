@@ -23,6 +23,8 @@ struct log_source {
     uint64_t answered_ms;              /* when the last answer to RAFT LOG came */
     uint64_t moved_ms;                 /* when that node last had entries, or all that there are */
     bool looks_again;                  /* at the members, before the next part */
+    uint64_t offsite_told_ms;
+    bool is_offsite_refused;
     char problem[LOG_SOURCE_PROBLEM_BYTES];
 };
 
@@ -45,6 +47,9 @@ void log_source_deinit(struct log_source *source);
  * more. `complete_ms` (monotonic): the archive has all writes until then; 0: it cannot be restored.
  * Returns an exit code. EXIT_CODE_NOT_EXECUTED: no node serves now. `problem` explains each failure. */
 int log_source_fetch(struct log_source *source, uint64_t from, uint64_t complete_ms, struct log_part *part);
+/* After a fetch: the same time for the copy in the bucket. False, once: the node refuses it, as `problem`
+ * explains. */
+bool log_source_tell_offsite(struct log_source *source, uint64_t complete_ms);
 /* For the last fetches: the next one has all that is acknowledged now, and ends with this descriptor. */
 void log_source_hurry(struct log_source *source, int cancel_fd);
 /* It borrows the part's bytes. */

@@ -2,6 +2,7 @@
 #include "node_tls.h"
 
 #include "allocate.h"
+#include "tls_authority.h"
 #include "tls_check.h"
 #include "tls_files.h"
 #include "tls_renewal.h"
@@ -100,6 +101,10 @@ static bool context_load_authorities(SSL_CTX *openssl, const struct node_tls_set
     const struct tls_file file = {"--cacert", settings->ca_file};
     const struct tls_file directory = {"--cacertdir", settings->ca_directory};
     X509_STORE *store = SSL_CTX_get_cert_store(openssl);
+    if (settings->ca_fingerprint != NULL) {
+        tls_authority_pin(openssl, settings->ca_fingerprint);
+        return true;
+    }
     if (file.path == NULL && directory.path == NULL) {
         (void)SSL_CTX_set_default_verify_paths(openssl);
         return true;
@@ -205,7 +210,8 @@ struct node_tls_context *node_tls_context_create(const struct node_tls_settings 
     }
     context->has_certificate = settings->certificate_file != NULL;
     context->is_for_redis = settings->is_for_redis;
-    context->has_authorities = settings->ca_file != NULL || settings->ca_directory != NULL;
+    context->has_authorities =
+        settings->ca_file != NULL || settings->ca_directory != NULL || settings->ca_fingerprint != NULL;
     if (settings->server_name != NULL) {
         context->server_name = allocate_copy(settings->server_name, strlen(settings->server_name));
     }

@@ -17,6 +17,7 @@
 /* Texts are borrowed; NULL: not given. */
 struct node_tls_settings {
     const char *ca_file, *ca_directory;      /* who is believed; neither: whom this machine believes */
+    char *ca_fingerprint;                    /* in place of these */
     const char *certificate_file, *key_file; /* what is shown: both or none */
     const char *key_password;                /* NULL: it needs none */
     const char *server_name; /* whose certificate each node must have, instead of its host's */

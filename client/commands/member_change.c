@@ -245,7 +245,8 @@ static void judge_replace(const struct member_change *change, const struct node_
         view_set(view, MEMBER_CHANGE_NOT_BEGUN, "absent", "node %" PRIu64 " is no member", change->new_id);
     } else if (!is_settled(status)) {
         view_set_changing(view, status);
-    } else if (is_kind(new, "voter") && !old_is_there) {
+    } else if (!old_is_there &&
+               (is_kind(new, "voter") || (new->goal[0] == '\0' && has_caught_up(status, new)))) {
         view_set(view, MEMBER_CHANGE_DONE, "done", "node %" PRIu64 " has taken the place of node %" PRIu64,
                  change->new_id, change->id);
         view_append_voters(view, status);
@@ -254,7 +255,7 @@ static void judge_replace(const struct member_change *change, const struct node_
                  "node %" PRIu64 " is a voter, and node %" PRIu64
                  " still a member: another change came between",
                  change->new_id, change->id);
-    } else if (strcmp(new->goal, goal) != 0 && strcmp(new->goal, "join") != 0) {
+    } else if (old_is_there && strcmp(new->goal, goal) != 0 && strcmp(new->goal, "join") != 0) {
         view_set(view, MEMBER_CHANGE_NOT_BEGUN, "learner", "node %" PRIu64 " is not to replace node %" PRIu64,
                  change->new_id, change->id);
     } else {

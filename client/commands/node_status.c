@@ -227,6 +227,7 @@ static void status_parse_plain(struct node_status *status, struct span key, stru
         {"wall_clock_ms", .number = &status->wall_clock_ms},
         {"archive_heard_ms", .number = &status->archive.heard_ms},
         {"archive_complete_ms", .number = &status->archive.complete_ms},
+        {"offsite_backup_ms", .number = &status->offsite_backup_ms},
         {"rules_version", .number = &status->rules_version},
         {"term", .number = &status->term},
         {"leader_id", .number = &status->leader_id},
@@ -262,6 +263,16 @@ static void status_parse_plain(struct node_status *status, struct span key, stru
     (void)take_field(fields, sizeof fields / sizeof fields[0], key, value);
 }
 
+static void parse_machine(struct machine_facts *facts, struct span key, struct span value)
+{
+#define NUMBER_FIELD(name) {#name, .number = &facts->name},
+    const struct field fields[] = {
+        {"filesystem", .word = facts->filesystem, .word_bytes = sizeof facts->filesystem},
+        MACHINE_NUMBERS(NUMBER_FIELD)};
+#undef NUMBER_FIELD
+    (void)take_field(fields, sizeof fields / sizeof fields[0], key, value);
+}
+
 static void status_parse_field(struct node_status *status, struct span key, struct span value)
 {
     struct span id;
@@ -290,6 +301,8 @@ static void status_parse_field(struct node_status *status, struct span key, stru
         struct node_status_setting *setting = &status->settings[status->settings_count++];
         span_copy_sentence(id, setting->name, sizeof setting->name);
         span_copy_sentence(value, setting->value, sizeof setting->value);
+    } else if (span_follows(key, "machine_", &id)) {
+        parse_machine(&status->machine, id, value);
     } else if (span_follows(key, "problem_", &id)) {
         status_parse_problem(status, id, value);
     } else {

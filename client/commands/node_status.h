@@ -61,7 +61,8 @@ struct node_status {
     uint64_t rules_version;
     uint64_t import_state, write_obstacles;
     struct archive_state archive;
-    uint64_t wall_clock_ms; /* told only with an archive */
+    uint64_t offsite_backup_ms; /* 0: none is known */
+    uint64_t wall_clock_ms;     /* told only with one of these */
     uint64_t membership_index;
     char membership[NODE_STATUS_WORD_BYTES_MAX]; /* "stable", "changing", "joint" */
     char cluster_id[NODE_STATUS_WORD_BYTES_MAX];
@@ -90,6 +91,7 @@ struct node_status {
         char name[NODE_STATUS_WORD_BYTES_MAX], value[NODE_STATUS_VALUE_BYTES_MAX];
     } settings[NODE_STATUS_SETTINGS_MAX]; /* that should be the same on all nodes */
     size_t settings_count;
+    struct machine_facts machine;
 };
 
 /* NULL: it is no member. */

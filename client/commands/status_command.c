@@ -12,7 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
-static int status_exit_code(const struct cluster_status *status)
+int status_command_exit_code(const struct cluster_status *status)
 {
     if (cluster_status_is_denied(status)) {
         return EXIT_CODE_DENIED;
@@ -47,7 +47,7 @@ static int status_look(struct byte_buffer *text, struct endpoint_list *nodes,
     } else {
         status_print_table(text, status, colours, columns);
     }
-    int exit_code = status_exit_code(status);
+    int exit_code = status_command_exit_code(status);
     free(status);
     return exit_code;
 }

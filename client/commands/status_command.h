@@ -11,6 +11,9 @@
 
 enum { STATUS_NODE_TIMEOUT_MS = 1000 };
 
+struct cluster_status;
+
+int status_command_exit_code(const struct cluster_status *status);
 /* Looks once and prints. Returns the exit code. `nodes` learns the addresses that answered. */
 int status_command_once(struct endpoint_list *nodes, const struct node_access *access, uint64_t timeout_ms,
                         enum output_form form, FILE *out);

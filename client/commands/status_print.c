@@ -244,6 +244,14 @@ static void table_append_archive(struct table *table, const struct node_status *
     byte_buffer_deinit(&line);
 }
 
+static void table_append_offsite(struct table *table, const struct node_status *leader)
+{
+    char behind[CELL_BYTES_MAX], line[2 * CELL_BYTES_MAX];
+    cell_set_uptime(behind, archive_age_ms(leader->offsite_backup_ms, leader->wall_clock_ms));
+    (void)snprintf(line, sizeof line, "object storage: %s behind", behind);
+    table_append_advice(table, line);
+}
+
 static void table_append_preferred(struct table *table, const struct cluster_status *status)
 {
     const struct node_status *leader = &status->leader->status;
@@ -318,6 +326,9 @@ void status_print_table(struct byte_buffer *text, const struct cluster_status *s
     }
     if (status->leader != NULL && status->leader->status.archive.heard_ms != 0) {
         table_append_archive(&table, &status->leader->status);
+    }
+    if (status->leader != NULL && status->leader->status.offsite_backup_ms != 0) {
+        table_append_offsite(&table, &status->leader->status);
     }
     if (status->leader != NULL && status->leader->status.preferred_id != 0) {
         table_append_preferred(&table, status);
@@ -427,6 +438,11 @@ void status_print_json(struct byte_buffer *text, const struct cluster_status *st
     json_add(root, "nodes", nodes);
     json_add_gateways(root, leader);
     json_add(root, "archive", json_archive(leader));
+    const bool has_offsite = leader != NULL && leader->status.offsite_backup_ms != 0;
+    json_add_number(
+        root, "offsite_behind_ms",
+        has_offsite ? archive_age_ms(leader->status.offsite_backup_ms, leader->status.wall_clock_ms) : 0,
+        has_offsite);
     char *line = json_take_line(root);
     text_append(text, line);
     text_append(text, "\n");

@@ -54,6 +54,10 @@ void move_commands_run(const struct options *options)
         switch_back(&move, &kvd);
     case MOVE_PULL:
         pull_keys(&move, &kvd);
+    case MOVE_UPLOAD:
+        upload_backups(&move, &kvd);
+    case MOVE_DOWNLOAD:
+        download_moment(&move);
     }
     abort();
 }

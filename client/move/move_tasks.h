@@ -15,5 +15,7 @@ _Noreturn void diff_keys(struct move *move, struct wire *kvd);
 _Noreturn void switch_to_kvd(struct move *move, struct wire *kvd);
 _Noreturn void switch_back(struct move *move, struct wire *kvd);
 _Noreturn void pull_keys(struct move *move, struct wire *kvd);
+_Noreturn void upload_backups(struct move *move, struct wire *kvd);
+_Noreturn void download_moment(struct move *move);
 
 #endif

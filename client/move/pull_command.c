@@ -5,7 +5,10 @@
 #include "key_reader.h"
 #include "move_tasks.h"
 #include "redis_url.h"
+#include "restored_node.h"
 #include "server_error.h"
+
+#include <sys/stat.h>
 
 struct pull {
     struct move *move;
@@ -160,19 +163,76 @@ static bool on_keys(void *context, const struct key_batch *batch)
     return pull->failed_count == 0;
 }
 
-/* The other cluster has the same login, unless a URL names it. */
-static void read_source(struct move *move, struct options *options, struct node_access *access)
+/* ---- the source ---- */
+
+/* A node that was restored by hand has no certificate, and has the users of its backup. TLS is left out only
+ * for a single node on this machine, which cannot redirect the password to another one. */
+static void fit_access(struct move *move, const struct endpoint *node, struct node_access *access)
 {
-    options->nodes = (struct endpoint_list){0};
-    if (move_options_is_url(move->argument)) {
-        redis_url_read(move, &options->nodes, access);
-    } else if (strchr(move->argument, '@') != NULL ||
-               !endpoint_list_parse(&options->nodes, move->argument, &(const char *){NULL}, &(size_t){0})) {
+    struct wire wire;
+    wire_init(&wire, move);
+    struct node_access ways[] = {*access, {.tls = access->tls}, {0}, *access};
+    const bool is_here = word_is_among(argument_of_text(node->host), "127.0.0.1 ::1 localhost");
+    ways[3].tls = NULL;
+    bool lacks_login = false;
+    for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
+        const bool drops_tls = ways[i].tls != access->tls;
+        if (drops_tls && (!is_here || (ways[i].password != NULL && !lacks_login))) {
+            break;
+        }
+        if (wire_open(&wire, &ways[i], node) && !answer_failed(wire_ask(&wire, "INFO raft")) &&
+            (!drops_tls || info_number(&wire.answer, "raft_members:") == 1)) {
+            *access = ways[i];
+            lacks_login = false;
+            break;
+        }
+        lacks_login = strstr(wire.error, "NOAUTH") != NULL || strstr(wire.error, "WRONGPASS") != NULL;
+        if (wire.is_broken && !wire.is_denied) {
+            break;
+        }
+    }
+    if (lacks_login) {
+        move_end(move, EXIT_CODE_DENIED,
+                 "%s does not take this login. A restored node has the passwords of its backup: name its "
+                 "admin.sock instead, or the backup or archive itself",
+                 wire.name);
+    }
+    wire_deinit(&wire);
+}
+
+/* The other cluster has the same login, unless a URL names it. */
+static void read_source(struct move *move, struct wire *kvd, struct options *options,
+                        struct node_access *access)
+{
+    struct stat information;
+    struct endpoint_list *nodes = &options->nodes;
+    const bool is_address = strpbrk(move->argument, "@/") == NULL &&
+                            endpoint_list_parse(nodes, move->argument, &(const char *){NULL}, &(size_t){0});
+    const bool is_path =
+        !(is_address && strchr(move->argument, ':') != NULL) && stat(move->argument, &information) == 0;
+    *access = (struct node_access){0};
+    if (is_path && !S_ISSOCK(information.st_mode)) {
+        (void)wire_ask_kvd(kvd, "EXISTS kvcli"); /* a wrong login should show before a long restore */
+        wire_break(kvd, "it would be idle");
+        *nodes = (struct endpoint_list){{restored_node_start(move)}, 1};
+    } else if (move_has(move, OPTION_UNTIL) || move_has(move, OPTION_BEFORE)) {
         move_end(move, EXIT_CODE_USAGE,
-                 "pull needs a node of the other cluster: HOST:PORT, or redis://USER@HOST:PORT");
-    } else {
+                 "--until and --before are for an archive, and there is no such directory");
+    } else if (is_path && endpoint_set_socket(&nodes->items[0], move->argument)) {
+        nodes->count = 1;
+    } else if (move_options_is_url(move->argument)) {
+        nodes->count = 0;
+        redis_url_read(move, nodes, access);
+    } else if (is_address) {
         *access = *options->access;
         access->clusters = NULL; /* it may be the old site, or a rehearsal */
+        if (nodes->count == 1) {
+            fit_access(move, &nodes->items[0], access);
+        }
+    } else {
+        move_end(move, EXIT_CODE_USAGE,
+                 "pull needs an archive or backup that exists, or a node of the other cluster: HOST:PORT, or "
+                 "redis://USER@HOST:PORT");
     }
     options->access = access;
 }
@@ -190,7 +250,7 @@ void pull_keys(struct move *move, struct wire *kvd)
     struct move there = *move;
     struct wire source;
     struct pull pull = {.move = move, .kvd = kvd, .replaces = move_has(move, OPTION_REPLACE)};
-    read_source(move, &options, &access);
+    read_source(move, kvd, &options, &access);
     there.options = &options;
     there.database_in_kvd = move->database;
     wire_init(&source, &there);

@@ -17,12 +17,15 @@ static const unsigned TASKS_OF[OPTION_MOVE_END] = {
     [OPTION_CHECK] = MOVE_CHECK,
     [OPTION_CONFIG] = MOVE_CHECK,
     [OPTION_REPLACE] = MOVE_IMPORT_FILE | EXPORTS | MOVE_PULL,
-    [OPTION_SALVAGE] = MOVE_IMPORT_FILE,
+    [OPTION_SALVAGE] = MOVE_IMPORT_FILE | MOVE_DOWNLOAD,
+    [OPTION_UNTIL] = MOVE_PULL | MOVE_DOWNLOAD,
+    [OPTION_BEFORE] = MOVE_PULL,
+    [OPTION_LAST] = MOVE_UPLOAD,
     [OPTION_SKIP] = IMPORTS | EXPORTS | MOVE_CHECK | MOVE_DIFF | MOVE_PULL,
     [OPTION_SKIP_UNFIT] = IMPORTS,
     [OPTION_BY_SCAN] = MOVE_IMPORT_SERVER,
     [OPTION_PSYNC_AS] = MOVE_IMPORT_SERVER | MOVE_CHECK,
-    [OPTION_SPOOL] = IMPORTS | MOVE_CHECK | MOVE_EXPORT_FILE | MOVE_DIFF,
+    [OPTION_SPOOL] = IMPORTS | MOVE_CHECK | MOVE_EXPORT_FILE | MOVE_DIFF | MOVE_PULL,
     [OPTION_USERS] = MOVE_IMPORT_USERS,
     [OPTION_ABORT] = MOVE_IMPORT_ABORT | MOVE_SWITCH,
     [OPTION_ANYWAY] = IMPORTS | MOVE_CHECK | MOVE_IMPORT_ABORT | MOVE_EXPORT_SERVER | SWITCHES,
@@ -77,6 +80,8 @@ enum move_task move_options_task(const struct move_options *options, const char 
     }
     return strcmp(word, "diff") == 0       ? MOVE_DIFF
            : strcmp(word, "pull") == 0     ? MOVE_PULL
+           : strcmp(word, "upload") == 0   ? MOVE_UPLOAD
+           : strcmp(word, "download") == 0 ? MOVE_DOWNLOAD
            : has(options, OPTION_CHECK)    ? MOVE_CHECK
            : has(options, OPTION_ABORT)    ? MOVE_IMPORT_ABORT
            : has(options, OPTION_USERS)    ? MOVE_IMPORT_USERS
@@ -98,6 +103,8 @@ bool move_options_check(const struct move_options *options, const char *word, co
     }
     if (has(options, OPTION_INTO) && !has(options, OPTION_DATABASE)) {
         problem = "takes --into only with --database";
+    } else if (has(options, OPTION_UNTIL) && has(options, OPTION_BEFORE)) {
+        problem = "takes either --until or --before";
     } else if (!has(options, OPTION_SENTINEL) &&
                (has(options, OPTION_SENTINEL_USER) || has(options, OPTION_SENTINEL_PASSWORD_FILE))) {
         problem = "takes a login for Sentinels only with --sentinel";

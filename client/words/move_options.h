@@ -1,4 +1,4 @@
-/* move_options.h: the options of import, export, diff, switch and pull. Pure. */
+/* move_options.h: the options of import, export, diff, switch, pull, upload and download. Pure. */
 #ifndef MOVE_OPTIONS_H
 #define MOVE_OPTIONS_H
 
@@ -28,6 +28,8 @@ enum move_task {
     MOVE_SWITCH = 1 << 8,
     MOVE_SWITCH_BACK = 1 << 9,
     MOVE_PULL = 1 << 10,
+    MOVE_UPLOAD = 1 << 11,
+    MOVE_DOWNLOAD = 1 << 12,
 };
 
 static inline const char *move_options_get(const struct move_options *options, enum option_code code)

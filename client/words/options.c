@@ -5,7 +5,6 @@
 #include "database_choice.h"
 #include "option_table.h"
 #include "own_words.h"
-#include "text.h"
 #include "typed_text.h"
 
 #include <stdio.h>
@@ -14,59 +13,6 @@
 #include <strings.h>
 
 static const char default_nodes[] = "127.0.0.1:7000,127.0.0.1:7001,127.0.0.1:7002";
-
-void options_append_help(struct byte_buffer *text)
-{
-    text_append(text,
-                "usage: kvcli [options] [command [argument...]]\n"
-                "       kvcli [options] status [--watch] [--interval 1s]\n"
-                "       kvcli [options] top [--interval 1s]\n"
-                "       kvcli [options] add ID HOST:PORT [learner | standby] | promote ID | remove ID\n"
-                "                       | replace OLD-ID NEW-ID HOST:PORT | address ID HOST:PORT\n"
-                "                       | transfer [ID] [--no-wait]\n"
-                "       kvcli [options] backup FILE [--from HOST:PORT] [--stale]\n"
-                "       kvcli verify FILE\n"
-                "       kvcli [options] archive DIRECTORY [--keep 7d] [--backup-every 1d]\n"
-                "       kvcli [-n NUMBER] archive DIRECTORY --find [KEY]\n"
-                "       kvcli [options] compact [ID]\n"
-                "       kvcli [options] finalize\n"
-                "       kvcli [options] follow KEY [ID]\n"
-                "       kvcli [options] import | export | diff FILE-OR-URL [options]\n"
-                "       kvcli [options] switch URL | --back [--then COMMAND]\n"
-                "       kvcli [options] pull HOST:PORT [--pattern 'user:*'] [--replace]\n"
-                "       kvcli [options] --pipe < COMMANDS\n"
-                "       kvcli [options] --scan | --bigkeys | --memkeys [--pattern 'user:*'] [--count N]\n"
-                "       kvcli [options] help [command]\n"
-                "\n"
-                "A client of kvd. It finds the leader from any node, follows redirects, and goes on to\n"
-                "other nodes when one fails. Without a command it is interactive on a terminal; otherwise\n"
-                "it executes one command per line of its standard input.\n"
-                "\n"
-                "options:\n");
-    option_table_append_help(text);
-    text_append(text, "\n"
-                      "exit codes:\n"
-                      "  0  the command was answered         status: a leader, and all nodes are well\n"
-                      "  1  the server answered an error     status: a leader, but something is wrong\n"
-                      "                                      add, ...: refused; backup, verify: failed\n"
-                      "  2  wrong use of kvcli, or its output could not be written\n"
-                      "  3  no leader could be reached in time, or it said TRYAGAIN; certainly not executed\n"
-                      "                                      status: no leader, or no node answers\n"
-                      "  4  the outcome is unknown: the command was sent, and perhaps executed. It was not\n"
-                      "     sent again. Look at the data before you repeat it\n"
-                      "  5  not let in: a password or a certificate is missing, or wrong, or the database\n"
-                      "     cannot be selected; not executed\n"
-                      "  6  follow: the feed has dropped entries that were not read (TRIMMED)\n"
-                      "  130  interrupted; a change that was begun goes on\n"
-                      "  Of several commands from standard input the highest code counts.\n"
-                      "\nenvironment:\n"
-                      "  KVCLI_CLUSTER   nodes, as for -c\n"
-                      "  KVCLI_AUTH      the password, unless an option gives one; not sent to sockets (-s)\n"
-                      "  KVCLI_CACERT    the file of authorities to trust, as for --tls --cacert\n"
-                      "  KVCLI_REDIS_AUTH  the password of the server that a redis:// URL names\n"
-                      "  KVCLI_SENTINEL_AUTH  the password of its Sentinels, if they have their own\n"
-                      "  NO_COLOR        no colours\n");
-}
 
 static bool options_parse_time(const char *text, double milliseconds_max, uint64_t *milliseconds)
 {
@@ -210,6 +156,10 @@ static bool options_apply_access(struct options *options, int option, char *valu
     case OPTION_CA_DIRECTORY:
         options->tls.ca_directory = value;
         return true;
+    case OPTION_CA_FINGERPRINT:
+        options->tls.ca_fingerprint = value;
+        options->uses_tls = true;
+        return true;
     case OPTION_CERTIFICATE:
         options->tls.certificate_file = value;
         return true;
@@ -292,6 +242,9 @@ static bool options_apply_archive(struct options *options, int option, const cha
     case OPTION_BACKUP_EVERY:
         return options_set_age("--backup-every", value, &options->archive.backup_every_ms, error,
                                error_bytes);
+    case OPTION_BUCKET:
+        options->archive.bucket = value[0] != '\0' ? value : NULL;
+        return true;
     case OPTION_FIND:
         options->archive.finds = true;
         return true;
@@ -396,6 +349,8 @@ static enum options_action options_word_action(enum own_word_kind kind)
     switch (kind) {
     case OWN_WORD_STATUS:
         return OPTIONS_STATUS;
+    case OWN_WORD_CHECK:
+        return OPTIONS_CHECK;
     case OWN_WORD_TOP:
         return OPTIONS_TOP;
     case OWN_WORD_CHANGE:

@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* What a script can rely on; documented in options_append_help(). */
+/* What a script can rely on; documented in usage.c. */
 enum exit_code {
     EXIT_CODE_OK = 0,
     EXIT_CODE_SERVER_ERROR = 1, /* status: the cluster is degraded; else: refused, or failed */
@@ -27,6 +27,7 @@ enum options_action {
     OPTIONS_COMMAND, /* argv[first_argument...] is a command; with none: interactive, or lines from stdin */
     OPTIONS_STATUS,
     OPTIONS_TOP,
+    OPTIONS_CHECK,
     OPTIONS_CHANGE, /* word and arguments are a change of the members, or of who leads */
     OPTIONS_FINALIZE,
     OPTIONS_COMPACT,
@@ -87,6 +88,7 @@ struct options {
     struct move_options move;
     struct {
         uint64_t keep_ms, backup_every_ms; /* 0: not given */
+        const char *bucket;                /* NULL: none */
         bool finds;
     } archive;
     bool from_given; /* backup: from this node */
@@ -103,7 +105,6 @@ bool options_parse(struct options *options, int argc, char *const *argv, const c
                    char *error, size_t error_bytes) __attribute__((warn_unused_result));
 /* KVCLI_CACERT or NULL: TLS, and whom to believe unless an option says it. Returns a usage error, or NULL. */
 const char *options_take_authority(struct options *options, const char *environment_file);
-void options_append_help(struct byte_buffer *text);
 /* No node is asked. */
 bool options_only_print(const struct options *options);
 /* "5s", "500ms", "2m", "1.5" (seconds): more than nothing, at most a day. */

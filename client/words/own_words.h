@@ -11,6 +11,7 @@ enum own_word_kind {
     OWN_WORD_HELP,
     OWN_WORD_STATUS,
     OWN_WORD_TOP,    /* on the command line only */
+    OWN_WORD_CHECK,  /* the same */
     OWN_WORD_CHANGE, /* of the members, or of who leads */
     OWN_WORD_FINALIZE,
     OWN_WORD_COMPACT,
@@ -39,7 +40,8 @@ const struct own_word *own_words_find(const char *name);
 /* It runs on the command line only, and not at the prompt. */
 static inline bool own_word_is_for_shell(const struct own_word *word)
 {
-    return word->kind == OWN_WORD_MOVE || word->kind == OWN_WORD_ARCHIVE || word->kind == OWN_WORD_TOP;
+    return word->kind == OWN_WORD_MOVE || word->kind == OWN_WORD_ARCHIVE || word->kind == OWN_WORD_TOP ||
+           word->kind == OWN_WORD_CHECK;
 }
 
 #endif

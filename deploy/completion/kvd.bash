@@ -7,7 +7,7 @@ declare -gA _kvd_value=() _kvd_kind=() _kvd_options=() _kvd_words=()
 @command@ _kvd_words[kvcli]+='{name} '
 @subcommand@ _kvd_words[kvcli {command}]+='{name} '
 _kvd_words[kvcli help]=${_kvd_words[kvcli]}
-_kvd_words[kvd-setup]='start invite join'
+_kvd_words[kvd-setup]='init invite join user start'
 
 _kvd_complete_value() {
     case $1 in
@@ -45,7 +45,7 @@ _kvd() {
         fi
     done
     case $program$said in
-    "kvd restore" | "kvcli archive" | "kvcli backup" | "kvcli verify" | "kvcli import" | "kvcli export" | "kvcli diff") _kvd_complete_value file "$cur" ;;
+    "kvd restore" | "kvcli archive" | "kvcli backup" | "kvcli verify" | "kvcli import" | "kvcli export" | "kvcli diff" | "kvcli pull" | "kvcli upload") _kvd_complete_value file "$cur" ;;
     *) _kvd_complete_value "${_kvd_words[$program$said]-}" "$cur" ;;
     esac
 }

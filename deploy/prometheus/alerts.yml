@@ -129,6 +129,24 @@ groups:
           summary: "The archive of {{ $labels.job }} is {{ $value | humanizeDuration }} behind"
           description: Look at the output of kvcli archive, and at its disk.
 
+      - alert: KvdBucketBehind
+        # It also fires until the archive's first backup is in the bucket.
+        expr: time() - (max by (job) (max_over_time(kvd_offsite_archive_timestamp_seconds[24h])) > 0) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.job }} in object storage is more than five minutes behind"
+          description: Look at the output of kvcli archive. Its files pile up on its disk until they are uploaded.
+
+      - alert: KvdNoOffsiteBackup
+        # Only for clusters that have tried an upload. Prometheus remembers that for a week, if all nodes restart.
+        expr: time() - (max by (job) (max_over_time(kvd_offsite_backup_timestamp_seconds[7d])) > 0) > 26 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Object storage has no backup of {{ $labels.job }} from the last 26 hours"
+          description: Look at the output of kvd-backup, kvcli upload or kvcli archive.
+
       - alert: KvdCertificateEnds
         # A tenth of its time is left.
         expr: kvd_certificate_end_timestamp_seconds - time() < 0.1 * kvd_certificate_lifetime_seconds

@@ -12,11 +12,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LOG_NAMES     "log-+([0-9])-+([0-9]).kvdlog"
-#define BACKUP_NAMES  "backup-+([0-9])T+([0-9])Z.kvd"
-#define EARLIER_NAMES "until-+([0-9])T+([0-9])Z"
-#define TIME_IN_NAMES "%Y%m%dT%H%M%SZ"
-
 struct listing {
     struct archive_directory *archive;
     FILE *warnings;
@@ -33,7 +28,7 @@ static char *path_with_time(const char *directory, const char *before, uint64_t 
     struct tm parts = {0};
     char when[32] = "";
     (void)gmtime_r(&seconds, &parts);
-    (void)strftime(when, sizeof when, TIME_IN_NAMES, &parts);
+    (void)strftime(when, sizeof when, ARCHIVE_TIME_IN_NAMES, &parts);
     return allocate_format("%s/%s%s%s", directory, before, when, after);
 }
 
@@ -74,7 +69,8 @@ static void add_backup(const struct listing *listing, const char *path, const ch
         }
         return;
     }
-    const time_t seconds = strptime(name, "backup-" TIME_IN_NAMES, &asked) == NULL ? 0 : timegm(&asked);
+    const time_t seconds =
+        strptime(name, "backup-" ARCHIVE_TIME_IN_NAMES, &asked) == NULL ? 0 : timegm(&asked);
     archive->backups = allocate_reserve(archive->backups, &archive->backups_capacity,
                                         archive->backups_count + 1, sizeof *archive->backups);
     archive->backups[archive->backups_count++] = (struct archive_backup){
@@ -86,15 +82,15 @@ static enum storage_status add_file(void *context, const char *path, const char 
 {
     const struct listing *listing = context;
     struct archive_directory *archive = listing->archive;
-    if (is_named(name, LOG_NAMES)) {
+    if (is_named(name, ARCHIVE_LOG_NAMES)) {
         add_log(archive, path, name);
-    } else if (is_named(name, BACKUP_NAMES)) {
+    } else if (is_named(name, ARCHIVE_BACKUP_NAMES)) {
         add_backup(listing, path, name);
-    } else if (is_named(name, EARLIER_NAMES) &&
+    } else if (is_named(name, ARCHIVE_EARLIER_NAMES) &&
                (archive->earlier == NULL || strcmp(path, archive->earlier) > 0)) {
         free(archive->earlier);
         archive->earlier = allocate_format("%s", path);
-    } else if (is_named(name, EARLIER_NAMES ".part")) {
+    } else if (is_named(name, ARCHIVE_EARLIER_NAMES ".part")) {
         return storage_fail(error, STORAGE_CORRUPT,
                             "files were being moved to %s. Start kvcli archive again, or move them back",
                             path);
@@ -135,6 +131,37 @@ enum storage_status archive_directory_list(struct archive_directory *archive, co
     return status;
 }
 
+static enum storage_status add_any_backup(void *context, const char *path, const char *name,
+                                          struct storage_error *error)
+{
+    (void)error;
+    if (is_named(name, "*.kvd")) {
+        add_backup(context, path, name);
+    }
+    return STORAGE_OK;
+}
+
+static int compare_times(const void *a, const void *b)
+{
+    const struct archive_backup *left = a, *right = b;
+    return compare_numbers(left->summary.head.created_ms, right->summary.head.created_ms);
+}
+
+enum storage_status archive_directory_list_backups(struct archive_directory *archive, const char *path,
+                                                   FILE *warnings, struct storage_error *error)
+{
+    struct listing listing = {archive, warnings};
+    *archive = (struct archive_directory){0};
+    const enum storage_status status = storage_visit_directory(path, add_any_backup, &listing, error);
+    if (archive->backups_count > 0) {
+        qsort(archive->backups, archive->backups_count, sizeof *archive->backups, compare_times);
+    }
+    for (uint32_t i = 0; i < archive->backups_count; i++) {
+        archive->backups[i].asked_ms = archive->backups[i].summary.head.created_ms;
+    }
+    return status;
+}
+
 void archive_directory_deinit(struct archive_directory *archive)
 {
     for (uint32_t i = 0; i < archive->logs_count; i++) {
@@ -162,6 +189,34 @@ uint64_t archive_directory_follow(const struct archive_directory *archive, uint6
     }
     *end = at;
     return index;
+}
+
+/* Ages count from the newest backup, and not from now: an archive that has stood still keeps what it has. The
+ * clocks of its machine and of the nodes must agree on it, so a single wrong one removes nothing. The newest
+ * backup that is too old stays, because the moments after it need it. */
+uint32_t archive_directory_count_too_old(const struct archive_directory *archive, uint64_t keep_ms)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 1; i < archive->backups_count; i++) {
+        const struct archive_backup *backup = &archive->backups[i],
+                                    *newest = &archive->backups[archive->backups_count - 1];
+        if (backup->asked_ms + keep_ms <= newest->asked_ms &&
+            backup->summary.head.created_ms + keep_ms <= newest->summary.head.created_ms) {
+            count = i;
+        }
+    }
+    return count;
+}
+
+uint64_t archive_directory_find_later(const struct archive_directory *archive,
+                                      const struct archive_backup *backup, uint64_t until_ms)
+{
+    while (++backup < archive->backups + archive->backups_count) {
+        if (backup->asked_ms > until_ms && backup_moment_ms(&backup->summary) > until_ms) {
+            return backup->summary.applied_index;
+        }
+    }
+    return UINT64_MAX;
 }
 
 const struct archive_backup *archive_directory_find_stranger(const struct archive_directory *archive,
@@ -203,7 +258,8 @@ void archive_directory_tell_of_earlier(const struct archive_directory *archive, 
 static enum storage_status move_file(void *context, const char *path, const char *name,
                                      struct storage_error *error)
 {
-    if (!is_named(name, LOG_NAMES) && !is_named(name, BACKUP_NAMES)) {
+    if (!is_named(name, ARCHIVE_LOG_NAMES) && !is_named(name, ARCHIVE_BACKUP_NAMES) &&
+        !is_named(name, ARCHIVE_BUCKET_MARK)) {
         return STORAGE_OK;
     }
     char *target = allocate_format("%s/%s", (const char *)context, name);
@@ -254,10 +310,11 @@ enum storage_status archive_directory_set_aside(const char *path, uint64_t time_
 static enum storage_status clean_file(void *context, const char *path, const char *name,
                                       struct storage_error *error)
 {
-    if (is_named(name, EARLIER_NAMES ".part")) {
+    if (is_named(name, ARCHIVE_EARLIER_NAMES ".part")) {
         return finish_move(context, path, error);
     }
-    const bool is_unfinished = is_named(name, LOG_NAMES ".part") || is_named(name, BACKUP_NAMES ".part");
+    const bool is_unfinished =
+        is_named(name, ARCHIVE_LOG_NAMES ".part") || is_named(name, ARCHIVE_BACKUP_NAMES ".part");
     return !is_unfinished || unlink(path) == 0 ? STORAGE_OK
                                                : storage_fail_errno(error, path, "remove the file");
 }

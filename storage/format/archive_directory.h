@@ -3,6 +3,7 @@
  *   backup-20261228T174238Z.kvd              a backup (backup_form.h), named by when it was asked for
  *   log-000000000101-000000000250.kvdlog     the entries from 101 to 250 (archive_log.h)
  *   until-20261228T180000Z/                  the archive of the cluster before it was restored
+ *   bucket-folder                            where their copy is (client/bucket/bucket_upload.h)
  *
  * A file has ".part" behind its name until it is durable, and never changes afterwards. There is no index:
  * the names, and the heads of the backups, say all. Other files in the directory are left alone.
@@ -14,6 +15,12 @@
 
 #include <stdbool.h>
 #include <stdio.h>
+
+#define ARCHIVE_LOG_NAMES     "log-+([0-9])-+([0-9]).kvdlog"
+#define ARCHIVE_BACKUP_NAMES  "backup-+([0-9])T+([0-9])Z.kvd"
+#define ARCHIVE_EARLIER_NAMES "until-+([0-9])T+([0-9])Z"
+#define ARCHIVE_TIME_IN_NAMES "%Y%m%dT%H%M%SZ"
+#define ARCHIVE_BUCKET_MARK   "bucket-folder"
 
 struct archive_log_name {
     char *path;
@@ -38,12 +45,23 @@ struct archive_directory {
 /* A backup whose head cannot be read is left out, and a line on `warnings` (may be NULL) names it. */
 enum storage_status archive_directory_list(struct archive_directory *archive, const char *path,
                                            FILE *warnings, struct storage_error *error) STORAGE_MUST_CHECK;
+/* Of a directory that is no archive: all *.kvd, in the order in which they were made. */
+enum storage_status archive_directory_list_backups(struct archive_directory *archive, const char *path,
+                                                   FILE *warnings,
+                                                   struct storage_error *error) STORAGE_MUST_CHECK;
 void archive_directory_deinit(struct archive_directory *archive);
 
 /* The log files from *begin to before *end hold the entries after `index`, as far as none is missing. Returns
  * the last of those entries; `index` if there is none. */
 uint64_t archive_directory_follow(const struct archive_directory *archive, uint64_t index, uint32_t *begin,
                                   uint32_t *end);
+
+/* How many of the oldest backups no restore within `keep_ms` needs. */
+uint32_t archive_directory_count_too_old(const struct archive_directory *archive, uint64_t keep_ms);
+/* The position of the first backup after this one that is later than `until_ms`, by the clocks of both the
+ * nodes and the archive's machine. UINT64_MAX: there is none. */
+uint64_t archive_directory_find_later(const struct archive_directory *archive,
+                                      const struct archive_backup *backup, uint64_t until_ms);
 
 /* A backup of another cluster than this one. NULL: there is none. */
 const struct archive_backup *archive_directory_find_stranger(const struct archive_directory *archive,

@@ -10,6 +10,10 @@
 
 enum { ARCHIVE_ENTRY_BYTES_MAX = 256 << 20 }; /* more than a node takes */
 
+/* The entry that says to skip a command comes after that command: behind the entries that were in flight at
+ * the crash, and one more for each election since. The replay looks this far ahead for it. */
+enum { ARCHIVE_READ_AHEAD_ENTRIES = 100000 };
+
 struct archive_entry {
     uint64_t index, term;
     uint64_t time_ms; /* Unix time; 0: it has no commands */

@@ -204,6 +204,31 @@ enum storage_status backup_file_verify(const char *path, backup_progress *progre
     return status;
 }
 
+struct backup_checking {
+    const atomic_bool *is_cancelled;
+    struct map_stream *stream;
+};
+
+static enum storage_status backup_file_check_chunk(void *context, const uint8_t *chunk, size_t size,
+                                                   struct storage_error *error)
+{
+    const struct backup_checking *checking = context;
+    return atomic_load(checking->is_cancelled) ? STORAGE_FAILED
+                                               : map_stream_add(checking->stream, chunk, size, error);
+}
+
+enum storage_status backup_file_check(const char *path, const atomic_bool *is_cancelled,
+                                      struct storage_error *error)
+{
+    struct backup_checking checking = {is_cancelled, map_stream_create(NULL, NULL)};
+    const struct backup_reading reading = {.take_chunk = backup_file_check_chunk, .context = &checking};
+    struct storage_error inner = {{0}};
+    const enum storage_status status = backup_file_read(path, &reading, &(struct backup_head){0}, &inner);
+    map_stream_destroy(checking.stream);
+    return status == STORAGE_OK ? status
+                                : storage_fail(error, status, "%s is not sound: %s", path, inner.text);
+}
+
 /* STORAGE_OUTDATED ends the reading. */
 static enum storage_status backup_peek_chunk(void *context, const uint8_t *chunk, size_t size,
                                              struct storage_error *error)

@@ -13,6 +13,7 @@
 #include "backup_form.h"
 #include "map_meta.h"
 
+#include <stdatomic.h>
 #include <stdbool.h>
 
 bool backup_path_is_standard(const char *path);  /* it is "-" */
@@ -64,6 +65,9 @@ void backup_summarize(const struct map_meta *meta, struct backup_summary *summar
 enum storage_status backup_file_verify(const char *path, backup_progress *progress, void *progress_context,
                                        struct backup_summary *summary,
                                        struct storage_error *error) STORAGE_MUST_CHECK;
+/* The same, for a thread that another one may cancel. */
+enum storage_status backup_file_check(const char *path, const atomic_bool *is_cancelled,
+                                      struct storage_error *error) STORAGE_MUST_CHECK;
 /* Reads only the beginning. Key count and digest stay 0. */
 enum storage_status backup_file_peek(const char *path, struct backup_summary *summary,
                                      struct storage_error *error) STORAGE_MUST_CHECK;

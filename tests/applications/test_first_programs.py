@@ -11,7 +11,7 @@ import pytest
 
 from archives import Archive
 from gateways import Gateway
-from kvd_cluster import REPOSITORY, Cluster, chosen_binary, free_ports, release_ports, wait_until
+from kvd_cluster import REPOSITORY, Cluster, chosen_binary, wait_until
 from manual_page import steps
 
 MANUAL = Path(REPOSITORY, "docs")
@@ -42,10 +42,8 @@ def test_a_first_program_counts_also_when_the_leader_is_frozen(language: str, tm
 
 
 def test_a_flush_is_undone_and_later_writes_stay(scratch: str) -> None:
-    ports = free_ports(1)
     directory = os.path.join(scratch, "archive")
-    find, restore, start, pull = (command.replace("/srv/kvd-archive", directory).replace(":7100", f":{ports[0]}")
-                                  for command, _ in steps(MANUAL / "archive.md"))
+    find, pull = (command.replace("/srv/kvd-archive", directory) for command, _ in steps(MANUAL / "archive.md"))
     with Cluster(3) as cluster, Archive(cluster.nodes, directory) as archive:
         environment = {"PATH": os.path.dirname(os.path.abspath(chosen_binary())), "KVCLI_CLUSTER": ",".join(cluster.addresses())}
 
@@ -56,12 +54,5 @@ def test_a_flush_is_undone_and_later_writes_stay(scratch: str) -> None:
         for command in ("mset lost old changed old", "flushall", "set changed new"):
             run("kvcli " + command)
         [entry] = wait_until(lambda: re.findall(r"entry (\d+) +FLUSHALL", run(find)), 30, "the flush in the archive")
-        run(restore.replace("48213", entry))
-        with subprocess.Popen(start.removesuffix("&").split(), cwd=scratch, env=environment) as restored:
-            try:
-                run(f"kvcli -p {ports[0]} dbsize")
-                run(pull)
-            finally:
-                restored.terminate()
-                release_ports(ports)
+        run(pull.replace("48213", entry))
         assert run("kvcli mget lost changed").split() == ["old", "new"]

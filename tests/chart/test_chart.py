@@ -56,6 +56,7 @@ OPTIONS: list[Object] = [
     {"archive": {"backupEvery": "12h"}},
     {"archive": {"interval": "500ms"}},
     {"archive": {"directory": "archive-2"}},
+    {"archive": {"bucket": "store:bucket/shop", "bucketSecret": "rclone"}},
     {"archive": {"user": "archive", "secret": "archive"}},
     {"archive": {"storage": {"size": "1Ti", "className": "cheap"}}},
     {"archive": {"resources": {"limits": {"memory": "8Gi"}}}},
@@ -75,6 +76,8 @@ BAD_VALUES = [
     ("service.type=Headless", "must be one of 'ClusterIP'"),
     ("archive.keep=7", "/archive/keep"),
     ("archive.directory=../elsewhere", "/archive/directory"),
+    ("archive.bucket=s3://bucket", "/archive/bucket"),
+    ("archive.enabled=true,archive.bucket=store:bucket", "archive.bucketSecret must name a secret"),
     ("archive.enabled=true,archive.user=archive", "archive.secret must name a secret"),
     ("monitoring.enabled=true,monitoring.user=prometheus", "monitoring.secret must name a secret"),
     ("settings.requirepass=secret", "settings.requirepass: passwords come from the secret"),
@@ -215,6 +218,7 @@ def test_pods_pause_by_themselves_where_kubernetes_does_not(version: str, second
 def test_the_chart_has_the_version_of_kvd() -> None:
     chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
     assert [chart["version"]] == [chart["appVersion"]] == re.findall(r"^RELEASE := (.*)", (TREE / "Makefile").read_text(), re.MULTILINE)
+    assert "kvd:%s}" % chart["version"] in (TREE / "deploy/docker-compose.yml").read_text()
 
 
 def test_the_manifest_and_the_chart_go_over_the_released_manifest(server: ApiServer) -> None:

@@ -16,10 +16,12 @@ from data_damage import SETTINGS as SCRUBBED, change_memory, fill, flip
 from gateways import Gateway
 from kvcli import kvcli
 from kvd_cluster import STEADY, Cluster, Node, free_ports, release_ports, wait_until
+from object_store import BUCKET, FIXTURES, Store
 from prometheus_server import GATEWAY_RULES, Prometheus, open_http_ports, rules_at_once
 from resp import ConnectionLost
 from small_disk import SmallDisk, why_not
 
+globals().update(FIXTURES)
 FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
 
 
@@ -180,6 +182,25 @@ def test_an_archive_that_stands_still(scratch: str) -> None:
         expect(prometheus, "KvdArchiveBehind")
         archive.process.send_signal(signal.SIGCONT)
         expect_no(prometheus, "KvdArchiveBehind")
+
+
+def test_a_bucket_that_has_never_worked(scratch: str, store: Store) -> None:
+    store.go_down()
+    with watched() as (cluster, prometheus), Archive(cluster.nodes, scratch, "--bucket", BUCKET):
+        expect(prometheus, "KvdBucketBehind")
+        store.come_up()
+        expect_no(prometheus, "KvdBucketBehind")
+
+
+def test_a_backup_that_does_not_leave_the_machine(scratch: str, store: Store) -> None:
+    store.go_down()
+    with watched() as (cluster, prometheus):
+        assert kvcli(cluster.nodes, "backup", os.path.join(scratch, "nightly.kvd")).returncode == 0
+        assert kvcli(cluster.nodes, "upload", scratch, BUCKET).returncode == 1
+        expect(prometheus, "KvdNoOffsiteBackup")
+        store.come_up()
+        assert kvcli(cluster.nodes, "upload", scratch, BUCKET).returncode == 0
+        expect_no(prometheus, "KvdNoOffsiteBackup")
 
 
 def test_a_certificate_that_ends_soon(scratch: str) -> None:

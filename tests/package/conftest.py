@@ -28,10 +28,15 @@ class Release:
 
 
 @pytest.fixture(scope="session", params=RELEASES)
-def release(request: pytest.FixtureRequest) -> Release:
+def system(request: pytest.FixtureRequest) -> str:
     if debian.why_not() is not None:
         pytest.skip(str(debian.why_not()))
-    return Release(request.param)
+    return str(request.param)
+
+
+@pytest.fixture(scope="session")
+def release(system: str) -> Release:
+    return Release(system)
 
 
 @pytest.fixture

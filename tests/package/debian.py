@@ -6,6 +6,7 @@ KVD_SYSTEMS_CACHE (/var/cache/kvd-test-systems) between runs. Everything else is
 from __future__ import annotations
 
 import contextlib
+import functools
 import os
 import shutil
 import signal
@@ -110,6 +111,16 @@ def build_package(release: str, version: str) -> Path:
         return Path(shutil.copy(built, kept / built.name))
 
 
+@functools.cache
+def build_tarball(architecture: str) -> Path:
+    """Or the one in the folder KVD_TARBALLS, such as build/dist."""
+    if "KVD_TARBALLS" in os.environ:
+        return next(Path(os.environ["KVD_TARBALLS"]).resolve().glob(f"kvd-*-linux-{architecture}.tar.gz"))
+    folder = CACHE / f"tarball-{architecture}"
+    run(TREE / "deploy/make-tarball", "test", architecture, folder, seconds=3000)
+    return folder / f"kvd-test-linux-{architecture}.tar.gz"
+
+
 def control_group(name: str) -> Path:
     """Two systemds in one would remove each other's services."""
     mounts = [line.split() for line in Path("/proc/mounts").read_text().splitlines()]
@@ -122,7 +133,7 @@ class Machine:
     """A system that runs: with its own systemd, processes, name and network."""
 
     def __init__(self, root: Path, name: str, namespace: str, address: str, log: Path) -> None:
-        self.root, self.name, self.address = root, name, address
+        self.root, self.name, self.address, self.namespace = root, name, address, namespace
         (root / "etc/hostname").write_text(name + "\n")
         (root / "etc/machine-id").write_text("uninitialized\n")
         state = root.parent / "state"  # kvd keeps no data on an overlay

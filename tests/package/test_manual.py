@@ -1,66 +1,19 @@
-"""The commands of the manual for operators, word for word, on fresh machines. `node2# COMMAND` is for the machine node2, as root."""
+"""The commands of the manual for operators, word for word, on fresh machines."""
 from __future__ import annotations
 
 import re
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
-from subprocess import CompletedProcess
 
-from debian import TREE, Machine
-from installed import Start, eventually, kvcli
-
-PASSWORD = "a-long-password"
-COMMAND = re.compile(r"^    (node\d)# (.*?)(?:  +# .*)?$", re.MULTILINE)
-
-
-def section(page: str, heading: str) -> str:
-    """Up to the next heading of any kind."""
-    text = Path(TREE, "docs", page).read_text(encoding="utf-8")
-    found = re.search(rf"^#+ {re.escape(heading)}\n(.*?)(?=^#|\Z)", text, re.MULTILINE | re.DOTALL)
-    assert found, heading
-    return found[1]
-
-
-def commands(page: str, heading: str) -> list[tuple[str, str]]:
-    found = COMMAND.findall(section(page, heading))
-    assert found, heading
-    return found
-
-
-def execute(nodes: dict[str, Machine], name: str, command: str) -> str:
-    """What the machines lack are a terminal, and ssh to each other."""
-    stdin = ""
-    if ssh := re.match(r"ssh root@(\w+) (.*?) \| ", command):
-        stdin, command = execute(nodes, ssh[1], ssh[2]), command[ssh.end():]
-    command = re.sub(r"^apt ", "apt -y ", command).replace("kvcli --askpass", f"KVCLI_AUTH={PASSWORD} kvcli")
-    if " force-new-cluster " in command and not command.endswith(" --accept-data-loss"):
-        assert "Nothing was changed" in nodes[name].shell(command, check=False)
-        return ""
-    if not command.endswith(" status"):
-        return nodes[name].shell(f"cd /root && {command}", stdin=stdin)
-    eventually(lambda: is_steady(nodes[name].run("sh", "-c", command, check=False)), f"{name}# {command}")
-    return ""
-
-
-def is_steady(status: CompletedProcess) -> bool:
-    """All is well, or what is wrong is only that files are lost."""
-    return status.returncode == 0 or ("damaged" in status.stdout and "3 of 3 nodes are up" in status.stdout)
-
-
-def follow(nodes: dict[str, Machine], page: str, heading: str) -> None:
-    for name, command in commands(page, heading):
-        execute(nodes, name, command)
-
-
-def voters(node: Machine) -> int:
-    return kvcli(node, "RAFT", "STATUS").count("kind=voter")
+from debian import Machine
+from installed import Start, eventually, install, kvcli
+from manual import commands, execute, follow, section, voters
 
 
 def install_services(machines: list[Machine]) -> list[tuple[str, str]]:
     """Those commands of the page that are for the end of a node are left."""
     for machine in machines:
-        machine.shell("cp /kvd.deb /root/kvd_1.deb")
-    follow({machine.name: machine for machine in machines}, "install-debian.md", "Form a cluster")
+        install(machine)
+    follow({"app1": machines[1], **{machine.name: machine for machine in machines}}, "install-debian.md", "Form a cluster")
     eventually(lambda: voters(machines[0]) == 3, "no cluster of three")
     return commands("install-debian.md", "Remove a node")
 
@@ -81,7 +34,7 @@ def test_deployment_as_a_service(start: Start) -> None:
     machines = start(3)
     nodes = {machine.name: machine for machine in machines}
     removal = install_services(machines)
-    assert machines[1].run("sh", "-c", f"KVCLI_AUTH={PASSWORD} kvcli -h {machines[0].address} set k v").stdout == "OK\n"
+    assert execute(nodes, "node1", "kvcli set k v") == "OK\n"
 
     follow(nodes, "backup.md", "Nightly backups")
     assert "can be restored: 1 keys" in machines[0].shell("journalctl -u kvd-backup-drill -o cat")

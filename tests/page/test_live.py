@@ -129,6 +129,8 @@ def test_it_shows_the_archive(browser: Browser) -> None:
     with Cluster(size=1, configure=open_http_ports) as cluster, Archive(cluster.nodes, os.path.join(cluster.directory, "archive")):
         browser.get(f"http://127.0.0.1:{cluster.nodes[0].http_port}/")
         wait_until(lambda: "s behind" in browser.text("#archive"), 20, "the archive")
+        cluster.nodes[0].command("RAFT", "OFFSITE", "BACKUP", 5000)
+        wait_until(lambda: "Object storage is" in browser.text("#archive"), 20, "the bucket")
 
 
 def test_it_tells_of_a_repair(browser: Browser) -> None:

@@ -112,6 +112,16 @@ static void check_kind(struct move *move, struct wire *wire)
     }
 }
 
+/* Sentinels seldom have the primary's users. Most have no password, or only that of the default user. */
+static bool open_to_ask(const struct redis *redis, struct wire *wire, const struct endpoint *address)
+{
+    struct node_access without_user = redis->asking_access;
+    without_user.user = NULL;
+    return wire_open(wire, &redis->asking_access, address) ||
+           (wire->is_denied && redis->asking_access.user != NULL && move_has(redis->move, OPTION_SENTINEL) &&
+            !move_has(redis->move, OPTION_SENTINEL_USER) && wire_open(wire, &without_user, address));
+}
+
 void redis_find(struct redis *redis, struct move *move)
 {
     struct wire wire;
@@ -120,7 +130,7 @@ void redis_find(struct redis *redis, struct move *move)
     redis->asking_access = redis_url_sentinel_access(move, &redis->access);
     wire_init(&wire, move);
     for (size_t i = 0; i < redis->addresses.count && wire.is_broken; i++) {
-        (void)wire_open(&wire, &redis->asking_access, &redis->addresses.items[i]);
+        (void)open_to_ask(redis, &wire, &redis->addresses.items[i]);
         (void)wire_demand(&wire, "INFO");
     }
     check_kind(move, &wire);
@@ -168,8 +178,7 @@ bool shard_open(const struct shard *shard, struct wire *wire)
         return wire_open(wire, &redis->access, &shard->address);
     }
     for (size_t i = 0; i < redis->addresses.count; i++) {
-        if (wire_open(wire, &redis->asking_access, &redis->addresses.items[i]) &&
-            ask_for_primary(shard, wire, &address)) {
+        if (open_to_ask(redis, wire, &redis->addresses.items[i]) && ask_for_primary(shard, wire, &address)) {
             return wire_open(wire, &redis->access, &address);
         }
         wire_break(wire, redis->is_cluster ? SHARD_MOVING_SLOTS : "Sentinel knows no primary of this name");

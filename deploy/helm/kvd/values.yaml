@@ -99,7 +99,9 @@ archive:
   backupEvery: 1d
   interval: 10s
   directory: archive # on its volume. Another cluster needs a new one
-  user: default # needs +raft|status +raft|log +raft|backup +dbsize
+  bucket: "" # REMOTE:PATH, for a copy in object storage
+  bucketSecret: "" # with an `rclone.conf` that describes the remote
+  user: default # needs +raft|status +raft|log +raft|backup +dbsize, and +raft|offsite for a bucket
   secret: "" # with that user's `password`. Empty: the secret above
   storage:
     size: 100Gi

@@ -17,7 +17,7 @@ struct tls_context {
     atomic_uint references;
     SSL_CTX *acceptor, *dialler;
     bool dials_with_another; /* certificate */
-    bool has_authorities;
+    bool has_authorities, is_issued;
     enum tls_clients clients;
     enum tls_user_field user_field;
 };
@@ -83,6 +83,11 @@ static bool load_identity(SSL_CTX *ssl, const struct tls_options *options, bool 
                                               {"tls-client-key-file", options->client_key_file},
                                               "tls-client-key-file-pass",
                                               options->client_key_file_pass};
+    if (!is_client && options->issued != NULL) { /* OpenSSL adds the chain from the authorities */
+        return SSL_CTX_use_cert_and_key(ssl, options->issued->certificate, options->issued->key, NULL, 1) ==
+                   1 ||
+               tls_problem_say(problem, "tls-ca-key-file: %s", tls_problem_of_call());
+    }
     return (!is_client && options->only_dials && options->cert_file[0] == '\0') ||
            tls_files_load_identity(ssl, is_client ? &client : &server, problem);
 }
@@ -127,7 +132,8 @@ static void prepare_acceptor(SSL_CTX *ssl, const struct tls_options *options)
 
 static bool is_complete(const struct tls_options *options, char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    if (!options->only_dials && (options->cert_file[0] == '\0' || options->key_file[0] == '\0')) {
+    if (!options->only_dials && options->issued == NULL &&
+        (options->cert_file[0] == '\0' || options->key_file[0] == '\0')) {
         return tls_problem_say(problem,
                                "TLS needs a certificate and its key: set tls-cert-file and tls-key-file");
     }
@@ -149,6 +155,7 @@ struct tls_context *tls_context_create(const struct tls_options *options, char p
     struct tls_context *context = allocate_zeroed(1, sizeof *context);
     atomic_init(&context->references, 1);
     context->clients = options->clients;
+    context->is_issued = options->issued != NULL;
     context->user_field = options->user_field;
     context->has_authorities = options->ca_cert_file[0] != '\0' || options->ca_cert_dir[0] != '\0';
     context->dials_with_another = options->client_cert_file[0] != '\0';
@@ -190,7 +197,9 @@ struct ssl_ctx_st *tls_context_side(const struct tls_context *context, enum tls_
                                     const char **certificate_setting)
 {
     const bool is_another = role == TLS_DIAL && context->dials_with_another;
-    *certificate_setting = is_another ? "tls-client-cert-file" : "tls-cert-file";
+    *certificate_setting = is_another           ? "tls-client-cert-file"
+                           : context->is_issued ? "tls-ca-cert-file"
+                                                : "tls-cert-file";
     return role == TLS_DIAL ? context->dialler : context->acceptor;
 }
 

@@ -15,14 +15,17 @@
 enum tls_clients { TLS_CLIENTS_NEED_NONE, TLS_CLIENTS_MAY_SHOW, TLS_CLIENTS_MUST_SHOW }; /* a certificate */
 enum tls_user_field { TLS_USER_OFF, TLS_USER_CN, TLS_USER_URI }; /* where a certificate names a user */
 
+struct tls_identity;
+
 /* Texts are borrowed; "" is not set. */
 struct tls_options {
     const char *cert_file, *key_file, *key_file_pass;
     const char *client_cert_file, *client_key_file, *client_key_file_pass; /* for TLS_DIAL; "": as above */
     const char *ca_cert_file, *ca_cert_dir;
-    const char *protocols;    /* "TLSv1.2 TLSv1.3" */
-    const char *ciphers;      /* of TLS 1.2 */
-    const char *ciphersuites; /* of TLS 1.3 */
+    const struct tls_identity *issued; /* in place of cert_file and key_file; may be NULL */
+    const char *protocols;             /* "TLSv1.2 TLSv1.3" */
+    const char *ciphers;               /* of TLS 1.2 */
+    const char *ciphersuites;          /* of TLS 1.3 */
     enum tls_clients clients;
     enum tls_user_field user_field;
     bool prefers_server_ciphers;

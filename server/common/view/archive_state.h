@@ -43,4 +43,26 @@ static inline const char *archive_state_name(struct archive_state archive, uint6
                                                 : "running";
 }
 
+/* What has reached object storage. 0: nobody has told; ARCHIVE_LOST_MS: an upload was tried, but nothing can
+ * be restored. */
+struct offsite_state {
+    uint64_t newest_ms;  /* by a backup or an archive, as any member has heard */
+    uint64_t archive_ms; /* as an archive has last told this node */
+};
+
+/* The later time counts, unless a wrong clock has put it far in the future. */
+static inline void offsite_hear(struct offsite_state *offsite, uint64_t told_ms, uint64_t now_ms)
+{
+    const uint64_t latest_ms = now_ms + ARCHIVE_BEHIND_MS;
+    if (told_ms <= latest_ms && (told_ms > offsite->newest_ms || offsite->newest_ms > latest_ms)) {
+        offsite->newest_ms = told_ms;
+    }
+}
+
+/* 0: none is known. */
+static inline uint64_t offsite_moment_ms(struct offsite_state offsite)
+{
+    return offsite.newest_ms > ARCHIVE_LOST_MS ? offsite.newest_ms : 0;
+}
+
 #endif

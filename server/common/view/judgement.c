@@ -163,8 +163,11 @@ static void judge_presence(struct judgement *judgement, const struct node_view *
         struct judgement_problem *problem = complain(
             judgement, false, "node-lost", id, "Node %" PRIu64 " does not answer%s%s.", id, colon, reason);
         if (member->is_standby) {
-            advise(problem,
-                   "Check the link between the sites. If the standby is lost, remove it and add a new one.");
+            advise(
+                problem,
+                "Check the link between the sites. If the standby is lost, replace it: kvcli replace %" PRIu64
+                " NEW-ID HOST:PORT.",
+                id);
         } else if (has_majority(view)) {
             advise(problem,
                    "Start node %" PRIu64 " again. If its disk is lost, replace it: kvcli replace %" PRIu64
@@ -513,6 +516,17 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
         (void)complain(judgement, false, "paused", 0,
                        "Writes are held by CLIENT PAUSE: CLIENT UNPAUSE ends that.");
     }
+}
+
+void judgement_note(struct judgement *judgement, const char *code, uint64_t node_id, const char *advice,
+                    const char *format, ...)
+{
+    char text[JUDGEMENT_TEXT_BYTES_MAX];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    advise(complain(judgement, false, code, node_id, "%s", text), "%s", advice);
 }
 
 void judgement_note_setting(struct judgement *judgement, const char *name, const char *values)

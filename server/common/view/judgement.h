@@ -48,7 +48,9 @@ struct judgement {
 };
 
 void judgement_make(struct judgement *judgement, const struct node_view *view);
-/* Afterwards. It does not change the state. */
+/* Afterwards. They do not change the state. `code` must be a constant. */
+void judgement_note(struct judgement *judgement, const char *code, uint64_t node_id, const char *advice,
+                    const char *format, ...) __attribute__((format(printf, 5, 6)));
 void judgement_note_setting(struct judgement *judgement, const char *name, const char *values);
 const char *judgement_state_name(enum judgement_state state); /* "ok", "warning", "critical", "forming" */
 

@@ -7,6 +7,7 @@
 #include "client_info.h"
 #include "database_set.h"
 #include "import_state.h"
+#include "machine_facts.h"
 #include "resp_parser.h"
 #include "sentinel_view.h"
 
@@ -251,6 +252,7 @@ struct node_view {
     uint64_t uptime_ms;
     uint64_t process_id;
     const struct node_view_process *process;
+    struct machine_facts machine; /* without the times, which `load` has */
     const char *data_directory;
     const char *config_file; /* "" */
     const char *warnings;    /* about its settings: names of events, separated by commas; "": none */
@@ -355,6 +357,7 @@ struct node_view {
     struct archive_state archive;
     /* Unix time up to which an archive that asks this node has all writes; 0: none; ARCHIVE_LOST_MS */
     uint64_t archived_ms;
+    struct offsite_state offsite;
 
     uint64_t membership_index; /* of the entry that set the members; 0: those that formed the cluster */
     const char

@@ -21,6 +21,7 @@
 #include "backup.h"
 #include "caches.h"
 #include "disk_space.h"
+#include "join.h"
 #include "minimum.h"
 #include "peers.h"
 #include "replica_state.h"
@@ -195,6 +196,9 @@ static void renew_phase(struct replica *replica)
 void checkpoint_tick(struct replica *replica)
 {
     map_free_retired_memory(replica->map);
+    if (join_needs_shorter_log(replica)) {
+        checkpoint_ask(replica, 1);
+    }
     checkpoint_set_speed(replica);
     if (replica->stopping || snapshot_will_replace_map(replica)) {
         return;

@@ -13,6 +13,7 @@
 #include "disk_space.h"
 #include "formation.h"
 #include "forwarding.h"
+#include "join.h"
 #include "repair.h"
 #include "replica_state.h"
 #include "scrub.h"
@@ -270,6 +271,9 @@ static struct disk_job *take_next_write(struct replica *replica)
 
 void persist_submit(struct replica *replica)
 {
+    if (replica->persist->unwanted_index == 0 && join_needs_shorter_log(replica)) {
+        replica->persist->unwanted_index = 1;
+    }
     const bool drops = replica->persist->unwanted_index != 0 && can_drop_unwanted(replica);
     if ((replica->wants_commit_hint || drops || replica->repair->ends_doubt) &&
         replica->persist->gathering_job == NULL) {

@@ -69,6 +69,11 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
     hello->plain = replica->options.plain;
     hello->membership_index = membership_index(replica);
     hello->joining = peer == RAFT_NODE_NONE;
+    if (hello->joining && replica->options.joins_as_standby != 0) {
+        hello->joins_as_standby = true;
+        hello->protocol_version_min =
+            BUS_PROTOCOL_VERSION_OF_JOIN_AS; /* an older leader would give it a vote */
+    }
     memcpy(hello->bus_host, self->bus_host, sizeof hello->bus_host);
     hello->bus_port = self->bus_port;
     hello->process_id = replica->process_id;
@@ -490,6 +495,9 @@ void replica_on_refused(struct replica *replica, uint64_t node_id, const struct 
     bool is_out = code == BUS_REFUSAL_REMOVED && is_removed_by(replica, node_id, voters_removed);
     bool is_refused = code != BUS_REFUSAL_REMOVED && (replica->identity.formation != LOG_FORMATION_FORMED ||
                                                       (is_member(replica) && members_refuse));
+    if (is_out) {
+        replica_note_removed(replica);
+    }
     if (is_out || is_refused || (code == BUS_REFUSAL_DISK && is_one_of_two(replica))) {
         replica_stop(replica, REPLICA_EXIT_REFUSED, reason);
     }

@@ -272,6 +272,13 @@ void replica_on_join_answer(struct replica *replica, const struct bus_join_answe
 
 /* ---- being asked --------------------------------------------------------------------------------- */
 
+bool join_needs_shorter_log(const struct replica *replica)
+{
+    return replica->membership->members.forced_count > 0 && raft_first_index(replica->raft) == 1 &&
+           map_get_meta(replica->map)->hash_seed != replica->identity.cluster_id[0] &&
+           replica->io.send_snapshot != NULL;
+}
+
 static void wait_because(struct bus_join_answer *answer, const char *reason)
 {
     answer->step = BUS_JOIN_WAIT;
@@ -323,6 +330,8 @@ void replica_on_join_request(struct replica *replica, const struct bus_hello *he
         answer->step = BUS_JOIN_ADDED;
     } else if (!replica_leads(replica)) {
         send_on(replica, answer);
+    } else if (join_needs_shorter_log(replica)) {
+        wait_because(answer, "the leader writes a checkpoint first");
     } else {
         char reason[BUS_REASON_BYTES_MAX + 1];
         membership_change_join(replica, hello, reason, sizeof reason);

@@ -31,4 +31,9 @@ bool join_instead_of_forming(struct replica *replica, enum bus_refusal code, con
 /* A member says that it does not know this node, or not with its disk. */
 void join_on_unknown(struct replica *replica);
 
+/* The log still begins with its first entry, but a new member must not apply it from there. Its empty map
+ * would take its seed from the cluster's id, which force-new-cluster has changed, and SPOP would take other
+ * members. So that entry is dropped before anybody joins, and new members get a snapshot. */
+bool join_needs_shorter_log(const struct replica *replica);
+
 #endif

@@ -11,7 +11,7 @@
 #include "peers.h"
 #include "priorities.h"
 #include "replica_state.h"
-#include "rules.h"
+#include "versions.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -50,19 +50,41 @@ static bool begin_plan(const struct replica *replica, struct plan *plan)
     return true;
 }
 
-static bool check_address(const struct replica *replica, struct plan *plan, uint64_t node_id,
-                          const char *host, uint16_t port)
+static bool have_one_address(const struct replica_member *one, const struct replica_member *other)
+{
+    return one->bus_port == other->bus_port && strcmp(one->bus_host, other->bus_host) == 0;
+}
+
+/* A new node has its address. So its disk is lost if it is silent. */
+static bool check_is_gone(const struct replica *replica, struct plan *plan, const struct replica_member *old)
+{
+    const struct peer *peer = peers_find(replica, old->node_id);
+    return (peer != NULL && peers_has_failed(replica, peer)) ||
+           fail(plan, "%s node %" PRIu64 " has the address %s:%u, and was heard of a moment ago",
+                peer == NULL || peer->is_self || peer->dialled ? "ERR" : "TRYAGAIN", old->node_id,
+                old->bus_host, (unsigned)old->bus_port);
+}
+
+static bool check_address(const struct replica *replica, struct plan *plan,
+                          const struct replica_member *member)
 {
     const struct replica_member *self =
         members_find_const(&replica->membership->members, replica->options.node_id);
     for (uint32_t i = 0; i < plan->members.count; i++) {
         const struct replica_member *other = &plan->members.list[i];
-        if (other->node_id != node_id && other->bus_port == port && strcmp(other->bus_host, host) == 0) {
-            return fail(plan, "ERR node %" PRIu64 " has the address %s:%u", other->node_id, host,
-                        (unsigned)port);
+        if (other->node_id == member->node_id || !have_one_address(other, member)) {
+            continue;
+        }
+        if (other->node_id != member->replaces) {
+            return fail(plan,
+                        "ERR node %" PRIu64 " has the address %s:%u. If its disk is lost, use kvcli replace",
+                        other->node_id, other->bus_host, (unsigned)other->bus_port);
+        }
+        if (!check_is_gone(replica, plan, other)) {
+            return false;
         }
     }
-    if (self != NULL && self->bus_port == 0 && node_id != self->node_id) {
+    if (self != NULL && self->bus_port == 0 && member->node_id != self->node_id) {
         return fail(plan,
                     "ERR this node has no bus by which another one could reach it: start it again with "
                     "bus-listen, then send RAFT ADDRESS %" PRIu64 " HOST:PORT",
@@ -168,7 +190,7 @@ static bool plan_add(const struct replica *replica, struct plan *plan, const str
                 : change->stays_learner ? MEMBER_GOAL_NONE
                                         : MEMBER_GOAL_VOTER,
     };
-    if (change->is_standby && rules_in_force(replica) < COMMAND_RULES_VERSION_OF_STANDBYS) {
+    if (change->is_standby && versions_agreed(replica) < COMMAND_RULES_VERSION_OF_STANDBYS) {
         return fail(plan, "ERR a standby needs cluster version %d: run kvcli finalize first",
                     COMMAND_RULES_VERSION_OF_STANDBYS);
     }
@@ -179,8 +201,7 @@ static bool plan_add(const struct replica *replica, struct plan *plan, const str
                     change->node_id);
     }
     if (!parse_address(plan, change, &member) || !check_id(replica, plan, member.node_id, member.disk_id) ||
-        !check_address(replica, plan, member.node_id, member.bus_host, member.bus_port) ||
-        !add_learner(plan, &member)) {
+        !check_address(replica, plan, &member) || !add_learner(plan, &member)) {
         return false;
     }
     (void)snprintf(plan->text, sizeof plan->text,
@@ -257,16 +278,6 @@ static bool check_replaced(const struct replica *replica, struct plan *plan,
     if (!check_known(plan, change->node_id, plan) || !check_place_is_free(plan, change)) {
         return false;
     }
-    const enum member_goal goal = members_find(&plan->members, change->node_id)->goal;
-    if (goal != MEMBER_GOAL_VOTER &&
-        raft_membership_find(&plan->membership, change->node_id) == RAFT_MEMBER_LEARNER) {
-        return fail(plan,
-                    "ERR node %" PRIu64
-                    " is to stay a learner, and the new node would have a vote: RAFT ADD %" PRIu64
-                    " HOST:PORT %s, then RAFT REMOVE %" PRIu64,
-                    change->node_id, change->other_id, goal == MEMBER_GOAL_STANDBY ? "STANDBY" : "LEARNER",
-                    change->node_id);
-    }
     if (raft_membership_find(&plan->membership, change->other_id) == RAFT_MEMBER_VOTER) {
         return fail(plan, "ERR node %" PRIu64 " is a voter already: RAFT REMOVE %" PRIu64 " is what is left",
                     change->other_id, change->node_id);
@@ -282,6 +293,47 @@ static bool check_replaced(const struct replica *replica, struct plan *plan,
     return true;
 }
 
+/* A voter leaves when the new node has caught up. A learner leaves at once, and the new node does what that
+ * was to do. So a learner must be gone: a standby that runs keeps its copy until there is another one. */
+static bool take_place(const struct replica *replica, struct plan *plan, struct replica_member gone,
+                       struct replica_member *member)
+{
+    if (!check_is_gone(replica, plan, &gone)) {
+        return false;
+    }
+    if (raft_membership_find(&plan->membership, gone.node_id) == RAFT_MEMBER_VOTER) {
+        member->goal = MEMBER_GOAL_VOTER;
+        member->replaces = gone.node_id;
+        return true;
+    }
+    member->goal = gone.goal;
+    member->replaces = gone.replaces;
+    (void)raft_membership_set(&plan->membership, gone.node_id, RAFT_MEMBER_NONE);
+    membership_remember_removed(replica, &plan->members, gone.node_id);
+    members_remove(&plan->members, gone.node_id);
+    return true;
+}
+
+static bool choose_role(const struct replica *replica, struct plan *plan, struct replica_member old,
+                        struct replica_member *member)
+{
+    const bool is_learner = raft_membership_find(&plan->membership, old.node_id) == RAFT_MEMBER_LEARNER;
+    const struct peer *peer = peers_find(replica, old.node_id);
+    if (is_learner && old.goal != MEMBER_GOAL_VOTER && peer != NULL && peer->dialled) {
+        return fail(plan,
+                    "ERR node %" PRIu64 " is to stay a learner, and still runs: RAFT ADD %" PRIu64
+                    " HOST:PORT %s, then RAFT REMOVE %" PRIu64,
+                    old.node_id, member->node_id, old.goal == MEMBER_GOAL_STANDBY ? "STANDBY" : "LEARNER",
+                    old.node_id);
+    }
+    if (is_learner && (old.goal != MEMBER_GOAL_VOTER || have_one_address(&old, member))) {
+        return take_place(replica, plan, old, member);
+    }
+    member->goal = MEMBER_GOAL_VOTER;
+    member->replaces = old.node_id;
+    return true;
+}
+
 static bool plan_replace(const struct replica *replica, struct plan *plan,
                          const struct command_change *change)
 {
@@ -293,10 +345,9 @@ static bool plan_replace(const struct replica *replica, struct plan *plan,
     if (known != NULL) {
         member = *known;
     }
-    member.goal = MEMBER_GOAL_VOTER;
-    member.replaces = change->node_id;
-    if (!parse_address(plan, change, &member) || !check_id(replica, plan, member.node_id, member.disk_id) ||
-        !check_address(replica, plan, member.node_id, member.bus_host, member.bus_port) ||
+    if (!parse_address(plan, change, &member) ||
+        !choose_role(replica, plan, *members_find(&plan->members, change->node_id), &member) ||
+        !check_id(replica, plan, member.node_id, member.disk_id) || !check_address(replica, plan, &member) ||
         !add_learner(plan, &member)) {
         return false;
     }
@@ -315,8 +366,7 @@ static bool plan_address(const struct replica *replica, struct plan *plan,
         return false;
     }
     struct replica_member *member = members_find(&plan->members, change->node_id);
-    if (!parse_address(plan, change, member) ||
-        !check_address(replica, plan, change->node_id, member->bus_host, member->bus_port)) {
+    if (!parse_address(plan, change, member) || !check_address(replica, plan, member)) {
         return false;
     }
     (void)snprintf(plan->text, sizeof plan->text, "OK node %" PRIu64 " is reached at %s:%u from now on",
@@ -399,33 +449,17 @@ void membership_change_run(struct replica *replica, const struct command_change 
 
 /* ---- a node that joins --------------------------------------------------------------------------- */
 
-/* This member has the address of the node that comes, so its disk is lost if it is silent. A voter leaves
- * when the new node has caught up. A learner leaves at once, and the new node does what that was to do. */
-static bool take_place(const struct replica *replica, struct plan *plan, const struct replica_member *gone,
-                       struct replica_member *member)
+/* It counts for a node that nobody has announced, and that takes nobody's place. */
+static enum member_goal wish_of(const struct bus_hello *hello)
 {
-    const struct peer *peer = peers_find(replica, gone->node_id);
-    if (peer == NULL || !peers_has_failed(replica, peer)) {
-        return fail(plan, "ERR node %" PRIu64 " has the address %s:%u, and was heard of a moment ago",
-                    gone->node_id, gone->bus_host, (unsigned)gone->bus_port);
-    }
-    if (raft_membership_find(&plan->membership, gone->node_id) == RAFT_MEMBER_VOTER) {
-        member->replaces = gone->node_id;
-        return true;
-    }
-    member->goal = gone->goal;
-    member->replaces = gone->replaces;
-    (void)raft_membership_set(&plan->membership, gone->node_id, RAFT_MEMBER_NONE);
-    membership_remember_removed(replica, &plan->members, gone->node_id);
-    members_remove(&plan->members, gone->node_id);
-    return true;
+    return hello->joins_as_standby ? MEMBER_GOAL_STANDBY : MEMBER_GOAL_VOTER;
 }
 
 /* A node that has no id yet. */
 static bool plan_numberless(const struct replica *replica, struct plan *plan, const struct bus_hello *hello)
 {
     const struct members *members = &replica->membership->members;
-    struct replica_member member = {.node_id = members_next_id(members), .goal = MEMBER_GOAL_VOTER};
+    struct replica_member member = {.node_id = members_next_id(members), .goal = wish_of(hello)};
     if (hello->bus_port == 0) {
         return fail(plan, "ERR it does not tell where its bus is reached");
     }
@@ -438,7 +472,7 @@ static bool plan_numberless(const struct replica *replica, struct plan *plan, co
             members_find(&plan->members, other->node_id)->disk_id = hello->disk_id;
             return true;
         }
-        if (!take_place(replica, plan, other, &member)) {
+        if (!take_place(replica, plan, *other, &member)) {
             return false;
         }
     }
@@ -455,7 +489,7 @@ static bool plan_numberless(const struct replica *replica, struct plan *plan, co
 static bool plan_join(const struct replica *replica, struct plan *plan, const struct bus_hello *hello)
 {
     const struct replica_member *known = members_find_const(&plan->members, hello->from);
-    struct replica_member member = {.node_id = hello->from, .goal = MEMBER_GOAL_VOTER};
+    struct replica_member member = {.node_id = hello->from, .goal = wish_of(hello)};
     if (known != NULL && known->disk_id != 0) { /* that has happened since its hello was judged */
         return fail(plan, "ERR node %" PRIu64 " is a member, with another disk", hello->from);
     }
@@ -470,7 +504,7 @@ static bool plan_join(const struct replica *replica, struct plan *plan, const st
     if (member.bus_port == 0) {
         return fail(plan, "it does not tell where its bus is reached");
     }
-    if (!check_address(replica, plan, member.node_id, member.bus_host, member.bus_port)) {
+    if (!check_address(replica, plan, &member)) {
         return false;
     }
     if (known != NULL) {

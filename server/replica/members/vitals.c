@@ -42,6 +42,7 @@ static void fill_state(const struct replica *replica, struct bus_vitals *own)
     own->last_backup_ms = replica->statistics->last_backup_ms;
     own->archive_heard_ms = replica->statistics->archive.heard_ms;
     own->archive_complete_ms = replica->statistics->archive.complete_ms;
+    own->offsite_ms = replica->statistics->offsite.newest_ms;
     own->disk_free_bytes = space.disk_free_bytes;
     own->has_stale_reads = replica->options.follower_reads_stale || replica->options.standby_reads_stale;
     own->is_damaged = replica->is_damaged;
@@ -249,6 +250,7 @@ void vitals_on_message(struct replica *replica, uint64_t node_id, const struct b
         *last_backup_ms = vitals->last_backup_ms; /* a wrong clock may say that it was in the future */
     }
     hear_of_archive(replica, vitals);
+    offsite_hear(&replica->statistics->offsite, vitals->offsite_ms, replica->wall_clock_ms);
     hear_of_load(replica, peer, vitals);
     const uint64_t commit = raft_get_commit(replica->raft);
     show(vitals, &peer->vitals.said);

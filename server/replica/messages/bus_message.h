@@ -19,7 +19,8 @@ enum {
     BUS_PROTOCOL_VERSION_OF_REPAIRS = 14,    /* in reports and refusals */
     BUS_PROTOCOL_VERSION_OF_SUCCESSORS = 14, /* a refusal names the node that has taken over */
     BUS_PROTOCOL_VERSION_OF_SLOW_LOGS = 14,  /* CLIENTS may carry SLOWLOG */
-    BUS_PROTOCOL_VERSION_MIN = 13,           /* of 0.5.0: older nodes are refused */
+    BUS_PROTOCOL_VERSION_OF_JOIN_AS = 14,
+    BUS_PROTOCOL_VERSION_MIN = 13, /* of 0.5.0: older nodes are refused */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
     BUS_NAME_BYTES_MAX = 31,
@@ -136,8 +137,9 @@ struct bus_hello {
     uint8_t nonce[BUS_NONCE_BYTES]; /* filled and checked by the transport */
     uint8_t proof[BUS_PROOF_BYTES];
     uint64_t membership_index; /* of the entry that set the members that it goes by; 0: those that formed */
-    bool joining;              /* it asks to be added, and has never been a member */
-    bool snapshot;             /* this connection brings a snapshot, and nothing else */
+    bool joins_as_standby;
+    bool joining;                          /* it asks to be added, and has never been a member */
+    bool snapshot;                         /* this connection brings a snapshot, and nothing else */
     char bus_host[BUS_HOST_BYTES_MAX + 1]; /* where its bus is reached; "" and 0: not known */
     uint16_t bus_port;
     uint32_t rules_version_min; /* the oldest that it can apply */
@@ -254,6 +256,7 @@ struct bus_vitals {
     uint64_t standby_lag_ms;                        /* 0: it is no standby */
     bool has_stale_reads;                           /* see users_lease.h */
     uint64_t archive_heard_ms, archive_complete_ms; /* see archive_state.h */
+    uint64_t offsite_ms;                            /* the same */
     uint64_t stalled_ms;                            /* see stalls.c */
     bool is_loading;                                /* it does not have the data yet */
     uint64_t sent_us;                               /* by the sender's monotonic clock */

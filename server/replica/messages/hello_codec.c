@@ -10,7 +10,8 @@
  *   | since version 10: u8 plain listeners | { u8 flags (1 TLS, 2 Sentinel) | u8 host bytes | host
  *     | u16 port }*
  *   | since version 12: the replica ports, in the same form
- *   | since version 13: u64 request-memory
+ *   | since version 13: u64 request-memory | the role ports
+ *   | since version 14: u8 it joins as a standby
  *
  * A HELLO of a newer protocol version may be longer than ours: what follows is skipped here, and only here,
  * so that an old node can answer a new one with "version" instead of silence.
@@ -96,6 +97,9 @@ void hello_codec_encode(struct byte_buffer *out, const struct bus_hello *hello)
     encode_plain(out, &hello->plain, LIST_OF_REPLICA_PORTS);
     put_number(out, hello->request_bytes_max, 8);
     encode_plain(out, &hello->plain, LIST_OF_ROLE_PORTS);
+    if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_JOIN_AS) {
+        put_number(out, hello->joins_as_standby, 1);
+    }
 }
 
 static bool decode_plain(struct cursor *cursor, struct bus_plain_listeners *plain, enum plain_list list)
@@ -182,7 +186,11 @@ bool hello_codec_decode(struct cursor *cursor, struct bus_hello *hello)
     if (!decode_plain(cursor, &hello->plain, LIST_OF_ROLE_PORTS)) {
         return false;
     }
-    if (hello->rules_version_min > hello->rules_version) {
+    const uint64_t role =
+        hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_JOIN_AS ? take_number(cursor, 1) : 0;
+
+    hello->joins_as_standby = role == 1;
+    if (hello->rules_version_min > hello->rules_version || role > 1) {
         return false;
     }
     if (!cursor->failed && hello->protocol_version > BUS_PROTOCOL_VERSION) {

@@ -8,7 +8,7 @@
  *   | u64 request-memory | u64 maxmemory | u64 changes of shared settings
  *   | u64 when an archive was heard | u64 until when it is complete
  *   | u64 lag of a standby | u8 stale reads (0, 1) | u8 loading (0, 1) | u64 stalled
- *   | u64 sent | u64 echo | u32 size | report of the load | what later versions add
+ *   | u64 offsite | u64 sent | u64 echo | u32 size | report of the load | what later versions add
  *
  * Answers are: u64 a second | u8 classes | { u8 class | u32 count }*, by class, without those that are 0.
  *
@@ -75,6 +75,7 @@ void vitals_codec_encode(struct byte_buffer *out, const struct bus_vitals *vital
         put_number(out, vitals->has_stale_reads ? 1 : 0, 1);
         put_number(out, vitals->is_loading ? 1 : 0, 1);
         put_number(out, vitals->stalled_ms, 8);
+        put_number(out, vitals->offsite_ms, 8);
         put_number(out, vitals->sent_us, 8);
         put_number(out, vitals->echo_us, 8);
         put_number(out, vitals->load == NULL ? 0 : vitals->load->size, 4);
@@ -109,6 +110,7 @@ static bool take_state_of_node(struct cursor *cursor, struct bus_vitals *vitals)
     vitals->has_stale_reads = has_stale_reads == 1;
     vitals->is_loading = is_loading == 1;
     vitals->stalled_ms = take_number(cursor, 8);
+    vitals->offsite_ms = take_number(cursor, 8);
     vitals->sent_us = take_number(cursor, 8);
     vitals->echo_us = take_number(cursor, 8);
     const uint32_t size = (uint32_t)take_number(cursor, 4);

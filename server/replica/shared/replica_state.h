@@ -99,6 +99,13 @@ static inline bool replica_is_applying(const struct replica *replica)
     return replica->is_within_entry && !replica->is_stuck;
 }
 
+static inline void replica_note_removed(const struct replica *replica)
+{
+    if (replica->io.note_removed != NULL) {
+        replica->io.note_removed(replica->io.context);
+    }
+}
+
 /* Reads the clock. `now_ms` is from the start of the turn. */
 static inline uint64_t replica_now_us(const struct replica *replica)
 {

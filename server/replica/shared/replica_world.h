@@ -3,6 +3,7 @@
 #define REPLICA_WORLD_H
 
 #include "bus_message.h"
+#include "credential.h"
 #include "disk_job.h"
 #include "encoding_settings.h"
 #include "log_store.h"
@@ -14,6 +15,7 @@
 #include <stdint.h>
 
 struct argument;
+struct byte_buffer;
 struct data_directory;
 struct replica_client;
 
@@ -124,10 +126,15 @@ struct replica_io {
     void (*fill_random)(void *context, uint8_t *bytes, size_t size);
     /* Gives memory that is free back to the system, for MEMORY PURGE. May be NULL. */
     void (*release_memory)(void *context);
-    /* Puts a name and a value in force that a client has set for all nodes. May be NULL. */
+    /* Puts a name and a value in force that a client has set for all nodes. A value without bytes (NULL)
+     * stands for the node's own. May be NULL. */
     void (*take_setting)(void *context, const struct argument *pair);
     /* Remove all maps but the live one from the disk. May be NULL. */
     void (*map_replaced)(void *context);
+    /* The node is no member any more, and will stop. May be NULL. */
+    void (*note_removed)(void *context);
+    /* Appends it. False: this node has no CA's key, or no secret. May be NULL. */
+    bool (*read_credential)(void *context, enum credential what, struct byte_buffer *to);
     /* The node must never start on this data again. May be NULL. */
     void (*fence)(void *context);
     /* For `self_repair` (repair.h). The live map is damaged, and no later start may use it. False: this disk
@@ -160,6 +167,7 @@ struct replica_options {
     /* Copied: addresses of members. A node with an empty directory asks them to be added to their cluster. */
     const struct replica_member *joins;
     uint32_t joins_count;
+    uint64_t joins_as_standby;
     const struct bus_listener_address
         *listeners; /* copied; the names and announced addresses of the own client listeners */
     uint32_t listeners_count;

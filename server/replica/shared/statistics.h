@@ -21,8 +21,9 @@ struct statistics {
     uint64_t last_backup_ms; /* Unix time at which any member's last whole backup was begun; 0: not known */
     struct archive_state archive; /* as any member has heard last */
     uint64_t archived_ms;         /* see node_view.h */
-    uint64_t memory_peak_bytes;   /* the most that was shown */
-    uint64_t memory_released_ms;  /* by MEMORY PURGE */
+    struct offsite_state offsite;
+    uint64_t memory_peak_bytes;  /* the most that was shown */
+    uint64_t memory_released_ms; /* by MEMORY PURGE */
     /* Without those that only the runtime knows. */
     struct node_view_counts counts;
     struct node_view_counts counts_before; /* all of them, at the last CONFIG RESETSTAT */

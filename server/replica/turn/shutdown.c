@@ -46,6 +46,7 @@ void shutdown_if_removed(struct replica *replica)
         return;
     }
     replica_begin_shutdown(replica);
+    replica_note_removed(replica);
     shutdown->code = REPLICA_EXIT_REFUSED;
     (void)snprintf(shutdown->reason, sizeof shutdown->reason,
                    "this node was removed from the cluster by entry %" PRIu64

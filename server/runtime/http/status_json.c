@@ -304,6 +304,8 @@ void status_json_write(struct byte_buffer *text, const struct node_view *view,
     write_queues(&json, view);
     write_gateways(&json, view);
     write_archive(&json, view);
+    json_text_add_known(&json, "offsite_behind_ms", offsite_moment_ms(view->offsite) != 0,
+                        archive_age_ms(view->offsite.newest_ms, view->wall_clock_ms));
     write_history(&json, view);
     write_story(&json, view->story);
     if (view->load != NULL) {

@@ -58,18 +58,6 @@ static void note_file(struct clock_walk *walk, const struct archive_log_name *na
     archive_log_deinit(&log);
 }
 
-/* The clocks of the nodes and of the archive's machine agree that it is later. */
-static uint64_t find_later_backup(const struct archive_directory *files, const struct archive_backup *backup,
-                                  uint64_t until_ms)
-{
-    while (++backup < files->backups + files->backups_count) {
-        if (backup->asked_ms > until_ms && backup_moment_ms(&backup->summary) > until_ms) {
-            return backup->summary.applied_index;
-        }
-    }
-    return UINT64_MAX;
-}
-
 static enum storage_status refuse(uint64_t from_ms, struct write back, uint64_t one, uint64_t other,
                                   struct storage_error *error)
 {
@@ -87,7 +75,7 @@ enum storage_status archive_clock_check(const struct archive_directory *files,
                                         struct storage_error *error)
 {
     const uint64_t first = backup->summary.applied_index + 1,
-                   end = find_later_backup(files, backup, until_ms);
+                   end = archive_directory_find_later(files, backup, until_ms);
     struct clock_walk walk = {.until_ms = until_ms, .latest_ms = backup->summary.log_time_ms};
     time_t shown = time(NULL);
     for (uint32_t at = 0; at < files->logs_count && files->logs[at].first <= end; at++) {

@@ -142,10 +142,6 @@ void archive_restore_deinit(struct archive_restore *restore)
 
 /* ---- the replay ---------------------------------------------------------------------------------- */
 
-/* The entry that says to skip a command comes after that command: behind the entries that were in flight at
- * the crash, and one more for each election since. The replay looks this far ahead for it. */
-enum { READ_AHEAD_ENTRIES = 100000 };
-
 struct replay_run {
     struct archive_restore *restore;
     struct log_replay *replay;
@@ -225,7 +221,7 @@ static enum storage_status apply_files(struct replay_run *run, struct storage_er
     for (uint32_t ahead = at;
          status == STORAGE_OK && at < end && !run->is_reached && run->next < restore->before_index; at++) {
         for (; ahead < end &&
-               restore->files.logs[ahead].first <= restore->files.logs[at].last + READ_AHEAD_ENTRIES;
+               restore->files.logs[ahead].first <= restore->files.logs[at].last + ARCHIVE_READ_AHEAD_ENTRIES;
              ahead++) {
             read_ahead(run, &restore->files.logs[ahead]);
         }

@@ -16,6 +16,8 @@ struct config;
 bool offline_read_settings(struct config *config, int arguments_count, char **arguments,
                            char *const *environment, const char *help, int *code);
 
+int offline_check(int arguments_count, char **arguments, char *const *environment);
+int offline_new_authority(int arguments_count, char **arguments, char *const *environment);
 int offline_restore(int arguments_count, char **arguments, char *const *environment);
 int offline_force_new_cluster(int arguments_count, char **arguments, char *const *environment);
 

@@ -49,12 +49,14 @@ static bool is_there(const char *data)
     return access(path, F_OK) == 0;
 }
 
-static enum storage_status open_map(const struct config *config, struct forcing *forcing,
+/* `hash_seed` counts if the file has lost all its content. */
+static enum storage_status open_map(const struct config *config, struct forcing *forcing, uint64_t hash_seed,
                                     struct storage_error *error)
 {
     const struct map_options options = {
         .directory = data_directory_map_path(forcing->directory, log_store_map_generation(forcing->log)),
         .map_bytes = (size_t)config->data_map_bytes,
+        .hash_seed = hash_seed,
         .buffer_bytes_max = (size_t)config->write_buffer_bytes,
     };
     if (access(options.directory, F_OK) != 0) {
@@ -70,7 +72,8 @@ static enum storage_status refuse_unused_log(const struct config *config, struct
                                              struct storage_error *error)
 {
     const char *map = data_directory_map_path(forcing->directory, log_store_map_generation(forcing->log));
-    const enum storage_status status = access(map, F_OK) == 0 ? open_map(config, forcing, error) : STORAGE_OK;
+    const enum storage_status status =
+        access(map, F_OK) == 0 ? open_map(config, forcing, 0, error) : STORAGE_OK;
     if (status != STORAGE_OK) {
         return status;
     }
@@ -119,7 +122,7 @@ static enum storage_status open_all(struct config *config, struct forcing *forci
         status = storage_fail(error, STORAGE_CORRUPT, "its data was found damaged, and is not repaired yet");
     }
     if (status == STORAGE_OK && is_known && found->identity.formation == LOG_FORMATION_FORMED) {
-        status = open_map(config, forcing, error);
+        status = open_map(config, forcing, found->identity.cluster_id[0], error);
     } else if (status == STORAGE_OK && !is_known && data_directory_has_map(forcing->directory)) {
         status = storage_fail(error, STORAGE_CORRUPT, "it has data, but its log is empty");
     } else if (status == STORAGE_OK) {

@@ -2,6 +2,7 @@
 #include "runtime_internal.h"
 
 #include "allocate.h"
+#include "own_machine.h"
 #include "private_memory.h"
 #include "process_facts.h"
 #include "process_memory.h"
@@ -506,6 +507,7 @@ struct runtime *runtime_create(struct config *config, bool asks, struct startup_
         return NULL;
     }
     process_facts_fill(&runtime->process);
+    own_machine_examine(&runtime->machine, config->data);
     open_doors(runtime);
     log_start(runtime);
     return runtime;

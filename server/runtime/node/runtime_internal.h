@@ -69,6 +69,7 @@ struct runtime {
     uint64_t resident_bytes, resident_read_ms;
     struct runtime_memory memory;
     struct node_view_process process;
+    struct machine_facts machine;
     /* Where clients are listened to, for INFO; "": nobody has asked yet. */
     char bind[CONFIG_LISTENERS_MAX * (BUS_HOST_BYTES_MAX + 1)];
     char setting_text[CONFIG_TEXT_BYTES_MAX]; /* for CONFIG GET */

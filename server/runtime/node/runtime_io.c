@@ -3,8 +3,10 @@
 
 #include "clock.h"
 #include "minimum.h"
+#include "own_machine.h"
 #include "process_memory.h"
 #include "process_usage.h"
+#include "service_manager.h"
 #include "socket.h"
 
 #include <malloc.h>
@@ -125,6 +127,17 @@ static void io_fence(void *context)
     }
 }
 
+static void io_note_removed(void *context)
+{
+    (void)context;
+    service_manager_tell_removed();
+}
+
+static bool io_read_credential(void *context, enum credential what, struct byte_buffer *to)
+{
+    return config_read_credential(((const struct runtime *)context)->config, what, to);
+}
+
 static void io_fill_random(void *context, uint8_t *bytes, size_t size)
 {
     (void)context;
@@ -235,6 +248,8 @@ static void io_fill_view(void *context, struct node_view *view)
     view->input_bytes_per_second = rate_meter_per_second(&connections->input_rate, now_ms);
     view->output_bytes_per_second = rate_meter_per_second(&connections->output_rate, now_ms);
     view->process = &runtime->process;
+    view->machine = runtime->machine;
+    own_machine_follow_settings(&view->machine, runtime->config, connections->clients_max);
     view->client_memory_bytes = connections->input_bytes + connections->backlog_bytes;
     process_usage_fill(&view->usage);
     view->certificate_end_s = runtime->tls_time.end_s;
@@ -272,6 +287,8 @@ struct replica_io runtime_io(struct runtime *runtime)
         .start_backup = io_start_backup,
         .map_replaced = io_map_replaced,
         .fence = io_fence,
+        .note_removed = io_note_removed,
+        .read_credential = io_read_credential,
         .has_hung_up = socket_has_hung_up,
         .read_ahead = connection_read_ahead,
         .has_unaccepted = io_has_unaccepted,

@@ -190,6 +190,20 @@ static bool check(void *context, const struct argument *pairs, uint32_t count, u
     return call_with_texts(check_changes, context, pairs, count, wrong, problem, problem_bytes);
 }
 
+static bool take_own_value(struct runtime *runtime, const char *name, char problem[CONFIG_TEXT_BYTES_MAX])
+{
+    struct log_fields fields = {0};
+
+    if (!config_read_one_again(runtime->config, name, problem, CONFIG_TEXT_BYTES_MAX)) {
+        return false;
+    }
+    runtime_put_in_force(runtime);
+    log_fields_add_text(&fields, "name", name);
+    log_fields_add_text(&fields, "reason", "CONFIG UNSET: this node's own value counts");
+    log_event(&runtime->log, REPLICA_LOG_INFO, "setting-changed", fields.text);
+    return true;
+}
+
 /* The leader has checked it, but against its own settings. */
 void runtime_take_setting(void *context, const struct argument *pair)
 {
@@ -198,8 +212,11 @@ void runtime_take_setting(void *context, const struct argument *pair)
     struct log_fields fields = {0};
     uint32_t wrong = 0;
 
-    if (!call_with_texts(take_change, runtime, pair, 2, &wrong, problem, sizeof problem)) {
-        (void)snprintf(name, sizeof name, "%.*s", (int)pair[0].size, (const char *)pair[0].bytes);
+    (void)snprintf(name, sizeof name, "%.*s", (int)pair[0].size, (const char *)pair[0].bytes);
+    const bool is_taken = pair[1].bytes == NULL ? take_own_value(runtime, name, problem)
+                                                : call_with_texts(take_change, runtime, pair, 2, &wrong,
+                                                                  problem, sizeof problem);
+    if (!is_taken) {
         log_fields_add_text(&fields, "name", name);
         log_fields_add_text(&fields, "reason", problem);
         log_event(&runtime->log, REPLICA_LOG_ERROR, "setting-refused", fields.text);

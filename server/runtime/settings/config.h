@@ -86,7 +86,8 @@ struct config {
     uint64_t io_threads, clients_max, client_memory_bytes, pipeline_memory_bytes;
     char *tls_cert_file, *tls_key_file, *tls_key_file_pass;
     char *tls_client_cert_file, *tls_client_key_file, *tls_client_key_file_pass;
-    char *tls_ca_cert_file, *tls_ca_cert_dir;
+    char *tls_ca_cert_file, *tls_ca_cert_dir, *tls_ca_key_file;
+    uint64_t tls_cert_lifetime_ms;
     char *tls_protocols, *tls_ciphers, *tls_ciphersuites;
     uint64_t tls_auth_clients;      /* enum tls_clients */
     uint64_t tls_auth_clients_user; /* enum tls_user_field */
@@ -188,12 +189,21 @@ void config_open_to_others(struct config *config);
 
 /* Clients or browsers connect by TLS. */
 bool config_serves_tls(const struct config *config);
+/* Ports that face the network, and take connections without TLS. */
+uint32_t config_count_clear_ports(const struct config *config);
 /* Something of this node speaks TLS. */
 bool config_uses_tls(const struct config *config);
+/* A gateway has no such setting. */
+static inline bool config_issues_certificate(const struct config *config)
+{
+    return config->tls_ca_key_file != NULL && config->tls_ca_key_file[0] != '\0';
+}
 /* From the files as they are now. NULL: `problem` says why not. */
 struct tls_context *config_make_tls(const struct config *config, char problem[TLS_PROBLEM_BYTES_MAX]);
 
-/* Another number: some of these files have changed. */
+/* For replica_io.read_credential. */
+bool config_read_credential(const struct config *config, enum credential what, struct byte_buffer *to);
+/* Another number: some of these files have changed, or the node's own certificate is to be renewed. */
 uint64_t config_stamp_tls(const struct config *config);
 /* Whether others would accept its certificates today: members, if they talk by TLS. */
 bool config_check_certificates(const struct config *config, const struct tls_context *tls,
@@ -224,6 +234,9 @@ struct config_news {
 };
 /* All settings, from where they came at the start (config_reload.c). As above. */
 bool config_read_again(struct config *config, struct config_news *news, char *problem, size_t problem_bytes)
+    __attribute__((warn_unused_result));
+/* The same for one setting, whatever has changed it since. */
+bool config_read_one_again(struct config *config, const char *name, char *problem, size_t problem_bytes)
     __attribute__((warn_unused_result));
 /* The setting says how TLS is spoken: config_make_tls() depends on it. */
 bool config_is_of_tls(const char *name);

@@ -18,6 +18,16 @@ static bool is_same(struct config *one, struct config *other, const struct setti
                                    : *config_number(one, setting) == *config_number(other, setting);
 }
 
+static const char *value_of(struct config *config, const struct setting *setting,
+                            char number[CONFIG_VALUE_BYTES_MAX])
+{
+    if (config_is_text(setting)) {
+        return *config_text(config, setting);
+    }
+    config_format_value(setting, *config_number(config, setting), number);
+    return number;
+}
+
 struct reload {
     struct config *config, *fresh;
     struct config_change changes[CONFIG_SETTINGS_MAX];
@@ -34,13 +44,7 @@ static void compare(struct reload *reload, struct config_news *news)
         if (!setting->is_changeable) {
             news->waits[i] = reload->fresh->started[i] != reload->config->started[i];
         } else if (was_in_file && !is_same(reload->config, reload->fresh, setting)) {
-            const char *value = reload->numbers[reload->count];
-            if (config_is_text(setting)) {
-                value = *config_text(reload->fresh, setting);
-            } else {
-                config_format_value(setting, *config_number(reload->fresh, setting),
-                                    reload->numbers[reload->count]);
-            }
+            const char *value = value_of(reload->fresh, setting, reload->numbers[reload->count]);
             reload->changes[reload->count++] = (struct config_change){setting->name, value};
             news->has_changed[i] = true;
         }
@@ -78,8 +82,6 @@ static void add_origin(const struct config *config, char *problem, size_t proble
 static bool take_over(struct reload *reload, struct config_news *news, char *problem, size_t problem_bytes)
 {
     uint32_t wrong;
-    config_fit_machine(reload->fresh);
-    config_finish_password(reload->fresh);
     compare(reload, news);
     swap_origins(reload->config, reload->fresh);
     if (reload->count > 0 &&
@@ -98,17 +100,42 @@ static bool take_over(struct reload *reload, struct config_news *news, char *pro
     return true;
 }
 
+static bool read_fresh(const struct config *config, struct config *fresh, char *problem, size_t problem_bytes)
+{
+    struct config_errors errors;
+    enum config_request request;
+    (void)config_read_values(fresh, &CONFIG_NODE_TABLE, config->arguments_count, config->arguments,
+                             config->environment, &request, &errors);
+    if (!config_say_errors(&errors, problem, problem_bytes)) {
+        return false;
+    }
+    config_fit_machine(fresh);
+    config_finish_password(fresh);
+    return true;
+}
+
+bool config_read_one_again(struct config *config, const char *name, char *problem, size_t problem_bytes)
+{
+    const struct setting *setting = config_find_setting(name);
+    struct config *fresh = allocate_zeroed(1, sizeof *fresh);
+    char number[CONFIG_VALUE_BYTES_MAX];
+    bool is_read = read_fresh(config, fresh, problem, problem_bytes);
+    if (is_read) {
+        const struct config_change change = {name, setting == NULL ? "" : value_of(fresh, setting, number)};
+        is_read = config_change(config, &change, 1, &(uint32_t){0}, problem, problem_bytes);
+    }
+    config_deinit(fresh);
+    free(fresh);
+    return is_read;
+}
+
 bool config_read_again(struct config *config, struct config_news *news, char *problem, size_t problem_bytes)
 {
     struct reload *reload = allocate_zeroed(1, sizeof *reload);
-    struct config_errors errors;
-    enum config_request request;
     reload->config = config;
     reload->fresh = allocate_zeroed(1, sizeof *reload->fresh);
-    (void)config_read_values(reload->fresh, &CONFIG_NODE_TABLE, config->arguments_count, config->arguments,
-                             config->environment, &request, &errors);
-    const bool is_read =
-        config_say_errors(&errors, problem, problem_bytes) && take_over(reload, news, problem, problem_bytes);
+    const bool is_read = read_fresh(config, reload->fresh, problem, problem_bytes) &&
+                         take_over(reload, news, problem, problem_bytes);
     config_deinit(reload->fresh);
     free(reload->fresh);
     free(reload);

@@ -16,6 +16,7 @@
 #define GIB    (1024 * MIB)
 #define TIB    (1024 * GIB)
 #define MINUTE ((uint64_t)60 * 1000)
+#define DAY    (1440 * MINUTE)
 
 enum { FIXED = false, LIVE = true }; /* is_changeable */
 
@@ -23,6 +24,7 @@ static const char *const follower_reads_choices[] = {"linearizable", "stale", NU
 static const char *const leader_reads_choices[] = {"confirmed", "lease", NULL};
 static const char *const doubt_choices[] = {"lose", "put-back", NULL};
 static const char *const id_words[] = {"auto", NULL}; /* for 0 */
+static const char *const role_choices[] = {"voter", "standby", NULL};
 static const char *const outage_choices[] = {"error", "close", NULL};
 const char *const yes_choices[] = {"no", "yes", NULL};
 static const char *const tls_replication_choices[] = {"no", "optional", "yes", NULL};
@@ -58,6 +60,10 @@ const struct setting config_settings[] = {
     {GROUP_CLUSTER, "join", FIXED, SETTING_LIST, AT(join), "", 0, 0, NULL, "HOST:PORT,...",
      "Instead of `cluster`: bus addresses of members through which this node joins. It may stay in the "
      "settings afterwards."},
+    {GROUP_CLUSTER, "join-as", FIXED, SETTING_CHOICE, AT(replica.joins_as_standby), "voter", 0, 0,
+     role_choices, "voter|standby",
+     "Its role if it joins. A node that replaces a member, or that `kvcli add` has announced, has its role "
+     "already."},
     {GROUP_CLUSTER, "bus-listen", FIXED, SETTING_TEXT, AT(bus_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
      "Where this node listens for other members; 0.0.0.0:PORT or [::]:PORT for every interface. After @: the "
@@ -226,6 +232,11 @@ const struct setting config_settings[] = {
      "The trusted CA certificates, in PEM form."},
     {GROUP_TLS, "tls-ca-cert-dir", LIVE, SETTING_PATH, AT(tls_ca_cert_dir), "", 0, 0, NULL, "DIRECTORY",
      "The same as a directory, with file names as `openssl rehash` makes them."},
+    {GROUP_TLS, "tls-ca-key-file", LIVE, SETTING_PATH, AT(tls_ca_key_file), "", 0, 0, NULL, "FILE",
+     "Instead of `tls-cert-file`: the key of a CA in `tls-ca-cert-file`. With it the node makes and renews "
+     "its own certificate, for the hosts that it announces."},
+    {GROUP_TLS, "tls-cert-lifetime", LIVE, SETTING_DURATION, AT(tls_cert_lifetime_ms), "90d", MINUTE,
+     365 * DAY, NULL, "TIME", "How long such a certificate is valid. It is renewed after a third of that."},
     {GROUP_TLS, "tls-auth-clients", LIVE, SETTING_CHOICE, AT(tls_auth_clients), "yes", 0, 0,
      tls_auth_clients_choices, "yes|no|optional",
      "Whether clients must show a certificate from a trusted CA (mutual TLS). optional: a certificate is "

@@ -1,5 +1,6 @@
 /* config_tls.c: certificates and keys, as the settings name them. */
 #include "config_internal.h"
+#include "tls_authority.h"
 #include "tls_check.h"
 #include "tls_files.h"
 
@@ -26,6 +27,26 @@ bool config_uses_tls(const struct config *config)
     return config_serves_tls(config) || config->tls_replication != CONFIG_TLS_NO;
 }
 
+/* Those for clients, and then those for HTTP. NULL: there are no more. */
+static const struct config_listener *listener_at(const struct config *config, uint32_t i)
+{
+    const uint32_t http = i - config->listeners_count;
+    return i < config->listeners_count           ? &config->listeners[i]
+           : http < config->http_listeners_count ? &config->http_listeners[http]
+                                                 : NULL;
+}
+
+uint32_t config_count_clear_ports(const struct config *config)
+{
+    const struct config_listener *listener;
+    uint32_t count = config->bus_bind_port != 0 && config->tls_replication != CONFIG_TLS_YES &&
+                     !config_host_is_loopback(config->bus_bind_host);
+    for (uint32_t i = 0; (listener = listener_at(config, i)) != NULL; i++) {
+        count += !listener->is_encrypted && !config_host_is_loopback(listener->bind_host);
+    }
+    return count;
+}
+
 static struct tls_options get_options(const struct config *config)
 {
     return (struct tls_options){
@@ -50,18 +71,100 @@ static struct tls_options get_options(const struct config *config)
     };
 }
 
+static bool read_authority(const struct config *config, struct tls_identity *authority,
+                           char problem[TLS_PROBLEM_BYTES_MAX])
+{
+    const struct tls_identity_files files = {{"tls-ca-cert-file", config->tls_ca_cert_file},
+                                             {"tls-ca-key-file", config->tls_ca_key_file},
+                                             "tls-key-file-pass",
+                                             config->tls_key_file_pass};
+    if (config->tls_ca_cert_file[0] == '\0' || config->tls_cert_file[0] != '\0') {
+        return tls_problem_say(
+            problem, "tls-ca-key-file needs tls-ca-cert-file, and stands in place of tls-cert-file");
+    }
+    return tls_identity_read(authority, &files, problem);
+}
+
+static size_t add_host(const char **hosts, size_t count, const char *host)
+{
+    bool is_new = host[0] != '\0';
+    for (size_t i = 0; i < count; i++) {
+        is_new = is_new && strcmp(hosts[i], host) != 0;
+    }
+    hosts[count] = host;
+    return count + is_new;
+}
+
+static bool issue(const struct config *config, struct tls_identity *issued,
+                  char problem[TLS_PROBLEM_BYTES_MAX])
+{
+    const char *hosts[1 + CONFIG_LISTENERS_MAX + CONFIG_HTTP_LISTENERS_MAX];
+    struct tls_identity authority = {0};
+    size_t count = add_host(hosts, 0, config->tls_member_name);
+    const struct config_listener *listener;
+    for (uint32_t i = 0; (listener = listener_at(config, i)) != NULL; i++) {
+        count = add_host(hosts, count, listener->is_encrypted ? listener->announced.host : "");
+    }
+    const struct tls_wanted_certificate wanted = {hosts, count, (int64_t)config->tls_cert_lifetime_ms / 1000};
+    const bool is_issued = read_authority(config, &authority, problem) &&
+                           tls_authority_issue(&authority, &wanted, issued, problem);
+    tls_identity_deinit(&authority);
+    return is_issued;
+}
+
 struct tls_context *config_make_tls(const struct config *config, char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    const struct tls_options options = get_options(config);
-    return tls_context_create(&options, problem);
+    struct tls_options options = get_options(config);
+    struct tls_identity issued = {0};
+    if (config_issues_certificate(config)) {
+        if (!issue(config, &issued, problem)) {
+            return NULL;
+        }
+        options.issued = &issued;
+    }
+    struct tls_context *tls = tls_context_create(&options, problem);
+    tls_identity_deinit(&issued);
+    return tls;
+}
+
+bool config_read_credential(const struct config *config, enum credential what, struct byte_buffer *to)
+{
+    char problem[TLS_PROBLEM_BYTES_MAX], fingerprint[TLS_FINGERPRINT_BYTES];
+    const struct bus_secret *secret = &config->secrets.list[0];
+    struct tls_identity authority = {0};
+    if (!config_issues_certificate(config) || secret->size == 0 ||
+        !read_authority(config, &authority, problem)) {
+        return false;
+    }
+    switch (what) {
+    case CREDENTIAL_CA_FINGERPRINT:
+        tls_authority_fingerprint(authority.certificate, fingerprint);
+        byte_buffer_append(to, fingerprint, strlen(fingerprint));
+        break;
+    case CREDENTIAL_CA_CERT:
+        tls_authority_write_certificates(&authority, to);
+        break;
+    case CREDENTIAL_CA_KEY:
+        tls_authority_write_key(&authority, to);
+        break;
+    case CREDENTIAL_SECRET:
+        byte_buffer_append(to, secret->bytes, secret->size);
+        break;
+    }
+    tls_identity_deinit(&authority);
+    return true;
 }
 
 uint64_t config_stamp_tls(const struct config *config)
 {
     const char *const paths[] = {config->tls_cert_file,        config->tls_key_file,
                                  config->tls_client_cert_file, config->tls_client_key_file,
-                                 config->tls_ca_cert_file,     config->tls_ca_cert_dir};
-    return tls_files_stamp(paths, sizeof paths / sizeof *paths);
+                                 config->tls_ca_cert_file,     config->tls_ca_cert_dir,
+                                 config->tls_ca_key_file};
+    const uint64_t renewals = config_issues_certificate(config)
+                                  ? (uint64_t)time(NULL) * 1000 / (config->tls_cert_lifetime_ms / 3)
+                                  : 0;
+    return tls_files_stamp(paths, sizeof paths / sizeof *paths) + renewals;
 }
 
 static bool check_hosts(const struct config *config, const struct config_listener *listeners, uint32_t count,

@@ -52,6 +52,7 @@ static void find_readable_secret(const struct config *config, config_warn *warn,
     }
     check_readable(path, warn, context);
     check_readable(config->old_secret_file, warn, context);
+    check_readable(config->tls_ca_key_file, warn, context);
 }
 
 /* Secrets are taken as they are, so that members with the same file have the same one. But one member may
@@ -206,7 +207,7 @@ static void find_bad_certificate(const struct config *config, const struct tls_c
     } else if (config_serves_tls(config) && !tls_check_for_clients(tls, problem)) {
         warn(context, "certificate-may-be-refused", problem);
     }
-    if (in_force != NULL && !tls_check_same(tls, in_force)) {
+    if (in_force != NULL && !config_issues_certificate(config) && !tls_check_same(tls, in_force)) {
         warn(context, "certificate-is-not-loaded",
              "the files have another certificate than the one that this node shows");
     }

@@ -9,9 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-static const char READY[] = "READY=1";
-
-void service_manager_tell_ready(void)
+static void tell(const char *text)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     const char *path = getenv("NOTIFY_SOCKET");
@@ -27,8 +25,18 @@ void service_manager_tell_ready(void)
     const int file = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
     if (file >= 0) {
-        (void)sendto(file, READY, strlen(READY), MSG_NOSIGNAL, (const struct sockaddr *)&address,
+        (void)sendto(file, text, strlen(text), MSG_NOSIGNAL, (const struct sockaddr *)&address,
                      (socklen_t)(offsetof(struct sockaddr_un, sun_path) + size));
         (void)close(file);
     }
+}
+
+void service_manager_tell_ready(void)
+{
+    tell("READY=1");
+}
+
+void service_manager_tell_removed(void)
+{
+    tell("STATUS=removed from the cluster");
 }

@@ -5,5 +5,7 @@
 
 /* Nothing happens where nobody waits. */
 void service_manager_tell_ready(void);
+/* deploy/kvd-setup looks for these words, and deletes the CA's key. */
+void service_manager_tell_removed(void);
 
 #endif

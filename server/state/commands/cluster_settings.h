@@ -61,5 +61,6 @@ bool command_config_is_for_cluster(const struct argument *arguments, uint32_t co
 bool command_config_names_caches(const struct command_call *call);
 /* A CONFIG SET that names settings of shared_row.h, and none that is about one machine. */
 bool command_config_is_shared(const struct argument *arguments, uint32_t count);
+uint32_t command_config_rules(const struct argument *arguments, uint32_t count);
 
 #endif

@@ -489,6 +489,7 @@ enum { COMMAND_OPCODE_SHARE_MEMORY = 926 }; /* internal: the members' least requ
 enum { COMMAND_OPCODE_END_SESSION = 927 };  /* internal: see late_messages.h */
 enum { COMMAND_OPCODE_NOTE = 928 };         /* internal: see script_note.h */
 enum { COMMAND_OPCODE_PLACE = 929 }; /* internal: a follower runs a read here, or has given up a command */
+enum { COMMAND_OPCODE_UNSHARE_SETTING = 930 }; /* internal: what CONFIG UNSET leaves in the log */
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */
 enum { COMMAND_OPCODE_ORIGIN = 904, COMMAND_ORIGIN_BYTES = 20 };

@@ -31,6 +31,12 @@ struct command_change {
     bool stays_learner, is_standby; /* ADD */
 };
 
+/* RAFT OFFSITE */
+struct command_offsite {
+    bool is_told, is_archive;
+    int64_t ms;
+};
+
 enum command_login {
     COMMAND_LOGIN_DONE,
     COMMAND_LOGIN_WRONG,
@@ -68,10 +74,11 @@ struct command_local {
     bool wants_backup;
     struct {
         bool is_wanted;
-        uint64_t first;    /* index; 0: no entries */
-        int64_t behind_ms; /* how far the archive is; -1: not told */
-    } log;                 /* RAFT LOG */
-    bool close_client;     /* out: after the reply */
+        uint64_t first;             /* index; 0: no entries */
+        int64_t behind_ms;          /* how far the archive is; -1: not told */
+    } log;                          /* RAFT LOG */
+    bool close_client;              /* out: after the reply */
+    struct command_offsite offsite; /* the same */
 
     /* Only at the leader, before the log. */
     command_function run_script;

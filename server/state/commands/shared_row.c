@@ -201,9 +201,9 @@ void command_share_pause(struct command_context *context)
     change_row(context->map, pause, argument_of_text(""), argument_of_text(""));
 }
 
-void command_share_setting(struct command_context *context)
+static void change_setting(struct command_context *context, const struct argument *text)
 {
-    const struct argument *name = &context->arguments[1], *text = &context->arguments[2];
+    const struct argument *name = &context->arguments[1];
     const enum cluster_setting setting = cluster_setting_find(name);
     uint64_t value;
     if (shared_setting_is_about_logins(name) && context->session.has_changed_users != NULL) {
@@ -217,6 +217,16 @@ void command_share_setting(struct command_context *context)
             key_events_follow(context->write.events, context->map);
         }
     }
+}
+
+void command_share_setting(struct command_context *context)
+{
+    change_setting(context, &context->arguments[2]);
+}
+
+void command_unshare_setting(struct command_context *context)
+{
+    change_setting(context, &(struct argument){(const uint8_t *)"", 1});
 }
 
 /* It counts as no change: writes in flight were admitted under the old limit, and go on. */
@@ -257,4 +267,11 @@ void shared_row_ask_setting(struct command_context *context, struct argument nam
     const struct argument arguments[] = {command_name_argument(command),
                                          today != NULL ? argument_of_text(today) : name, value};
     context->local->share(context, &(struct command_call){command, arguments, 3, 0});
+}
+
+void shared_row_ask_unset(struct command_context *context, const char *name)
+{
+    const struct command *command = command_by_opcode(COMMAND_OPCODE_UNSHARE_SETTING);
+    const struct argument arguments[] = {command_name_argument(command), argument_of_text(name)};
+    context->local->share(context, &(struct command_call){command, arguments, 2, 0});
 }

@@ -9,6 +9,8 @@
  *   | u64 the least request-memory of any member, or 0 (server/replica/members/least_memory.h)
  *   | { u64 number of the change that set it | u32 size | name | u32 size | value }*
  *
+ * After CONFIG UNSET the value is one zero byte, which no setting can have.
+ *
  * From rules version 11 on, the least request-memory is stored among the settings of the cluster instead.
  * Most clusters have it, and the kvcli of 0.4.0 makes no backup of data that has this row.
  */
@@ -29,6 +31,11 @@ struct shared_setting {
     struct argument name, value;
 };
 
+static inline bool shared_setting_is_unset(const struct shared_setting *setting)
+{
+    return setting->value.size == 1 && setting->value.bytes[0] == 0;
+}
+
 /* `map` may be NULL: the node has none yet. */
 uint64_t shared_row_changes(const struct map *map);
 struct shared_pause shared_row_pause(const struct map *map);
@@ -44,11 +51,14 @@ bool shared_setting_is_about_logins(const struct argument *name);
 /* For a command that the leader runs, with session.share: these give the change to the log. */
 void shared_row_ask_pause(struct command_context *context, uint64_t ms, bool is_for_all); /* 0 ms: it ends */
 void shared_row_ask_setting(struct command_context *context, struct argument name, struct argument value);
+void shared_row_ask_unset(struct command_context *context, const char *name);
 
 /* kvd.pause: u64 milliseconds | u64 cluster | u8 all. */
 void command_share_pause(struct command_context *context);
 /* kvd.setting name value. The name may also be one of cluster_settings.h. */
 void command_share_setting(struct command_context *context);
+/* kvd.unset name. */
+void command_unshare_setting(struct command_context *context);
 /* kvd.memory: u64 bytes. */
 void command_share_memory(struct command_context *context);
 

@@ -5,6 +5,7 @@
 #include "command_categories.h"
 #include "command_local.h"
 #include "command_text.h"
+#include "invitation.h"
 #include "number_parse.h"
 #include "user_change.h"
 
@@ -419,6 +420,21 @@ static void acl_log(const struct request *request)
                   request->commands->client, request->reply);
 }
 
+static void acl_invite(const struct request *request)
+{
+    invitation_create(request->commands, request->arguments + 2, request->reply, request->change);
+}
+
+static void acl_redeem(const struct request *request)
+{
+    invitation_redeem(request->commands, request->arguments + 2, request->reply, request->change);
+}
+
+static void acl_credential(const struct request *request)
+{
+    invitation_give_credential(request->commands, &request->arguments[2], request->reply);
+}
+
 /* LOAD and SAVE */
 static void acl_file(const struct request *request)
 {
@@ -438,6 +454,7 @@ static const struct {
     {"genpass", acl_genpass, false}, {"getuser", acl_getuser, false}, {"list", acl_list, false},
     {"load", acl_file, false},       {"log", acl_log, false},         {"save", acl_file, false},
     {"setuser", acl_setuser, true},  {"users", acl_users, false},     {"whoami", acl_whoami, false},
+    {"invite", acl_invite, true},    {"redeem", acl_redeem, true},    {"credential", acl_credential, false},
 };
 enum { SUBCOMMANDS_COUNT = sizeof SUBCOMMANDS / sizeof SUBCOMMANDS[0] };
 

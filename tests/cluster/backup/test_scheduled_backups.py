@@ -1,44 +1,17 @@
 """deploy/kvd-backup: backups with rotation, and drills that prove that the last one can be restored."""
 
 import os
-import subprocess
 import time
-from pathlib import Path
 
 import pytest
 
+from backup_script import KEPT, Installed
 from blocked_clients import await_blocked
-from kvcli import KVCLI, environment
-from kvd_cluster import Cluster, kvd_binary
+from kvcli import KVCLI
+from kvd_cluster import Cluster
 from resp import Connection
 
-SCRIPT = Path(__file__).resolve().parents[3] / "deploy" / "kvd-backup"
-KEPT = 2
-
 pytestmark = pytest.mark.skipif(not os.path.exists(KVCLI), reason="kvcli is not built")
-
-
-class Installed:
-    """The script beside the programs, as `make install` has it, for the node of one cluster."""
-
-    def __init__(self, directory, socket):
-        self.backups, self.room = directory / "backups", directory / "room"
-        for folder in ("bin", "sbin", "backups", "room"):
-            (directory / folder).mkdir()
-        (directory / "bin/kvd").symlink_to(os.path.abspath(kvd_binary()))
-        (directory / "bin/kvcli").symlink_to(os.path.abspath(KVCLI))
-        self.script = directory / "sbin/kvd-backup"
-        self.script.write_bytes(SCRIPT.read_bytes())
-        self.environment = {**environment(), "KVD_BACKUP_DIRECTORY": str(self.backups), "KVD_BACKUPS_KEPT": str(KEPT),
-                            "KVD_BACKUP_SOCKET": socket, "TMPDIR": str(self.room)}
-
-    def run(self, word):
-        result = subprocess.run(["sh", self.script, word], env=self.environment, capture_output=True, text=True, timeout=120, check=False)
-        assert list(self.room.iterdir()) == [], "something is left of the drill"
-        return result
-
-    def files(self):
-        return sorted(self.backups.iterdir())
 
 
 @pytest.fixture(scope="module")

@@ -12,6 +12,7 @@ CELLS = [("yes", "yes"), ("no", "yes, with his keys"), ("no", "yes"), ("no", "no
 REQUESTS = """
     acl cat | acl deluser nobody-has-this-name | acl dryrun default ping | acl genpass | acl getuser default | acl help
     acl list | acl load | acl log 1 | acl save | acl setuser somebody-else off | acl users | acl whoami
+    acl credential ca-cert | acl invite nobody 1 x | acl redeem nobody host x | config unset timeout
     append KEY a | asking | auth shop PASSWORD
     bitcount KEY | bitfield KEY get u8 0 | bitfield_ro KEY get u8 0 | bitop and KEY KEY | bitpos KEY 1
     client getname | client help | client id | client info | client kill id 999999 | client list | client no-evict off
@@ -39,7 +40,7 @@ REQUESTS = """
     object encoding KEY | object freq KEY | object help | object idletime KEY | object refcount KEY | once KEY 1 incr KEY
     persist KEY | pexpire KEY 100000 | pexpireat KEY 9000000000000 | pexpiretime KEY | pfadd KEY | pfcount KEY
     pfdebug encoding KEY | pfmerge KEY | pfselftest | ping | psetex KEY 100000 1 | pttl KEY | quit
-    raft add 1 somewhere:1 | raft address 99 somewhere:1 | raft backup | raft compact cancel | raft trust | raft help | raft log 1 | raft promote 99 | raft remove 99
+    raft add 1 somewhere:1 | raft address 99 somewhere:1 | raft backup | raft compact cancel | raft trust | raft help | raft log 1 | raft offsite backup 0 | raft promote 99 | raft remove 99
     raft replace 99 98 somewhere:1 | raft status | raft top | raft transfer 99
     randomkey | readonly | readwrite | rename KEY KEY | renamenx KEY KEY | reset | restore KEY 0 a | role
     sentinel ckquorum mymaster | sentinel get-master-addr-by-name mymaster | sentinel help | sentinel master mymaster

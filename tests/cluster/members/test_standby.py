@@ -30,7 +30,6 @@ def two_sites(**settings):
         standby, first_site = cluster.node(4), cluster.nodes[:3]
         standby.settings["standby-reads"] = "stale"
         cluster.start()
-        assert kvcli(first_site, "finalize").returncode == 0
         assert kvcli(first_site, "add", 4, "127.0.0.1:%d" % standby.bus_port, "standby", "--no-wait").returncode == 0
         cluster.join(standby, cluster.node(1))
         wait_until(lambda: "standby=yes" in (standby.status() or {}).get("member_4", ""), 20, "the standby")
@@ -239,3 +238,15 @@ def test_a_gateway_does_not_start_with_a_wrong_state_file(scratch):
     for name, words in ("short", "32 digits"), ("link", "not a file"), ("no/folder", "No such file"):
         result = run_kvd("gateway", "--nodes", "127.0.0.1:1", "--state-file", os.path.join(scratch, name))
         assert result.returncode != 0 and words in result.stderr
+
+
+def test_nodes_that_join_after_a_takeover_hold_the_same_data():
+    """What SPOP takes depends on the old cluster's id, so they must not apply its log from the beginning."""
+    with two_sites() as (cluster, first_site, standby):
+        leader, newcomer = cluster.leader(), cluster.node(5)
+        assert leader.command("SADD", "set", *range(100, 160), "text") == 61 and len(leader.command("SPOP", "set", 30)) == 30
+        assert leader.command("SET", "n", 1) == "OK"
+        take_over(first_site, standby)
+        cluster.join(newcomer, standby)
+        cluster.wait_for_voters(4, 5)
+        assert sorted(newcomer.read("SMEMBERS", "set")) == sorted(standby.read("SMEMBERS", "set"))

@@ -213,6 +213,15 @@ def test_logins_and_names_as_hosts_hand_them_out(move):
     move.run(*behind, "--sentinel-user", "watch", "--sentinel-passfile", move.file(b"other\r\n"))
 
 
+@pytest.mark.parametrize("lines", [[], ["requirepass secret"], ["user default off", "user mover on >secret +@all"]], ids=["open", "password", "user"])
+def test_a_primary_with_a_user_behind_sentinels(move, lines):
+    old = move.redis("user mover on >secret ~* &* +@all", "requirepass other", program=REDIS_7)
+    run_all(old, ["AUTH other", "SET greeting hello"])
+    sentinel = move.redis(*lines, "sentinel monitor main 127.0.0.1 %d 1" % old.port, program=["redis-server", "--sentinel"])
+    move.follow("import", "redis://mover:secret@" + sentinel.address, "--sentinel", "main")
+    assert move.kvd.command("GET", "greeting") == b"hello"
+
+
 # ---- databases ----
 
 def test_flushdb_in_a_cluster_empties_one_database(move):

@@ -6,6 +6,7 @@ import signal
 
 import pytest
 
+import earlier
 from gateways import Gateway, Load
 from kvd_cluster import REPOSITORY, STEADY, Cluster, standalone, wait_until
 from resp import Connection, ConnectionLost
@@ -173,3 +174,52 @@ def test_a_node_that_has_just_started_shares_too():
         with standalone(late) as client:
             assert client.command("CONFIG", "SET", "maxmemory", "1gb") == "OK"
         wait_for_values(cluster.nodes, "maxmemory", "1073741824")
+
+
+def test_unset_works_at_every_door_and_in_a_transaction(cluster, client):
+    give_back = [("CONFIG", "SET", "timeout", 500), ("CONFIG", "UNSET", "TIMEOUT"), ("CONFIG", "GET", "timeout")]
+    assert client.pipeline(give_back) == ["OK", "OK", [b"timeout", b"0"]]
+    assert client.pipeline([("MULTI",), *give_back, ("EXEC",)])[-1] == ["OK", "OK", [b"timeout", b"0"]]
+    for words in ((), ("log-level",), ("cache-databases",), ("timeout", "maxmemory")):
+        assert client.command("CONFIG", "UNSET", *words).code == "ERR"
+
+
+def test_after_unset_each_node_goes_by_its_own_file(tmp_path):
+    with Cluster(3, STEADY, start=False, plain=True) as cluster:
+        for node in cluster.nodes:
+            node.settings["config"] = tmp_path / str(node.id)
+            node.settings["config"].write_text("timeout %d00" % node.id)
+        cluster.start()
+        leader, away = cluster.wait_for_leader(), cluster.followers()[0]
+        with standalone(leader) as client:
+            assert client.command("CONFIG", "SET", "timeout", 999) == "OK"
+        wait_for_values(cluster.nodes, "timeout", "999")
+        away.kill9()
+        assert leader.command("CONFIG", "UNSET", "timeout") == "OK"
+        away.start()
+        cluster.wait_until_equal()
+        assert [value(node, "timeout") for node in cluster.nodes] == ["100", "200", "300"]
+        away.settings["config"].write_text("timeout 777")
+        away.process.send_signal(signal.SIGHUP)
+        wait_for_values([away], "timeout", "777")
+
+
+@pytest.mark.seconds(900)
+@pytest.mark.without_tls
+def test_unset_waits_until_all_members_know_it():
+    with Cluster(3, STEADY, start=False, plain=True) as cluster:
+        old = cluster.node(3)
+        old.binary = earlier.released(earlier.LAST_RELEASE)
+        cluster.start()
+        with Gateway(cluster) as gateway, Load(gateway.address):
+            with standalone(cluster.node(1)) as client:
+                assert client.command("CONFIG", "SET", "timeout", 999) == "OK"
+                assert "member 3 does not know" in client.command("CONFIG", "UNSET", "timeout")
+            old.terminate()
+            old.wait_exit()
+            old.binary = None
+            old.start()
+            cluster.wait_until_all_follow()
+            assert gateway.command("CONFIG", "UNSET", "timeout") == "OK"
+        wait_for_values(cluster.nodes, "timeout", "0")
+        assert old.status()["rules_version"] == 11

@@ -2,6 +2,7 @@
 
 import hashlib
 import json
+import re
 
 import pytest
 
@@ -116,3 +117,15 @@ def test_the_slow_log_of_a_gateway_is_that_of_one_redis(cluster, gateway, scratc
                 assert client.pipeline([("MULTI",), *queued, ("EXEC",)])[-1] == [entries, "OK", len(entries), "OK", 0]
                 assert client.command("SLOWLOG", "LEN") == 0
     assert seen[0] == seen[1]
+
+
+def test_the_questions_of_a_gateway_are_not_timed_as_reads():
+    """They wait for each election, and would be the only reads of a cluster that only writes."""
+    def count():
+        return int(re.search(r'count{stage="read_queue"} (\d+)', ask(cluster.node(1), "/metrics").text)[1])
+
+    with Cluster(1, configure=open_http_ports) as cluster:
+        before = count()
+        with Gateway(cluster) as gateway:
+            assert gateway.command("SET", "k", "v") == "OK" and count() == before
+            wait_until(lambda: gateway.command("GET", "k") == b"v" and count() > before, 10, "a read that is timed")

@@ -38,6 +38,9 @@ spec:
             - --keep={{ $archive.keep }}
             - --backup-every={{ $archive.backupEvery }}
             - --interval={{ $archive.interval }}
+            {{- if $archive.bucket }}
+            - {{ print "--bucket=" $archive.bucket | replace "$" "$$" | quote }}
+            {{- end }}
           env:
             {{- include "kvd.namespaceVariable" . | nindent 12 }}
             - {name: KVCLI_CLUSTER, value: {{ include "kvd.nodes" . | quote }}}
@@ -52,12 +55,21 @@ spec:
           volumeMounts:
             - {name: archive, mountPath: /var/lib/kvd}
             - {name: tmp, mountPath: /tmp}
+            {{- if $archive.bucket }}
+            - {name: rclone, mountPath: /etc/kvd, readOnly: true}
+            {{- end }}
             {{- if .Values.tls.secret }}
             - {name: tls, mountPath: /etc/kvd-tls, readOnly: true}
             {{- end }}
       volumes:
         - {name: archive, persistentVolumeClaim: {claimName: {{ $name }}}}
         - {name: tmp, emptyDir: {}}
+        {{- if $archive.bucket }}
+        - name: rclone
+          secret:
+            secretName: {{ required "archive.bucketSecret must name a secret with rclone.conf" $archive.bucketSecret | quote }}
+            items: [{key: rclone.conf, path: rclone.conf}]
+        {{- end }}
         {{- if .Values.tls.secret }}
         {{- include "kvd.caVolume" . | nindent 8 }}
         {{- end }}

@@ -26,9 +26,22 @@ static void fill_random(void *context, uint8_t *bytes, size_t size)
     replica->io.fill_random(replica->io.context, bytes, size);
 }
 
+static bool read_credential(void *context, enum credential what, struct byte_buffer *to)
+{
+    const struct replica *replica = context;
+    return replica->io.read_credential != NULL && replica->io.read_credential(replica->io.context, what, to);
+}
+
+/* No log entry keeps the reply, and no gateway sees it. */
+static bool is_private(const struct command_context *context)
+{
+    const struct replica_client *client = context->session.handle;
+    return !client_is_lane(client) && context->mode != COMMAND_IN_ENTRY && context->mode != COMMAND_ON_DRAFT;
+}
+
 static bool tells_of_users(const struct argument *subcommand)
 {
-    static const char *const NAMES[] = {"dryrun", "getuser", "list", "users"};
+    static const char *const NAMES[] = {"credential", "dryrun", "getuser", "list", "users"};
     size_t i = 0;
     while (i < sizeof NAMES / sizeof NAMES[0] && !command_word_is(subcommand, NAMES[i])) {
         i++;
@@ -76,7 +89,10 @@ void acl_run(struct command_context *context)
                                 : NULL,
         .log = &replica->sessions->access->log,
         .now_ms = replica->now_ms,
+        .unix_time_s = replica->wall_clock_ms / 1000,
+        .cluster = (uint32_t)replica->identity.cluster_id[0],
         .fill_random = fill_random,
+        .read_credential = is_private(context) ? read_credential : NULL,
         .context = replica,
     };
     const size_t begin = is_led ? byte_buffer_size(context->reply->out) : 0;

@@ -14,8 +14,9 @@ struct shared_settings {
 static void take(const struct replica *replica, const struct shared_setting *setting)
 {
     if (replica->io.take_setting != NULL) {
-        replica->io.take_setting(replica->io.context,
-                                 (const struct argument[]){setting->name, setting->value});
+        const struct argument value =
+            shared_setting_is_unset(setting) ? (struct argument){0} : setting->value;
+        replica->io.take_setting(replica->io.context, (const struct argument[]){setting->name, value});
     }
 }
 

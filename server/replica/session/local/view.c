@@ -353,6 +353,7 @@ static void fill_counters(const struct replica *replica, struct node_view *view)
     view->backups_failed_total = statistics->backups_failed_total;
     view->last_backup_ms = statistics->last_backup_ms;
     view->archived_ms = statistics->archived_ms;
+    view->offsite = statistics->offsite;
     if (archive_is_known(statistics->archive, replica->wall_clock_ms)) {
         view->archive = statistics->archive;
     }

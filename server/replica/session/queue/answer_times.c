@@ -33,16 +33,24 @@ uint64_t answer_times_begin(struct replica *replica)
     return now_ns;
 }
 
-void answer_times_note_begun(const struct replica *replica, bool is_write, uint64_t arrived_ns)
+static bool is_counted(const struct command *command)
 {
-    statistics_note_stage(replica, is_write ? STAGE_WRITE_QUEUE : STAGE_READ_QUEUE,
-                          statistics_clock_ns(replica) - arrived_ns);
+    return (command->flags & COMMAND_LOCAL) == 0 && !command_is_internal_write(command);
+}
+
+void answer_times_note_begun(const struct replica *replica, const struct command *command, bool is_write,
+                             uint64_t arrived_ns)
+{
+    if (is_counted(command)) {
+        statistics_note_stage(replica, is_write ? STAGE_WRITE_QUEUE : STAGE_READ_QUEUE,
+                              statistics_clock_ns(replica) - arrived_ns);
+    }
 }
 
 void answer_times_end(struct replica *replica, const struct command *command, bool was_proposed,
                       uint64_t arrived_ns)
 {
-    if ((command->flags & COMMAND_LOCAL) != 0 || command_is_internal_write(command)) {
+    if (!is_counted(command)) {
         return;
     }
     struct statistics *statistics = replica->statistics;

@@ -141,7 +141,8 @@ inline void client_move_slot(struct replica_client *client, struct slot *slot, e
         assert(client->unlogged_count > 0);
         client->unlogged_count--;
     } else if (slot->arrived_ns != 0 && state != SLOT_DONE && state != SLOT_QUEUED && client->wait == NULL) {
-        answer_times_note_begun(client->replica, (slot->plan.changes & CHANGES_DATA) != 0, slot->arrived_ns);
+        answer_times_note_begun(client->replica, slot->command, (slot->plan.changes & CHANGES_DATA) != 0,
+                                slot->arrived_ns);
     }
     slot->state = state;
     if (state == SLOT_PROPOSED) {

@@ -179,6 +179,16 @@ static void note_archive(const struct replica_client *client, int64_t behind_ms)
     }
 }
 
+void log_export_note_offsite(const struct replica_client *client, bool is_archive, uint64_t ms)
+{
+    struct offsite_state *offsite = &client->replica->statistics->offsite;
+    const uint64_t now_ms = client->replica->wall_clock_ms;
+    const uint64_t told_ms = is_archive ? archive_age_ms(ms, client->log_export->answered_ms) : ms;
+    const uint64_t moment_ms = max_u64(told_ms, ARCHIVE_LOST_MS);
+    offsite_hear(offsite, moment_ms, now_ms);
+    offsite->archive_ms = is_archive ? moment_ms : offsite->archive_ms;
+}
+
 void log_export_answer(struct replica_client *client, uint64_t number, int64_t behind_ms)
 {
     struct replica *replica = client->replica;

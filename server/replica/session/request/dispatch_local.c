@@ -130,6 +130,9 @@ static enum wait_reason run_in_turn(struct replica *replica, const struct reques
                : local.wants_backup    ? begin_backup(replica, request)
                                        : begin_log(request, &local);
     }
+    if (local.offsite.is_told) {
+        log_export_note_offsite(client, local.offsite.is_archive, (uint64_t)local.offsite.ms);
+    }
     if (local.close_client) {
         client_drop_behind(replica, client, request->number);
         client->closing = true;

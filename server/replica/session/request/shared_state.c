@@ -54,6 +54,9 @@ const struct command *shared_state_find_led(const struct replica_client *client,
         (has_subcommand(call, OPCODE_client, "unpause") && ends_pause_of_cluster(client))) {
         return command_by_opcode(COMMAND_OPCODE_LED_CLIENT);
     }
+    if (has_subcommand(call, OPCODE_config, "unset") && call->count == 3 && !client->info.is_sentinel) {
+        return command_by_opcode(COMMAND_OPCODE_LED_CONFIG);
+    }
     return is_shared && has_subcommand(call, OPCODE_config, "set") &&
                    command_config_is_shared(call->arguments, call->count)
                ? command_by_opcode(COMMAND_OPCODE_LED_CONFIG)

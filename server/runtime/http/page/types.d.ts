@@ -100,6 +100,7 @@ interface Status {
     gateways_count?: number;
     gateways?: { name: string; node: number }[];
     archive?: { state: string; behind_ms: number | null } | null;
+    offsite_behind_ms?: number | null;
     history?: LoadHistory;
     story?: Happening[];
     outages?: Outage[]; /* memory.js adds them */

@@ -214,6 +214,11 @@ METRIC_ROW(LAST_BACKUP, GAUGE, MILLISECONDS, node->last_backup_ms, "last_backup_
 METRIC_ROW(ARCHIVED, GAUGE, MILLISECONDS, node->archived_ms, "archive_timestamp_seconds",
            "Unix time up to which kvcli archive has all writes, as it last told this node. 0: it has "
            "never reported. 1: the archive cannot be restored")
+METRIC_ROW(OFFSITE_BACKUP, GAUGE, MILLISECONDS, node->offsite.newest_ms, "offsite_backup_timestamp_seconds",
+           "Unix time of the newest moment in object storage. 0: none is known. 1: no upload has succeeded")
+METRIC_ROW(OFFSITE_ARCHIVE, GAUGE, MILLISECONDS, node->offsite.archive_ms,
+           "offsite_archive_timestamp_seconds",
+           "Unix time up to which the bucket of kvcli archive has all writes, as it last told this node")
 
 /* ---- the process ---- */
 METRIC_ROW(MEMORY, GAUGE, PLAIN, node->memory_resident_bytes, "memory_resident_bytes",

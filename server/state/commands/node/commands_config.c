@@ -452,6 +452,23 @@ static void config_set(struct command_context *context)
 
 /* ---- the others ---- */
 
+uint32_t command_config_rules(const struct argument *arguments, uint32_t count)
+{
+    return count > 1 && command_word_is(&arguments[1], "unset") ? COMMAND_RULES_VERSION_OF_UNSET : 0;
+}
+
+static void config_unset(struct command_context *context)
+{
+    const char *name = shared_setting_name(&context->arguments[2]);
+    if (name == NULL || context->local->share == NULL) {
+        reply_error(context->reply,
+                    "ERR CONFIG UNSET is for a shared setting that a file can have, such as maxmemory");
+        return;
+    }
+    shared_row_ask_unset(context, name);
+    reply_simple(context->reply, "OK");
+}
+
 static void config_resetstat(struct command_context *context)
 {
     context->local->node->reset(context->local->node->replica, NODE_VIEW_RESET_COUNTS);
@@ -476,5 +493,7 @@ const struct command_subcommand COMMAND_CONFIG_SUBCOMMANDS[] = {
     {"set", -4, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE, config_set,
      "Changes settings of this node until it restarts, or those of the whole cluster.",
      "parameter value [parameter value ...]", "request_policy:all_nodes response_policy:all_succeeded"},
+    {"unset", 3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE, config_unset,
+     "Gives a shared setting back to each node's own file, flags and variables.", "parameter", NULL},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},
 };

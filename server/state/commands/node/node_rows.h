@@ -22,6 +22,7 @@ void command_write_sentinel(struct byte_buffer *text, const struct node_view *no
 /* The lines of RAFT STATUS, each key with a prefix; for INFO, too. */
 void command_write_raft_status(struct byte_buffer *text, const struct node_view *node, const char *prefix,
                                const char *line_end);
+void command_raft_status(struct command_context *context);
 /* Sections of INFO. */
 void command_write_counts(struct byte_buffer *text, const struct node_view *node);
 void command_write_errors(struct byte_buffer *text, const struct node_view *node);

@@ -2,6 +2,7 @@
 #include "option_table.h"
 #include "options.h"
 #include "text.h"
+#include "usage.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -323,7 +324,7 @@ static void help_documents_every_exit_code(void **state)
 {
     struct byte_buffer help = {0};
     (void)state;
-    options_append_help(&help);
+    usage_append(&help);
     for (int code = 0; code <= 5; code++) {
         char line[24];
         snprintf(line, sizeof line, "\n  %d  ", code);

@@ -251,6 +251,23 @@ static void test_all_members_know_when_the_last_backup_was_begun(void **state)
     cluster_destroy(cluster);
 }
 
+static void test_all_members_know_the_newest_moment_in_object_storage(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 8);
+    struct cluster_node *node = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
+    (void)cluster_ask(node, "RAFT OFFSITE BACKUP 0");
+    assert_int_equal(view_of(node)->offsite.newest_ms, ARCHIVE_LOST_MS);
+    assert_non_null(strstr(cluster_ask(node, "RAFT STATUS"), "offsite_backup_ms:0"));
+    (void)cluster_ask(node, "RAFT OFFSITE BACKUP 5000");
+    (void)cluster_ask(node, "RAFT OFFSITE BACKUP 4000");
+    (void)cluster_ask(node, "RAFT OFFSITE BACKUP 9000000000000000");
+    (void)cluster_ask(node, "RAFT OFFSITE ARCHIVE 0"); /* without a RAFT LOG before it */
+    cluster_run(cluster, 3 * SECOND_MS);
+    assert_int_equal(view_of(other)->offsite.newest_ms, 5000);
+    cluster_destroy(cluster);
+}
+
 static void test_all_members_know_who_is_damaged(void **state)
 {
     (void)state;
@@ -305,6 +322,7 @@ int main(void)
         cmocka_unit_test(test_a_few_answers_in_a_short_time_are_no_high_rate),
         cmocka_unit_test(test_a_node_that_stood_still_does_not_know_those_seconds),
         cmocka_unit_test(test_all_members_know_when_the_last_backup_was_begun),
+        cmocka_unit_test(test_all_members_know_the_newest_moment_in_object_storage),
         cmocka_unit_test(test_all_members_know_who_is_damaged),
         cmocka_unit_test(test_the_history_has_five_minutes),
     };

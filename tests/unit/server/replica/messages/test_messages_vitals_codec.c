@@ -37,7 +37,7 @@ enum {
     AT_SECOND_CLASS = AT_CLASSES + 1 + 5,
     PRIORITY_BYTES = 4 + 1 + 8 + 8,
     MEMORY_BYTES = 6 * 8,            /* with the archive and the standby */
-    STATE_BYTES = 1 + 1 + 3 * 8 + 4, /* which 0.5.0 lacks */
+    STATE_BYTES = 1 + 1 + 4 * 8 + 4, /* which 0.5.0 lacks */
 };
 
 static void vitals_come_back_whole(void **state)

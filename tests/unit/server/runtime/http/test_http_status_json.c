@@ -139,7 +139,7 @@ static void the_whole_form(void **state)
         "\"lag_entries\":null,\"version\":null,\"disk_free_bytes\":null,\"data_bytes\":null,\"clients\":null,"
         "\"reads_per_second\":null,\"writes_per_second\":null,\"low_space\":false,\"differs\":false,"
         "\"snapshot\":{\"keys\":10,\"keys_total\":100,\"bytes\":1000}}],"
-        "\"queues\":[],\"gateways_count\":0,\"gateways\":[],\"archive\":null,"
+        "\"queues\":[],\"gateways_count\":0,\"gateways\":[],\"archive\":null,\"offsite_behind_ms\":null,"
         "\"history\":{\"end_ms\":1798000000000,\"step_ms\":1000,\"reads_per_second\":[],"
         "\"writes_per_second\":[],\"read_p99_us\":[],\"write_p99_us\":[]},\"story\":[]}\n");
     free(text);

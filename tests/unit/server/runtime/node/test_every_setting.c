@@ -36,6 +36,7 @@ static const char *const EXAMPLES[][3] = {
     {"tls-client-key-file", "./node.key", "node.key"},
     {"tls-client-key-file-pass", "one", "two"},
     {"tls-ca-cert-file", "./ca.crt", "ca.crt"},
+    {"tls-ca-key-file", "./ca.key", "ca.key"},
     {"tls-ca-cert-dir", ".", "./."},
     {"tls-member-name", "node", "localhost"},
     {"tls-protocols", "TLSv1.2", "TLSv1.3"},
@@ -262,6 +263,12 @@ static void every_shared_setting(void **state)
     for (size_t i = 0; i < config_settings_count; i++) {
         const struct argument name = argument_of_text(config_settings[i].name);
         if (shared_setting_name(&name) != NULL) {
+            char own[CONFIG_TEXT_BYTES_MAX], other[CONFIG_VALUE_BYTES_MAX];
+            get(node, config_settings[i].name, own);
+            choose_value(&config_settings[i], own, 0, other);
+            set(node, &config_settings[i], other);
+            assert_has(ask(node, "CONFIG UNSET %s", config_settings[i].name), "+OK");
+            expect_in_force(node, &config_settings[i], own);
             try_setting(node, &config_settings[i]);
         }
     }
@@ -278,7 +285,7 @@ static void every_setting_of_tls_while_it_is_used(void **state)
         size_t size = 0;
         for (const struct setting *row = config_settings; row < config_settings + config_settings_count;
              row++) {
-            if (config_is_of_tls(row->name)) {
+            if (config_is_of_tls(row->name) && strcmp(row->name, "tls-ca-key-file") != 0) {
                 choose_value(row, row->default_text, step / 2, value);
                 size += (size_t)snprintf(pairs + size, sizeof pairs - size, " %s %s", row->name, value);
                 assert_true(size < sizeof pairs);
@@ -289,6 +296,8 @@ static void every_setting_of_tls_while_it_is_used(void **state)
     }
     reload(node, "tls-ciphers", "HIGH");
     expect_in_force(node, config_find_setting("tls-ciphers"), "HIGH");
+    assert_has(ask(node, "CONFIG SET tls-ca-key-file ca.key"), "in place of tls-cert-file");
+    assert_has(ask(node, "CONFIG SET tls-ca-key-file ca.key tls-cert-file \"\""), "+OK");
     stop(node);
 }
 

@@ -32,7 +32,8 @@ static const char STATUS[] =
     ",snapshot_keys=0,snapshot_keys_total=0,snapshot_bytes=0,bus_tls=,bus_secret=\n"
     "member_3:host=10.0.0.3,port=7002,bus_host=10.1.0.3,bus_port=17002,self=no,leader=no,connected=yes,"
     "progress=replicate,match=7,next=8,active=yes,kind=learner,goal=voter,rules=2"
-    ",snapshot_keys=5,snapshot_keys_total=9,snapshot_bytes=700,bus_tls=no,bus_secret=old,loading=yes\n";
+    ",snapshot_keys=5,snapshot_keys_total=9,snapshot_bytes=700,bus_tls=no,bus_secret=old,loading=yes\n"
+    "offsite_backup_ms:0\n";
 
 static void status_has_its_stable_form(void **state)
 {

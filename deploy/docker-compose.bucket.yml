@@ -1,0 +1,13 @@
+# Beside docker-compose.yml: the archive keeps a copy in object storage. See docs/object-storage.md.
+#
+# Put rclone.conf into this folder, readable by the user 7000. Write these lines into .env here, and run `docker compose up -d`:
+#
+#   COMPOSE_FILE=docker-compose.yml:docker-compose.bucket.yml
+#   COMPOSE_BUCKET=store:my-bucket/shop
+#
+# A command with -f ignores COMPOSE_FILE, so give it this file too.
+services:
+  archive:
+    command: [archive, /var/lib/kvd/archive, "--bucket=${COMPOSE_BUCKET:?name the bucket as REMOTE:PATH}"]
+    volumes:
+      - {type: bind, source: ./rclone.conf, target: /etc/kvd/rclone.conf, read_only: true}

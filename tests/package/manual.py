@@ -1,0 +1,56 @@
+"""Runs the manual's commands, word for word. `node2# COMMAND` is for the machine node2, as root."""
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from subprocess import CompletedProcess
+
+from debian import TREE, Machine
+from installed import eventually, kvcli
+
+LOGIN = ". /etc/kvd/admin.env"
+COMMAND = re.compile(r"^    (\w+\d)# (.*?)(?:  +# .*)?$", re.MULTILINE)
+
+
+def section(page: str, heading: str) -> str:
+    """Up to the next heading of any kind."""
+    text = Path(TREE, "docs", page).read_text(encoding="utf-8")
+    found = re.search(rf"^#+ {re.escape(heading)}\n(.*?)(?=^#|\Z)", text, re.MULTILINE | re.DOTALL)
+    assert found, heading
+    return found[1]
+
+
+def commands(page: str, heading: str) -> list[tuple[str, str]]:
+    found = COMMAND.findall(section(page, heading))
+    assert found, heading
+    return found
+
+
+def execute(nodes: dict[str, Machine], name: str, command: str) -> str:
+    """What the machines lack are a terminal, and ssh to each other."""
+    stdin = ""
+    if ssh := re.match(r"ssh root@(\w+) (.*?) \| ", command):
+        stdin, command = execute(nodes, ssh[1], ssh[2]), command[ssh.end():]
+    command = re.sub(r"^apt ", "apt -y ", command)
+    if name == "node1" and command.startswith("kvcli "):  # each command gets a new shell here
+        command = f"{LOGIN}; {command}"
+    if " force-new-cluster " in command and not command.endswith(" --accept-data-loss"):
+        assert "Nothing was changed" in nodes[name].shell(command, check=False)
+        return ""
+    if not command.endswith(" status"):
+        return nodes[name].shell(f"cd /root && {command}", stdin=stdin)
+    eventually(lambda: is_steady(nodes[name].run("sh", "-c", command, check=False)), f"{name}# {command}")
+    return ""
+
+
+def is_steady(status: CompletedProcess) -> bool:
+    """All is well, or what is wrong is only that files are lost."""
+    return status.returncode == 0 or ("damaged" in status.stdout and "3 of 3 nodes are up" in status.stdout)
+
+
+def follow(nodes: dict[str, Machine], page: str, heading: str) -> list[str]:
+    return [execute(nodes, name, command) for name, command in commands(page, heading)]
+
+
+def voters(node: Machine) -> int:
+    return kvcli(node, "RAFT", "STATUS").count("kind=voter")
