@@ -407,8 +407,10 @@ void writes_in_flight_note_reading(struct replica *replica, const struct slot *s
     }
 }
 
-void writes_in_flight_note_return(struct replica *replica, const struct slot *slot)
+void writes_in_flight_note_return(struct replica *replica, struct slot *slot)
 {
+    /* The writes that come back with it would not wait for a dry run. */
+    slot->needs_entry |= (slot->command->flags & COMMAND_MAY_CHANGE_NOTHING) != 0;
     replica->sessions->has_returned_writes = true;
     if (may_write(slot->command)) {
         set_way(replica, slot, WAY_HELD);

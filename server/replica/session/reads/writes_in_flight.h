@@ -40,7 +40,7 @@ bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct s
 /* The request waits for a read index now. */
 void writes_in_flight_note_reading(struct replica *replica, const struct slot *slot);
 /* The write did not get into the log, and will begin again. Later requests must not pass it. */
-void writes_in_flight_note_return(struct replica *replica, const struct slot *slot);
+void writes_in_flight_note_return(struct replica *replica, struct slot *slot);
 /* A write that came before this request is not answered yet. */
 bool writes_in_flight_are_ahead(const struct replica *replica, const struct slot *slot);
 

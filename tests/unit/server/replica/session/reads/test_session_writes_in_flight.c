@@ -1,5 +1,6 @@
 /* test_session_writes_in_flight.c: a request does not pass a write to its key on another connection. */
 #include "replica_cluster.h"
+#include "replica_state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -317,6 +318,41 @@ static void a_write_that_is_dropped_lets_none_pass_the_one_before_it(void **stat
     cluster_destroy(cluster);
 }
 
+static void a_pop_that_is_sent_back_is_not_passed(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 11);
+    struct cluster_node *behind = cluster_follower(cluster, 0);
+    const uint64_t leader = cluster_find_leader(cluster)->id;
+    struct cluster_client *first = cluster_connect(behind, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *second = cluster_connect(behind, CLUSTER_PLAIN_LISTENER);
+    cluster_tell_leader(cluster, "SET other 1", "+OK");
+    cluster_assert_equal(cluster);
+    cluster_hold_links_to(cluster, behind->id);
+    cluster_send(cluster_connect(cluster_node(cluster, leader), 0), "ACL SETUSER default -keys");
+    cluster_run(cluster, 20);
+    behind->replica->is_within_command = true; /* as during a long command: the pop gets no dry run */
+    cluster_send(first, "LPOP l");
+    cluster_settle(cluster);
+    behind->replica->is_within_command = false;
+    cluster_send(second, "RPUSH l 1");
+    cluster_run(cluster, 20);
+
+    /* Both begin again. The node hears from the leader in bursts, and so applies more than a read needs. */
+    struct cluster_client *writer = cluster_connect(cluster_node(cluster, leader), 0);
+    writer->repeats = "INCR other";
+    cluster_send(writer, writer->repeats);
+    for (int i = 0; i < 10; i++) {
+        cluster_link(cluster, behind->id, leader)->held = i % 2 == 0;
+        cluster_link(cluster, leader, behind->id)->held = i % 2 != 0;
+        cluster_run(cluster, 20);
+    }
+    cluster_heal(cluster);
+    cluster_expect(first, "$-1\r\n");
+    cluster_expect(second, YES);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -334,6 +370,7 @@ int main(void)
         cmocka_unit_test(a_write_stays_behind_a_script_while_both_wait_for_a_flush),
         cmocka_unit_test(writes_that_begin_again_after_a_change_of_users_keep_their_order),
         cmocka_unit_test(a_write_that_is_dropped_lets_none_pass_the_one_before_it),
+        cmocka_unit_test(a_pop_that_is_sent_back_is_not_passed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
