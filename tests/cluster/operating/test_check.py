@@ -138,3 +138,10 @@ def test_what_is_wrong_with_a_machine(slow_disk, tmp_path):
                                                  "clients-unprotected", "no-tls"}
     assert ("cannot-write", None) in found(check_machine("--data", tmp_path / "ms" / "below-a-file", "--json"))
     assert check_machine("--no-such", "setting").returncode == EXIT_USAGE
+
+
+def test_an_address_of_another_cluster():
+    with Cluster(3, STEADY) as one, Cluster(4, STEADY) as other:
+        for node in other.nodes[:3]:
+            node.kill9()
+        wait_until(lambda: ("not-healthy", None) in found(kvcli([*one.nodes, other.node(4)], "--json", "check")), 20, "the finding", 0.3)
