@@ -6,6 +6,7 @@
 #   COMPOSE_BUCKET=store:my-bucket/shop
 #
 # A command with -f ignores COMPOSE_FILE, so give it this file too.
+# If you have no image yet, run `docker compose build` first.
 services:
   archive:
     command: [archive, /var/lib/kvd/archive, "--bucket=${COMPOSE_BUCKET:?name the bucket as REMOTE:PATH}"]
