@@ -79,7 +79,7 @@ struct batches {
 
 /* False: so many commands of this node's clients wait to be proposed that others have to wait with them. */
 bool batch_has_room(const struct replica *replica);
-/* Some may have found no room. */
+/* This node's clients have filled the queue so far that some of them may be waiting for room. */
 bool batch_is_crowded(const struct replica *replica);
 
 /* Nobody requests kvd's own commands. */

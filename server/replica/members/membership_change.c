@@ -55,7 +55,7 @@ static bool have_one_address(const struct replica_member *one, const struct repl
     return one->bus_port == other->bus_port && strcmp(one->bus_host, other->bus_host) == 0;
 }
 
-/* A new node has its address. So its disk is lost if it is silent. */
+/* A new node may take the old one's place only if the old one is silent. */
 static bool check_is_gone(const struct replica *replica, struct plan *plan, const struct replica_member *old)
 {
     const struct peer *peer = peers_find(replica, old->node_id);
@@ -449,7 +449,7 @@ void membership_change_run(struct replica *replica, const struct command_change 
 
 /* ---- a node that joins --------------------------------------------------------------------------- */
 
-/* It counts for a node that nobody has announced, and that takes nobody's place. */
+/* The role that a node asks for. It applies unless the node was announced, or replaces another. */
 static enum member_goal wish_of(const struct bus_hello *hello)
 {
     return hello->joins_as_standby ? MEMBER_GOAL_STANDBY : MEMBER_GOAL_VOTER;
