@@ -293,6 +293,18 @@ bool rdb_string_read_slices(struct storage_reader *reader, rdb_slice_visit *visi
     return is_well;
 }
 
+bool rdb_string_skip(struct storage_reader *reader)
+{
+    uint64_t stored, length;
+    const enum form form = read_length(reader, &stored);
+    if (form == FORM_WRONG || (form == FORM_COMPRESSED &&
+                               !(rdb_length_read(reader, &stored) && rdb_length_read(reader, &length)))) {
+        return false;
+    }
+    const bool is_number = form != FORM_PLAIN && form != FORM_COMPRESSED;
+    return storage_read_bytes(reader, is_number ? (size_t)1 << (form - FORM_INT8) : stored) != NULL;
+}
+
 uint64_t rdb_string_bytes(struct storage_reader reader)
 {
     uint64_t compressed, length;

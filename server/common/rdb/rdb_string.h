@@ -29,6 +29,8 @@ bool rdb_string_view(struct storage_reader *reader, struct byte_buffer *room, st
 enum { RDB_STRING_SLICE_BYTES = 8 << 20 };
 typedef void rdb_slice_visit(void *context, struct argument slice, uint64_t offset, uint64_t string_bytes);
 bool rdb_string_read_slices(struct storage_reader *reader, rdb_slice_visit *visit, void *context);
+/* False: it is malformed. Compressed bytes are not looked at. */
+bool rdb_string_skip(struct storage_reader *reader);
 /* How long the string that comes next says it is; 0: unknown. */
 uint64_t rdb_string_bytes(struct storage_reader reader);
 void rdb_string_write(struct byte_buffer *to, const uint8_t *bytes, size_t size);
