@@ -7,7 +7,7 @@ trap 'rm -rf "$tree"' EXIT
 
 plant() { # FILE, its text on standard input
     mkdir -p "$(dirname "$tree/$1")"
-    cat >"$tree/$1"
+    { echo "/* ${1##*/}: planted. */" && cat; } >"$tree/$1"
 }
 
 lines() { # COUNT
@@ -28,7 +28,6 @@ must_find() { # PATTERN
 
 sound() {
     rm -rf "$tree/server"
-    echo 'one, two, three' | plant server/parts/README.md
     echo '#include "two.h"' | plant server/parts/one.h
     echo '#include "one.h"' | plant server/parts/one.c
     echo '#include "three.h"' | plant server/parts/two.h
@@ -42,16 +41,16 @@ echo '#include "one.h"' | plant server/parts/three_internal.h
 must_find 'a circle: .*one.h includes two.h, .*two.h includes three.h, .*three_internal.h includes one.h'
 sound
 { printf 'int f(void)\n{\n' && lines 68 && printf '}\n'; } | plant server/parts/three.c
-must_find 'three.c:1: a function of 71 lines'
+must_find 'three.c:2: a function of 71 lines'
 sound
-lines 601 | plant server/parts/three.c
+lines 600 | plant server/parts/three.c
 must_find 'three.c: 601 lines'
 sound
 echo '#include "../parts/two.h"' | plant server/parts/one.c
 must_find 'one.c: includes ../parts/two.h'
 sound
-echo | plant server/parts/four.c
-must_find 'four.c: the README of its folder does not name it'
+echo >"$tree/server/parts/four.c"
+must_find 'four.c: it does not begin with a comment'
 sound
 printf 'int g(void)\n{\n    return f();\n}\n' | plant server/parts/one.c
 printf 'int f(void)\n{\n    return 1; /* not g() */\n}\n' | plant server/parts/three.c
@@ -60,12 +59,10 @@ printf 'int f(void)\n{\n    return g();\n}\n' | plant server/parts/three.c
 must_find 'a circle: .*one.c calls f(), .*three.c calls g()'
 sound
 for number in $(seq 29); do
-    echo "file$number" >>"$tree/server/parts/README.md"
     echo | plant "server/parts/file$number.c"
 done
 must_find 'parts: 31 .c files'
 sound
-echo 'other' | plant server/others/README.md
 echo | plant server/others/other.h
 # shellcheck disable=SC2016 # it is for make
 echo '$(call folder,server/parts,others)' | plant Makefile
