@@ -210,3 +210,26 @@ size_t double_text_write(char to[DOUBLE_TEXT_BYTES_MAX], double value)
     }
     return (size_t)(at - to);
 }
+
+size_t double_text_write_json(char to[DOUBLE_TEXT_BYTES_MAX], double value)
+{
+    static const char ZEROS[] = "000000000000000";
+    const double magnitude = signbit(value) ? -value : value;
+    const bool is_exact = magnitude < 0x1p53 && magnitude == (double)(int64_t)magnitude;
+    assert(isfinite(value));
+    const struct decimal decimal =
+        is_exact ? (struct decimal){.digits = (uint64_t)magnitude} : shorten(magnitude);
+    char digits[NUMBER_TEXT_BYTES_MAX], *at = signbit(value) ? put(to, "-", 1) : to;
+    const int count = (int)number_write_uint64(digits, decimal.digits), whole = count + decimal.exponent;
+    if (whole > 16 || whole < -4) {
+        at = put(at, digits, 1);
+        at = put(count > 1 ? put(put(at, ".", 1), digits + 1, count - 1) : at, "e", 1);
+        at += number_write_int64(at, whole - 1);
+    } else if (decimal.exponent >= 0) {
+        at = put(put(put(at, digits, count), ZEROS, decimal.exponent), ".0", 2);
+    } else {
+        at = whole > 0 ? put(put(put(at, digits, whole), ".", 1), digits + whole, count - whole)
+                       : put(put(put(at, "0.", 2), ZEROS, -whole), digits, count);
+    }
+    return (size_t)(at - to);
+}

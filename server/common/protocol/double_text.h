@@ -18,5 +18,7 @@ bool double_text_read_loosely(const uint8_t *bytes, size_t size, double *value);
 /* The fewest digits that read back the same; integers up to 2^62 have all theirs. Returns the number of
  * bytes; there is no terminator. */
 size_t double_text_write(char to[DOUBLE_TEXT_BYTES_MAX], double value);
+/* A finite one as RedisJSON writes it: 3.0, 0.00001, 1e-6, 1e16. */
+size_t double_text_write_json(char to[DOUBLE_TEXT_BYTES_MAX], double value);
 
 #endif

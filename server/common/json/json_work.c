@@ -1,0 +1,37 @@
+/* json_work.c: see json_work.h. */
+#include "json_work.h"
+
+const char JSON_ERROR_STOPPED[] = "ERR the document cannot be read";
+const char JSON_ERROR_MEMORY[] = "ERR the document needs too much memory";
+
+bool json_work_report(struct json_work *work)
+{
+    const uint64_t bytes = work->unreported;
+    work->unreported = 0;
+    work->done += bytes;
+    if (work->done > JSON_WORK_MAX) {
+        return json_work_fail(work,
+                              "ERR the command would scan more than 1 GiB of JSON: use a narrower path");
+    }
+    return pace_note(work->pace, bytes) ? work->error == NULL : json_work_fail(work, JSON_ERROR_STOPPED);
+}
+
+bool json_work_take(struct json_work *work, uint64_t bytes)
+{
+    if (bytes > work->memory_left) {
+        return json_work_fail(work, JSON_ERROR_MEMORY);
+    }
+    work->memory_left -= bytes;
+    return work->error == NULL;
+}
+
+bool json_work_sort(struct json_work *work, void *items, size_t count, size_t size,
+                    int (*compare)(const void *, const void *))
+{
+    if (count > 1 && json_work_add(work, count * 2 * JSON_STEP_WORK) &&
+        json_work_take(work, count / 2 * size)) {
+        json_work_give_back(work, count / 2 * size);
+        return pace_sort(work->pace, items, count, size, compare) || json_work_fail(work, JSON_ERROR_STOPPED);
+    }
+    return work->error == NULL;
+}

@@ -1,0 +1,68 @@
+/* json_work.h: the limits of JSON, and what one command has used of them.
+ *
+ * Every call in this folder counts its work and memory here, and so keeps to the pace. The first error stays.
+ * After it, calls end soon and their results mean nothing, so a caller may check once, at its end.
+ *
+ * The limits, and what counts towards them, are part of the rules: all nodes must refuse the same writes.
+ */
+#ifndef JSON_WORK_H
+#define JSON_WORK_H
+
+#include "pace.h"
+
+enum {
+    JSON_DEPTH_MAX = 127,
+    JSON_BYTES_MAX = 64 << 20,
+    JSON_PATH_BYTES_MAX = 64 << 10,
+    JSON_MATCHES_MAX = 1000000,
+    JSON_WORK_MAX = 1 << 30,
+    JSON_STEP_WORK = 32, /* of coming to a value, beside the bytes that are scanned */
+};
+
+#define JSON_ERROR_TOO_DEEP  "ERR the document would have more than 127 levels"
+#define JSON_ERROR_TOO_LARGE "ERR the document would have more than 64 MiB"
+
+/* Callers tell these two by their addresses. */
+extern const char JSON_ERROR_STOPPED[], JSON_ERROR_MEMORY[];
+
+struct json_work {
+    const struct pace *pace;
+    const char *error;    /* a static text with its code; NULL: all is well */
+    uint64_t memory_left; /* this limit is a node's own */
+    uint64_t done, unreported;
+};
+
+/* `pace` may be NULL, and `memory_bytes` UINT64_MAX. */
+static inline struct json_work json_work_begin(const struct pace *pace, uint64_t memory_bytes)
+{
+    return (struct json_work){.pace = pace, .memory_left = memory_bytes};
+}
+
+/* All these return false once there is an error. */
+
+static inline bool json_work_fail(struct json_work *work, const char *error)
+{
+    work->error = work->error != NULL ? work->error : error;
+    return false;
+}
+
+bool json_work_report(struct json_work *work);
+
+static inline bool json_work_add(struct json_work *work, uint64_t bytes)
+{
+    work->unreported += bytes;
+    return work->unreported < PACE_SLICE ? work->error == NULL : json_work_report(work);
+}
+
+/* Before so much memory is taken; after it is freed. */
+bool json_work_take(struct json_work *work, uint64_t bytes);
+static inline void json_work_give_back(struct json_work *work, uint64_t bytes)
+{
+    work->memory_left += work->error == NULL ? bytes : 0;
+}
+
+/* As pace_sort(). */
+bool json_work_sort(struct json_work *work, void *items, size_t count, size_t size,
+                    int (*compare)(const void *, const void *));
+
+#endif
