@@ -16,7 +16,7 @@ enum { SIZE_TEXT_BYTES_MAX = 40, NAME_SHOWN_BYTES_MAX = 200 };
 enum map_value_type key_sizes_find_type(const struct answer *name)
 {
     for (size_t i = 0; i < MAP_VALUE_TYPES_END; i++) {
-        if (VALUE_TYPES[i].length_command != NULL && answer_is(name, VALUE_TYPES[i].name)) {
+        if (value_type(i)->length_command != NULL && answer_is(name, value_type(i)->name)) {
             return (enum map_value_type)i;
         }
     }
@@ -56,7 +56,7 @@ void key_sizes_deinit(struct key_sizes *sizes)
 
 static const char *unit_of(const struct key_sizes *sizes, size_t type)
 {
-    return sizes->is_memory ? "byte" : VALUE_TYPES[type].unit;
+    return sizes->is_memory ? "byte" : value_type(type)->unit;
 }
 
 static const char *format_size(uint64_t size, const char *unit, char text[SIZE_TEXT_BYTES_MAX])
@@ -78,7 +78,7 @@ static void append_largest(struct byte_buffer *text, const struct key_sizes *siz
     for (size_t i = 0; i < sizes->types[type].largest_count; i++) {
         const struct large_key *key = &sizes->types[type].largest[i];
         const bool is_cut = key->name_size > NAME_SHOWN_BYTES_MAX;
-        text_append_format(text, "%-6s  %18s  ", VALUE_TYPES[type].name,
+        text_append_format(text, "%-6s  %18s  ", value_type(type)->name,
                            format_size(key->size, unit_of(sizes, type), size));
         text_append_escaped(text, key->name, is_cut ? NAME_SHOWN_BYTES_MAX : key->name_size, true);
         text_append(text, is_cut ? "...\n" : "\n");
@@ -101,7 +101,7 @@ void key_sizes_append_table(struct byte_buffer *text, const struct key_sizes *si
         const struct type_sizes *its = &sizes->types[type];
         if (its->keys_count > 0) {
             const uint64_t mean = (its->total + its->keys_count / 2) / its->keys_count;
-            text_append_format(text, "%-6s  %18s  %18s  %10" PRIu64 "\n", VALUE_TYPES[type].name,
+            text_append_format(text, "%-6s  %18s  %18s  %10" PRIu64 "\n", value_type(type)->name,
                                format_size(its->total, unit_of(sizes, type), total),
                                format_size(mean, unit_of(sizes, type), average), its->keys_count);
         }
@@ -130,8 +130,8 @@ void key_sizes_add_json(cJSON *object, const struct key_sizes *sizes)
     json_add_number(object, "keys", sizes->keys_count, true);
     json_add(object, "types", types);
     for (size_t type = 0; type < MAP_VALUE_TYPES_END; type++) {
-        if (VALUE_TYPES[type].length_command != NULL) {
-            json_add(types, VALUE_TYPES[type].name, type_as_json(&sizes->types[type], unit_of(sizes, type)));
+        if (value_type(type)->length_command != NULL) {
+            json_add(types, value_type(type)->name, type_as_json(&sizes->types[type], unit_of(sizes, type)));
         }
     }
 }

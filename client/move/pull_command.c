@@ -95,7 +95,7 @@ static void on_element(void *context, const struct rdb_element *element)
 static uint64_t length_of(const struct pull *pull, struct wire *wire, const struct argument *name)
 {
     const uint64_t length =
-        answer_number(wire_ask(wire, "%s %p", VALUE_TYPES[pull->type].length_command, name));
+        answer_number(wire_ask(wire, "%s %p", value_type(pull->type)->length_command, name));
     wire_require(wire);
     return length;
 }

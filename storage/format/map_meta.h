@@ -4,6 +4,7 @@
 #ifndef MAP_META_H
 #define MAP_META_H
 
+#include "map_types.h"
 #include "storage_bytes.h"
 
 #include <stdbool.h>
@@ -38,30 +39,6 @@ static inline void map_version_write(uint8_t bytes[MAP_VERSION_BYTES], struct ma
 {
     storage_put_u64(bytes, version.index);
     storage_put_u32(bytes + sizeof version.index, version.command);
-}
-
-/* On-disk numbers. A new type comes last, and has a row in server/common/collections/value_types.h. It needs
- * a rules version (server/replica/members/rules.h), for older members would not understand it. */
-enum map_value_type {
-    MAP_VALUE_STRING = 1,
-    MAP_VALUE_ANSWER = 2, /* of a command that ran ONCE; rules version 5 */
-    MAP_VALUE_HASH = 3,
-    MAP_VALUE_LIST = 4,
-    MAP_VALUE_SET = 5,
-    MAP_VALUE_SORTED_SET = 6,
-    MAP_VALUE_STREAM = 7, /* rules version 9 */
-    MAP_VALUE_UPLOAD = 8, /* a large request that is arriving; no client sees it. Rules version 9 */
-    MAP_VALUE_TYPES_END,
-};
-
-static inline bool map_type_is_collection(enum map_value_type type)
-{
-    return type >= MAP_VALUE_HASH && type <= MAP_VALUE_STREAM;
-}
-
-static inline bool map_type_may_have_nodes(enum map_value_type type)
-{
-    return type != MAP_VALUE_ANSWER;
 }
 
 struct map_value {

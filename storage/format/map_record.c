@@ -71,7 +71,7 @@ void map_record_encode(uint8_t *bytes, const struct map_value *value, uint64_t h
 
 bool map_record_decode(const uint8_t *bytes, size_t size, struct map_record *record)
 {
-    if (size < MAP_RECORD_HEAD_BYTES || bytes[0] < MAP_VALUE_STRING || bytes[0] >= MAP_VALUE_TYPES_END ||
+    if (size < MAP_RECORD_HEAD_BYTES || map_type_shape(bytes[0]) == MAP_NO_SHAPE ||
         bytes[1] != MAP_RECORD_FORM) {
         return false;
     }

@@ -123,10 +123,6 @@ static void add_slice(const struct key_pieces *pieces, const struct rdb_element 
 
 static void add_item(const struct key_pieces *pieces, const struct rdb_element *element)
 {
-    static const char *const COMMANDS[MAP_VALUE_TYPES_END] = {[MAP_VALUE_HASH] = "HSET",
-                                                              [MAP_VALUE_LIST] = "RPUSH",
-                                                              [MAP_VALUE_SET] = "SADD",
-                                                              [MAP_VALUE_SORTED_SET] = "ZADD"};
     const struct moved_key *key = pieces->key;
     const struct item *item = &element->item;
     struct words *words = &pieces->steps->words;
@@ -135,7 +131,7 @@ static void add_item(const struct key_pieces *pieces, const struct rdb_element *
         end_piece(pieces);
     }
     if (words->count == 0) {
-        words_format(words, "%s %p", COMMANDS[element->type], &key->name);
+        words_format(words, "%s %p", value_type(element->type)->add_command, &key->name);
     }
     if (element->type == MAP_VALUE_SORTED_SET) {
         words_add(words,

@@ -77,7 +77,7 @@ static void take_type(struct key_reader *reader, struct wanted_key *one)
 {
     const struct answer *name = take(reader, one);
     for (unsigned type = MAP_VALUE_STRING; type < MAP_VALUE_TYPES_END; type++) {
-        if (type != MAP_VALUE_ANSWER && answer_is(name, VALUE_TYPES[type].name)) {
+        if (type != MAP_VALUE_ANSWER && answer_is(name, value_type(type)->name)) {
             one->type = (enum map_value_type)type;
             one->state = NEEDS_SIZE;
             return;
@@ -92,7 +92,7 @@ static void find_sizes(struct key_reader *reader, struct wanted_key *keys, const
 {
     for (const struct wanted_key *one = keys; one < end; one++) {
         if (one->state == NEEDS_SIZE) {
-            wire_add(reader->wire, "%s %p", VALUE_TYPES[one->type].length_command, &one->key.name);
+            wire_add(reader->wire, "%s %p", value_type(one->type)->length_command, &one->key.name);
         }
         if (one->state == NEEDS_SIZE && one->type != MAP_VALUE_STRING) {
             wire_add(reader->wire, "MEMORY USAGE %p", &one->key.name);

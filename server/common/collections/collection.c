@@ -90,7 +90,7 @@ void collection_open(struct collection *it, const struct tree_home *home, enum c
     *it = (struct collection){
         .type = type,
         .nodes = {.home = home},
-        .items = {.nodes = &it->nodes, .order = VALUE_TYPES[type].order},
+        .items = {.nodes = &it->nodes, .order = value_type(type)->order},
     };
     collection_reset(it);
     if (value == NULL) {

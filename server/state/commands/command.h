@@ -324,6 +324,9 @@ struct command {
     const char *summary;
     const char *syntax; /* the arguments as the help shows them: "key value [NX | XX] [GET] ..." */
     const char *tips;   /* separated by blanks; NULL: none */
+    /* Valid arguments, separated by blanks, for the tests of rights and limits. Each command with keys has
+     * them. Its keys are k, k2 and so on. */
+    const char *example;
 };
 
 struct command_subcommand {

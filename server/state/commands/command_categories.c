@@ -4,9 +4,9 @@
 #include "command_text.h"
 
 static const char *const NAMES[COMMAND_CATEGORIES_COUNT] = {
-    "keyspace", "read",   "write",       "set",       "sortedset",  "list",        "hash",
-    "string",   "bitmap", "hyperloglog", "geo",       "stream",     "pubsub",      "admin",
-    "fast",     "slow",   "blocking",    "dangerous", "connection", "transaction", "scripting",
+    "keyspace", "read",        "write",      "set",         "sortedset", "list",  "hash",  "string",
+    "bitmap",   "hyperloglog", "geo",        "stream",      "pubsub",    "admin", "fast",  "slow",
+    "blocking", "dangerous",   "connection", "transaction", "scripting", "json",  "bloom",
 };
 
 const char *command_category_name(enum command_category category)

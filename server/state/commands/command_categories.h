@@ -30,6 +30,8 @@ enum command_category {
     COMMAND_CATEGORY_CONNECTION,
     COMMAND_CATEGORY_TRANSACTION,
     COMMAND_CATEGORY_SCRIPTING,
+    COMMAND_CATEGORY_JSON,
+    COMMAND_CATEGORY_BLOOM,
     COMMAND_CATEGORIES_COUNT, /* none */
 };
 
@@ -47,6 +49,8 @@ enum command_category {
     ROW(GROUP_STREAM, "stream", 1u << COMMAND_CATEGORY_STREAM)                                               \
     ROW(GROUP_TRANSACTIONS, "transactions", 1u << COMMAND_CATEGORY_TRANSACTION)                              \
     ROW(GROUP_SCRIPTING, "scripting", 1u << COMMAND_CATEGORY_SCRIPTING)                                      \
+    ROW(GROUP_JSON, "json", 1u << COMMAND_CATEGORY_JSON)                                                     \
+    ROW(GROUP_BLOOM, "bf", 1u << COMMAND_CATEGORY_BLOOM)                                                     \
     ROW(GROUP_PUBSUB, "pubsub", 0)                                                                           \
     ROW(GROUP_CONNECTION, "connection", 0)                                                                   \
     ROW(GROUP_SERVER, "server", 0)                                                                           \

@@ -13,7 +13,10 @@
 
 #include "command_categories.h"
 
-#define COMMAND_ROW(name, opcode, run, ...)                                                                  \
+#define COMMAND_ROW(name, ...) NAMED_ROW(name, #name, __VA_ARGS__)
+
+/* For a command whose name is no identifier of C. */
+#define NAMED_ROW(name, text, opcode, run, ...)                                                              \
     enum { OPCODE_##name = opcode };                                                                         \
     void run(struct command_context *context);
 
@@ -26,6 +29,10 @@
  * the key holds. */
 #define TYPE_ROW(name, opcode, run, flags, ...)                                                              \
     COMMAND_ROW(name, opcode, run, (flags) | COMMAND_COLLECTION, __VA_ARGS__)
+
+/* The command PREFIX.NAME, which Redis has from a module. */
+#define MODULE_ROW(prefix, name, ...)                                                                        \
+    NAMED_ROW(prefix##_##name, #prefix "." #name, __VA_ARGS__, .rules = COMMAND_RULES_VERSION_OF_MODULES)
 
 #define KEYS(first, last, step, use) .first_key = first, .last_key = last, .key_step = step, .key_use = use
 #define ONE_KEY(use)                 KEYS(1, 1, 1, use)

@@ -13,6 +13,7 @@
 #include "request_sizes.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -161,7 +162,7 @@ static const char *find_subcommand(const struct command *command, const struct a
     }
     char upper[32] = {0};
     for (size_t i = 0; command->name[i] != '\0' && i + 1 < sizeof upper; i++) {
-        upper[i] = (char)(command->name[i] & ~0x20);
+        upper[i] = (char)toupper(command->name[i]);
     }
     const int size = word->size > SHOWN_BYTES_MAX ? SHOWN_BYTES_MAX : (int)word->size;
     const char *hint = command_hint_for_subcommand(command->name, word);

@@ -14,7 +14,8 @@ enum key_event_class {
     KEY_EVENTS_SORTED_SET = 1 << 5,
     KEY_EVENTS_EXPIRED = 1 << 6,
     KEY_EVENTS_EVICTED = 1 << 7,
-    KEY_EVENTS_STREAM = 1 << 8, /* 9: modules, which kvd does not have */
+    KEY_EVENTS_STREAM = 1 << 8,
+    KEY_EVENTS_MODULE = 1 << 9,
     KEY_EVENTS_NEW = 1 << 10,
     KEY_EVENTS_BY_KEY = 1 << 11,  /* are sent on __keyspace@DATABASE__:KEY */
     KEY_EVENTS_BY_NAME = 1 << 12, /* are sent on __keyevent@DATABASE__:NAME */

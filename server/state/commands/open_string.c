@@ -25,6 +25,7 @@ void open_string_begin_found(struct open_string *open, struct command_context *c
     open->context = context;
     open->key = key;
     open->copy = NULL;
+    open->type = MAP_VALUE_STRING;
     open->expiry_ms = value == NULL ? 0 : value->expiry_ms;
     if (value != NULL && value->has_nodes) {
         key_make_home(context, &open->home);
@@ -101,10 +102,8 @@ void open_string_discard(struct open_string *open)
 bool open_string_save(struct open_string *open, const char *event)
 {
     uint8_t root[PIECES_ROOT_BYTES];
-    struct map_value value = {.type = MAP_VALUE_STRING,
-                              .expiry_ms = open->expiry_ms,
-                              .bytes = open->text.bytes,
-                              .size = open->text.size};
+    struct map_value value = {
+        .type = open->type, .expiry_ms = open->expiry_ms, .bytes = open->text.bytes, .size = open->text.size};
     if (open->text.home != NULL) {
         pieces_write_root(&open->text, root);
         value.has_nodes = true;
@@ -147,6 +146,20 @@ bool string_store(struct command_context *context, const char *event, const stru
                          : key_store_as(context, event, key, value->bytes, value->size, expiry_ms);
 }
 
+bool string_store_as_type(struct command_context *context, const struct argument *key,
+                          enum map_value_type type, struct argument bytes, uint64_t expiry_ms)
+{
+    struct open_string open;
+    open_string_begin_found(&open, context, key, NULL);
+    open.type = type;
+    open.expiry_ms = expiry_ms;
+    if (!request_memory_has(context, bytes.size) || !open_string_prepare(&open, bytes.size)) {
+        return false;
+    }
+    open_string_write(&open, 0, bytes);
+    return open_string_save(&open, NULL);
+}
+
 bool string_reply(struct command_context *context, const struct map_value *value)
 {
     if (!value->has_nodes) {
@@ -168,6 +181,7 @@ void string_copy(struct command_context *context, const struct map_value *value,
     if (request_memory_has(context, source.text.stored_bytes)) {
         context->database = database;
         open_string_begin_found(&copy, context, to, NULL);
+        copy.type = value->type;
         copy.expiry_ms = source.expiry_ms;
         cut_into_pieces(&copy, source.text);
         (void)open_string_save(&copy, NULL);

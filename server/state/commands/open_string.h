@@ -18,7 +18,8 @@ struct open_string {
     struct pieces text;
     struct command_context *context;
     const struct argument *key;
-    uint64_t expiry_ms; /* that it is saved with */
+    uint64_t expiry_ms;       /* that it is saved with */
+    enum map_value_type type; /* the same: a string, unless the caller sets another type of that shape */
     struct tree_home home;
     uint8_t *copy; /* of a whole one that is being changed */
 };
@@ -45,6 +46,9 @@ void open_string_discard(struct open_string *open); /* if no byte has changed */
 /* SET. `value` may be the argument that an upload stands for. */
 bool string_store(struct command_context *context, const char *event, const struct argument *key,
                   const struct argument *value, uint64_t expiry_ms);
+/* The same for any type of the shape MAP_BYTES, without an event. */
+bool string_store_as_type(struct command_context *context, const struct argument *key,
+                          enum map_value_type type, struct argument bytes, uint64_t expiry_ms);
 /* These are for a string that key_find() has found. */
 bool string_reply(struct command_context *context, const struct map_value *value);
 void string_copy(struct command_context *context, const struct map_value *value, uint8_t database,

@@ -24,7 +24,7 @@ def test_rules_may_name_all_commands_of_redis(scratch):
         assert len(names) > 300
         assert not [name for name in names if ours.command("ACL", "SETUSER", "u", "+" + name) != "OK"]
         categories = text(theirs.command("ACL", "CAT"))
-        assert text(ours.command("ACL", "CAT")) == categories
+        assert text(ours.command("ACL", "CAT")) == [*categories, "json", "bloom"]
         known = {name for category in categories for name in text(ours.command("ACL", "CAT", category))}
         for category in categories:
             listed = [set(text(connection.command("ACL", "CAT", category))) for connection in (ours, theirs)]

@@ -140,7 +140,7 @@ static void a_map_value_has_its_form(void **state)
     bytes[0] = 2;
     assert_true(map_record_decode(bytes, sizeof bytes, &found));
     assert_int_equal(found.value.type, MAP_VALUE_ANSWER);
-    bytes[0] = 9; /* of a newer kvd */
+    bytes[0] = 11; /* of a newer kvd */
     assert_false(map_record_decode(bytes, sizeof bytes, &found));
     bytes[0] = 1;
     bytes[1] = 2;
@@ -168,8 +168,8 @@ static void a_root_has_its_form(void **state)
     bytes[2] = 3;
     assert_false(map_record_decode(bytes, sizeof bytes, &found));
     bytes[2] = 1;
-    for (bytes[0] = 1; bytes[0] <= 9; bytes[0]++) {
-        assert_int_equal(map_record_decode(bytes, sizeof bytes, &found), bytes[0] != 2 && bytes[0] <= 8);
+    for (bytes[0] = 1; bytes[0] <= 20; bytes[0]++) {
+        assert_int_equal(map_record_decode(bytes, sizeof bytes, &found), bytes[0] != 2 && bytes[0] <= 10);
     }
     value.size--;
     assert_false(

@@ -47,7 +47,7 @@ static void read_key(const struct replica *replica, const struct queue_name *nam
     if (!map_look(replica->map, name->database, key, size, &value)) {
         return;
     }
-    state->type = VALUE_TYPES[value.type].name;
+    state->type = value_type(value.type)->name;
     const bool is_queue =
         value.type == MAP_VALUE_LIST || value.type == MAP_VALUE_SORTED_SET || value.type == MAP_VALUE_STREAM;
     if (!is_queue || !map_get(replica->map, name->database, key, size, &value)) {

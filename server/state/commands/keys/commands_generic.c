@@ -42,7 +42,7 @@ void command_type(struct command_context *context)
 {
     struct map_value value;
     bool found = key_find(context, &context->arguments[1], &value);
-    reply_simple(context->reply, found ? VALUE_TYPES[value.type].name : "none");
+    reply_simple(context->reply, found ? value_type(value.type)->name : "none");
 }
 
 /* Keys that are due are counted until they are removed. */

@@ -51,22 +51,15 @@ static bool fits(struct open_key *open, struct listpack_limits limits, bool only
 /* By what it holds now, while Redis never packs again what has been larger. */
 static const char *name_encoding(struct open_key *open, const struct encoding_settings *settings)
 {
-    switch (open->it.type) {
-    case COLLECTION_HASH:
-        return fits(open, settings->hash, false) ? "listpack" : "hashtable";
-    case COLLECTION_SET:
-        if (fits(open, (struct listpack_limits){settings->intset_entries, NUMBER_TEXT_BYTES_MAX}, true)) {
-            return "intset";
-        }
-        return fits(open, settings->set, false) ? "listpack" : "hashtable";
-    case COLLECTION_SORTED_SET:
-        return fits(open, settings->sorted_set, false) ? "listpack" : "skiplist";
-    case COLLECTION_STREAM:
-        return "stream";
-    case COLLECTION_LIST:
-        break;
+    const enum collection_type type = open->it.type;
+    if (type == COLLECTION_SET &&
+        fits(open, (struct listpack_limits){settings->intset_entries, NUMBER_TEXT_BYTES_MAX}, true)) {
+        return "intset";
     }
-    return "quicklist";
+    const bool is_packed = (type == COLLECTION_HASH && fits(open, settings->hash, false)) ||
+                           (type == COLLECTION_SET && fits(open, settings->set, false)) ||
+                           (type == COLLECTION_SORTED_SET && fits(open, settings->sorted_set, false));
+    return is_packed ? "listpack" : value_type(type)->encoding;
 }
 
 static void reply_encoding_of_collection(struct command_context *context)
@@ -92,7 +85,7 @@ static void object_encoding(struct command_context *context)
     if (!find_or_null(context, &value)) {
         return;
     }
-    if (map_type_is_collection(value.type)) {
+    if (map_type_is_collection(value.type) && value_type(value.type)->encoding != NULL) {
         reply_encoding_of_collection(context);
     } else if (is_integer(&value, &number)) {
         reply_bulk_text(context->reply, "int");

@@ -61,7 +61,7 @@ static void scan_visit(void *walk_pointer, const uint8_t *key, size_t key_size, 
     if (options->pattern != NULL && !key_matches(walk->context, options->pattern, key, key_size)) {
         return;
     }
-    if (options->type != NULL && !command_word_is(options->type, VALUE_TYPES[value->type].name)) {
+    if (options->type != NULL && !command_word_is(options->type, value_type(value->type)->name)) {
         return;
     }
     if (!key_is_visible(walk->context, value)) {

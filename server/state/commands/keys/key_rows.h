@@ -111,14 +111,14 @@ COMMAND_ROW(restore, 225, command_restore,
             .complexity = "O(N) where N is the size of the value",
             .summary = "Creates a key from what DUMP returned, here or in Redis.",
             .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]")
-COMMAND_ROW(restore_asking, 893, command_restore,
-            COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS | COMMAND_RENEWS_KEY |
-                COMMAND_CARRIES_DUMP | COMMAND_ASKING | COMMAND_TAKES_LARGE,
-            .arity = -4, ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_restore, .cost = COST_PAYLOAD,
-            .value_bytes = command_restore_bytes, .group = GROUP_SERVER, .since = "3.0.0",
-            .complexity = "O(N) where N is the size of the value",
-            .summary = "RESTORE, as MIGRATE of a Redis Cluster sends it.",
-            .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]")
+NAMED_ROW(restore_asking, "restore-asking", 893, command_restore,
+          COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS | COMMAND_RENEWS_KEY |
+              COMMAND_CARRIES_DUMP | COMMAND_ASKING | COMMAND_TAKES_LARGE,
+          .arity = -4, ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_restore, .cost = COST_PAYLOAD,
+          .value_bytes = command_restore_bytes, .group = GROUP_SERVER, .since = "3.0.0",
+          .complexity = "O(N) where N is the size of the value",
+          .summary = "RESTORE, as MIGRATE of a Redis Cluster sends it.",
+          .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]")
 COMMAND_ROW(scan, 208, command_scan, COMMAND_READ, .arity = -2, .check = command_check_scan,
             .group = GROUP_GENERIC, .since = "2.8.0", .complexity = "O(1) for a call, O(N) for all keys",
             .summary = "Walks through the keys.",

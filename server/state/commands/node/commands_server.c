@@ -15,7 +15,7 @@ static uint64_t bytes_of_nodes(struct command_context *context, const struct arg
                                const struct map_value *value)
 {
     enum { BYTES_BESIDE_LEAF = 48 }; /* its name, its hash, its head, and its place in the node above */
-    if (value->type == MAP_VALUE_STRING) {
+    if (!map_type_is_collection(value->type)) {
         const struct pieces text = pieces_read_root(NULL, value->bytes);
         return text.stored_bytes + text.stored_bytes / text.piece_bytes * BYTES_BESIDE_LEAF;
     }
@@ -23,7 +23,7 @@ static uint64_t bytes_of_nodes(struct command_context *context, const struct arg
     open_key_begin_found(&open, context, key, value);
     const uint64_t bytes = open.it.items.bytes * (open.it.type == COLLECTION_SORTED_SET ? 2 : 1);
     const uint64_t leaf =
-        open.it.type == COLLECTION_LIST ? COLLECTION_SIZES.list_leaf_max : COLLECTION_SIZES.leaf_max;
+        open.it.items.order == TREE_BY_POSITION ? COLLECTION_SIZES.list_leaf_max : COLLECTION_SIZES.leaf_max;
     const uint64_t leaves = bytes / leaf < open_key_count(&open) ? bytes / leaf + 1 : open_key_count(&open);
     open_key_end(&open);
     return bytes + leaves * BYTES_BESIDE_LEAF;

@@ -14,28 +14,24 @@
 #include <assert.h>
 #include <string.h>
 
-#undef COMMAND_ROW
+#undef NAMED_ROW
 #undef CONTAINER_ROW
 #define CONTAINER_ROW(name_, opcode_, subcommands_, flags_, ...)                                             \
     COMMAND_ROW(name_, opcode_, NULL, flags_, .arity = -2, .subcommands = subcommands_,                      \
                 .complexity = "Depends on the subcommand.", .syntax = "", __VA_ARGS__)
 
 enum command_row {
-#define COMMAND_ROW(name, ...) COMMAND_ROW_##name,
+#define NAMED_ROW(name, ...) COMMAND_ROW_##name,
 #include "command_rows.h"
-#undef COMMAND_ROW
+#undef NAMED_ROW
     COMMAND_ROWS_COUNT
 };
 
 static const struct command TABLE[] = {
-#define COMMAND_ROW(name_, opcode_, run_, flags_, ...)                                                       \
-    {.name = (opcode_) == OPCODE_restore_asking ? "restore-asking" : #name_,                                 \
-     .opcode = opcode_,                                                                                      \
-     .run = run_,                                                                                            \
-     .flags = flags_,                                                                                        \
-     __VA_ARGS__},
+#define NAMED_ROW(name_, text, opcode_, run_, flags_, ...)                                                   \
+    {.name = text, .opcode = opcode_, .run = run_, .flags = flags_, __VA_ARGS__},
 #include "command_rows.h"
-#undef COMMAND_ROW
+#undef NAMED_ROW
 };
 _Static_assert(sizeof TABLE / sizeof TABLE[0] == COMMAND_ROWS_COUNT, "a row of each");
 _Static_assert(COMMAND_ROWS_COUNT < 1024, "the index of names stays nearly empty");
@@ -125,9 +121,9 @@ enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 
 /* Row + 1; 0: no such opcode. */
 static const uint16_t OPCODE_INDEX[OPCODES_END] = {
-#define COMMAND_ROW(name, opcode, ...) [opcode] = COMMAND_ROW_##name + 1,
+#define NAMED_ROW(name, text, opcode, ...) [opcode] = COMMAND_ROW_##name + 1,
 #include "command_rows.h"
-#undef COMMAND_ROW
+#undef NAMED_ROW
 };
 
 enum { NAME_PLACES_BITS = 12, NAME_PLACES = 1 << NAME_PLACES_BITS };

@@ -134,12 +134,12 @@ void open_key_save_as(struct open_key *open, const char *event)
     if (!key_events_are_on(open->context)) {
         open_key_save(open);
     } else if (open_key_count(open) == 0) {
-        key_events_add(open->context, key_event_class_of(VALUE_TYPES[open->it.type].event_letter), event,
+        key_events_add(open->context, key_event_class_of(value_type(open->it.type)->event_letter), event,
                        open->key);
         open_key_save(open);
     } else {
         open_key_save(open); /* `new` comes first */
-        key_events_add(open->context, key_event_class_of(VALUE_TYPES[open->it.type].event_letter), event,
+        key_events_add(open->context, key_event_class_of(value_type(open->it.type)->event_letter), event,
                        open->key);
     }
 }

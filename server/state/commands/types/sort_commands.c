@@ -248,7 +248,7 @@ static bool find_elements(struct sort *sort)
     if (!key_find(context, key, &value)) {
         return true;
     }
-    if (!VALUE_TYPES[value.type].can_be_sorted) {
+    if (!value_type(value.type)->can_be_sorted) {
         context->refusal = ERROR_WRONG_TYPE;
         return false;
     }

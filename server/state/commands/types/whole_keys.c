@@ -84,7 +84,7 @@ bool open_key_copy(struct command_context *context, const struct argument *from,
                    const struct map_value *value, uint8_t database, const struct argument *to)
 {
     const uint8_t own_database = context->database;
-    if (value->has_nodes && value->type == MAP_VALUE_STRING) {
+    if (value->has_nodes && !map_type_is_collection(value->type)) {
         string_copy(context, value, database, to);
     } else if (value->has_nodes) {
         (command_may_be_large(context->map) ? copy_nodes : copy_items)(context, from, value, database, to);

@@ -132,7 +132,7 @@ static void a_full_disk_refuses_new_users_only(void **state)
 static void categories_have_commands(void **state)
 {
     const char *reply = run(*state, "ACL/CAT");
-    assert_memory_equal(reply, "*21\r\n$8\r\nkeyspace\r\n$4\r\nread\r\n", 29);
+    assert_memory_equal(reply, "*23\r\n$8\r\nkeyspace\r\n$4\r\nread\r\n", 29);
     reply = run(*state, "ACL/CAT/SCRIPTING");
     assert_non_null(strstr(reply, "\r\nfunction|list\r\n"));
     assert_null(strstr(reply, "\r\nget\r\n"));
