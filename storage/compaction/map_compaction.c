@@ -209,9 +209,6 @@ static enum storage_status copy_some(struct map_compaction *compaction, uint64_t
     struct map_store *old = compaction->old;
     struct table_copy step = {
         .from = old, .to = compaction->copy, .front = &compaction->front, .bytes_max = bytes};
-    uint64_t file_bytes = 0, map_bytes = 0;
-    lmdb_environment_get_usage(old->environment, &file_bytes, &map_bytes);
-    step.ahead = (struct read_ahead){.begin = (uintptr_t)old->checks.cache.begin, .size = file_bytes};
     int result = map_structure_follow(old);
     result = result != 0 ? result : mdb_txn_begin(old->environment, NULL, MDB_RDONLY, &step.reading);
     result = result != 0 ? result : mdb_txn_begin(compaction->copy->environment, NULL, 0, &step.writing);

@@ -3,6 +3,7 @@
 
 #include "lmdb_environment.h"
 #include "map_structure.h"
+#include "read_ahead.h"
 #include "storage_bytes.h"
 
 #include <assert.h>
@@ -16,6 +17,7 @@ struct table_walk {
     bool is_nodes;
     struct live_nodes nodes;
     struct lmdb_tree tree; /* that is copied */
+    struct read_ahead_walk ahead;
     uint64_t checked_leaf;
     MDB_cursor *from, *to;
     MDB_val key, value; /* where `from` stands */
@@ -110,10 +112,7 @@ static int append(struct table_walk *walk)
     if (!lmdb_tree_check_record(&walk->tree, &key, &value, &walk->checked_leaf)) {
         return MDB_CORRUPTED;
     }
-    read_ahead_note(&copy->ahead, key.mv_data);
-    if (value.mv_size > copy->from->page_bytes) {
-        read_ahead_ask(value.mv_data, value.mv_size);
-    }
+    read_ahead_in_walk(&walk->ahead, &key, &value);
     count(copy, &key, &value);
     front->number = number_of(walk);
     front->name_size = name_of(walk)->mv_size;
@@ -155,6 +154,7 @@ static int copy_table(struct table_copy *copy)
             map_structure_open_tree(copy->from, walk.is_nodes ? MAP_TABLE_NODES : (enum map_table)walk.kind,
                                     table / COPY_PART_TABLES, &walk.tree);
     }
+    walk.ahead.tree = walk.tree;
     result = result != 0 ? result : copy_records(&walk);
     lmdb_close_cursor(&walk.to);
     lmdb_close_cursor(&walk.from);

@@ -8,13 +8,11 @@
 #define TABLE_COPY_H
 
 #include "map_store.h"
-#include "read_ahead.h"
 
 struct table_copy {
     const struct map_store *from, *to;
     MDB_txn *reading, *writing;
     struct copy_front *front;
-    struct read_ahead ahead;
     uint64_t bytes_max;
     uint64_t bytes;      /* out: of the records */
     uint64_t page_bytes; /* out: of the pages that they may take */

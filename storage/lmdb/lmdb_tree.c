@@ -204,8 +204,9 @@ bool lmdb_search_step(struct lmdb_search *search)
     return search->count == 1 && leave_page(search);
 }
 
-size_t lmdb_tree_get_group(const struct lmdb_tree *tree, const MDB_val *key,
-                           const uint8_t *leaves[LMDB_TREE_GROUP])
+/* The first leaf is that of the key, or an earlier one: its number in the branch is a multiple of `step`. */
+static size_t get_leaves(const struct lmdb_tree *tree, const MDB_val *key, size_t step,
+                         const uint8_t **leaves, size_t count_max)
 {
     const uint8_t *page = tree->root;
     struct page_record record;
@@ -216,15 +217,27 @@ size_t lmdb_tree_get_group(const struct lmdb_tree *tree, const MDB_val *key,
     if (page == NULL || !find_record(tree, page, LMDB_BRANCH, key, &record, &number)) {
         return 0;
     }
-    const size_t first = number - number % LMDB_TREE_GROUP;
+    const size_t first = number - number % step;
     const size_t end = count_records(tree, page, LMDB_BRANCH);
-    for (number = first; number < end && number < first + LMDB_TREE_GROUP; number++) {
+    for (number = first; number < end && number < first + count_max; number++) {
         if (read_record(tree, page, number, &record) &&
             (leaves[count] = find_page_below(tree, &record)) != NULL) {
             count++;
         }
     }
     return count;
+}
+
+size_t lmdb_tree_get_group(const struct lmdb_tree *tree, const MDB_val *key,
+                           const uint8_t *leaves[LMDB_TREE_GROUP])
+{
+    return get_leaves(tree, key, LMDB_TREE_GROUP, leaves, LMDB_TREE_GROUP);
+}
+
+size_t lmdb_tree_get_leaves(const struct lmdb_tree *tree, const MDB_val *key, const uint8_t **leaves,
+                            size_t count_max)
+{
+    return get_leaves(tree, key, 1, leaves, count_max);
 }
 
 /* ---- a whole way; where a page is not as expected, it ends as if all were there ---- */

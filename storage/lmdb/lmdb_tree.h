@@ -90,6 +90,10 @@ enum { LMDB_TREE_GROUP = 16 };
 size_t lmdb_tree_get_group(const struct lmdb_tree *tree, const MDB_val *key,
                            const uint8_t *leaves[LMDB_TREE_GROUP]);
 
+/* The leaf of this key, and those that the same page names after it. Looks at no leaf. Returns how many. */
+size_t lmdb_tree_get_leaves(const struct lmdb_tree *tree, const MDB_val *key, const uint8_t **leaves,
+                            size_t count_max);
+
 /* Where a lookup or a cursor goes. */
 struct lmdb_target {
     MDB_val key;

@@ -49,14 +49,33 @@ void page_list_read(const struct page_list *list, int file)
     free(ignored);
 }
 
-static uint32_t *place_of(struct page_cache *cache, uint64_t page)
+size_t page_cache_present_bytes(const void *pages, size_t size)
 {
-    return &cache->known[page % PAGE_CACHE_KNOWN];
+    const size_t page_bytes = (size_t)getpagesize();
+    unsigned char answers[ASKED_PAGES_MAX];
+    size_t count = 0;
+    assert(size <= sizeof answers * page_bytes);
+    if (mincore((void *)(uintptr_t)pages, size, answers) != 0) {
+        return 0;
+    }
+    while (count < size / page_bytes && (answers[count] & 1) != 0) {
+        count++;
+    }
+    return count * page_bytes;
 }
 
-static bool is_known(struct page_cache *cache, uint64_t page)
+static void remember(struct page_cache *cache, uint64_t page)
 {
-    return *place_of(cache, page) == (uint32_t)(page + 1);
+    const uint32_t before = cache->known_words;
+    cache->known =
+        allocate_reserve(cache->known, &cache->known_words, (uint32_t)(page / 64 + 1), sizeof *cache->known);
+    memset(cache->known + before, 0, (cache->known_words - before) * sizeof *cache->known);
+    cache->known[page / 64] |= UINT64_C(1) << page % 64;
+}
+
+static bool is_known(const struct page_cache *cache, uint64_t page)
+{
+    return page_cache_knows(cache, cache->begin + page * cache->page_bytes);
 }
 
 /* The kernel keeps a page longer when it is read from the file. Reads through memory do not count since Linux
@@ -115,8 +134,9 @@ bool page_cache_has(struct page_cache *cache, const void *bytes, size_t size, st
         has_all = has_pages(cache, page, count, missing) && has_all;
     }
     cache->hits_in_row = has_all ? cache->hits_in_row + 1 : 0;
+    cache->misses += has_all ? 0 : 1;
     if (has_all && cache->is_contended && !is_known(cache, first)) {
-        *place_of(cache, first) = (uint32_t)(first + 1);
+        remember(cache, first);
         mark_as_used(cache, first, end);
     }
     return has_all;
@@ -127,12 +147,15 @@ void page_cache_note_read(struct page_cache *cache, const struct page_list *list
     for (size_t i = 0; i < list->count && cache->is_simulated; i++) {
         const uint64_t end = (list->runs[i].at + list->runs[i].size) / cache->page_bytes;
         for (uint64_t page = list->runs[i].at / cache->page_bytes; page < end; page++) {
-            *place_of(cache, page) = (uint32_t)(page + 1);
+            remember(cache, page);
         }
     }
 }
 
 void page_cache_forget(struct page_cache *cache)
 {
-    memset(cache->known, 0, sizeof cache->known);
+    free(cache->known);
+    cache->known = NULL;
+    cache->known_words = 0;
+    cache->misses = 0;
 }

@@ -12,7 +12,6 @@
 #include <stdint.h>
 
 enum {
-    PAGE_CACHE_KNOWN = 2048,
     PAGE_RUN_BYTES_MAX = 128 * 1024, /* the kernel reads no more at once by default */
 };
 
@@ -40,6 +39,9 @@ void page_list_deinit(struct page_list *list); /* leaves an empty one */
  * Any thread. */
 void page_list_read(const struct page_list *list, int file);
 
+/* How many bytes of these few pages of a mapped file are in memory, from the first on. */
+size_t page_cache_present_bytes(const void *pages, size_t size);
+
 struct page_cache {
     int file;
     const uint8_t *begin; /* of the file in memory */
@@ -47,12 +49,21 @@ struct page_cache {
     bool is_simulated;
     bool is_contended;    /* pages leave memory: those that are found are remembered, and marked as used */
     uint64_t hits_in_row; /* answers of the kernel since it last lacked a page */
-    uint32_t known[PAGE_CACHE_KNOWN]; /* 1 + the number of a page that was in memory */
+    uint64_t misses;      /* answers without a page, since page_cache_forget() */
+    uint64_t *known;      /* a bit for each page that was in memory */
+    uint32_t known_words;
 };
+
+/* Was the page with this byte found in memory since page_cache_forget()? */
+static inline bool page_cache_knows(const struct page_cache *cache, const void *byte)
+{
+    const uint64_t page = ((uintptr_t)byte - (uintptr_t)cache->begin) >> __builtin_ctzl(cache->page_bytes);
+    return page / 64 < cache->known_words && (cache->known[page / 64] >> page % 64 & 1) != 0;
+}
 
 /* Are these bytes of the file in memory? `missing` gets the pages that are not; it may be NULL. */
 bool page_cache_has(struct page_cache *cache, const void *bytes, size_t size, struct page_list *missing);
 void page_cache_note_read(struct page_cache *cache, const struct page_list *list);
-void page_cache_forget(struct page_cache *cache);
+void page_cache_forget(struct page_cache *cache); /* also frees its memory */
 
 #endif

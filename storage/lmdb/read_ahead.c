@@ -1,68 +1,194 @@
 /* read_ahead.c: see read_ahead.h. */
 #include "read_ahead.h"
 
-#include <stdbool.h>
-#include <string.h>
+#include "lmdb_environment.h"
+#include "lmdb_layout.h"
+#include "lmdb_page.h"
+#include "minimum.h"
+#include "page_cache.h"
+
 #include <sys/mman.h>
-#include <unistd.h>
+#include <sys/resource.h>
 
 enum {
-    NEAR_BYTES = 64 * 1024,    /* what lies between two places may be read in vain */
-    AHEAD_BYTES = 1024 * 1024, /* asked for when half of it is left */
-    ALIGNMENT = 64 * 1024,     /* no system has larger pages */
-    PIECE_BYTES = 128 * 1024,  /* the kernel reads no more at once by default, and says nothing of the rest */
+    BATCH_LEAVES = 128,
+    BATCH_KEYS = 4096,
+    CACHED_BATCH_KEYS = 64,        /* then it looks again whether the disk was needed */
+    VALUE_AHEAD_BYTES = 32 * 1024, /* the rest of a value is asked for when the walk comes to it */
 };
 
-void read_ahead_ask(const void *address, size_t size)
+/* ---- asking the kernel ---- */
+
+void read_ahead_ask(const void *pages, size_t size)
 {
-    const uintptr_t end = (uintptr_t)address + size;
-    uintptr_t piece = (uintptr_t)address - (uintptr_t)address % (size_t)getpagesize();
-    for (; piece < end; piece += PIECE_BYTES) {
-        (void)madvise((void *)piece, end - piece < PIECE_BYTES ? end - piece : PIECE_BYTES, MADV_WILLNEED);
+    for (size_t at = 0; at < size; at += PAGE_RUN_BYTES_MAX) {
+        (void)madvise((void *)((uintptr_t)pages + at), min_u64(size - at, PAGE_RUN_BYTES_MAX), MADV_WILLNEED);
     }
 }
 
-/* The walk may find its own pages in memory, and then nothing slows it down. It would fill the disk's queue
- * for seconds, and the reads of clients would wait behind that. A kernel before 5.14 does not wait. */
-static void await_last_request(const struct read_ahead *ahead)
+/* Pages that follow each other are asked for together. */
+struct request {
+    uintptr_t begin, end;
+};
+
+static void send_request(struct request *request)
 {
-    if (ahead->asked_size > 0) {
-        (void)madvise((void *)(ahead->begin + ahead->asked_from), ahead->asked_size, MADV_POPULATE_READ);
-    }
+    read_ahead_ask((const void *)request->begin, request->end - request->begin);
+    *request = (struct request){0};
 }
 
-/* Brings the stretch that goes on at `at` to the front, or, when there is none, a new one: false. */
-static bool find_stretch(struct read_ahead *ahead, size_t at)
+static void add_to_request(struct request *request, const struct lmdb_tree *tree, const void *bytes,
+                           size_t size)
 {
-    struct read_ahead_stretch *const stretches = ahead->stretches;
-    struct read_ahead_stretch found = {.last = at};
-    bool goes_on = false;
-    size_t i = 0;
-    while (!goes_on && i < READ_AHEAD_STRETCHES) {
-        const struct read_ahead_stretch *stretch = &stretches[i++];
-        goes_on = at >= stretch->last && (at - stretch->last <= NEAR_BYTES || at < stretch->until);
-        found.until = goes_on ? stretch->until : 0;
-    }
-    memmove(stretches + 1, stretches, (i - 1) * sizeof *stretches); /* over that one, or the last */
-    stretches[0] = found;
-    return goes_on;
-}
+    const uintptr_t file = (uintptr_t)tree->file, offset = (uintptr_t)bytes - file;
+    const size_t first = offset / tree->page_bytes;
+    const size_t end = min_u64((offset + size - 1) / tree->page_bytes + 1, tree->pages_count);
 
-void read_ahead_note(struct read_ahead *ahead, const void *address)
-{
-    const size_t at = (uintptr_t)address - ahead->begin; /* huge when it lies before */
-    if ((uintptr_t)address < ahead->begin || at >= ahead->size) {
+    if (first >= end) {
         return;
     }
-    struct read_ahead_stretch *stretch = &ahead->stretches[0];
-    if (!find_stretch(ahead, at) || at + AHEAD_BYTES / 2 < stretch->until) {
+    if (file + first * tree->page_bytes != request->end) {
+        send_request(request);
+        request->begin = file + first * tree->page_bytes;
+    }
+    request->end = file + end * tree->page_bytes;
+}
+
+/* ---- a list of keys ---- */
+
+static long count_disk_reads(void)
+{
+    struct rusage usage;
+
+    return getrusage(RUSAGE_THREAD, &usage) == 0 ? usage.ru_inblock + usage.ru_majflt : 0;
+}
+
+/* Returns the place after the last key whose leaf was asked for. */
+static size_t ask_for_leaves(const struct read_ahead_list *ahead, size_t place)
+{
+    struct request request = {0};
+    const uint8_t *last = NULL, *leaf = NULL;
+    uint8_t room[sizeof(uint64_t)];
+    const size_t end = min_u64(ahead->count, place + BATCH_KEYS);
+
+    for (size_t count = 0; place < end && count < BATCH_LEAVES; place++, last = leaf) {
+        const MDB_val key = ahead->key_at(ahead->list, place, room);
+
+        if (lmdb_tree_get_leaves(ahead->tree, &key, &leaf, 1) > 0 && leaf != last) {
+            add_to_request(&request, ahead->tree, leaf, 1);
+            count++;
+        }
+    }
+    send_request(&request);
+    return place;
+}
+
+/* LMDB reads the first page of a large value to free it. This waits for the leaves. */
+static void ask_for_old_values(const struct read_ahead_list *ahead, size_t place)
+{
+    struct request request = {0};
+    const uint8_t *leaf = NULL;
+    uint8_t room[sizeof(uint64_t)];
+
+    for (; place < ahead->batch_end; place++) {
+        const MDB_val key = ahead->key_at(ahead->list, place, room);
+        MDB_val value;
+
+        if (lmdb_tree_get(ahead->tree, &key, &value, &leaf) == 0 &&
+            !lmdb_page_is_shared(ahead->tree->page_bytes, key.mv_size, value.mv_size)) {
+            add_to_request(&request, ahead->tree, value.mv_data, 1);
+        }
+    }
+    send_request(&request);
+}
+
+void read_ahead_in_list(struct read_ahead_list *ahead, size_t place)
+{
+    if (place < ahead->batch_end || ahead->tree->levels < 2) {
         return;
     }
-    const size_t from = (stretch->until > at ? stretch->until : at) / ALIGNMENT * ALIGNMENT;
-    const size_t size = ahead->size - from < AHEAD_BYTES ? ahead->size - from : AHEAD_BYTES;
-    await_last_request(ahead);
-    read_ahead_ask((const void *)(ahead->begin + from), size);
-    ahead->asked_from = from;
-    ahead->asked_size = size;
-    stretch->until = from + size;
+    const long before = ahead->disk_reads;
+
+    ahead->disk_reads = count_disk_reads();
+    if (ahead->batch_end > 0 && ahead->disk_reads == before) {
+        ahead->batch_end = place + CACHED_BATCH_KEYS;
+        return;
+    }
+    ahead->batch_end = ask_for_leaves(ahead, place);
+    ask_for_old_values(ahead, place);
+}
+
+/* ---- a walk ---- */
+
+struct read_ahead_walk read_ahead_open_walk(MDB_txn *transaction, MDB_dbi tables, const char *name)
+{
+    MDB_env *environment = mdb_txn_env(transaction);
+    struct lmdb_tree tree = {.page_bytes = lmdb_environment_page_bytes(environment)};
+    MDB_val key = {strlen(name), (void *)(uintptr_t)name}, value;
+    struct table_record table;
+    struct lmdb_file file;
+    uint64_t file_bytes = 0;
+
+    if (mdb_get(transaction, tables, &key, &value) == 0 && value.mv_size == sizeof table &&
+        lmdb_file_find(&file, value.mv_data, tree.page_bytes)) {
+        memcpy(&table, value.mv_data, sizeof table);
+        lmdb_environment_get_usage(environment, &file_bytes, &(uint64_t){0});
+        tree.file = file.begin;
+        tree.pages_count = file_bytes / tree.page_bytes;
+        tree.root = lmdb_tree_page(&tree, table.root);
+        tree.levels = table.levels;
+    }
+    return (struct read_ahead_walk){.tree = tree};
+}
+
+static void ask_for_values_of_leaf(const struct read_ahead_walk *ahead, struct request *request)
+{
+    const size_t page_bytes = ahead->tree.page_bytes;
+    const size_t count = page_count_records(ahead->leaf, page_bytes, LMDB_LEAF);
+    struct page_record record;
+
+    for (size_t i = 0; i < count && page_read_record(ahead->leaf, page_bytes, i, &record); i++) {
+        const uint8_t *number = record.key + record.head.key_size;
+        const size_t size = sizeof(struct page_head) + page_record_value_size(&record);
+
+        if (record.head.flags == VALUE_IS_LARGE && number + sizeof(uint64_t) <= ahead->leaf + page_bytes) {
+            add_to_request(request, &ahead->tree, lmdb_tree_page(&ahead->tree, storage_get_u64(number)),
+                           ahead->skips_values ? 1 : min_u64(size, VALUE_AHEAD_BYTES));
+        }
+    }
+}
+
+static void maybe_enter_leaf(struct read_ahead_walk *ahead, const MDB_val *key, struct request *request)
+{
+    const uint8_t *leaves[BATCH_LEAVES];
+
+    if (lmdb_tree_get_leaves(&ahead->tree, key, leaves, 1) == 0 || leaves[0] == ahead->leaf) {
+        return;
+    }
+    ahead->leaf = leaves[0];
+    if (ahead->passed_count > 0 || !ahead->skips_values) {
+        ask_for_values_of_leaf(ahead, request);
+    }
+    if (ahead->passed_count++ == ahead->asked_count) {
+        const size_t count =
+            lmdb_tree_get_leaves(&ahead->tree, key, leaves, min_u64(ahead->passed_count, BATCH_LEAVES));
+
+        for (size_t i = 1; i < count; i++) {
+            add_to_request(request, &ahead->tree, leaves[i], 1);
+        }
+        ahead->asked_count += count;
+    }
+}
+
+void read_ahead_in_walk(struct read_ahead_walk *ahead, const MDB_val *key, const MDB_val *value)
+{
+    struct request request = {0};
+
+    if ((uintptr_t)key->mv_data - (uintptr_t)ahead->leaf >= ahead->tree.page_bytes) {
+        maybe_enter_leaf(ahead, key, &request);
+    }
+    if (!ahead->skips_values && sizeof(struct page_head) + value->mv_size > VALUE_AHEAD_BYTES) {
+        add_to_request(&request, &ahead->tree, value->mv_data, value->mv_size);
+    }
+    send_request(&request);
 }

@@ -1,41 +1,46 @@
-/* read_ahead.h: has pages of a mapped file read before a walk that goes forwards comes to them.
+/* read_ahead.h: has the disk read many pages at once, before a checkpoint or a walk comes to them.
  *
- * The map is opened without the kernel's own read-ahead: most of what is read lies anywhere in it. A
- * checkpoint is the exception. It goes through the keys in order, and the one before it has written their
- * pages in that order: mostly the next page that is needed lies a little further on in the file. Where they
- * are not in memory any more, they would come one by one, each while the checkpoint waits.
+ * The map is opened without the kernel's own read-ahead, because neighbours in the file are seldom neighbours
+ * in a table. So pages would come one by one, each while the thread waits. But the branches of a table say
+ * which leaves come next. Only those are read.
  *
- * Or a little further on from one that was needed a short while ago: where free pages of several parts of the
- * file were used in turn, the walk goes forwards in each of them. So some places are remembered.
- *
- * Nothing depends on it but time. Where pages lie anywhere, nothing is read ahead: it takes two that lie
- * close together. One thread.
+ * Nothing depends on it but time. The caller waits for one batch before it asks for the next, so the reads
+ * of clients never queue behind many.
  */
 #ifndef READ_AHEAD_H
 #define READ_AHEAD_H
 
-#include <stddef.h>
-#include <stdint.h>
+#include "lmdb_tree.h"
 
-enum { READ_AHEAD_STRETCHES = 8 };
+/* Has these whole pages of a mapped file read. Does not wait for them. */
+void read_ahead_ask(const void *pages, size_t size);
 
-/* Offsets in the file. */
-struct read_ahead_stretch {
-    size_t last;  /* what was needed last */
-    size_t until; /* read ahead so far; at or below `last`: nothing is */
+/* For a list of ascending keys that will be changed. The last two fields begin as 0. */
+struct read_ahead_list {
+    const struct lmdb_tree *tree;
+    MDB_val (*key_at)(const void *list, size_t place, uint8_t room[sizeof(uint64_t)]);
+    const void *list;
+    size_t count;
+    size_t batch_end;
+    long disk_reads; /* of this thread, when the batch began */
 };
 
-struct read_ahead {
-    uintptr_t begin; /* of the file in memory */
-    size_t size;
-    struct read_ahead_stretch stretches[READ_AHEAD_STRETCHES]; /* the one that was last used first */
-    size_t asked_from, asked_size;                             /* the only request that may be in flight */
+/* Before each key. While the thread reads nothing from the disk, this costs next to nothing. */
+void read_ahead_in_list(struct read_ahead_list *ahead, size_t place);
+
+/* For a walk over neighbouring records. It reads ahead at most as far as it has come. The last three fields
+ * begin as 0. */
+struct read_ahead_walk {
+    struct lmdb_tree tree;
+    bool skips_values; /* it needs only the first page of a large value, as LMDB does to free it */
+    const uint8_t *leaf;
+    size_t passed_count, asked_count; /* of leaves */
 };
 
-/* Has these bytes of a mapped file read, with the rest of their pages. Does not wait for them. */
-void read_ahead_ask(const void *address, size_t size);
+/* For a table of a read transaction whose pages have no known owners. `tables` is the table of all others. */
+struct read_ahead_walk read_ahead_open_walk(MDB_txn *transaction, MDB_dbi tables, const char *name);
 
-/* This is needed now. What does not lie in the file is ignored. May wait for the disk. */
-void read_ahead_note(struct read_ahead *ahead, const void *address);
+/* The walk has come to this record. */
+void read_ahead_in_walk(struct read_ahead_walk *ahead, const MDB_val *key, const MDB_val *value);
 
 #endif

@@ -81,14 +81,16 @@ static size_t count_run(const uint8_t *const *leaves, size_t count, size_t page_
 static size_t remember_run(struct map *map, const struct map_part *part, off_t at, size_t count,
                            uint8_t *copies)
 {
-    const struct iovec piece = {copies, count * map->store->page_bytes};
+    const size_t page_bytes = map->store->page_bytes;
+    const struct lmdb_tree *tree = &map->store->reading.data[map_part_number(map, part)];
+    /* Even a read that does not wait has the disk fetch what is missing. */
+    const struct iovec piece = {copies, page_cache_present_bytes(tree->file + at, count * page_bytes)};
     int file = -1;
-    if (mdb_env_get_fd(map->store->environment, &file) != 0) {
+    if (piece.iov_len == 0 || mdb_env_get_fd(map->store->environment, &file) != 0) {
         return 0;
     }
     const ssize_t size = preadv2(file, &piece, 1, at, RWF_NOWAIT); /* not every file system can do that */
-    const size_t page_bytes = map->store->page_bytes, whole = size > 0 ? (size_t)size / page_bytes : 0;
-    const struct lmdb_tree *tree = &map->store->reading.data[map_part_number(map, part)];
+    const size_t whole = size > 0 ? (size_t)size / page_bytes : 0;
     size_t copied = 0;
 
     while (copied < whole &&

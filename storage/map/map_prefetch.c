@@ -74,10 +74,8 @@ static void search_together(struct map_store *store, struct lookup **lookups, si
     while (count > 0) {
         for (size_t i = count; i-- > 0;) {
             struct lmdb_search *search = &lookups[i]->search;
-            if (search->count == 0 && !page_checks_are_off(&store->checks)) {
-                return;
-            }
-            if (lmdb_search_step(search)) {
+            if ((search->count > 0 || page_checks_allow(&store->checks, search->page)) &&
+                lmdb_search_step(search)) {
                 continue;
             }
             if (search->value.mv_data != NULL) {

@@ -5,6 +5,7 @@
 #include "free_pages.h"
 #include "lmdb_environment.h"
 #include "map_internal.h"
+#include "read_ahead.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
 #include "storage_lmdb_error.h"
@@ -15,6 +16,7 @@ struct map_snapshot {
     struct map_store *store;
     MDB_txn *transaction;
     MDB_cursor *cursor; /* of `part`; NULL: at its beginning */
+    struct read_ahead_walk ahead;
     unsigned part;
     struct map_meta meta;
     struct map_databases databases;
@@ -172,6 +174,16 @@ static enum storage_status map_snapshot_end_part(struct map_snapshot *snapshot, 
     return STORAGE_OK;
 }
 
+static int map_snapshot_open_table(struct map_snapshot *snapshot, MDB_dbi table, const char *name,
+                                   MDB_cursor **cursor)
+{
+    if (*cursor != NULL) {
+        return MDB_SUCCESS;
+    }
+    snapshot->ahead = read_ahead_open_walk(snapshot->transaction, snapshot->store->tables, name);
+    return mdb_cursor_open(snapshot->transaction, table, cursor);
+}
+
 /* The next record of any part. *found is false after the last one. */
 static enum storage_status map_snapshot_move(struct map_snapshot *snapshot, MDB_val *key, MDB_val *value,
                                              bool *found, struct storage_error *error)
@@ -179,10 +191,8 @@ static enum storage_status map_snapshot_move(struct map_snapshot *snapshot, MDB_
     enum storage_status status = STORAGE_OK;
     *found = false;
     while (!*found && snapshot->part < MAP_DATABASES && status == STORAGE_OK) {
-        const MDB_dbi table = snapshot->store->parts[snapshot->part].data;
-        int result = snapshot->cursor != NULL
-                         ? MDB_SUCCESS
-                         : mdb_cursor_open(snapshot->transaction, table, &snapshot->cursor);
+        const struct map_store_part *part = &snapshot->store->parts[snapshot->part];
+        int result = map_snapshot_open_table(snapshot, part->data, part->data_name, &snapshot->cursor);
         result = result != 0 ? result : mdb_cursor_get(snapshot->cursor, key, value, MDB_NEXT);
         *found = result == 0;
         if (result == MDB_NOTFOUND) {
@@ -217,6 +227,7 @@ static enum storage_status map_snapshot_advance(struct map_snapshot *snapshot, s
         return status;
     }
     struct map_record record;
+    read_ahead_in_walk(&snapshot->ahead, &key, &value);
     if (key.mv_data == NULL || !map_name_is_one(key.mv_data, key.mv_size) ||
         !map_record_decode(value.mv_data, value.mv_size, &record) ||
         record.value.size > MAP_STORED_BYTES_MAX || !map_record_is_sound(key.mv_data, key.mv_size, &record)) {
@@ -264,14 +275,13 @@ static enum storage_status map_snapshot_advance_node(struct map_snapshot *snapsh
         return STORAGE_OK;
     }
     nodes->store = &snapshot->store->nodes;
-    int result = nodes->cursor != NULL
-                     ? MDB_SUCCESS
-                     : mdb_cursor_open(snapshot->transaction, nodes->store->nodes, &nodes->cursor);
+    int result = map_snapshot_open_table(snapshot, nodes->store->nodes, "nodes", &nodes->cursor);
     result = result != 0 ? result : node_store_next_live(nodes, &key, &value);
     if (result != 0) {
         return result == MDB_NOTFOUND ? map_snapshot_end_nodes(snapshot, error)
                                       : map_snapshot_fail(snapshot, result, error);
     }
+    read_ahead_in_walk(&snapshot->ahead, &key, &value);
     if (!map_node_decode(key.mv_data, key.mv_size, value.mv_data, value.mv_size, &node)) {
         return storage_fail(
             error, STORAGE_CORRUPT,

@@ -114,19 +114,20 @@ static bool decode(struct map_store *store, const uint8_t *name, size_t name_siz
     return true;
 }
 
-/* As lmdb_tree_get(). */
-static int get_record(struct map_store *store, const struct lmdb_tree *tree, uint64_t hash,
-                      const MDB_val *key, MDB_val *value, const uint8_t **leaf)
+/* NULL: this key was not looked up ahead of time, or its leaf may have left memory since. */
+static const struct map_store_prefetched *find_prefetched(struct map_store *store,
+                                                          const struct lmdb_tree *tree, uint64_t hash,
+                                                          const MDB_val *key, bool is_checked)
 {
     const struct map_store_prefetched *found = map_store_prefetched(store, hash);
 
-    if (found->hash != hash || found->tree != tree || found->shown_count != store->shown_count ||
-        found->key.mv_size != key->mv_size || memcmp(found->key.mv_data, key->mv_data, key->mv_size) != 0 ||
-        !lmdb_tree_has_leaf(tree, found->leaf, found->leaf)) {
-        return lmdb_tree_get(tree, key, value, leaf);
-    }
-    *value = found->value;
-    return MDB_SUCCESS;
+    return found->hash == hash && found->tree == tree && found->shown_count == store->shown_count &&
+                   (!is_checked || page_cache_knows(&store->checks.cache, found->leaf)) &&
+                   found->key.mv_size == key->mv_size &&
+                   memcmp(found->key.mv_data, key->mv_data, key->mv_size) == 0 &&
+                   lmdb_tree_has_leaf(tree, found->leaf, found->leaf)
+               ? found
+               : NULL;
 }
 
 /* For a key that `data` seems to lack. Other keys may have its hash. */
@@ -160,14 +161,15 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
     }
     const MDB_val key = map_store_borrow(name, name_size);
     const bool is_checked = page_checks_begin(&store->checks);
-    MDB_val value;
+    const struct map_store_prefetched *found =
+        find_prefetched(store, &store->shown->data[part], hash, &key, is_checked);
+    MDB_val value = found != NULL ? found->value : (MDB_val){0};
 
     store->lookups_total++;
-    if (!need_way(store, is_checked, &store->shown->data[part], key)) {
+    if (found == NULL && !need_way(store, is_checked, &store->shown->data[part], key)) {
         return false;
     }
-    const int result =
-        get_record(store, &store->shown->data[part], hash, &key, &value, &(const uint8_t *){NULL});
+    const int result = found != NULL ? MDB_SUCCESS : get_in_tree(&store->shown->data[part], &key, &value);
     if (result == 0) {
         return need_bytes(store, is_checked, value.mv_data, value.mv_size) &&
                !page_checks_are_stopped(&store->checks) && decode(store, name, name_size, &value, record);
@@ -229,7 +231,13 @@ static int get_node(struct map_store *store, const MDB_val *key, uint64_t place,
     }
     store->last_node.number += step;
     store->last_node.shown_count = store->shown_count;
-    return get_record(store, &store->shown->nodes, place, key, value, &store->last_node.leaf);
+    const struct map_store_prefetched *found =
+        find_prefetched(store, &store->shown->nodes, place, key, false);
+    if (found == NULL) {
+        return lmdb_tree_get(&store->shown->nodes, key, value, &store->last_node.leaf);
+    }
+    *value = found->value;
+    return MDB_SUCCESS;
 }
 
 /* False: it is damaged, or its pages are missed. */

@@ -2,13 +2,13 @@
  * transaction (pitfall 11).
  *
  * Keys are written in key order, so that neighbours in `data` are written while their page is at hand. Then
- * new keys are added to `scan`, and removed ones are taken out of it, in the order of hashes for the same
- * reason. `expiry` changes only when a key's expiry does. Nodes come last (node_checkpoint.h).
+ * come the indexes (index_checkpoint.h), and last the nodes (node_checkpoint.h).
  */
 #include "map_store.h"
 
 #include "allocate.h"
 #include "free_pages.h"
+#include "index_checkpoint.h"
 #include "lmdb_environment.h"
 #include "lmdb_insides.h"
 #include "lmdb_page.h"
@@ -39,13 +39,14 @@ struct checkpoint_writer {
     MDB_txn *transaction;
     MDB_cursor *data;
     struct write_guard guards[MAP_TABLE_NODES];
-    struct read_ahead ahead; /* of the pages of `data` */
-    bool cleared;            /* the tables were emptied: no key was there before */
+    bool cleared; /* the tables were emptied: no key was there before */
     /* The keys to write, in their order. Those that are new or removed are then collected at the front: they
      * change `scan`. */
     struct write_buffer_sorted *sorted;
     size_t sorted_count;
     size_t scan_changes_count;
+    struct write_buffer_sorted *expiry_changes;
+    uint32_t expiry_changes_count, expiry_changes_capacity;
     size_t run_end; /* up to here new keys follow each other, with no old one between them */
     struct page_tail tail;
     uint64_t hash_seed;
@@ -53,42 +54,19 @@ struct checkpoint_writer {
     struct stored_count *stored;
 };
 
-/* An index has an entry exactly if there is such a key. Anything else is damage. */
-static int checkpoint_change_index(struct checkpoint_writer *writer, enum map_table index, bool adds,
-                                   MDB_val key, MDB_val name)
+static void note_expiry_change(struct checkpoint_writer *writer, const struct write_buffer_entry *entry,
+                               uint64_t old_ms)
 {
-    const MDB_dbi table = index == MAP_TABLE_SCAN ? writer->part->scan : writer->part->expiry;
-    int result = write_guard_check(&writer->guards[index], &key, index == MAP_TABLE_SCAN ? NULL : &name);
-
-    if (result == 0) {
-        result = adds ? mdb_put(writer->transaction, table, &key, &name, MDB_NODUPDATA)
-                      : mdb_del(writer->transaction, table, &key, &name);
+    const uint64_t times[] = {old_ms, entry->deleted ? 0 : entry->expiry_ms};
+    for (size_t i = 0; i < 2 && times[0] != times[1]; i++) {
+        if (times[i] != 0) {
+            writer->expiry_changes =
+                allocate_reserve(writer->expiry_changes, &writer->expiry_changes_capacity,
+                                 writer->expiry_changes_count + 1, sizeof *writer->expiry_changes);
+            writer->expiry_changes[writer->expiry_changes_count++] =
+                (struct write_buffer_sorted){.entry = entry, .digits = times[i]};
+        }
     }
-    return result == MDB_KEYEXIST || result == MDB_NOTFOUND ? MDB_CORRUPTED : result;
-}
-
-static bool is_indexed(const struct checkpoint_writer *writer, enum copy_table index, uint64_t number,
-                       MDB_val name)
-{
-    return copy_front_has(writer->store->front, copy_table_of(writer->number, index), number, name.mv_data,
-                          name.mv_size);
-}
-
-static int checkpoint_change_expiry(struct checkpoint_writer *writer, uint64_t old_ms, uint64_t new_ms,
-                                    MDB_val name)
-{
-    uint8_t time[8];
-    MDB_val key = {sizeof time, time};
-    int result = MDB_SUCCESS;
-    if (old_ms != 0 && old_ms != new_ms && is_indexed(writer, COPY_EXPIRY, old_ms, name)) {
-        storage_put_u64_big(time, old_ms);
-        result = checkpoint_change_index(writer, MAP_TABLE_EXPIRY, false, key, name);
-    }
-    if (result == 0 && new_ms != 0 && old_ms != new_ms && is_indexed(writer, COPY_EXPIRY, new_ms, name)) {
-        storage_put_u64_big(time, new_ms);
-        result = checkpoint_change_index(writer, MAP_TABLE_EXPIRY, true, key, name);
-    }
-    return result;
 }
 
 static int checkpoint_put(struct checkpoint_writer *writer, const struct write_buffer_entry *entry,
@@ -171,13 +149,12 @@ static int checkpoint_find_old(struct checkpoint_writer *writer, MDB_val key, st
     result =
         result != 0 ? result : write_guard_check_old_value(&writer->guards[MAP_TABLE_DATA], &key, &value);
     if (result == 0) {
-        read_ahead_note(&writer->ahead, value.mv_data);
         result = map_record_decode(value.mv_data, value.mv_size, old) ? MDB_SUCCESS : MDB_CORRUPTED;
     }
     return result;
 }
 
-/* Puts or removes one key, with its expiry. */
+/* Puts or removes one key, and notes what that changes in the indexes. */
 static int checkpoint_write_entry(struct checkpoint_writer *writer, size_t place)
 {
     const struct write_buffer_entry *entry = writer->sorted[place].entry;
@@ -201,10 +178,8 @@ static int checkpoint_write_entry(struct checkpoint_writer *writer, size_t place
         };
     }
     checkpoint_note_sums(writer, entry, present ? &old : NULL);
-    result = entry->deleted ? mdb_cursor_del(writer->data, 0) : checkpoint_put(writer, entry, name);
-    return result != 0 ? result
-                       : checkpoint_change_expiry(writer, present ? old.value.expiry_ms : 0,
-                                                  entry->deleted ? 0 : entry->expiry_ms, name);
+    note_expiry_change(writer, entry, old.value.expiry_ms);
+    return entry->deleted ? mdb_cursor_del(writer->data, 0) : checkpoint_put(writer, entry, name);
 }
 
 static int add_dirty_page(const struct checkpoint_writer *writer, size_t more_bytes)
@@ -216,11 +191,14 @@ static int add_dirty_page(const struct checkpoint_writer *writer, size_t more_by
 static int checkpoint_write_entries(struct checkpoint_writer *writer)
 {
     const size_t count = writer->sorted_count;
+    struct read_ahead_list ahead =
+        node_checkpoint_list_ahead(&writer->guards[MAP_TABLE_DATA], writer->sorted, count);
     int result = mdb_cursor_open(writer->transaction, writer->part->data, &writer->data);
     for (size_t i = 0; i < count && result == 0; i++) {
         if (i + ENTRIES_AHEAD < count) { /* in key order they are anywhere in memory */
             write_buffer_prefetch(writer->sorted[i + ENTRIES_AHEAD].entry);
         }
+        read_ahead_in_list(&ahead, i);
         if (i == writer->run_end) {
             result = page_tail_put_back(&writer->tail, writer->data);
         }
@@ -235,26 +213,16 @@ static int checkpoint_write_entries(struct checkpoint_writer *writer)
     return result;
 }
 
-static int checkpoint_write_scan(struct checkpoint_writer *writer)
+static int checkpoint_write_index(struct checkpoint_writer *writer, enum map_table table,
+                                  struct write_buffer_sorted **rows, size_t count)
 {
-    int result = MDB_SUCCESS;
-    const size_t count = writer->scan_changes_count;
-    writer->sorted = write_buffer_sort_by_digits(writer->sorted, count);
-    for (size_t i = 0; i < count && result == 0; i++) {
-        if (i + ENTRIES_AHEAD < count) {
-            write_buffer_prefetch(writer->sorted[i + ENTRIES_AHEAD].entry);
-        }
-        const struct write_buffer_entry *entry = writer->sorted[i].entry;
-        uint64_t hash = writer->sorted[i].digits;
-        MDB_val name = map_store_borrow(entry->key, entry->key_size);
-        MDB_val key = {sizeof hash, &hash};
-        if (!is_indexed(writer, COPY_SCAN, hash, name)) {
-            continue;
-        }
-        result = checkpoint_change_index(writer, MAP_TABLE_SCAN, !entry->deleted, key, name);
-        result = result != 0 ? result : add_dirty_page(writer, 0);
+    const struct index_checkpoint index = {writer->store, writer->transaction, writer->number, table,
+                                           &writer->guards[table]};
+    if (count == 0) {
+        return MDB_SUCCESS;
     }
-    return result;
+    *rows = write_buffer_sort_by_digits(*rows, count);
+    return index_checkpoint_write(&index, *rows, count);
 }
 
 /* Where the file is mapped. `transaction` must not have changed anything yet. MDB_NOTFOUND: not known. */
@@ -263,16 +231,6 @@ static int map_store_find_file(const struct map_store *store, MDB_txn *transacti
     MDB_val value;
     int result = map_store_get_meta(store, transaction, &value);
     return result == 0 && !lmdb_file_find(file, value.mv_data, store->page_bytes) ? MDB_NOTFOUND : result;
-}
-
-static void checkpoint_prepare_ahead(struct checkpoint_writer *writer)
-{
-    struct lmdb_file file;
-    uint64_t file_bytes = 0, map_bytes = 0;
-    if (map_store_find_file(writer->store, writer->transaction, &file) == 0) {
-        lmdb_environment_get_usage(writer->store->environment, &file_bytes, &map_bytes);
-        writer->ahead = (struct read_ahead){.begin = (uintptr_t)file.begin, .size = file_bytes};
-    }
 }
 
 static int checkpoint_write_rows(struct map_store *store, MDB_txn *transaction,
@@ -314,8 +272,15 @@ static int checkpoint_write_part(struct checkpoint_writer *writer, const struct 
         result = map_structure_open_guard(writer->store, i, writer->number, &writer->guards[i]);
     }
     result = result != 0 ? result : checkpoint_write_entries(writer);
-    result = result != 0 ? result : checkpoint_write_scan(writer);
+    if (result == 0) {
+        result = checkpoint_write_index(writer, MAP_TABLE_SCAN, &writer->sorted, writer->scan_changes_count);
+    }
     free(writer->sorted);
+    if (result == 0) {
+        result = checkpoint_write_index(writer, MAP_TABLE_EXPIRY, &writer->expiry_changes,
+                                        writer->expiry_changes_count);
+    }
+    free(writer->expiry_changes);
     result = result != 0 ? result : mdb_stat(writer->transaction, writer->part->data, &statistics);
     return result == 0 && copy_front_has_table(front, data) && statistics.ms_entries != keys ? MDB_CORRUPTED
                                                                                              : result;
@@ -330,7 +295,6 @@ static int checkpoint_write_nodes(const struct checkpoint_writer *writer,
         .tables = tables,
         .front = writer->store->front,
         .page_bytes = writer->store->page_bytes,
-        .ahead = writer->ahead,
         .dirty = &writer->store->dirty,
         .scrub = &writer->store->scrub,
         .changed = writer->changed,
@@ -354,7 +318,6 @@ static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
     };
     int result = MDB_SUCCESS;
     store->dirty.bytes = store->dirty.earlier_bytes = 0;
-    checkpoint_prepare_ahead(&first);
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
         struct checkpoint_writer writer = first;
         writer.part = &store->parts[i];

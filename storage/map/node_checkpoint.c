@@ -257,7 +257,6 @@ static int write_node(struct node_writer *writer, size_t place)
     }
     if (is_there) {
         result = write_guard_check_old_value(&checkpoint->guard, &key, &old);
-        read_ahead_note(&checkpoint->ahead, old.mv_data);
     } else if (result == 0 && !entry->deleted) {
         result = begin_run(writer, place, key, old);
     } else if (result == MDB_NOTFOUND && place >= writer->run_end) {
@@ -283,14 +282,30 @@ static int write_node(struct node_writer *writer, size_t place)
     return result;
 }
 
+static MDB_val name_at(const void *sorted, size_t place, uint8_t room[sizeof(uint64_t)])
+{
+    const struct write_buffer_entry *entry = ((const struct write_buffer_sorted *)sorted)[place].entry;
+    (void)room;
+    return (MDB_val){entry->key_size, (void *)(uintptr_t)entry->key};
+}
+
+struct read_ahead_list node_checkpoint_list_ahead(const struct write_guard *guard,
+                                                  const struct write_buffer_sorted *sorted, size_t count)
+{
+    return (struct read_ahead_list){.tree = &guard->tree, .key_at = name_at, .list = sorted, .count = count};
+}
+
 static int write_entries(struct node_writer *writer)
 {
+    struct read_ahead_list ahead =
+        node_checkpoint_list_ahead(&writer->checkpoint->guard, writer->sorted, writer->count);
     int result = MDB_SUCCESS;
     for (size_t i = 0; i < writer->count && result == 0; i++) {
         const struct write_buffer_entry *entry = writer->sorted[i].entry;
         if (i + ENTRIES_AHEAD < writer->count) {
             write_buffer_prefetch(writer->sorted[i + ENTRIES_AHEAD].entry);
         }
+        read_ahead_in_list(&ahead, i);
         if (i >= writer->run_end && (result = page_tail_put_back(&writer->tail, writer->cursor)) != 0) {
             break;
         }
@@ -330,6 +345,7 @@ static int write_part(struct node_checkpoint *checkpoint, const struct write_buf
 static int sweep_trees(struct node_checkpoint *checkpoint, MDB_cursor *nodes, const struct dead_trees *trees,
                        uint64_t *left)
 {
+    struct read_ahead_walk ahead = {.tree = checkpoint->guard.tree, .skips_values = true};
     MDB_val key, value;
     int result = node_store_seek(nodes, trees->first.bytes, &key, &value);
     while (result == 0) {
@@ -343,10 +359,7 @@ static int sweep_trees(struct node_checkpoint *checkpoint, MDB_cursor *nodes, co
             break;
         }
         (*left)--;
-        read_ahead_note(&checkpoint->ahead, key.mv_data);
-        if (value.mv_size > checkpoint->page_bytes / 2) { /* LMDB reads its first page to free it */
-            read_ahead_note(&checkpoint->ahead, value.mv_data);
-        }
+        read_ahead_in_walk(&ahead, &key, &value);
         result = write_guard_check(&checkpoint->guard, &key, NULL);
         result = result != 0 ? result : write_guard_check_old_value(&checkpoint->guard, &key, &value);
         result = result != 0 ? result : mdb_cursor_del(nodes, 0);

@@ -20,7 +20,6 @@ struct node_checkpoint {
     const struct copy_front *front;
     size_t page_bytes;
     struct write_guard guard;
-    struct read_ahead ahead;
     struct dirty_pages *dirty;
     const struct scrub_progress *scrub;
     struct scrub_sum *changed; /* of what the scrub has gone by */
@@ -28,6 +27,10 @@ struct node_checkpoint {
 
 /* Notes the trees that have died, writes the nodes of all others, and sweeps. */
 int node_checkpoint_write(struct node_checkpoint *checkpoint);
+
+/* For sorted entries that are about to be written: nodes, or keys. */
+struct read_ahead_list node_checkpoint_list_ahead(const struct write_guard *guard,
+                                                  const struct write_buffer_sorted *sorted, size_t count);
 
 /* The most pages that it copies. New nodes come on top: page_bytes of their tables. */
 uint64_t node_checkpoint_copied_pages(const struct node_store *store,

@@ -11,7 +11,10 @@ enum {
     CHECKED_MS_PER_PAGE = 100, /* that was missing: for so much longer all lookups are checked */
     CHECKED_MS_MAX = 120 * 1000,
     HITS_IN_ROW_MAX = 16384, /* so many needless checks take longer than a wait for the disk */
-    KNOWN_MS = 100,          /* a page that was in memory is taken to stay there for so long */
+    /* A page that was in memory is taken to stay there for so long, and longer while few others come in. */
+    KNOWN_MS_MIN = 100,
+    KNOWN_MS_MAX = 10 * 1000,
+    KNOWN_MISSES_MAX = 1024,
     CHECK_WORK = 2 * PACE_LOOKUP,
     SIMULATED_COLD_LOOKUPS = 8,
     PAUSE_WORK_PER_TEST_BYTE = 24,
@@ -33,6 +36,13 @@ bool page_checks_are_off(const struct page_checks *checks)
 {
     return checks->mode == PAGE_CHECKS_NEVER ||
            (checks->mode != PAGE_CHECKS_SIMULATED && checks->sampled_ms >= checks->checked_until_ms &&
+            now_ms(checks) == checks->sampled_ms);
+}
+
+bool page_checks_allow(const struct page_checks *checks, const void *byte)
+{
+    return page_checks_are_off(checks) ||
+           (checks->mode == PAGE_CHECKS_COLD_DATA && page_cache_knows(&checks->cache, byte) &&
             now_ms(checks) == checks->sampled_ms);
 }
 
@@ -59,9 +69,12 @@ static void look_for_faults(struct page_checks *checks)
     if (checks->cache.hits_in_row > HITS_IN_ROW_MAX) {
         checks->checked_until_ms = checks->cold_until_ms;
     }
-    if (checks->cache.is_contended && (has_blocked || checks->sampled_ms >= checks->forget_ms)) {
+    const bool lasts =
+        checks->cache.misses < KNOWN_MISSES_MAX && checks->sampled_ms < checks->checked_until_ms;
+    if (checks->cache.is_contended &&
+        (has_blocked || checks->sampled_ms >= checks->forgot_ms + (lasts ? KNOWN_MS_MAX : KNOWN_MS_MIN))) {
         page_cache_forget(&checks->cache);
-        checks->forget_ms = checks->sampled_ms + KNOWN_MS;
+        checks->forgot_ms = checks->sampled_ms;
         checks->cache.is_contended = checks->sampled_ms < checks->checked_until_ms;
     }
 }

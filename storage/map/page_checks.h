@@ -14,7 +14,7 @@ struct page_checks {
     struct pace pace;
     uint64_t work; /* map_work_bytes() */
     /* By a clock that is cheap to read, and moves every few milliseconds. */
-    uint64_t sampled_ms, cold_until_ms, checked_until_ms, forget_ms;
+    uint64_t sampled_ms, cold_until_ms, checked_until_ms, forgot_ms;
     uint64_t pause_work; /* between two pauses */
     long faults;         /* that have blocked this thread, by sampled_ms */
 };
@@ -24,6 +24,8 @@ bool page_checks_begin(struct page_checks *checks);
 bool page_checks_are_cold(const struct page_checks *checks);
 /* Pages may be touched without a check. This ends when the clock moves, as it does at a wait for the disk. */
 bool page_checks_are_off(const struct page_checks *checks);
+/* The same for the page with this byte, which also holds if that is known to be in memory. */
+bool page_checks_allow(const struct page_checks *checks, const void *byte);
 
 static inline bool page_checks_are_stopped(const struct page_checks *checks)
 {

@@ -261,7 +261,6 @@ static void who_checks_all_pages_remembers_them_also_while_data_is_not_cold(void
     struct map_task task = {.bytes_max = 1 << 20, .checks_all = true};
     struct page_cache *cache = &map->store->checks.cache;
     struct map_value value;
-    uint32_t known = 0;
     (void)map_get(map, 0, (const uint8_t *)"key:1", 5, &value); /* its pages are in memory now */
     (void)map_set_task(map, &task);
     (void)map_get(map, 0, (const uint8_t *)"key:1", 5, &value);
@@ -269,10 +268,7 @@ static void who_checks_all_pages_remembers_them_also_while_data_is_not_cold(void
     cache->is_contended = false;
     page_cache_forget(cache);
     (void)map_get(map, 0, (const uint8_t *)"key:1", 5, &value);
-    for (size_t i = 0; i < PAGE_CACHE_KNOWN; i++) {
-        known += cache->known[i] != 0;
-    }
-    assert_true(known > 0);
+    assert_true(page_cache_knows(cache, map->store->reading.data[0].root));
     (void)map_set_task(map, NULL);
     page_list_deinit(&task.missing);
     map_close(map);
