@@ -29,7 +29,7 @@ enum {
 /* Applications do not send these, or kvd needs them in no form. */
 static const char OF_OPERATORS[] =
     "psync sync replconf replicaof slaveof failover shutdown debug module migrate lolwut "
-    "cluster config latency memory commandlog";
+    "cluster config latency memory commandlog ft._list";
 
 struct check {
     struct findings findings;
@@ -61,7 +61,8 @@ static void check_command(struct check *check, struct argument name, uint64_t ca
     for (size_t i = 0; i < flags->count; i++) {
         check->writes_count += answer_is(&flags->elements[i], "write") ? calls : 0;
     }
-    if (flags->type == ANSWER_NIL && calls > 0 && !word_is_among(container, OF_OPERATORS)) {
+    const unsigned module = redis_modules_of_command(container);
+    if (flags->type == ANSWER_NIL && calls > 0 && module == 0 && !word_is_among(container, OF_OPERATORS)) {
         findings_add(&check->findings, WILL_FAIL, "commands that were used, and that kvd lacks",
                      "Find out who sends them. Sent to kvd, many name a replacement.", "%s: %lu calls",
                      QUOTED(name), calls);
@@ -240,6 +241,7 @@ static void check_server(struct check *check, struct move *move)
         check_state(check, &redis.shards[i]);
         check_commands(check);
         check_setup(check);
+        redis_modules_check_source(findings, &check->source);
         check_keys(check,
                    (move->options->timeout_given ? move->options->timeout_ms : SCAN_MS) / redis.shards_count);
         check_following(check, &redis);
@@ -306,6 +308,7 @@ void check_source(struct move *move, struct wire *kvd)
     if (has_size) {
         check_room(&check, move);
     }
+    redis_modules_check_kvd(&check.findings, kvd);
     const uint64_t failures = findings_print(&check.findings);
     if (failures > 0) {
         MOVE_FAIL(move, "findings that will fail: %lu", failures);

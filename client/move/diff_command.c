@@ -50,6 +50,12 @@ static void note_seen(struct diff *diff, const struct key_batch *batch)
     move_show(diff->move, "comparing", "Comparing: %lu keys", diff->keys_count);
 }
 
+static void free_digests(struct key_digest *digests, const struct key_batch *batch)
+{
+    key_digests_clear(digests, batch->count);
+    free(digests);
+}
+
 /* The caller frees them. A database that a server lacks has no keys. */
 static struct key_digest *read_digests(const struct diff *diff, struct wire *wire,
                                        const struct key_batch *batch, uint64_t now_ms)
@@ -116,8 +122,8 @@ static void settle_suspects(struct diff *diff, const struct key_batch *batch)
         }
     }
     for (size_t look = 0; look < LOOKS; look++) {
-        free(ours[look]);
-        free(theirs[look]);
+        free_digests(ours[look], batch);
+        free_digests(theirs[look], batch);
     }
     free(was_equal);
 }
@@ -136,8 +142,8 @@ static void settle_with_file(struct diff *diff, const struct key_batch *batch)
             report(diff, batch->names[i].a, how, false);
         }
     }
-    memset(theirs, 0, batch->count * sizeof *theirs);
-    free(ours);
+    key_digests_clear(theirs, batch->count);
+    free_digests(ours, batch);
 }
 
 static void settle(struct diff *diff)
@@ -172,8 +178,8 @@ static bool on_their_keys(void *context, const struct key_batch *batch)
             add_waiting(diff, batch->database, batch->names[i].a);
         }
     }
-    free(ours);
-    free(theirs);
+    free_digests(ours, batch);
+    free_digests(theirs, batch);
     return true;
 }
 

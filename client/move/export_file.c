@@ -125,11 +125,11 @@ static void write_key(struct exporter *exporter, unsigned part, struct argument 
                                    .hash_seed = meta->hash_seed,
                                    .sizes = COLLECTION_SIZES,
                                    .is_read_only = true};
-    if (value->type == MAP_VALUE_STRING) {
+    if (!map_type_is_collection(value->type)) {
         const struct pieces text = value->has_nodes
                                        ? pieces_read_root(&home, value->bytes)
                                        : pieces_of_bytes((struct argument){value->bytes, value->size});
-        rdb_output_string(&exporter->output, &key, &text);
+        rdb_output_bytes(&exporter->output, &key, value->type, &text);
         return;
     }
     struct collection it;

@@ -18,6 +18,7 @@ struct source {
     /* Of a single server, or NULL. Its primary or its replica may continue an import. */
     const struct shard *shard;
     const struct answer *info;
+    unsigned modules; /* that a server offers, or a file uses */
 };
 
 /* With the first patterns of --skip. */
@@ -119,6 +120,7 @@ static void begin(struct move *move, struct wire *kvd, const struct source *sour
     if (follows) {
         spare_other_databases(move, kvd);
     }
+    redis_modules_set(kvd, source->modules);
     positions_begin(kvd, follows);
     if (follows && count_keys(kvd) > 0) {
         (void)wire_ask_kvd(kvd, "IMPORT END plan %s", "");
@@ -144,13 +146,18 @@ void import_from_file(struct move *move, struct wire *kvd)
         MOVE_FAIL(move, "some keys do not fit, so nothing was imported. Leave them out with %s.",
                   has_commands ? "--skip PATTERN" : "--skip-unfit");
     }
+    redis_modules_check_kvd(&findings, kvd);
+    if (findings_print(&findings) > 0) {
+        MOVE_FAIL(move, "nothing was imported");
+    }
     if (has_commands && move_has(move, OPTION_REPLACE)) {
         MOVE_FAIL(move, "an append-only file needs an empty kvd, so it takes no --replace");
     }
     for (uint32_t i = 0; i < files.count; i++) {
         identity = storage_hash_chain(identity, files.items[i].bytes.bytes, files.items[i].bytes.size);
     }
-    begin(move, kvd, &(struct source){.identity = identity, .follows = has_commands}, plan);
+    begin(move, kvd,
+          &(struct source){.identity = identity, .follows = has_commands, .modules = findings.types}, plan);
     steps_init(&steps, move, "file");
     file_passes_import(&files, has_commands, &steps);
     const uint64_t errors_count = positions_tell_errors(move, positions_ask(kvd));
@@ -165,8 +172,10 @@ void import_from_file(struct move *move, struct wire *kvd)
 }
 
 /* What cannot work fails before kvd is closed. INFO is the wire's last reply afterwards. */
-static void try_source(const struct shard *shard, struct wire *primary, bool scans)
+static void try_source(struct shard_job *job, struct wire *primary)
 {
+    const struct shard *shard = job->shard;
+    const bool scans = job->scans;
     struct move *move = primary->move;
     shard_require_steady(shard, primary);
     if (scans) {
@@ -177,12 +186,44 @@ static void try_source(const struct shard *shard, struct wire *primary, bool sca
         wire_deinit(&listener.wire);
     } else if (replica_link_is_refused(primary, &shard->redis->access)) {
         MOVE_FAIL(move, "%s refuses PSYNC. Use --by-scan, or --psync-as NAME.", primary->name);
+    } else {
+        redis_modules_require_replay(primary);
+        job->dialect = redis_modules_ask_dialect(primary);
     }
     if (info_is_of_replica(wire_ask(primary, "INFO"))) {
         move_say(move, "warning", "%s is a replica. %s", primary->name,
                  scans ? "A copy by --by-scan cannot be switched: for that, import from its primary."
                        : "The switch will need the URL of its primary.");
     }
+    wire_require(primary);
+}
+
+/* kvd has fewer forms of the modules' commands than Redis, so more of these would fail. */
+static void tell_new_errors(struct move *move, const struct answer *status, uint64_t *shown_count)
+{
+    const struct answer *errors = answer_field(status, "first-errors");
+    for (; *shown_count < errors->count; ++*shown_count) {
+        const char *error = answer_text(&errors->elements[*shown_count]);
+        move_say(move, "error", "Failed in kvd: %s", error);
+        if (redis_modules_of_command(word_next(&error)) != 0 && !move_has(move, OPTION_BY_SCAN)) {
+            MOVE_FAIL(move,
+                      "that key is wrong now. Continue with --by-scan, which copies it as it is by then.");
+        }
+    }
+}
+
+/* A scan replaces all keys, so the writes that had failed before it count no more. False: it is unfinished. */
+static bool try_to_note_repair(struct wire *kvd, const struct shard_job *jobs, size_t count,
+                               uint64_t errors_count)
+{
+    char note[POSITION_TEXT_BYTES];
+    for (size_t i = 0; i < count; i++) {
+        if (jobs[i].phase != JOB_FOLLOWS) {
+            return false;
+        }
+    }
+    (void)snprintf(note, sizeof note, "%lu", errors_count);
+    return positions_set(kvd, "repaired", NULL, note);
 }
 
 void import_from_server(struct move *move, struct wire *kvd)
@@ -191,34 +232,40 @@ void import_from_server(struct move *move, struct wire *kvd)
     char plan[POSITION_TEXT_BYTES];
     struct redis redis;
     const bool scans = move_has(move, OPTION_BY_SCAN);
+    unsigned modules = 0;
     redis_find(&redis, move);
     struct shard_job *jobs = allocate_zeroed(redis.shards_count, sizeof *jobs);
     struct wire *primaries = allocate_zeroed(redis.shards_count, sizeof *primaries);
     for (uint32_t i = 0; i < redis.shards_count; i++) {
         shard_connect(&redis.shards[i], &primaries[i]);
-        try_source(&redis.shards[i], &primaries[i], scans);
+        jobs[i].shard = &redis.shards[i];
+        jobs[i].scans = scans;
+        modules |= redis_modules_probe(&primaries[i]);
+        try_source(&jobs[i], &primaries[i]);
     }
     if (!scans) {
         close(scratch_file_open(move)); /* a wrong --spool fails before kvd is closed */
     }
-    begin(
-        move, kvd,
-        &(struct source){redis.identity, true, redis.is_cluster ? NULL : redis.shards, &primaries[0].answer},
-        plan);
+    begin(move, kvd,
+          &(struct source){redis.identity, true, redis.is_cluster ? NULL : redis.shards, &primaries[0].answer,
+                           modules},
+          plan);
     note_database(move, kvd);
+    const struct answer *status = positions_ask(kvd);
+    uint64_t errors_to_repair = scans ? answer_number(answer_field(status, "errors")) : 0;
+    uint64_t errors_shown = scans ? errors_to_repair : positions_repaired_count(status);
     for (uint32_t i = 0; i < redis.shards_count; i++) {
-        jobs[i].shard = &redis.shards[i];
         jobs[i].version = info_version(&primaries[i].answer);
-        jobs[i].scans = scans;
         replica_link_init(&jobs[i].link, &redis.shards[i]);
         (void)move_start_thread(move, scans ? copier_run : follower_run, &jobs[i]);
     }
-    for (uint64_t looks = 1, errors_shown = 0;; looks++) {
+    for (uint64_t looks = 1;; looks++) {
         move_sleep(LOOK_MS);
-        const struct answer *status = positions_ask(kvd), *errors = answer_field(status, "first-errors");
-        for (; errors_shown < errors->count; errors_shown++) {
-            move_say(move, "error", "Failed in kvd: %s", answer_text(&errors->elements[errors_shown]));
+        if (errors_to_repair > 0 && try_to_note_repair(kvd, jobs, redis.shards_count, errors_to_repair)) {
+            errors_to_repair = 0;
         }
+        status = positions_ask(kvd);
+        tell_new_errors(move, status, &errors_shown);
         positions_end_if_closed(move, status);
         shard_jobs_show(jobs, redis.shards_count);
         for (uint32_t i = 0; redis.is_cluster && looks % LOOKS_PER_SHARD_CHECK == 0 && i < redis.shards_count;

@@ -64,6 +64,9 @@ static bool on_payload(void *context, const struct moved_key *key, struct argume
 {
     enum { WAITING_BYTES_MAX = 4 << 20 };
     struct pull *pull = context;
+    if (payload.bytes[0] == RDB_FORM_OF_MODULE && payload.size > WAITING_BYTES_MAX) {
+        return false;
+    }
     wire_add(pull->kvd, pull->replaces ? "RESTORE %p %lu %p ABSTTL REPLACE" : "RESTORE %p %lu %p ABSTTL",
              &key->name, key->expiry_ms, &payload);
     item_list_add(&pull->restored, &(struct item){.a = key->name});
@@ -94,8 +97,9 @@ static void on_element(void *context, const struct rdb_element *element)
 
 static uint64_t length_of(const struct pull *pull, struct wire *wire, const struct argument *name)
 {
-    const uint64_t length =
-        answer_number(wire_ask(wire, "%s %p", value_type(pull->type)->length_command, name));
+    const char *command =
+        value_type(pull->type)->module != NULL ? "EXISTS" : value_type(pull->type)->length_command;
+    const uint64_t length = answer_number(wire_ask(wire, "%s %p", command, name));
     wire_require(wire);
     return length;
 }

@@ -92,8 +92,9 @@ bool file_passes_check(struct input_files *files, struct findings *findings)
         struct input_file *file = &files->items[i];
         struct rdb_pass pass = {.move = move, .file = file, .keeps_expired = true, .phase = "checking"};
         replay.database = 0;
-        const bool is_well = (!input_file_is_rdb(file) || rdb_pass_check(&pass, findings)) &&
-                             check_commands(&replay, file, i + 1 == files->count, pass.damage);
+        bool is_well = !input_file_is_rdb(file) || rdb_pass_check(&pass, findings);
+        replay.dialect = files->items[0].dialect;
+        is_well = is_well && check_commands(&replay, file, i + 1 == files->count, pass.damage);
         has_commands |= file->commands_end > file->keys_end + 1; /* more than an editor's line end */
         if (!is_well && !move_has(move, OPTION_SALVAGE)) {
             MOVE_FAIL(move, "%s. Nothing was imported. kvcli import --salvage takes what comes before.",
@@ -118,6 +119,7 @@ void file_passes_import(struct input_files *files, bool has_commands, struct ste
     struct replay replay;
     replay_init(&replay, move);
     replay.steps = steps;
+    replay.dialect = files->items[0].dialect;
     for (struct input_file *file = files->items; file < files->items + files->count; file++) {
         rdb_pass_read(
             &(struct rdb_pass){

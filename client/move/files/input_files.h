@@ -2,10 +2,11 @@
 #ifndef INPUT_FILES_H
 #define INPUT_FILES_H
 
-#include "move.h"
+#include "redis_modules.h"
 
 /* RDB data, commands, or both in that order. */
 struct input_file {
+    struct dialect dialect; /* by its RDB part, once that is checked */
     char *name;
     struct argument bytes;
     uint64_t base;                 /* offsets from here on are unique among the files */

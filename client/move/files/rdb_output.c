@@ -123,8 +123,39 @@ static void begin_key(struct rdb_output *output, const struct moved_key *key, un
     output->keys_count++;
 }
 
-void rdb_output_string(struct rdb_output *output, const struct moved_key *key, const struct pieces *value)
+static bool on_module_part(void *output)
 {
+    drain(output, BUFFER_BYTES);
+    return true;
+}
+
+static void add_module_value(struct rdb_output *output, const struct moved_key *key, enum map_value_type type,
+                             const struct pieces *bytes, struct collection *it)
+{
+    const char *server = move_option(output->move, OPTION_FOR), *name = value_type(type)->name;
+    if (server != NULL && strncasecmp(server, "valkey", strlen("valkey")) == 0 &&
+        !value_type(type)->module->is_in_valkey) {
+        MOVE_FAIL(output->move,
+                  "the key %s has the type %s, which Valkey cannot load. Leave it out with --skip PATTERN.",
+                  QUOTED(key->name), name);
+    }
+    if ((output->module_types >> type & 1) == 0) {
+        move_say(output->move, "warning", "To load this file, a server needs the module for the type %s.",
+                 name);
+    }
+    output->module_types |= 1u << type;
+    begin_key(output, key, RDB_FORM_OF_MODULE);
+    rdb_module_write_value(type,
+                           &(struct rdb_module_writing){bytes, it, &output->bytes, on_module_part, output});
+}
+
+void rdb_output_bytes(struct rdb_output *output, const struct moved_key *key, enum map_value_type type,
+                      const struct pieces *value)
+{
+    if (type != MAP_VALUE_STRING) {
+        add_module_value(output, key, type, value, NULL);
+        return;
+    }
     begin_key(output, key, 0);
     rdb_length_write(&output->bytes, value->size);
     FOR_EACH_PART (walk, value, 0, value->size) {
@@ -193,7 +224,11 @@ static void add_items(struct rdb_output *output, const struct moved_key *key, st
 void rdb_output_collection(struct rdb_output *output, const struct moved_key *key, struct collection *it,
                            int64_t clock_offset_ms)
 {
-    (it->type == COLLECTION_STREAM ? add_stream : add_items)(output, key, it, clock_offset_ms);
+    if (value_type(it->type)->module != NULL) {
+        add_module_value(output, key, (enum map_value_type)it->type, NULL, it);
+    } else {
+        (it->type == COLLECTION_STREAM ? add_stream : add_items)(output, key, it, clock_offset_ms);
+    }
     if (collection_is_damaged(it)) {
         MOVE_FAIL(output->move, "the key %s is damaged", QUOTED(key->name));
     }

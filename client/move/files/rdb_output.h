@@ -8,6 +8,7 @@
 struct rdb_output {
     struct move *move;
     unsigned version;
+    unsigned module_types; /* the bit 1 << type for each that was written */
     char *part_path;
     FILE *file;
     struct byte_buffer bytes; /* not written yet */
@@ -16,7 +17,8 @@ struct rdb_output {
 
 void rdb_output_open(struct rdb_output *output, struct move *move);
 void rdb_output_library(struct rdb_output *output, struct argument code);
-void rdb_output_string(struct rdb_output *output, const struct moved_key *key, const struct pieces *value);
+void rdb_output_bytes(struct rdb_output *output, const struct moved_key *key, enum map_value_type type,
+                      const struct pieces *value);
 /* `clock_offset_ms` turns its log times into times of the wall clock. */
 void rdb_output_collection(struct rdb_output *output, const struct moved_key *key, struct collection *it,
                            int64_t clock_offset_ms);

@@ -45,10 +45,8 @@ static void on_element(void *context, const struct rdb_element *element)
 static bool read_key(struct walk *walk, bool is_begun)
 {
     struct rdb_file *file = &walk->file;
-    const struct moved_key key = {.database = file->database,
-                                  .name = file->text,
-                                  .expiry_ms = file->expiry_ms,
-                                  .is_foreign = file->form == RDB_FORM_OF_MODULE};
+    const struct moved_key key = {
+        .database = file->database, .name = file->text, .expiry_ms = file->expiry_ms};
     const bool has_expired = key.expiry_ms != 0 && key.expiry_ms <= walk->now_ms && !is_begun;
     const bool is_stray = !shard_has_key(walk->pass->shard, key.name);
     walk->pass->strays_count += is_stray;
@@ -112,6 +110,18 @@ static void describe_damage(struct walk *walk, enum rdb_record record)
     }
 }
 
+/* The search module begins with the number of its indexes, and may write that even if it has none. */
+static void note_module_data(const struct walk *walk, struct findings *findings)
+{
+    const struct input_file *input = walk->pass->file;
+    if (strcmp(walk->file.module.name, "ft_index0") != 0) {
+        findings_add(findings, DIFFERS, "data of modules outside keys", "It is left out.", "%s at offset %zu",
+                     walk->file.module.name, input->keys_end);
+    } else if (walk->file.module_count > 0) {
+        redis_modules_add_search(findings, input->name);
+    }
+}
+
 bool rdb_pass_check(struct rdb_pass *pass, struct findings *findings)
 {
     const struct key_sink sink = findings_sink(findings);
@@ -129,13 +139,13 @@ bool rdb_pass_check(struct rdb_pass *pass, struct findings *findings)
                   : record == RDB_RECORD_END ? has_right_checksum(&walk)
                                              : record != RDB_RECORD_UNKNOWN && record != RDB_RECORD_MALFORMED;
         if (record == RDB_RECORD_MODULE_DATA) {
-            findings_add(findings, DIFFERS, "data of modules outside keys", "It is left out.",
-                         "at offset %zu", pass->file->keys_end);
+            note_module_data(&walk, findings);
         }
     }
     if (is_well) {
         pass->file->keys_end = walk.file.reader.offset;
         pass->stream_database = walk.file.stream_database;
+        pass->file->dialect = redis_modules_dialect(walk.file.major_version, walk.file.is_by_valkey);
         pass->file->is_base |= walk.file.is_base;
     } else {
         describe_damage(&walk, record);

@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "clock.h"
+#include "double_text.h"
 #include "key_pieces.h"
 #include "key_removal.h"
 #include "minimum.h"
@@ -46,9 +47,9 @@ static uint64_t number_at(const struct write *write, uint32_t at)
 
 static void find_list(struct write *write)
 {
-    write->step = is(write, 0, "mset msetnx hset hmset zadd") ? 2 : 1;
+    write->step = is(write, 0, "mset msetnx hset hmset zadd") ? 2 : is(write, 0, "json.mset") ? 3 : 1;
     write->list_at =
-        is(write, 0, "del unlink mset msetnx")                                                     ? 1
+        is(write, 0, "del unlink mset msetnx json.mset")                                           ? 1
         : is(write, 0, "rpush lpush rpushx lpushx sadd srem hset hmset hdel zadd zrem pfadd xdel") ? 2
         : is(write, 0, "xack")                                                                     ? 3
                                                                                                    : 0;
@@ -85,7 +86,8 @@ static bool is_known(struct replay *replay, struct argument name)
         }
         command_list_add_information(&replay->commands, &replay->kvd.answer);
     }
-    return command_list_find(&replay->commands, (const char *)name.bytes, name.size) != NULL;
+    return command_list_find(&replay->commands, (const char *)name.bytes, name.size) != NULL ||
+           redis_modules_of_command(name) != 0;
 }
 
 /* The most common writes have one key. Of others, kvd tells the keys. */
@@ -100,7 +102,7 @@ static bool is_skipped(struct replay *replay, const struct write *write)
         return false;
     }
     if (write->list_at > 1 || is(write, 0, "set pexpireat incr incrby hincrby lpop rpop xadd restore") ||
-        !is_known(replay, write->words[0])) {
+        redis_modules_of_command(write->words[0]) != 0 || !is_known(replay, write->words[0])) {
         return move_skips(move, write->words[1]);
     }
     words_format(&replay->kvd.words, "COMMAND GETKEYS");
@@ -152,7 +154,8 @@ static void add_words(const struct replay *replay, const struct write *write, ui
     }
 }
 
-/* MSETNX has succeeded. It may name a key twice, so its pieces must not fail for each other. */
+/* MSETNX has succeeded. It may name a key twice, so its pieces must not fail for each other. JSON.MSET
+ * finds all its places first, so it stays whole. */
 static void add_in_pieces(const struct replay *replay, const struct write *write)
 {
     struct words *words = &replay->steps->words;
@@ -161,7 +164,8 @@ static void add_in_pieces(const struct replay *replay, const struct write *write
                                     !shard_has_key(replay->shard, write->words[at]))) {
             continue;
         }
-        if (words->count >= PIECE_WORDS || byte_buffer_size(&words->bytes) >= PIECE_BYTES) {
+        if ((words->count >= PIECE_WORDS || byte_buffer_size(&words->bytes) >= PIECE_BYTES) &&
+            !is(write, 0, "json.mset")) {
             steps_add_words(replay->steps, replay->database);
         }
         if (words->count == 0) {
@@ -222,8 +226,7 @@ static void restore(struct replay *replay, const struct write *write)
     }
     key.expiry_ms += is_moment ? 0 : clock_read_ms(CLOCK_REALTIME);
     if (rdb_value_read_payload(write->words[3], NULL, NULL) != RDB_VALUE_OK) {
-        (void)refuse(replay, key.name,
-                     "is restored from a payload that is damaged, of a module, or in an unknown format");
+        (void)refuse(replay, key.name, "is restored from a payload that is damaged, or in an unknown format");
         return;
     }
     sink.begin(sink.context, &key);
@@ -267,6 +270,102 @@ static void add_long_string(struct replay *replay, const struct write *write)
     free(words);
 }
 
+/* ---- JSON and Bloom filters ---- */
+
+/* Where it names an error rate that Redis 8 lowers to 0.25; 0: nowhere. */
+static uint32_t find_high_rate(const struct write *write)
+{
+    uint32_t at = is(write, 0, "bf.reserve") ? 2 : 0;
+    double rate;
+    for (uint32_t i = 2; is(write, 0, "bf.insert") && i < write->count && !is(write, i, "items"); i++) {
+        at = is(write, i, "error") ? i + 1 : at;
+    }
+    return at < write->count && double_text_read(write->words[at].bytes, write->words[at].size, &rate) &&
+                   rate > 0.25
+               ? at
+               : 0;
+}
+
+static bool may_empty_document(const struct write *write)
+{
+    return is(write, 0, "json.del json.forget") && write->count > 2 && !is(write, 2, "$ .");
+}
+
+/* Outside quotes. */
+static bool has_regular_expression(struct argument path)
+{
+    uint8_t quote = 0;
+    for (size_t i = 0; i + 1 < path.size; i++) {
+        const uint8_t byte = path.bytes[i];
+        if (quote == 0 && byte == '=' && path.bytes[i + 1] == '~') {
+            return true;
+        }
+        i += byte == '\\';
+        quote = byte == quote ? 0 : quote == 0 && (byte == '"' || byte == '\'') ? byte : quote;
+    }
+    return false;
+}
+
+static void check_module_write(struct replay *replay, const struct write *write, unsigned module)
+{
+    const struct argument key = write->words[write->count > 1];
+    if (replay->dialect.is_valkey && !move_skips(replay->kvd.move, key)) {
+        (void)refuse(replay, key,
+                     module == MODULES_JSON
+                         ? "is written by a JSON command of Valkey, which has other results"
+                         : "is a Bloom filter of Valkey, which kvd does not have");
+    } else if (is(write, 0, "json.set") && (is(write, 4, "fpha") || is(write, 5, "fpha"))) {
+        (void)refuse(replay, key, "is written with FPHA, which kvd lacks");
+    } else if (module == MODULES_JSON && write->list_at == 0 && write->count > 2 &&
+               has_regular_expression(write->words[2])) {
+        (void)refuse(replay, key, "is written at a path with =~, which kvd lacks");
+    }
+    if (replay->findings == NULL) {
+        return;
+    }
+    replay->findings->types |= module;
+    if (!replay->dialect.is_known) {
+        findings_add(replay->findings, NOT_CHECKED,
+                     "which server wrote the JSON. and BF. commands: there is no RDB part",
+                     "They run as in Redis Stack 7.4. If it was Redis 8 or Valkey, load the file there, and "
+                     "import from that.",
+                     "%s", QUOTED(write->words[0]));
+    }
+}
+
+/* A primary also sends a BF.ADD that has found its filter full. As BF.MADD, that is no failed write. It sends a
+ * JSON.DEL only if that has deleted something. */
+static void add_module_write(const struct replay *replay, const struct write *write, unsigned module)
+{
+    static const char DELETE_IF_EMPTY[] =
+        "if redis.pcall('JSON.OBJLEN', KEYS[1]) == 0 or redis.pcall('JSON.ARRLEN', KEYS[1]) == 0 then "
+        "redis.call('DEL', KEYS[1]) end";
+    const bool is_of_redis_8 = (replay->dialect.of_redis_8 & module) != 0;
+    const uint32_t rate_at = is_of_redis_8 ? find_high_rate(write) : 0;
+    struct steps *steps = replay->steps;
+    words_add(&steps->words, is(write, 0, "bf.add") ? argument_of_text("BF.MADD") : write->words[0]);
+    for (uint32_t i = 1; i < write->count; i++) {
+        words_add(&steps->words, i == rate_at ? argument_of_text("0.25") : write->words[i]);
+    }
+    if (is_of_redis_8 && may_empty_document(write)) {
+        steps_add_words(steps, replay->database);
+        steps_add(steps, replay->database, "EVAL %s 1 %p", DELETE_IF_EMPTY, &write->words[1]);
+    }
+}
+
+/* A cursor tells where its chunk ends. Those of Redis are too large for a small node. */
+static void add_long_chunk(const struct replay *replay, const struct write *write)
+{
+    const struct argument chunk = write->words[3];
+    for (size_t at = 0; at < chunk.size; at += PIECE_BYTES) {
+        const struct argument piece = {chunk.bytes + at, min_u64(chunk.size - at, PIECE_BYTES)};
+        steps_add(replay->steps, replay->database, "BF.LOADCHUNK %p %lu %p", &write->words[1],
+                  number_at(write, 2) - chunk.size + at + piece.size, &piece);
+    }
+}
+
+/* ---- any write ---- */
+
 static void pass_on(struct replay *replay, struct write *write)
 {
     find_list(write);
@@ -279,6 +378,10 @@ static void pass_on(struct replay *replay, struct write *write)
     if (is_skipped(replay, write)) {
         return;
     }
+    const unsigned module = redis_modules_of_command(write->words[0]);
+    if (module != 0) {
+        check_module_write(replay, write, module);
+    }
     if (is(write, 0, "restore restore-asking") && write->count >= 4) {
         restore(replay, write);
     } else if (is(write, 0, "set setnx append") && write->count > 2 &&
@@ -287,6 +390,10 @@ static void pass_on(struct replay *replay, struct write *write)
     } else if (fits(replay, write) && replay->steps != NULL) {
         if (write->list_at > 0) {
             add_in_pieces(replay, write);
+        } else if (write->count == 4 && write->words[3].size > PIECE_BYTES && is(write, 0, "bf.loadchunk")) {
+            add_long_chunk(replay, write);
+        } else if (module != 0) {
+            add_module_write(replay, write, module);
         } else if (is(write, 0, "xadd xtrim")) {
             add_without_limit(replay, write);
         } else if (is(write, 0, "hsetex")) {

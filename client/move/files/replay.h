@@ -2,7 +2,7 @@
 #ifndef REPLAY_H
 #define REPLAY_H
 
-#include "findings.h"
+#include "redis_modules.h"
 #include "redis_shards.h"
 #include "steps.h"
 
@@ -13,6 +13,7 @@ struct replay {
     uint64_t database;
     bool is_in_transaction;
     bool claims_deleted; /* before Redis 7.0, XCLAIM also moves a pending entry whose entry is deleted */
+    struct dialect dialect;
     /* private */
     struct wire kvd;
     struct command_list commands;

@@ -12,8 +12,10 @@ struct findings {
     uint32_t count, capacity;
     /* Of findings_sink(): */
     uint64_t keys_count, bytes;
+    unsigned types; /* the bit 1 << type for each that was met */
     const struct moved_key *key;
     const char *misfit; /* of the last key */
+    char misfit_room[RDB_MODULE_REFUSAL_BYTES];
 };
 
 /* `what` and `advice` are static. An example that is shown already does not count again. */

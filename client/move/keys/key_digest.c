@@ -42,7 +42,12 @@ static void on_element(void *context, const struct rdb_element *element)
     if (element->moment_ms != 0 && element->moment_ms <= digests->now_ms) {
         return;
     }
+    const struct rdb_module_type *module = value_type(element->type)->module;
     digest->type = element->type;
+    if (module != NULL && module->digest != NULL && element->refusal == NULL) {
+        digest->content = module->digest(item.a, &digest->doubles);
+        return;
+    }
     if (element->type == MAP_VALUE_STREAM) {
         add_stream_part(digests, element->part, element->stream);
         return;
@@ -57,12 +62,20 @@ static void on_element(void *context, const struct rdb_element *element)
     digest->count++;
 }
 
+void key_digests_clear(struct key_digest *digests, size_t count)
+{
+    for (size_t i = 0; digests != NULL && i < count; i++) {
+        byte_buffer_deinit(&digests[i].doubles);
+        digests[i] = (struct key_digest){0};
+    }
+}
+
 static void on_begin(void *context, const struct moved_key *key)
 {
     struct key_digests *digests = context;
     digests->digest = &digests->results[key->index];
-    *digests->digest =
-        (struct key_digest){.type = key->is_foreign ? MAP_VALUE_TYPES_END : 0, .expiry_ms = key->expiry_ms};
+    key_digests_clear(digests->digest, 1);
+    digests->digest->expiry_ms = key->expiry_ms;
 }
 
 static void on_end(void *context)
@@ -70,7 +83,7 @@ static void on_end(void *context)
     struct key_digests *digests = context;
     struct key_digest *digest = digests->digest;
     if (digest->type == 0 || (digest->expiry_ms != 0 && digest->expiry_ms <= digests->now_ms)) {
-        *digest = (struct key_digest){0};
+        key_digests_clear(digest, 1);
     }
 }
 
@@ -84,6 +97,26 @@ static uint64_t distance(uint64_t one, uint64_t other)
     return min_u64(one - other, other - one);
 }
 
+/* Neighbouring doubles have neighbouring ranks. */
+static uint64_t rank_of_double(const struct byte_buffer *doubles, size_t at)
+{
+    const uint64_t bits = storage_get_u64(byte_buffer_front(doubles) + at);
+    return bits > INT64_MAX ? -(bits & INT64_MAX) : bits;
+}
+
+/* Redis rounds up to four times while it reads a number. */
+static bool have_same_content(const struct key_digest *one, const struct key_digest *other)
+{
+    enum { ROUNDINGS = 4 };
+    const size_t size = byte_buffer_size(&one->doubles);
+    bool is_same = one->content == other->content && size == byte_buffer_size(&other->doubles);
+    for (size_t at = 0; is_same && at < size; at += sizeof(double)) {
+        is_same =
+            distance(rank_of_double(&one->doubles, at), rank_of_double(&other->doubles, at)) <= ROUNDINGS;
+    }
+    return is_same;
+}
+
 const char *key_digest_compare(const struct key_digest *in_kvd, const struct key_digest *other,
                                uint64_t slack_ms)
 {
@@ -92,7 +125,7 @@ const char *key_digest_compare(const struct key_digest *in_kvd, const struct key
                : other->type == 0 ? "is only in kvd"
                                   : "has another type";
     }
-    return in_kvd->content != other->content                              ? "has other content"
+    return !have_same_content(in_kvd, other)                              ? "has other content"
            : in_kvd->groups != other->groups                              ? "has other consumer groups"
            : distance(in_kvd->expiry_ms, other->expiry_ms) > slack_ms     ? "has another expiry"
            : distance(in_kvd->moments_sum, other->moments_sum) > slack_ms ? "has fields with another expiry"

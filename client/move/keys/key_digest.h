@@ -1,7 +1,7 @@
 /* key_digest.h: a key as a few numbers that do not depend on its encoding.
  *
  * It leaves out what may rightly differ: expired keys and fields, the cached count of a HyperLogLog, times
- * and counts of deliveries, and consumers without pending entries.
+ * and counts of deliveries, consumers without pending entries, and the order of a JSON object's members.
  */
 #ifndef KEY_DIGEST_H
 #define KEY_DIGEST_H
@@ -12,6 +12,7 @@ struct key_digest {
     unsigned type; /* 0: there is no such key */
     uint64_t count, content, groups;
     uint64_t expiry_ms, moments_sum;
+    struct byte_buffer doubles; /* of a module's value. Their last digit may differ */
 };
 
 struct key_digests {
@@ -22,6 +23,8 @@ struct key_digests {
 };
 
 struct key_sink key_digests_sink(struct key_digests *digests);
+/* Releases them. They are zeros afterwards. */
+void key_digests_clear(struct key_digest *digests, size_t count);
 /* How they differ. NULL: not at all. */
 const char *key_digest_compare(const struct key_digest *in_kvd, const struct key_digest *other,
                                uint64_t slack_ms);

@@ -2,6 +2,7 @@
 #include "key_pieces.h"
 
 #include "double_text.h"
+#include "dump_payload.h"
 #include "minimum.h"
 
 enum { PIECE_WORDS = 10000, PIECE_BYTES = 256 << 10 };
@@ -148,6 +149,30 @@ static void add_item(const struct key_pieces *pieces, const struct rdb_element *
     }
 }
 
+static void add_chunk(void *context, const char *place, struct argument chunk)
+{
+    const struct key_pieces *pieces = context;
+    steps_add(pieces->steps, pieces->key->database, "%s %p %s %p", pieces->add_command, &pieces->key->name,
+              place, &chunk);
+}
+
+static void add_module_value(struct key_pieces *pieces, const struct rdb_element *element)
+{
+    const struct value_type *type = value_type(element->type);
+    struct byte_buffer payload = {0};
+    if (type->module->split != NULL) {
+        pieces->add_command = type->add_command;
+        type->module->split(element->item.a, add_chunk, pieces);
+        return;
+    }
+    byte_buffer_append(&payload, &(uint8_t){RDB_FORM_OF_MODULE}, 1);
+    byte_buffer_append(&payload, element->encoded.bytes, element->encoded.size);
+    dump_payload_seal(&payload, NULL, DUMP_PAYLOAD_VERSION_OF_MODULES);
+    pieces->add_command = "RESTORE";
+    add_chunk(pieces, "0", argument_of_buffer(&payload));
+    byte_buffer_deinit(&payload);
+}
+
 static void on_begin(void *context, const struct moved_key *key)
 {
     struct key_pieces *pieces = context;
@@ -159,8 +184,9 @@ static void on_begin(void *context, const struct moved_key *key)
 static void on_element(void *context, const struct rdb_element *element)
 {
     struct key_pieces *pieces = context;
-    if (pieces->misfit == NULL && pieces->steps->source != NULL) { /* Redis takes all that kvd holds */
-        pieces->misfit = element_misfit(element);
+    const bool is_import = pieces->steps->source != NULL; /* Redis takes all that kvd holds */
+    if (pieces->misfit == NULL && (is_import || element->refusal != NULL)) {
+        pieces->misfit = element_misfit(element, pieces->misfit_room);
     }
     pieces->is_short_string =
         element->type == MAP_VALUE_STRING && element->string_bytes <= MAP_VALUE_BYTES_MAX;
@@ -171,6 +197,8 @@ static void on_element(void *context, const struct rdb_element *element)
         add_stream_part(pieces, element->part, element->stream);
     } else if (pieces->misfit == NULL && element->type == MAP_VALUE_STRING) {
         add_slice(pieces, element);
+    } else if (pieces->misfit == NULL && value_type(element->type)->module != NULL) {
+        add_module_value(pieces, element);
     } else if (pieces->misfit == NULL) {
         add_item(pieces, element);
     }
@@ -183,7 +211,7 @@ static void on_end(void *context)
     const struct moved_key *key = pieces->key;
     struct move *move = pieces->steps->wire.move;
     end_piece(pieces);
-    if (pieces->misfit != NULL && (pieces->exists || key->is_foreign)) {
+    if (pieces->misfit != NULL && pieces->exists) {
         if (!pieces->drops_misfits) {
             MOVE_FAIL(move, "the key %s in database %lu %s. Leave it out with --skip PATTERN.",
                       QUOTED(key->name), key->database, pieces->misfit);

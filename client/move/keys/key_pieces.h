@@ -13,6 +13,8 @@ struct key_pieces {
     /* private */
     const struct moved_key *key;
     const char *misfit;
+    char misfit_room[RDB_MODULE_REFUSAL_BYTES];
+    const char *add_command;
     bool is_short_string, has_head;
 };
 

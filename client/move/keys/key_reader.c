@@ -11,9 +11,16 @@
 #include <stdlib.h>
 
 enum { ELEMENT_BYTES = 64, LARGE_BYTES = 2 << 20, ROUND_BYTES = 8 << 20 };
+enum { MODULE_ELEMENTS = 256 }; /* that a module's value counts as: it has no length */
 
 bool key_reader_scan(struct wire *wire, bool (*visit)(void *context, const struct key_batch *batch),
                      void *context)
+{
+    return key_reader_scan_type(wire, NULL, visit, context);
+}
+
+bool key_reader_scan_type(struct wire *wire, const char *type,
+                          bool (*visit)(void *context, const struct key_batch *batch), void *context)
 {
     const char *pattern = wire->move->options->pattern;
     (void)keyspace_ask(wire);
@@ -24,9 +31,12 @@ bool key_reader_scan(struct wire *wire, bool (*visit)(void *context, const struc
         do {
             struct item_list names = {0};
             wire_select(wire, database.number);
-            const struct answer *page = pattern == NULL ? wire_demand(wire, "SCAN %lu COUNT 1000", cursor)
-                                                        : wire_demand(wire, "SCAN %lu COUNT 1000 MATCH %s",
-                                                                      cursor, pattern),
+            const struct answer *page =
+                                    type != NULL ? wire_demand(wire, "SCAN %lu COUNT 1000 MATCH %s TYPE %s",
+                                                               cursor, pattern != NULL ? pattern : "*", type)
+                                    : pattern == NULL
+                                        ? wire_demand(wire, "SCAN %lu COUNT 1000", cursor)
+                                        : wire_demand(wire, "SCAN %lu COUNT 1000 MATCH %s", cursor, pattern),
                                 *keys = answer_at(page, 1);
             cursor = answer_number(answer_at(page, 0));
             for (size_t i = 0; i < keys->count; i++) {
@@ -83,15 +93,24 @@ static void take_type(struct key_reader *reader, struct wanted_key *one)
             return;
         }
     }
-    one->key.is_foreign = !word_is_among(answer_bytes(name), "none answer");
-    tell_empty(reader, one);
+    if (word_is_among(answer_bytes(name), "none answer") || reader->wire->is_broken) {
+        tell_empty(reader, one);
+        return;
+    }
+    struct rdb_module_value value;
+    rdb_module_refuse_type(&value, answer_text(name));
+    one->state = IS_DONE;
+    reader->sink.begin(reader->sink.context, &one->key);
+    reader->sink.element(reader->sink.context,
+                         &(struct rdb_element){.type = value.type, .refusal = value.refusal});
+    reader->sink.end(reader->sink.context);
 }
 
 /* MEMORY USAGE takes samples, and some services refuse it. So the length counts too. */
 static void find_sizes(struct key_reader *reader, struct wanted_key *keys, const struct wanted_key *end)
 {
     for (const struct wanted_key *one = keys; one < end; one++) {
-        if (one->state == NEEDS_SIZE) {
+        if (one->state == NEEDS_SIZE && value_type(one->type)->module == NULL) {
             wire_add(reader->wire, "%s %p", value_type(one->type)->length_command, &one->key.name);
         }
         if (one->state == NEEDS_SIZE && one->type != MAP_VALUE_STRING) {
@@ -102,14 +121,15 @@ static void find_sizes(struct key_reader *reader, struct wanted_key *keys, const
         if (one->state != NEEDS_SIZE) {
             continue;
         }
-        one->bytes = answer_number(wire_take(reader->wire));
+        const bool has_pages = value_type(one->type)->module == NULL;
+        one->bytes = has_pages ? answer_number(wire_take(reader->wire)) : MODULE_ELEMENTS;
         if (one->type != MAP_VALUE_STRING) {
             one->bytes = max_u64(one->bytes * ELEMENT_BYTES, answer_number(wire_take(reader->wire)));
         }
         const bool is_large = one->bytes > LARGE_BYTES;
         const bool is_wanted =
             reader->wants == NULL || reader->wants(reader->context, &one->key, one->type, is_large);
-        one->state = !is_wanted ? IS_DONE : is_large ? NEEDS_PAGES : NEEDS_DUMP;
+        one->state = !is_wanted ? IS_DONE : is_large && has_pages ? NEEDS_PAGES : NEEDS_DUMP;
     }
 }
 
@@ -131,6 +151,10 @@ static void take_dump(struct key_reader *reader, struct wanted_key *one, uint64_
         tell_empty(reader, one);
     } else if (rdb_value_read_payload(answer_bytes(payload), NULL, NULL) != RDB_VALUE_OK) {
         one->state = NEEDS_PAGES;
+        if (value_type(one->type)->module != NULL && !reader->wire->is_broken) {
+            MOVE_FAIL(reader->wire->move, "cannot read %s from %s by DUMP: %s", QUOTED(one->key.name),
+                      reader->wire->name, answer_failed(payload) ? payload->text : "its format is unknown");
+        }
     } else if (sink->payload == NULL || !sink->payload(sink->context, &one->key, answer_bytes(payload))) {
         sink->begin(sink->context, &one->key);
         (void)rdb_value_read_payload(answer_bytes(payload), sink->element, sink->context);

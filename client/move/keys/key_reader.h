@@ -1,6 +1,6 @@
 /* key_reader.h: lists and reads the keys of a live server, Redis or kvd, in batches.
  *
- * Small keys come by DUMP. Large ones, and unknown formats, come in pages. A key's value and expiry are not
+ * Small keys, and all of modules, come by DUMP. Large ones, and unknown formats, come in pages. A key's value and expiry are not
  * read at one moment: callers read a key again if it changes. If the wire breaks, keys may be cut short.
  */
 #ifndef KEY_READER_H
@@ -20,6 +20,9 @@ struct key_batch {
  * false to stop. Returns false if it has not come to the end. */
 bool key_reader_scan(struct wire *wire, bool (*visit)(void *context, const struct key_batch *batch),
                      void *context);
+/* Only those for which TYPE answers this; NULL: all. */
+bool key_reader_scan_type(struct wire *wire, const char *type,
+                          bool (*visit)(void *context, const struct key_batch *batch), void *context);
 
 struct key_reader {
     struct wire *wire;

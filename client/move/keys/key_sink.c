@@ -9,8 +9,7 @@ const char MISFIT_TOO_LARGE[] = "has an element of over 64 MiB";
 
 const char *key_misfit(const struct moved_key *key)
 {
-    return key->is_foreign                      ? "belongs to a module"
-           : key->database >= MAP_DATABASES     ? "is in a database above 255"
+    return key->database >= MAP_DATABASES       ? "is in a database above 255"
            : key->name.size > MAP_KEY_BYTES_MAX ? "has a name of over 65,535 bytes"
                                                 : NULL;
 }
@@ -21,8 +20,15 @@ static bool fits(struct item item)
            item.a.size + item.b.size <= KVD_REQUEST_BYTES;
 }
 
-const char *element_misfit(const struct rdb_element *element)
+const char *element_misfit(const struct rdb_element *element, char room[RDB_MODULE_REFUSAL_BYTES])
 {
+    if (element->refusal != NULL) {
+        (void)snprintf(room, RDB_MODULE_REFUSAL_BYTES, "%s", element->refusal);
+        return room;
+    }
+    if (value_type(element->type)->module != NULL) { /* its reader knows the limits */
+        return NULL;
+    }
     if (element->type == MAP_VALUE_STRING) {
         return element->string_bytes > PIECES_BYTES_MAX ? "has a value of over 512 MiB" : NULL;
     }

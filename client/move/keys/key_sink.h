@@ -9,7 +9,6 @@ struct moved_key {
     uint64_t database;
     struct argument name;
     uint64_t expiry_ms; /* by the wall clock; 0: none */
-    bool is_foreign;    /* of a type that kvd lacks. It has no elements */
     size_t index;       /* in its batch */
 };
 
@@ -25,7 +24,7 @@ struct key_sink {
 
 /* Why kvd cannot hold it, as the end of a sentence that begins with the key. NULL: it can. */
 const char *key_misfit(const struct moved_key *key);
-const char *element_misfit(const struct rdb_element *element);
+const char *element_misfit(const struct rdb_element *element, char room[RDB_MODULE_REFUSAL_BYTES]);
 
 extern const char MISFIT_TOO_LARGE[];
 /* These fit into a step, if the nodes have enough memory. */

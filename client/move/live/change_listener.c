@@ -1,6 +1,8 @@
 /* change_listener.c: see change_listener.h. */
 #include "change_listener.h"
 
+#include "redis_modules.h"
+
 enum { CHANGED_BYTES_MAX = 128 << 20 };
 
 static enum listening subscribe(struct wire *wire)
@@ -21,6 +23,7 @@ void change_listener_begin(struct change_listener *listener)
     listener->has_gap = true;
     const bool tracks = !answer_failed(wire_ask(wire, "HELLO 3")) &&
                         !answer_failed(wire_ask(wire, "CLIENT TRACKING ON BCAST"));
+    listener->misses_filters = !tracks && redis_modules_knows(wire, "BF.SCANDUMP"); /* not Valkey's */
     listener->way = tracks ? LISTENS_BY_TRACKING : subscribe(wire);
 }
 

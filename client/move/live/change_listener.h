@@ -19,6 +19,7 @@ struct change_listener {
     struct name_set changed; /* all in database 0 */
     bool has_gap;            /* any key may have changed. The owner resets it */
     enum listening way;
+    bool misses_filters; /* the server has Bloom filters, which send no notifications */
 };
 
 /* The caller has opened the wire. */

@@ -8,6 +8,8 @@
 #include "rdb_pass.h"
 #include "server_error.h"
 
+#include <stdlib.h>
+
 enum {
     BATCH_KEYS = 1000,
     LARGE_COPIES_MAX = 3, /* then a large key waits for the switch, or until it is quiet */
@@ -168,18 +170,29 @@ static void copy_functions(struct copier *copier)
 
 /* ---- changes without a notification ---- */
 
+/* Modules spell their commands in either case. */
+static int64_t calls_of(const struct answer *info, struct argument name)
+{
+    char line[128];
+    (void)snprintf(line, sizeof line, "\ncmdstat_%.*s:calls=", (int)name.size, (const char *)name.bytes);
+    const char *found = strcasestr(answer_text(info), line);
+    return found == NULL ? 0 : strtoll(found + strlen(line), NULL, 10);
+}
+
 /* Clients may have been pointed at Redis by hand, while kvd was down. Then Redis has newer data. The count
  * falls if Redis restarts. */
 static void refuse_foreign_writes(struct copier *copier, const struct answer *info)
 {
     int64_t count = -(int64_t)copier->steps.sent_count;
     for (size_t i = 0; i < copier->write_commands.count; i++) {
-        const struct answer *name = &copier->write_commands.elements[i];
-        char line[128];
-        (void)snprintf(line, sizeof line, "cmdstat_%s:calls=", answer_text(name));
-        if (!word_is_among(answer_bytes(name), "flushall flushdb swapdb function|restore")) {
-            count += (int64_t)info_number(info, line);
+        const struct argument name = answer_bytes(&copier->write_commands.elements[i]);
+        if (!word_is_among(name, "flushall flushdb swapdb function|restore") &&
+            redis_modules_of_command(name) == 0) {
+            count += calls_of(info, name);
         }
+    }
+    for (const char *names = REDIS_MODULES_WRITES; *names != '\0';) { /* ACL CAT may leave them out */
+        count += calls_of(info, word_next(&names));
     }
     if (count > copier->foreign_writes) {
         MOVE_FAIL(copier->move,
@@ -292,7 +305,7 @@ static void make_pass(struct copier *copier)
 
 /* ---- following ---- */
 
-/* XREADGROUP and XACK send no notification, so all groups are copied again. */
+/* XREADGROUP and XACK send no notification, so all groups are copied again. So are Bloom filters. */
 static void copy_the_rest(struct copier *copier)
 {
     for (const struct named_key *stream = copier->streams.first; stream != NULL; stream = stream->next) {
@@ -301,6 +314,10 @@ static void copy_the_rest(struct copier *copier)
         } else {
             (void)name_set_add(&copier->listener.changed, 0, stream->name);
         }
+    }
+    if (copier->listener.misses_filters &&
+        !key_reader_scan_type(&copier->source, value_type(MAP_VALUE_BLOOM)->name, copy_found_keys, copier)) {
+        copier->listener.has_gap = true;
     }
     copy_changed(copier);
     copy_large(copier, true);

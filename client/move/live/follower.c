@@ -88,6 +88,7 @@ static void follow(struct shard_job *job, struct steps *steps)
     replay_init(&replay, steps->wire.move);
     replay.steps = steps;
     replay.shard = job->shard;
+    replay.dialect = job->dialect;
     replay.claims_deleted = job->version != 0 && job->version < REDIS_VERSION(7, 0, 0);
     replay.database = place->database;
     for (size_t left = 0; replica_link_read(&job->link, &input, steps->position.id);

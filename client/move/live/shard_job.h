@@ -2,6 +2,7 @@
 #ifndef SHARD_JOB_H
 #define SHARD_JOB_H
 
+#include "redis_modules.h"
 #include "replica_link.h"
 
 enum job_phase { JOB_WAITS, JOB_RECEIVES, JOB_COPIES, JOB_FOLLOWS };
@@ -9,6 +10,7 @@ enum job_phase { JOB_WAITS, JOB_RECEIVES, JOB_COPIES, JOB_FOLLOWS };
 struct shard_job {
     const struct shard *shard;
     uint64_t version; /* of its primary, when the import began */
+    struct dialect dialect;
     bool exports, scans, has_guarded;
     _Atomic bool is_deaf;     /* the source tells of no changes */
     struct replica_link link; /* unless it scans */

@@ -28,12 +28,12 @@ void write_watch_begin(struct write_watch *watch, const struct redis *redis)
         watch->listens =
             wire_open(wire, &redis->access, &primary->connection.peer) && listen_on(&watch->listener);
     }
-    if (watch->is_shared && (watch->listens || !watch->is_scanned)) {
+    if (watch->is_shared && ((watch->listens && !watch->listener.misses_filters) || !watch->is_scanned)) {
         wire_break(wire, "it listens to kvd");
         wire_reach_kvd(wire);
         watch->listens = listen_on(&watch->listener);
     }
-    if (counts || watch->listens) {
+    if (counts || (watch->listens && !watch->listener.misses_filters)) {
         return;
     }
     if (!move_has(move, OPTION_ANYWAY)) {

@@ -77,13 +77,18 @@ bool positions_set(struct wire *kvd, const char *source, const char *from, const
     return !answer_failed(answer) || strcmp(positions_get(positions_ask(kvd), source), to) == 0;
 }
 
+uint64_t positions_repaired_count(const struct answer *status)
+{
+    return strtoull(positions_get(status, "repaired"), NULL, 10);
+}
+
 uint64_t positions_tell_errors(struct move *move, const struct answer *status)
 {
     const struct answer *errors = answer_field(status, "first-errors");
-    for (size_t i = 0; i < errors->count; i++) {
+    for (size_t i = positions_repaired_count(status); i < errors->count; i++) {
         move_say(move, "error", "Failed in kvd: %s", answer_text(&errors->elements[i]));
     }
-    return answer_number(answer_field(status, "errors"));
+    return answer_number(answer_field(status, "errors")) - positions_repaired_count(status);
 }
 
 void positions_end_if_closed(struct move *move, const struct answer *status)

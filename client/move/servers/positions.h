@@ -7,6 +7,7 @@
  * | fence ADDR  | the two settings that a server had before the switch                |
  * | scripts ... | what a user of an old server could run before the switch            |
  * | database    | --database and --into, if they were given                           |
+ * | repaired    | how many writes had failed before a scan that has replaced all keys |
  * | export      | the last position of `switch` that kvcli export has caught up with  |
  */
 #ifndef POSITIONS_H
@@ -49,7 +50,8 @@ bool positions_switch_is(const struct answer *status, const char *word);
 void positions_begin(struct wire *kvd, bool follows);
 /* False: it was not at `from`. `from` NULL: wherever it is. */
 bool positions_set(struct wire *kvd, const char *source, const char *from, const char *to);
-/* Prints the kept errors, and returns the number of all. */
+uint64_t positions_repaired_count(const struct answer *status);
+/* Prints the kept errors, and returns the number of all, without the repaired ones. */
 uint64_t positions_tell_errors(struct move *move, const struct answer *status);
 /* Ends kvcli if the import is closed: well after a switch, or else as a failure. */
 void positions_end_if_closed(struct move *move, const struct answer *status);

@@ -151,8 +151,11 @@ static _Noreturn void give_up(struct steps *steps, struct argument request, cons
     if (aof_reader_next(&parser, request, &(size_t){0}) != AOF_COMMAND || parser.arguments_count < 2) {
         MOVE_FAIL(steps->wire.move, "kvd refuses a write: %s", refusal);
     }
-    MOVE_FAIL(steps->wire.move, "kvd refuses %s of %s: %s", QUOTED(parser.arguments[0]),
-              QUOTED(parser.arguments[1]), refusal);
+    MOVE_FAIL(steps->wire.move, "kvd refuses %s of %s: %s%s", QUOTED(parser.arguments[0]),
+              QUOTED(parser.arguments[1]), refusal,
+              steps->position.id[0] != '\0' && steps->flying.end.place.phase == PHASE_COMMANDS
+                  ? ". With --by-scan, the key is copied as it is by then."
+                  : "");
 }
 
 /* A part that kvd refuses may be too much work, so it is halved. */
@@ -188,6 +191,9 @@ static void land(struct steps *steps)
     if (refusal[0] != '\0' && !steps->wire.is_broken) {
         MOVE_FAIL(steps->wire.move, "%s refuses a write%s: %s", steps->wire.name,
                   strstr(refusal, "HPEXPIREAT") != NULL ? " (fields that expire need Redis 7.4 or Valkey 9)"
+                  : strstr(refusal, "BF.LOADCHUNK") != NULL
+                      ? " (Bloom filters need Redis 8 or Redis Stack, not Valkey)"
+                  : strstr(refusal, "JSON.SET") != NULL ? " (it needs the module for JSON)"
                                                         : "",
                   refusal);
     }

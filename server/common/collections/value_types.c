@@ -18,8 +18,6 @@ const struct value_type SORTED_SET_TYPE = {"zset",     "ZCARD",       "member", 
 const struct value_type STREAM_TYPE = {"stream",           "XLEN", "entry", "XADD", "stream", TREE_BY_BYTES,
                                        .event_letter = 't'};
 
-const struct value_type JSON_TYPE = {.name = "ReJSON-RL", .order = TREE_BY_POSITION, .event_letter = 'd'};
-
 const struct value_type BLOOM_TYPE = {.name = "MBbloom--", .event_letter = 'd'};
 
 #define ADDRESS(name, number, shape) [number] = &name##_TYPE,

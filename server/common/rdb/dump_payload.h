@@ -1,7 +1,7 @@
 /* dump_payload.h: a value as DUMP returns it and RESTORE takes it: the bytes that Redis gives it in an RDB
  * file, the version of that format, and a checksum. Pure: it knows no map and no client.
  *
- *   u8 type | rdb_string.h (type 0), rdb_collection.h or rdb_stream.h | u16 version | u64 CRC-64
+ *   u8 type | rdb_string.h (type 0), rdb_collection.h, rdb_stream.h or rdb_module.h | u16 version | u64 CRC-64
  *
  * The checksum covers all before it. Version and checksum are little-endian.
  */
@@ -24,6 +24,7 @@ enum { DUMP_PAYLOAD_TAIL_BYTES = 2 + 8, DUMP_PAYLOAD_FRAME_BYTES = 1 + 5 + DUMP_
 enum dump_payload_version {
     DUMP_PAYLOAD_VERSION_OLDEST = 6,           /* of Redis 2.6 */
     DUMP_PAYLOAD_VERSION_OF_BINARY_SCORES = 8, /* of Redis 4.0 */
+    DUMP_PAYLOAD_VERSION_OF_MODULES = 9,       /* of Redis 5.0 */
     DUMP_PAYLOAD_VERSION_OF_REDIS_7 = 10,
     DUMP_PAYLOAD_VERSION_OF_FIELD_TIMES = 12, /* of Redis 7.4 */
     DUMP_PAYLOAD_VERSION_OF_TOKENS = 13,      /* of Redis 8.6 */

@@ -67,7 +67,15 @@ static bool read_aux(struct rdb_file *file)
     const bool is_script = argument_compare(read_text(file), argument_of_text("lua")) == 0;
     const bool is_database = argument_compare(file->text, argument_of_text("repl-stream-db")) == 0;
     const bool tells_base = argument_compare(file->text, argument_of_text("aof-base")) == 0;
+    const bool names_valkey = argument_compare(file->text, argument_of_text("valkey-ver")) == 0;
+    const bool tells_version =
+        names_valkey || argument_compare(file->text, argument_of_text("redis-ver")) == 0;
     const struct argument value = read_text(file);
+    const uint8_t *point = tells_version ? memchr(value.bytes, '.', value.size) : NULL;
+    if (point != NULL) {
+        (void)number_parse_uint64(value.bytes, (size_t)(point - value.bytes), &file->major_version);
+    }
+    file->is_by_valkey |= names_valkey;
     file->is_base |= tells_base && argument_compare(value, argument_of_text("1")) == 0;
     if (is_database) {
         (void)number_parse_uint64(value.bytes, value.size, &file->stream_database);
@@ -119,6 +127,15 @@ static bool read_note(struct rdb_file *file, uint8_t opcode)
     return true;
 }
 
+static void read_module_data(struct rdb_file *file)
+{
+    file->module = rdb_module_read_id(&file->reader);
+    struct storage_reader fields = file->reader;
+    (void)rdb_module_read_integer(&fields); /* whether it was written before the keys */
+    file->module_count = rdb_module_read_integer(&fields);
+    (void)rdb_module_skip_fields(&file->reader);
+}
+
 static enum rdb_record read_record(struct rdb_file *file, uint8_t opcode)
 {
     switch (opcode) {
@@ -132,9 +149,8 @@ static enum rdb_record read_record(struct rdb_file *file, uint8_t opcode)
         read_early_function(file);
         return RDB_RECORD_LIBRARY;
     case OPCODE_MODULE_DATA:
-        return rdb_value_read(&file->reader, RDB_FORM_OF_MODULE, NULL, NULL) == RDB_VALUE_OF_MODULE
-                   ? RDB_RECORD_MODULE_DATA
-                   : RDB_RECORD_MALFORMED;
+        read_module_data(file);
+        return RDB_RECORD_MODULE_DATA;
     default:
         file->form = rdb_form_of(opcode, file->is_of_valkey ? RDB_VERSION_OF_VALKEY : 0);
         if (!rdb_value_is_known(file->form)) {

@@ -21,7 +21,7 @@ enum rdb_record {
     RDB_RECORD_KEY,         /* `text`, `form`, `expiry_ms`. The caller reads the value from `reader` */
     RDB_RECORD_LIBRARY,     /* `text`, for FUNCTION LOAD */
     RDB_RECORD_SCRIPT,      /* `text`, for SCRIPT LOAD */
-    RDB_RECORD_MODULE_DATA, /* beside the keys; it was skipped */
+    RDB_RECORD_MODULE_DATA, /* beside the keys: `module`, `module_count`. The rest was skipped */
     RDB_RECORD_END,         /* `checksum` */
     RDB_RECORD_UNKNOWN,     /* `form` */
     RDB_RECORD_MALFORMED,
@@ -32,13 +32,17 @@ struct rdb_file {
     struct storage_reader reader;
     unsigned version;
     bool is_of_valkey;
-    bool is_base; /* of an append-only directory, as far as it has been read */
+    bool is_base;           /* of an append-only directory, as far as it has been read */
+    uint64_t major_version; /* of the server that wrote it, likewise; 0: unknown */
+    bool is_by_valkey;      /* also in the format of Redis */
     uint64_t database;
     uint64_t stream_database; /* that is selected when a primary's commands begin */
     struct argument text;     /* valid until the next record */
     unsigned form;
     uint64_t expiry_ms; /* 0: none */
     uint64_t checksum;  /* of all before it; 0: none */
+    struct rdb_module_id module;
+    uint64_t module_count; /* its first field, if that is an integer */
     struct byte_buffer room;
 };
 

@@ -4,7 +4,7 @@
 #include "byte_cursor.h"
 #include "pace.h"
 
-enum { TYPE_OF_MODULE = 7, VERSION_BITS = 10, LETTER_BITS = 6 };
+enum { VERSION_BITS = 10, LETTER_BITS = 6 };
 enum { KIND_END, KIND_SIGNED, KIND_UNSIGNED, KIND_FLOAT, KIND_DOUBLE, KIND_STRING };
 
 static const char LETTERS[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -74,14 +74,13 @@ bool rdb_module_skip_fields(struct storage_reader *reader)
     return !reader->failed;
 }
 
-void rdb_module_write_head(struct byte_buffer *to, const char *name, unsigned version)
+void rdb_module_write_id(struct byte_buffer *to, const char *name, unsigned version)
 {
     uint64_t bits = 0;
     assert(strspn(name, LETTERS) == RDB_MODULE_NAME_BYTES && version < 1 << VERSION_BITS);
     for (int i = 0; i < RDB_MODULE_NAME_BYTES; i++) {
         bits = bits << LETTER_BITS | (uint64_t)(strchr(LETTERS, name[i]) - LETTERS);
     }
-    put_number(to, TYPE_OF_MODULE, 1);
     rdb_length_write(to, bits << VERSION_BITS | version);
 }
 

@@ -29,8 +29,7 @@ bool rdb_module_read_end(struct storage_reader *reader);
 /* All fields that are left, and the end. Compressed strings are not unpacked. */
 bool rdb_module_skip_fields(struct storage_reader *reader);
 
-/* The type and the id. */
-void rdb_module_write_head(struct byte_buffer *to, const char *name, unsigned version);
+void rdb_module_write_id(struct byte_buffer *to, const char *name, unsigned version);
 void rdb_module_write_integer(struct byte_buffer *to, uint64_t value);
 void rdb_module_write_double(struct byte_buffer *to, double value);
 /* The caller adds the `size` bytes. */

@@ -39,24 +39,23 @@ static void on_slice(void *visitor, struct argument slice, uint64_t offset, uint
              .type = MAP_VALUE_STRING, .item.a = slice, .offset = offset, .string_bytes = string_bytes});
 }
 
-/* The module's number, and then values that each have their kind before them. */
-static bool skip_module(struct storage_reader *reader)
+/* A value that kvd cannot read is no damage, as long as it can be skipped. */
+static bool read_module(struct storage_reader *reader, const struct visitor *visitor)
 {
-    enum { END, SIGNED, UNSIGNED, FLOAT, DOUBLE, STRING };
-    uint64_t number, kind;
-    bool is_well = rdb_length_read(reader, &number);
-    while (is_well && rdb_length_read(reader, &kind)) {
-        if (kind == END) {
-            return true;
-        }
-        if (kind == FLOAT || kind == DOUBLE) {
-            is_well = storage_read_bytes(reader, kind == FLOAT ? sizeof(float) : sizeof(double)) != NULL;
-        } else {
-            is_well = kind == STRING ? rdb_string_read_slices(reader, on_slice, &(struct visitor){0})
-                                     : kind <= UNSIGNED && rdb_length_read(reader, &number);
-        }
+    const size_t begin = reader->offset;
+    struct rdb_module_value value;
+    (void)rdb_module_read_id(reader);
+    if (rdb_module_skip_fields(reader) && visitor->visit != NULL) {
+        struct storage_reader fields = storage_reader_init(reader->bytes + begin, reader->offset - begin);
+        const bool is_read = rdb_module_read_value(&fields, PIECES_BYTES_MAX, &value);
+        tell(visitor, &(struct rdb_element){.type = value.type,
+                                            .item.a = is_read ? argument_of_buffer(&value.content)
+                                                              : (struct argument){0},
+                                            .encoded = {fields.bytes, fields.size},
+                                            .refusal = is_read ? NULL : value.refusal});
+        byte_buffer_deinit(&value.content);
     }
-    return false;
+    return !reader->failed;
 }
 
 static bool is_stream(unsigned form)
@@ -79,7 +78,7 @@ enum rdb_value_result rdb_value_read(struct storage_reader *reader, unsigned for
         return rdb_string_read_slices(reader, on_slice, &visitor) ? RDB_VALUE_OK : RDB_VALUE_MALFORMED;
     }
     if (form == RDB_FORM_OF_MODULE) {
-        return skip_module(reader) ? RDB_VALUE_OF_MODULE : RDB_VALUE_MALFORMED;
+        return read_module(reader, &visitor) ? RDB_VALUE_OK : RDB_VALUE_MALFORMED;
     }
     if (!rdb_value_is_known(form)) {
         return RDB_VALUE_UNKNOWN_TYPE;

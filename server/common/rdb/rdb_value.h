@@ -1,9 +1,10 @@
-/* rdb_value.h: a value of any type, read one element at a time. It holds one packed string, or the pending
- * entries of one consumer group. Pure.
+/* rdb_value.h: a value of any type, read one element at a time. It holds one packed string, the pending
+ * entries of one consumer group, or a module's value. Pure.
  */
 #ifndef RDB_VALUE_H
 #define RDB_VALUE_H
 
+#include "rdb_module_type.h"
 #include "rdb_stream.h"
 
 /* All of it is borrowed for the call. */
@@ -14,13 +15,15 @@ struct rdb_element {
     uint64_t moment_ms;            /* when a hash's field expires; 0: never */
     enum rdb_stream_part part;
     const struct rdb_stream_parts *stream;
+    /* A module's value is one element, with its content as item.a. */
+    struct argument encoded; /* from its id to its end */
+    const char *refusal;     /* why it has no content (rdb_module_type.h), or NULL */
 };
 
 typedef void rdb_element_visit(void *context, const struct rdb_element *element);
 
 enum rdb_value_result {
     RDB_VALUE_OK,
-    RDB_VALUE_OF_MODULE, /* it was skipped */
     RDB_VALUE_UNKNOWN_TYPE,
     RDB_VALUE_MALFORMED,
 };

@@ -16,7 +16,7 @@ import pytest
 
 from kvcli import Started, kvcli
 from kvd_cluster import REPOSITORY, Cluster, free_ports, spawn, wait_until
-from resp import WITHOUT_TLS, Connection, ConnectionLost, ErrorReply, ReplyTimeout
+from resp import WITHOUT_TLS, Connection, ConnectionLost, ErrorReply, ReplyTimeout, encode_command
 
 NEWER_REDIS = os.environ.get("KVD_TEST_NEWER_REDIS")
 SOURCE = os.environ.get("KVD_TEST_SOURCE") or NEWER_REDIS or "redis-server"  # `make move-versions` names each in turn
@@ -198,6 +198,19 @@ def rdb(records, head=b"REDIS0009"):
     return head + records + b"\xff" + bytes(8)
 
 
+def aof(*lines):
+    return b"".join(encode_command(*(line.split() if isinstance(line, str) else line)) for line in lines)
+
+
+def sealed(value, version):
+    value, total = value + struct.pack("<H", version), 0
+    for byte in value:
+        total ^= byte
+        for _ in range(8):
+            total = total >> 1 ^ 0x95ac9329ac4bc9b5 * (total & 1)
+    return value + struct.pack("<Q", total)
+
+
 def string(value):
     return b"\x80" + struct.pack(">I", len(value)) + value
 
@@ -230,6 +243,14 @@ def hash_of(client, key):
     return fields, {field: ms for field, ms in zip(fields, moments) if isinstance(ms, int) and ms > 0}
 
 
+def chunks_of(client, key):
+    """The head of a Bloom filter, and its bitmaps."""
+    replies = [client.command("BF.SCANDUMP", key, 0)]
+    while replies[-1][0] != 0 and len(replies) < 1000:
+        replies.append(client.command("BF.SCANDUMP", key, replies[-1][0]))
+    return replies[0][1], b"".join(chunk for _, chunk in replies[1:])
+
+
 class Moment(int):
     """Of a server without PEXPIRETIME. Its replicas get durations, so they are late by their lag."""
 
@@ -251,6 +272,7 @@ def contents(server):
     """By ordinary reads, so it does not depend on kvcli diff."""
     readers = {"string": lambda client, key: re.sub(b"(?s)^(HYLL....).{8}", br"\1", client.command("GET", key)), "hash": hash_of,
                "list": lambda client, key: client.command("LRANGE", key, 0, -1), "stream": stream_of,
+               "ReJSON-RL": lambda client, key: client.command("JSON.GET", key), "MBbloom--": chunks_of,
                "set": lambda client, key: set(client.command("SMEMBERS", key)),
                "zset": lambda client, key: {a: float(b) for a, b in pairs(client.command("ZRANGE", key, 0, -1, "WITHSCORES")).items()}}
     found = {}

@@ -9,15 +9,11 @@ import time
 import pytest
 
 from kvd_cluster import wait_until
-from moving import FIXTURES, FUTURE_MS, NEWER_REDIS, SOURCE, contents, fill, needs_redis_7, rdb, read, run_all, string
-from resp import Connection, encode_command
+from moving import FIXTURES, FUTURE_MS, NEWER_REDIS, SOURCE, aof, contents, fill, needs_redis_7, rdb, read, run_all, sealed, string
+from resp import Connection
 
 globals().update(FIXTURES)
 OLD = ("redis-server",)
-
-
-def aof(*lines):
-    return b"".join(encode_command(*(line.split() if isinstance(line, str) else line)) for line in lines)
 
 
 def test_a_cluster_with_shared_settings_is_exported(own):
@@ -111,7 +107,7 @@ def test_an_append_only_directory(move, preamble):
 def test_an_old_append_only_file(move):
     whole = rdb(b"\0\1n\0015") + aof("SELECT 0", "EVAL redis.call('incr','n') 0", "INCR n", "MULTI", "INCR n", "EXEC")
     assert "offset" in move.run("import", move.file(whole.replace(b"$4\r\nINCR", b"$400\r\nINCR", 1)), code=1)
-    assert "JSON.SET" in move.run("import", move.file(whole + aof("JSON.SET j . 1")), code=1)
+    assert "TS.ADD" in move.run("import", move.file(whole + aof("TS.ADD j 1 1")), code=1)
     assert "left out" in move.run("import", move.file(whole[:-3]))
     assert move.kvd.command("GET", "n") == b"7"
     move.empty()
@@ -157,15 +153,6 @@ def test_a_step_counts_once_and_nothing_else_writes(move):
     assert move.kvd.command("IMPORT", "END", "s", "1").code == "STALE"
     assert run_all(move.kvd, ["IMPORT END s 2", "EXISTS n h"]) == ["OK", 0]
     assert move.kvd.command("IMPORT", "BEGIN", "FOLLOW", "ENDED", move.status()[b"ended"] - 1).code == "STALE"
-
-
-def sealed(value, version):
-    value, total = value + struct.pack("<H", version), 0
-    for byte in value:
-        total ^= byte
-        for _ in range(8):
-            total = total >> 1 ^ 0x95ac9329ac4bc9b5 * (total & 1)
-    return value + struct.pack("<Q", total)
 
 
 @pytest.mark.parametrize("value, version, moment", [

@@ -127,7 +127,7 @@ def test_the_check_finds_each_kind_and_changes_nothing(move):
 
 def test_the_check_of_a_server_with_modules(move):
     """A mock, because Redis here has no modules, and the same clock."""
-    info = b"# Stats\r\ncmdstat_json.set:calls=7,\r\ncmdstat_psync:calls=1,\r\n"
+    info = b"# Stats\r\ncmdstat_ts.add:calls=7,\r\ncmdstat_psync:calls=1,\r\n"
     library = b"*1\r\n*4\r\n+library_name\r\n+old\r\n+library_code\r\n+#!js name=old\r\n"
     with socket.create_server(("127.0.0.1", 0)) as listener:
         started = move.start("import", "--check", "redis://127.0.0.1:%d" % listener.getsockname()[1])
@@ -137,7 +137,7 @@ def test_the_check_of_a_server_with_modules(move):
                     client.sendall(b"$%d\r\n%s\r\n" % (len(info), info) if b"INFO" in request else library if b"FUNCTION" in request
                                    else b"*2\r\n+5\r\n+0\r\n" if b"TIME" in request else b"-ERR no\r\n")
     code, text, _ = started.end()
-    assert code == 1 and '"json.set": 7 calls' in text and "psync" not in text and "libraries that kvd refuses" in text and "ACL LIST" in text
+    assert code == 1 and '"ts.add": 7 calls' in text and "psync" not in text and "libraries that kvd refuses" in text and "ACL LIST" in text
     assert "Differs: clocks" in text
 
 

@@ -21,7 +21,7 @@
 #include "minimum.h"
 #include "open_key.h"
 #include "open_string.h"
-#include "rdb_stream.h"
+#include "rdb_value.h"
 #include "transaction_walk.h"
 
 enum {
@@ -39,6 +39,7 @@ enum {
     COPIES_OF_BYTES = 4, /* a sorted set has its members twice, and a command may hold them twice more */
     COST_PER_STORED_BYTE = 64, /* with elements of one or two bytes */
     UNPACKED_PER_BYTE = 256,
+    TEXT_PER_BYTE = 12,
     RANGE_BYTES = 8,              /* LREM notes where its matches are */
     MADE_VALUE_BYTES = 16 * 1024, /* a dense HyperLogLog */
     DRY_RUN_ITEMS_MAX = 4096,     /* a dry run that comes to more ends at once */
@@ -309,12 +310,16 @@ static uint64_t memory_of_named(struct guess *guess, const struct command_call *
                : min_u64(bytes, keys_of(guess, call)->memory + guess->moved + (moves ? guess->added : 0));
 }
 
-/* Its payload may be compressed. In a stream, any number of entries may also share a long field. */
+/* Its payload may be compressed. In a stream, any number of entries may also share a long field. In a
+ * JSON document, a float of two bytes may become over twenty digits. */
 static uint64_t memory_of_restore(const struct command_call *call)
 {
     const struct argument *payload = &call->arguments[call->count > PAYLOAD_AT ? PAYLOAD_AT : 0];
     const bool is_string = payload->size == 0 || payload->bytes[0] == 0;
-    const uint64_t copies = !is_string && rdb_type_is_stream(payload->bytes[0]) ? payload->size : 1;
+    const uint64_t copies = is_string                                 ? 1
+                            : rdb_type_is_stream(payload->bytes[0])   ? payload->size
+                            : payload->bytes[0] == RDB_FORM_OF_MODULE ? TEXT_PER_BYTE
+                                                                      : 1;
     return is_string ? 2 * call->command->value_bytes(call->arguments, call->count)
                      : min_u64(min_u64(payload->size * copies, ANY_COST) * UNPACKED_PER_BYTE, ANY_COST);
 }

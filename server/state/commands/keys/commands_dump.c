@@ -10,11 +10,11 @@
 #include "large_replies.h"
 #include "map_pace.h"
 #include "minimum.h"
+#include "module_dump.h"
 #include "number_parse.h"
 #include "open_key.h"
 #include "open_string.h"
-#include "rdb_stream.h"
-#include "rdb_string.h"
+#include "rdb_value.h"
 #include "request_memory.h"
 #include "request_sizes.h"
 
@@ -154,6 +154,8 @@ void command_dump(struct command_context *context)
         reply_null(context->reply);
     } else if (value.type == MAP_VALUE_STRING) {
         dump_string(context, &value);
+    } else if (value_type(value.type)->module != NULL) {
+        module_dump_reply(context, &value);
     } else if (!map_type_is_collection(value.type)) {
         context->refusal = ERROR_WRONG_TYPE;
     } else {
@@ -451,7 +453,8 @@ static const char *restore_collection(struct command_context *context, uint64_t 
 }
 
 /* NULL, or the error. */
-static const char *restore_value(struct command_context *context, uint64_t expiry_ms)
+static const char *restore_value(struct command_context *context, uint64_t expiry_ms,
+                                 char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     const struct argument *payload = &context->arguments[3];
     struct byte_buffer room = {0};
@@ -464,6 +467,10 @@ static const char *restore_value(struct command_context *context, uint64_t expir
         key_event(context, KEY_EVENTS_GENERIC, "restore", &context->arguments[1]);
     }
     byte_buffer_deinit(&room);
+    if (result == DUMP_PAYLOAD_OTHER_TYPE && payload->bytes[0] == RDB_FORM_OF_MODULE &&
+        map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_MODULES) {
+        return module_dump_restore(context, expiry_ms, buffer);
+    }
     return result == DUMP_PAYLOAD_OTHER_TYPE && has_rules(context, COMMAND_RULES_VERSION_OF_COLLECTIONS)
                ? restore_collection(context, expiry_ms)
                : restore_error(result);
@@ -490,6 +497,7 @@ void command_restore(struct command_context *context)
     const struct argument *key = &context->arguments[1];
     struct restore_options options;
     struct map_value present;
+    char buffer[COMMAND_ERROR_BYTES_MAX];
     uint64_t expiry_ms;
     const char *error = restore_parse(context->arguments, context->arguments_count, &options);
     if (error == NULL && !options.replaces && key_find(context, key, &present)) {
@@ -499,7 +507,7 @@ void command_restore(struct command_context *context)
         error = restore_parse_expiry(context, options.is_absolute, &expiry_ms);
     }
     if (error == NULL) {
-        error = restore_value(context, expiry_ms);
+        error = restore_value(context, expiry_ms, buffer);
     }
     if (error == TOO_LONG && !command_answers_as_before(context, COMMAND_RULES_VERSION_OF_NEW_ANSWERS)) {
         error = "ERR Bad data format: the value is too long: at most 512 MiB are possible for a string, "
