@@ -150,15 +150,16 @@ $(call folder,server/common/load,storage/format protocol view)
 $(call folder,server/state/commands,storage/format storage/map protocol collections streams rdb view)
 $(call folder,server/state/commands/metrics,protocol view load commands)
 $(call folder,server/state/commands/strings,storage/format storage/map protocol commands)
+$(call folder,server/state/commands/bloom,protocol collections commands)
 $(call folder,server/state/commands/types,storage/format storage/map protocol collections streams view commands)
 $(call folder,server/state/commands/keys,storage/format storage/map protocol collections rdb view commands commands/types)
 $(call folder,server/state/commands/node,storage/format protocol collections view load commands commands/metrics commands/types)
 $(call folder,server/state/commands/streams,storage/format storage/map collections streams commands commands/types)
 $(call folder,server/state/commands/feeds,storage/format storage/map collections streams commands commands/keys commands/streams)
-$(call folder,server/state/commands/cost,storage/map rdb commands commands/types commands/keys commands/feeds)
+$(call folder,server/state/commands/cost,storage/map collections rdb commands commands/types commands/keys commands/feeds)
 $(call folder,server/state/commands/transactions,storage/format storage/map protocol commands commands/keys commands/node \
 	commands/feeds)
-$(call folder,server/state/commands/table,commands commands/strings commands/types commands/keys commands/node commands/streams \
+$(call folder,server/state/commands/table,commands commands/bloom commands/strings commands/types commands/keys commands/node commands/streams \
 	commands/feeds commands/transactions)
 $(call folder,server/state/gateways,storage/format storage/map protocol)
 $(call folder,server/state/rights,storage/format protocol view commands commands/types commands/keys commands/node commands/feeds \
@@ -313,6 +314,19 @@ $(B)/objects/tests/cluster/harness/planted_crash.o: INCLUDES = $(addprefix -iquo
 $(B)/kvd-crashing: $(B)/objects/server/main.o $(B)/objects/tests/cluster/harness/planted_crash.o $(SERVER_LIBRARIES)
 	$(call say,LD,$@)
 	$(Q)$(link) -Wl,--wrap=command_run $(SERVER_LINK)
+
+# Programs with one more type of value: a row, and tests/cluster/harness/note_type.c.
+NOTES := $(patsubst %,$(B)/objects/notes/%.o,storage/format/map_types server/common/collections/value_types tests/cluster/harness/note_type)
+$(B)/objects/notes/%.o: %.c
+	@mkdir -p $(@D)
+	$(call say,CC,$@)
+	$(Q)$(CC) $(CFLAGS) $(addprefix -iquote ,$(SEES_server/common/rdb)) '-DKVD_TEST_TYPE(ROW)=ROW(NOTE, 15, MAP_BYTES)' -MMD -MP -c $< -o $@
+$(B)/kvd-notes: $(B)/objects/server/main.o $(NOTES) $(SERVER_LIBRARIES)
+	$(call say,LD,$@)
+	$(Q)$(link) $(SERVER_LINK)
+$(B)/kvcli-notes: $(B)/objects/client/main.o $(NOTES) $(call libraries,$(SEES_client))
+	$(call say,LD,$@)
+	$(Q)$(link) $(CLIENT_LINK)
 
 # ---- what people ask for -------------------------------------------------------------------------
 

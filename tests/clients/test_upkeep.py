@@ -193,7 +193,7 @@ def test_each_command_of_redis_is_there_or_says_what_to_use(both):
     ours, theirs = both
     missing = {name.decode() for name in set(theirs.command("COMMAND", "LIST")) - set(ours.command("COMMAND", "LIST"))}
     assert len(missing) > 25
-    for name in sorted(missing | {"JSON.GET", "ft.search", "sentinel|failover"}):
+    for name in sorted(missing | {"CF.ADD", "ft.search", "sentinel|failover"}):
         if name.startswith("x"):
             continue
         words = name.split("|")

@@ -2,11 +2,13 @@
 #include "pieces.h"
 
 #include <assert.h>
+#include <stdlib.h>
 
+#include "allocate.h"
 #include "minimum.h"
 #include "storage_bytes.h"
 
-enum { PIECES_AHEAD = 64 };
+enum { PIECES_AHEAD = 64, LIST_NODE = 2 * PIECES_BYTES_MAX, LIST_STEP_BYTES = 256 };
 
 static const uint8_t ZEROS[MAP_NODE_PIECE_BYTES];
 
@@ -26,6 +28,7 @@ struct pieces pieces_read_root(const struct tree_home *home, const uint8_t root[
         .size = storage_get_u64(root + 16),
         .stored_bytes = storage_get_u64(root + 24),
         .hash_sum = storage_get_u64(root + 32),
+        .has_list = root[40] != 0,
     };
 }
 
@@ -38,9 +41,29 @@ void pieces_write_root(const struct pieces *pieces, uint8_t root[PIECES_ROOT_BYT
     storage_put_u64(root + 16, pieces->size);
     storage_put_u64(root + 24, pieces->stored_bytes);
     storage_put_u64(root + 32, pieces->hash_sum);
+    root[40] = pieces->has_list;
 }
 
 /* ---- reading ---- */
+
+static struct map_node get_list(const struct pieces *pieces)
+{
+    const struct tree_home *home = pieces->home;
+    struct map_node list;
+    if (pieces->has_list && pieces->stored_bytes > 0) {
+        if (home->calls->get(home->map, home->database, pieces->tree, LIST_NODE, &list)) {
+            return list;
+        }
+        home->calls->report_loss(home->map);
+    }
+    return (struct map_node){.bytes = ZEROS};
+}
+
+static bool is_listed(const struct pieces *pieces, uint64_t index)
+{
+    const struct map_node list = get_list(pieces);
+    return index / 8 < list.size && (list.bytes[index / 8] >> index % 8 & 1) != 0;
+}
 
 /* Empty if it is not there. */
 static struct map_node get_piece(const struct pieces *pieces, uint64_t index)
@@ -52,11 +75,27 @@ static struct map_node get_piece(const struct pieces *pieces, uint64_t index)
             node.size <= pieces->piece_bytes) {
             return node;
         }
-        if (pieces->stored_bytes == pieces->size) {
+        if (pieces->stored_bytes == pieces->size || is_listed(pieces, index)) {
             home->calls->report_loss(home->map);
         }
     }
     return (struct map_node){.bytes = ZEROS};
+}
+
+uint8_t pieces_get_byte(const struct pieces *pieces, uint64_t at)
+{
+    assert(at < pieces->size);
+    if (pieces->home == NULL) {
+        return pieces->bytes[at];
+    }
+    const struct map_node node = get_piece(pieces, at / pieces->piece_bytes);
+    return at % pieces->piece_bytes < node.size ? node.bytes[at % pieces->piece_bytes] : 0;
+}
+
+void pieces_ask(const struct pieces *pieces, uint64_t at)
+{
+    const struct tree_home *home = pieces->home;
+    (void)home->calls->ask(home->map, home->database, pieces->tree, 1 + at / pieces->piece_bytes);
 }
 
 static void read_ahead(struct pieces_walk *walk, uint64_t index)
@@ -136,10 +175,28 @@ bool pieces_equal(const struct pieces *pieces, struct argument bytes)
 
 /* ---- writing ---- */
 
-static void write_piece(struct pieces *pieces, uint64_t index, size_t within, struct argument bytes)
+static void add_to_list(struct pieces *pieces, uint64_t index)
 {
     const struct tree_home *home = pieces->home;
-    const struct map_node old = get_piece(pieces, index);
+    const struct map_node old = get_list(pieces);
+    const size_t at = index / 8, size = at - at % LIST_STEP_BYTES + LIST_STEP_BYTES;
+    const uint8_t byte = (uint8_t)((at < old.size ? old.bytes[at] : 0) | 1 << index % 8);
+    if (at < old.size) {
+        pieces->hash_sum +=
+            home->calls->overwrite(home->map, home->database, pieces->tree, LIST_NODE, at, &byte, 1);
+        return;
+    }
+    uint8_t *bytes = memcpy(allocate_zeroed(size, 1), old.bytes, old.size);
+    bytes[at] = byte;
+    pieces->hash_sum +=
+        home->calls->put(home->map, home->database, pieces->tree, LIST_NODE, bytes, size) - old.hash;
+    free(bytes);
+}
+
+static void write_piece(struct pieces *pieces, uint64_t index, struct map_node old, size_t within,
+                        struct argument bytes)
+{
+    const struct tree_home *home = pieces->home;
     const uint64_t number = 1 + index;
     const size_t end = within + bytes.size;
     uint8_t joined[MAP_NODE_PIECE_BYTES];
@@ -156,7 +213,20 @@ static void write_piece(struct pieces *pieces, uint64_t index, size_t within, st
     pieces->hash_sum += home->calls->put(home->map, home->database, pieces->tree, number,
                                          within > 0 ? joined : bytes.bytes, end) -
                         old.hash;
+    if (pieces->has_list && old.size == 0) {
+        add_to_list(pieces, index);
+    }
     pieces->stored_bytes += end - old.size;
+}
+
+void pieces_set_bits(struct pieces *pieces, uint64_t at, uint8_t bits)
+{
+    const uint64_t index = at / pieces->piece_bytes, within = at % pieces->piece_bytes;
+    const struct map_node old = get_piece(pieces, index);
+    const uint8_t before = within < old.size ? old.bytes[within] : 0, after = before | bits;
+    if (after != before) {
+        write_piece(pieces, index, old, within, (struct argument){&after, 1});
+    }
 }
 
 void pieces_write(struct pieces *pieces, uint64_t at, struct argument bytes)
@@ -165,7 +235,8 @@ void pieces_write(struct pieces *pieces, uint64_t at, struct argument bytes)
     for (size_t done = 0; done < bytes.size && pace_note(pieces->home->pace, PACE_LOOKUP);) {
         const size_t within = (at + done) % pieces->piece_bytes;
         const size_t size = min_u64(bytes.size - done, pieces->piece_bytes - within);
-        write_piece(pieces, (at + done) / pieces->piece_bytes, within,
+        const uint64_t index = (at + done) / pieces->piece_bytes;
+        write_piece(pieces, index, get_piece(pieces, index), within,
                     (struct argument){bytes.bytes + done, size});
         done += size;
         pieces->size = max_u64(pieces->size, at + done);

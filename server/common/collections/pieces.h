@@ -2,7 +2,8 @@
  * costs only that part, and work on all of it can pause.
  *
  * Pieces are nodes of one size, numbered from 1. In a string they may be short or missing: then the
- * rest is zeros. All calls keep to the pace, and end early if that gives up.
+ * rest is zeros. If a lost piece must not pass for zeros, one more node lists those that exist, a bit each.
+ * All calls keep to the pace, and end early if that gives up.
  */
 #ifndef PIECES_H
 #define PIECES_H
@@ -22,7 +23,8 @@ struct pieces {
 
     uint64_t piece_bytes;
     uint64_t stored_bytes; /* less than `size` if zeros are left out */
-    uint64_t hash_sum;     /* changes add to it */
+    bool has_list;
+    uint64_t hash_sum; /* changes add to it */
 };
 
 static inline struct pieces pieces_of_bytes(struct argument bytes)
@@ -56,8 +58,20 @@ void pieces_append_to(const struct pieces *pieces, struct byte_buffer *to);
 struct argument pieces_join(const struct pieces *pieces, struct byte_buffer *room);
 bool pieces_equal(const struct pieces *pieces, struct argument bytes);
 
+uint8_t pieces_get_byte(const struct pieces *pieces, uint64_t at);
+
+static inline bool pieces_may_be_cold(const struct pieces *pieces)
+{
+    const struct tree_home *home = pieces->home;
+    return home != NULL && home->calls->reads_ahead != NULL && home->calls->reads_ahead(home->map);
+}
+
 /* ---- only if it is not whole ---- */
 
+/* After pieces_may_be_cold(): the piece with this byte is read along with the next one that is needed. */
+void pieces_ask(const struct pieces *pieces, uint64_t at);
+/* In a byte within its size. */
+void pieces_set_bits(struct pieces *pieces, uint64_t at, uint8_t bits);
 /* It grows if need be. */
 void pieces_write(struct pieces *pieces, uint64_t at, struct argument bytes);
 /* `to` is empty. */

@@ -18,8 +18,6 @@ const struct value_type SORTED_SET_TYPE = {"zset",     "ZCARD",       "member", 
 const struct value_type STREAM_TYPE = {"stream",           "XLEN", "entry", "XADD", "stream", TREE_BY_BYTES,
                                        .event_letter = 't'};
 
-const struct value_type BLOOM_TYPE = {.name = "MBbloom--", .event_letter = 'd'};
-
 #define ADDRESS(name, number, shape) [number] = &name##_TYPE,
 static const struct value_type *const TYPES[MAP_VALUE_TYPES_END] = {MAP_TYPES(ADDRESS)};
 

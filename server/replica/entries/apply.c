@@ -18,6 +18,7 @@
 #include "gateway_table.h"
 #include "membership.h"
 #include "minimum.h"
+#include "modules.h"
 #include "notifications.h"
 #include "replica_state.h"
 #include "report.h"
@@ -144,6 +145,7 @@ static void raise_rules(struct replica *replica, const struct raft_entry *entry,
 {
     uint32_t before = map_get_meta(replica->map)->rules_version;
     if (version > before) {
+        modules_note_rules(replica->map, version);
         map_set_rules_version(replica->map, version);
         replica_wake(replica);
         replica_log(replica, REPLICA_LOG_INFO, "rules-in-force", "version=%u before=%u index=%llu",

@@ -187,6 +187,10 @@ static void print_command_lines(const struct command *command, FILE *to)
 
     (void)fprintf(to, "command\t%s\t%s\t%s\t%s\n", command_group_name(command), command->name,
                   command->syntax, command->summary);
+    if (command->example != NULL) {
+        (void)fprintf(to, "example\t%s\t%s\t%s\n", (command->flags & COMMAND_WRITE) != 0 ? "write" : "read",
+                      command->name, command->example);
+    }
     for (; subcommand != NULL && subcommand->name != NULL; subcommand++) {
         (void)fprintf(to, "command\t%s\t%s %s\t%s\t%s\n", command_group_name(command), command->name,
                       subcommand->name, subcommand->syntax, subcommand->summary);

@@ -77,6 +77,17 @@ static void write_caches(char text[CLUSTER_SETTING_TEXT_BYTES_MAX], uint64_t cac
     }
 }
 
+static const char *read_switch(const struct argument *text, uint64_t *is_on)
+{
+    *is_on = command_word_is(text, "yes");
+    return *is_on || command_word_is(text, "no") ? NULL : "argument must be 'yes' or 'no'";
+}
+
+static void write_switch(char text[CLUSTER_SETTING_TEXT_BYTES_MAX], uint64_t is_on)
+{
+    (void)snprintf(text, CLUSTER_SETTING_TEXT_BYTES_MAX, "%s", is_on ? "yes" : "no");
+}
+
 const struct cluster_setting_form CLUSTER_SETTING_FORMS[CLUSTER_SETTINGS_COUNT] = {
     [CLUSTER_SETTING_KEY_EVENTS] = {"notify-keyspace-events", key_event_classes_read, key_event_classes_write,
                                     0},
@@ -84,6 +95,8 @@ const struct cluster_setting_form CLUSTER_SETTING_FORMS[CLUSTER_SETTINGS_COUNT] 
     [CLUSTER_SETTING_TOKEN_SECONDS] = {"stream-idmp-duration", read_token_seconds, write_number, 100},
     [CLUSTER_SETTING_TOKENS_MAX] = {"stream-idmp-maxsize", read_tokens_max, write_number, 100},
     [CLUSTER_SETTING_CACHES] = {"cache-databases", read_caches, write_caches, 0},
+    [CLUSTER_SETTING_JSON] = {"json", read_switch, write_switch, 1},
+    [CLUSTER_SETTING_BLOOM] = {"bloom", read_switch, write_switch, 1},
 };
 _Static_assert((int)KEY_EVENT_CLASSES_TEXT_BYTES_MAX <= CLUSTER_SETTING_TEXT_BYTES_MAX, "room for each");
 _Static_assert(CLUSTER_SETTINGS_COUNT <= CLUSTER_SETTING_LEAST_MEMORY, "that place is taken");
@@ -103,6 +116,10 @@ uint64_t cluster_setting(const struct map *map, enum cluster_setting setting)
     const size_t at = setting * sizeof(uint64_t);
     if (row.size >= at + sizeof(uint64_t)) {
         return storage_get_u64(row.bytes + at);
+    }
+    if (cluster_setting_is_module(setting) && map != NULL) {
+        const uint32_t rules = map_get_meta(map)->rules_version; /* 0 before a cluster's first write */
+        return rules == 0 || rules >= COMMAND_RULES_VERSION_OF_MODULES;
     }
     return setting < CLUSTER_SETTINGS_COUNT ? CLUSTER_SETTING_FORMS[setting].preset : UINT64_MAX;
 }

@@ -21,9 +21,12 @@ enum cluster_setting {
     CLUSTER_SETTING_TOKEN_SECONDS,
     CLUSTER_SETTING_TOKENS_MAX,
     CLUSTER_SETTING_CACHES, /* a bit for each database whose keys may be evicted */
+    /* Since COMMAND_RULES_VERSION_OF_MODULES: see modules.h. */
+    CLUSTER_SETTING_JSON,
+    CLUSTER_SETTING_BLOOM,
     CLUSTER_SETTINGS_COUNT, /* of those that have a name */
     /* Since COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES. Only the leader sets it: see shared_row.h. */
-    CLUSTER_SETTING_LEAST_MEMORY = 5,
+    CLUSTER_SETTING_LEAST_MEMORY = 7,
     CLUSTER_SETTING_PLACES,
 };
 
@@ -35,6 +38,11 @@ enum {
 static inline bool cache_databases_have(uint64_t caches, unsigned database)
 {
     return database < CACHE_DATABASES_MAX && (caches >> database & 1) != 0;
+}
+
+static inline bool cluster_setting_is_module(enum cluster_setting setting)
+{
+    return setting == CLUSTER_SETTING_JSON || setting == CLUSTER_SETTING_BLOOM;
 }
 
 struct cluster_setting_form {
@@ -61,6 +69,7 @@ bool command_config_is_for_cluster(const struct argument *arguments, uint32_t co
 bool command_config_names_caches(const struct command_call *call);
 /* A CONFIG SET that names settings of shared_row.h, and none that is about one machine. */
 bool command_config_is_shared(const struct argument *arguments, uint32_t count);
+uint32_t command_shared_setting_rules(const struct argument *arguments, uint32_t count);
 uint32_t command_config_rules(const struct argument *arguments, uint32_t count);
 
 #endif

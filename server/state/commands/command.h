@@ -121,6 +121,7 @@ enum command_cost_kind {
     COST_RENAME,       /* gives a value to another key, and copies nothing */
     COST_MOVE,         /* moves an element of a list, of any size */
     COST_FIELDS,       /* a write that answers the values of the fields that it names */
+    COST_FILTER,       /* changes a piece of a Bloom filter for each hash of each item */
     COST_ONCE,         /* all nodes make and keep the replies of the commands behind it */
     COST_INTERSECTION, /* looks up what its smallest source has */
     COST_UPLOAD,       /* stands for a large request */

@@ -13,7 +13,7 @@ struct hint {
 
 #define OTHER_LEADER "Use RAFT TRANSFER to change the leader."
 #define ADD_MEMBERS  "Use RAFT ADD and RAFT REMOVE to change the members."
-#define NO_MODULES   "kvd has no modules. "
+#define NO_MODULES   "kvd loads no modules. "
 
 static const struct hint HINTS[] = {
     {"", "debug",
@@ -27,11 +27,16 @@ static const struct hint HINTS[] = {
     {"", "shutdown",
      "Stop the node with SIGTERM, or with systemctl stop kvd. Every answered write is on disk."},
 
-    {"", "json.", NO_MODULES "Use a string or a hash. Scripts can change JSON with cjson."},
-    {"", "ft.", NO_MODULES "Keep indexes in sets or sorted sets, or use SCAN."},
-    {"", "ts.", NO_MODULES "Use a sorted set, with the time as the score."},
-    {"", "bf. cf.", NO_MODULES "Use a set, or a bitmap with SETBIT and GETBIT."},
-    {"", "cms. topk. tdigest.", NO_MODULES "Count in a sorted set with ZINCRBY."},
+    {"", "json.numpowby", "kvd has no JSON.NUMPOWBY. Use a script."},
+    {"", "json.", "The JSON commands need CONFIG SET json yes."},
+    {"", "bf.load", "kvd has the Bloom filters of Redis. Those of Valkey cannot be converted."},
+    {"", "bf.debug", "Use BF.INFO."},
+    {"", "bf.", "The commands of Bloom filters need CONFIG SET bloom yes."},
+    {"", "ft.", "kvd has no search. Keep indexes in sets or sorted sets, or use SCAN."},
+    {"", "ts.", "kvd has no time series. Use a sorted set, with the time as the score."},
+    {"", "cf.", "kvd has no cuckoo filters. Use a Bloom filter, or a set."},
+    {"", "cms. topk. tdigest.",
+     "kvd has no count-min sketch, top-k or t-digest. Count in a sorted set with ZINCRBY."},
     {"", "graph.", NO_MODULES "Keep the edges in sets."},
     {"", "cl.throttle rg. tfcall tfcallasync tfunction",
      NO_MODULES "Use a script: EVAL, or FUNCTION LOAD and FCALL."},

@@ -10,7 +10,8 @@
 #include "minimum.h"
 #include "request_memory.h"
 
-enum { TEST_WHOLE_BYTES_MAX = 24 }; /* integers stay whole */
+enum { TEST_WHOLE_BYTES_MAX = 24 };    /* integers stay whole */
+enum { OTHER_WHOLE_BYTES_MAX = 1800 }; /* of other types, which change a few bits at a time */
 
 static uint64_t whole_bytes_max(const struct map *map)
 {
@@ -64,6 +65,7 @@ static void cut_into_pieces(struct open_string *open, struct pieces from)
 {
     key_make_home(open->context, &open->home);
     open->text = pieces_create(&open->home);
+    open->text.has_list = open->type != MAP_VALUE_STRING;
     pieces_copy(&open->text, &from);
 }
 
@@ -74,12 +76,16 @@ bool open_string_prepare(struct open_string *open, uint64_t size)
     if (open->context->refusal != NULL) {
         return false;
     }
-    if (text->home == NULL && size > whole_bytes_max(open->context->map)) {
+    uint8_t *earlier_copy = open->copy;
+    open->copy = NULL;
+    if (text->home == NULL && (size > whole_bytes_max(open->context->map) ||
+                               (open->type != MAP_VALUE_STRING && size > OTHER_WHOLE_BYTES_MAX))) {
         cut_into_pieces(open, *text);
     } else if (text->home == NULL) {
         text->bytes = open->copy =
             key_copy_value(&(struct map_value){.bytes = text->bytes, .size = text->size}, size);
     }
+    free(earlier_copy);
     text->size = size;
     return true;
 }
@@ -90,6 +96,15 @@ void open_string_write(struct open_string *open, uint64_t at, struct argument by
         pieces_write(&open->text, at, bytes);
     } else if (bytes.size > 0) {
         memcpy(open->copy + at, bytes.bytes, bytes.size);
+    }
+}
+
+void open_string_set_bits(struct open_string *open, uint64_t at, uint8_t bits)
+{
+    if (open->text.home != NULL) {
+        pieces_set_bits(&open->text, at, bits);
+    } else {
+        open->copy[at] |= bits;
     }
 }
 

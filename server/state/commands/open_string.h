@@ -33,10 +33,11 @@ void open_string_begin_found(struct open_string *open, struct command_context *c
 /* False: it may not grow to this size, and the error is written. `is_bit`: for a bit at its end. */
 bool open_string_may_grow(const struct open_string *open, uint64_t size, bool is_bit);
 /* Begins a change, and adds zeros up to `size`. False: the command is refused. Else one of the last two
- * calls must follow. */
+ * calls must follow. It may be called again, to grow further. */
 bool open_string_prepare(struct open_string *open, uint64_t size);
 /* Within its size. */
 void open_string_write(struct open_string *open, uint64_t at, struct argument bytes);
+void open_string_set_bits(struct open_string *open, uint64_t at, uint8_t bits);
 /* `event` is of the class of strings, or NULL. False: nothing was stored, see key_store_value(). */
 bool open_string_save(struct open_string *open, const char *event);
 void open_string_discard(struct open_string *open); /* if no byte has changed */

@@ -39,7 +39,7 @@ def read_cells():
     """{command: (nobody, user, administrator)}"""
     cells = {}
     for *row, commands in read_table("tests/cluster/access/rights_table.md", "rights table"):
-        for command, subcommands in re.findall(r"`([\w-]+)`(?: \(([^)]*)\))?", commands):
+        for command, subcommands in re.findall(r"`([\w.-]+)`(?: \(([^)]*)\))?", commands):
             names = ["|" + subcommand for subcommand in subcommands.split(", ")] if subcommands else [""]
             cells.update({(command + name).lower(): row for name in names})
     return cells

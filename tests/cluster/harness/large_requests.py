@@ -4,6 +4,7 @@ A pattern is a command in which "#" stands for the number of the round. It is se
 and in a transaction with ONCE. Keys that begin with "t:" are made by it, and removed afterwards.
 """
 
+from command_examples import examples
 from redis_reference import RedisReference
 from resp import Connection, ErrorReply, encode_command
 
@@ -117,6 +118,7 @@ PATTERNS = {
         |SORT_RO numbers LIMIT 0 3 GET big* GET big* GET big*;SET t:# x""",
     100000: """SET t:# x|SETNX t:# x|SETEX t:# 1000 x|PSETEX t:# 1000000 x|MSET k#0 x k#5 x|MSETNX t:# x|MSETEX 1 t:# x EX 1000
         |INCR t:#|INCREX t:#|DECR t:#|INCRBY t:# 2|DECRBY t:# 2|INCRBYFLOAT t:# 1.5|SETRANGE t:# 2000 x|SETBIT t:# 30000 1
+        |BF.INSERT t:1 CAPACITY 10000000 ERROR 1e-30 ITEMS #|BF.INSERT t:# CAPACITY 300000000 ITEMS a b c
         |PFADD t:# x|PFADD t:1 #;COPY t:1 t:#|INCRBYFLOAT t:# 1e308|HINCRBYFLOAT t:# f 1e308
         |RPUSH t:1 #|HSET t:1 # x|APPEND t:1 x|PFADD t:1 #;PFMERGE t:# t:1|EXPIRE k#1 100000|RENAME k#2 t:#
         |HSET hash f#0 x|HSET t:# f x|HMSET hash f#1 x|HSETNX hash new# x|HDEL hash f#2|HINCRBY hash n# 1
@@ -138,9 +140,13 @@ NOT_IN_PATTERNS = {"feed", "flushall", "function", "once", "pfdebug", "restore-a
 
 
 def patterns():
+    """A write that has no pattern is sent as the example in its row."""
+    named = set(NOT_IN_PATTERNS)
     for rounds, text in PATTERNS.items():
         for pattern in text.split("|"):
+            named |= {command.split()[0].lower() for command in pattern.split(";")}
             yield rounds, pattern.strip()
+    yield from ((100000, " ".join(words)) for words in examples("t:#", "write") if words[0] not in named)
 
 
 def commands_in_patterns():

@@ -151,7 +151,8 @@ def test_keys_that_a_gateway_has_no_room_for_are_invalidated(cluster):
 
 def test_questions_about_modules_and_primaries():
     with Cluster(1, plain=True) as cluster, Connection("127.0.0.1:%d" % cluster.nodes[0].plain_port) as client:
-        assert client.pipeline([("MODULE", "LIST"), ("REPLICAOF", "NO", "ONE"), ("SLAVEOF", "no", "one")]) == [[], "OK", "OK"]
+        assert [module[1] for module in client.command("MODULE", "LIST")] == [b"ReJSON", b"bf"]
+        assert client.pipeline([("REPLICAOF", "NO", "ONE"), ("SLAVEOF", "no", "one")]) == ["OK", "OK"]
         assert "cluster mode" in cluster.nodes[0].command("REPLICAOF", "NO", "ONE")
         assert client.command("SENTINEL", "GET-PRIMARY-ADDR-BY-NAME", "mymaster") == [b"127.0.0.1", b"%d" % cluster.nodes[0].plain_port]
         assert client.command("SENTINEL", "PRIMARY", "mymaster")[:10] == client.command("SENTINEL", "MASTER", "mymaster")[:10]

@@ -59,7 +59,7 @@ static void maybe_refuse_change(struct command_context *context, size_t begin)
     if (versions_refuse_command(context->session.handle->replica, &call, buffer) != NULL) {
         byte_buffer_consume(change, byte_buffer_size(change));
         out->end = out->start + begin;
-        reply_error_format(context->reply, "ERR a rule for databases %s", strstr(buffer, "needs"));
+        reply_error_format(context->reply, "ERR one of these ACL rules %s", strstr(buffer, "needs"));
     }
 }
 

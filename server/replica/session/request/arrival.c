@@ -12,6 +12,7 @@
 #include "hidden_request.h"
 #include "links.h"
 #include "logged_way.h"
+#include "modules.h"
 #include "old_rights.h"
 #include "once.h"
 #include "patience.h"
@@ -19,6 +20,7 @@
 #include "replica.h"
 #include "replica_state.h"
 #include "request_sizes.h"
+#include "rules.h"
 #include "scripting.h"
 #include "sentinel.h"
 #include "sentinel_access.h"
@@ -149,11 +151,36 @@ static const char *find_objection(struct replica_client *client, const struct co
     return error;
 }
 
+/* Its module is off, as far as this node knows. Or the node knows nothing yet; or the request is a probe, whose
+ * sender goes by the kind of error. */
+static bool may_be_hidden(const struct replica *replica, struct command_call call)
+{
+    return modules_have(call.command) &&
+           (modules_hide(replica->map, call.command) || rules_in_force(replica) < call.command->rules ||
+            !command_arity_fits(call.command->arity, call.count));
+}
+
+/* As with rights, nobody is refused by a setting that may be old. */
+static const char *judge_module(struct replica_client *client, struct command_call call,
+                                enum users_known users, char buffer[COMMAND_ERROR_BYTES_MAX])
+{
+    if (users == USERS_OF_NOW && old_rights_may_lack_some(client, client->replica->now_ms)) {
+        return COMES_AGAIN;
+    }
+    if (users == USERS_UNKNOWN || client->replica->raft == NULL) {
+        return REPLICA_CLUSTERDOWN_ERROR;
+    }
+    return modules_hide(client->replica->map, call.command)
+               ? command_unknown_error(call.arguments, call.count, buffer)
+               : NULL;
+}
+
 bool arrival_would_begin(struct replica_client *client, const struct command_call *call)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
     return (client->access->provisional == NULL || !old_rights_matter(client->replica)) &&
-           !client->transaction.is_open && find_objection(client, call, buffer) == NULL &&
+           !client->transaction.is_open && !may_be_hidden(client->replica, once_unwrap(*call)) &&
+           find_objection(client, call, buffer) == NULL &&
            (!client->access->is_limited || access_allows(client, call));
 }
 
@@ -165,7 +192,12 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
     if (command == NULL || (client->info.is_sentinel && !sentinel_access_knows(command))) {
         return command_unknown_error(arguments, count, buffer);
     }
-    const char *error =
+    const struct command_call inner = once_unwrap((struct command_call){command, arguments, count, 0});
+    const char *error = may_be_hidden(replica, inner) ? judge_module(client, inner, users, buffer) : NULL;
+    if (error != NULL) {
+        return error;
+    }
+    error =
         !client->access->is_limited ? NULL : judge_rights(client, command, arguments, count, users, buffer);
     if (error == NULL && !client_took_shortcut(client)) {
         error = find_objection(client, &(struct command_call){command, arguments, count, 0}, buffer);
@@ -324,6 +356,7 @@ static void arrive(struct replica *replica, struct replica_client *client, const
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
     if (command != NULL && command->subcommands != NULL) {
+        client->holds_input |= command->opcode == OPCODE_config && modules_are_named(arguments, count);
         command = find_led(client, &(struct command_call){command, arguments, count, 0});
         client->holds_input |= changes_own_user(client, &(struct command_call){command, arguments, count, 0});
     }

@@ -194,7 +194,7 @@ static void run_call(void *context, const struct script_call *asked)
 {
     struct scripting *scripting = context;
     const size_t begin = byte_buffer_size(asked->reply->out);
-    const struct command *command = script_call_find(asked);
+    const struct command *command = script_call_find(scripting->replica->map, asked);
     const struct command_call call = {command, asked->arguments, asked->arguments_count,
                                       scripting->script_selection.database};
     char buffer[COMMAND_ERROR_BYTES_MAX];

@@ -12,6 +12,7 @@
 #include "write_cost.h"
 
 #include "blocking_pop.h"
+#include "bloom_filter.h"
 #include "command_categories.h"
 #include "commands_databases.h"
 #include "feeds.h"
@@ -32,6 +33,7 @@ enum {
 
     SMALL_VALUE_BYTES = 2048, /* larger ones have pages of their own */
     COPIED_PER_ITEM = 512,
+    COPIED_PER_FILTER_ITEM = BLOOM_CHANGED_BYTES_MAX / 8, /* with 16 hashes */
     COLD_KEY_COPIED = ENTRY_COPIED_BYTES_MAX / 16,
 
     ARGUMENT_BYTES = 128,      /* beside its own: its place in a table, or in a leaf */
@@ -265,7 +267,8 @@ static void add_copied(struct guess *guess, const struct command_call *call)
         cost->copied += min_u64(made, MAP_VALUE_BYTES_MAX);
         cost->copies_count++;
     } else if ((command->flags & COMMAND_COLLECTION) != 0) {
-        guess->copied_items += (uint64_t)(call->count - 2) * COPIED_PER_ITEM;
+        guess->copied_items += (uint64_t)(call->count - 2) *
+                               (command->cost == COST_FILTER ? COPIED_PER_FILTER_ITEM : COPIED_PER_ITEM);
     } else if (!command_only_replaces(command, call->count)) {
         const uint64_t bytes = copied_string(guess, call, made);
         cost->copied += bytes > SMALL_VALUE_BYTES || guess->has_reply_limit ? bytes : SMALL_VALUE_BYTES;
@@ -381,6 +384,11 @@ static void add_memory(struct guess *guess, const struct command_call *call)
     if (command->cost == COST_DENSE) {
         *memory += MADE_VALUE_BYTES;
         guess->moved = max_u64(guess->moved, MADE_VALUE_BYTES);
+    } else if (command->cost == COST_FILTER) { /* its present size says nothing: any item may make it grow */
+        const uint64_t changed =
+            own + min_u64((uint64_t)(call->count - 2) * BLOOM_CHANGED_BYTES_MAX, PIECES_BYTES_MAX);
+        *memory += changed;
+        guess->added += changed;
     } else if (command_swaps(call, (uint8_t[2]){0})) {
         guess->moved = ANY_COST;
     } else if (guess->is_pop && command->cost == COST_MOVE) { /* a guess that is too high would refuse it */

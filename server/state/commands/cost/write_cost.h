@@ -37,9 +37,10 @@ struct write_budget {
 /* False: whatever its keys hold, it takes far less than the least request-memory, and moves nothing. */
 static inline bool write_cost_needs_budget(const struct command_call *call)
 {
-    enum { FEW_ARGUMENTS = 1024 };
+    enum { FEW_ARGUMENTS = 1024, FEW_FILTER_ARGUMENTS = 8 };
     const uint64_t flags = COMMAND_TRANSACTION | COMMAND_TAKES_TURNS | COMMAND_COPIES | COMMAND_TELLS_VALUE;
-    return (call->command->flags & flags) != 0 || call->count > FEW_ARGUMENTS ||
+    return (call->command->flags & flags) != 0 ||
+           call->count > (call->command->cost == COST_FILTER ? FEW_FILTER_ARGUMENTS : FEW_ARGUMENTS) ||
            !command_has_keys(call->command) || call->command->cost == COST_FIELDS;
 }
 

@@ -61,7 +61,10 @@ static void scan_visit(void *walk_pointer, const uint8_t *key, size_t key_size, 
     if (options->pattern != NULL && !key_matches(walk->context, options->pattern, key, key_size)) {
         return;
     }
-    if (options->type != NULL && !command_word_is(options->type, value_type(value->type)->name)) {
+    const char *type = value_type(value->type)->name; /* it may have capitals */
+    if (options->type != NULL &&
+        (options->type->size != strlen(type) ||
+         strncasecmp(type, (const char *)options->type->bytes, options->type->size) != 0)) {
         return;
     }
     if (!key_is_visible(walk->context, value)) {

@@ -22,37 +22,39 @@ COMMAND_ROW(copy, 219, command_copy,
             .check = command_check_copy, .group = GROUP_GENERIC, .since = "6.2.0",
             .complexity = "O(N) where N is the size of the value",
             .summary = "Stores a key's value under another key as well.",
-            .syntax = "source destination [DB destination-db] [REPLACE]")
+            .syntax = "source destination [DB destination-db] [REPLACE]", .example = "k k2")
 COMMAND_ROW(dbsize, 301, command_dbsize, COMMAND_READ | COMMAND_FAST, .arity = 1, .group = GROUP_SERVER,
             .since = "1.0.0", .complexity = "O(1)", .summary = "Counts the keys of the database.",
             .syntax = "", .tips = "request_policy:all_shards response_policy:agg_sum")
 COMMAND_ROW(del, 201, command_del, COMMAND_WRITE | COMMAND_REPLACES, .arity = -2,
             KEYS(1, -1, 1, KEY_RM | KEY_DELETE), .group = GROUP_GENERIC, .since = "1.0.0",
             .complexity = "O(N) where N is the number of keys", .summary = "Removes keys.",
-            .syntax = "key [key ...]", .tips = "request_policy:multi_shard response_policy:agg_sum")
+            .syntax = "key [key ...]", .tips = "request_policy:multi_shard response_policy:agg_sum",
+            .example = "k")
 COMMAND_ROW(dump, 224, command_dump, COMMAND_READ, .arity = 2, ONE_KEY(KEY_RO | KEY_ACCESS),
             .cost = COST_PAYLOAD, .group = GROUP_GENERIC, .since = "2.6.0",
             .complexity = "O(N) where N is the size of the value",
             .summary = "Returns a value in the form that RESTORE takes.", .syntax = "key",
-            .tips = "nondeterministic_output")
+            .tips = "nondeterministic_output", .example = "k")
 COMMAND_ROW(exists, 202, command_exists, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = -2,
             KEYS(1, -1, 1, KEY_RO), .group = GROUP_GENERIC, .since = "1.0.0",
             .complexity = "O(N) where N is the number of keys",
             .summary = "Counts how many of the keys exist.", .syntax = "key [key ...]",
-            .tips = "request_policy:multi_shard response_policy:agg_sum")
+            .tips = "request_policy:multi_shard response_policy:agg_sum", .example = "k")
 COMMAND_ROW(expire, 203, command_expire, COMMAND_WRITE | COMMAND_FAST, .arity = -3,
             ONE_KEY(KEY_RW | KEY_UPDATE), .check = command_check_expire, .group = GROUP_GENERIC,
             .since = "1.0.0", .complexity = "O(1)",
             .summary = "Sets when a key expires, in seconds from now.",
-            .syntax = "key seconds [NX | XX | GT | LT]")
+            .syntax = "key seconds [NX | XX | GT | LT]", .example = "k 100")
 COMMAND_ROW(expireat, 209, command_expireat, COMMAND_WRITE | COMMAND_FAST, .arity = -3,
             ONE_KEY(KEY_RW | KEY_UPDATE), .check = command_check_expire, .group = GROUP_GENERIC,
             .since = "1.2.0", .complexity = "O(1)",
             .summary = "Sets when a key expires, as a Unix time in seconds.",
-            .syntax = "key unix-time-seconds [NX | XX | GT | LT]")
+            .syntax = "key unix-time-seconds [NX | XX | GT | LT]", .example = "k 9000000000")
 COMMAND_ROW(expiretime, 211, command_expiretime, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2,
             ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_GENERIC, .since = "7.0.0", .complexity = "O(1)",
-            .summary = "Tells when a key expires, as a Unix time in seconds.", .syntax = "key")
+            .summary = "Tells when a key expires, as a Unix time in seconds.", .syntax = "key",
+            .example = "k")
 COMMAND_ROW(flushall, 302, command_flushall, COMMAND_WRITE | COMMAND_CLEARS, .arity = -1,
             .check = command_check_flush, .group = GROUP_SERVER, .since = "1.0.0", .complexity = "O(1)",
             .summary = "Removes all keys of all databases.", .syntax = "[ASYNC | SYNC]",
@@ -69,40 +71,43 @@ COMMAND_ROW(keys, 216, command_keys, COMMAND_READ | COMMAND_DANGEROUS, .arity = 
 COMMAND_ROW(move, 226, command_move, COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_COPIES | COMMAND_FAST,
             .arity = 3, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_move,
             .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(N) where N is the size of the value",
-            .summary = "Moves a key to another database, if it is not there.", .syntax = "key db")
+            .summary = "Moves a key to another database, if it is not there.", .syntax = "key db",
+            .example = "k 1")
 CONTAINER_ROW(object, 221, COMMAND_OBJECT_SUBCOMMANDS, COMMAND_READ | COMMAND_LOOKS, KEYS(2, 2, 1, KEY_RO),
               .group = GROUP_GENERIC, .since = "2.2.3", .summary = "About the form that values have.")
 COMMAND_ROW(persist, 207, command_persist, COMMAND_WRITE | COMMAND_FAST, .arity = 2,
             ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_GENERIC, .since = "2.2.0", .complexity = "O(1)",
-            .summary = "Removes a key's expiry.", .syntax = "key")
+            .summary = "Removes a key's expiry.", .syntax = "key", .example = "k")
 COMMAND_ROW(pexpire, 204, command_pexpire, COMMAND_WRITE | COMMAND_FAST, .arity = -3,
             ONE_KEY(KEY_RW | KEY_UPDATE), .check = command_check_expire, .group = GROUP_GENERIC,
             .since = "2.6.0", .complexity = "O(1)",
             .summary = "Sets when a key expires, in milliseconds from now.",
-            .syntax = "key milliseconds [NX | XX | GT | LT]")
+            .syntax = "key milliseconds [NX | XX | GT | LT]", .example = "k 100000")
 COMMAND_ROW(pexpireat, 210, command_pexpireat, COMMAND_WRITE | COMMAND_FAST, .arity = -3,
             ONE_KEY(KEY_RW | KEY_UPDATE), .check = command_check_expire, .group = GROUP_GENERIC,
             .since = "2.6.0", .complexity = "O(1)",
             .summary = "Sets when a key expires, as a Unix time in milliseconds.",
-            .syntax = "key unix-time-milliseconds [NX | XX | GT | LT]")
+            .syntax = "key unix-time-milliseconds [NX | XX | GT | LT]", .example = "k 9000000000000")
 COMMAND_ROW(pexpiretime, 212, command_pexpiretime, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2,
             ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_GENERIC, .since = "7.0.0", .complexity = "O(1)",
-            .summary = "Tells when a key expires, as a Unix time in milliseconds.", .syntax = "key")
+            .summary = "Tells when a key expires, as a Unix time in milliseconds.", .syntax = "key",
+            .example = "k")
 COMMAND_ROW(pttl, 206, command_pttl, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2,
             ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_GENERIC, .since = "2.6.0", .complexity = "O(1)",
             .summary = "Tells how many milliseconds a key still lives.", .syntax = "key",
-            .tips = "nondeterministic_output")
+            .tips = "nondeterministic_output", .example = "k")
 COMMAND_ROW(randomkey, 220, command_randomkey, COMMAND_READ, .arity = 1, .group = GROUP_GENERIC,
             .since = "1.0.0", .complexity = "O(1)", .summary = "Returns any of the keys.", .syntax = "",
             .tips = "request_policy:all_shards nondeterministic_output")
 COMMAND_ROW(rename, 217, command_rename, COMMAND_WRITE | COMMAND_COPIES, .arity = 3,
             KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_OW | KEY_UPDATE,
             .cost = COST_RENAME, .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
-            .summary = "Gives a value another key.", .syntax = "key newkey")
+            .summary = "Gives a value another key.", .syntax = "key newkey", .example = "k k2")
 COMMAND_ROW(renamenx, 218, command_renamenx, COMMAND_WRITE | COMMAND_COPIES | COMMAND_FAST, .arity = 3,
             KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_OW | KEY_INSERT,
             .cost = COST_RENAME, .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
-            .summary = "Gives a value another key, if that is not there.", .syntax = "key newkey")
+            .summary = "Gives a value another key, if that is not there.", .syntax = "key newkey",
+            .example = "k k2")
 COMMAND_ROW(restore, 225, command_restore,
             COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS | COMMAND_RENEWS_KEY |
                 COMMAND_CARRIES_DUMP | COMMAND_TAKES_LARGE,
@@ -110,7 +115,8 @@ COMMAND_ROW(restore, 225, command_restore,
             .value_bytes = command_restore_bytes, .group = GROUP_GENERIC, .since = "2.6.0",
             .complexity = "O(N) where N is the size of the value",
             .summary = "Creates a key from what DUMP returned, here or in Redis.",
-            .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]")
+            .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
+            .example = "k 0 a")
 NAMED_ROW(restore_asking, "restore-asking", 893, command_restore,
           COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS | COMMAND_RENEWS_KEY |
               COMMAND_CARRIES_DUMP | COMMAND_ASKING | COMMAND_TAKES_LARGE,
@@ -118,7 +124,8 @@ NAMED_ROW(restore_asking, "restore-asking", 893, command_restore,
           .value_bytes = command_restore_bytes, .group = GROUP_SERVER, .since = "3.0.0",
           .complexity = "O(N) where N is the size of the value",
           .summary = "RESTORE, as MIGRATE of a Redis Cluster sends it.",
-          .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]")
+          .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
+          .example = "k 0 a")
 COMMAND_ROW(scan, 208, command_scan, COMMAND_READ, .arity = -2, .check = command_check_scan,
             .group = GROUP_GENERIC, .since = "2.8.0", .complexity = "O(1) for a call, O(N) for all keys",
             .summary = "Walks through the keys.",
@@ -136,15 +143,16 @@ COMMAND_ROW(touch, 215, command_exists, COMMAND_READ | COMMAND_LOOKS | COMMAND_T
             .arity = -2, KEYS(1, -1, 1, KEY_RO), .group = GROUP_GENERIC, .since = "3.2.1",
             .complexity = "O(N) where N is the number of keys",
             .summary = "Counts how many of the keys exist.", .syntax = "key [key ...]",
-            .tips = "request_policy:multi_shard response_policy:agg_sum")
+            .tips = "request_policy:multi_shard response_policy:agg_sum", .example = "k")
 COMMAND_ROW(ttl, 205, command_ttl, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2,
             ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
             .summary = "Tells how many seconds a key still lives.", .syntax = "key",
-            .tips = "nondeterministic_output")
+            .tips = "nondeterministic_output", .example = "k")
 COMMAND_ROW(type, 213, command_type, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2, ONE_KEY(KEY_RO),
             .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
-            .summary = "Tells what kind of value a key has.", .syntax = "key")
+            .summary = "Tells what kind of value a key has.", .syntax = "key", .example = "k")
 COMMAND_ROW(unlink, 214, command_del, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_FAST, .arity = -2,
             KEYS(1, -1, 1, KEY_RM | KEY_DELETE), .group = GROUP_GENERIC, .since = "4.0.0",
             .complexity = "O(N) where N is the number of keys", .summary = "Removes keys, as DEL does.",
-            .syntax = "key [key ...]", .tips = "request_policy:multi_shard response_policy:agg_sum")
+            .syntax = "key [key ...]", .tips = "request_policy:multi_shard response_policy:agg_sum",
+            .example = "k")

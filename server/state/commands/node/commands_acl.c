@@ -41,10 +41,20 @@ void command_replace_users(struct command_context *context)
 /* The change has the rules of users as ACL LIST tells them. No name or pattern has a blank. */
 uint32_t command_rules_of_users(const struct argument *arguments, uint32_t count)
 {
-    static const char *const RULES[] = {" db=", " resetdbs "};
+    static const struct {
+        const char *text;
+        uint32_t version;
+    } RULES[] = {
+        {" +@json", COMMAND_RULES_VERSION_OF_MODULES},
+        {" -@json", COMMAND_RULES_VERSION_OF_MODULES},
+        {" +@bloom", COMMAND_RULES_VERSION_OF_MODULES},
+        {" -@bloom", COMMAND_RULES_VERSION_OF_MODULES},
+        {" db=", COMMAND_RULES_VERSION_OF_CONFINED_USERS},
+        {" resetdbs ", COMMAND_RULES_VERSION_OF_CONFINED_USERS},
+    };
     for (size_t i = 0; i < sizeof RULES / sizeof *RULES && count > 1; i++) {
-        if (memmem(arguments[1].bytes, arguments[1].size, RULES[i], strlen(RULES[i])) != NULL) {
-            return COMMAND_RULES_VERSION_OF_CONFINED_USERS;
+        if (memmem(arguments[1].bytes, arguments[1].size, RULES[i].text, strlen(RULES[i].text)) != NULL) {
+            return RULES[i].version;
         }
     }
     return 0;

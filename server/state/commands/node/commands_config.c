@@ -13,6 +13,7 @@
 #include "command_text.h"
 #include "glob.h"
 #include "key_events.h"
+#include "modules.h"
 #include "node_rows.h"
 #include "number_parse.h"
 #include "renamed_settings.h"
@@ -35,12 +36,14 @@ static const struct {
     {"appendfsync", "always"}, /* an acknowledged write is on the disks of a majority */
     {"appendonly", "yes"},
     {"bind", NULL},
+    {"bloom", NULL},
     {"cache-databases", NULL},
     {"cluster-enabled", NULL},
     {"daemonize", "no"},
     {"databases", "256"},
     {"dir", NULL},
     {"hll-sparse-max-bytes", "3000"}, /* the same on all nodes */
+    {"json", NULL},
     {"maxclients", NULL},
     {"maxmemory-clients", "0"},
     {"maxmemory-samples", "5"},
@@ -454,7 +457,16 @@ static void config_set(struct command_context *context)
 
 uint32_t command_config_rules(const struct argument *arguments, uint32_t count)
 {
-    return count > 1 && command_word_is(&arguments[1], "unset") ? COMMAND_RULES_VERSION_OF_UNSET : 0;
+    return count > 1 && command_word_is(&arguments[1], "unset") ? COMMAND_RULES_VERSION_OF_UNSET
+           : modules_are_named(arguments, count)                ? COMMAND_RULES_VERSION_OF_MODULES
+                                                                : 0;
+}
+
+uint32_t command_shared_setting_rules(const struct argument *arguments, uint32_t count)
+{
+    return count > 1 && cluster_setting_is_module(cluster_setting_find(&arguments[1]))
+               ? COMMAND_RULES_VERSION_OF_MODULES
+               : 0;
 }
 
 static void config_unset(struct command_context *context)

@@ -3,6 +3,7 @@
 #include "command_local.h"
 #include "command_text.h"
 #include "commands_pubsub.h"
+#include "modules.h"
 #include "node_rows.h"
 #include "number_parse.h"
 
@@ -105,7 +106,11 @@ static void reply_hello(struct command_context *context)
         reply_field_text(reply, "role", leads && !context->local->node->is_replica ? "master" : "replica");
     }
     reply_bulk_text(reply, "modules");
-    reply_array(reply, 0);
+    if (is_sentinel) {
+        reply_array(reply, 0);
+    } else {
+        modules_reply(context->map, reply);
+    }
 }
 
 void command_hello(struct command_context *context)

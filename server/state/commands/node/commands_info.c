@@ -12,6 +12,7 @@
 #include "eviction_policy.h"
 #include "memory_stats.h"
 #include "metrics.h"
+#include "modules.h"
 #include "node_rows.h"
 #include "queue_names.h"
 
@@ -454,11 +455,6 @@ static void write_queues(struct byte_buffer *text, const struct node_view *node)
     }
 }
 
-static void write_modules(struct byte_buffer *text, const struct node_view *node)
-{
-    (void)text, (void)node;
-}
-
 static void write_raft(struct byte_buffer *text, const struct node_view *node)
 {
     command_write_raft_status(text, node, "raft_", "\r\n");
@@ -477,7 +473,7 @@ static const struct {
     {"stats", "Stats", write_stats, false},
     {"replication", "Replication", write_replication, false},
     {"cpu", "CPU", write_cpu, false},
-    {"modules", "Modules", write_modules, false},
+    {"modules", "Modules", NULL, false}, /* from the map */
     {"commandstats", "Commandstats", command_write_counts, true},
     {"errorstats", "Errorstats", command_write_errors, false},
     {"latencystats", "Latencystats", command_write_latencies, true},
@@ -526,7 +522,11 @@ void command_info(struct command_context *context)
         }
         command_text_append(&text, "%s# %s\r\n", byte_buffer_size(&text) > 0 ? "\r\n" : "",
                             SECTIONS[row].title);
-        SECTIONS[row].write(&text, context->local->node);
+        if (SECTIONS[row].write == NULL) {
+            modules_write_info(context->map, &text);
+        } else {
+            SECTIONS[row].write(&text, context->local->node);
+        }
     }
     byte_buffer_append(&text, "", 1);
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text) - 1);

@@ -4,6 +4,7 @@
 #include "key_access.h"
 #include "map_record.h"
 #include "memory_stats.h"
+#include "modules.h"
 #include "node_rows.h"
 #include "number_parse.h"
 #include "open_key.h"
@@ -90,12 +91,12 @@ void command_time(struct command_context *context)
 
 static void module_list(struct command_context *context)
 {
-    reply_array(context->reply, 0);
+    modules_reply(context->map, context->reply);
 }
 
 const struct command_subcommand COMMAND_MODULE_SUBCOMMANDS[] = {
     {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"list", 2, COMMAND_ADMIN | COMMAND_NOSCRIPT, module_list, "Returns an empty list.", "",
+    {"list", 2, COMMAND_ADMIN | COMMAND_NOSCRIPT, module_list, "Names the built-in modules that are on.", "",
      "nondeterministic_output_order"},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},
 };

@@ -91,7 +91,7 @@ CONTAINER_ROW(memory, 310, COMMAND_MEMORY_SUBCOMMANDS, COMMAND_READ | COMMAND_LO
               .group = GROUP_SERVER, .since = "4.0.0",
               .summary = "About the memory of this node, and the room that keys take.")
 CONTAINER_ROW(module, 320, COMMAND_MODULE_SUBCOMMANDS, COMMAND_LOCAL, .group = GROUP_SERVER, .since = "4.0.0",
-              .summary = "Tells that kvd has no modules.")
+              .summary = "Tells of the built-in modules.")
 COMMAND_ROW(monitor, 314, command_monitor,
             COMMAND_SETS_CONNECTION | COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE |
                 COMMAND_ADMIN,

@@ -6,6 +6,7 @@
  */
 #include "hyperloglog.h"
 
+#include "murmur_hash.h"
 #include "storage_bytes.h"
 
 #include <assert.h>
@@ -31,23 +32,7 @@ _Static_assert(1 << INDEX_BITS == HYPERLOGLOG_REGISTERS, "an index for each");
 
 static uint64_t hash_element(const uint8_t *bytes, size_t size)
 {
-    const uint64_t seed = UINT64_C(0xadc83b19), multiplier = UINT64_C(0xc6a4a7935bd1e995);
-    uint64_t hash = seed ^ (size * multiplier);
-    size_t i = 0;
-    for (; i + 8 <= size; i += 8) {
-        uint64_t word = storage_get_u64(bytes + i) * multiplier;
-        word = (word ^ word >> 47) * multiplier;
-        hash = (hash ^ word) * multiplier;
-    }
-    if (i < size) {
-        uint64_t rest = 0;
-        for (size_t last = size; last > i; last--) {
-            rest = rest << 8 | bytes[last - 1];
-        }
-        hash = (hash ^ rest) * multiplier;
-    }
-    hash = (hash ^ hash >> 47) * multiplier;
-    return hash ^ hash >> 47;
+    return murmur_hash(bytes, size, UINT64_C(0xadc83b19));
 }
 
 static uint8_t higher_of(uint8_t a, uint8_t b)

@@ -9,6 +9,7 @@
 #include "command_key_use.h"
 #include "command_rows.h"
 #include "command_text.h"
+#include "modules.h"
 #include "request_memory.h"
 
 #include <assert.h>
@@ -417,7 +418,7 @@ static void docs_reply_named(struct command_context *context)
             const struct command_subcommand *subcommand;
             const struct command *command = command_find_full(&context->arguments[i], &subcommand);
             char name[64];
-            if (command == NULL) {
+            if (command == NULL || modules_hide(context->map, command)) {
                 continue;
             }
             if (pass == 0) {
@@ -440,8 +441,11 @@ void command_docs(struct command_context *context)
     }
     uint32_t count;
     const struct command *table = command_table(&count);
-    reply_map(context->reply, count);
+    reply_map(context->reply, modules_count_visible(context->map));
     for (uint32_t i = 0; i < count; i++) {
+        if (modules_hide(context->map, &table[i])) {
+            continue;
+        }
         reply_bulk_text(context->reply, table[i].name);
         docs_reply_entry(context->reply, &table[i], NULL);
     }

@@ -1,5 +1,6 @@
 /* command_rows.h: all commands that clients can send. See command_row.h. */
 #include "blocking_rows.h"
+#include "bloom_rows.h"
 #include "feed_rows.h"
 #include "geo_rows.h"
 #include "hash_rows.h"

@@ -10,6 +10,7 @@
 #include "command_text.h"
 #include "commands_pubsub.h"
 #include "glob.h"
+#include "modules.h"
 #include "request_memory.h"
 
 #include <stdio.h>
@@ -288,9 +289,11 @@ void command_command(struct command_context *context)
 {
     uint32_t count;
     const struct command *table = command_table(&count);
-    reply_array(context->reply, count);
+    reply_array(context->reply, modules_count_visible(context->map));
     for (uint32_t i = 0; i < count; i++) {
-        reply_entry(context->reply, &table[i]);
+        if (!modules_hide(context->map, &table[i])) {
+            reply_entry(context->reply, &table[i]);
+        }
     }
 }
 
@@ -306,7 +309,7 @@ static void command_info_subcommand(struct command_context *context)
     for (uint32_t i = 2; i < context->arguments_count && request_memory_take(context, 0); i++) {
         const struct command_subcommand *subcommand;
         const struct command *command = command_find_full(&context->arguments[i], &subcommand);
-        if (command == NULL) {
+        if (command == NULL || modules_hide(context->map, command)) {
             reply_null(context->reply);
         } else if (subcommand != NULL) {
             reply_subcommand_entry(context->reply, command, subcommand);
@@ -318,14 +321,12 @@ static void command_info_subcommand(struct command_context *context)
 
 static void command_count(struct command_context *context)
 {
-    uint32_t count;
-    command_table(&count);
-    reply_integer(context->reply, count);
+    reply_integer(context->reply, modules_count_visible(context->map));
 }
 
 /* ---- LIST ---- */
 
-enum list_filter { LIST_ALL, LIST_NONE, LIST_CATEGORY, LIST_PATTERN };
+enum list_filter { LIST_ALL, LIST_MODULE, LIST_CATEGORY, LIST_PATTERN };
 
 static bool is_listed(const struct command *command, const struct command_subcommand *subcommand,
                       const char *name, enum list_filter filter, const struct argument *word)
@@ -334,8 +335,9 @@ static bool is_listed(const struct command *command, const struct command_subcom
     switch (filter) {
     case LIST_ALL:
         return true;
-    case LIST_NONE:
-        return false;
+    case LIST_MODULE:
+        return modules_have(command) && word->size == strlen(modules_name_of(command)) &&
+               memcmp(word->bytes, modules_name_of(command), word->size) == 0;
     case LIST_CATEGORY:
         category = command_category_find(word);
         return category != COMMAND_CATEGORIES_COUNT &&
@@ -355,7 +357,7 @@ static void command_list(struct command_context *context)
     if (context->arguments_count == 5 && command_word_is(&arguments[2], "filterby")) {
         word = &arguments[4];
         if (command_word_is(&arguments[3], "module")) {
-            filter = LIST_NONE;
+            filter = LIST_MODULE;
         } else if (command_word_is(&arguments[3], "aclcat")) {
             filter = LIST_CATEGORY;
         } else if (command_word_is(&arguments[3], "pattern")) {
@@ -376,7 +378,7 @@ static void command_list(struct command_context *context)
         for (;;) { /* the command itself, then its subcommands */
             char name[FULL_NAME_BYTES_MAX];
             write_full_name(name, &table[i], row);
-            if (is_listed(&table[i], row, name, filter, word)) {
+            if (!modules_hide(context->map, &table[i]) && is_listed(&table[i], row, name, filter, word)) {
                 reply_bulk_text(&reply, name);
                 listed++;
             }
@@ -400,7 +402,7 @@ static void reply_keys(struct command_context *context, bool with_flags)
     const struct argument *arguments = context->arguments + 2;
     uint32_t count = context->arguments_count - 2;
     const struct command *row = command_find(arguments[0].bytes, arguments[0].size);
-    if (row == NULL) {
+    if (row == NULL || modules_hide(context->map, row)) {
         reply_error(context->reply, "ERR Invalid command specified");
         return;
     }

@@ -24,22 +24,24 @@ COMMAND_ROW(discard, 410, command_unwatch,
 COMMAND_ROW(eval, 591, command_script_elsewhere, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
             .arity = -3, .variant = SCRIPT_BY_TEXT, .group = GROUP_SCRIPTING, .since = "2.6.0",
             .complexity = "Depends on the script", .summary = "Runs a script.",
-            .syntax = "script numkeys [key [key ...]] [arg [arg ...]]")
+            .syntax = "script numkeys [key [key ...]] [arg [arg ...]]", .example = "return(1) 0")
 COMMAND_ROW(eval_ro, 592, command_script_elsewhere,
             COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT | COMMAND_ONLY_READS, .arity = -3,
             .variant = SCRIPT_BY_TEXT, .group = GROUP_SCRIPTING, .since = "7.0.0",
             .complexity = "Depends on the script", .summary = "Runs a script that writes nothing.",
-            .syntax = "script numkeys [key [key ...]] [arg [arg ...]]")
+            .syntax = "script numkeys [key [key ...]] [arg [arg ...]]", .example = "return(1) 0")
 COMMAND_ROW(evalsha, 593, command_script_elsewhere, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
             .arity = -3, .variant = SCRIPT_BY_SHA1, .group = GROUP_SCRIPTING, .since = "2.6.0",
             .complexity = "Depends on the script", .summary = "Runs a script that is known, by its SHA-1.",
-            .syntax = "sha1 numkeys [key [key ...]] [arg [arg ...]]")
+            .syntax = "sha1 numkeys [key [key ...]] [arg [arg ...]]",
+            .example = "0000000000000000000000000000000000000000 0")
 COMMAND_ROW(evalsha_ro, 594, command_script_elsewhere,
             COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT | COMMAND_ONLY_READS, .arity = -3,
             .variant = SCRIPT_BY_SHA1, .group = GROUP_SCRIPTING, .since = "7.0.0",
             .complexity = "Depends on the script",
             .summary = "Runs a script that is known and writes nothing, by its SHA-1.",
-            .syntax = "sha1 numkeys [key [key ...]] [arg [arg ...]]")
+            .syntax = "sha1 numkeys [key [key ...]] [arg [arg ...]]",
+            .example = "0000000000000000000000000000000000000000 0")
 COMMAND_ROW(exec, 411, command_exec,
             COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_SKIP_SLOWLOG,
             .arity = 1, .group = GROUP_TRANSACTIONS, .since = "1.2.0",
@@ -48,12 +50,12 @@ COMMAND_ROW(exec, 411, command_exec,
 COMMAND_ROW(fcall, 597, command_script_elsewhere, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
             .arity = -3, .variant = SCRIPT_BY_FUNCTION, .group = GROUP_SCRIPTING, .since = "7.0.0",
             .complexity = "Depends on the function", .summary = "Calls a function.",
-            .syntax = "function numkeys [key [key ...]] [arg [arg ...]]")
+            .syntax = "function numkeys [key [key ...]] [arg [arg ...]]", .example = "a 0")
 COMMAND_ROW(fcall_ro, 598, command_script_elsewhere,
             COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT | COMMAND_ONLY_READS, .arity = -3,
             .variant = SCRIPT_BY_FUNCTION, .group = GROUP_SCRIPTING, .since = "7.0.0",
             .complexity = "Depends on the function", .summary = "Calls a function that writes nothing.",
-            .syntax = "function numkeys [key [key ...]] [arg [arg ...]]")
+            .syntax = "function numkeys [key [key ...]] [arg [arg ...]]", .example = "a 0")
 CONTAINER_ROW(function, 596, COMMAND_FUNCTION_SUBCOMMANDS,
               COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT, .group = GROUP_SCRIPTING,
               .since = "7.0.0", .summary = "Keeps libraries of functions.")
@@ -71,7 +73,7 @@ COMMAND_ROW(once, 222, command_once, COMMAND_WRITE | COMMAND_GROWS | COMMAND_NOS
             .complexity = "That of the command",
             .summary = "Carries out a write, or a transaction, unless that was done before with this token. "
                        "Answers the same each time.",
-            .syntax = "token seconds [command [arg [arg ...]]]")
+            .syntax = "token seconds [command [arg [arg ...]]]", .example = "k 1 incr k2")
 CONTAINER_ROW(script, 595, COMMAND_SCRIPT_SUBCOMMANDS, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
               .group = GROUP_SCRIPTING, .since = "2.6.0", .summary = "Keeps scripts, and forgets them.")
 COMMAND_ROW(unwatch, 413, command_unwatch,
@@ -85,4 +87,4 @@ COMMAND_ROW(watch, 414, command_watch,
             .arity = -2, KEYS(1, -1, 1, KEY_RO), .group = GROUP_TRANSACTIONS, .since = "2.2.0",
             .complexity = "O(1) for every key",
             .summary = "The next EXEC does nothing if one of the keys has changed by then.",
-            .syntax = "key [key ...]")
+            .syntax = "key [key ...]", .example = "k")

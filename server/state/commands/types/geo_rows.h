@@ -11,17 +11,20 @@ extern const struct command_key_word GEORADIUS_KEY_WORDS[], GEORADIUSBYMEMBER_KE
 TYPE_ROW(geoadd, 801, command_geoadd, COMMAND_WRITE | COMMAND_GROWS, .arity = -5,
          ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_GEO, .since = "3.2.0",
          .complexity = "O(log N) for each member", .summary = "Adds places to a sorted set, or moves them.",
-         .syntax = "key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]")
+         .syntax = "key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]",
+         .example = "k 1 1 a")
 TYPE_ROW(geodist, 802, command_geodist, COMMAND_READ, .arity = -4, ONE_KEY(KEY_RO | KEY_ACCESS),
          .group = GROUP_GEO, .since = "3.2.0", .complexity = "O(log N)",
          .summary = "Returns the distance between two members.",
-         .syntax = "key member1 member2 [M | KM | FT | MI]")
+         .syntax = "key member1 member2 [M | KM | FT | MI]", .example = "k a b")
 TYPE_ROW(geohash, 803, command_geohash, COMMAND_READ, .arity = -2, ONE_KEY(KEY_RO | KEY_ACCESS),
          .group = GROUP_GEO, .since = "3.2.0", .complexity = "O(log N) for each member",
-         .summary = "Returns the geohashes of members.", .syntax = "key [member [member ...]]")
+         .summary = "Returns the geohashes of members.", .syntax = "key [member [member ...]]",
+         .example = "k a")
 TYPE_ROW(geopos, 804, command_geopos, COMMAND_READ, .arity = -2, ONE_KEY(KEY_RO | KEY_ACCESS),
          .group = GROUP_GEO, .since = "3.2.0", .complexity = "O(log N) for each member",
-         .summary = "Returns the longitudes and latitudes of members.", .syntax = "key [member [member ...]]")
+         .summary = "Returns the longitudes and latitudes of members.", .syntax = "key [member [member ...]]",
+         .example = "k a")
 TYPE_ROW(georadius, 805, command_georadius,
          COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING |
              COMMAND_MAY_STORE,
@@ -31,13 +34,15 @@ TYPE_ROW(georadius, 805, command_georadius,
          .complexity = "O(log N + M log M) where M is the number of places in and near the area",
          .summary = "Returns or stores the members within a distance of a place.",
          .syntax = "key longitude latitude radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] "
-                   "[COUNT count [ANY]] [ASC | DESC] [STORE key | STOREDIST key]")
+                   "[COUNT count [ANY]] [ASC | DESC] [STORE key | STOREDIST key]",
+         .example = "k 1 1 1 m")
 TYPE_ROW(georadius_ro, 806, command_georadius, COMMAND_READ, .arity = -6, ONE_KEY(KEY_RO | KEY_ACCESS),
          .group = GROUP_GEO, .since = "3.2.10",
          .complexity = "O(log N + M log M) where M is the number of places in and near the area",
          .summary = "Returns the members within a distance of a place.",
          .syntax = "key longitude latitude radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] "
-                   "[COUNT count [ANY]] [ASC | DESC]")
+                   "[COUNT count [ANY]] [ASC | DESC]",
+         .example = "k 1 1 1 m")
 TYPE_ROW(georadiusbymember, 807, command_georadiusbymember,
          COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING |
              COMMAND_MAY_STORE,
@@ -47,20 +52,23 @@ TYPE_ROW(georadiusbymember, 807, command_georadiusbymember,
          .complexity = "O(log N + M log M) where M is the number of places in and near the area",
          .summary = "Returns or stores the members within a distance of a member.",
          .syntax = "key member radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count "
-                   "[ANY]] [ASC | DESC] [STORE key | STOREDIST key]")
+                   "[ANY]] [ASC | DESC] [STORE key | STOREDIST key]",
+         .example = "k a 1 m")
 TYPE_ROW(georadiusbymember_ro, 808, command_georadiusbymember, COMMAND_READ, .arity = -5,
          ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_GEO, .since = "3.2.10",
          .complexity = "O(log N + M log M) where M is the number of places in and near the area",
          .summary = "Returns the members within a distance of a member.",
          .syntax = "key member radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count "
-                   "[ANY]] [ASC | DESC]")
+                   "[ANY]] [ASC | DESC]",
+         .example = "k a 1 m")
 TYPE_ROW(geosearch, 809, command_geosearch, COMMAND_READ, .arity = -7, ONE_KEY(KEY_RO | KEY_ACCESS),
          .group = GROUP_GEO, .since = "6.2.0",
          .complexity = "O(log N + M log M) where M is the number of places in and near the area",
          .summary = "Returns the members within a circle or a box.",
          .syntax = "key <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS radius <M | KM | "
                    "FT | MI> | BYBOX width height <M | KM | FT | MI>> [ASC | DESC] [COUNT count [ANY]] "
-                   "[WITHCOORD] [WITHDIST] [WITHHASH]")
+                   "[WITHCOORD] [WITHDIST] [WITHHASH]",
+         .example = "k frommember a byradius 1 m")
 TYPE_ROW(geosearchstore, 810, command_geosearchstore,
          COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS, .arity = -8,
          KEYS(1, 2, 1, KEY_OW | KEY_UPDATE), .other_key_use = KEY_RO | KEY_ACCESS, .group = GROUP_GEO,
@@ -69,4 +77,5 @@ TYPE_ROW(geosearchstore, 810, command_geosearchstore,
          .summary = "Stores what GEOSEARCH finds.",
          .syntax = "destination source <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS "
                    "radius <M | KM | FT | MI> | BYBOX width height <M | KM | FT | MI>> [ASC | DESC] "
-                   "[COUNT count [ANY]] [STOREDIST]")
+                   "[COUNT count [ANY]] [STOREDIST]",
+         .example = "k k2 frommember a byradius 1 m")

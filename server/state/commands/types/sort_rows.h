@@ -18,10 +18,12 @@ TYPE_ROW(sort, 821, command_sort,
          .complexity = "O(N log N) where N is the number of elements",
          .summary = "Sorts the elements of a list, set or sorted set, and returns or stores them.",
          .syntax = "key [BY by-pattern] [LIMIT offset count] [GET get-pattern [GET get-pattern ...]] "
-                   "[ASC | DESC] [ALPHA] [STORE destination]")
+                   "[ASC | DESC] [ALPHA] [STORE destination]",
+         .example = "k")
 TYPE_ROW(sort_ro, 822, command_sort_ro, COMMAND_READ | COMMAND_DANGEROUS | COMMAND_READS_BY_PATTERN,
          .arity = -2, ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_GENERIC, .since = "7.0.0",
          .complexity = "O(N log N) where N is the number of elements",
          .summary = "Returns the sorted elements of a list, set or sorted set.",
          .syntax = "key [BY by-pattern] [LIMIT offset count] [GET get-pattern [GET get-pattern ...]] "
-                   "[ASC | DESC] [ALPHA]")
+                   "[ASC | DESC] [ALPHA]",
+         .example = "k")

@@ -2,6 +2,7 @@
 #include "script_call.h"
 
 #include "command_hints.h"
+#include "modules.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -14,10 +15,10 @@ struct called {
 };
 
 /* False: there is no such command or subcommand. */
-static bool find(const struct argument *words, uint32_t count, struct called *called)
+static bool find(const struct map *map, const struct argument *words, uint32_t count, struct called *called)
 {
     const struct command *command = command_find(words[0].bytes, words[0].size);
-    if (command == NULL) {
+    if (command == NULL || modules_hide(map, command)) {
         return false;
     }
     *called = (struct called){.command = command, .flags = command->flags, .arity = command->arity};
@@ -38,8 +39,9 @@ static const char *explain_unknown(const struct argument *words, uint32_t count,
                                    char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     const struct command *command = command_find(words[0].bytes, words[0].size);
-    const char *hint = command == NULL || count < 2 ? command_hint(&words[0])
-                                                    : command_hint_for_subcommand(command->name, &words[1]);
+    const char *hint = command == NULL || command->subcommands == NULL || count < 2
+                           ? command_hint(&words[0])
+                           : command_hint_for_subcommand(command->name, &words[1]);
     (void)snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR Unknown Redis command called from script%s%s",
                    hint == NULL ? "" : ". ", hint == NULL ? "" : hint);
     return buffer;
@@ -52,13 +54,13 @@ static bool is_forbidden(uint64_t flags)
            (flags & (COMMAND_ADMIN | COMMAND_FAST)) == COMMAND_ADMIN;
 }
 
-const struct command *script_call_find(const struct script_call *call)
+const struct command *script_call_find(const struct map *map, const struct script_call *call)
 {
     struct called called;
     const char *error = NULL;
     char buffer[COMMAND_ERROR_BYTES_MAX];
     int count = (int)call->arguments_count;
-    if (!find(call->arguments, call->arguments_count, &called)) {
+    if (!find(map, call->arguments, call->arguments_count, &called)) {
         error = explain_unknown(call->arguments, call->arguments_count, buffer);
     } else if (called.arity >= 0 ? count != called.arity : count < -called.arity) {
         error = "ERR Wrong number of args calling Redis command from script";
@@ -79,5 +81,5 @@ const struct command *script_call_find(const struct script_call *call)
 bool script_call_is_known(const struct argument *arguments, uint32_t count)
 {
     struct called called;
-    return find(arguments, count, &called);
+    return find(NULL, arguments, count, &called);
 }

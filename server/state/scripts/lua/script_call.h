@@ -6,7 +6,7 @@
 #include "script_host.h"
 
 /* The command, which fits its arguments. NULL: the refusal was answered, as Redis words it. */
-const struct command *script_call_find(const struct script_call *call);
+const struct command *script_call_find(const struct map *map, const struct script_call *call);
 /* There is such a command, and such a subcommand. */
 bool script_call_is_known(const struct argument *arguments, uint32_t count);
 

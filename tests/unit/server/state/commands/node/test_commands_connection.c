@@ -1,14 +1,17 @@
 /* test_commands_connection.c */
 #include "commands_testing.h"
 
+#define MODULE(head, name)                                                                                   \
+    head "\r\n$4\r\nname\r\n" name "\r\n$3\r\nver\r\n:20800\r\n$4\r\npath\r\n$0\r\n\r\n$4\r\nargs\r\n*0\r\n"
+#define MODULES(head) MODULE(head, "$6\r\nReJSON") MODULE(head, "$2\r\nbf")
 #define HELLO_2                                                                                              \
     "*14\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.4.0\r\n$5\r\nproto\r\n:2\r\n$"           \
     "2\r\nid\r\n:7\r\n"                                                                                      \
-    "$4\r\nmode\r\n$7\r\ncluster\r\n$4\r\nrole\r\n$7\r\nreplica\r\n$7\r\nmodules\r\n*0\r\n"
+    "$4\r\nmode\r\n$7\r\ncluster\r\n$4\r\nrole\r\n$7\r\nreplica\r\n$7\r\nmodules\r\n*2\r\n" MODULES("*8")
 #define HELLO_3                                                                                              \
     "%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.4.0\r\n$5\r\nproto\r\n:3\r\n$"            \
     "2\r\nid\r\n:7\r\n"                                                                                      \
-    "$4\r\nmode\r\n$7\r\ncluster\r\n$4\r\nrole\r\n$7\r\nreplica\r\n$7\r\nmodules\r\n*0\r\n"
+    "$4\r\nmode\r\n$7\r\ncluster\r\n$4\r\nrole\r\n$7\r\nreplica\r\n$7\r\nmodules\r\n*2\r\n" MODULES("%4")
 #define NO_PASSWORD                                                                                          \
     "-ERR AUTH <password> called without any password configured for the default user. "                     \
     "Are you sure your configuration is correct?\r\n"

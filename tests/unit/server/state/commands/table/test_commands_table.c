@@ -113,6 +113,16 @@ static const struct {
     {412, "multi"},
     {413, "unwatch"},
     {414, "watch"},
+    {561, "bf.add"},
+    {562, "bf.card"},
+    {563, "bf.exists"},
+    {564, "bf.info"},
+    {565, "bf.insert"},
+    {566, "bf.loadchunk"},
+    {567, "bf.madd"},
+    {568, "bf.mexists"},
+    {569, "bf.reserve"},
+    {570, "bf.scandump"},
     {591, "eval"},
     {592, "eval_ro"},
     {593, "evalsha"},
@@ -321,12 +331,13 @@ static void rows_are_whole(void **state)
         assert_true((row->flags & COMMAND_NEEDS_VIEW) == 0 || kinds == COMMAND_LOCAL);
         assert_true(((row->flags & COMMAND_MAY_STORE) == 0 && row->key_words == NULL) ||
                     row->next_odd_key != NULL);
+        assert_true(row->example != NULL || !command_has_keys(row) || row->subcommands != NULL);
         assert_non_null(row->since);
         assert_non_null(row->complexity);
         assert_non_null(row->summary);
         assert_non_null(row->syntax);
         for (const char *at = row->name; *at != '\0'; at++)
-            assert_true((*at >= 'a' && *at <= 'z') || *at == '_' || *at == '-');
+            assert_true((*at >= 'a' && *at <= 'z') || *at == '_' || *at == '-' || *at == '.');
         for (const struct command_subcommand *sub = row->subcommands; sub != NULL && sub->name != NULL;
              sub++) {
             assert_true(sub == row->subcommands || strcmp(sub[-1].name, sub->name) < 0);

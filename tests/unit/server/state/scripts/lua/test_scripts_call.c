@@ -19,7 +19,7 @@ static void expect_call(const char *words, bool read_only, const char *expected)
         size = strcspn(words, " ");
         arguments[call.arguments_count++] = (struct argument){.bytes = (const uint8_t *)words, .size = size};
     }
-    const struct command *command = script_call_find(&call);
+    const struct command *command = script_call_find(NULL, &call);
     if (command != NULL) {
         assert_string_equal(command->name, expected);
         assert_int_equal(byte_buffer_size(&out), 0);
