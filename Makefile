@@ -136,7 +136,8 @@ $(call folder,storage/format,)
 $(call folder,storage/buffer,storage/format)
 $(call folder,storage/lmdb,storage/format)
 $(call folder,storage/log,storage/format storage/lmdb)
-$(call folder,storage/map,storage/format storage/buffer storage/lmdb)
+$(call folder,storage/compression,storage/format storage/lmdb)
+$(call folder,storage/map,storage/format storage/buffer storage/lmdb storage/compression)
 $(call folder,storage,storage/format storage/lmdb storage/log storage/map)
 $(call folder,storage/compaction,storage/format storage/lmdb storage/map)
 $(call folder,server/common/protocol,storage/format)
@@ -240,7 +241,7 @@ libraries = $(foreach f,$(1),$(B)/lib$(subst /,_,$(f)).a)
 link = $(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
 DETERMINISTIC := $(filter raft storage% server/common/% server/state/% server/replica/% server/gateway/core,$(FOLDERS))
 SERVER_LIBRARIES := $(call libraries,$(filter raft storage% server%,$(FOLDERS)))
-STORAGE_LINK := -llmdb -lsodium -lxxhash
+STORAGE_LINK := -llmdb -llz4 -lsodium -lxxhash -lzstd
 # Lua is linked statically, so that one of its functions can be replaced: server/state/scripts/lua/script_strings.h.
 NODE_LINK := -Wl,--wrap=luaS_newlstr -l:liblua5.1.a -lcrypto -lm $(STORAGE_LINK)
 SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl $(NODE_LINK)

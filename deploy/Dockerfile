@@ -18,7 +18,7 @@ RUN own=$(dpkg --print-architecture) && target=${TARGETARCH:-$own} \
     && apt-get update \
     && apt-get install -y --no-install-recommends make "$(echo "gcc-$tools" | tr _ - | sed 's/-$//')" \
         $(printf "%s:$target " libc6-dev libcjson-dev libedit-dev libevent-dev liblmdb-dev liblua5.1-0-dev libsodium-dev \
-            libssl-dev libxxhash-dev libzstd-dev) \
+            liblz4-dev libssl-dev libxxhash-dev libzstd-dev) \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
 WORKDIR /src
 COPY Makefile ./
@@ -37,7 +37,7 @@ FROM --platform=${PLATFORM} ${BASE_IMAGE}
 ARG EXTRA_PACKAGES=
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libcjson1 libedit2 libevent-core-2.1-7 libevent-extra-2.1-7 \
-        libevent-openssl-2.1-7 libevent-pthreads-2.1-7 liblmdb0 libsodium23 libssl3 libxxhash0 libzstd1 \
+        libevent-openssl-2.1-7 libevent-pthreads-2.1-7 liblmdb0 liblz4-1 libsodium23 libssl3 libxxhash0 libzstd1 \
         ca-certificates rclone telnet ${EXTRA_PACKAGES} \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old \
     && groupadd --gid 7000 kvd \

@@ -113,6 +113,7 @@ static enum storage_status backup_restore_open(struct backup_restoring *restorin
     const struct map_loader_options loading = {
         .directory = data_directory_map_path(restoring->directory, restoring->generation),
         .map_bytes = restore->map_bytes,
+        .compression = restore->compression,
         .membership = restore->membership,
         .membership_size = restore->membership_size};
     return map_loader_create(&loading, &restoring->loader, error);

@@ -10,6 +10,7 @@
 #define BACKUP_RESTORE_H
 
 #include "backup_file.h"
+#include "compressed.h"
 #include "log_store.h"
 
 struct backup_restore {
@@ -22,6 +23,7 @@ struct backup_restore {
     uint32_t membership_size;
     size_t log_map_bytes; /* as of log_store_options and map_options */
     size_t map_bytes;
+    enum compression compression;
     backup_progress *progress; /* of reading the file; then the indexes are built, and all is synced */
     void *progress_context;
     /* May be NULL. Applies further entries to the loaded map, makes them durable, and updates position, key

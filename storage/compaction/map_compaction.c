@@ -9,6 +9,7 @@
 #include "lmdb_environment.h"
 #include "map_internal.h"
 #include "map_structure.h"
+#include "minimum.h"
 #include "storage_error.h"
 #include "storage_file.h"
 #include "storage_lmdb_error.h"
@@ -29,6 +30,7 @@ struct map_compaction {
     struct map_store_options options; /* of the copy */
     char *folder;
     struct copy_front front;
+    uint64_t used_bytes; /* of the old file, at the beginning */
     uint64_t copied_bytes;
     bool is_switched;           /* then `old` is ours; NULL when it is closed */
     enum storage_status status; /* of the first failure */
@@ -56,7 +58,9 @@ struct map_compaction *map_compaction_create(struct map *map)
         .hash_seed = map->meta.hash_seed,
         .dirty_bytes_max = map->store->dirty.bytes_max,
         .checks = map->store->checks.mode,
+        .compression = map->store->compression,
     };
+    compaction->used_bytes = map->store->reading.used_bytes;
     return compaction;
 }
 
@@ -163,8 +167,9 @@ static enum storage_status begin_copy(struct map_compaction *compaction, struct 
 {
     const uint64_t stored_bytes = atomic_load(&compaction->old->stored.total);
     remove_copy(compaction);
-    enum storage_status status =
-        check_room(compaction, stored_bytes == STORED_BYTES_UNKNOWN ? 0 : stored_bytes, error);
+    enum storage_status status = check_room(
+        compaction, stored_bytes == STORED_BYTES_UNKNOWN ? 0 : min_u64(stored_bytes, compaction->used_bytes),
+        error);
     if (status != STORAGE_OK) {
         return status;
     }
@@ -207,8 +212,11 @@ static enum storage_status copy_some(struct map_compaction *compaction, uint64_t
                                      struct storage_error *error)
 {
     struct map_store *old = compaction->old;
-    struct table_copy step = {
-        .from = old, .to = compaction->copy, .front = &compaction->front, .bytes_max = bytes};
+    struct table_copy step = {.from = old,
+                              .to = compaction->copy,
+                              .front = &compaction->front,
+
+                              .bytes_max = bytes};
     int result = map_structure_follow(old);
     result = result != 0 ? result : mdb_txn_begin(old->environment, NULL, MDB_RDONLY, &step.reading);
     result = result != 0 ? result : mdb_txn_begin(compaction->copy->environment, NULL, 0, &step.writing);

@@ -103,6 +103,28 @@ static void count(struct table_copy *copy, const MDB_val *key, const MDB_val *va
     copy->page_bytes += bytes > page / 2 ? bytes + page : 2 * bytes;
 }
 
+static int put(struct table_walk *walk, unsigned flags)
+{
+    struct table_copy *copy = walk->copy;
+    struct codec *codec = &copy->compressor.codec;
+    MDB_val key = walk->key, value = walk->value, plain = value;
+    struct map_record record;
+    struct map_node node;
+    const bool is_read =
+        !is_index(walk) && (walk->is_nodes ? codec_read_node(codec, &key, &plain, &node)
+                                           : codec_read_record(codec, &key, &plain, &record));
+    count(copy, &key, is_read ? &plain : &value);
+    if (!is_read) {
+        return mdb_cursor_put(walk->to, &key, &value, flags);
+    }
+    if (!walk->is_nodes) {
+        return compressor_put_record(&copy->compressor, walk->to, flags,
+                                     copy->front->table / COPY_PART_TABLES, key, &record);
+    }
+    const struct prepared_node prepared = compressor_prepare_node(&copy->compressor, key, node);
+    return compressor_put_node(&copy->compressor, walk->to, flags, &prepared);
+}
+
 static int append(struct table_walk *walk)
 {
     struct table_copy *copy = walk->copy;
@@ -113,11 +135,10 @@ static int append(struct table_walk *walk)
         return MDB_CORRUPTED;
     }
     read_ahead_in_walk(&walk->ahead, &key, &value);
-    count(copy, &key, &value);
     front->number = number_of(walk);
     front->name_size = name_of(walk)->mv_size;
     memcpy(front->name, name_of(walk)->mv_data, front->name_size);
-    const int result = mdb_cursor_put(walk->to, &key, &value, is_same_number ? MDB_APPENDDUP : MDB_APPEND);
+    const int result = put(walk, is_same_number ? MDB_APPENDDUP : MDB_APPEND);
     return result == MDB_KEYEXIST ? MDB_CORRUPTED : result; /* it is out of order */
 }
 
@@ -179,12 +200,28 @@ static int copy_meta(struct table_copy *copy)
     return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
 }
 
+/* The rules that count are those on the disk. */
+static int begin_compressing(struct table_copy *copy)
+{
+    struct map_meta meta;
+    struct storage_error error;
+    bool found = false;
+    if (map_store_read_meta(copy->from, copy->reading, &meta, &found, &error) != STORAGE_OK || !found) {
+        return MDB_CORRUPTED;
+    }
+    compressor_init(&copy->compressor, copy->to->compression, meta.rules_version, copy->to->page_bytes);
+    return saved_pages_get(copy->writing, copy->to->meta, &copy->compressor.saved);
+}
+
 int table_copy_some(struct table_copy *copy)
 {
-    int result = MDB_SUCCESS;
+    int result = begin_compressing(copy);
     assert(copy->front->table < COPY_END && copy->bytes_max > 0);
     while (result == 0 && copy->front->table < COPY_END && copy->bytes < copy->bytes_max) {
         result = copy_table(copy);
     }
-    return result == 0 && copy->front->table == COPY_END ? copy_meta(copy) : result;
+    result = result == 0 && copy->front->table == COPY_END ? copy_meta(copy) : result;
+    result = result != 0 ? result : saved_pages_put(copy->writing, copy->to->meta, &copy->compressor.saved);
+    compressor_deinit(&copy->compressor);
+    return result;
 }

@@ -1,8 +1,8 @@
-/* table_copy.h: copies the records of a map in LMDB to the end of the same tables of another one, byte for
- * byte. A piece of map_compaction.h.
+/* table_copy.h: copies the records of a map in LMDB to the end of the same tables of another one. A piece of
+ * map_compaction.h.
  *
- * Records keep their checksums, so damage is found in the copy as it would be in the original. A table must
- * have as many records in both.
+ * Values and nodes are compressed anew. A damaged one is copied byte for byte, so the damage is found in the
+ * copy as it would be in the original. A table must have as many records in both.
  */
 #ifndef TABLE_COPY_H
 #define TABLE_COPY_H
@@ -14,8 +14,9 @@ struct table_copy {
     MDB_txn *reading, *writing;
     struct copy_front *front;
     uint64_t bytes_max;
-    uint64_t bytes;      /* out: of the records */
-    uint64_t page_bytes; /* out: of the pages that they may take */
+    uint64_t bytes;               /* out: of the records, uncompressed */
+    uint64_t page_bytes;          /* out: of the pages that they may take */
+    struct compressor compressor; /* its own */
 };
 
 /* Goes on behind the front, until it has bytes_max. With the last table it also copies `meta`, and the front

@@ -11,7 +11,7 @@
  * - Whoever changes a node puts the root too, in the same entry: it has the sum of the nodes' hashes.
  * - The bytes of a node or of a key's value stay valid while other nodes and keys are put or removed. They
  *   are gone when that node or key is changed or removed, the database is cleared, the draft that has them is
- *   dropped, or a checkpoint ends or is thawed.
+ *   dropped, or a checkpoint ends or is thawed. They do not outlast their command, or map_release().
  */
 #ifndef MAP_NODE_H
 #define MAP_NODE_H
@@ -69,6 +69,9 @@ struct map_node_calls {
     void (*report_loss)(struct map *map);
     /* Has the processor fetch what get() will touch for these nodes. */
     void (*prefetch)(struct map *map, const struct map_next_node *nodes, size_t count);
+    /* As map_mark() and map_release(). Both may be NULL. */
+    uint64_t (*mark)(const struct map *map);
+    void (*release)(struct map *map, uint64_t mark);
 };
 
 #endif

@@ -9,10 +9,15 @@
  * Its value is a hash (8), then the node. The chain over the key without its part is a *seed*. The hash is
  * that seed, plus storage_hash_blocks() of the node with it. A root has the sum of the hashes of its nodes.
  * So the digest covers them.
+ *
+ * A node has no room for a flag, so its checksum is one. A compressed node begins with the hash of what follows,
+ * with all bits inverted, as no plain one does. Then come a tag (4), the plain node's hash (8), and compressed
+ * bytes (compressed.h). A node without the tag is plain, which shows without reading all of it.
  */
 #ifndef MAP_NODE_RECORD_H
 #define MAP_NODE_RECORD_H
 
+#include "compressed.h"
 #include "map_meta.h"
 #include "map_node.h"
 #include "storage_bytes.h"
@@ -23,6 +28,7 @@ enum {
     MAP_TREE_KEY_BYTES = 13, /* what the keys of a tree's nodes begin with */
     MAP_NODE_KEY_BYTES = 21,
     MAP_NODE_HEAD_BYTES = 8,
+    MAP_NODE_COMPRESSED_HEAD_BYTES = 20,
     MAP_ROOT_BYTES = 64,
     MAP_ROOT_BYTES_MAX = 176,     /* with what a type keeps behind it */
     MAP_ROOT_HAS_SUBTREES = 0x80, /* in byte 12 of a collection's root */
@@ -79,7 +85,18 @@ static inline bool map_tree_is_same(struct map_tree left, struct map_tree right)
 
 /* Writes MAP_NODE_HEAD_BYTES + node->size bytes. */
 void map_node_encode(uint8_t *stored, const struct map_node *node);
-/* False: key or value has not the form of a node, or the hash is wrong. node->bytes is borrowed. */
+/* Writes MAP_NODE_COMPRESSED_HEAD_BYTES + compressed.size bytes. */
+void map_node_encode_compressed(uint8_t *stored, const uint8_t *key, uint64_t hash,
+                                struct compressed compressed);
+bool map_node_may_be_compressed(const uint8_t *stored, size_t size);
+
+enum map_node_form { MAP_NODE_DAMAGED, MAP_NODE_PLAIN, MAP_NODE_COMPRESSED };
+/* *node gets the checksum and the bytes behind it, which are borrowed. */
+enum map_node_form map_node_check(const uint8_t *key, size_t key_size, const uint8_t *stored, size_t size,
+                                  struct map_node *node);
+/* For what map_node_check() has found compressed. *node gets the plain size and hash, and no bytes. */
+struct compressed map_node_open_compressed(struct map_node *node);
+/* False: key or value has not the form of a plain node, or the hash is wrong. node->bytes is borrowed. */
 bool map_node_decode(const uint8_t *key, size_t key_size, const uint8_t *stored, size_t size,
                      struct map_node *node);
 

@@ -52,8 +52,21 @@ bool map_record_get_key(const uint8_t *name, size_t name_size, struct map_value 
     return map_name_get_key(name, name_size, value, key) && (!value->has_nodes || map_root_fits(value->size));
 }
 
+static uint64_t checksum_compressed(const uint8_t *name, size_t name_size, const uint8_t *head,
+                                    struct compressed compressed)
+{
+    const uint64_t hash =
+        storage_hash_chain(storage_hash_chain(0, name, name_size), head, MAP_RECORD_HEAD_BYTES);
+    return storage_hash_chain(hash, compressed.bytes, compressed.size);
+}
+
 bool map_record_is_sound(const uint8_t *name, size_t name_size, const struct map_record *record)
 {
+    if (record->compressed.bytes != NULL) {
+        const uint8_t *head = record->compressed.bytes - MAP_RECORD_COMPRESSED_HEAD_BYTES;
+        return !map_name_is_long(name) && checksum_compressed(name, name_size, head, record->compressed) ==
+                                              storage_get_u64(head + MAP_RECORD_HEAD_BYTES);
+    }
     struct map_value value = record->value;
     struct map_key key;
     return map_record_get_key(name, name_size, &value, &key) &&
@@ -69,6 +82,16 @@ void map_record_encode(uint8_t *bytes, const struct map_value *value, uint64_t h
     }
 }
 
+void map_record_encode_compressed(uint8_t *bytes, const uint8_t *name, size_t name_size,
+                                  const struct map_record *record, struct compressed compressed)
+{
+    map_record_encode_head(bytes, &record->value);
+    storage_put_u16(bytes + 2, MAP_RECORD_IS_COMPRESSED);
+    storage_put_u64(bytes + HASHED_HEAD_BYTES, record->hash);
+    storage_put_u64(bytes + MAP_RECORD_HEAD_BYTES, checksum_compressed(name, name_size, bytes, compressed));
+    memcpy(bytes + MAP_RECORD_COMPRESSED_HEAD_BYTES, compressed.bytes, compressed.size);
+}
+
 bool map_record_decode(const uint8_t *bytes, size_t size, struct map_record *record)
 {
     if (size < MAP_RECORD_HEAD_BYTES || map_type_shape(bytes[0]) == MAP_NO_SHAPE ||
@@ -77,17 +100,26 @@ bool map_record_decode(const uint8_t *bytes, size_t size, struct map_record *rec
     }
     const enum map_value_type type = (enum map_value_type)bytes[0];
     const uint16_t flags = storage_get_u16(bytes + 2);
-    if (flags != 0 && (flags != MAP_RECORD_HAS_NODES || !map_type_may_have_nodes(type))) {
+    const bool is_compressed =
+        flags == MAP_RECORD_IS_COMPRESSED && size > MAP_RECORD_COMPRESSED_HEAD_BYTES + COMPRESSED_HEAD_BYTES;
+    if (flags != 0 && !is_compressed && (flags != MAP_RECORD_HAS_NODES || !map_type_may_have_nodes(type))) {
         return false;
     }
     record->value.type = type;
-    record->value.has_nodes = flags != 0;
+    record->value.has_nodes = flags == MAP_RECORD_HAS_NODES;
     record->value.version.command = storage_get_u32(bytes + 4);
     record->value.version.index = storage_get_u64(bytes + 8);
     record->value.expiry_ms = storage_get_u64(bytes + 16);
     record->value.bytes = bytes + MAP_RECORD_HEAD_BYTES;
     record->value.size = size - MAP_RECORD_HEAD_BYTES;
     record->hash = storage_get_u64(bytes + HASHED_HEAD_BYTES);
+    record->compressed = (struct compressed){0};
+    if (is_compressed) {
+        record->compressed = (struct compressed){bytes + MAP_RECORD_COMPRESSED_HEAD_BYTES,
+                                                 size - MAP_RECORD_COMPRESSED_HEAD_BYTES};
+        record->value.bytes = NULL;
+        record->value.size = compressed_plain_size(record->compressed);
+    }
     return true;
 }
 

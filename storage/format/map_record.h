@@ -13,10 +13,15 @@
  * |     32 |       | value, behind its key if that is long              |
  *
  * The hash is both what the key adds to the digest and how disk rot is noticed (pitfall 27).
+ *
+ * With flag 2, the value is a checksum (8) and compressed bytes (compressed.h). The hash stays that of the plain
+ * record. The checksum covers the name and all else that is stored, so the head can be trusted without
+ * decompressing. Roots and the values of long keys are always plain.
  */
 #ifndef MAP_RECORD_H
 #define MAP_RECORD_H
 
+#include "compressed.h"
 #include "map_name.h"
 #include "storage_record.h"
 
@@ -25,7 +30,9 @@
 enum {
     MAP_RECORD_HEAD_BYTES = 32,
     MAP_RECORD_FORM = 1,
-    MAP_RECORD_HAS_NODES = 1, /* a flag */
+    MAP_RECORD_HAS_NODES = 1, /* flags */
+    MAP_RECORD_IS_COMPRESSED = 2,
+    MAP_RECORD_COMPRESSED_HEAD_BYTES = MAP_RECORD_HEAD_BYTES + 8,
     MAP_META_FORM = 1,
     MAP_META_FIXED_BYTES = 64,
     MAP_ROW_FORM = 1,
@@ -37,6 +44,7 @@ enum {
 struct map_record {
     struct map_value value;
     uint64_t hash;
+    struct compressed compressed; /* if it has bytes, the value has only its size */
 };
 
 /* memcmp, and the shorter first: LMDB's order too. */
@@ -53,6 +61,9 @@ bool map_record_is_sound(const uint8_t *name, size_t name_size, const struct map
 
 /* Writes MAP_RECORD_HEAD_BYTES + value->size bytes. */
 void map_record_encode(uint8_t *bytes, const struct map_value *value, uint64_t hash);
+/* Writes MAP_RECORD_COMPRESSED_HEAD_BYTES + compressed.size bytes. */
+void map_record_encode_compressed(uint8_t *bytes, const uint8_t *name, size_t name_size,
+                                  const struct map_record *record, struct compressed compressed);
 /* False when the form is not ours. Does not check the hash; value.bytes is borrowed. */
 bool map_record_decode(const uint8_t *bytes, size_t size, struct map_record *record);
 

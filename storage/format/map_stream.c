@@ -158,7 +158,8 @@ static enum storage_status map_stream_take_record(struct map_stream *stream, con
         map_name_compare(stream->last_name, stream->last_name_size, record.name, record.name_size) >= 0) {
         return map_stream_fail(stream, "holds a key that is out of order", error);
     }
-    if (!map_record_decode(record.bytes, record.size, &record.decoded)) {
+    if (!map_record_decode(record.bytes, record.size, &record.decoded) ||
+        record.decoded.compressed.bytes != NULL) {
         return storage_fail(error, STORAGE_INCOMPATIBLE,
                             "the snapshot holds a value of a form that this kvd does not know");
     }

@@ -1,7 +1,6 @@
 /* read_ahead.c: see read_ahead.h. */
 #include "read_ahead.h"
 
-#include "lmdb_environment.h"
 #include "lmdb_layout.h"
 #include "lmdb_page.h"
 #include "minimum.h"
@@ -123,18 +122,20 @@ void read_ahead_in_list(struct read_ahead_list *ahead, size_t place)
 struct read_ahead_walk read_ahead_open_walk(MDB_txn *transaction, MDB_dbi tables, const char *name)
 {
     MDB_env *environment = mdb_txn_env(transaction);
-    struct lmdb_tree tree = {.page_bytes = lmdb_environment_page_bytes(environment)};
+    struct lmdb_tree tree = {0};
+    MDB_envinfo information;
+    MDB_stat statistics = {0};
     MDB_val key = {strlen(name), (void *)(uintptr_t)name}, value;
     struct table_record table;
     struct lmdb_file file;
-    uint64_t file_bytes = 0;
 
-    if (mdb_get(transaction, tables, &key, &value) == 0 && value.mv_size == sizeof table &&
-        lmdb_file_find(&file, value.mv_data, tree.page_bytes)) {
+    (void)mdb_env_stat(environment, &statistics);
+    tree.page_bytes = statistics.ms_psize;
+    if (mdb_env_info(environment, &information) == 0 && mdb_get(transaction, tables, &key, &value) == 0 &&
+        value.mv_size == sizeof table && lmdb_file_find(&file, value.mv_data, tree.page_bytes)) {
         memcpy(&table, value.mv_data, sizeof table);
-        lmdb_environment_get_usage(environment, &file_bytes, &(uint64_t){0});
         tree.file = file.begin;
-        tree.pages_count = file_bytes / tree.page_bytes;
+        tree.pages_count = information.me_last_pgno + 1;
         tree.root = lmdb_tree_page(&tree, table.root);
         tree.levels = table.levels;
     }

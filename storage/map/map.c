@@ -66,7 +66,8 @@ enum storage_status map_open(const struct map_options *options, struct map **map
                                             .hash_seed = options->hash_seed,
                                             .reserve_bytes = options->reserve_bytes,
                                             .dirty_bytes_max = options->dirty_bytes_max,
-                                            .checks = options->checks};
+                                            .checks = options->checks,
+                                            .compression = {options->compression, options->node_bytes != 0}};
     enum storage_status status = map_store_open(&store, &opened->store, &opened->meta, &databases, error);
     if (status == STORAGE_OK) {
         status = read_rows(opened, error);
@@ -223,7 +224,14 @@ bool map_find(struct map *map, const struct map_part *part, const struct map_nam
     }
     record->value = write_buffer_value(entry);
     record->hash = entry->content_hash;
+    record->compressed.bytes = NULL;
     return true;
+}
+
+static bool get_bytes(struct map *map, struct map_record *record)
+{
+    return record->compressed.bytes == NULL ||
+           (record->value.bytes = map_store_decompress(map->store, record->compressed, record->hash)) != NULL;
 }
 
 uint64_t map_work_bytes(const struct map *map)
@@ -241,7 +249,7 @@ static void count_work(struct map *map, size_t key_size, size_t value_size)
     map->store->checks.work += KEY_WORK_BYTES + key_size + value_size;
 }
 
-static bool look_up(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
+static bool look_up(struct map *map, unsigned database, const uint8_t *key, size_t key_size, bool needs_bytes,
                     struct map_value *value)
 {
     uint8_t bytes[MAP_NAME_BYTES_MAX];
@@ -250,6 +258,7 @@ static bool look_up(struct map *map, unsigned database, const uint8_t *key, size
     const struct map_name name = map_name_key(map, bytes, key, key_size);
     count_work(map, key_size, 0);
     if (!map_find(map, map_part_of(map, database), &name, &record) ||
+        (needs_bytes && !get_bytes(map, &record)) ||
         !map_name_get_key(name.bytes, name.size, &record.value, &found)) {
         return false;
     }
@@ -259,7 +268,7 @@ static bool look_up(struct map *map, unsigned database, const uint8_t *key, size
 
 bool map_get(struct map *map, unsigned database, const uint8_t *key, size_t key_size, struct map_value *value)
 {
-    const bool is_there = look_up(map, database, key, key_size, value);
+    const bool is_there = look_up(map, database, key, key_size, true, value);
     map->store->checks.work += is_there ? value->size : 0;
     return is_there;
 }
@@ -267,7 +276,7 @@ bool map_get(struct map *map, unsigned database, const uint8_t *key, size_t key_
 bool map_look(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
               struct map_value *value)
 {
-    return look_up(map, database, key, key_size, value);
+    return look_up(map, database, key, key_size, false, value);
 }
 
 /* Takes a key out of the sums. */
@@ -366,6 +375,7 @@ void map_end_entry(struct map *map, size_t log_bytes)
     map->meta.first_part_keys = map->parts[0].is.keys;
     map->meta.first_part_digest = map->parts[0].is.digest;
     map->bytes_since_freeze += log_bytes;
+    plain_copies_release(&map->store->checks.copies, 0);
 }
 
 void map_set_rules_version(struct map *map, uint32_t rules_version)
@@ -417,7 +427,7 @@ static bool read_replaced(struct map *map, struct map_part *part, const struct m
     struct map_record record;
     const struct write_buffer_entry *entry = map_find_entry(map, part, name);
     if (entry != NULL && !entry->deleted) {
-        record = (struct map_record){write_buffer_value(entry), entry->content_hash};
+        record = (struct map_record){.value = write_buffer_value(entry), .hash = entry->content_hash};
     } else if (entry != NULL || map_hides_store(map, part) ||
                !map_store_find(map->store, map_part_number(map, part), name->bytes, name->size, name->hash,
                                &record)) {
@@ -517,7 +527,7 @@ bool map_put_expiry(struct map *map, unsigned database, const uint8_t *key, size
     struct map_part *part = map_part_of(map, database);
     struct map_record record;
     assert(map->in_entry || map->is_drafting);
-    if (!map_find(map, part, &name, &record)) {
+    if (!map_find(map, part, &name, &record) || !get_bytes(map, &record)) {
         return false;
     }
     const struct hash_cache_value replaced = map_cached_value(&record);

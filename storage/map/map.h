@@ -29,6 +29,7 @@
 #ifndef MAP_H
 #define MAP_H
 
+#include "compressed.h"
 #include "map_meta.h"
 #include "map_node.h"
 #include "pace.h"
@@ -55,7 +56,8 @@ struct map_options {
     uint64_t reserve_bytes;   /* disk space for what must go on when the disk is full (space_reserve.h) */
     bool paces_syncs;         /* large checkpoints pause: map_checkpoint_set_part_due() */
     enum page_checks_mode checks;
-    uint32_t node_bytes; /* for tests only: map_node_bytes() */
+    enum compression compression; /* of what is written from now on; all forms are read */
+    uint32_t node_bytes;          /* for tests only: map_node_bytes() */
 };
 
 enum storage_status map_open(const struct map_options *options, struct map **map,
@@ -133,7 +135,8 @@ void map_report_damage(struct map *map, unsigned database, const uint8_t *key, s
  * value->bytes is borrowed; map_node.h says how long. */
 bool map_get(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
              struct map_value *value);
-/* The same for whoever needs no bytes: they do not count as work. */
+/* The same for whoever needs no bytes, but those of a root or an integer. Others are NULL if the value is
+ * compressed. Scans, walks and purges show values in the same way. */
 bool map_look(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
               struct map_value *value);
 /* How many keys there are, and how many of them have an expiry; expired ones that are not purged yet
@@ -162,6 +165,14 @@ uint64_t map_scan(struct map *map, unsigned database, uint64_t cursor, size_t ke
                   void (*visit)(void *context, const uint8_t *key, size_t key_size,
                                 const struct map_value *value),
                   void *context);
+
+/* What is compressed on the disk is borrowed as a copy. Copies last until their command ends or yields; outside
+ * of commands, until the entry or the turn ends. A loop that may read more than memory holds frees them earlier:
+ * it takes a mark before it begins, and releases whenever it holds nothing that it has read since. */
+uint64_t map_mark(const struct map *map);
+void map_release(struct map *map, uint64_t mark);
+/* Memory that the copies of this task take. */
+uint64_t map_copies_bytes(const struct map *map);
 
 /* Borrowed until that row changes. map_clear() leaves rows alone. */
 struct map_row map_get_row(const struct map *map, enum map_row_kind kind);
@@ -283,7 +294,7 @@ struct map_usage {
     uint64_t file_bytes;       /* size of data.mdb; only a compaction lowers it */
     uint64_t used_bytes;       /* the part of it that is in use, as of the last checkpoint */
     uint64_t map_bytes;        /* the most that used_bytes can be: refuse growth well before (pitfall 19) */
-    /* Of used_bytes, what keys and rows fill (stored_bytes.h). All of it until the keys are counted. */
+    /* What keys and rows have, uncompressed (stored_bytes.h). It is used_bytes until the keys are counted. */
     uint64_t stored_bytes;
 };
 void map_get_usage(const struct map *map, struct map_usage *usage);

@@ -430,6 +430,7 @@ void map_free_retired_memory(struct map *map)
     const uint64_t left = retired_bytes(map); /* if it is very much, the next request may need it */
     const bool hurries = left / 2 > HURRIED_RELEASE_BYTES && is_oversized(map, left);
     const size_t bytes = hurries ? HURRIED_RELEASE_BYTES : RELEASE_BYTES;
+    plain_copies_release(&map->store->checks.copies, 0);
     hash_cache_release_some(&map->hash_cache);
     for (size_t released = 0; map->retired != NULL && released < bytes;) {
         struct write_buffer *next = map->retired->next_retired;

@@ -54,6 +54,7 @@ struct map_loader {
     uint8_t *membership;                   /* in place of the stream's, or NULL */
     uint32_t membership_size;
     struct stored_count stored;
+    struct compressor compressor; /* from the first record on */
 };
 
 static enum storage_status map_loader_fail(const struct map_loader *loader, int result,
@@ -111,15 +112,32 @@ static enum storage_status map_loader_commit(struct map_loader *loader, struct s
     return result == 0 ? STORAGE_OK : map_loader_fail(loader, result, error);
 }
 
-/* Puts one item at the end of the table that is filled. The pages that it dirties: leaves may stay half
- * empty, a value that does not fit into half a page gets pages of its own. */
-static int map_loader_append(struct map_loader *loader, MDB_val key, MDB_val value, unsigned flag)
+/* The pages that an item dirties: leaves may stay half empty, a value that does not fit into half a page gets
+ * pages of its own. */
+static void map_loader_count(struct map_loader *loader, size_t key_size, size_t size)
 {
-    size_t node = NODE_BYTES + key.mv_size;
-    bool has_pages = value.mv_size > loader->page_bytes / 4;
-    loader->batch_bytes +=
-        has_pages ? 2 * node + value.mv_size + loader->page_bytes + NODE_BYTES : 2 * (node + value.mv_size);
-    return mdb_cursor_put(loader->cursor, &key, &value, flag);
+    size_t node = NODE_BYTES + key_size;
+    bool has_pages = size > loader->page_bytes / 4;
+    loader->batch_bytes += has_pages ? 2 * node + size + loader->page_bytes + NODE_BYTES : 2 * (node + size);
+}
+
+static int map_loader_append(struct map_loader *loader, const struct map_stream_record *record)
+{
+    struct compressor *compressor = &loader->compressor;
+    const MDB_val name = map_store_borrow(record->name, record->name_size);
+    if (compressor->page_bytes == 0) {
+        compressor_init(compressor, loader->store.compression, map_loader_get_meta(loader)->rules_version,
+                        loader->page_bytes);
+    }
+    map_loader_count(loader, record->name_size, record->size);
+    if (!record->is_node) {
+        return compressor_put_record(compressor, loader->cursor, MDB_APPEND, record->part, name,
+                                     &record->decoded);
+    }
+    const struct map_node plain = {record->bytes + MAP_NODE_HEAD_BYTES, record->size - MAP_NODE_HEAD_BYTES,
+                                   storage_get_u64(record->bytes)};
+    const struct prepared_node node = compressor_prepare_node(compressor, name, plain);
+    return compressor_put_node(compressor, loader->cursor, MDB_APPEND, &node);
 }
 
 /* ---- chunks ---- */
@@ -156,8 +174,7 @@ static enum storage_status map_loader_take_record(void *context, const struct ma
     if (status != STORAGE_OK) {
         return status;
     }
-    int result = map_loader_append(loader, map_store_borrow(record->name, record->name_size),
-                                   map_store_borrow(record->bytes, record->size), MDB_APPEND);
+    int result = map_loader_append(loader, record);
     if (result != 0) {
         return map_loader_fail(loader, result, error);
     }
@@ -249,6 +266,7 @@ enum storage_status map_loader_create(const struct map_loader_options *options, 
     struct map_loader *created = allocate_zeroed(1, sizeof *created);
     const size_t sort_bytes = options->sort_bytes > 0 ? options->sort_bytes : SORT_BYTES;
     created->store.directory = allocate_format("%s", options->directory);
+    created->store.compression.method = options->compression;
     created->stream = map_stream_create(map_loader_take_record, created);
     created->scan = key_sorter_create(options->directory, sort_bytes);
     created->expiry = key_sorter_create(options->directory, sort_bytes);
@@ -292,6 +310,7 @@ void map_loader_destroy(struct map_loader *loader)
         enum storage_status ignored = map_loader_remove_folder(loader->store.directory, &error);
         (void)ignored;
     }
+    compressor_deinit(&loader->compressor);
     map_stream_destroy(loader->stream);
     key_sorter_destroy(loader->scan);
     key_sorter_destroy(loader->expiry);
@@ -314,9 +333,10 @@ static int map_loader_append_pair(struct map_loader *loader, const struct key_so
     bool again = loader->has_pair && pair->number == loader->last_number;
     loader->has_pair = true;
     loader->last_number = pair->number;
-    return map_loader_append(loader, (MDB_val){sizeof number, number},
-                             map_store_borrow(pair->name, pair->name_size),
-                             again ? MDB_APPENDDUP : MDB_APPEND);
+    MDB_val name = map_store_borrow(pair->name, pair->name_size);
+    map_loader_count(loader, sizeof number, pair->name_size);
+    return mdb_cursor_put(loader->cursor, &(MDB_val){sizeof number, number}, &name,
+                          again ? MDB_APPENDDUP : MDB_APPEND);
 }
 
 /* Fills an index of all parts with the next pairs; *ended: there are no more. */
@@ -400,6 +420,8 @@ static enum storage_status map_loader_seal(struct map_loader *loader, struct sto
     if (result == 0) {
         result = map_store_put_meta(store, loader->transaction, meta);
         result = result != 0 ? result : map_loader_put_rows(loader);
+        result = result != 0 ? result
+                             : saved_pages_put(loader->transaction, store->meta, &loader->compressor.saved);
     }
     if (result == 0) {
         loader->stored.part = MAP_DATABASES;

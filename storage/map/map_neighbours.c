@@ -125,7 +125,9 @@ static bool remember_group(struct map *map, const struct map_part *part, const s
 void map_remember_neighbours(struct map *map, struct map_part *part, const struct map_name *name,
                              const struct map_record *found)
 {
-    const uint8_t *const place = found->value.bytes - MAP_RECORD_HEAD_BYTES;
+    const uint8_t *const place = found->compressed.bytes != NULL
+                                     ? found->compressed.bytes - MAP_RECORD_COMPRESSED_HEAD_BYTES
+                                     : found->value.bytes - MAP_RECORD_HEAD_BYTES;
     const uint64_t keys = map->meta.key_count, known = map->hash_cache.keys_count;
     /* If there is no room for all keys, those that are known are worth more. */
     if (keys > hash_cache_room(&map->hash_cache)) {

@@ -122,6 +122,21 @@ void map_begin_lookups(struct map *map)
     }
 }
 
+uint64_t map_mark(const struct map *map)
+{
+    return map->store->checks.work;
+}
+
+void map_release(struct map *map, uint64_t mark)
+{
+    plain_copies_release(&map->store->checks.copies, mark);
+}
+
+uint64_t map_copies_bytes(const struct map *map)
+{
+    return map->store->checks.copies.bytes;
+}
+
 static struct map_tree new_tree(struct map *map)
 {
     if (map->is_drafting) {
@@ -335,6 +350,8 @@ const struct map_node_calls MAP_NODE_CALLS = {
     .ask = ask_for_node,
     .report_loss = report_loss,
     .prefetch = map_prefetch_nodes,
+    .mark = map_mark,
+    .release = map_release,
 };
 
 /* ---- keys that may have trees ---- */

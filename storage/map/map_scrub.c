@@ -26,6 +26,7 @@ struct walk {
     uint64_t work_bytes_max;
     struct map_meta *meta;
     struct map_databases *databases;
+    struct codec codec;
 };
 
 _Static_assert((int)SCRUB_DATA == MAP_TABLE_DATA && (int)SCRUB_SCAN == MAP_TABLE_SCAN &&
@@ -129,9 +130,10 @@ static enum storage_status check_node(struct walk *walk, MDB_val key, const MDB_
 {
     struct scrub_progress *progress = walk->progress;
     struct map_node node;
-    MDB_val found;
-    walk->slice->work_bytes += KEY_WORK_BYTES + value->mv_size;
-    if (!map_node_decode(key.mv_data, key.mv_size, value->mv_data, value->mv_size, &node)) {
+    MDB_val found, plain = *value;
+    const bool is_sound = codec_read_node(&walk->codec, &key, &plain, &node);
+    walk->slice->work_bytes += KEY_WORK_BYTES + plain.mv_size;
+    if (!is_sound) {
         report(walk, "has a damaged node (wrong checksum)", progress->position, progress->position_size);
         progress->is_in_tree = false; /* its sum says nothing */
         return STORAGE_OK;
@@ -229,12 +231,13 @@ static enum storage_status check_data(struct walk *walk, const MDB_val *key, con
     const uint8_t *name = key->mv_data;
     struct scrub_progress *progress = walk->progress;
     struct map_record record;
-    walk->slice->work_bytes += value->mv_size;
+    MDB_val plain = *value;
     if (!map_name_is_one(key->mv_data, key->mv_size)) {
         return fail(walk, "a key has not the form of one", error);
     }
-    if (!map_record_decode(value->mv_data, value->mv_size, &record) ||
-        !map_record_is_sound(name, key->mv_size, &record)) {
+    const bool is_sound = codec_read_record(&walk->codec, key, &plain, &record);
+    walk->slice->work_bytes += plain.mv_size;
+    if (!is_sound) {
         if (is_key_altered(walk, name, key->mv_size)) {
             return fail(walk, "a key is altered", error);
         }
@@ -489,6 +492,7 @@ enum storage_status map_scrub_run(struct map *map, uint64_t work_bytes_max, stru
     }
 
     mdb_txn_abort(walk.transaction);
+    codec_deinit(&walk.codec);
     free(walk.meta);
     free(walk.databases);
     return status;

@@ -2,6 +2,7 @@
 #include "map_sizes.h"
 
 #include "map_internal.h"
+#include "minimum.h"
 
 uint64_t map_large_values_bytes(const struct map *map)
 {
@@ -10,7 +11,10 @@ uint64_t map_large_values_bytes(const struct map *map)
         const struct map_part *part = map->used[i];
         const struct write_buffer *frozen = map_visible_frozen(part);
         if (!map_hides_store(map, part)) {
-            bytes += map->store->parts[map_part_number(map, part)].large_value_pages * map->store->page_bytes;
+            const unsigned number = map_part_number(map, part);
+            bytes +=
+                (map->store->parts[number].large_value_pages + map->store->reading.saved.of_parts[number]) *
+                map->store->page_bytes;
         }
         bytes += frozen == NULL ? 0 : frozen->outside_bytes;
     }
@@ -24,7 +28,8 @@ static uint64_t large_nodes_of(const struct write_buffer *table)
 
 uint64_t map_large_nodes_bytes(const struct map *map)
 {
-    uint64_t bytes = map->store->nodes.large_value_pages * map->store->page_bytes;
+    uint64_t bytes =
+        (map->store->nodes.large_value_pages + map->store->reading.saved.of_nodes) * map->store->page_bytes;
     for (unsigned i = 0; i < map->used_count; i++) {
         bytes += large_nodes_of(map->used[i]->active) + large_nodes_of(map->used[i]->frozen);
     }
@@ -33,7 +38,7 @@ uint64_t map_large_nodes_bytes(const struct map *map)
 
 uint64_t map_used_bytes(const struct map *map)
 {
-    return map->store->reading.used_bytes;
+    return max_u64(map->store->reading.used_bytes, map_stored_bytes(map));
 }
 
 uint64_t map_draft_bytes(const struct map *map)

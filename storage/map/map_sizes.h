@@ -11,7 +11,7 @@ uint64_t map_large_values_bytes(const struct map *map);
 /* Bytes of all nodes of trees that have more than a few KiB, because an element is so large. O(1). */
 uint64_t map_large_nodes_bytes(const struct map *map);
 
-/* Of all pages that are in use: no key that only the disk has can be larger. O(1). */
+/* No key that only the disk has can be larger, even uncompressed. O(1). */
 uint64_t map_used_bytes(const struct map *map);
 
 /* Memory that the draft takes. */

@@ -17,6 +17,7 @@ struct map_snapshot {
     MDB_txn *transaction;
     MDB_cursor *cursor; /* of `part`; NULL: at its beginning */
     struct read_ahead_walk ahead;
+    struct codec codec;
     unsigned part;
     struct map_meta meta;
     struct map_databases databases;
@@ -106,6 +107,7 @@ void map_snapshot_close(struct map_snapshot *snapshot)
         mdb_txn_abort(snapshot->transaction);
     }
     atomic_fetch_sub(&snapshot->store->snapshots_count, 1);
+    codec_deinit(&snapshot->codec);
     free(snapshot->edited_row);
     free(snapshot);
 }
@@ -229,8 +231,8 @@ static enum storage_status map_snapshot_advance(struct map_snapshot *snapshot, s
     struct map_record record;
     read_ahead_in_walk(&snapshot->ahead, &key, &value);
     if (key.mv_data == NULL || !map_name_is_one(key.mv_data, key.mv_size) ||
-        !map_record_decode(value.mv_data, value.mv_size, &record) ||
-        record.value.size > MAP_STORED_BYTES_MAX || !map_record_is_sound(key.mv_data, key.mv_size, &record)) {
+        value.mv_size > MAP_RECORD_HEAD_BYTES + MAP_STORED_BYTES_MAX ||
+        !codec_read_record(&snapshot->codec, &key, &value, &record)) {
         return storage_fail(
             error, STORAGE_CORRUPT,
             "%s: the map holds a damaged key or value (wrong checksum). " STORAGE_DAMAGED_ADVICE,
@@ -282,7 +284,7 @@ static enum storage_status map_snapshot_advance_node(struct map_snapshot *snapsh
                                       : map_snapshot_fail(snapshot, result, error);
     }
     read_ahead_in_walk(&snapshot->ahead, &key, &value);
-    if (!map_node_decode(key.mv_data, key.mv_size, value.mv_data, value.mv_size, &node)) {
+    if (!codec_read_node(&snapshot->codec, &key, &value, &node)) {
         return storage_fail(
             error, STORAGE_CORRUPT,
             "%s: the map holds a damaged node of a collection (wrong checksum). " STORAGE_DAMAGED_ADVICE,

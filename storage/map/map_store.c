@@ -305,6 +305,7 @@ enum storage_status map_store_begin_reading(struct map_store *store, struct map_
         result != 0 ? result : mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &reading->transaction);
     reading->owners = result == 0 ? page_owners_ref(store->owners) : NULL;
     result = result != 0 ? result : free_pages_bytes(reading->transaction, 0, &free_bytes);
+    result = result != 0 ? result : saved_pages_get(reading->transaction, store->meta, &reading->saved);
     result = result != 0 || map_structure_is_partial(store) ? result : open_trees(store, reading);
     lmdb_environment_get_usage(store->environment, &reading->file_bytes, &reading->map_bytes);
     reading->used_bytes = reading->file_bytes - free_bytes;
@@ -396,6 +397,7 @@ enum storage_status map_store_open(const struct map_store_options *options, stru
     stored_bytes_open(&opened->stored, opened->reading.transaction, opened->meta, meta);
     opened->hash_seed = meta->hash_seed;
     opened->dirty.bytes_max = options->dirty_bytes_max;
+    opened->compression = options->compression;
     begin_checks(opened, options->checks);
     *store = opened;
     return STORAGE_OK;
@@ -426,6 +428,8 @@ void map_store_close(struct map_store *store)
     assert(atomic_load(&store->snapshots_count) == 0);
     page_owners_unref(store->owners);
     free(store->checked_pages);
+    plain_copies_release(&store->checks.copies, 0);
+    codec_deinit(&store->codec);
     end_reading(store);
     end_transaction(&store->next);
     mdb_env_close(store->environment);

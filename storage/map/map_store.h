@@ -23,6 +23,7 @@
 #ifndef MAP_STORE_H
 #define MAP_STORE_H
 
+#include "compressor.h"
 #include "copy_front.h"
 #include "dirty_pages.h"
 #include "lmdb_cursor.h"
@@ -61,6 +62,7 @@ struct map_store_reading {
     uint64_t applied_index;
     uint64_t used_bytes; /* of all pages in use */
     uint64_t file_bytes, map_bytes;
+    struct saved_pages saved;
     struct page_owners *owners;
     struct lmdb_tree data[MAP_DATABASES], expiry[MAP_DATABASES], scan[MAP_DATABASES], nodes;
 };
@@ -98,7 +100,8 @@ struct map_store_checked {
     struct map_store_checked_node {
         uint64_t round;
         struct map_node_key key;
-        struct map_node node;
+        bool is_compressed;
+        struct map_node node; /* as map_node_check() shows it */
     } nodes[MAP_STORE_CHECKED_NODES];
 };
 
@@ -124,6 +127,7 @@ struct map_store {
     struct map_store_shared *shared;       /* of `reading`; NULL: it has no view */
     uint64_t lookups_total;                /* of keys and nodes */
     struct page_checks checks;
+    struct codec codec;
     struct map_store_checked checked;
     uint64_t shown_count; /* how often `shown` has changed */
     struct map_store_prefetched prefetched[MAP_STORE_PREFETCHED_RECORDS];
@@ -142,6 +146,7 @@ struct map_store {
     uint8_t *checked_pages;         /* in a checkpoint: see write_guard.h */
     struct map_store_reading next;  /* after a checkpoint, until map_store_renew() takes it */
     const struct copy_front *front; /* NULL: it is not the copy of a compaction */
+    struct compressor_options compression;
     struct space_reserve space;
     struct scrub_progress scrub;
     struct dirty_pages dirty;
@@ -162,6 +167,7 @@ struct map_store_options {
     uint64_t reserve_bytes;
     uint64_t dirty_bytes_max;
     enum page_checks_mode checks;
+    struct compressor_options compression;
 };
 
 /* Opens the map, or creates it. */
@@ -181,6 +187,8 @@ void map_store_break_lmdb(struct map_store *store, int result, const char *doing
 /* All that look something up also find nothing if the waiter has missed a page (map_pages.h). */
 bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
                     uint64_t hash, struct map_record *record);
+/* The plain bytes of a record or node with this hash (plain_copies.h). NULL: it is damaged. */
+const uint8_t *map_store_decompress(struct map_store *store, struct compressed compressed, uint64_t hash);
 /* Its hash is checked, unless it is among store->checked: then *was_checked is set. `place`: any hash of
  * the key. */
 bool map_store_find_node(struct map_store *store, const struct map_node_key *key, uint64_t place,

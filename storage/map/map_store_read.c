@@ -96,6 +96,18 @@ bool map_store_ask_for_node(struct map_store *store, const struct map_node_key *
             page_checks_ask_bytes(&store->checks, value.mv_data, value.mv_size));
 }
 
+const uint8_t *map_store_decompress(struct map_store *store, struct compressed compressed, uint64_t hash)
+{
+    const uint8_t *bytes =
+        plain_copies_get(&store->checks.copies, &store->codec, compressed, hash, &store->checks.work);
+
+    if (bytes == NULL) {
+        map_store_break(store, "%s: a value cannot be decompressed. " STORAGE_DAMAGED_ADVICE,
+                        store->directory);
+    }
+    return bytes;
+}
+
 /* ---- keys ---- */
 
 static bool decode(struct map_store *store, const uint8_t *name, size_t name_size, const MDB_val *stored,
@@ -240,22 +252,32 @@ static int get_node(struct map_store *store, const MDB_val *key, uint64_t place,
     return MDB_SUCCESS;
 }
 
-/* False: it is damaged, or its pages are missed. */
-static bool decode_node(struct map_store *store, const MDB_val *key, const MDB_val *value, bool is_checked,
-                        struct map_node *node)
+/* MAP_NODE_DAMAGED also if its pages are missed. */
+static enum map_node_form check_node(struct map_store *store, const MDB_val *key, const MDB_val *value,
+                                     bool is_checked, struct map_node *node)
 {
     if (!need_bytes(store, is_checked, value->mv_data, value->mv_size)) {
-        return false;
+        return MAP_NODE_DAMAGED;
     }
     prefetch_bytes(value->mv_data, value->mv_size < store->page_bytes ? value->mv_size : 0);
-    if (!lmdb_tree_check_value(&store->shown->nodes, value) ||
-        !map_node_decode(key->mv_data, key->mv_size, value->mv_data, value->mv_size, node)) {
+    const enum map_node_form form =
+        lmdb_tree_check_value(&store->shown->nodes, value)
+            ? map_node_check(key->mv_data, key->mv_size, value->mv_data, value->mv_size, node)
+            : MAP_NODE_DAMAGED;
+    if (form == MAP_NODE_DAMAGED) {
         map_store_break(store,
                         "%s: a node of a collection is damaged (wrong checksum). " STORAGE_DAMAGED_ADVICE,
                         store->directory);
-        return false;
     }
-    return true;
+    return form;
+}
+
+static bool decompress_node(struct map_store *store, struct map_node *node)
+{
+    const struct compressed compressed = map_node_open_compressed(node);
+
+    node->bytes = map_store_decompress(store, compressed, node->hash);
+    return node->bytes != NULL;
 }
 
 /* A piece that is left out reads as zeros. So the nodes on both sides of it are checked. */
@@ -267,7 +289,8 @@ static int check_missing_node(struct map_store *store, const MDB_val *key, bool 
                      ? lmdb_cursor_seek(&cursor, &store->shown->nodes, key, NULL)
                      : MDB_NOTFOUND;
 
-    while (result == 0 && decode_node(store, &cursor.key, &cursor.value, is_checked, &node)) {
+    while (result == 0 &&
+           check_node(store, &cursor.key, &cursor.value, is_checked, &node) != MAP_NODE_DAMAGED) {
         const int order = memcmp(cursor.key.mv_data, key->mv_data, MAP_NODE_KEY_BYTES);
 
         result = order < 0 ? lmdb_cursor_next(&cursor) : order == 0 ? MDB_CORRUPTED : MDB_NOTFOUND;
@@ -286,8 +309,11 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
 
     *was_checked = is_known && known->round == store->checked.round;
     if (*was_checked) {
+        const bool is_compressed = known->is_compressed;
+
         *node = known->node; /* its page may have left memory since */
-        return !store->checks.cache.is_contended || need_bytes(store, true, node->bytes, node->size);
+        return (!store->checks.cache.is_contended || need_bytes(store, true, node->bytes, node->size)) &&
+               (!is_compressed || decompress_node(store, node));
     }
     const MDB_val wanted = node_store_borrow(key->bytes);
     const bool is_checked = page_checks_begin(&store->checks);
@@ -305,10 +331,13 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
     } else {
         result = get_node(store, &wanted, place, is_checked, &value);
     }
-    if (result == 0 && decode_node(store, &wanted, &value, is_checked, node)) {
+    const enum map_node_form form =
+        result == 0 ? check_node(store, &wanted, &value, is_checked, node) : MAP_NODE_DAMAGED;
+    if (form != MAP_NODE_DAMAGED) {
         prefetch_next_page(store, node->bytes);
-        *known = (struct map_store_checked_node){store->checked.round, *key, *node};
-        return true;
+        *known =
+            (struct map_store_checked_node){store->checked.round, *key, form == MAP_NODE_COMPRESSED, *node};
+        return form == MAP_NODE_PLAIN || decompress_node(store, node);
     }
     result = result == MDB_NOTFOUND ? check_missing_node(store, &wanted, is_checked) : result;
     if (result == MDB_CORRUPTED) {

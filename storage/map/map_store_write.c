@@ -52,6 +52,7 @@ struct checkpoint_writer {
     uint64_t hash_seed;
     struct scrub_sum *changed;
     struct stored_count *stored;
+    struct compressor *compressor;
 };
 
 static void note_expiry_change(struct checkpoint_writer *writer, const struct write_buffer_entry *entry,
@@ -72,13 +73,8 @@ static void note_expiry_change(struct checkpoint_writer *writer, const struct wr
 static int checkpoint_put(struct checkpoint_writer *writer, const struct write_buffer_entry *entry,
                           MDB_val name)
 {
-    struct map_value value = write_buffer_value(entry);
-    MDB_val reserved = {MAP_RECORD_HEAD_BYTES + value.size, NULL};
-    int result = mdb_cursor_put(writer->data, &name, &reserved, MDB_RESERVE);
-    if (result == 0) {
-        map_record_encode(reserved.mv_data, &value, entry->content_hash);
-    }
-    return result;
+    const struct map_record record = {.value = write_buffer_value(entry), .hash = entry->content_hash};
+    return compressor_put_record(writer->compressor, writer->data, 0, writer->number, name, &record);
 }
 
 static void checkpoint_note_sums(struct checkpoint_writer *writer, const struct write_buffer_entry *entry,
@@ -178,6 +174,7 @@ static int checkpoint_write_entry(struct checkpoint_writer *writer, size_t place
         };
     }
     checkpoint_note_sums(writer, entry, present ? &old : NULL);
+    compressor_note_old_record(writer->compressor, writer->number, name.mv_size, &old);
     note_expiry_change(writer, entry, old.value.expiry_ms);
     return entry->deleted ? mdb_cursor_del(writer->data, 0) : checkpoint_put(writer, entry, name);
 }
@@ -264,6 +261,7 @@ static int checkpoint_write_part(struct checkpoint_writer *writer, const struct 
     if (table->cleared) {
         const MDB_dbi tables[] = {writer->part->data, writer->part->expiry, writer->part->scan};
         writer->stored->parts[writer->number] = 0;
+        writer->compressor->saved.of_parts[writer->number] = 0;
         for (size_t i = 0; i < 3 && result == 0; i++) {
             result = mdb_drop(writer->transaction, tables[i], 0);
         }
@@ -295,6 +293,7 @@ static int checkpoint_write_nodes(const struct checkpoint_writer *writer,
         .tables = tables,
         .front = writer->store->front,
         .page_bytes = writer->store->page_bytes,
+        .compressor = writer->compressor,
         .dirty = &writer->store->dirty,
         .scrub = &writer->store->scrub,
         .changed = writer->changed,
@@ -309,14 +308,17 @@ static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
                                 const struct map_store_changes *changes, struct scrub_sum *changed,
                                 struct stored_count *stored)
 {
+    struct compressor compressor;
     struct checkpoint_writer first = {
         .store = store,
         .transaction = transaction,
         .hash_seed = changes->meta->hash_seed,
         .changed = changed,
         .stored = stored,
+        .compressor = &compressor,
     };
-    int result = MDB_SUCCESS;
+    compressor_init(&compressor, store->compression, changes->meta->rules_version, store->page_bytes);
+    int result = saved_pages_get(transaction, store->meta, &compressor.saved);
     store->dirty.bytes = store->dirty.earlier_bytes = 0;
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
         struct checkpoint_writer writer = first;
@@ -327,6 +329,8 @@ static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
         }
     }
     result = result != 0 ? result : checkpoint_write_nodes(&first, changes->tables);
+    result = result != 0 ? result : saved_pages_put(transaction, store->meta, &compressor.saved);
+    compressor_deinit(&compressor);
     if (result == 0) {
         result = stored_bytes_put(transaction, store->meta, stored, changes->meta->applied_index);
     }

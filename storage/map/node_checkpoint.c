@@ -181,6 +181,7 @@ static int clear_parts(const struct node_checkpoint *checkpoint)
     result = kill_parts(checkpoint, cursor, &others);
     mdb_cursor_close(cursor);
     if (result == 0 && !others) { /* this is faster than to sweep */
+        checkpoint->compressor->saved.of_nodes = 0;
         result = mdb_drop(checkpoint->transaction, checkpoint->store->nodes, 0);
         result = result != 0 ? result : mdb_drop(checkpoint->transaction, checkpoint->store->dead, 0);
     }
@@ -266,20 +267,16 @@ static int write_node(struct node_writer *writer, size_t place)
     if (result != 0 && result != MDB_NOTFOUND) {
         return result;
     }
-    scrub_progress_note_node(checkpoint->scrub, entry->key, is_there ? storage_get_u64(old.mv_data) : 0,
+    scrub_progress_note_node(checkpoint->scrub, entry->key,
+                             is_there ? compressor_note_old_node(checkpoint->compressor, &key, &old) : 0,
                              entry->deleted ? 0 : entry->content_hash, checkpoint->changed);
     if (entry->deleted) {
         return is_there ? mdb_cursor_del(writer->cursor, 0) : MDB_SUCCESS;
     }
-    const struct map_node node = write_buffer_node(entry);
-    MDB_val reserved = {MAP_NODE_HEAD_BYTES + node.size, NULL};
-    key = node_store_borrow(entry->key);
-    result = maybe_fill_page(writer, place, reserved.mv_size);
-    result = result != 0 ? result : mdb_cursor_put(writer->cursor, &key, &reserved, MDB_RESERVE);
-    if (result == 0) {
-        map_node_encode(reserved.mv_data, &node);
-    }
-    return result;
+    const struct prepared_node node = compressor_prepare_node(
+        checkpoint->compressor, node_store_borrow(entry->key), write_buffer_node(entry));
+    result = maybe_fill_page(writer, place, node.stored_size);
+    return result != 0 ? result : compressor_put_node(checkpoint->compressor, writer->cursor, 0, &node);
 }
 
 static MDB_val name_at(const void *sorted, size_t place, uint8_t room[sizeof(uint64_t)])
@@ -362,7 +359,10 @@ static int sweep_trees(struct node_checkpoint *checkpoint, MDB_cursor *nodes, co
         read_ahead_in_walk(&ahead, &key, &value);
         result = write_guard_check(&checkpoint->guard, &key, NULL);
         result = result != 0 ? result : write_guard_check_old_value(&checkpoint->guard, &key, &value);
-        result = result != 0 ? result : mdb_cursor_del(nodes, 0);
+        if (result == 0) {
+            (void)compressor_note_old_node(checkpoint->compressor, &key, &value);
+            result = mdb_cursor_del(nodes, 0);
+        }
         result = result != 0 ? result : node_store_seek(nodes, trees->first.bytes, &key, &value);
     }
     return result;
@@ -377,8 +377,8 @@ static int check_edge(const struct lmdb_tree *tree, const struct map_node_key *e
     int result = lmdb_cursor_seek(&cursor, tree, &key, NULL);
 
     for (int side = 0; side < 2 && result == 0; side++) {
-        result = map_node_decode(cursor.key.mv_data, cursor.key.mv_size, cursor.value.mv_data,
-                                 cursor.value.mv_size, &node)
+        result = map_node_check(cursor.key.mv_data, cursor.key.mv_size, cursor.value.mv_data,
+                                cursor.value.mv_size, &node) != MAP_NODE_DAMAGED
                      ? lmdb_cursor_next(&cursor)
                      : MDB_CORRUPTED;
     }

@@ -5,6 +5,7 @@
 #ifndef NODE_CHECKPOINT_H
 #define NODE_CHECKPOINT_H
 
+#include "compressor.h"
 #include "copy_front.h"
 #include "dirty_pages.h"
 #include "node_store.h"
@@ -20,6 +21,7 @@ struct node_checkpoint {
     const struct copy_front *front;
     size_t page_bytes;
     struct write_guard guard;
+    struct compressor *compressor;
     struct dirty_pages *dirty;
     const struct scrub_progress *scrub;
     struct scrub_sum *changed; /* of what the scrub has gone by */

@@ -163,8 +163,12 @@ void page_checks_pause(struct page_checks *checks, bool holds_bytes)
 {
     struct map_task *task = checks->task;
     task->earlier_work += checks->work - task->work_begin;
+    const struct plain_copies copies = checks->copies;
+    checks->copies = (struct plain_copies){0};
     checks->task = NULL; /* others use the map meanwhile */
     task->pause(task, holds_bytes);
+    plain_copies_release(&checks->copies, 0);
+    checks->copies = copies;
     assert(checks->task == NULL);
     checks->task = task;
     task->pauses_count++;

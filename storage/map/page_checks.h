@@ -6,11 +6,13 @@
 
 #include "lmdb_tree.h"
 #include "map_task.h"
+#include "plain_copies.h"
 
 struct page_checks {
     enum page_checks_mode mode;
     struct page_cache cache;
     struct map_task *task; /* NULL: nothing is checked */
+    struct plain_copies copies;
     struct pace pace;
     uint64_t work; /* map_work_bytes() */
     /* By a clock that is cheap to read, and moves every few milliseconds. */

@@ -86,7 +86,9 @@ static void visit(void *context, const uint8_t *key, size_t key_size, const stru
         check_version(walk->node, key, key_size, value);
     }
     if (walk->checks_trees && map_type_is_collection(value->type)) {
-        (void)sim_check_trees_of_key(walk->node, walk->database, key, key_size, value);
+        const struct map_value whole =
+            map_whole_value(replica_map(walk->node->replica), walk->database, key, key_size, value);
+        (void)sim_check_trees_of_key(walk->node, walk->database, key, key_size, &whole);
     }
     walk->keys++;
     if (value->expiry_ms != 0) {

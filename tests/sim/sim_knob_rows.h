@@ -70,6 +70,7 @@ SIM_KNOB(users, 0, 1, 4, 150, "users who are made and removed again while they s
 SIM_KNOB(collections_percent, 0, 25, 95, 333, "commands on hashes, lists, sets and sorted sets")
 SIM_KNOB(elements, 40, 4, 200, 600, "different fields, elements and members")
 SIM_KNOB(element_bytes, 8, 16, 600, 500, "longest of them")
+SIM_KNOB(compression, 0, 1, 1, 600, "1: two of three nodes compress; with node_bytes, also what is small")
 SIM_KNOB(node_bytes, 0, 64, 64, 700, "size of the nodes of trees, so that ten elements are one; 0: as in kvd")
 SIM_KNOB(field_ms, 0, 20, 4000, 500, "longest time to live of the fields of hashes; 0: they have none")
 SIM_KNOB(slow_sweeps, 0, 1, 1, 500, "1: a checkpoint removes the nodes of one dead tree only")

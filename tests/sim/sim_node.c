@@ -662,3 +662,8 @@ bool sim_has_rules(const struct sim *sim, uint32_t version)
     }
     return false;
 }
+
+enum compression sim_node_compression(const struct sim_node *node)
+{
+    return node->sim->knobs.compression == 0 ? COMPRESSION_NONE : (enum compression)(node->id % 3);
+}

@@ -118,6 +118,8 @@ bool sim_node_may_be_refused(const struct sim_node *node);
 bool sim_node_listens(const struct sim_node *node);
 /* Removes what is left of other maps than the live one, if that is still to be done. */
 void sim_node_clean(struct sim_node *node);
+/* Nodes differ in it. */
+enum compression sim_node_compression(const struct sim_node *node);
 /* Folders of maps that it has. */
 uint32_t sim_node_count_maps(const struct sim_node *node);
 /* Before an input outside of a turn. */

@@ -51,6 +51,7 @@ static enum storage_status open_map(void *context, uint64_t hash_seed, struct ma
         .buffer_bytes_max = node->sim->knobs.write_buffer_bytes,
         .dirty_bytes_max = dirty_bytes_max(node->sim),
         .checks = node->sim->knobs.cold_data != 0 ? PAGE_CHECKS_SIMULATED : PAGE_CHECKS_NEVER,
+        .compression = sim_node_compression(node),
         .node_bytes = (uint32_t)node->sim->knobs.node_bytes,
     };
     return map_open(&options, map, error);

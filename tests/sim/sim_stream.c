@@ -222,8 +222,10 @@ static const char *introduce(struct sim_stream *stream)
     stream->receiver_waits = true;
     sim_node_clean(to);
     (void)snprintf(stream->path, sizeof stream->path, "%s", data_directory_map_path(to->data, generation));
-    struct map_loader_options options = {
-        .directory = stream->path, .map_bytes = sim->knobs.map_kib << 10, .sort_bytes = SORT_BYTES};
+    struct map_loader_options options = {.directory = stream->path,
+                                         .map_bytes = sim->knobs.map_kib << 10,
+                                         .compression = sim_node_compression(to),
+                                         .sort_bytes = SORT_BYTES};
     if (map_loader_create(&options, &stream->loader, &error) != STORAGE_OK) {
         fail_by(stream, "begin to load a snapshot", &error);
     }

@@ -1,6 +1,7 @@
 /* sim_verdict.c: see sim_verdict.h. */
 #include "sim_verdict.h"
 
+#include "map_inspection.h"
 #include "sim_applications.h"
 #include "sim_archive.h"
 #include "sim_caches.h"
@@ -179,6 +180,7 @@ static bool expired_are_gone(struct sim *sim)
 /* ---- content ------------------------------------------------------------------------------------- */
 
 struct dump {
+    struct map *map;
     struct byte_buffer *records;
     size_t count, capacity;
     unsigned database;
@@ -195,11 +197,13 @@ static void dump_record(void *context, const uint8_t *key, size_t key_size, cons
     *record = (struct byte_buffer){0};
     byte_buffer_append(record, numbers, sizeof numbers);
     byte_buffer_append(record, key, key_size);
-    byte_buffer_append(record, value->bytes, value->size);
+    byte_buffer_append(record, map_whole_value(dump->map, dump->database, key, key_size, value).bytes,
+                       value->size);
 }
 
 static void dump_map(struct map *map, struct dump *dump)
 {
+    dump->map = map;
     for (dump->database = 0; dump->database < MAP_DATABASES; dump->database++) {
         uint64_t cursor = 0;
         do {

@@ -45,6 +45,9 @@ static const char *count_record(struct count *count, const struct map *map, cons
     if (!map_record_decode(value.mv_data, value.mv_size, &record)) {
         return "damaged header";
     }
+    if (record.compressed.bytes != NULL && !codec_read_record(&map->store->codec, &key, &value, &record)) {
+        return "damaged value";
+    }
     const struct map_name name = map_name_again(map, key.mv_data, key.mv_size);
     if (!map_buffers_know(part, &name)) {
         count->keys++;
@@ -216,7 +219,7 @@ static void note_stored_nodes(struct tree_sums *sums, const struct map *map)
     while (result == 0 && (result = node_store_next_live(&walk, &key, &value)) == 0) {
         const struct map_part *part = &map->parts[*(const uint8_t *)key.mv_data];
         struct map_node node;
-        if (!map_node_decode(key.mv_data, key.mv_size, value.mv_data, value.mv_size, &node)) {
+        if (!codec_read_node(&map->store->codec, &key, &value, &node)) {
             result = MDB_CORRUPTED;
         } else if (!map_hides_store(map, part) && !knows_node(part->active, key.mv_data) &&
                    !knows_node(part->frozen, key.mv_data)) {
@@ -287,4 +290,13 @@ uint64_t map_stored_nodes(const struct map *map)
 bool map_is_in_entry(const struct map *map)
 {
     return map->in_entry;
+}
+
+struct map_value map_whole_value(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
+                                 const struct map_value *shown)
+{
+    struct map_value value = *shown;
+    const bool is_there = value.bytes != NULL || map_get(map, database, key, key_size, &value);
+    assert(is_there);
+    return value;
 }

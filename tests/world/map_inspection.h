@@ -18,4 +18,8 @@ uint64_t map_stored_nodes(const struct map *map);
 /* Between map_begin_entry() and map_end_entry()? */
 bool map_is_in_entry(const struct map *map);
 
+/* A value that a scan shows, with its bytes even if they are compressed. */
+struct map_value map_whole_value(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
+                                 const struct map_value *shown);
+
 #endif

@@ -130,6 +130,13 @@ static inline void collection_walk_expect(struct collection_walk *walk, uint64_t
 {
     walk->walk.expected = count;
 }
+/* The same for a walk that may be longer than memory. Its items, and all else that is read from here on, are
+ * borrowed only until its next step. `count` is 0 if it is not known. */
+static inline void collection_walk_pass(struct collection_walk *walk, uint64_t count)
+{
+    walk->walk.expected = count;
+    walk->walk.mark = tree_home_mark(walk->it->nodes.home);
+}
 bool collection_walk_next(struct collection_walk *walk, struct item *item);
 
 /* Not for lists. Visits about `count` items, from a cursor on (0: the beginning), and returns the cursor to

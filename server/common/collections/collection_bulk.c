@@ -42,6 +42,7 @@ static bool copy_below(struct tree_nodes *to, const struct tree *from, uint64_t 
         return true;
     }
     ask_for_children(from->nodes, &node);
+    const uint64_t mark = tree_home_mark(to->home);
     for (uint32_t i = 0; i < node_entries(node.bytes); i++) {
         if (!node_find_child(&node, i, &child)) {
             return tree_nodes_damaged(from->nodes);
@@ -49,6 +50,7 @@ static bool copy_below(struct tree_nodes *to, const struct tree *from, uint64_t 
         if (!copy_below(to, from, child.number, level - 1)) {
             return false;
         }
+        tree_home_release(to->home, mark);
     }
     return true;
 }

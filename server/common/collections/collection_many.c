@@ -15,7 +15,7 @@ static void copy_range(struct collection *it, uint64_t first, uint64_t end, stru
     struct collection_walk walk;
     struct item item;
     collection_walk_begin(&walk, it, first, false);
-    collection_walk_expect(&walk, end - first);
+    collection_walk_pass(&walk, end - first);
     for (; first < end && collection_walk_next(&walk, &item); first++) {
         item_list_add(copies, &item);
     }
@@ -246,7 +246,7 @@ static void ask_for_members(struct collection *it, uint64_t first, uint64_t coun
     struct item item;
     count = count < TREE_AHEAD_ITEMS ? count : TREE_AHEAD_ITEMS;
     collection_walk_begin(&walk, it, first, false);
-    collection_walk_expect(&walk, count);
+    collection_walk_pass(&walk, count);
     for (uint64_t i = 0; i < count && collection_walk_next(&walk, &item) && tree_reads_ahead(&it->members);
          i++) {
         if (tree_ask_for(&it->members, item.a) && i == 0) {

@@ -117,6 +117,11 @@ bool pieces_walk_next(struct pieces_walk *walk)
 {
     const struct pieces *pieces = walk->pieces;
     const uint64_t end = min_u64(walk->end, pieces->size);
+    if (pieces->home != NULL && walk->part.size == 0) {
+        walk->mark = tree_home_mark(pieces->home);
+    } else if (pieces->home != NULL) {
+        tree_home_release(pieces->home, walk->mark);
+    }
     walk->at += walk->part.size;
     if (walk->at >= end) {
         return false;
@@ -232,12 +237,14 @@ void pieces_set_bits(struct pieces *pieces, uint64_t at, uint8_t bits)
 void pieces_write(struct pieces *pieces, uint64_t at, struct argument bytes)
 {
     assert(pieces->piece_bytes > 0 && pieces->piece_bytes <= MAP_NODE_PIECE_BYTES);
+    const uint64_t mark = tree_home_mark(pieces->home);
     for (size_t done = 0; done < bytes.size && pace_note(pieces->home->pace, PACE_LOOKUP);) {
         const size_t within = (at + done) % pieces->piece_bytes;
         const size_t size = min_u64(bytes.size - done, pieces->piece_bytes - within);
         const uint64_t index = (at + done) / pieces->piece_bytes;
         write_piece(pieces, index, get_piece(pieces, index), within,
                     (struct argument){bytes.bytes + done, size});
+        tree_home_release(pieces->home, mark);
         done += size;
         pieces->size = max_u64(pieces->size, at + done);
     }

@@ -42,8 +42,9 @@ void pieces_write_root(const struct pieces *pieces, uint8_t root[PIECES_ROOT_BYT
 struct pieces_walk {
     const struct pieces *pieces;
     uint64_t at, end;     /* `at` is where `part` begins */
-    struct argument part; /* borrowed */
-    uint64_t asked_end;   /* pieces before this one were read ahead */
+    struct argument part; /* borrowed until the next step, like all that is read during the walk */
+    uint64_t mark;
+    uint64_t asked_end; /* pieces before this one were read ahead */
 };
 
 bool pieces_walk_next(struct pieces_walk *walk);

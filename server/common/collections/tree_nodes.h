@@ -40,6 +40,19 @@ struct tree_home {
     const uint8_t *uploaded_at, *uploaded_root;
 };
 
+/* For loops that hold nothing of what they have read since the mark: see map_mark(). */
+static inline uint64_t tree_home_mark(const struct tree_home *home)
+{
+    return home->calls->mark == NULL ? 0 : home->calls->mark(home->map);
+}
+
+static inline void tree_home_release(const struct tree_home *home, uint64_t mark)
+{
+    if (home->calls->release != NULL) {
+        home->calls->release(home->map, mark);
+    }
+}
+
 enum { TREE_LARGE_NODE_BYTES = 4096 };
 
 enum tree_growth { TREE_GROWS_INSIDE, TREE_GROWS_LEFT, TREE_GROWS_RIGHT };

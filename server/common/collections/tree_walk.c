@@ -9,6 +9,7 @@ void tree_walk_begin(struct tree_walk *walk, struct tree *tree, uint64_t first, 
     walk->tree = tree;
     walk->position = walk->begin = first;
     walk->expected = walk->parent.number = 0;
+    walk->mark = UINT64_MAX;
     walk->backwards = backwards;
     walk->first = walk->end = walk->known = 0;
     walk->places_count = 0;
@@ -36,6 +37,7 @@ static bool enter_neighbour(struct tree_walk *walk)
 static bool enter_leaf(struct tree_walk *walk)
 {
     struct tree_path path;
+    tree_home_release(walk->tree->nodes->home, walk->mark);
     if (tree_reads_ahead(walk->tree)) { /* if nobody knows how far it goes: as far again as it has come */
         const uint64_t passed = walk->backwards ? walk->begin - walk->position : walk->position - walk->begin;
         tree_read_ahead(walk->tree, walk->position,

@@ -13,6 +13,7 @@ struct tree_walk {
     bool backwards;
     /* To read ahead: its first position, and how many items it will take if its caller knows that, or 0. */
     uint64_t begin, expected;
+    uint64_t mark; /* what was read since is released with each leaf; UINT64_MAX: nothing is */
     struct map_node leaf;
     struct tree_step parent;           /* of the leaf; number 0: none */
     uint64_t first, end;               /* positions of the leaf's items */

@@ -231,12 +231,11 @@ void disk_space_fill_view(const struct replica *replica, struct node_view *view)
     struct log_store_usage log;
     map_get_usage(replica->map, &map);
     log_store_get_usage(replica->options.log, &log);
-    /* What is empty on the pages takes room in the file, too. */
-    const uint64_t share = map.map_bytes / MAP_SHARES;
-    const uint64_t empty = map.used_bytes > map.stored_bytes ? map.used_bytes - map.stored_bytes : 0;
+    /* What is empty on the pages takes room in the file, too. What compression saves takes none. */
+    const uint64_t share = map.map_bytes / MAP_SHARES + map.stored_bytes;
     view->data_bytes = data_bytes(replica); /* as writes see it: a checkpoint's thread may know more */
     view->has_caches = replica->caches->uses.caches != 0;
-    view->data_limit_bytes = share > empty ? share - empty : 1;
+    view->data_limit_bytes = share > map.used_bytes ? share - map.used_bytes : 1;
     if (replica->options.data_bytes_max != 0 && replica->options.data_bytes_max < view->data_limit_bytes &&
         !caches_make_room(replica)) {
         view->data_limit_bytes = replica->options.data_bytes_max;

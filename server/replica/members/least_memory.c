@@ -49,7 +49,7 @@ static bool has_much_data(const struct map *map)
     enum { BYTES_MIN = 4 << 20 };
     struct map_usage usage;
     map_get_usage(map, &usage);
-    return usage.used_bytes + usage.buffer_bytes >= BYTES_MIN;
+    return max_u64(usage.used_bytes, usage.stored_bytes) + usage.buffer_bytes >= BYTES_MIN;
 }
 
 uint64_t least_memory_to_store(const struct replica *replica)

@@ -89,6 +89,7 @@ void *stream_receiver_run(void *context)
     const struct map_loader_options options = {
         .directory = stream->map_path,
         .map_bytes = (size_t)stream->owner->options.data_map_bytes,
+        .compression = (enum compression)stream->owner->options.compression,
     };
     struct map_loader *loader = NULL;
     struct storage_error error;

@@ -37,6 +37,7 @@ struct streams_options {
     uint64_t rate_bytes_max;   /* per second, of each stream that is sent, backups too */
     uint64_t pinned_bytes_max; /* of pages that a stream keeps from being used again */
     uint64_t data_map_bytes;
+    uint64_t compression;             /* enum compression */
     struct data_directory *directory; /* borrowed */
     const struct log *log;            /* borrowed */
 };

@@ -238,6 +238,7 @@ enum storage_status archive_restore_go_on(void *context, const char *map_directo
                                         .map_bytes = (size_t)restore->config->data_map_bytes,
                                         .buffer_bytes_max = (size_t)restore->config->write_buffer_bytes,
                                         .dirty_bytes_max = process_memory_limit_bytes() / 16,
+                                        .compression = (enum compression)restore->config->compression,
                                         .checks = PAGE_CHECKS_NEVER};
     struct replay_run run = {.restore = restore, .next = summary->applied_index + 1, .shown = time(NULL)};
     struct map *map = NULL;

@@ -129,6 +129,7 @@ static enum replica_exit restore(const char *source, struct archive_restore *arc
         .membership_size = 0,
         .log_map_bytes = (size_t)config->log_map_bytes,
         .map_bytes = (size_t)config->data_map_bytes,
+        .compression = (enum compression)config->compression,
         .progress = show_progress,
         .progress_context = &progress,
         .go_on = archive->backup != NULL ? archive_restore_go_on : NULL,

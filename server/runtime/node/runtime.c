@@ -324,6 +324,7 @@ static bool make_loop(struct runtime *runtime)
         .rate_bytes_max = runtime->config->snapshot_rate_bytes,
         .pinned_bytes_max = runtime->config->replica.pinned_bytes_max,
         .data_map_bytes = runtime->config->data_map_bytes,
+        .compression = runtime->config->compression,
         .directory = runtime->startup.directory,
         .log = &runtime->log,
     };

@@ -25,6 +25,7 @@ static enum storage_status open_generation(struct runtime *runtime, uint64_t gen
         .reserve_bytes = generation == EMPTY_MAP_GENERATION ? 0 : runtime->config->disk_reserve_bytes,
         .paces_syncs = true,
         .checks = PAGE_CHECKS_COLD_DATA,
+        .compression = (enum compression)runtime->config->compression,
     };
 
     return map_open(&options, map, error);

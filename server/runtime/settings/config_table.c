@@ -26,6 +26,7 @@ static const char *const doubt_choices[] = {"lose", "put-back", NULL};
 static const char *const id_words[] = {"auto", NULL}; /* for 0 */
 static const char *const role_choices[] = {"voter", "standby", NULL};
 static const char *const outage_choices[] = {"error", "close", NULL};
+static const char *const compression_choices[] = {"none", "lz4", "zstd", NULL}; /* as in enum compression */
 const char *const yes_choices[] = {"no", "yes", NULL};
 static const char *const tls_replication_choices[] = {"no", "optional", "yes", NULL};
 static const char *const tls_user_choices[] = {
@@ -295,6 +296,11 @@ const struct setting config_settings[] = {
 
     {GROUP_STORAGE, "data", FIXED, SETTING_PATH, AT(data), "kvd-data", 0, 0, NULL, "DIRECTORY",
      "Where everything is kept. Created if missing. On a local filesystem, used by one kvd."},
+    {GROUP_STORAGE, "compression", FIXED, SETTING_CHOICE, AT(compression), "lz4", 0, 0, compression_choices,
+     "lz4|zstd|none",
+     "How values are compressed in the data file. zstd is smaller and slower. Nodes may differ. A change "
+     "applies to "
+     "new writes, and to all data after kvcli compact."},
     {GROUP_STORAGE, "entries-in-flight", LIVE, SETTING_NUMBER, AT(replica.entries_in_flight_max), "4", 1, 64,
      NULL, "NUMBER",
      "How many log entries the leader may have in flight. Commands that arrive meanwhile share the next "

@@ -290,6 +290,7 @@ void command_run(struct command_context *context)
     struct byte_buffer *out = context->reply->out;
     const size_t begin = out == NULL ? 0 : byte_buffer_size(out);
     const uint64_t parts_count = large_reply_parts_count(context);
+    const uint64_t mark = context->map == NULL ? 0 : map_mark(context->map);
     assert(context->arguments_count > 0);
     if (!command_arity_fits(command->arity, context->arguments_count)) {
         reply_error_format(context->reply, "ERR wrong number of arguments for '%s' command", command->name);
@@ -302,6 +303,9 @@ void command_run(struct command_context *context)
         run_function(context, command->run);
     }
     request_memory_release(context);
+    if (context->map != NULL) {
+        map_release(context->map, mark);
+    }
     if (context->refusal != NULL && large_reply_parts_count(context) != parts_count) {
         map_abandon_task(context->map); /* half a reply cannot become an error */
     } else if (context->refusal != NULL) {

@@ -47,7 +47,8 @@ bool request_memory_take(struct command_context *context, uint64_t bytes)
 {
     if (context->refusal == NULL && has_limit(context)) {
         context->memory->kept_bytes += bytes;
-        if (taken_bytes(context) > context->memory->bytes_max) {
+        if (taken_bytes(context) > context->memory->bytes_max ||
+            (context->map != NULL && map_copies_bytes(context->map) > context->memory->bytes_max)) {
             context->refusal = request_memory_exceed(context->memory);
         }
     }

@@ -76,7 +76,7 @@ static void dump_collection(struct dump *dump, const struct map_value *value)
         rdb_collection_write_head(payload, type, open_key_count(open));
     }
     collection_walk_begin(&walk, &open->it, 0, false);
-    collection_walk_expect(&walk, open_key_count(open));
+    collection_walk_pass(&walk, open_key_count(open));
     while (fits(dump, 0) && collection_walk_next(&walk, &item) && items_may_look_at(context, 1) &&
            items_may_read(context, item.a.size + item.b.size) &&
            fits(dump, open_key_bytes(open, type == COLLECTION_LIST ? item.a : item.b).size)) {

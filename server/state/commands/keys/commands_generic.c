@@ -18,7 +18,7 @@ void command_del(struct command_context *context)
         const struct argument *key = &context->arguments[i];
         struct map_value value;
         /* What has expired goes, too, but does not count. */
-        bool found = key_find(context, key, &value);
+        bool found = key_look(context, key, &value);
         if (key_delete(context, key) && found) {
             removed++;
         }

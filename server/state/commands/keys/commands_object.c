@@ -26,7 +26,7 @@ static bool find_or_null(struct command_context *context, struct map_value *valu
 
 static bool is_integer(const struct map_value *value, int64_t *number)
 {
-    return value->type == MAP_VALUE_STRING && !value->has_nodes &&
+    return value->type == MAP_VALUE_STRING && !value->has_nodes && value->size <= NUMBER_TEXT_BYTES_MAX &&
            number_parse_int64(value->bytes, value->size, number);
 }
 

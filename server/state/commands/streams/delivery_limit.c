@@ -96,7 +96,7 @@ static void add_next(struct measure measure, uint64_t claim_idle_ms)
         return;
     }
     collection_walk_begin(&walk, measure.open->it.items, range.first, false);
-    collection_walk_expect(&walk, min_u64(range.count, measure.wanted));
+    collection_walk_pass(&walk, min_u64(range.count, measure.wanted));
     for (uint64_t i = 0; i < range.count && wants_more(&measure) && stream_walk_next(&walk, &entry); i++) {
         add(&measure, &entry);
     }

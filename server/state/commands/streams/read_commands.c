@@ -142,7 +142,7 @@ static uint64_t reply_entries(struct open_stream *open, const struct stream_read
     struct stream_entry entry;
     uint64_t count = 0;
     collection_walk_begin(&walk, open->it.items, range.first, false);
-    collection_walk_expect(&walk, wanted);
+    collection_walk_pass(&walk, wanted);
     for (; count < wanted && stream_budget_is_left(budget) && stream_walk_next(&walk, &entry); count++) {
         stream_budget_spend(budget, &entry);
         stream_reply_entry(open->context->reply, &entry, 0);

@@ -54,7 +54,7 @@ void stream_reply_range(struct open_stream *open, struct stream_range range, uin
     reply_array(open->context->reply, count);
     collection_walk_begin(&walk, open->it.items, backwards ? range.first + range.count - 1 : range.first,
                           backwards);
-    collection_walk_expect(&walk, count);
+    collection_walk_pass(&walk, count);
     for (; count > 0 && stream_walk_next(&walk, &entry) &&
            items_may_read(open->context, stream_entry_reply_bytes(&entry));
          count--) {

@@ -308,8 +308,10 @@ static const char *measure_sources(struct command_context *context, uint64_t *si
 {
     uint64_t sources_bytes = 0;
     const char *error = NULL;
+    const uint64_t mark = map_mark(context->map);
     for (uint32_t i = 3; i < context->arguments_count && error == NULL; i++) {
         struct map_value source;
+        map_release(context->map, mark);
         if (!key_find_any_string(context, source_at(context, i), &source)) {
             source = (struct map_value){0};
         }
@@ -365,7 +367,9 @@ static void combine(struct open_string *result, enum bitop bitop)
     struct open_string source;
     for (uint64_t at = 0; at < result->text.size; at += SLICE_BYTES) {
         slices.size = min_u64(SLICE_BYTES, result->text.size - at);
+        const uint64_t mark = map_mark(context->map);
         for (uint32_t i = 0; i < context->arguments_count - 3; i++) {
+            map_release(context->map, mark);
             (void)open_string_begin(&source, context, source_at(context, 3 + i));
             pieces_read(&source.text, at, i == 0 ? slices.result : slices.next, slices.size);
             if (i > 0) {

@@ -70,8 +70,10 @@ static const char *collect_keys(struct command_context *context, uint8_t registe
 {
     uint64_t sources_bytes = 0;
     *is_dense = false;
+    const uint64_t mark = map_mark(context->map);
     for (uint32_t i = 1; i < context->arguments_count; i++) {
         struct map_value value;
+        map_release(context->map, mark);
         if (!key_find_string(context, &context->arguments[i], &value)) {
             continue;
         }

@@ -160,7 +160,7 @@ void command_setnx(struct command_context *context)
 {
     const struct argument *key = &context->arguments[1];
     struct map_value value;
-    bool found = key_find(context, key, &value);
+    bool found = key_look(context, key, &value);
     if (!found) {
         store(context, key, &context->arguments[2], 0, false);
     }
@@ -287,14 +287,14 @@ void command_msetex(struct command_context *context)
         return;
     }
     for (uint32_t i = 2; (options.nx || options.xx) && i < options_at; i += 2) {
-        if (key_find(context, &arguments[i], &value) != options.xx) {
+        if (key_look(context, &arguments[i], &value) != options.xx) {
             reply_integer(context->reply, 0);
             return;
         }
     }
     expiry_ms = expiry_option_to_store(context, options.expiry, expiry_ms);
     for (uint32_t i = 2; i < options_at; i += 2) {
-        const bool keeps = options.keep_ttl && key_find(context, &arguments[i], &value);
+        const bool keeps = options.keep_ttl && key_look(context, &arguments[i], &value);
         store(context, &arguments[i], &arguments[i + 1], keeps ? value.expiry_ms : expiry_ms,
               options.expiry != EXPIRY_NONE);
     }

@@ -36,8 +36,10 @@ void command_mget(struct command_context *context)
     struct byte_buffer *out = context->reply->out;
     size_t before_bytes = out == NULL ? 0 : byte_buffer_size(out);
     reply_array(context->reply, context->arguments_count - 1);
+    const uint64_t mark = map_mark(context->map);
     for (uint32_t i = 1; i < context->arguments_count; i++) {
         struct map_value value;
+        map_release(context->map, mark);
         bool found = key_find(context, &context->arguments[i], &value) && value.type == MAP_VALUE_STRING;
         reply_value_or_null(context, found, &value);
         if (context->write.keeps_reply && out != NULL &&

@@ -59,6 +59,7 @@ static void find_hits(struct search *search, struct collection *it)
                                                  {.mark = '(', .score = ranges[i].end}};
         uint64_t first, count = sorted_set_bounds_find(&bounds, it, &first);
         collection_walk_begin(&walk, it, first, false);
+        collection_walk_pass(&walk, 0);
         for (; count > 0 && goes_on(search) && collection_walk_next(&walk, &item); count--) {
             look_at(search, &item);
         }

@@ -223,10 +223,12 @@ static void answer_each(struct request *request,
     const bool writes = (context->command->flags & COMMAND_WRITE) != 0;
     struct item item;
     reply_array(context->reply, request->end - request->first);
+    const uint64_t mark = map_mark(context->map);
     for (uint32_t i = request->first; i < request->end; i++) {
         const struct argument field = context->arguments[i];
         const bool is_there = writes ? collection_find(&request->open.it, field, &item)
                                      : open_key_look_up(&request->open, field, &item);
+        map_release(context->map, mark);
         reply_integer(context->reply,
                       is_there ? tell(request, field, field_times_get(&request->open.it, field)) : NO_FIELD);
         if (writes) {

@@ -81,7 +81,9 @@ bool item_draw_different(struct open_key *open, uint64_t count, struct item_list
         return false;
     }
     uint32_t *taken = allocate_zeroed(1, (2 * count + 1) * sizeof *taken);
+    const uint64_t mark = map_mark(open->context->map);
     for (uint64_t last = all - count; last < all; last++) {
+        map_release(open->context->map, mark);
         uint64_t position = draw_below(&draw, last + 1);
         if (!take_position(taken, 2 * count, position)) {
             position = last;
@@ -111,8 +113,10 @@ static void reply_any(struct open_key *open, enum item_form form, uint64_t count
 {
     struct draw draw = begin_draw(open);
     struct item item;
+    const uint64_t mark = map_mark(open->context->map);
     for (; count > 0 && read_item(open, draw_below(&draw, open_key_count(open)), &item); count--) {
         (void)item_reply(open, form, &item);
+        map_release(open->context->map, mark);
     }
 }
 

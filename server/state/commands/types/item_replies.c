@@ -79,7 +79,7 @@ bool item_reply_range(struct open_key *open, enum item_form form, uint64_t first
     item_reply_head(context->reply, form, count);
     if (count > 0) {
         collection_walk_begin(&walk, &open->it, first, backwards);
-        collection_walk_expect(&walk, count);
+        collection_walk_pass(&walk, count);
     }
     for (; count > 0 && collection_walk_next(&walk, &item); count--) {
         if (!items_may_read(context, item.a.size + item.b.size) || !item_reply(open, form, &item)) {

@@ -188,6 +188,7 @@ static void search_begin(struct search *search, struct open_key *open, struct ar
     search->passed = search->work = 0;
     search->passed_max = open_key_count(open);
     collection_walk_begin(&search->walk, &open->it, backwards ? open_key_count(open) - 1 : 0, backwards);
+    collection_walk_pass(&search->walk, 0);
 }
 
 static bool may_pass(struct search *search, uint64_t bytes)

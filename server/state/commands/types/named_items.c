@@ -1,6 +1,5 @@
 /* named_items.c: see named_items.h. */
 #include "named_items.h"
-#include "map_pages.h"
 #include "request_memory.h"
 
 struct item *named_items_read(const struct command_context *context, enum collection_type type,
@@ -58,10 +57,11 @@ void named_items_tell(struct command_context *context, enum collection_type type
     if (open_key_look_up_all(&open, items, count)) {
         reply_array(context->reply, count);
     }
-    for (size_t i = 0; i < count && request_memory_take(context, 0) &&
-                       map_need_again(context->map, items[i].b.bytes, items[i].b.size);
+    const uint64_t mark = map_mark(context->map);
+    for (size_t i = 0; i < count && request_memory_take(context, 0) && open_key_need_value(&open, &items[i]);
          i++) {
         tell(&open, items[i].b);
+        map_release(context->map, mark);
     }
     byte_buffer_deinit(&room);
     open_key_end(&open);

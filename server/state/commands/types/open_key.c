@@ -48,8 +48,9 @@ void open_key_begin_found(struct open_key *open, struct command_context *context
 {
     struct collection_value found = {value->has_nodes, value->bytes, value->size};
     assert(map_type_is_collection(value->type));
-    /* A write changes the map, which the leaf is borrowed from. One that is too large is damaged. */
-    if (!found.has_nodes && (context->command->flags & COMMAND_WRITE) != 0) {
+    /* The leaf must outlive a change of the map, and a release. One that is too large is damaged. */
+    if (!found.has_nodes &&
+        ((context->command->flags & COMMAND_WRITE) != 0 || map_copies_bytes(context->map) > 0)) {
         found.size = found.size <= sizeof open->leaf ? found.size : 0;
         found.bytes = memcpy(open->leaf, found.bytes, found.size);
     }
@@ -60,11 +61,13 @@ void open_key_begin_found(struct open_key *open, struct command_context *context
 bool open_key_begin(struct open_key *open, struct command_context *context, const struct argument *key,
                     enum collection_type type)
 {
+    const uint64_t mark = map_mark(context->map);
     struct map_value value;
     if (!key_find(context, key, &value)) {
         open_key_begin_new(open, context, key, type);
     } else if (value.type == (enum map_value_type)type) {
         open_key_begin_found(open, context, key, &value);
+        map_release(context->map, mark);
     } else {
         context->refusal = ERROR_WRONG_TYPE;
         return false;
@@ -303,7 +306,7 @@ static uint64_t measure(struct open_key *open, uint64_t first, uint64_t *count, 
     struct item item;
     uint64_t passed = 0, bytes = 0;
     collection_walk_begin(&walk, &open->it, first, false);
-    collection_walk_expect(&walk, *count);
+    collection_walk_pass(&walk, *count);
     for (; passed < *count && bytes <= bytes_max && collection_walk_next(&walk, &item); passed++) {
         bytes += item.a.size + item.b.size;
         (void)pace_note(open->home.pace, PACE_STEP);
@@ -464,6 +467,31 @@ bool open_key_look_up(struct open_key *open, struct argument member, struct item
     return items_may_look_up(open->context, 1) && find(open, member, found);
 }
 
+/* Copies of compressed leaves must not pile up. Beyond a limit, a value has a size but no bytes. */
+static struct argument find_value(struct open_key *open, struct argument member)
+{
+    struct map *map = open->home.map;
+    const uint64_t mark = map_mark(map), before = map_copies_bytes(map);
+    struct item found;
+    const bool is_there = find(open, member, &found);
+    if (map_copies_bytes(map) > before && (before > PIECE_BYTES || map_node_bytes(map) != 0)) {
+        map_release(map, mark);
+        return (struct argument){NULL, is_there ? 1 : 0};
+    }
+    return is_there ? found.b : (struct argument){0};
+}
+
+bool open_key_need_value(struct open_key *open, struct item *item)
+{
+    if (item->b.bytes != NULL || item->b.size == 0) {
+        return map_need_again(open->home.map, item->b.bytes, item->b.size);
+    }
+    const uint64_t counted = open->context->items.large_node_bytes; /* all members must count alike */
+    const bool is_there = find(open, item->a, item);
+    open->context->items.large_node_bytes = counted;
+    return is_there;
+}
+
 bool open_key_look_up_all(struct open_key *open, struct item *items, size_t count)
 {
     enum { ITEMS_AHEAD = 8 }; /* in that order they are spread all over the memory */
@@ -473,12 +501,12 @@ bool open_key_look_up_all(struct open_key *open, struct item *items, size_t coun
     uint32_t *order = count > PIECE_ITEMS ? order_by_hash(open, items, count) : NULL;
     for (size_t i = 0;
          i < count && items_may_go_on(open->context) && items_may_work(open->context, PACE_LOOKUP); i++) {
-        struct item *item = &items[order != NULL ? order[i] : i], found;
+        struct item *item = &items[order != NULL ? order[i] : i];
         if (order != NULL && i + ITEMS_AHEAD < count) {
             prefetch_line(&items[order[i + ITEMS_AHEAD]]);
             prefetch_line(items[order[i + ITEMS_AHEAD / 2]].a.bytes);
         }
-        item->b = find(open, item->a, &found) ? found.b : (struct argument){0};
+        item->b = find_value(open, item->a);
     }
     free(order);
     return open->context->refusal == NULL;
@@ -524,7 +552,7 @@ bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool
         item_list_expect(list, count, open->it.items.bytes / open->it.items.count,
                          open->context->memory->bytes_max);
     }
-    collection_walk_expect(&walk, count);
+    collection_walk_pass(&walk, count);
     for (; count > 0 && collection_walk_next(&walk, &item); count--) {
         if (!items_may_read(open->context, item.a.size + item.b.size) || !open_key_keep(open, &item, list)) {
             return false;

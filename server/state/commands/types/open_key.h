@@ -72,8 +72,10 @@ bool open_key_may_remove_bytes(struct open_key *open, uint64_t first, uint64_t c
 void open_key_remove_in_pieces(struct open_key *open, uint64_t first, uint64_t count);
 /* collection_find(), for one of many lookups without a pause. False also if they are beyond the limits. */
 bool open_key_look_up(struct open_key *open, struct argument member, struct item *found);
-/* The same for the `a` of all these. Each gets its `b`, whose bytes are NULL if it is not there. */
+/* The same for the `a` of all these. */
 bool open_key_look_up_all(struct open_key *open, struct item *items, size_t count);
+/* Then gives one of them its `b`, whose bytes are NULL if it is not there. False: the task has stopped. */
+bool open_key_need_value(struct open_key *open, struct item *item);
 /* Before a walk over so many items, which passes fields that have expired, too. False: beyond the limits. */
 bool open_key_may_walk(struct open_key *open, uint64_t count);
 /* The bytes of a part of an item that was read, which may be a large one (large_items.h). */

@@ -85,8 +85,10 @@ static bool filter(const struct sets *sets, uint32_t own, bool keeps_common, str
         open_again(&open, sets, i);
         if (open_key_count(&open) > 0) {
             size_t kept = 0;
+            const uint64_t mark = map_mark(sets->context->map);
             for (size_t k = 0; k < result->count && items_may_read(sets->context, result->members[k].a.size);
                  k++) {
+                map_release(sets->context->map, mark);
                 result->members[kept] = result->members[k];
                 kept += open_key_look_up(&open, result->members[k].a, &found) == keeps_common ? 1 : 0;
             }

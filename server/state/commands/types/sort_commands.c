@@ -24,6 +24,7 @@
 
 struct sort {
     struct command_context *context;
+    uint64_t mark; /* for map_release() */
     struct sort_options options;
     struct item_list elements;
     struct item *items;       /* those of `elements` */
@@ -95,6 +96,7 @@ static bool look_up(struct sort *sort, const struct key_pattern *pattern, struct
     memcpy(name + pattern->before.size, element.bytes, element.size);
     memcpy(name + key_size - pattern->after.size, pattern->after.bytes, pattern->after.size);
     const struct argument key = {name, key_size};
+    map_release(context->map, sort->mark);
     if (!key_find(context, &key, &found)) {
         return false;
     }
@@ -316,7 +318,7 @@ static void give_result(struct sort *sort, const uint32_t *gets)
 
 static void run_sort(struct command_context *context, bool may_store)
 {
-    struct sort sort = {.context = context};
+    struct sort sort = {.context = context, .mark = map_mark(context->map)};
     uint32_t *gets = allocate(context->arguments_count / 2 * sizeof *gets);
     context->refusal =
         sort_options_parse(context->arguments, context->arguments_count, may_store, &sort.options, gets);

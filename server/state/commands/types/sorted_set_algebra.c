@@ -50,6 +50,7 @@ static const char *count_members(struct command_context *context, struct input *
 {
     struct map_value value;
     struct open_key open;
+    const uint64_t mark = map_mark(context->map);
     if (!key_find(context, input->key, &value)) {
         return NULL;
     }
@@ -60,6 +61,7 @@ static const char *count_members(struct command_context *context, struct input *
     input->type = open.it.type;
     input->count = open_key_count(&open);
     open_key_end(&open);
+    map_release(context->map, mark);
     return NULL;
 }
 
@@ -232,6 +234,7 @@ static void add_input(struct algebra *algebra, const struct input *input)
     struct collection_walk walk;
     struct item items[SCORED_LIST_AHEAD];
     open_input(&open, context, input);
+    const uint64_t mark = map_mark(context->map);
     collection_walk_begin(&walk, &open.it, 0, false);
     collection_walk_expect(&walk, input->count);
     for (size_t count = SCORED_LIST_AHEAD; count == SCORED_LIST_AHEAD;) {
@@ -244,6 +247,7 @@ static void add_input(struct algebra *algebra, const struct input *input)
             add_member(algebra, input, &items[i]);
         }
     }
+    map_release(context->map, mark);
     open_key_end(&open);
 }
 
@@ -278,7 +282,9 @@ static bool filter(struct algebra *algebra, const struct input *input)
     struct item found;
     size_t kept = 0;
     open_input(&open, context, input);
+    const uint64_t mark = map_mark(context->map);
     for (size_t i = 0; i < result->count && items_may_read(context, result->members[i].member.size); i++) {
+        map_release(context->map, mark);
         struct scored scored = result->members[i];
         const bool is_there = open_key_look_up(&open, scored.member, &found);
         if (is_there) {

@@ -4,6 +4,8 @@
 #include "command_local.h"
 #include "command_text.h"
 #include "map_inspection.h"
+#include "map_internal.h"
+#include "storage_testing.h"
 #include "temp_directory.h"
 
 #include <stdio.h>
@@ -129,6 +131,7 @@ int commands_testing_setup_with_nodes(void **state, uint32_t node_bytes)
                                         .map_bytes = 256 << 20,
                                         .hash_seed = 42,
                                         .buffer_bytes_max = 64 << 20,
+                                        .compression = COMPRESSION_LZ4,
                                         .node_bytes = node_bytes};
     assert_int_equal(map_open(&options, &testing->map, &error), STORAGE_OK);
     free(path);
@@ -193,6 +196,17 @@ static void note_change(struct replica *listener, const struct key_change *chang
     }
 }
 
+/* With KVD_TEST_COMPRESSED=N, the first N writes of a test are compressed at once. So its commands meet copies,
+ * and the sanitizer sees whether they hold one for too long. */
+static void maybe_compress(struct commands_testing *testing)
+{
+    const char *count = getenv("KVD_TEST_COMPRESSED");
+    if (count != NULL && testing->index <= strtoull(count, NULL, 10) && !map_has_frozen(testing->map)) {
+        testing->map->store->compression.takes_all = true;
+        testing_checkpoint(testing->map);
+    }
+}
+
 static void run_found(struct commands_testing *testing, const struct command *command,
                       const struct argument *arguments, uint32_t count, struct reply *reply)
 {
@@ -227,8 +241,10 @@ static void run_found(struct commands_testing *testing, const struct command *co
     command_run(&context);
     testing->met_due_key = context.outcome == COMMAND_MET_DUE_KEY;
     testing->close_client = local.close_client;
-    if (writes)
+    if (writes) {
         map_end_entry(testing->map, 100);
+        maybe_compress(testing);
+    }
     /* In every test: no key changes unnoticed. Internal commands may change rows beside the keys. */
     assert_true(map_digest(testing->map) == digest || byte_buffer_size(&testing->changes) > 0 ||
                 testing->may_change_unnoticed || (command->flags & COMMAND_INTERNAL) != 0);
