@@ -115,7 +115,7 @@ def test_a_switch_is_refused(move):
 def test_the_check_finds_each_kind_and_changes_nothing(move):
     old = move.redis("maxmemory-policy allkeys-lru", "notify-keyspace-events Ex", "user shop on >hush +get", "user odd on +select|0")
     run_all(old, ["SET a 1", "CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0", ["HSET", "wide", "f", bytes(65 << 20)], ["FUNCTION", "LOAD", LIBRARY]])
-    move.file(b'rename-command FLUSHALL ""\r\nrequirepass "hush"\r\ntls-port 1\r\nuser json on +json.get\r\n', "more.conf")
+    move.file(b'rename-command FLUSHALL ""\r\nrequirepass "hush"\r\ntls-port 1\r\nuser series on +ts.get\r\n', "more.conf")
     config = move.file("\ufeffinclude mor*.conf\n".encode("utf-16-le"), "redis.conf")
     text = move.run("import", "--check", old.url, "--config", config, "--spool", "/proc", code=1)
     for finding in ("Will fail: a server that evicts", '"wide"', "renamed", "a password", "tls-plain-listen", "notify-keyspace-events xE",
