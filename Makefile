@@ -153,15 +153,16 @@ $(call folder,server/state/commands/metrics,protocol view load commands)
 $(call folder,server/state/commands/strings,storage/format storage/map protocol commands)
 $(call folder,server/state/commands/bloom,protocol collections commands)
 $(call folder,server/state/commands/types,storage/format storage/map protocol collections streams view commands)
+$(call folder,server/state/commands/documents,storage/map protocol json commands commands/types)
 $(call folder,server/state/commands/keys,storage/format storage/map protocol collections rdb view commands commands/types)
 $(call folder,server/state/commands/node,storage/format protocol collections view load commands commands/metrics commands/types)
 $(call folder,server/state/commands/streams,storage/format storage/map collections streams commands commands/types)
 $(call folder,server/state/commands/feeds,storage/format storage/map collections streams commands commands/keys commands/streams)
-$(call folder,server/state/commands/cost,storage/map collections rdb commands commands/types commands/keys commands/feeds)
+$(call folder,server/state/commands/cost,storage/map collections rdb commands commands/types commands/documents commands/keys commands/feeds)
 $(call folder,server/state/commands/transactions,storage/format storage/map protocol commands commands/keys commands/node \
 	commands/feeds)
 $(call folder,server/state/commands/table,commands commands/bloom commands/strings commands/types commands/keys commands/node commands/streams \
-	commands/feeds commands/transactions)
+	commands/documents commands/feeds commands/transactions)
 $(call folder,server/state/gateways,storage/format storage/map protocol)
 $(call folder,server/state/rights,storage/format protocol view commands commands/types commands/keys commands/node commands/feeds \
 	commands/transactions)
@@ -309,6 +310,12 @@ $(B)/objects/newer/%.o: server/%.c
 $(B)/kvd-newer: $(B)/objects/server/main.o $(PRETENDING:%=$(B)/objects/newer/%.o) $(SERVER_LIBRARIES)
 	$(call say,LD,$@)
 	$(Q)$(link) $(SERVER_LINK)
+
+# A server with tiny nodes and pieces (tests/cluster/harness/small_nodes.c).
+$(B)/objects/tests/cluster/harness/small_nodes.o: INCLUDES = $(addprefix -iquote ,$(SEES_storage/map))
+$(B)/kvd-small-nodes: $(B)/objects/server/main.o $(B)/objects/tests/cluster/harness/small_nodes.o $(SERVER_LIBRARIES)
+	$(call say,LD,$@)
+	$(Q)$(link) -Wl,--wrap=map_open $(SERVER_LINK)
 
 # A server with a bug, for tests of the way out of it (tests/cluster/harness/planted_crash.c).
 $(B)/objects/tests/cluster/harness/planted_crash.o: INCLUDES = $(addprefix -iquote ,$(SEES_server/state/commands))

@@ -13,6 +13,7 @@ from .report import LOGS
 from .verdicts import by_closing_line, by_exit_code, of_cmocka, of_fuzzer, of_pytest
 
 FUZZ_SECONDS = 10 if builds.CHECKS_ALL else 5
+SHORT_FUZZERS = {"fuzz_json": 1}  # seconds; `make fuzz` gives them the full time
 MEASURES_MEMORY = re.compile("resident|rss|control_groups|RLIMIT|prlimit", re.IGNORECASE)
 STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "check-mutants")
 SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}
@@ -68,8 +69,9 @@ def unit_bit_flips() -> list[Job]:
 
 def fuzz() -> list[Job]:
     """They run for a fixed time, so in the background they would try fewer inputs."""
-    options = [f"-max_total_time={FUZZ_SECONDS}", "-seed=1", "-max_len=20000", "-print_final_stats=1", f"-artifact_prefix={LOGS}/"]
-    return [Job(path.stem, [f"build-fuzz/fuzz/{path.stem}", *options], [builds.FUZZERS], of_fuzzer, seconds_max=FUZZ_SECONDS + 120)
+    options = ["-seed=1", "-max_len=20000", "-print_final_stats=1", f"-artifact_prefix={LOGS}/"]
+    return [Job(path.stem, [f"build-fuzz/fuzz/{path.stem}", f"-max_total_time={SHORT_FUZZERS.get(path.stem, FUZZ_SECONDS)}", *options],
+                [builds.FUZZERS], of_fuzzer, seconds_max=FUZZ_SECONDS + 120)
             for path in sorted(Path("tests", "fuzz").glob("fuzz_*.c"))]
 
 

@@ -69,6 +69,8 @@ void collection_open(struct collection *it, const struct tree_home *home, enum c
 /* What the key's record is to hold. Borrowed from the collection. Size 0: it is empty. */
 struct collection_value collection_value(struct collection *it);
 void collection_close(struct collection *it);
+/* No items, no nodes. The map clears away those that there were, for the tree's id is gone. */
+void collection_reset(struct collection *it);
 
 static inline bool collection_is_usable(const struct collection *it)
 {

@@ -12,9 +12,6 @@
 /* A sorted set has become large: finds its members by hash from here on. */
 void collection_add_members(struct collection *it);
 
-/* No items, no nodes. The map clears away those that there were, for the tree's id is gone. */
-void collection_reset(struct collection *it);
-
 /* {score and member} as {member, score}. False: it is damaged. */
 bool collection_show_item(struct collection *it, struct item *item);
 /* The other way round. The result is borrowed until the next call. */

@@ -189,7 +189,7 @@ static struct cursor copy_character(struct parser *parser, struct cursor cursor)
 }
 
 /* From behind its first quote. */
-static inline __attribute__((always_inline)) bool copy_string(struct parser *parser, struct cursor *cursor)
+static inline bool copy_string(struct parser *parser, struct cursor *cursor)
 {
     const uint8_t *const end = parser->end;
     do {

@@ -210,6 +210,19 @@ void reply_keyed_pair(struct reply *reply)
     }
 }
 
+bool reply_only_for(struct reply *reply, int protocol)
+{
+    if (reply->protocol == REPLY_PROTOCOL_KEPT) {
+        reply_number(reply, '?', protocol);
+    }
+    return reply->protocol == protocol || reply->protocol == REPLY_PROTOCOL_KEPT;
+}
+
+void reply_for_all(struct reply *reply)
+{
+    (void)reply_only_for(reply, 0);
+}
+
 void reply_double_text(struct reply *reply, const char *text, size_t size)
 {
     if (reply->protocol >= 3) {
@@ -377,8 +390,12 @@ void reply_translate(struct reply *reply, const uint8_t *bytes, size_t size)
     const size_t begin = byte_buffer_size(reply->out);
     const uint8_t *end = bytes + size;
     struct kept_part part;
-    for (; bytes < end && read_part(bytes, end, &part); bytes = part.end) {
-        translate_part(reply, &part);
+    for (bool is_wanted = true; bytes < end && read_part(bytes, end, &part); bytes = part.end) {
+        if (part.begin[0] == '?') {
+            is_wanted = reply_only_for(reply, part.text[0] - '0') || part.text[0] == '0';
+        } else if (is_wanted) {
+            translate_part(reply, &part);
+        }
     }
     if (bytes < end) {
         reply->out->end = reply->out->start + begin;

@@ -125,6 +125,7 @@ enum command_cost_kind {
     COST_ONCE,         /* all nodes make and keep the replies of the commands behind it */
     COST_INTERSECTION, /* looks up what its smallest source has */
     COST_UPLOAD,       /* stands for a large request */
+    COST_DOCUMENT,     /* its path may match any number of values: documents/json_cost.h */
     COST_TRIM,         /* has COMMAND_TAKES_TURNS only if an option stands behind its key: XADD */
 };
 

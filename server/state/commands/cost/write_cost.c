@@ -17,6 +17,7 @@
 #include "commands_databases.h"
 #include "feeds.h"
 #include "item_limits.h"
+#include "json_cost.h"
 #include "map_pace.h"
 #include "map_sizes.h"
 #include "minimum.h"
@@ -418,6 +419,28 @@ static void add_memory(struct guess *guess, const struct command_call *call)
     guess->moved = min_u64(guess->moved, ANY_COST);
 }
 
+/* ---- documents ---- */
+
+static void add_documents(struct guess *guess, const struct command_call *call)
+{
+    const uint64_t pending = guess->added / COPIES_OF_BYTES + guess->moved;
+    for (uint32_t i = 0; (i = command_next_key(call->command, call->arguments, call->count, i)) != 0;) {
+        const bool needs_size = json_cost_needs_size(call, i);
+        const struct key_size size =
+            needs_size ? size_of_key(guess->map, call->database, &call->arguments[i]) : (struct key_size){0};
+        const uint64_t unknown = !needs_size ? 0 : size.is_cold ? ANY_COST : pending;
+        const struct json_cost likely = json_cost_guess(call, i, size.is_cold ? COLD_KEY_WORK : size.bytes);
+        const struct json_cost most =
+            unknown == 0 || guess->budget == NULL ? likely : json_cost_guess(call, i, size.bytes + unknown);
+        guess->cost.work += likely.work;
+        guess->copied_items += likely.copied;
+        guess->cost.memory += most.memory;
+        guess->moved = min_u64(guess->moved + most.growth, ANY_COST);
+    }
+    guess->added += command_call_size(call) * COPIES_OF_BYTES;
+    guess->cost.memory += call->count * (uint64_t)ARGUMENT_WORK;
+}
+
 /* ---- the walk ---- */
 
 static void add_command(struct guess *guess, const struct command_call *call)
@@ -426,6 +449,10 @@ static void add_command(struct guess *guess, const struct command_call *call)
     guess->is_once = guess->is_once || call->command->cost == COST_ONCE;
     if ((call->command->flags & COMMAND_WRITE) == 0) {
         guess->cost.memory += guess->is_once && guess->budget != NULL ? memory_of_kept_read(guess, call) : 0;
+        return;
+    }
+    if (call->command->cost == COST_DOCUMENT) {
+        add_documents(guess, call);
         return;
     }
     add_work(guess, call);

@@ -41,7 +41,8 @@ static inline bool write_cost_needs_budget(const struct command_call *call)
     const uint64_t flags = COMMAND_TRANSACTION | COMMAND_TAKES_TURNS | COMMAND_COPIES | COMMAND_TELLS_VALUE;
     return (call->command->flags & flags) != 0 ||
            call->count > (call->command->cost == COST_FILTER ? FEW_FILTER_ARGUMENTS : FEW_ARGUMENTS) ||
-           !command_has_keys(call->command) || call->command->cost == COST_FIELDS;
+           !command_has_keys(call->command) || call->command->cost == COST_FIELDS ||
+           call->command->cost == COST_DOCUMENT;
 }
 
 /* For a write that needs no budget. False: its `work` is little, and its `reply` is 0. */

@@ -4,6 +4,7 @@
 #include "feed_rows.h"
 #include "geo_rows.h"
 #include "hash_rows.h"
+#include "json_rows.h"
 #include "key_rows.h"
 #include "list_rows.h"
 #include "node_rows.h"

@@ -113,6 +113,30 @@ static const struct {
     {412, "multi"},
     {413, "unwatch"},
     {414, "watch"},
+    {521, "json.arrappend"},
+    {522, "json.arrindex"},
+    {523, "json.arrinsert"},
+    {524, "json.arrlen"},
+    {525, "json.arrpop"},
+    {526, "json.arrtrim"},
+    {527, "json.clear"},
+    {528, "json.debug"},
+    {529, "json.del"},
+    {530, "json.forget"},
+    {531, "json.get"},
+    {532, "json.merge"},
+    {533, "json.mget"},
+    {534, "json.mset"},
+    {535, "json.numincrby"},
+    {536, "json.nummultby"},
+    {537, "json.objkeys"},
+    {538, "json.objlen"},
+    {539, "json.resp"},
+    {540, "json.set"},
+    {541, "json.strappend"},
+    {542, "json.strlen"},
+    {543, "json.toggle"},
+    {544, "json.type"},
     {561, "bf.add"},
     {562, "bf.card"},
     {563, "bf.exists"},
@@ -442,6 +466,10 @@ static void every_container_explains_itself(void **state)
         snprintf(line, sizeof line, "%s HELP", table[i].name);
         const char *reply = commands_run(*state, line);
         assert_int_equal(reply[0], '*');
+        if (strcmp(table[i].name, "json.debug") == 0) { /* RedisJSON has a form of its own */
+            assert_non_null(strstr(reply, "\r\n$42\r\nMEMORY <key> [path]"));
+            continue;
+        }
         size_t lines = 0;
         for (const char *at = strchr(reply, '\n') + 1; *at != '\0'; at = strchr(at, '\n') + 1) {
             assert_int_equal(*at, '+');

@@ -1,0 +1,22 @@
+/* json_cost.h: what a JSON write may cost, for write_cost.h.
+ *
+ * A short command can do much, so the guess assumes the worst document of its size: a path with a wildcard,
+ * slice or filter matches a value in every second byte.
+ */
+#ifndef JSON_COST_H
+#define JSON_COST_H
+
+#include "command_call.h"
+
+enum { JSON_COST_OF_KEY = 768 }; /* memory for its list of edits, however short */
+
+struct json_cost {
+    uint64_t work, memory, copied; /* as in struct write_cost */
+    uint64_t growth;               /* of the document, beyond the arguments */
+};
+
+/* `key_at`: the position of one of its keys. False: what that holds makes no difference. */
+bool json_cost_needs_size(const struct command_call *call, uint32_t key_at);
+struct json_cost json_cost_guess(const struct command_call *call, uint32_t key_at, uint64_t document_bytes);
+
+#endif
