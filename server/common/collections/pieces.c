@@ -28,7 +28,7 @@ struct pieces pieces_read_root(const struct tree_home *home, const uint8_t root[
         .size = storage_get_u64(root + 16),
         .stored_bytes = storage_get_u64(root + 24),
         .hash_sum = storage_get_u64(root + 32),
-        .has_list = root[40] != 0,
+        .has_list = root[48] != 0,
     };
 }
 
@@ -41,7 +41,7 @@ void pieces_write_root(const struct pieces *pieces, uint8_t root[PIECES_ROOT_BYT
     storage_put_u64(root + 16, pieces->size);
     storage_put_u64(root + 24, pieces->stored_bytes);
     storage_put_u64(root + 32, pieces->hash_sum);
-    root[40] = pieces->has_list;
+    root[48] = pieces->has_list;
 }
 
 /* ---- reading ---- */

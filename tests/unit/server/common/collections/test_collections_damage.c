@@ -2,6 +2,7 @@
  * collection ends, and reads nothing beyond a node.
  */
 #include "collections_testing.h"
+#include "pieces.h"
 
 #include <string.h>
 
@@ -172,11 +173,50 @@ static void a_record_that_is_cut_off_is_damage(void **state)
     }
 }
 
+static void note_loss(struct map *map)
+{
+    (void)map;
+    function_called();
+}
+
+static void a_list_tells_a_lost_piece_from_zeros(void **state)
+{
+    (void)state;
+    struct map_node_calls calls = TESTING_NODE_CALLS;
+    calls.report_loss = note_loss;
+    const struct tree_home home = {
+        .calls = &calls, .map = testing_map_create(), .database = 3, .piece_bytes = 16};
+    struct pieces pieces = pieces_create(&home);
+    uint8_t root[PIECES_ROOT_BYTES];
+    pieces_write_root(&pieces, root);
+    memset(root + 40, 0xff, 8); /* an upload's id */
+    assert_false(pieces_read_root(&home, root).has_list);
+    pieces.has_list = true;
+    pieces.size = 100000;
+    for (uint64_t at = 5; at < pieces.size; at += 10000) {
+        pieces_set_bits(&pieces, at, 4);
+    }
+    pieces_write_root(&pieces, root);
+    pieces = pieces_read_root(&home, root);
+    for (uint64_t at = 5; at < pieces.size; at += 10000) {
+        assert_int_equal(pieces_get_byte(&pieces, at), 4);
+        calls.remove(home.map, 3, pieces.tree, 1 + at / 16);
+        assert_int_equal(pieces_get_byte(&pieces, at + 16), 0);
+        expect_function_call(note_loss);
+        (void)pieces_get_byte(&pieces, at);
+    }
+    testing_map_keep_only(home.map, (struct map_tree){0}); /* the list is lost too */
+    expect_function_call(note_loss);
+    (void)pieces_get_byte(&pieces, 5);
+    testing_map_destroy(home.map);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(damage_ends_in_an_error),
         cmocka_unit_test(a_missing_node_is_damage),
+        cmocka_unit_test(a_list_tells_a_lost_piece_from_zeros),
         cmocka_unit_test(a_record_that_is_cut_off_is_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
