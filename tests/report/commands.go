@@ -26,11 +26,12 @@ const (
 // runner carries out runs, several at a time.
 type runner struct {
 	planner
-	only      *regexp.Regexp
-	slots     chan struct{}
-	began     time.Time
-	running   sync.WaitGroup
-	hasFailed atomic.Bool
+	only        *regexp.Regexp
+	slots       chan struct{}
+	began       time.Time
+	running     sync.WaitGroup
+	hasFailed   atomic.Bool
+	isUndecided atomic.Bool // a history of kvd has neither passed nor failed
 }
 
 func (r *runner) say(format string, arguments ...any) {
@@ -66,8 +67,14 @@ func (r *runner) run(plan runs.Plan) runs.Result {
 	if err != nil {
 		r.fail("%v", err)
 	}
+	for _, key := range result.Undecided {
+		r.say("UNDECIDED: %s: the search of %s ran out of time", r.folder(plan), key)
+	}
 	if plan.System != runs.Kvd || strings.HasPrefix(plan.Name, "planted") {
 		return result
+	}
+	if len(result.Undecided) > 0 {
+		r.isUndecided.Store(true)
 	}
 	for _, crash := range result.Crashes {
 		r.fail("%s: %s", r.folder(plan), crash)
@@ -111,7 +118,7 @@ func (r *runner) hunt(bug *page.Bug) {
 
 func (r *runner) all() {
 	r.say("seed %d. Each run takes some minutes, and keeps its files in %s", r.seed, r.folder(runs.Plan{}))
-	report := page.Report{Seed: r.seed, Began: r.began, Cores: runtime.NumCPU(), Parallel: cap(r.slots), Bugs: plantedBugs}
+	report := page.Report{Seed: r.seed, Began: r.began, Cores: runtime.NumCPU(), Bugs: plantedBugs}
 	systems := []string{runs.Kvd, runs.Valkey, runs.ValkeyWaitAOF, runs.Etcd}
 	report.Compared = r.startAll(comparedRuns*len(systems), func(n int) runs.Plan { return r.compared(systems[n/comparedRuns], n%comparedRuns) })
 	report.Clocks = r.startAll(1, func(int) runs.Plan { return r.alone("clocks", runs.ValkeyWaitAOF, faults.Clock) })

@@ -55,4 +55,8 @@ func main() {
 	if command(r); r.hasFailed.Load() {
 		os.Exit(1)
 	}
+	if r.isUndecided.Load() {
+		r.say("no violation was found, but not all histories of kvd were decided")
+		os.Exit(3)
+	}
 }

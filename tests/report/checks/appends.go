@@ -82,8 +82,10 @@ func (l *lists) checkWrites(v *Verdict, op history.Op) {
 			lost++
 		}
 	}
-	if lost > 0 && (kept > 0 || op.Outcome == history.OK) {
+	if lost > 0 && op.Outcome == history.OK {
 		v.add("a lost write", "%+v", op)
+	} else if lost > 0 && kept > 0 {
+		v.add("half a transaction", "%+v", op)
 	}
 }
 
@@ -110,7 +112,9 @@ func externalReads(v *Verdict, op history.Op) map[int][]int {
 func (l *lists) checkRead(v *Verdict, reader, key int, read []int) bool {
 	kind, seen := "", map[int]bool{}
 	if !isPrefix(read, l.final[key]) {
-		kind = "incompatible order"
+		if kind = "incompatible order"; onlyReads(l.ops[reader]) {
+			kind += " in a read"
+		}
 	}
 	for place, value := range read {
 		switch writer, exists := l.writers[value]; {
@@ -129,6 +133,15 @@ func (l *lists) checkRead(v *Verdict, reader, key int, read []int) bool {
 		v.add(kind, "list %d in %+v", key, l.ops[reader])
 	}
 	return kind == ""
+}
+
+func onlyReads(op history.Op) bool {
+	for _, step := range op.Steps {
+		if step.Value != 0 {
+			return false
+		}
+	}
+	return true
 }
 
 func lastAppend(op history.Op, key int) (value int) {

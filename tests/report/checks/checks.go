@@ -9,8 +9,9 @@ import (
 
 // Verdict is what the checks say of a history.
 type Verdict struct {
-	Findings []history.Finding
-	Pictures map[string][]byte // Porcupine's page for each key that fails
+	Findings  []history.Finding
+	Undecided []string          // keys whose search ran out of time. They have neither passed nor failed
+	Pictures  map[string][]byte // Porcupine's page for each key that fails
 
 	load   string
 	faults []history.Fault

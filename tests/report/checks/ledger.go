@@ -46,6 +46,8 @@ func (l *ledger) check(v *Verdict, waiting string, mayVanish func(added history.
 		switch {
 		case op.Outcome == history.Failed && len(places)+len(delivered) > 0:
 			v.add("a refused job", "%+v is in %v", op, places)
+		case len(places) == 0 && len(delivered) > 0 && op.Outcome != history.OK:
+			v.add("a lost job that was not acknowledged", "%+v", op)
 		case len(places) == 0 && (len(delivered) > 0 || op.Outcome == history.OK && !mayVanish(op)):
 			v.add("a lost job", "%+v", op)
 		case len(places) > 1 || len(delivered) > 1 || len(delivered) == 1 && delivered[0] != places[0]:

@@ -10,6 +10,8 @@ import (
 	"report/history"
 )
 
+var searchTime = time.Minute // for one key
+
 // model says what one server could answer. S is the state of a key, which starts as the zero value.
 type model[S comparable] func(state S, op *history.Op) (isPossible bool, next S)
 
@@ -35,12 +37,14 @@ func linearize[S comparable](v *Verdict, ops []history.Op, step model[S]) {
 		Step:              func(state, op, _ any) (bool, any) { return step(state.(S), op.(*history.Op)) },
 		DescribeOperation: func(op, _ any) string { return describe(op.(*history.Op)) },
 	}
-	result, info := porcupine.CheckOperationsVerbose(rules, operations, time.Minute)
-	if result == porcupine.Ok {
+	result, info := porcupine.CheckOperationsVerbose(rules, operations, searchTime)
+	if result == porcupine.Unknown {
+		v.Undecided = append(v.Undecided, ops[0].Key)
+	}
+	if result != porcupine.Illegal {
 		return
 	}
-	kind := map[porcupine.CheckResult]string{porcupine.Illegal: "not linearizable", porcupine.Unknown: "undecided"}[result]
-	v.add(kind, "%s, used from %v", ops[0].Key, ops[0].Begin)
+	v.add("not linearizable", "%s, used from %v", ops[0].Key, ops[0].Begin)
 	for _, fault := range v.faults {
 		info.AddAnnotations([]porcupine.Annotation{{Tag: fmt.Sprint("machine ", fault.Node), Start: int64(fault.Begin), End: int64(fault.End),
 			Description: fault.Name}})

@@ -23,6 +23,30 @@ func checkLocks(v *Verdict, ops []history.Op) {
 	for _, ofKey := range byKey(settle(ops)) {
 		linearize(v, ofKey, stepLock)
 	}
+	for _, ofKey := range byKey(ops) {
+		checkHolders(v, ofKey)
+	}
+}
+
+// checkHolders finds the worst case of a history that is not linearizable. A client relies on its lock from the reply until it asks
+// to release it, or its time is up.
+func checkHolders(v *Verdict, ops []history.Op) {
+	var holders []history.Op
+	until := map[int]time.Duration{}
+	for _, op := range ops {
+		if op.Kind == "lock" && op.Outcome == history.OK && op.Seen == 0 {
+			holders, until[op.Value] = append(holders, op), op.Begin+LockDuration-clockDrift
+		} else if op.Kind == "unlock" && op.Begin < until[op.Value] {
+			until[op.Value] = op.Begin
+		}
+	}
+	for _, first := range holders {
+		for _, second := range holders {
+			if first.Value != second.Value && first.End <= second.End && second.End < until[first.Value] && second.End < until[second.Value] {
+				v.add("two holders", "%+v and %+v", first, second)
+			}
+		}
+	}
 }
 
 func stepLock(state lock, op *history.Op) (bool, lock) {

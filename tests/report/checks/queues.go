@@ -15,7 +15,7 @@ type queue struct {
 // checkQueues: items leave in the order in which they came, and each push returns the true length.
 func checkQueues(v *Verdict, ops []history.Op) {
 	for _, ofKey := range byKey(ops) {
-		linearize(v, ofKey, stepQueue)
+		linearize(v, ofKey, newQueueSearch(ofKey).step)
 	}
 }
 

@@ -90,7 +90,7 @@ func (c *Redis) Pipeline(writes bool, commands ...Command) ([]any, error) {
 		}
 	}
 	if err == nil && writes && c.WaitsForAOF {
-		err = c.waitForAOF()
+		err = c.waitForAOF(commands[len(commands)-1])
 	}
 	if err != nil {
 		c.Close()
@@ -116,8 +116,14 @@ func Classify(reply any) error {
 	return fmt.Errorf("%w: %v", history.ErrUnexpected, refusal)
 }
 
-// waitForAOF waits until two of three disks have the write.
-func (c *Redis) waitForAOF() error {
+// waitForAOF waits until two of three disks have the write. After a pop that had to wait, Valkey's WAITAOF does not wait for that
+// pop. Replication keeps the order, so a write behind it confirms both.
+func (c *Redis) waitForAOF(write Command) error {
+	if name := write[0]; name == "BLPOP" || name == "BLMOVE" || name == "XREADGROUP" {
+		if _, err := c.conn.Do("SET", "behind a pop", 1); err != nil {
+			return err
+		}
+	}
 	counts, err := redis.Ints(c.conn.Do("WAITAOF", 1, 1, 2000))
 	if err == nil && (counts[0] < 1 || counts[1] < 1) {
 		return errors.New("WAITAOF timed out")

@@ -62,7 +62,8 @@ type worker struct {
 
 // Start runs so many clients for each of the named loads. Their pauses are divided by `speed`.
 func Start(system systems.System, recorder *history.Recorder, names []string, count, speed int) (*Running, error) {
-	known := map[string]load{"registers": &registers{}, "appends": &appends{}, "bank": bank{}, "locks": &locks{}, "queues": &queues{},
+	known := map[string]load{"registers": &registers{keys: keyRing{doubts: 8}}, "appends": &appends{}, "bank": bank{},
+		"locks": &locks{keys: keyRing{doubts: 8}}, "queues": newQueues(),
 		"jobs": jobs{}, "groups": groups{}, "counters": counters{}, "messages": &messages{},
 		"retries": &retries{}, "polls": &polls{}, "chains": chains{}}
 	r := &Running{system: system, recorder: recorder, speed: speed, loads: map[string]load{}}
@@ -162,16 +163,21 @@ func (w *worker) get(op *history.Op) (err error) {
 	return err
 }
 
-// keyRing moves on to a new key after 240 operations, so that Porcupine's searches stay short. An unknown outcome makes
-// a search much longer, and counts as 30. A key stays in use while nothing can be done, so it spans faults.
-type keyRing struct{ used atomic.Int64 }
+// keyRing moves on to a new key after usesMax operations, so that Porcupine's searches stay short. An unknown outcome makes
+// a search much longer, so it counts for many. A key stays in use while nothing can be done, so it spans faults.
+type keyRing struct {
+	used   atomic.Int64
+	doubts int64 // so many unknown outcomes use a key up
+}
 
-func (k *keyRing) number() int { return int(k.used.Load() / 240) }
+const usesMax = 240
+
+func (k *keyRing) number() int { return int(k.used.Load() / usesMax) }
 
 func (k *keyRing) current(w *worker) string { return fmt.Sprint(w.load, ":", k.number()) }
 
 func (k *keyRing) note(op history.Op) history.Op {
-	k.used.Add(map[history.Outcome]int64{history.OK: 1, history.Unknown: 30}[op.Outcome])
+	k.used.Add(map[history.Outcome]int64{history.OK: 1, history.Unknown: usesMax / k.doubts}[op.Outcome])
 	return op
 }
 

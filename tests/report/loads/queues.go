@@ -5,6 +5,7 @@ import (
 
 	"github.com/gomodule/redigo/redis"
 
+	"report/checks"
 	"report/clients"
 	"report/history"
 )
@@ -13,6 +14,11 @@ import (
 type queues struct {
 	needsNoData
 	keys keyRing
+}
+
+// newQueues leaves room for the requests that the other clients have in flight when a list is used up.
+func newQueues() *queues {
+	return &queues{keys: keyRing{doubts: checks.QueueDoubtsMax - (Clients - 1)}}
 }
 
 func (w *worker) push(key string) history.Op {

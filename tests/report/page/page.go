@@ -32,7 +32,6 @@ type Bug struct {
 // Report is all that the page tells.
 type Report struct {
 	Seed                    int64
-	Parallel                int
 	Began                   time.Time
 	Cores                   int
 	Took                    time.Duration
@@ -106,19 +105,23 @@ func (all Runs) LostAt() string {
 	return list(names)
 }
 
-// Failing names the loads with a finding.
-func (all Runs) Failing() string {
+// Failing counts the checks with a finding.
+func (all Runs) Failing() int {
 	subjects := map[string]bool{}
 	for _, result := range all {
 		for _, finding := range result.Findings {
-			if finding.Subject == "nodes" || finding.Kind == "undecided" {
-				subjects[finding.Kind] = true
-			} else {
-				subjects[finding.Subject] = true
-			}
+			subjects[finding.Subject] = true
 		}
 	}
-	return list(subjects)
+	return len(subjects)
+}
+
+// Undecided is empty if all histories were decided.
+func (all Runs) Undecided() string {
+	if count := all.sum(func(r runs.Result) int { return len(r.Undecided) }); count > 0 {
+		return counted(count, "history", "histories") + " undecided"
+	}
+	return ""
 }
 
 // Summary names each kind of finding once.
@@ -164,6 +167,22 @@ func withCommas(number int) string {
 	return fmt.Sprintf("%s,%03d", withCommas(number/1000), number%1000)
 }
 
+func counted(number int, one, many string) string {
+	if number == 1 {
+		return "1 " + one
+	}
+	return withCommas(number) + " " + many
+}
+
+func (r Report) text() ([]byte, error) {
+	settings := map[string][]string{"valkey": systems.ValkeySettings, "sentinel": systems.SentinelSettings}
+	var text bytes.Buffer
+	err := template.Must(template.New("").Funcs(template.FuncMap{"n": withCommas, "counted": counted,
+		"settings": func(name string) string { return "`" + strings.Join(settings[name], "`, `") + "`" },
+	}).Parse(pageTemplate)).Execute(&text, r)
+	return text.Bytes(), err
+}
+
 // Write puts the page and its pictures into the manual's folder.
 func (r Report) Write(folder string) error {
 	for _, all := range []Runs{r.Compared, r.Clocks, r.Mixed} {
@@ -173,12 +192,8 @@ func (r Report) Write(folder string) error {
 			}
 		}
 	}
-	settings := map[string][]string{"valkey": systems.ValkeySettings, "sentinel": systems.SentinelSettings}
-	var text bytes.Buffer
-	err := template.Must(template.New("").Funcs(template.FuncMap{"n": withCommas,
-		"settings": func(name string) string { return "`" + strings.Join(settings[name], "`, `") + "`" },
-	}).Parse(pageTemplate)).Execute(&text, r)
-	for name, content := range map[string][]byte{"fault-report.md": text.Bytes(),
+	text, err := r.text()
+	for name, content := range map[string][]byte{"fault-report.md": text,
 		"pictures/fault-timeline.svg": drawTimeline(r.Systems()), "pictures/fault-outages.svg": drawOutages(r.Systems())} {
 		if err == nil {
 			err = os.WriteFile(filepath.Join(folder, name), content, 0o644)

@@ -54,6 +54,7 @@ type Result struct {
 	Operations int // that succeeded
 	Faults     []history.Fault
 	Findings   []history.Finding
+	Undecided  []string // see checks.Verdict
 	Crashes    []string
 	Events     map[string]int // how often kvd has logged each of loggedEvents
 }
@@ -139,6 +140,7 @@ func (r *Result) judge(all []history.Op, unread map[string]bool, folder string) 
 	}
 	verdict := checks.Judge(ops, r.Faults)
 	r.Figures, r.Findings = checks.Measure(ops), append(verdict.Findings, r.Findings...)
+	r.Undecided = verdict.Undecided
 	for key, page := range verdict.Pictures {
 		write(filepath.Join(folder, strings.ReplaceAll(key, ":", "-")+".html"), page)
 	}

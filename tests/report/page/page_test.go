@@ -1,0 +1,51 @@
+package page
+
+import (
+	"strings"
+	"testing"
+
+	"report/history"
+	"report/runs"
+)
+
+func result(system string, findings ...string) runs.Result {
+	r := runs.Result{Plan: runs.Plan{System: system}}
+	for _, finding := range findings {
+		subject, kind, _ := strings.Cut(finding, ": ")
+		r.Findings = append(r.Findings, history.Finding{Subject: subject, Kind: kind})
+	}
+	return r
+}
+
+func expect(t *testing.T, r Report, isThere bool, parts ...string) {
+	t.Helper()
+	text, err := r.text()
+	for _, part := range parts {
+		if err != nil || strings.Contains(string(text), part) != isThere {
+			t.Errorf("%q should be there: %v. %v\n%s", part, isThere, err, text)
+		}
+	}
+}
+
+func TestEachFailedCheckIsExplainedByItsWorstFinding(t *testing.T) {
+	r := Report{Clocks: Runs{result(runs.ValkeyWaitAOF, "locks: not linearizable", "locks: two holders")}, Compared: Runs{
+		result(runs.Kvd),
+		result(runs.Valkey, "appends: incompatible order in a read", "appends: a lost write", "appends: G1b"),
+		result(runs.ValkeyWaitAOF, "appends: incompatible order in a read", "locks: not linearizable", "jobs: a lost job that was not acknowledged"),
+		result(runs.Etcd, "appends: a lost write")}}
+	expect(t, r, true, "| Valkey: appends | An acknowledged write was lost | no |", "| etcd: appends | An acknowledged write was lost | yes |",
+		"| Valkey: appends | The check reported G1b | not known |", "| Valkey with WAITAOF: appends | A transaction that only read",
+		"| Valkey with WAITAOF: locks | Replies about a lock", "| Valkey with WAITAOF: jobs | A worker got a job", "| Clock jumps: locks | Two clients")
+	expect(t, r, false, "An acknowledged job")
+}
+
+func TestAnUndecidedHistoryIsNeitherAViolationNorAPass(t *testing.T) {
+	r := Report{Compared: Runs{result(runs.Kvd), result(runs.Valkey), result(runs.ValkeyWaitAOF), result(runs.Etcd)}}
+	expect(t, r, true, "checked all", "**0 violations**")
+	expect(t, r, false, "undecided")
+	r.Compared[0].Undecided = []string{"queues:3"}
+	expect(t, r, true, "**0 violations**", "**1 history undecided**", "| 0, and 1 history undecided |")
+	expect(t, r, false, "checked all")
+	r.Compared[0] = result(runs.Kvd, "bank: a wrong total")
+	expect(t, r, true, "**1 violation**")
+}
