@@ -226,13 +226,8 @@ static void write_json(const struct fitness *fitness, struct json_text *json)
     json_text_add_bool(json, "fit", fitness->findings.problems_count == 0);
     json_text_open(json, "findings", '[');
     for (uint32_t i = 0; i < fitness->findings.problems_count; i++) {
-        const struct judgement_problem *finding = &fitness->findings.problems[i];
-
         json_text_open(json, NULL, '{');
-        json_text_add_text(json, "code", finding->code);
-        json_text_add_known(json, "node", finding->node_id != 0, finding->node_id);
-        json_text_add_text(json, "text", finding->text);
-        json_text_add_text(json, "advice", finding->advice);
+        judgement_write_problem(json, &fitness->findings.problems[i]);
         json_text_close(json, '}');
     }
     json_text_close(json, ']');

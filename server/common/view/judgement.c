@@ -576,3 +576,11 @@ bool judgement_find_lag(const struct node_view *view, uint64_t *entries)
     *entries = applied > view->applied_index ? applied - view->applied_index : 0;
     return true;
 }
+
+void judgement_write_problem(struct json_text *json, const struct judgement_problem *problem)
+{
+    json_text_add_text(json, "code", problem->code);
+    json_text_add_known(json, "node", problem->node_id != 0, problem->node_id);
+    json_text_add_text(json, "text", problem->text);
+    json_text_add_text(json, "advice", problem->advice);
+}

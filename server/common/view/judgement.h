@@ -6,6 +6,7 @@
 #ifndef JUDGEMENT_H
 #define JUDGEMENT_H
 
+#include "json_text.h"
 #include "node_view.h"
 
 #include <stdbool.h>
@@ -53,6 +54,8 @@ void judgement_note(struct judgement *judgement, const char *code, uint64_t node
                     const char *format, ...) __attribute__((format(printf, 5, 6)));
 void judgement_note_setting(struct judgement *judgement, const char *name, const char *values);
 const char *judgement_state_name(enum judgement_state state); /* "ok", "warning", "critical", "forming" */
+/* Adds code, node, text and advice to the object that is open. */
+void judgement_write_problem(struct json_text *json, const struct judgement_problem *problem);
 
 /* NULL: this node can serve. Else why not, in a few words. */
 const char *judgement_obstacle(const struct node_view *view);

@@ -28,10 +28,7 @@ static void write_problems(struct json_text *json, const struct judgement *judge
         const struct judgement_problem *problem = &judgement->problems[i];
         json_text_open(json, NULL, '{');
         json_text_add_text(json, "severity", problem->is_critical ? "critical" : "warning");
-        json_text_add_text(json, "code", problem->code);
-        json_text_add_known(json, "node", problem->node_id != 0, problem->node_id);
-        json_text_add_text(json, "text", problem->text);
-        json_text_add_text(json, "advice", problem->advice);
+        judgement_write_problem(json, problem);
         json_text_close(json, '}');
     }
     json_text_close(json, ']');
