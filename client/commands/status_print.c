@@ -24,6 +24,7 @@ enum column {
     COLUMN_LAG,
     COLUMN_KEYS,
     COLUMN_UPTIME,
+    COLUMN_RELEASE,
     COLUMN_STATE,
     COLUMNS_COUNT
 };
@@ -39,7 +40,7 @@ static const struct {
     [COLUMN_COMMIT] = {"COMMIT", true},     [COLUMN_APPLIED] = {"APPLIED", true},
     [COLUMN_LAG] = {"LAG", true},           [COLUMN_KEYS] = {"KEYS", true},
     [COLUMN_UPTIME] = {"UPTIME", true},     [COLUMN_STATE] = {"STATE", false},
-    [COLUMN_PRIORITY] = {"PRIORITY", true},
+    [COLUMN_PRIORITY] = {"PRIORITY", true}, [COLUMN_RELEASE] = {"RELEASE", false},
 };
 
 struct row {
@@ -95,6 +96,7 @@ static void row_fill(struct row *row, const struct cluster_status_node *node, bo
     snprintf(row->cells[COLUMN_APPLIED], CELL_BYTES_MAX, "%" PRIu64, node->status.applied_index);
     snprintf(row->cells[COLUMN_KEYS], CELL_BYTES_MAX, "%" PRIu64, node->status.key_count);
     cell_set_uptime(row->cells[COLUMN_UPTIME], node->status.uptime_ms);
+    snprintf(row->cells[COLUMN_RELEASE], CELL_BYTES_MAX, "%s", node->status.version);
     if (has_leader && !node->is_standby) {
         snprintf(row->cells[COLUMN_LAG], CELL_BYTES_MAX, "%" PRIu64, node->lag);
     }
@@ -269,6 +271,22 @@ static void table_append_preferred(struct table *table, const struct cluster_sta
     byte_buffer_deinit(&line);
 }
 
+static bool has_mixed_releases(const struct cluster_status *status)
+{
+    const char *release = NULL;
+    for (const struct cluster_status_node *node = status->nodes; node < status->nodes + status->count;
+         node++) {
+        if (!node->reachable) {
+            continue;
+        }
+        if (release != NULL && strcmp(release, node->status.version) != 0) {
+            return true;
+        }
+        release = node->status.version;
+    }
+    return false;
+}
+
 static bool has_priorities(const struct cluster_status *status)
 {
     for (size_t i = 0; i < status->count; i++) {
@@ -303,6 +321,9 @@ void status_print_table(struct byte_buffer *text, const struct cluster_status *s
     }
     if (!has_priorities(status)) {
         widths[COLUMN_PRIORITY] = 0; /* it is left out */
+    }
+    if (!has_mixed_releases(status)) {
+        widths[COLUMN_RELEASE] = 0;
     }
     for (size_t i = 0; i <= status->count; i++) {
         const struct cluster_status_node *node = i == 0 ? NULL : &status->nodes[i - 1];

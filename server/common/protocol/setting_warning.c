@@ -21,6 +21,8 @@ const struct setting_warning setting_warnings[] = {
                             "CONFIG SET old-secret-file '' on each"},
     {"tls-is-optional", "members without TLS are accepted still: when all members have a certificate, "
                         "CONFIG SET tls-replication yes on each"},
+    {"no-login-by-certificate", "tls-auth-clients-user does nothing, because clients are not asked for a "
+                                "certificate: set tls-auth-clients optional"},
     {"clients-unprotected", "the port of clients is open to the network, and there is no password: set "
                             "one, or see that only your programs reach it"},
     {"bus-unprotected", "the port of the bus is open to the network, and members need no secret: set "

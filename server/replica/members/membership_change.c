@@ -206,9 +206,9 @@ static bool plan_add(const struct replica *replica, struct plan *plan, const str
     }
     (void)snprintf(plan->text, sizeof plan->text,
                    "OK node %" PRIu64
-                   " is being added as a learner%s. It begins when it is started with --id %" PRIu64
+                   " is being added as a %s%s. It begins when it is started with --id %" PRIu64
                    " --join and an empty data directory",
-                   change->node_id,
+                   change->node_id, member.goal == MEMBER_GOAL_STANDBY ? "standby" : "learner",
                    member.goal != MEMBER_GOAL_VOTER ? "" : ", and becomes a voter when it has caught up",
                    change->node_id);
     return true;

@@ -277,6 +277,11 @@ void config_find_warnings(const struct config *config, const struct config_facts
              "requirepass has quotes or blanks at an end, or a variable that nobody has replaced by its "
              "value, and they are part of the password");
     }
+    if (config->tls_auth_clients_user != TLS_USER_OFF && config->tls_auth_clients == TLS_CLIENTS_NEED_NONE) {
+        warn(context, "no-login-by-certificate",
+             "tls-auth-clients-user does nothing, because clients are not asked for a certificate: set "
+             "tls-auth-clients optional");
+    }
     if (facts->has_other_password) {
         warn(context, "password-is-old",
              "requirepass is none of the passwords that ACL has given the user default: it counts again when "

@@ -30,7 +30,8 @@ def two_sites(**settings):
         standby, first_site = cluster.node(4), cluster.nodes[:3]
         standby.settings["standby-reads"] = "stale"
         cluster.start()
-        assert kvcli(first_site, "add", 4, "127.0.0.1:%d" % standby.bus_port, "standby", "--no-wait").returncode == 0
+        added = kvcli(first_site, "add", 4, "127.0.0.1:%d" % standby.bus_port, "standby", "--no-wait")
+        assert added.returncode == 0 and "added as a standby" in added.stdout + added.stderr, added
         cluster.join(standby, cluster.node(1))
         wait_until(lambda: "standby=yes" in (standby.status() or {}).get("member_4", ""), 20, "the standby")
         yield cluster, first_site, standby

@@ -59,6 +59,25 @@ static void the_table_is_readable_at_a_glance(void **state)
     free(status);
 }
 
+static void releases_are_shown_while_they_differ(void **state)
+{
+    struct cluster_status *status = make_status();
+    struct byte_buffer text = {0};
+    (void)state;
+    strcpy(status->nodes[0].status.version, "0.6.0");
+    strcpy(status->nodes[1].status.version, "0.6.0");
+    status_print_table(&text, status, false, 0);
+    assert_null(strstr(text_c_string(&text), "RELEASE"));
+    byte_buffer_consume(&text, byte_buffer_size(&text));
+    strcpy(status->nodes[1].status.version, "0.5.0");
+    status_print_table(&text, status, false, 0);
+    assert_non_null(strstr(text_c_string(&text), "UPTIME  RELEASE  STATE\n"));
+    assert_non_null(strstr(text_c_string(&text), "1h02m  0.6.0    ok\n2 "));
+    assert_non_null(strstr(text_c_string(&text), "1h02m  0.5.0    ok\n3 "));
+    byte_buffer_deinit(&text);
+    free(status);
+}
+
 static void what_to_do_stands_below_and_in_json(void **state)
 {
     struct cluster_status *status = make_status();
@@ -211,6 +230,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_table_is_readable_at_a_glance),
+        cmocka_unit_test(releases_are_shown_while_they_differ),
         cmocka_unit_test(what_to_do_stands_below_and_in_json),
         cmocka_unit_test(priorities_are_shown_if_there_are_any),
         cmocka_unit_test(a_node_that_waits_for_its_id_shows_none),

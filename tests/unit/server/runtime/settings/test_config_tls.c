@@ -95,6 +95,9 @@ static void it_is_warned_of_who_else_could_act_as_a_member(void **state)
 {
     const char *folder = *state;
     expect_warnings(folder, ALL, "bus-unprotected");
+    expect_warnings(folder, ALL "tls-auth-clients-user=CN tls-auth-clients=no",
+                    "no-login-by-certificate,bus-unprotected");
+    expect_warnings(folder, ALL "tls-auth-clients-user=CN tls-auth-clients=optional", "bus-unprotected");
     expect_warnings(folder, ALL "tls-replication=optional", "tls-is-optional,bus-unprotected");
     expect_warnings(folder, ALL "tls-replication=yes", "");
     /* Clients that come by TLS have certificates, too. */
