@@ -22,6 +22,7 @@
 #                   V=asan: nodes and gateways run under the sanitizer, and a report is a failure
 #   make mutants    proves that the simulator finds known bugs; rewrites tests/sim/mutants/results.md
 #   make bench      the benchmark of tests/bench, thirty-five to forty-five minutes; BENCH=--quick: three
+#   make figures    measures the figures of the manual, and writes their tables; 50 GB. FIGURES="--only failover", or --quick
 #   make test-kubernetes
 #                   the chart under load, on a Kubernetes of four machines: needs root, a Docker engine and Go 1.26
 #   make test-chart each option of the Helm chart, before Kubernetes' API server: needs Go 1.26
@@ -510,13 +511,13 @@ pictures:
 	@$(MAKE) --no-print-directory -j2 programs
 	for name in cluster write floors gateway migration archive; do dot -Tsvg -o docs/pictures/$$name.svg docs/pictures/$$name.dot || exit 1; done
 	tests/page/failover_picture.py docs/pictures/web-ui.png
-	tests/bench/headline.py --draw
+	tests/bench/headline.py
 
 # What CI leaves out: tests/long_runs.py.
 report demo queues stream-suites proofs disk-faults troubles large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
-.PHONY: bucket
-bucket:
+.PHONY: bucket figures
+bucket figures:
 	@BUILD=$(B) tests/run $@
 applications:
 	@BUILD=$(B) tests/run applications-all

@@ -112,6 +112,19 @@ def report() -> None:
     step("build/report/report", *shlex.split(os.environ.get("REPORT", "")), "all")
 
 
+def figures() -> None:
+    """measures the figures of the manual, beside Debian's newest Valkey, and writes their tables"""
+    prepare("bench", "programs", "bench-programs")
+    step("tests/get-server", "valkey", BUILD / "newest", DEBIAN_RELEASE=os.environ.get("DEBIAN_RELEASE", "sid"))
+    words = shlex.split(os.environ.get("FIGURES", ""))
+    if "--quick" not in words and not (BUILD / "etcd" / "etcd").exists():
+        try:
+            step("tests/bench/build-etcd", PATH=f"{Path(GO).parent}:{os.environ['PATH']}", CGO_ENABLED="0")
+        except subprocess.CalledProcessError:
+            print("Debian's etcd is measured: a newer one needs a recent Go")
+    step("tests/bench/figures.py", "--valkey", BUILD / "newest" / "valkey" / "valkey-server", *words)
+
+
 def demo() -> None:
     """one counter and one partition, on Valkey and on kvd"""
     prepare("demo")
@@ -205,7 +218,7 @@ def kubernetes() -> None:
 LONG_RUNS: dict[str, Callable[[], None]] = {
     "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
     "disk-faults": disk_faults, "troubles": troubles, "upgrades": upgrades, "migration": migration, "report": report, "demo": demo,
-    "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis, "bucket": bucket,
+    "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis, "bucket": bucket, "figures": figures,
     "monitoring": monitoring, "test-package": package, "test-chart": chart, "test-kubernetes": kubernetes}
 
 

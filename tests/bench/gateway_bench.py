@@ -19,6 +19,7 @@ LOADS = {
     "SET, 50 clients, pipelines of 16": Load("set", 50, 16),
     "one connection with 50 in flight, 9 reads for each write": Load("mix", 1, 50),
 }
+SENTENCE = "%.0f a second, %.2f of the rate without; the nodes take %.2f of their time, the gateway %.1f us"
 
 
 def measure(kvd: Any, gateway: Any, port: int, load: Load, options: argparse.Namespace) -> list[float]:
@@ -29,14 +30,14 @@ def measure(kvd: Any, gateway: Any, port: int, load: Load, options: argparse.Nam
     return [result.rps, *((resources.of_processes(pids).cpu_seconds - begun) * 1e6 / result.requests for pids, begun in zip(groups, before))]
 
 
-def compare(kvd: Any, gateway: Any, load: Load, options: argparse.Namespace) -> str:
+def compare(kvd: Any, gateway: Any, load: Load, options: argparse.Namespace) -> tuple[float, ...]:
+    """The figures of SENTENCE."""
     ports, rounds = [kvd.port(), gateway.client_port], []
     for number in range(options.rounds):
         taken = {port: measure(kvd, gateway, port, load, options) for port in (ports if number % 2 else ports[::-1])}
         direct, through = (taken[port] for port in ports)
         rounds.append((through[0], through[0] / direct[0], through[1] / direct[1], through[2]))
-    return "%.0f a second, %.2f of the rate without; the nodes take %.2f of their time, the gateway %.1f us" % tuple(
-        statistics.median(column) for column in zip(*rounds))
+    return tuple(statistics.median(column) for column in zip(*rounds))
 
 
 def main() -> int:
@@ -52,7 +53,7 @@ def main() -> int:
         with Gateway(kvd.cluster) as gateway:
             print("idle, the gateway takes %.1f MiB" % (gateway.resident_bytes() / (1 << 20)))
             for title, load in LOADS.items():
-                print("%s: %s" % (title, compare(kvd, gateway, load, options)), flush=True)
+                print("%s: %s" % (title, SENTENCE % compare(kvd, gateway, load, options)), flush=True)
     return 0
 
 

@@ -1,60 +1,57 @@
 #!/usr/bin/python3
-"""SET with 50 clients: kvd beside Valkey and Redis, in turns and with the same load generator. It takes about a minute.
+"""The README's table for figures.py: SET with 50 clients, through kvd's gateway and beside Valkey and Redis, in turns.
 
-It writes the table into the README and docs/benchmarks.md, and draws the manual's chart from it.
-First run `make programs bench-programs` and `tests/get-server valkey`.
+As a program, it draws the manual's chart from the table that the README has.
 """
-import argparse
 import re
 import statistics
-import subprocess
 import sys
-import tempfile
+from collections.abc import Iterator
 from pathlib import Path
-
-from matplotlib import pyplot
+from typing import Any
 
 TREE = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TREE / "tests" / "cluster" / "harness"))
-from loads import Load, Result, own_load  # noqa: E402
+from gateways import Gateway  # noqa: E402
+from loads import Load, Result, own_load, run_program  # noqa: E402
 from promise import with_waitaof  # noqa: E402
-from systems import end_on_sigterm, raise_open_files, running  # noqa: E402
+from systems import find_valkey, running  # noqa: E402
 
-PAGES = [TREE / "docs" / "benchmarks.md", TREE / "README.md"]
 CHART = TREE / "docs" / "pictures" / "benchmark.svg"
 TABLE = re.compile(r"(?<=<!-- headline table -->\n).*?(?=<!-- end of headline table -->)", re.DOTALL)
 LOAD = Load("set", clients=50)
 TITLES = {
-    "kvd": "kvd {version}, three nodes",
-    "valkey": "Valkey, two replicas, `WAITAOF` after each write",
-    "redis": "One Redis that syncs each write",
+    "kvd": "{kvd}, three nodes and a gateway",
+    "valkey": "{valkey}, two replicas, `WAITAOF` after each write",
+    "redis": "One Redis {redis} that syncs each write",
     "redis-defaults": "One Redis with its defaults, which syncs no write",
 }
 
 
-def measure(options: argparse.Namespace) -> dict[str, list[Result]]:
+def rows(bench: Any) -> Iterator[tuple[str, str, str]]:
+    options = bench.options
     results: dict[str, list[Result]] = {name: [] for name in TITLES}
-    with tempfile.TemporaryDirectory(prefix="kvd-bench-", dir=options.directory) as directory, \
-            running(TITLES, directory, options, say=sys.exit) as systems:  # the table needs all of them
+    with running(TITLES, bench.directory, options, say=sys.exit) as systems, Gateway(systems[0].cluster) as gateway:
         for system in systems:
             system.fill(LOAD.keys)
-        for number in range(options.rounds):
+        for number in range(2 * options.rounds - 1):
             first = number % len(systems)
             for system in systems[first:] + systems[:first]:
                 load = with_waitaof(LOAD) if system.name == "valkey" else LOAD
-                results[system.name].append(own_load(options.build, system.port(), load, seconds=options.seconds))
-    return results
-
-
-def table(results: dict[str, list[Result]], version: str) -> str:
-    lines = ["| `SET` of 100 bytes, 50 clients | writes a second | median latency |", "| --- | --- | --- |"]
+                port = gateway.client_port if system.name == "kvd" else system.port()
+                results[system.name].append(own_load(options.build, port, load, seconds=options.seconds))
+    versions = {"kvd": options.release, "valkey": find_valkey(options)[1],
+                "redis": re.findall(r"v=(\d+\.\d+)", run_program(["redis-server", "--version"]))[0]}
+    yield "`SET` of 100 bytes, 50 clients", "writes a second", "median latency"
     for name, runs in results.items():
         rate, latency = statistics.median(run.rps for run in runs), statistics.median(run.p50 for run in runs)
-        lines.append(f"| {TITLES[name].format(version=version)} | {round(rate, -2):,.0f} | {latency:.1f} ms |")
-    return "\n".join(lines) + "\n"
+        yield TITLES[name].format(**versions), f"{round(rate, -2):,.0f}", f"{latency:.1f} ms"
 
 
-def draw(text: str) -> None:
+def draw() -> None:
+    from matplotlib import pyplot  # nothing else needs it
+
+    [text] = TABLE.findall((TREE / "README.md").read_text(encoding="utf-8"))
     head, _, *rows = (line.strip("| ").split(" | ") for line in text.replace("`", "").splitlines())
     pyplot.rcParams.update({"svg.hashsalt": "kvd"})  # the same file each time
     figure, axes = pyplot.subplots(figsize=(9, 1 + 0.45 * len(rows)), layout="tight")
@@ -70,25 +67,5 @@ def draw(text: str) -> None:
     figure.savefig(CHART, metadata={"Date": None, "Creator": None})
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--draw", action="store_true", help="measure nothing, and draw the table that the manual has")
-    parser.add_argument("--rounds", type=int, default=7)
-    parser.add_argument("--seconds", type=float, default=2, help="of each run")
-    parser.add_argument("--directory", default="/var/tmp", help="for the data, on a disk")
-    parser.add_argument("--valkey", metavar="PROGRAM", help="instead of that of tests/get-server")
-    parser.set_defaults(build=str(TREE / "build"), systems=list(TITLES), kvd_option=[])
-    options = parser.parse_args()
-    if not options.draw:
-        end_on_sigterm()
-        raise_open_files()
-        version = subprocess.check_output([Path(options.build, "kvd"), "--version"], text=True).split()[1]
-        text = table(measure(options), version)
-        print(text, end="")
-        for page in PAGES:
-            page.write_text(TABLE.sub(text, page.read_text(encoding="utf-8")), encoding="utf-8")
-    draw(TABLE.findall(PAGES[0].read_text(encoding="utf-8"))[0])
-
-
 if __name__ == "__main__":
-    main()
+    draw()
