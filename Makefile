@@ -25,6 +25,8 @@
 #   make figures    measures the figures of the manual, and writes their tables; 50 GB. FIGURES="--only failover", or --quick
 #   make test-kubernetes
 #                   the chart under load, on a Kubernetes of four machines: needs root, a Docker engine and Go 1.26
+#   make test-docker
+#                   the manual's commands for Docker, also those that CI leaves out
 #   make test-chart each option of the Helm chart, before Kubernetes' API server: needs Go 1.26
 #   make manifests  writes deploy/kubernetes from the chart
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: over an hour; PYTEST="-k RQ"
@@ -516,8 +518,8 @@ pictures:
 # What CI leaves out: tests/long_runs.py.
 report demo queues stream-suites proofs disk-faults troubles large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
-.PHONY: bucket figures
-bucket figures:
+.PHONY: bucket figures test-docker
+bucket figures test-docker:
 	@BUILD=$(B) tests/run $@
 applications:
 	@BUILD=$(B) tests/run applications-all

@@ -199,6 +199,13 @@ def package() -> None:
     pytest("-v", "tests/package")
 
 
+def docker() -> None:
+    """the commands of the page on Docker, in the image that the first step builds"""
+    prepare("test")
+    step("deploy/test-compose")
+    step("deploy/test-compose", "--install")
+
+
 def chart() -> None:
     """each option of the Helm chart, before Kubernetes' API server"""
     prepare("chart", f"{CHART_TOOLS}/kinds")
@@ -219,7 +226,7 @@ LONG_RUNS: dict[str, Callable[[], None]] = {
     "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
     "disk-faults": disk_faults, "troubles": troubles, "upgrades": upgrades, "migration": migration, "report": report, "demo": demo,
     "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis, "bucket": bucket, "figures": figures,
-    "monitoring": monitoring, "test-package": package, "test-chart": chart, "test-kubernetes": kubernetes}
+    "monitoring": monitoring, "test-package": package, "test-docker": docker, "test-chart": chart, "test-kubernetes": kubernetes}
 
 
 def run(name: str) -> int:

@@ -73,6 +73,7 @@ def beside_redis(bench: Bench) -> Rows:
 
 def beside_valkey(bench: Bench) -> Rows:
     yield f"{bench.options.release}, 50 clients", "requests a second", f"times {find_valkey(bench.options)[1]}'s rate"
+    bench.level = dataclasses.replace(bench.level, seconds=max(bench.level.seconds, 1.2))  # its replicas may report only once a second
     workloads.run(bench)
     for name, title in WORKLOADS.items():
         yield title, rate(bench, "workload-" + name), ratio(bench, "workload-" + name, "valkey")

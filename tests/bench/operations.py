@@ -58,7 +58,7 @@ def rows(bench: Any) -> Iterator[tuple[str, str]]:
     for keys, size in (3000 * thousand, 12), (500 * thousand, 20_000):
         yield f"Import of {keys:,} values of {size:,} bytes", f"{import_seconds(keys, size):.0f} s"
     for keys, size in (50 * thousand, 100_000), (10_000 * thousand, 200):
-        yield f"A compacted file with values of {size:,} bytes", f"{compacted_ratio(keys, size):.2f} times the data"
+        yield f"A compacted file with {keys // 10:,} values of {size:,} bytes", f"{compacted_ratio(keys, size):.2f} times the data"
     start.run(bench)
     yield (f"Restart after all nodes were killed under load, with {bench.level.restart_keys:,} keys",
            f"the first write after {statistics.median(bench.book.values('restart', 'first write')):.1f} s")

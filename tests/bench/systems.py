@@ -320,7 +320,8 @@ class Valkey(System):
 
         def has_replicas():
             self.check_alive()
-            return ask(self.client_port, "WAITAOF", 1, 2, 1000) == [1, 2]
+            with Connection("127.0.0.1:%d" % self.client_port) as connection:  # without a write, new replicas count before they get any
+                return connection.pipeline([("SET", "k", "v"), ("WAITAOF", 1, 2, 2000)]) == ["OK", [1, 2]]
         wait_until("both replicas of %s" % self.title, START_SECONDS, has_replicas)
 
     def settle(self):

@@ -20,7 +20,7 @@ from typing import Any
 TREE = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("KVD_SYSTEMS_CACHE", "/var/cache/kvd-test-systems"))
 INCLUDE = "systemd-sysv,dbus,man-db,bash-completion"  # what a server has, and debootstrap's smallest system has not
-NOT_OURS = ("KVD_", "KVCLI_", "DEB_", "MAKE", "PYTHON")
+NOT_OURS = ("KVD_", "KVCLI_", "DEB_", "MAKE", "PYTHON", "AWS_", "RCLONE_")
 SECONDS_TO_BOOT = 120
 
 

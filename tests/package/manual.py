@@ -54,3 +54,16 @@ def follow(nodes: dict[str, Machine], page: str, heading: str) -> list[str]:
 
 def voters(node: Machine) -> int:
     return kvcli(node, "RAFT", "STATUS").count("kind=voter")
+
+
+def lines(page: str, heading: str) -> list[str]:
+    """The commands of a section that name no machine. Where they have prompts, the other lines are what they print."""
+    found = re.findall(r"^    (.*?)(?:  +# .*)?$", section(page, heading), re.MULTILINE)
+    assert found, heading
+    return [line[2:] for line in found if line.startswith("$ ")] or found
+
+
+def replace_disk(nodes: dict[str, Machine], name: str, member: str = "node1") -> None:
+    """The page's steps for node3, on this machine."""
+    for machine, command in commands("install-debian.md", "Replace a disk or a machine"):
+        execute(nodes, machine.replace("node3", name), command.replace("root@node1", f"root@{member}"))

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from debian import Machine
 from installed import Start, eventually, install, kvcli
-from manual import commands, execute, follow, section, voters
+from manual import commands, execute, follow, replace_disk, section, voters
 
 
 def install_services(machines: list[Machine]) -> list[tuple[str, str]]:
@@ -26,7 +26,10 @@ def test_deleted_data_of_services(start: Start) -> None:
         machine.shell("rm -rf /var/lib/kvd/*")
     for machine in machines:
         eventually(lambda: "deleted" in kvcli(machine, "RAFT", "STATUS"), f"{machine.name} does not notice that its files were deleted")
-    follow({machine.name: machine for machine in machines}, "troubleshooting.md", "Deleted data on Debian")
+    nodes = {machine.name: machine for machine in machines}
+    execute(nodes, "node1", "kvcli backup saved.kvd")
+    for name, member in ("node3", "node1"), ("node2", "node1"), ("node1", "node2"):
+        replace_disk(nodes, name, member)
     assert [kvcli(machine, "get", "k") for machine in machines] == ["v"] * 3 and voters(machines[0]) == 3
 
 
@@ -40,6 +43,8 @@ def test_deployment_as_a_service(start: Start) -> None:
     assert "can be restored: 1 keys" in machines[0].shell("journalctl -u kvd-backup-drill -o cat")
     assert kvcli(machines[0], "set", "k", "later") == "OK"
     follow(nodes, "backup.md", "Restore on Debian")
+    for name in "node2", "node3":
+        replace_disk(nodes, name)
     eventually(lambda: voters(machines[0]) == 3, "the others do not join after a restore")
     assert kvcli(machines[2], "get", "k") == "v"
 
@@ -47,8 +52,8 @@ def test_deployment_as_a_service(start: Start) -> None:
         machine.shell("systemctl stop kvd && rm -rf /var/lib/kvd/*")
     follow(nodes, "troubleshooting.md", "Quorum loss on Debian")
     eventually(lambda: kvcli(machines[0], "get", "k") == "v", "the survivor does not serve")
-    for name, command in commands("backup.md", "Restore on Debian")[-4:]:
-        execute(nodes, name, command)
+    for name in "node2", "node3":
+        replace_disk(nodes, name)
     eventually(lambda: voters(machines[0]) == 3, "the others do not join the survivor")
 
     for name, command in removal:
