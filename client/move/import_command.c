@@ -212,18 +212,21 @@ static void tell_new_errors(struct move *move, const struct answer *status, uint
     }
 }
 
-/* A scan replaces all keys, so the writes that had failed before it count no more. False: it is unfinished. */
-static bool try_to_note_repair(struct wire *kvd, const struct shard_job *jobs, size_t count,
-                               uint64_t errors_count)
+/* Once all shards are marked for a scan, a switch needs a new copy of all keys. So the writes that have failed
+ * until then count no more. */
+static void note_repair(const struct redis *redis, struct wire *kvd)
 {
     char note[POSITION_TEXT_BYTES];
-    for (size_t i = 0; i < count; i++) {
-        if (jobs[i].phase != JOB_FOLLOWS) {
-            return false;
-        }
+    for (uint32_t i = 0; i < redis->shards_count; i++) {
+        struct steps steps;
+        steps_init(&steps, redis->move, redis->shards[i].name);
+        steps_mark(&steps, PHASE_BY_SCAN, 0, 0);
+        steps.position.id[0] = '\0';
+        steps_finish(&steps);
+        wire_deinit(&steps.wire);
     }
-    (void)snprintf(note, sizeof note, "%lu", errors_count);
-    return positions_set(kvd, "repaired", NULL, note);
+    (void)snprintf(note, sizeof note, "%lu", answer_number(answer_field(positions_ask(kvd), "errors")));
+    (void)positions_set(kvd, "repaired", NULL, note);
 }
 
 void import_from_server(struct move *move, struct wire *kvd)
@@ -251,9 +254,10 @@ void import_from_server(struct move *move, struct wire *kvd)
                            modules},
           plan);
     note_database(move, kvd);
-    const struct answer *status = positions_ask(kvd);
-    uint64_t errors_to_repair = scans ? answer_number(answer_field(status, "errors")) : 0;
-    uint64_t errors_shown = scans ? errors_to_repair : positions_repaired_count(status);
+    if (scans && answer_number(answer_field(positions_ask(kvd), "errors")) > 0) {
+        note_repair(&redis, kvd);
+    }
+    uint64_t errors_shown = positions_repaired_count(positions_ask(kvd));
     for (uint32_t i = 0; i < redis.shards_count; i++) {
         jobs[i].version = info_version(&primaries[i].answer);
         replica_link_init(&jobs[i].link, &redis.shards[i]);
@@ -261,10 +265,7 @@ void import_from_server(struct move *move, struct wire *kvd)
     }
     for (uint64_t looks = 1;; looks++) {
         move_sleep(LOOK_MS);
-        if (errors_to_repair > 0 && try_to_note_repair(kvd, jobs, redis.shards_count, errors_to_repair)) {
-            errors_to_repair = 0;
-        }
-        status = positions_ask(kvd);
+        const struct answer *status = positions_ask(kvd);
         tell_new_errors(move, status, &errors_shown);
         positions_end_if_closed(move, status);
         shard_jobs_show(jobs, redis.shards_count);

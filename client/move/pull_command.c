@@ -97,9 +97,8 @@ static void on_element(void *context, const struct rdb_element *element)
 
 static uint64_t length_of(const struct pull *pull, struct wire *wire, const struct argument *name)
 {
-    const char *command =
-        value_type(pull->type)->module != NULL ? "EXISTS" : value_type(pull->type)->length_command;
-    const uint64_t length = answer_number(wire_ask(wire, "%s %p", command, name));
+    const uint64_t length =
+        answer_number(wire_ask(wire, "%s %p", value_type(pull->type)->length_command, name));
     wire_require(wire);
     return length;
 }
@@ -116,7 +115,10 @@ static void on_end(void *context)
     key_pieces_sink(&pull->pieces).end(&pull->pieces);
     steps_finish(&pull->steps);
     const bool is_whole =
-        length_of(pull, pull->reader.wire, &key->name) == length_of(pull, wire, &pull->draft.name);
+        value_type(pull->type)->module != NULL /* it was read at once, and more replies wait */
+            ? answer_number(wire_ask(wire, "EXISTS %s", pull->draft_name)) == 1
+            : length_of(pull, pull->reader.wire, &key->name) == length_of(pull, wire, &pull->draft.name);
+    wire_require(wire);
     if (key->expiry_ms == 0 || key->expiry_ms > clock_read_ms(CLOCK_REALTIME)) {
         if (is_whole) {
             wire_add(wire, "%s %s %p", pull->replaces ? "RENAME" : "RENAMENX", pull->draft_name, &key->name);

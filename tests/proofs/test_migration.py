@@ -2,19 +2,23 @@
 
 import contextlib
 import glob
+import hashlib
+import json
 import os
 import struct
 import subprocess
 import time
+from pathlib import Path
 
 import pytest
 
 from kvcli import kvcli
 from kvd_cluster import Cluster, Failure, resident_bytes, wait_until
-from moving import FIXTURES, NEWER_REDIS, Move, contents, fill, follow_the_manual, read, run_all, string
+from moving import FIXTURES, NEWER_REDIS, Move, chunks_of, contents, fill, follow_the_manual, pairs, read, run_all, string
 
 globals().update(FIXTURES)
 pytestmark = pytest.mark.seconds(1800)
+MODULE_SAMPLES = Path(os.environ.get("KVD_TEST_MODULE_SAMPLES", "/nonexistent"))  # files with JSON and filters; NAME.json lists the keys of each
 MILLION = 10 ** 6
 
 
@@ -112,3 +116,33 @@ def test_a_sample_file(move, path):
             return
     print("\nNo server loads %s: %s%s" % (os.path.basename(path), result.stdout, result.stderr))
     assert result.returncode == 0 or (result.returncode == 1 and contents(move.kvd) == {})
+
+
+def describe(client, key, items):
+    """As the lists beside the sample files have it."""
+    kind = client.command("TYPE", key)
+    facts = {"key": key, "type": kind, "expires_ms": client.command("PEXPIRETIME", key)}
+    if kind != "MBbloom--":
+        return {**facts, "value": client.command("GET", key).decode() if kind == "string" else json.loads(client.command("JSON.GET", key))}
+    found = client.command("BF.MEXISTS", key, *("other-%d" % i for i in range(100)), *("item-%d" % i for i in range(items)))
+    return {**facts, "info": pairs(client.command("BF.INFO", key)), "items": sum(found[100:]), "false_positives": [i for i in range(100) if found[i]],
+            "bitmaps_sha256": hashlib.sha256(chunks_of(client, key)[1]).hexdigest()}
+
+
+@pytest.mark.parametrize("listing", sorted(MODULE_SAMPLES.glob("*.json")), ids=lambda path: path.stem)
+def test_a_file_of_the_real_modules(move, listing):
+    path, out = str(listing.with_suffix("" if listing.stem.endswith("aof") else ".rdb")), os.path.join(move.directory, "out.rdb")
+    if listing.stem.startswith("refused"):
+        assert listing.stem.split("-")[1] in move.run("import", path, code=1).lower().split(" in database 0 ")[1] and contents(move.kvd) == {}
+        return
+    keys = json.loads(listing.read_text())
+    for file in (path, out):
+        move.empty()
+        run_all(move.kvd, ["CONFIG SET json no", "CONFIG SET bloom no"])
+        assert "kvd has %d keys" % len(keys) in move.run("import", file)
+        with move.kvd.connect() as client:
+            for key in keys:
+                client.command("SELECT", key["db"])
+                assert json.dumps({"db": key["db"], **describe(client, key["key"], key.get("items"))}, sort_keys=True) == json.dumps(key, sort_keys=True)
+        move.run("export", out, "--replace")
+        move.run("diff", path if path.endswith(".rdb") else out)

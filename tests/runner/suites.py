@@ -13,7 +13,7 @@ from .report import LOGS
 from .verdicts import by_closing_line, by_exit_code, of_cmocka, of_fuzzer, of_pytest
 
 FUZZ_SECONDS = 10 if builds.CHECKS_ALL else 5
-SHORT_FUZZERS = {"fuzz_json": 1}  # seconds; `make fuzz` gives them the full time
+SHORT_FUZZERS = {"fuzz_json": 1, "fuzz_rdb_module": 1}  # seconds; `make fuzz` gives them the full time
 MEASURES_MEMORY = re.compile("resident|rss|control_groups|RLIMIT|prlimit", re.IGNORECASE)
 STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "check-mutants")
 SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}

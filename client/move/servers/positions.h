@@ -7,7 +7,7 @@
  * | fence ADDR  | the two settings that a server had before the switch                |
  * | scripts ... | what a user of an old server could run before the switch            |
  * | database    | --database and --into, if they were given                           |
- * | repaired    | how many writes had failed before a scan that has replaced all keys |
+ * | repaired    | how many writes had failed when a scan began to replace all keys    |
  * | export      | the last position of `switch` that kvcli export has caught up with  |
  */
 #ifndef POSITIONS_H
