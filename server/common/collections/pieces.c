@@ -8,7 +8,7 @@
 #include "minimum.h"
 #include "storage_bytes.h"
 
-enum { PIECES_AHEAD = 64, LIST_NODE = 2 * PIECES_BYTES_MAX, LIST_STEP_BYTES = 256 };
+enum { PIECES_AHEAD = 64, LIST_NODE = 1, LIST_STEP_BYTES = 256 };
 
 static const uint8_t ZEROS[MAP_NODE_PIECE_BYTES];
 
@@ -46,6 +46,11 @@ void pieces_write_root(const struct pieces *pieces, uint8_t root[PIECES_ROOT_BYT
 
 /* ---- reading ---- */
 
+static uint64_t number_of(const struct pieces *pieces, uint64_t index)
+{
+    return (pieces->has_list ? LIST_NODE + 1 : 1) + index;
+}
+
 static struct map_node get_list(const struct pieces *pieces)
 {
     const struct tree_home *home = pieces->home;
@@ -71,7 +76,7 @@ static struct map_node get_piece(const struct pieces *pieces, uint64_t index)
     const struct tree_home *home = pieces->home;
     struct map_node node;
     if (index < pieces_count(pieces)) {
-        if (home->calls->get(home->map, home->database, pieces->tree, 1 + index, &node) &&
+        if (home->calls->get(home->map, home->database, pieces->tree, number_of(pieces, index), &node) &&
             node.size <= pieces->piece_bytes) {
             return node;
         }
@@ -95,7 +100,8 @@ uint8_t pieces_get_byte(const struct pieces *pieces, uint64_t at)
 void pieces_ask(const struct pieces *pieces, uint64_t at)
 {
     const struct tree_home *home = pieces->home;
-    (void)home->calls->ask(home->map, home->database, pieces->tree, 1 + at / pieces->piece_bytes);
+    (void)home->calls->ask(home->map, home->database, pieces->tree,
+                           number_of(pieces, at / pieces->piece_bytes));
 }
 
 static void read_ahead(struct pieces_walk *walk, uint64_t index)
@@ -109,7 +115,7 @@ static void read_ahead(struct pieces_walk *walk, uint64_t index)
          walk->asked_end < index + PIECES_AHEAD && walk->asked_end * pieces->piece_bytes < walk->end &&
          home->calls->reads_ahead(home->map);
          walk->asked_end++) {
-        (void)home->calls->ask(home->map, home->database, pieces->tree, 1 + walk->asked_end);
+        (void)home->calls->ask(home->map, home->database, pieces->tree, number_of(pieces, walk->asked_end));
     }
 }
 
@@ -202,7 +208,7 @@ static void write_piece(struct pieces *pieces, uint64_t index, struct map_node o
                         struct argument bytes)
 {
     const struct tree_home *home = pieces->home;
-    const uint64_t number = 1 + index;
+    const uint64_t number = number_of(pieces, index);
     const size_t end = within + bytes.size;
     uint8_t joined[MAP_NODE_PIECE_BYTES];
     if (end <= old.size) {

@@ -2,7 +2,7 @@
  * costs only that part, and work on all of it can pause.
  *
  * Pieces are nodes of one size, numbered from 1. In a string they may be short or missing: then the
- * rest is zeros. If a lost piece must not pass for zeros, one more node lists those that exist, a bit each.
+ * rest is zeros. If a lost piece must not pass for zeros, a node before them lists those that exist, a bit each.
  * All calls keep to the pace, and end early if that gives up.
  */
 #ifndef PIECES_H
