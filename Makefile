@@ -31,6 +31,7 @@
 #   make manifests  writes deploy/kubernetes from the chart
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: over an hour; PYTEST="-k RQ"
 #   make stream-suites  the stream tests of go-redis, redis-py and centrifuge, beside Redis 8.0; needs Go 1.26
+#   make module-suites  the JSON and Bloom filter tests of go-redis, rueidis and redis-py; needs Go 1.26
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
 #   make disk-faults
 #                   10,000 faults in the files of one node, and 300 with real servers that repair themselves
@@ -252,7 +253,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lzstd -lssl -lcrypto -lm
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications report demo queues stream-suites proofs disk-faults troubles large upgrades migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications report demo queues stream-suites module-suites proofs disk-faults troubles large upgrades migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
 
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
@@ -516,7 +517,7 @@ pictures:
 	tests/bench/headline.py
 
 # What CI leaves out: tests/long_runs.py.
-report demo queues stream-suites proofs disk-faults troubles large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
+report demo queues stream-suites module-suites proofs disk-faults troubles large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
 .PHONY: bucket figures test-docker
 bucket figures test-docker:

@@ -16,7 +16,8 @@ BUILD = TREE / os.environ.get("BUILD", "build")
 GO = os.environ.get("GO") or shutil.which("go", path="/usr/local/go/bin") or "go"
 PROGRAMS = TREE / "tests" / "applications" / "programs"
 QUEUE_TESTS = [f"tests/applications/test_{name}.py" for name in ("lost_replies", "consumer_groups", "queues", "asynq_suite")]
-STREAM_SUITES = "tests/applications/test_stream_suites.py"
+STREAM_SUITES, MODULE_SUITES = (f"tests/applications/test_{name}_suites.py" for name in ("stream", "module"))
+OWN_NETWORK = ("unshare", "--net", "--map-root-user", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
 DISK_FAULTS = "tests/proofs/test_disk_faults.py"
 TROUBLES = "tests/proofs/test_troubles.py"
 LARGE, MIGRATION, RANDOM_MOVES = (f"tests/proofs/test_{name}.py" for name in ("large_things", "migration", "random_moves"))
@@ -66,7 +67,7 @@ def applications() -> None:
             build()
         except subprocess.CalledProcessError:
             print(f"{name} is left out: it needs a recent Go")
-    pytest("-v", "tests/applications", *(f"--ignore={path}" for path in (*QUEUE_TESTS, STREAM_SUITES)))
+    pytest("-v", "tests/applications", *(f"--ignore={path}" for path in (*QUEUE_TESTS, STREAM_SUITES, MODULE_SUITES)))
 
 
 def queues() -> None:
@@ -80,8 +81,14 @@ def stream_suites() -> None:
     """the stream tests of go-redis, redis-py and centrifuge, in a network of their own"""
     prepare("stream-suites", "programs")
     build_go("suites", "test", "-c", "-vet=off", "-tags", "integration", "github.com/centrifugal/centrifuge github.com/redis/go-redis/v9")
-    pytest("-vs", STREAM_SUITES, inside=("unshare", "--net", "--map-root-user", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"),
-           KVD_TEST_OWN_NETWORK="1", KVD_TEST_NEWER_REDIS=newer_redis())
+    pytest("-vs", STREAM_SUITES, inside=OWN_NETWORK, KVD_TEST_OWN_NETWORK="1", KVD_TEST_NEWER_REDIS=newer_redis())
+
+
+def module_suites() -> None:
+    """the JSON and Bloom filter tests of go-redis, rueidis and redis-py, in a network of their own"""
+    prepare("stream-suites", "programs")
+    build_go("suites", "test", "-c", "-vet=off", "github.com/redis/rueidis/rueidiscompat github.com/redis/go-redis/v9")
+    pytest("-vs", MODULE_SUITES, inside=OWN_NETWORK, KVD_TEST_OWN_NETWORK="1")
 
 
 def proofs() -> None:
@@ -225,6 +232,7 @@ def kubernetes() -> None:
 LONG_RUNS: dict[str, Callable[[], None]] = {
     "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
     "disk-faults": disk_faults, "troubles": troubles, "upgrades": upgrades, "migration": migration, "report": report, "demo": demo,
+    "module-suites": module_suites,
     "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis, "bucket": bucket, "figures": figures,
     "monitoring": monitoring, "test-package": package, "test-docker": docker, "test-chart": chart, "test-kubernetes": kubernetes}
 

@@ -20,7 +20,7 @@ class Address:
 
     async def serve(self, reader, writer):
         node_reader, node_writer = await self._connect()
-        to_node = asyncio.ensure_future(self._copy(reader, node_writer))
+        to_node = asyncio.ensure_future(self._copy(reader, node_writer, self.balancer.rewrite))
         from_node = asyncio.ensure_future(self._copy(node_reader, writer))
         done, _ = await asyncio.wait([to_node, from_node], return_when=asyncio.FIRST_COMPLETED)
         if any(task.result() in (node_reader, node_writer) for task in done):
@@ -40,7 +40,7 @@ class Address:
             await asyncio.sleep(0.02)
 
     @staticmethod
-    async def _copy(reader, writer):
+    async def _copy(reader, writer, rewrite=bytes):
         """Until one of them ends: returns that one."""
         while True:
             try:
@@ -50,7 +50,7 @@ class Address:
             if not data:
                 return reader
             try:
-                writer.write(data)
+                writer.write(rewrite(data))
                 await writer.drain()
             except OSError:
                 return writer
@@ -59,7 +59,8 @@ class Address:
 class Balancer:
     """Runs in a thread of its own. Use it in a `with` statement."""
 
-    def __init__(self, nodes):
+    def __init__(self, nodes, rewrite=bytes):
+        self.rewrite = rewrite  # of what clients send
         self.nodes = nodes
         self.servers = []
         self.turns = itertools.cycle(nodes)

@@ -45,22 +45,22 @@ def read_report(path, output):
             for case in cases if not case.get("name").endswith("Suite]")}
 
 
-def go_redis(directory, version):
+def go_redis(directory, version, focus="Commands streams"):
     report, endpoints = Path(directory, "report.xml"), Path(directory, "endpoints.json")
     endpoints.write_text(json.dumps({"only": {"endpoints": ["redis://127.0.0.1:%d" % PORT]}}))
-    command = [os.path.join(BUILT, "go-redis.test"), "-test.run", "^TestGinkgoSuite$", "-ginkgo.focus", "Commands streams",
+    command = [os.path.join(BUILT, "go-redis.test"), "-test.run", "^TestGinkgoSuite$", "-ginkgo.focus", focus,
                "-ginkgo.junit-report", report]
     # With RE_CLUSTER it needs only one server.
     return read_report(report, run(command, directory, RE_CLUSTER="true", REDIS_ENDPOINTS_CONFIG_PATH=endpoints, REDIS_VERSION=version))
 
 
-def redis_py(directory, version):
+def redis_py(directory, version, tests=("-k", "test_x", "tests/test_commands.py"), protocols="23"):
     tree = os.environ.get("REDIS_PY_TREE") or pytest.skip("REDIS_PY_TREE is not set")
     report, url, results = Path(directory, "report.xml"), "redis://127.0.0.1:%d/0" % PORT, {}
-    for protocol in "23":
-        command = [sys.executable, "-B", "-m", "pytest", "-p", "no:cacheprovider", "-p", "redis_py_version", "--tb=short", "-k", "test_x",
+    for protocol in protocols:
+        command = [sys.executable, "-B", "-m", "pytest", "-p", "no:cacheprovider", "-p", "redis_py_version", "--tb=short",
                    "--redis-url", url, "--redis-mod-url", url, "--protocol", protocol, "--junit-prefix", "RESP" + protocol,
-                   "--junit-xml=%s" % report, "-o", "filterwarnings=", "tests/test_commands.py"]
+                   "--junit-xml=%s" % report, "-o", "filterwarnings=", *tests]
         results.update(read_report(report, run(command, tree, PYTHONPATH=PROGRAMS, REDIS_VERSION=version)))
     return results
 
