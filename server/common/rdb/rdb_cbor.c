@@ -78,7 +78,7 @@ static double widen_half(uint64_t bits)
 
 static void print_float(struct cbor *cbor, uint64_t bits, size_t width)
 {
-    enum { FLOAT_WORK = 2048 };
+    enum { FLOAT_WORK = 16384 }; /* to print one with an extreme exponent */
     char text[JSON_NUMBER_BYTES_MAX];
     float single;
     double real;

@@ -50,7 +50,7 @@ static void write_document(const struct rdb_module_writing *writing)
             rdb_module_write_string_head(writing->to, size);
         }
         collection_walk_begin(&walk, writing->collection, 0, false);
-        collection_walk_expect(&walk, collection_count(writing->collection));
+        collection_walk_pass(&walk, collection_count(writing->collection));
         for (struct item piece; writing->goes_on(writing->context) && collection_walk_next(&walk, &piece);) {
             size += piece.a.size;
             byte_buffer_append(writing->to, piece.a.bytes, round > 0 ? piece.a.size : 0);
