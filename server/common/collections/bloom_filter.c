@@ -9,7 +9,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-enum { HEAD_BYTES = 20, PART_BYTES = 53, PAGE_BYTES = 4096 };
+enum { HEAD_BYTES = 20, PART_BYTES = 53 };
 enum { OPTION_ANY_SIZE = 1, OPTION_LONG_HASH = 4, OPTION_FIXED = 8 };
 
 #define ITEMS_MAX (UINT64_C(1) << 52) /* of a sub-filter: their sum fits into a reply */
@@ -79,8 +79,7 @@ void bloom_filter_add_part(struct bloom_filter *filter, struct bloom_part part)
 static bool is_within_limits(const struct bloom_filter *filter, const struct bloom_part *part)
 {
     return filter->count <= BLOOM_PARTS_MAX && part->bytes <= PIECES_BYTES_MAX &&
-           bloom_filter_size(filter) <= PIECES_BYTES_MAX &&
-           min_u64(part->bytes, (uint64_t)part->hashes * PAGE_BYTES) <= BLOOM_CHANGED_BYTES_MAX;
+           bloom_filter_size(filter) <= PIECES_BYTES_MAX;
 }
 
 static bool add_empty_part(struct bloom_filter *filter, double error, double capacity)

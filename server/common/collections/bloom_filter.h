@@ -16,12 +16,11 @@
 #include "pieces.h"
 
 enum {
-    BLOOM_HASHES_MAX = 1100,            /* the smallest double needs 1075 */
-    BLOOM_PARTS_MAX = BLOOM_HASHES_MAX, /* each has one hash more */
-    /* One item changes at most so much. A larger sub-filter may have only as many hashes as this has pages. */
-    BLOOM_CHANGED_BYTES_MAX = 512 * 1024,
+    BLOOM_HASHES_MAX = 1100,              /* the smallest double needs 1075 */
+    BLOOM_PARTS_MAX = BLOOM_HASHES_MAX,   /* each has one hash more */
+    BLOOM_CHANGED_BYTES_MAX = 640 * 1024, /* by one item, in memory: a piece for each hash */
 };
-#define BLOOM_LIMITS "512 MiB are possible, and 128 hashes in a sub-filter of over 512 KiB"
+#define BLOOM_LIMITS "at most 512 MiB and about 1000 sub-filters are possible"
 
 struct bloom_part {
     uint64_t at, bytes; /* of its bitmap */

@@ -2,13 +2,11 @@
 #include "pieces.h"
 
 #include <assert.h>
-#include <stdlib.h>
 
-#include "allocate.h"
 #include "minimum.h"
 #include "storage_bytes.h"
 
-enum { PIECES_AHEAD = 64, LIST_NODE = 1, LIST_STEP_BYTES = 256 };
+enum { PIECES_AHEAD = 64, LISTED_PIECES = 8 * PIECES_LIST_BYTES };
 
 static const uint8_t ZEROS[MAP_NODE_PIECE_BYTES];
 
@@ -29,6 +27,7 @@ struct pieces pieces_read_root(const struct tree_home *home, const uint8_t root[
         .stored_bytes = storage_get_u64(root + 24),
         .hash_sum = storage_get_u64(root + 32),
         .has_list = root[48] != 0,
+        .lists_count = storage_get_u32(root + 52),
     };
 }
 
@@ -42,32 +41,35 @@ void pieces_write_root(const struct pieces *pieces, uint8_t root[PIECES_ROOT_BYT
     storage_put_u64(root + 24, pieces->stored_bytes);
     storage_put_u64(root + 32, pieces->hash_sum);
     root[48] = pieces->has_list;
+    storage_put_u32(root + 52, pieces->lists_count);
 }
 
 /* ---- reading ---- */
 
 static uint64_t number_of(const struct pieces *pieces, uint64_t index)
 {
-    return (pieces->has_list ? LIST_NODE + 1 : 1) + index;
+    return 1 + index + (pieces->has_list ? 1 + index / LISTED_PIECES : 0);
 }
 
-static struct map_node get_list(const struct pieces *pieces)
+static uint64_t number_of_list(uint64_t list)
+{
+    return 1 + list * (LISTED_PIECES + 1);
+}
+
+/* The byte that has this piece's bit. */
+static uint8_t get_listing(const struct pieces *pieces, uint64_t index)
 {
     const struct tree_home *home = pieces->home;
     struct map_node list;
-    if (pieces->has_list && pieces->stored_bytes > 0) {
-        if (home->calls->get(home->map, home->database, pieces->tree, LIST_NODE, &list)) {
-            return list;
+    if (index / LISTED_PIECES < pieces->lists_count) {
+        if (home->calls->get(home->map, home->database, pieces->tree, number_of_list(index / LISTED_PIECES),
+                             &list) &&
+            list.size == PIECES_LIST_BYTES) {
+            return list.bytes[index % LISTED_PIECES / 8];
         }
         home->calls->report_loss(home->map);
     }
-    return (struct map_node){.bytes = ZEROS};
-}
-
-static bool is_listed(const struct pieces *pieces, uint64_t index)
-{
-    const struct map_node list = get_list(pieces);
-    return index / 8 < list.size && (list.bytes[index / 8] >> index % 8 & 1) != 0;
+    return 0;
 }
 
 /* Empty if it is not there. */
@@ -80,7 +82,7 @@ static struct map_node get_piece(const struct pieces *pieces, uint64_t index)
             node.size <= pieces->piece_bytes) {
             return node;
         }
-        if (pieces->stored_bytes == pieces->size || is_listed(pieces, index)) {
+        if (pieces->stored_bytes == pieces->size || (get_listing(pieces, index) >> index % 8 & 1) != 0) {
             home->calls->report_loss(home->map);
         }
     }
@@ -189,19 +191,14 @@ bool pieces_equal(const struct pieces *pieces, struct argument bytes)
 static void add_to_list(struct pieces *pieces, uint64_t index)
 {
     const struct tree_home *home = pieces->home;
-    const struct map_node old = get_list(pieces);
-    const size_t at = index / 8, size = at - at % LIST_STEP_BYTES + LIST_STEP_BYTES;
-    const uint8_t byte = (uint8_t)((at < old.size ? old.bytes[at] : 0) | 1 << index % 8);
-    if (at < old.size) {
-        pieces->hash_sum +=
-            home->calls->overwrite(home->map, home->database, pieces->tree, LIST_NODE, at, &byte, 1);
-        return;
+    const uint8_t byte = (uint8_t)(get_listing(pieces, index) | 1 << index % 8);
+    while (pieces->lists_count <= index / LISTED_PIECES) {
+        pieces->hash_sum += home->calls->put(home->map, home->database, pieces->tree,
+                                             number_of_list(pieces->lists_count++), ZEROS, PIECES_LIST_BYTES);
     }
-    uint8_t *bytes = memcpy(allocate_zeroed(size, 1), old.bytes, old.size);
-    bytes[at] = byte;
     pieces->hash_sum +=
-        home->calls->put(home->map, home->database, pieces->tree, LIST_NODE, bytes, size) - old.hash;
-    free(bytes);
+        home->calls->overwrite(home->map, home->database, pieces->tree, number_of_list(index / LISTED_PIECES),
+                               index % LISTED_PIECES / 8, &byte, 1);
 }
 
 static void write_piece(struct pieces *pieces, uint64_t index, struct map_node old, size_t within,

@@ -2,7 +2,7 @@
  * costs only that part, and work on all of it can pause.
  *
  * Pieces are nodes of one size, numbered from 1. In a string they may be short or missing: then the
- * rest is zeros. If a lost piece must not pass for zeros, a node before them lists those that exist, a bit each.
+ * rest is zeros. If a lost piece must not pass for zeros, a node before every 2,048 lists those that exist, a bit each.
  * All calls keep to the pace, and end early if that gives up.
  */
 #ifndef PIECES_H
@@ -13,6 +13,7 @@
 enum {
     PIECES_BYTES_MAX = 512 * 1024 * 1024, /* as in Redis */
     PIECES_ROOT_BYTES = 64,
+    PIECES_LIST_BYTES = 256,
 };
 
 struct pieces {
@@ -24,7 +25,8 @@ struct pieces {
     uint64_t piece_bytes;
     uint64_t stored_bytes; /* less than `size` if zeros are left out */
     bool has_list;
-    uint64_t hash_sum; /* changes add to it */
+    uint32_t lists_count; /* of these nodes: they go as far as the last piece that exists */
+    uint64_t hash_sum;    /* changes add to it */
 };
 
 static inline struct pieces pieces_of_bytes(struct argument bytes)

@@ -10,8 +10,9 @@
 #include "minimum.h"
 #include "request_memory.h"
 
-enum { TEST_WHOLE_BYTES_MAX = 24 };    /* integers stay whole */
-enum { OTHER_WHOLE_BYTES_MAX = 1800 }; /* of other types, which change a few bits at a time */
+enum { TEST_WHOLE_BYTES_MAX = 24 }; /* integers stay whole */
+/* Other types use a few scattered bits at a time. Eight of their pieces fill a page. */
+enum { OTHER_WHOLE_BYTES_MAX = 1800, OTHER_PIECE_BYTES = 464 };
 
 static uint64_t whole_bytes_max(const struct map *map)
 {
@@ -65,7 +66,10 @@ static void cut_into_pieces(struct open_string *open, struct pieces from)
 {
     key_make_home(open->context, &open->home);
     open->text = pieces_create(&open->home);
-    open->text.has_list = open->type != MAP_VALUE_STRING;
+    if (open->type != MAP_VALUE_STRING) {
+        open->text.has_list = true;
+        open->text.piece_bytes = min_u64(open->text.piece_bytes, OTHER_PIECE_BYTES);
+    }
     pieces_copy(&open->text, &from);
 }
 

@@ -24,6 +24,7 @@ void open_filter_begin(struct open_filter *open, struct command_context *context
         context->refusal = ERROR_ABANDONED;
     }
     open->saved_count = open->head.count;
+    open->mark = map_mark(context->map);
 }
 
 void open_filter_end(struct open_filter *open)
@@ -78,6 +79,7 @@ static bool part_has(const struct pieces *bytes, const struct bloom_part *part, 
 static bool has_hash(const struct open_filter *open, struct bloom_hash hash, size_t item_bytes)
 {
     uint64_t work = 2 * item_bytes;
+    map_release(open->string.context->map, open->mark);
     for (uint32_t i = open->head.count; i > 0; i--, work = 0) {
         const struct bloom_part *part = &open->head.parts[i - 1];
         if (!items_may_work(open->string.context, work + (uint64_t)part->hashes * PACE_STEP)) {

@@ -15,6 +15,7 @@ struct open_filter {
     struct open_string string;
     bool exists, has_other_type; /* when it was opened */
     bool is_changing, has_new_bits;
+    uint64_t mark;        /* for map_release() */
     uint32_t saved_count; /* of sub-filters whose heads are in the string */
 };
 

@@ -34,7 +34,7 @@ enum {
 
     SMALL_VALUE_BYTES = 2048, /* larger ones have pages of their own */
     COPIED_PER_ITEM = 512,
-    COPIED_PER_FILTER_ITEM = BLOOM_CHANGED_BYTES_MAX / 8, /* with 16 hashes */
+    COPIED_PER_FILTER_ITEM = BLOOM_CHANGED_BYTES_MAX / 10, /* few filters have over 100 hashes */
     COLD_KEY_COPIED = ENTRY_COPIED_BYTES_MAX / 16,
 
     ARGUMENT_BYTES = 128,      /* beside its own: its place in a table, or in a leaf */

@@ -200,7 +200,7 @@ static void a_list_tells_a_lost_piece_from_zeros(void **state)
     pieces = pieces_read_root(&home, root);
     for (uint64_t at = 5; at < pieces.size; at += 10000) {
         assert_int_equal(pieces_get_byte(&pieces, at), 4);
-        calls.remove(home.map, 3, pieces.tree, 2 + at / 16);
+        calls.remove(home.map, 3, pieces.tree, 2 + at / 16 + at / 16 / 2048);
         assert_int_equal(pieces_get_byte(&pieces, at + 16), 0);
         expect_function_call(note_loss);
         (void)pieces_get_byte(&pieces, at);
