@@ -30,6 +30,7 @@
 #include "sim_large.h"
 #include "sim_ledger.h"
 #include "sim_members.h"
+#include "sim_modules.h"
 #include "sim_monitors.h"
 #include "sim_network.h"
 #include "sim_node.h"
@@ -329,6 +330,7 @@ static void start_clients(struct sim *sim)
     sim_monitors_start(sim);
     sim_dumps_start(sim);
     sim_silence_start(sim);
+    sim_modules_start(sim);
     sim_status_start(sim);
     sim_kills_start(sim);
     sim_pauses_start(sim);

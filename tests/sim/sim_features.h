@@ -28,6 +28,8 @@
     X(KILLS, "client-kill")     /* a connection was closed by it */                                          \
     X(PAUSES, "client-pause")   /* one is committed */                                                       \
     X(IMPATIENT, "impatient")   /* a client that had given up has got a reply */                             \
+    X(JSON, "json")             /* a document has shown acknowledged writes */                               \
+    X(BLOOM, "bloom")           /* a filter has shown an acknowledged item */                                \
     X(SNAPSHOTS, "snapshots")   /* a node has loaded one */
 
 enum sim_feature {

@@ -96,6 +96,7 @@ SIM_KNOB(gateway_clients, 0, 3, 12, 50, "applications behind gateways, which kno
 SIM_KNOB(importers, 0, 2, 3, 90, "clients that send the same steps of an import")
 SIM_KNOB(import_follows, 0, 1, 1, 400, "1: it has FOLLOW, and so nobody else writes in the first half")
 SIM_KNOB(large_clients, 0, 2, 4, 90, "clients whose writes are uploaded in pieces")
+SIM_KNOB(module_clients, 0, 2, 3, 90, "clients of JSON documents and Bloom filters")
 SIM_KNOB(silent_clients, 0, 1, 2, 90, "clients that switch their replies off, by CLIENT REPLY")
 SIM_KNOB(impatient_clients, 0, 4, 8, 100, "clients that give up, send again, and subscribe without waiting")
 SIM_KNOB(script_clients, 0, 1, 3, 90, "clients that send a script once on each connection, and then EVALSHA")

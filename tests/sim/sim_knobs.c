@@ -77,7 +77,8 @@ static uint64_t chance_of(const struct sim_knobs *knobs, size_t knob)
         SIM_KNOB_script_clients, SIM_KNOB_dumpers,          SIM_KNOB_monitors,
         SIM_KNOB_archives,       SIM_KNOB_kills_per_minute, SIM_KNOB_compactions_per_minute,
         SIM_KNOB_cache_fillers,  SIM_KNOB_subscribers,      SIM_KNOB_key_listeners,
-        SIM_KNOB_caches,         SIM_KNOB_pausers,          SIM_KNOB_impatient_clients};
+        SIM_KNOB_caches,         SIM_KNOB_pausers,          SIM_KNOB_impatient_clients,
+        SIM_KNOB_module_clients};
     for (size_t i = 0; i < sizeof features / sizeof *features; i++) {
         if (features[i] == knob && knobs->crowded != 0) {
             return CROWDED_PER_MILLE;

@@ -348,7 +348,8 @@ static void make_write_of_expiring(struct sim_draft *draft)
 static bool may_flush_all(const struct sim_knobs *knobs)
 {
     return knobs->gateway_clients == 0 && knobs->importers == 0 && knobs->large_clients == 0 &&
-           knobs->cache_fillers == 0 && knobs->silent_clients == 0 && knobs->impatient_clients == 0;
+           knobs->cache_fillers == 0 && knobs->silent_clients == 0 && knobs->impatient_clients == 0 &&
+           knobs->module_clients == 0;
 }
 
 static void make_flush(struct sim_draft *draft)

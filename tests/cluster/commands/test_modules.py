@@ -1,0 +1,154 @@
+"""JSON and Bloom filters: their settings, an upgrade, and both together with the other features."""
+
+import pytest
+
+import earlier
+from archives import Archive, position, restore, state
+from gateways import lossy_gateway
+from kvd_cluster import Cluster, kvd_binary, wait_until
+from resp import encode_command
+from upgrades import end_cleanly, plain, rules
+
+WRITES = [("JSON.NUMINCRBY", "app:doc", "$.n", 1), ("BF.ADD", "app:seen", "a")]
+READS = [("JSON.GET", "app:doc", ".n"), ("BF.CARD", "app:seen")]
+CREATE = ("JSON.SET", "app:doc", "$", '{"n":0}')
+CALL = "return redis.call(unpack(ARGV))"
+
+
+def modules(client):
+    names = [module[1].decode() for module in client.command("MODULE", "LIST")]
+    assert client.command("HELLO", 2)[-1] == client.command("MODULE", "LIST")
+    assert client.command("COMMAND", "COUNT") == len(client.command("COMMAND")) == len(client.command("COMMAND", "DOCS")) / 2
+    for name, command in ("ReJSON", b"json.get"), ("bf", b"bf.add"):
+        assert {b"module:name=%s,ver=20800" % name.encode() in client.command("INFO", "modules"),
+                client.command("COMMAND", "INFO", command) != [None],
+                command in client.command("COMMAND", "LIST", "FILTERBY", "MODULE", name)} == {name in names}
+    return names
+
+
+def expect_unknown(node):
+    with plain(node) as client:
+        for request in ("JSON.GET",), *READS, *WRITES:  # the first is Dapr's probe
+            assert client.command(*request).startswith("ERR unknown command")
+            assert client.command("ONCE", "t", 9, *request).startswith("ERR unknown command")
+            assert client.command("EVAL", CALL, 0, *request).startswith("ERR Unknown Redis command")
+            assert client.pipeline([("MULTI",), request, ("EXEC",)])[2].code == "EXECABORT"
+        assert modules(client) == []
+
+
+def test_both_stay_unknown_after_an_upgrade_until_they_are_set():
+    with Cluster(start=False, plain=True) as cluster:
+        def upgrade(node):
+            end_cleanly(node)
+            node.binary = kvd_binary()
+            node.start()
+            cluster.wait_until_all_follow()
+            expect_unknown(node)
+
+        def ask(*request):
+            with plain(cluster.node(1)) as client:
+                return client.command(*request)
+
+        for node in cluster.nodes:
+            node.binary = earlier.released(earlier.LAST_RELEASE)
+        cluster.start()
+        assert ask("SET", "old", 1) == "OK"
+        upgrade(cluster.node(1))
+        upgrade(cluster.node(2))
+        for leader in 3, 1:
+            cluster.wait_for_leader().command("RAFT", "TRANSFER", leader)
+            wait_until(lambda: cluster.find_leader() is cluster.node(leader), 20, "the handover")
+            for request in "CONFIG SET json yes", "CONFIG SET bloom yes maxmemory 0", "ACL SETUSER app +@all -@BLOOM":
+                assert ask(*request.split()).startswith("ERR"), request
+        upgrade(cluster.node(3))
+        assert rules(cluster) == [10] * 3  # the way back is open
+        wait_until(lambda: ask("SWAPDB", 0, 0) and rules(cluster) == [11] * 3, 20, "the new rules")
+        expect_unknown(cluster.node(2))
+        leader, late = cluster.wait_for_leader(), cluster.followers()[-1]
+        with plain(late) as client:
+            assert client.pipeline([("CONFIG", "SET", "json", "yes"), CREATE]) == ["OK", "OK"] and modules(client) == ["ReJSON"]
+            late.pause()
+            assert leader.command("CONFIG", "SET", "bloom", "yes") == "OK"
+            client.send(*WRITES[1])
+            late.resume()
+            assert client.read_reply() == 1 and modules(client) == ["ReJSON", "bf"]
+            assert client.pipeline([("CONFIG", "SET", "json", "no", "bloom", "no"), ("EXISTS", "app:doc", "app:seen")]) == ["OK", 2]
+        expect_unknown(late)
+        cluster.wait_until_equal()
+
+
+@pytest.fixture(scope="module")
+def nodes():
+    with Cluster(plain=True) as cluster:
+        cluster.wait_until_all_follow()
+        yield cluster
+
+
+@pytest.fixture
+def client(nodes):
+    with plain(nodes.followers()[0]) as connection:
+        assert modules(connection) == ["ReJSON", "bf"]
+        assert connection.pipeline([("DEL", "app:seen"), CREATE])[1] == "OK"
+        yield connection
+
+
+def test_other_modules_are_refused_by_name(client):
+    for name, word in ("FT.SEARCH", "no search"), ("TS.ADD", "time series"), ("CF.ADD", "cuckoo"), ("TOPK.ADD", "top-k"), ("BF.LOAD", "Valkey"):
+        assert (reply := client.command(name, "k")).startswith("ERR unknown command") and word in reply
+
+
+def test_only_changes_reach_events_feeds_caches_and_watchers(nodes, client):
+    assert client.pipeline([("CONFIG", "SET", "notify-keyspace-events", "Kd"), ("FEED", "CREATE", "feed", "PREFIX", "app:", "VALUES")]) == ["OK"] * 2
+    with plain(nodes.node(1)) as listener, plain(nodes.node(2)) as cache:
+        listener.command("PSUBSCRIBE", "__keyspace@0__:*")
+        cache.pipeline([("HELLO", 3), ("CLIENT", "TRACKING", "ON"), *READS])
+        for write in WRITES:
+            client.command(*write)
+            assert cache.read_reply() == [b"invalidate", [write[1].encode()]]
+        cache.pipeline([*READS, ("WATCH", "app:doc", "app:seen")])
+        assert client.pipeline([("MULTI",), ("JSON.DEL", "app:doc", "$.none"), WRITES[1], ("EXEC",)])[-1] == [0, 0]
+        assert cache.pipeline([("MULTI",), *READS, ("EXEC",)])[-1] == [b"1", 1]
+        client.command(*CREATE)
+        assert [listener.read_reply()[3] for _ in range(4)] == [b"json.numincrby", b"bloom.reserve", b"bloom.add", b"json.set"]
+    assert [fields[1::2] for _, fields in client.command("XRANGE", "feed", "-", "+")[1:]] == [
+        [b"put", key.encode(), name.lower().encode()] for name, key, *_ in (*WRITES, CREATE)]
+
+
+def test_each_has_its_category(client):
+    for category, allowed in ("json", [1, 0, 1, 0]), ("bloom", [0, 1, 0, 1]), ("read", [1, 1, 0, 0]):
+        assert client.pipeline([("ACL", "SETUSER", category, "on", "nopass", "~app:*", "+@" + category), ("AUTH", category, "")]) == ["OK"] * 2
+        assert [not str(reply).startswith("NOPERM") for reply in client.pipeline(READS + WRITES)] == allowed
+        assert {reply.code for reply in client.pipeline([("JSON.MGET", "app:doc", "other", "$"), ("BF.CARD", "other")])} == {"NOPERM"}
+        client.command("RESET")
+
+
+def test_a_cache_evicts_both(client):
+    client.pipeline([("CONFIG", "SET", "cache-databases", 1), ("SELECT", 1), ("JSON.SET", "doc", "$", str(list(range(5000)))),
+                     ("BF.MADD", "seen", *range(2000))])
+    assert client.pipeline([("DBSIZE",), ("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", 1)]) == [2, "OK"]
+    wait_until(lambda: client.command("DBSIZE") == 0, 20, "the eviction")
+    assert [reply.code for reply in client.pipeline([CREATE, WRITES[1]])] == ["OOM"] * 2
+    assert client.command("CONFIG", "SET", "maxmemory", 0) == "OK"
+
+
+@pytest.mark.without_tls
+def test_writes_count_once_across_a_failover_and_in_the_archive(nodes, client, tmp_path):
+    """The leader dies when it has carried them out, and the gateway has got none of its replies."""
+    leader = nodes.wait_for_leader()
+    with Archive(nodes.nodes, tmp_path / "archive") as archive, lossy_gateway(nodes, leader) as (gateway, proxy), gateway.connect() as behind:
+        archive.wait_for_backups()
+        assert behind.pipeline([("EVAL", CALL, 0, *WRITES[0]), ("EVAL", CALL, 0, "BF.ADD", "app:seen", "b")]) == [b"[1]", 1]
+        assert behind.pipeline([("ONCE", "t", 99, *WRITES[0]), ("ONCE", "u", 99, "BF.ADD", "app:seen", "c")] * 2) == [b"[2]", 1] * 2
+        proxy.loses_replies = True
+        behind.send_raw(b"".join(encode_command(*request) for request in (*WRITES, ("MULTI",), *WRITES, ("EXEC",))))
+        wait_until(lambda: client.pipeline(READS) == [b"4", 3], 20, "the writes")
+        leader.kill9()
+        assert [behind.read_reply() for _ in range(6)] == [b"[3]", 1, "OK", "QUEUED", "QUEUED", [b"[4]", 0]]
+        assert behind.pipeline(READS) == [b"4", 3]
+        leader.start()
+        nodes.wait_until_equal()
+        index, digest = state(leader)
+        client.command("SET", "later", 1)
+        archive.wait_for_entry(index + 1)
+        archive.stop()
+    assert position(restore(tmp_path / "archive", tmp_path / "restored", "--before", index + 1)) == (index, digest)
