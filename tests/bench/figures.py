@@ -83,7 +83,8 @@ def failovers(bench: Bench) -> Rows:
     failover.run(bench)
     yield f"the leader of {bench.options.release}", f"time without writes, median of {bench.level.faults}", "longest"
     for name, title in FAILURES.items():
-        yield title, *(f"{pick(bench.book.values('failover', name)) * 1000:,.0f} ms" for pick in (statistics.median, max))
+        seconds = bench.book.values("failover", name)
+        yield title, *(f"{one * 1000:,.0f} ms" for one in (statistics.median(seconds), max(seconds)))
 
 
 def gateway(bench: Bench) -> Rows:
@@ -119,10 +120,10 @@ TABLES: dict[str, tuple[str, Callable[[Bench], Rows]]] = {
 
 
 def as_table(rows: Rows) -> str:
-    head, *body = map(list, rows)
+    head, *body = [list(row) for row in rows]
     if any(len(row) != len(head) for row in body):
         raise BenchError(f"a figure is missing: {body}")
-    return "".join(f"| {' | '.join(row)} |\n" for row in (head, ["---"] * len(head), *body))
+    return "".join(f"| {' | '.join(row)} |\n" for row in [head, ["---"] * len(head), *body])
 
 
 def with_table(name: str, table: str) -> str:
