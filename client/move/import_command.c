@@ -212,8 +212,8 @@ static void tell_new_errors(struct move *move, const struct answer *status, uint
     }
 }
 
-/* Once all shards are marked for a scan, a switch needs a new copy of all keys. So the writes that have failed
- * until then count no more. */
+/* Once all shards are marked for a scan, a switch needs a new copy of all keys. So the writes that have
+ * failed until then count no more. */
 static void note_repair(const struct redis *redis, struct wire *kvd)
 {
     char note[POSITION_TEXT_BYTES];

@@ -25,7 +25,8 @@ static void add_only_string(struct byte_buffer *to, struct argument bytes)
     rdb_module_write_end(to);
 }
 
-/* Chance finds no filter whose numbers agree. So the bytes are changes to a sound one: a place and a value each. */
+/* Chance finds no filter whose numbers agree. So the bytes are changes to a sound one: a place and a value
+ * each. */
 static void add_changed_filter(struct byte_buffer *to, struct argument changes)
 {
     static const uint64_t HEAD[] = {101, 2, 5, 2};

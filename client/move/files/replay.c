@@ -333,8 +333,8 @@ static void check_module_write(struct replay *replay, const struct write *write,
     }
 }
 
-/* A primary also sends a BF.ADD that has found its filter full. As BF.MADD, that is no failed write. It sends a
- * JSON.DEL only if that has deleted something. */
+/* A primary also sends a BF.ADD that has found its filter full. As BF.MADD, that is no failed write. It sends
+ * a JSON.DEL only if that has deleted something. */
 static void add_module_write(const struct replay *replay, const struct write *write, unsigned module)
 {
     static const char DELETE_IF_EMPTY[] =

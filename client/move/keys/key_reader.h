@@ -1,7 +1,8 @@
 /* key_reader.h: lists and reads the keys of a live server, Redis or kvd, in batches.
  *
- * Small keys, and all of modules, come by DUMP. Large ones, and unknown formats, come in pages. A key's value and expiry are not
- * read at one moment: callers read a key again if it changes. If the wire breaks, keys may be cut short.
+ * Small keys, and all of modules, come by DUMP. Large ones, and unknown formats, come in pages. A key's value
+ * and expiry are not read at one moment: callers read a key again if it changes. If the wire breaks, keys may
+ * be cut short.
  */
 #ifndef KEY_READER_H
 #define KEY_READER_H

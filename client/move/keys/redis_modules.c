@@ -14,8 +14,8 @@ static const struct redis_module {
 };
 
 #define FOR_EACH_MODULE(module)                                                                              \
-    for (const struct redis_module *module = MODULES; module < MODULES + sizeof MODULES / sizeof *MODULES;   \
-         module++)
+    for (const struct redis_module *(module) = MODULES;                                                      \
+         (module) < MODULES + sizeof MODULES / sizeof *MODULES; (module)++)
 
 const char REDIS_MODULES_WRITES[] =
     "json.set json.mset json.merge json.del json.forget json.clear json.toggle json.numincrby "
@@ -83,7 +83,8 @@ struct dialect redis_modules_ask_dialect(struct wire *source)
     return dialect;
 }
 
-/* Returns the name of a default that is not kvd's, or NULL. Redis Stack has them as arguments of its module. */
+/* Returns the name of a default that is not kvd's, or NULL. Redis Stack has them as arguments of its
+ * module. */
 static const char *find_other_default(struct wire *source)
 {
     const struct answer *pairs = wire_ask(source, "CONFIG GET bf-*");

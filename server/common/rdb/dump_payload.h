@@ -1,7 +1,7 @@
 /* dump_payload.h: a value as DUMP returns it and RESTORE takes it: the bytes that Redis gives it in an RDB
  * file, the version of that format, and a checksum. Pure: it knows no map and no client.
  *
- *   u8 type | rdb_string.h (type 0), rdb_collection.h, rdb_stream.h or rdb_module.h | u16 version | u64 CRC-64
+ *   u8 type | rdb_string.h, rdb_collection.h, rdb_stream.h or rdb_module.h | u16 version | u64 CRC-64
  *
  * The checksum covers all before it. Version and checksum are little-endian.
  */

@@ -3,7 +3,8 @@
  *   u8 type (7) | id | fields | 0
  *
  * The id is a length (rdb_string.h) of 64 bits: the name of the module's type in 9 characters of 6 bits, and
- * the version of its form in 10 bits. Each field begins with its kind, so a value of any module can be skipped.
+ * the version of its form in 10 bits. Each field begins with its kind, so a value of any module can be
+ * skipped.
  *
  * A read that finds something else sets reader->failed, and returns 0 or false. So do all later reads.
  */

@@ -23,8 +23,8 @@ typedef void rdb_chunk_visit(void *context, const char *place, struct argument c
 struct rdb_module_type {
     unsigned version, version_max; /* that is written; the newest that is read */
     bool is_in_valkey;
-    /* Checks the fields between id and end, and puts at most `bytes_max` into the empty `content`. Returns NULL,
-     * one of the two refusals below, or another end of a sentence that begins with "the value". */
+    /* Checks the fields between id and end, and puts at most `bytes_max` into the empty `content`. Returns
+     * NULL, one of the two refusals below, or another end of a sentence that begins with "the value". */
     const char *(*read)(struct storage_reader *reader, unsigned version, size_t bytes_max,
                         struct byte_buffer *content);
     /* Of a collection: stores the content in an empty one. */
