@@ -55,8 +55,8 @@ def rest() -> list[Job]:
     seeds = drawn(SHORT_SEEDS + 1, FIXED_SEEDS, "--keep-features", str(features))
     return [
         *seeds,
-        *(simulate(f"seed {seed}", f"{seed}:1", "impatient_clients=0") for seed in RARE_SEEDS),
-        *(simulate(f"seed {seed}", f"{seed}:1") for seed in LATER_RARE_SEEDS),
+        *(simulate(f"seed {seed}", f"{seed}:1", "impatient_clients=0 module_clients=0") for seed in RARE_SEEDS),
+        *(simulate(f"seed {seed}", f"{seed}:1", "module_clients=0") for seed in LATER_RARE_SEEDS),
         simulate("workers that leave their gateway", "1:10", WORKERS_THAT_LEAVE, "--neutral"),
         simulate("workers beside planned changes", "1:10", PLANNED_CHANGES + " doubts=0", "--neutral"),
         simulate("workers in doubt beside planned changes", "1:10", PLANNED_CHANGES + " doubts=1", "--neutral"),

@@ -28,14 +28,15 @@ static const struct source {
     {"qs0", "XRANGE", "- +", 0, true},
     {"qs0", "XPENDING", "g0", 0, true},
     {"feed0", "XRANGE", "- +", SIM_FEEDS_DATABASE, true},
-    {"document0", "JSON.GET", "", SIM_OWN_DATABASE, true},
-    {"filter0", "BF.MEXISTS", "1 2 5 10 20", SIM_OWN_DATABASE, true},
-    {"filter1", "BF.SCANDUMP", "1", SIM_OWN_DATABASE, true},
     {"s", "GET", "", SIM_OWN_DATABASE, true},
     {"h", "HGETALL", "", SIM_OWN_DATABASE, false},
     {"l", "LRANGE", "0 -1", SIM_OWN_DATABASE, true},
     {"z", "ZRANGE", "0 -1 WITHSCORES", SIM_OWN_DATABASE, true},
+    {"document0", "JSON.GET", "", SIM_OWN_DATABASE, true},
+    {"filter0", "BF.MEXISTS", "1 2 5 10 20", SIM_OWN_DATABASE, true},
+    {"filter1", "BF.SCANDUMP", "1", SIM_OWN_DATABASE, true},
 };
+enum { SOURCES_OF_MODULES = 3 }; /* the last ones */
 
 struct dumper {
     struct sim_routine routine;
@@ -68,7 +69,9 @@ static bool is_at_leader(struct sim *sim, const struct source *source)
 static void send_dump(struct dumper *dumper)
 {
     struct sim_caller *caller = &dumper->routine.caller;
-    const size_t count = sizeof SOURCES / sizeof *SOURCES, first = sim_routine_draw(&dumper->routine, count);
+    const size_t count =
+        sizeof SOURCES / sizeof *SOURCES - (caller->sim->knobs.module_clients == 0 ? SOURCES_OF_MODULES : 0);
+    const size_t first = sim_routine_draw(&dumper->routine, count);
     for (size_t i = 0; i < count; i++) {
         const struct source *source = dumper->source = &SOURCES[(first + i) % count];
         if (is_at_leader(caller->sim, source) &&

@@ -4,7 +4,7 @@ import pytest
 
 import earlier
 from archives import Archive, position, restore, state
-from gateways import lossy_gateway
+from gateways import Gateway, lossy_gateway
 from kvd_cluster import Cluster, kvd_binary, wait_until
 from resp import encode_command
 from upgrades import end_cleanly, plain, rules
@@ -26,8 +26,8 @@ def modules(client):
     return names
 
 
-def expect_unknown(node):
-    with plain(node) as client:
+def expect_unknown(client):
+    with client:
         for request in ("JSON.GET",), *READS, *WRITES:  # the first is Dapr's probe
             assert client.command(*request).startswith("ERR unknown command")
             assert client.command("ONCE", "t", 9, *request).startswith("ERR unknown command")
@@ -43,7 +43,7 @@ def test_both_stay_unknown_after_an_upgrade_until_they_are_set():
             node.binary = kvd_binary()
             node.start()
             cluster.wait_until_all_follow()
-            expect_unknown(node)
+            expect_unknown(plain(node))
 
         def ask(*request):
             with plain(cluster.node(1)) as client:
@@ -61,9 +61,11 @@ def test_both_stay_unknown_after_an_upgrade_until_they_are_set():
             for request in "CONFIG SET json yes", "CONFIG SET bloom yes maxmemory 0", "ACL SETUSER app +@all -@BLOOM":
                 assert ask(*request.split()).startswith("ERR"), request
         upgrade(cluster.node(3))
+        with Gateway(cluster) as gateway:
+            expect_unknown(gateway.connect())
         assert rules(cluster) == [10] * 3  # the way back is open
         wait_until(lambda: ask("SWAPDB", 0, 0) and rules(cluster) == [11] * 3, 20, "the new rules")
-        expect_unknown(cluster.node(2))
+        expect_unknown(plain(cluster.node(2)))
         leader, late = cluster.wait_for_leader(), cluster.followers()[-1]
         with plain(late) as client:
             assert client.pipeline([("CONFIG", "SET", "json", "yes"), CREATE]) == ["OK", "OK"] and modules(client) == ["ReJSON"]
@@ -73,7 +75,7 @@ def test_both_stay_unknown_after_an_upgrade_until_they_are_set():
             late.resume()
             assert client.read_reply() == 1 and modules(client) == ["ReJSON", "bf"]
             assert client.pipeline([("CONFIG", "SET", "json", "no", "bloom", "no"), ("EXISTS", "app:doc", "app:seen")]) == ["OK", 2]
-        expect_unknown(late)
+        expect_unknown(plain(late))
         cluster.wait_until_equal()
 
 

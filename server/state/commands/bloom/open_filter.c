@@ -6,7 +6,7 @@
 #include "minimum.h"
 #include "request_memory.h"
 
-enum { COMMAND_BITS_MAX = 1 << 28 }; /* that one command may have to test */
+enum { COMMAND_BITS_MAX = 1 << 26 }; /* that one command may have to test */
 
 void open_filter_begin(struct open_filter *open, struct command_context *context)
 {
