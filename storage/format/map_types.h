@@ -31,7 +31,7 @@ enum map_shape {
     ROW(BLOOM, 10, MAP_BYTES)                                                                                \
     KVD_TEST_TYPE(ROW)
 
-#define MAP_TYPE_CONSTANT(name, number, shape) MAP_VALUE_##name = number,
+#define MAP_TYPE_CONSTANT(name, number, shape) MAP_VALUE_##name = (number),
 enum map_value_type { MAP_TYPES(MAP_TYPE_CONSTANT) MAP_VALUE_TYPES_END = 16 };
 
 enum map_shape map_type_shape(unsigned number);

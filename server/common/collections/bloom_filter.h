@@ -1,14 +1,15 @@
 /* bloom_filter.h: the sizes and hashes of a Bloom filter, which are RedisBloom's to the bit. Pure.
  *
- * A filter is a chain of sub-filters. Items go into the last one. When that is full, a larger one with half its
- * error rate follows. A key stores these bytes, as it would a string:
+ * A filter is a chain of sub-filters. Items go into the last one. When that is full, a larger one with half
+ * its error rate follows. A key stores these bytes, as it would a string:
  *
  *   each sub-filter's bitmap | each sub-filter's head | the filter's head
  *
  * So one read finds all heads, and no bitmap ever moves. The heads are those of BF.SCANDUMP, little-endian:
  *
  *   filter:      u64 items | u32 sub-filters | u32 options | u32 expansion
- *   sub-filter:  u64 bytes | u64 bits | u64 items | f64 error | f64 bits per item | u32 hashes | u64 capacity | u8 power
+ *   sub-filter:  u64 bytes | u64 bits | u64 items | f64 error | f64 bits per item | u32 hashes |
+ *                u64 capacity | u8 power
  */
 #ifndef BLOOM_FILTER_H
 #define BLOOM_FILTER_H

@@ -1,9 +1,9 @@
 /* pieces.h: the bytes of a string or of an element. A large one is stored in pieces, so that a part of it
  * costs only that part, and work on all of it can pause.
  *
- * Pieces are nodes of one size, numbered from 1. In a string they may be short or missing: then the
- * rest is zeros. If a lost piece must not pass for zeros, a node before every 2,048 lists those that exist, a bit each.
- * All calls keep to the pace, and end early if that gives up.
+ * Pieces are nodes of one size, numbered from 1. In a string they may be short or missing: then the rest is
+ * zeros. If a lost piece must not pass for zeros, a node before every 2,048 lists those that exist, a bit
+ * each. All calls keep to the pace, and end early if that gives up.
  */
 #ifndef PIECES_H
 #define PIECES_H

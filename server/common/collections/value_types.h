@@ -1,8 +1,9 @@
 /* value_types.h: what the server and kvcli know of each type of value.
  *
  * A new type NAME takes a row in storage/format/map_types.h, and a file that defines NAME_TYPE, in a folder
- * that kvcli links too. Commands for any key, backups, imports and exports need no more. Whatever makes such a
- * value needs a rules version (command_versions.h). For its commands, see server/state/commands/README.md.
+ * that kvcli links too. Commands for any key, backups, imports and exports need no more. Whatever makes
+ * such a value needs a rules version (command_versions.h). For its commands, see
+ * server/state/commands/README.md.
  */
 #ifndef VALUE_TYPES_H
 #define VALUE_TYPES_H

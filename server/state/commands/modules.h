@@ -1,8 +1,8 @@
 /* modules.h: JSON and Bloom filters, which clients know as modules of Redis. Each has a cluster setting.
  *
- * Some applications probe for a module, and store their data differently if it is there. So both are on in a
- * new cluster, and off after an upgrade. While one is off, its commands are unknown to clients. That is decided
- * when a request arrives: what is in the log always runs, and keys of that type stay.
+ * Some applications probe for a module, and store their data differently if it is there. So both are on in
+ * a new cluster, and off after an upgrade. While one is off, its commands are unknown to clients. That is
+ * decided when a request arrives: what is in the log always runs, and keys of that type stay.
  *
  * `map` may be NULL, as for cluster_setting().
  */

@@ -1,4 +1,6 @@
-/* note_type.c: one more type of value, for test_new_type.py. A note is some bytes. Its row is in the Makefile. */
+/* note_type.c: one more type of value, for test_new_type.py. A note is some bytes. Its row is in the
+ * Makefile.
+ */
 #include "rdb_module_type.h"
 
 static const char *read_note(struct storage_reader *reader, unsigned version, size_t bytes_max,
