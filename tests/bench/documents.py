@@ -14,6 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster" / "har
 from kvd_cluster import Cluster, Node  # noqa: E402
 
 KEYS = 1000
+ELEMENTS = 9800
 STRING, DOCUMENT = "s:__rand_int__", "d:__rand_int__"
 
 
@@ -41,8 +42,13 @@ def counters(node: Node) -> tuple[float, ...]:
 
 def measure(node: Node, count: int, depth: int, command: list[str]) -> list[float]:
     before = counters(node)
-    subprocess.run(["redis-benchmark", "-h", node.host, "-p", str(node.plain_port), "-n", str(count), "-P", str(depth),
-                    "-c", "4" if depth > 1 else "1", "-r", str(KEYS), *command], check=True, capture_output=True)
+    if "$[N].count" in command:  # each request changes another piece
+        with node.connect() as client:
+            for n in range(0, ELEMENTS, ELEMENTS // count):
+                assert isinstance(client.command(*(word.replace("[N]", f"[{n}]") for word in command)), bytes)
+    else:
+        subprocess.run(["redis-benchmark", "-h", node.host, "-p", str(node.plain_port), "-n", str(count), "-P", str(depth),
+                        "-c", "4" if depth > 1 else "1", "-r", str(KEYS), *command], check=True, capture_output=True)
     assert node.command("SAVE") == "OK"
     return [(end - begin) / count for begin, end in zip(before, counters(node))]
 
@@ -57,7 +63,7 @@ def compare(title: str, text: str, count: int, depth: int, commands: list[str], 
         results = [[measure(cluster.nodes[0], count, depth, [text if word == "TEXT" else word for word in command.split()])
                     for command in commands] for _ in range(rounds)]
         for command, measured in zip(commands, zip(*results)):
-            processor, written, elapsed = map(statistics.median, zip(*measured))
+            processor, written, elapsed = (statistics.median(figures) for figures in zip(*measured))
             print(f"  {command:42} {processor:8.2f} us {written:8,.0f} bytes {1e6 / elapsed:10,.0f} a second")
 
 
@@ -68,7 +74,7 @@ def main() -> None:
     whole = [f"SET {STRING} TEXT", f"JSON.SET {DOCUMENT} $ TEXT", f"GET {STRING}", f"JSON.GET {DOCUMENT}"]
     compare("An order", order(8), 64000, 32, whole + [f"JSON.GET {DOCUMENT} $.{name}" for name in ("status", "total")], rounds)
     compare("A long order", order(96), 1000, 1, whole, rounds)
-    compare("An array", compact(items(9800)), 500, 1, [f"JSON.NUMINCRBY one $[{n}].count 1" for n in (0, 9799)], rounds)
+    compare("An array", compact(items(ELEMENTS)), 100, 1, ["INCR n"] + [f"JSON.NUMINCRBY one $[{n}].count 1" for n in ("N", -1)], rounds)
     compare("A flat object", compact({f"name-{n}": n for n in range(54000)}), 200, 1, ["JSON.NUMINCRBY one name-53999 1"], rounds)
 
 

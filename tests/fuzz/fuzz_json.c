@@ -18,7 +18,9 @@ enum { PATH, VALUE, DOCUMENT, OTHER_PATH, OTHER_VALUE, WORDS };
 enum { SET, MSET, MERGE, DEL, DAMAGE, KINDS };
 
 /* All fits into the key's record. fuzz_collections.c tries nodes. */
-static const struct tree_home HOME = {.sizes = {LEAF_BYTES_MAX, LEAF_BYTES_MAX, PIECE_BYTES, LEAF_BYTES_MAX}};
+static const struct map_node_calls NO_CALLS = {0};
+static const struct tree_home HOME = {.calls = &NO_CALLS,
+                                      .sizes = {LEAF_BYTES_MAX, LEAF_BYTES_MAX, PIECE_BYTES, LEAF_BYTES_MAX}};
 static const char SOUND[] =
     "{\"a\":{\"a\":[1,2.0,\"x\\u0001\\\\\\\"],\",[],{}],\"b\":{\"a\":null,\"c\":true}},"
     "\"b\":[{\"a\":1,\"b\":\"x\"},{\"b\":\"x\",\"a\":1.0},[[0,1],[0,1]],-1,false],\"\":\"\"}";

@@ -1,8 +1,10 @@
 """The most that JSON commands can do. None causes an election, stops a node's loop, or takes too much of a small node's memory.
 Reads hold up no other client. With -s it prints how long each takes, and how long others wait meanwhile."""
 
+import contextlib
+import multiprocessing
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ProcessPoolExecutor
 
 import pytest
 
@@ -11,6 +13,7 @@ from resp import Connection, ErrorReply
 
 MIB = 1 << 20
 WAIT_SECONDS_MAX = 0.5
+ANSWERED = multiprocessing.Event()  # the other clients are processes, so that a large reply does not hold up their Python
 
 
 def array(element, count):
@@ -33,7 +36,7 @@ def cases():
         ("64 MiB", "SET", "$[*]", string(100)), ("64 MiB", "MERGE", "$[*]", '{"a":%s}' % string(100)),
         ("1 GiB", "GET", "INDENT", " " * 2000), (None, "ARRAPPEND", "$", 0), ("1000000 matches", "CLEAR", "$[*]"), (None, "DEL", "$[1:]")]
     yield "[" * 126 + array("0", 20000) + "]" * 126, [
-        ("1000000 matches", "GET", "$..*..*"), ("1 GiB", "DEL", "$..*..*..*..x"), ("1 GiB", "GET", "$" + "..[?$" * 8 + ".x" + "]" * 8)]
+        ("1000000 matches", "GET", "$..*..*"), ("1 GiB", "DEL", "$..*..*..*..x"), ("1 GiB", "GET", "$" + "..[?@" * 8 + ".x" + "]" * 8)]
     yield flat(range(500000)), [
         (None, "SET", "$", flat(n % 300000 for n in range(600000))), (None, "MERGE", "$", flat(range(600000, 0, -2))), (None, "OBJKEYS"),
         ("1 GiB", "DEL", "$" + str(["x"] * 9000))]
@@ -43,10 +46,10 @@ def cases():
         (None, "GET"), (None, "ARRTRIM", "$", 1, 1)]
 
 
-def longest_wait(address, running, *command):
+def longest_wait(address, *command):
     longest = 0
     with Connection(address, 120) as other:
-        while not running.done():
+        while not ANSWERED.is_set():
             begin = time.monotonic()
             assert not isinstance(other.command(*command), ErrorReply)
             longest = max(longest, time.monotonic() - begin)
@@ -57,7 +60,7 @@ def longest_wait(address, running, *command):
 @pytest.mark.parametrize("memory", [32, 384])
 def test_the_longest_commands(memory):
     settings = {"request-memory": f"{memory}MiB", "command-timeout": "60s"}
-    with Cluster(3, settings, plain=True) as cluster, ThreadPoolExecutor(3) as pool:
+    with Cluster(3, settings, plain=True) as cluster, ProcessPoolExecutor(2) as pool:
         leader = cluster.wait_for_leader()
         term, address = leader.status()["term"], leader.settings["plain-listen"]
         with Connection(address, 120) as client:
@@ -65,9 +68,13 @@ def test_the_longest_commands(memory):
                 was_short = False  # of memory, so that the document is not what later commands expect
                 for error, name, *words in [(None, "SET", "$", document), *commands]:
                     before, begin = client.command("JSON.GET", "d"), time.monotonic()
-                    running = pool.submit(client.command, "JSON." + name, "d", *words)
-                    waits = [pool.submit(longest_wait, address, running, *probe) for probe in (["PING"], ["GET", "other"])]
-                    reply, seconds, ping, read = running.result(), time.monotonic() - begin, *(wait.result() for wait in waits)
+                    ANSWERED.clear()
+                    waits = [pool.submit(longest_wait, address, *probe) for probe in (["PING"], ["GET", "other"])]
+                    try:
+                        reply = client.command("JSON." + name, "d", *words)
+                    finally:
+                        ANSWERED.set()
+                    seconds, ping, read = time.monotonic() - begin, *(wait.result() for wait in waits)
                     refusal = reply if isinstance(reply, ErrorReply) else ""
                     held = max(node.anonymous_bytes() for node in cluster.nodes) // MIB
                     print(f"{name:10} {str(words):24.24} {seconds:5.2f} s, PING {ping:.3f}, GET {read:.3f}, {held} MiB {refusal:.50}")
@@ -80,3 +87,13 @@ def test_the_longest_commands(memory):
         peak = max(node.resident_bytes("VmHWM") for node in cluster.nodes) // MIB
         print(f"at most {peak} MiB")
         assert memory > 32 or peak < 200
+
+
+def test_many_long_reads_share_the_memory():
+    with Cluster(1, {"request-memory": "32MiB", "command-timeout": "60s"}) as cluster, contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(cluster.node(1).connect(120)) for _ in range(30)]
+        assert clients[0].command("JSON.SET", "d", "$", array("0", 1000001)) == "OK"
+        for client in clients:
+            client.send("JSON.GET", "d", "$[*]")
+        assert all("1000000 matches" in client.read_reply() for client in clients)
+        assert cluster.node(1).resident_bytes("VmHWM") < 150 * MIB

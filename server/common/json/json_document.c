@@ -32,6 +32,7 @@ void json_document_open(struct json_document *document, struct json_work *work, 
     document->count = (uint32_t)min_u64(collection_count(it), JSON_BYTES_MAX);
     document->known = 0;
     if (document->count > 1) {
+        (void)json_work_take(work, document->count * sizeof *document->pieces);
         document->pieces = allocate(document->count * sizeof *document->pieces);
     }
     collection_walk_begin(&document->walk, it, 0, false);
@@ -41,6 +42,7 @@ void json_document_close(struct json_document *document)
 {
     if (document->pieces != &document->only) {
         free(document->pieces);
+        json_work_give_back(document->work, document->count * sizeof *document->pieces);
     }
     byte_buffer_deinit(&document->joined);
 }

@@ -22,7 +22,19 @@ bool json_work_take(struct json_work *work, uint64_t bytes)
         return json_work_fail(work, JSON_ERROR_MEMORY);
     }
     work->memory_left -= bytes;
+    if (work->kept_bytes != NULL) {
+        *work->kept_bytes += bytes;
+    }
     return work->error == NULL;
+}
+
+void json_work_give_back(struct json_work *work, uint64_t bytes)
+{
+    bytes = work->error == NULL ? bytes : 0; /* they may never have been taken */
+    work->memory_left += bytes;
+    if (work->kept_bytes != NULL) {
+        *work->kept_bytes -= bytes;
+    }
 }
 
 bool json_work_sort(struct json_work *work, void *items, size_t count, size_t size,

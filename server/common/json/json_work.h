@@ -29,6 +29,7 @@ struct json_work {
     const struct pace *pace;
     const char *error;    /* a static text with its code; NULL: all is well */
     uint64_t memory_left; /* this limit is a node's own */
+    uint64_t *kept_bytes; /* follows the memory that is taken; may be NULL */
     uint64_t done, unreported;
 };
 
@@ -56,10 +57,7 @@ static inline bool json_work_add(struct json_work *work, uint64_t bytes)
 
 /* Before so much memory is taken; after it is freed. */
 bool json_work_take(struct json_work *work, uint64_t bytes);
-static inline void json_work_give_back(struct json_work *work, uint64_t bytes)
-{
-    work->memory_left += work->error == NULL ? bytes : 0;
-}
+void json_work_give_back(struct json_work *work, uint64_t bytes);
 
 /* As pace_sort(). */
 bool json_work_sort(struct json_work *work, void *items, size_t count, size_t size,

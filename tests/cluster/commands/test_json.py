@@ -119,7 +119,21 @@ def test_what_is_refused_is_named_and_changes_nothing(client):
         reply, after = client.pipeline([("JSON." + name, "d", *words), ("JSON.GET", "d")])
         assert isinstance(reply, ErrorReply) and error in reply and after == document.encode(), (name, error)
     assert client.command("JSON.SET", "d", "new", deep) == "OK"
-    assert len(client.command("JSON.GET", "d", "$.s" + str([0] * 400))) == 400 * 100003 + 1, "it leaves in parts"
+
+
+def test_a_long_reply_leaves_in_parts_or_is_an_error(client):
+    long, again = b"x" * 100000, str([0] * 1001)
+    assert client.command("JSON.MSET", "d", "$", b'["%s"]' % long, "e", "$", "[[0]]") == "OK"
+    assert client.command("JSON.MGET", *["d"] * 350, "[0]") == [b'"%s"' % long] * 350, "more than request-memory"
+    assert client.command("JSON.RESP", "d", "$" + str([0] * 50)) == [long] * 50
+    assert "matches" in client.command("JSON.MGET", "d", "e", "$" + again * 2)
+
+
+def test_where_pieces_are_cut_is_part_of_the_rules(client):
+    """Each piece adds its head to the size."""
+    writes = [("JSON.SET", "d", "$", "[%s]" % ",".join([r'"\u0001a"'] * 18000)), ("JSON.STRAPPEND", "d", "$[::500]", '"abcdefg"'),
+              ("JSON.DEL", "d", "$[1::2]"), ("JSON.SET", "d", "$[:5000]", 0)]
+    assert [client.pipeline([write, ("MEMORY", "USAGE", "d")])[1] for write in writes] == [185727, 186339, 93883, 52217]
 
 
 def test_only_changes_reach_events_feeds_and_watches(cluster, client):

@@ -5,6 +5,7 @@
 #include "item_limits.h"
 #include "json_rows.h"
 #include "key_access.h"
+#include "large_replies.h"
 #include "map_pace.h"
 #include "number_parse.h"
 #include "request_memory.h"
@@ -16,9 +17,12 @@ void json_call_begin(struct json_call *call, struct command_context *context)
     call->context = context;
     call->reply = context->reply;
     call->work = json_work_begin(map_pace(context->map), request_memory_left(context));
+    if (context->read.stream != NULL && context->memory != NULL) { /* long reads share the memory */
+        call->work.kept_bytes = &context->memory->kept_bytes;
+    }
     call->matches = (struct json_matches){0};
     call->edits = (struct json_edits){.work = &call->work};
-    call->is_open = false;
+    call->is_open = call->is_sending = false;
     call->given = (struct json_arguments){0};
     call->popped_bytes = 0;
     json_call_set_path(call, context->arguments_count > 2 ? context->arguments[2] : argument_of_text("."));
@@ -29,6 +33,7 @@ static void close_key(struct json_call *call)
     if (call->is_open) {
         json_document_close(&call->document);
         open_key_end(&call->key);
+        map_release(call->context->map, call->mark);
         call->is_open = false;
     }
 }
@@ -86,12 +91,18 @@ int64_t json_call_integer(struct json_call *call, uint32_t position, int64_t abs
 
 /* ---- the key and its matches ---- */
 
-bool json_call_open_found(struct json_call *call, const struct argument *key, const struct map_value *value)
+bool json_call_open(struct json_call *call, const struct argument *key)
 {
-    const bool is_there = value != NULL && value->type == MAP_VALUE_JSON;
+    struct map_value value;
     close_key(call);
+    call->mark = map_mark(call->context->map);
+    const bool is_found = key_find(call->context, key, &value),
+               is_there = is_found && value.type == MAP_VALUE_JSON;
+    if (is_found && !is_there && call->context->command->opcode != OPCODE_json_mget) {
+        json_call_fail(call, "WRONGTYPE Existing key has wrong Redis type");
+    }
     if (is_there) {
-        open_key_begin_found(&call->key, call->context, key, value);
+        open_key_begin_found(&call->key, call->context, key, &value);
     } else {
         open_key_begin_new(&call->key, call->context, key, COLLECTION_JSON);
     }
@@ -102,16 +113,6 @@ bool json_call_open_found(struct json_call *call, const struct argument *key, co
     call->is_open = true;
     call->matches.count = 0;
     return is_there && call->work.error == NULL;
-}
-
-bool json_call_open(struct json_call *call, const struct argument *key)
-{
-    struct map_value value;
-    const bool is_found = key_find(call->context, key, &value);
-    if (is_found && value.type != MAP_VALUE_JSON) {
-        json_call_fail(call, "WRONGTYPE Existing key has wrong Redis type");
-    }
-    return json_call_open_found(call, key, is_found ? &value : NULL);
 }
 
 void json_call_find(struct json_call *call)
@@ -126,13 +127,47 @@ void json_call_find(struct json_call *call)
 
 /* ---- replies ---- */
 
+void json_call_reply(struct json_call *call, void (*write)(struct json_call *call, const void *what),
+                     const void *what)
+{
+    struct command_context *context = call->context;
+    const uint32_t found = context->counts.keys_found, missed = context->counts.keys_missed;
+    if (context->read.stream != NULL) {
+        struct reply nobody = {.protocol = context->reply->protocol};
+        call->reply = &nobody;
+        write(call, what);
+        call->reply = context->reply;
+        call->is_sending = json_work_report(&call->work);
+        call->work.done = 0;
+        context->counts.keys_found = found;
+        context->counts.keys_missed = missed;
+    }
+    if (call->work.error == NULL) {
+        write(call, what);
+    }
+}
+
 bool json_call_may_reply(struct json_call *call, uint64_t bytes)
 {
     enum { FRAME_BYTES = 8 };
-    return json_work_add(&call->work, FRAME_BYTES + bytes) &&
-           ((items_may_read(call->context, FRAME_BYTES + bytes) &&
-             request_memory_has(call->context, bytes)) ||
-            json_work_fail(&call->work, call->context->refusal));
+    struct command_context *context = call->context;
+    if (call->is_sending) {
+        large_reply_maybe_send(context);
+    } else if (call->work.error == NULL &&
+               (!items_may_read(context, FRAME_BYTES + bytes) ||
+                (context->read.stream == NULL && !request_memory_has(context, bytes)))) {
+        json_call_fail(call, context->refusal);
+    }
+    return json_work_add(&call->work, FRAME_BYTES);
+}
+
+void json_call_reply_bytes(struct json_call *call, struct argument bytes)
+{
+    if (call->is_sending) {
+        (void)large_reply_add(call->context, bytes);
+    } else {
+        reply_bytes(call->reply, bytes.bytes, bytes.size);
+    }
 }
 
 void json_call_reply_number(struct json_call *call, struct reply *reply, struct json_number number)
@@ -158,8 +193,9 @@ static void fail_or_reply_null(struct json_call *call, const char *error)
 }
 
 /* Of a legacy path, the last answer stays. */
-static void answer_matches(struct json_call *call, const struct json_for_each *each)
+static void answer_matches(struct json_call *call, const void *what)
 {
+    const struct json_for_each *each = what;
     const size_t mark = reply_mark(call->reply);
     bool has_answer = !call->is_legacy;
     if (!call->is_legacy) {
@@ -168,7 +204,7 @@ static void answer_matches(struct json_call *call, const struct json_for_each *e
     for (uint32_t i = 0; i < call->matches.count && json_call_may_reply(call, 0); i++) {
         struct json_value *value = &call->matches.values[i];
         if (each->type == JSON_ANY || each->type == json_type_of(&call->document, value)) {
-            if (call->is_legacy) {
+            if (call->is_legacy && has_answer) {
                 reply_cut(call->reply, mark);
             }
             each->answer(call, value);
@@ -186,7 +222,7 @@ void json_call_for_each(struct json_call *call, const struct json_for_each *each
 {
     if (call->is_open || json_call_open(call, &call->context->arguments[1])) {
         json_call_find(call);
-        answer_matches(call, each);
+        json_call_reply(call, answer_matches, each);
     } else {
         fail_or_reply_null(call, call->is_legacy ? each->legacy_no_key : each->no_key);
     }

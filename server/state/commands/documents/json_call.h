@@ -26,12 +26,14 @@ struct json_call {
     struct json_edits edits;
     struct argument path; /* the argument behind the key, or the legacy root */
     bool is_legacy, is_open;
+    bool is_sending; /* its reply leaves in parts */
     struct json_arguments {
         int64_t numbers[2];
         struct json_span values;
         uint32_t values_depth, added; /* elements, or bytes of a string */
     } given;
     uint64_t popped_bytes;
+    uint64_t mark; /* map_mark() before the key was looked up */
     struct json_document document;
     struct open_key key;
 };
@@ -57,14 +59,17 @@ int64_t json_call_integer(struct json_call *call, uint32_t position, int64_t abs
 
 /* Closes the key before. False: it is not there, and open as an empty one; or there is an error. */
 bool json_call_open(struct json_call *call, const struct argument *key);
-/* The same, but another type is no error. `value` is NULL, or what key_find() has found. */
-bool json_call_open_found(struct json_call *call, const struct argument *key, const struct map_value *value);
 /* Adds to `matches`. A read takes only the first one of a legacy path. */
 void json_call_find(struct json_call *call);
 /* For edits that were checked. The key is closed afterwards. */
 void json_call_store(struct json_call *call, const struct json_edits *edits);
 
-/* Before so many bytes are added to a reply that is kept whole. */
+/* The reply of a long read leaves in parts, and half of one cannot become an error. So there `write` runs
+ * twice: first for nobody, to meet the limits. */
+void json_call_reply(struct json_call *call, void (*write)(struct json_call *call, const void *what),
+                     const void *what);
+void json_call_reply_bytes(struct json_call *call, struct argument bytes);
+/* Before so many bytes are added to the reply. */
 bool json_call_may_reply(struct json_call *call, uint64_t bytes);
 /* As an integer or a double. It counts the work of finding the digits. */
 void json_call_reply_number(struct json_call *call, struct reply *reply, struct json_number number);

@@ -103,7 +103,7 @@ static void reply_plain(struct json_call *call, uint32_t from, uint32_t to)
     if (json_call_may_reply(call, size)) {
         reply_bulk_head(call->reply, size);
         for (struct argument part; json_next_plain_part(&call->document, &from, to, &part, &room);) {
-            reply_bytes(call->reply, part.bytes, part.size);
+            json_call_reply_bytes(call, part);
         }
         reply_bytes(call->reply, "\r\n", 2);
     }

@@ -1,21 +1,18 @@
 /* json_get.c: JSON.GET and JSON.MGET. A reply begins with its size, so the text is printed twice: first only to
- * count. All limits are checked then, for the reply of JSON.GET may leave in parts. */
+ * count. */
 #include "allocate.h"
 #include "command_text.h"
 #include "item_limits.h"
 #include "json_call.h"
 #include "json_rows.h"
 #include "json_string.h"
-#include "key_access.h"
-#include "large_replies.h"
-#include "request_memory.h"
 
 #include <stdlib.h>
 
 struct printer {
     struct json_call *call;
     struct argument indent, newline, space;
-    bool has_layout, may_send, only_counts;
+    bool has_layout, only_counts;
     uint64_t size;
     /* Where the layout stands in the text. */
     uint32_t depth;
@@ -35,13 +32,9 @@ static void emit(struct printer *printer, struct argument bytes)
     if (printer->only_counts) {
         printer->size += bytes.size;
         (void)json_work_add(&call->work, CALL_WORK + bytes.size);
-    } else if (!printer->may_send) {
-        reply_bytes(call->reply, bytes.bytes, bytes.size);
-    } else if (call->work.error == NULL) {
-        (void)large_reply_add(call->context, bytes);
-    }
-    if (!printer->only_counts && printer->size > PACE_SLICE &&
-        !items_may_work(call->context, CALL_WORK + bytes.size)) {
+    } else if (printer->size <= PACE_SLICE || items_may_work(call->context, CALL_WORK + bytes.size)) {
+        json_call_reply_bytes(call, bytes);
+    } else {
         json_call_fail(call, JSON_ERROR_STOPPED);
     }
 }
@@ -135,20 +128,18 @@ static void print_all(struct printer *printer)
     byte_buffer_deinit(&label);
 }
 
-static void reply_text(struct printer *printer)
+/* `what`: a printer that has printed nothing. */
+static void reply_text(struct json_call *call, const void *what)
 {
-    struct json_call *call = printer->call;
-    printer->only_counts = true;
-    print_all(printer);
-    printer->only_counts = false;
-    if (call->work.error != NULL || !items_may_read(call->context, printer->size) ||
-        (!printer->may_send && !request_memory_has(call->context, printer->size))) {
-        json_call_fail(call, call->context->refusal);
-    } else if (call->reply->out != NULL) {
-        reply_bulk_head(call->reply, printer->size);
-        (void)byte_buffer_reserve(call->reply->out, printer->may_send ? 0 : printer->size + 2);
-        print_all(printer);
-        emit(printer, argument_of_text("\r\n"));
+    struct printer printer = *(const struct printer *)what;
+    printer.only_counts = true;
+    print_all(&printer);
+    printer.only_counts = false;
+    if (json_call_may_reply(call, printer.size) && call->reply->out != NULL) {
+        reply_bulk_head(call->reply, printer.size);
+        (void)byte_buffer_reserve(call->reply->out, call->is_sending ? 0 : printer.size + 2);
+        print_all(&printer);
+        emit(&printer, argument_of_text("\r\n"));
     }
 }
 
@@ -216,14 +207,14 @@ void command_json_get(struct command_context *context)
         return;
     }
     struct printer printer = {.call = &call,
-                              .may_send = context->read.stream != NULL,
+
                               .paths = count > FEW_ARGUMENTS ? allocate(count * sizeof *few) : few};
     json_call_begin(&call, context);
     if (!read_options(&printer, context->arguments, count)) {
         json_call_fail(&call, "ERR wrong number of arguments for 'json.get' command");
     } else if (json_call_open(&call, &context->arguments[1])) {
         find_paths(&printer);
-        reply_text(&printer);
+        json_call_reply(&call, reply_text, &printer);
     } else {
         reply_null(call.reply);
     }
@@ -234,28 +225,31 @@ void command_json_get(struct command_context *context)
     }
 }
 
+static void reply_of_each_key(struct json_call *call, const void *path)
+{
+    struct command_context *context = call->context;
+    reply_array(call->reply, context->arguments_count - 2);
+    for (uint32_t i = 1; i + 1 < context->arguments_count && json_call_may_reply(call, 0); i++) {
+        const bool is_there = json_call_open(call, &context->arguments[i]);
+        if (is_there) {
+            json_find(&call->document, path, !call->is_legacy, &call->matches);
+        }
+        if (is_there && (!call->is_legacy || call->matches.count > 0)) {
+            reply_text(call, &(struct printer){.call = call});
+        } else {
+            reply_null(call->reply);
+        }
+    }
+}
+
 void command_json_mget(struct command_context *context)
 {
-    const uint32_t last = context->arguments_count - 1;
     struct json_call call;
     struct json_path path;
     json_call_begin(&call, context);
-    json_call_set_path(&call, context->arguments[last]);
-    (void)json_path_parse(&path, &call.work, call.path);
-    reply_array(call.reply, last - 1);
-    for (uint32_t i = 1; i < last && json_call_may_reply(&call, 0); i++) {
-        const struct argument *key = &context->arguments[i];
-        struct map_value value;
-        const bool is_there =
-            json_call_open_found(&call, key, key_find(context, key, &value) ? &value : NULL);
-        if (is_there) {
-            json_find(&call.document, &path, !call.is_legacy, &call.matches);
-        }
-        if (is_there && (!call.is_legacy || call.matches.count > 0)) {
-            reply_text(&(struct printer){.call = &call});
-        } else {
-            reply_null(call.reply);
-        }
+    json_call_set_path(&call, context->arguments[context->arguments_count - 1]);
+    if (json_path_parse(&path, &call.work, call.path)) {
+        json_call_reply(&call, reply_of_each_key, &path);
     }
     json_path_deinit(&path);
     json_call_end(&call);
