@@ -1,5 +1,5 @@
-/* fuzz_json.c: any bytes as paths, values and a document (libFuzzer). Chance seldom makes a rich document, so one
- * that is refused is replaced by a sound one.
+/* fuzz_json.c: any bytes as paths, values and a document (libFuzzer). Chance seldom makes a rich document, so
+ * one that is refused is replaced by a sound one.
  *
  * Compact text stays as it is when it is parsed again. A path finds the same in small pieces as in the whole
  * text. Writes leave compact text in pieces of the right size. With damaged pieces, reads still end.

@@ -1,7 +1,7 @@
 /* json_document.h: finds values in compact text, which is in pieces or in one place.
  *
- * Places are offsets in the whole text. Pieces are looked up as far as they are needed, and stay borrowed: the
- * collection must not change, and the command must not call map_yield(), while it reads.
+ * Places are offsets in the whole text. Pieces are looked up as far as they are needed, and stay borrowed:
+ * the collection must not change, and the command must not call map_yield(), while it reads.
  */
 #ifndef JSON_DOCUMENT_H
 #define JSON_DOCUMENT_H
@@ -59,8 +59,8 @@ static inline uint8_t json_byte(struct json_document *document, uint32_t at)
     return piece == NULL ? 0 : piece->bytes[at - piece->from];
 }
 
-/* These two take the next part of a range, and move *from behind it. False: nothing is left. The second is for
- * the inside of a string, and gives an escape as the byte that it means, in `room`. */
+/* These two take the next part of a range, and move *from behind it. False: nothing is left. The second is
+ * for the inside of a string, and gives an escape as the byte that it means, in `room`. */
 bool json_next_part(struct json_document *document, uint32_t *from, uint32_t to, struct argument *part);
 bool json_next_plain_part(struct json_document *document, uint32_t *from, uint32_t to, struct argument *part,
                           uint8_t *room);

@@ -1,4 +1,5 @@
-/* json_merge.c: see json_merge.h. An object is passed once, and its names are looked up in the sorted patch. */
+/* json_merge.c: see json_merge.h. An object is passed once, and its names are looked up in the sorted
+ * patch. */
 #include "json_merge.h"
 
 #include "allocate.h"

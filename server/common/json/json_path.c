@@ -1,4 +1,5 @@
-/* json_path.c: see json_path.h. Recursive descent. An error moves the reader to the end, so all loops stop. */
+/* json_path.c: see json_path.h. Recursive descent. An error moves the reader to the end, so all loops
+ * stop. */
 #include "json_path.h"
 
 #include "allocate.h"

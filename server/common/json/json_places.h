@@ -1,7 +1,7 @@
 /* json_places.h: where JSON.SET, JSON.MSET and JSON.MERGE put their values, and the edits that follow.
  *
- * All places are found in the document as it was. They take effect in the order of their values. A place inside
- * what an earlier value has replaced is looked for in that value, by the same names and indexes.
+ * All places are found in the document as it was. They take effect in the order of their values. A place
+ * inside what an earlier value has replaced is looked for in that value, by the same names and indexes.
  */
 #ifndef JSON_PLACES_H
 #define JSON_PLACES_H

@@ -19,7 +19,8 @@
 
 /* For answers that are kept, and later sent by reply_translate(). It is RESP3, but for what RESP2 cannot be
  * told from: a null array is "*-1", reply_pairs() is "&" and their number, reply_pair() is "^",
- * reply_keyed() is "{" and its number, reply_keyed_pair() is "}", reply_only_for() is "?" and the protocol, or 0 for all. These bytes are on disk. */
+ * reply_keyed() is "{" and its number, reply_keyed_pair() is "}", reply_only_for() is "?" and the protocol,
+ * or 0 for all. These bytes are on disk. */
 enum { REPLY_PROTOCOL_KEPT = 4 };
 
 struct reply {
@@ -57,8 +58,8 @@ void reply_double_text(struct reply *reply, const char *text, size_t size);
 void reply_boolean(struct reply *reply, bool value); /* :1 / :0 in RESP2 */
 /* =txt: in RESP3, bulk in RESP2 */
 void reply_verbatim_text(struct reply *reply, const char *text, size_t size);
-/* Where the protocols have nothing in common. What follows is only for this one, 2 or 3, up to the next call of
- * either. False: the caller must not write it. */
+/* Where the protocols have nothing in common. What follows is only for this one, 2 or 3, up to the next call
+ * of either. False: the caller must not write it. */
 bool reply_only_for(struct reply *reply, int protocol);
 void reply_for_all(struct reply *reply);
 /* Replies that were written in RESP3 or REPLY_PROTOCOL_KEPT, one or several whole ones, in the client's

@@ -1,5 +1,5 @@
-/* small_nodes.c: for build/kvd-small-nodes, whose trees have nodes of 64 bytes, and whose documents have pieces of
- * that size. The linker sends calls of map_open() here. */
+/* small_nodes.c: for build/kvd-small-nodes, whose trees have nodes of 64 bytes, and whose documents have
+ * pieces of that size. The linker sends calls of map_open() here. */
 #include "map.h"
 
 enum storage_status open_real(const struct map_options *options, struct map **map,

@@ -1,7 +1,7 @@
 /* json_call.h: what the JSON commands share.
  *
- * A command begins, opens its key, finds the matches of its path, replies, and lists its edits. At its end the
- * edits are applied. Any error in `work` takes the place of the reply, and then nothing has changed.
+ * A command begins, opens its key, finds the matches of its path, replies, and lists its edits. At its end
+ * the edits are applied. Any error in `work` takes the place of the reply, and then nothing has changed.
  *
  * A write must count the same work whether or not anybody listens to its reply.
  */

@@ -1,5 +1,5 @@
-/* json_get.c: JSON.GET and JSON.MGET. A reply begins with its size, so the text is printed twice: first only to
- * count. */
+/* json_get.c: JSON.GET and JSON.MGET. A reply begins with its size, so the text is printed twice: first only
+ * to count. */
 #include "allocate.h"
 #include "command_text.h"
 #include "item_limits.h"

@@ -72,8 +72,8 @@ static struct json_span compute(struct json_call *call, struct json_value *value
     return text;
 }
 
-/* RESP3 gets an array of numbers, with either kind of path. RESP2 gets JSON text: the new texts are written as
- * one array, which serves as that reply. */
+/* RESP3 gets an array of numbers, with either kind of path. RESP2 gets JSON text: the new texts are written
+ * as one array, which serves as that reply. */
 static void compute_all(struct json_call *call, struct json_number by)
 {
     struct json_edits *edits = &call->edits;
