@@ -218,6 +218,8 @@ uint64_t map_bytes_since_freeze(const struct map *map);
 uint64_t map_replay_part(const struct map *map);
 /* The same of the frozen changes, which a restart applies again too until their checkpoint is written. */
 uint64_t map_frozen_replay_part(const struct map *map);
+/* The changes since the last freeze take a few MiB of memory or of log, and more than all that is stored. */
+bool map_has_outgrown_store(const struct map *map);
 /* True when nothing was applied since the last freeze. */
 bool map_is_clean(const struct map *map);
 /* The last checkpoint has left nodes of dead trees on the disk. Each further one removes some, also if the

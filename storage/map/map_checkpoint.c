@@ -21,6 +21,7 @@ enum {
      * (map_sizes.h) would make the next ones look just as large. */
     TABLE_BYTES_MAX = 16,
     NODE_TABLE_BYTES_MAX = 64, /* the same for nodes: one small item changes a whole leaf or more */
+    OUTGROWN_BYTES_MIN = 4 * 1024 * 1024,
     RELEASE_BYTES = 4 * 1024 * 1024,
     HURRIED_RELEASE_BYTES = 32 * 1024 * 1024,
     RETIRED_BYTES_MIN = 1024 * 1024,       /* smaller tables are freed at once */
@@ -98,6 +99,12 @@ uint64_t map_replay_part(const struct map *map)
 uint64_t map_frozen_replay_part(const struct map *map)
 {
     return replay_part(map, size_of_frozen(map).entries, map->checkpoint.is_begun ? map->frozen_changes : 0);
+}
+
+bool map_has_outgrown_store(const struct map *map)
+{
+    return max_u64(map->bytes_since_freeze, size_of_active(map).filled_bytes) >
+           max_u64(map->store->reading.used_bytes, OUTGROWN_BYTES_MIN);
 }
 
 bool map_is_clean(const struct map *map)

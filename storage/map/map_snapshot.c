@@ -5,6 +5,7 @@
 #include "free_pages.h"
 #include "lmdb_environment.h"
 #include "map_internal.h"
+#include "minimum.h"
 #include "read_ahead.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
@@ -15,7 +16,8 @@
 struct map_snapshot {
     struct map_store *store;
     MDB_txn *transaction;
-    MDB_cursor *cursor; /* of `part`; NULL: at its beginning */
+    uint64_t file_bytes; /* when it began */
+    MDB_cursor *cursor;  /* of `part`; NULL: at its beginning */
     struct read_ahead_walk ahead;
     struct codec codec;
     unsigned part;
@@ -85,6 +87,7 @@ enum storage_status map_snapshot_open(struct map *map, struct map_snapshot **sna
     }
     struct map_snapshot *opened = allocate_zeroed(1, sizeof *opened);
     opened->store = map->store;
+    lmdb_environment_get_usage(map->store->environment, &opened->file_bytes, &(uint64_t){0});
     opened->next = MAP_CHUNK_META;
     atomic_fetch_add(&map->store->snapshots_count, 1);
     enum storage_status status = map_snapshot_begin(opened, error);
@@ -144,6 +147,19 @@ enum storage_status map_snapshot_get_pinned_bytes(const struct map_snapshot *sna
         mdb_txn_abort(present);
     }
     return result == 0 ? STORAGE_OK : map_snapshot_fail(snapshot, result, error);
+}
+
+/* A node with a full disk must still be able to make a backup. Its deletions stay within the reserve. */
+bool map_snapshot_fills_disk(const struct map_snapshot *snapshot)
+{
+    enum { LEFT_PART = 8 }; /* of the growth */
+    struct storage_space space;
+    uint64_t file_bytes = 0, map_bytes = 0;
+    lmdb_environment_get_usage(snapshot->store->environment, &file_bytes, &map_bytes);
+    space_reserve_get(&snapshot->store->space, &space);
+    const uint64_t grown = file_bytes - min_u64(file_bytes, snapshot->file_bytes);
+    return grown > snapshot->store->space.reserve_bytes &&
+           (space.low || min_u64(space.disk_free_bytes, map_bytes - file_bytes) < grown / LEFT_PART);
 }
 
 /* ---- records ---- */

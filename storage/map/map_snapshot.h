@@ -8,7 +8,7 @@
  * checkpoints are written. All snapshots must be closed before the map (asserted).
  *
  * While a snapshot is open, LMDB cannot reuse the pages that it sees, and the file grows with every
- * checkpoint (pitfall 21). The caller watches map_snapshot_get_pinned_bytes(), and gives up beyond a limit.
+ * checkpoint (pitfall 21). The caller watches that, and gives up before writes suffer.
  */
 #ifndef MAP_SNAPSHOT_H
 #define MAP_SNAPSHOT_H
@@ -42,5 +42,7 @@ enum storage_status map_snapshot_read(struct map_snapshot *snapshot, uint8_t *ch
  * too. */
 enum storage_status map_snapshot_get_pinned_bytes(const struct map_snapshot *snapshot, uint64_t *bytes,
                                                   struct storage_error *error) STORAGE_MUST_CHECK;
+/* The file has grown since the snapshot began, and will soon have no more room to grow. */
+bool map_snapshot_fills_disk(const struct map_snapshot *snapshot);
 
 #endif

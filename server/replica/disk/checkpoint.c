@@ -32,6 +32,7 @@
 enum {
     DUE_PARTS = 2,    /* a checkpoint is done after 1 / DUE_PARTS of the way to the next one */
     REPLAY_PARTS = 2, /* a start applies again without a checkpoint what fits into so many of these ways */
+    SMALL_PAUSE_MS = 30 * 1000,
 };
 
 /* ---- the phase ----------------------------------------------------------------------------------- */
@@ -96,6 +97,14 @@ static bool has_grown(const struct replica *replica)
            map_is_filled(map, part, parts) || map_replay_part(map) >= PACED_SYNC_WHOLE / parts * part;
 }
 
+/* Keeps memory and log small if the data is. Under heavy load that would be all the time, hence the pause. */
+static bool has_outgrown_data(const struct replica *replica)
+{
+    return replica->now_ms >=
+               max_u64(replica->checkpointing->ended_ms, replica->started_ms) + SMALL_PAUSE_MS &&
+           !is_replaying(replica) && map_has_outgrown_store(replica->map);
+}
+
 static bool is_urgent(const struct replica *replica)
 {
     return map_durable_index(replica->map) <
@@ -123,7 +132,7 @@ static bool is_due(const struct replica *replica)
     return map_is_freeze_due(replica->map) || (!is_replaying(replica) && has_grown(replica)) ||
            disk_space_wants_checkpoint(replica) || backup_wants_checkpoint(replica) ||
            replica->disk_space->checkpoint_is_full || is_urgent(replica) || is_idle(replica) ||
-           replica->now_ms >= sweep_ms(replica);
+           replica->now_ms >= sweep_ms(replica) || has_outgrown_data(replica);
 }
 
 bool checkpoint_has(const struct replica *replica, uint64_t index)

@@ -14,6 +14,8 @@
 #include "formation.h"
 #include "forwarding.h"
 #include "join.h"
+#include "map_sizes.h"
+#include "minimum.h"
 #include "repair.h"
 #include "replica_state.h"
 #include "scrub.h"
@@ -23,7 +25,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { TAILS_WITHOUT_SNAPSHOTS = 8, TAILS_WITH_SNAPSHOTS = 4 };
+enum {
+    TAILS_WITHOUT_SNAPSHOTS = 8,
+    TAILS_WITH_SNAPSHOTS = 4,
+    AUTO_TAIL_BYTES_MIN = 32 << 20,
+    AUTO_TAIL_BYTES_MAX = 1 << 30,
+    ARCHIVE_RETURN_MS = 3600 * 1000,
+};
 
 /* ---- messages ------------------------------------------------------------------------------------ */
 
@@ -172,13 +180,35 @@ static bool is_log_short(const struct replica *replica)
     return replica->disk_space->log.low || replica->log_is_full;
 }
 
+static uint64_t whole_tail_bytes(const struct replica *replica, const struct log_store_usage *usage)
+{
+    return replica->options.log_tail_bytes != 0 ? replica->options.log_tail_bytes
+                                                : min_u64(AUTO_TAIL_BYTES_MAX, usage->map_bytes / 4);
+}
+
+/* A snapshot is cheaper than a log that is longer than the data. But an archive has no use for it. Members know
+ * of an archive only in memory, so after a start it gets time to return. */
+static uint64_t usual_tail_bytes(struct replica *replica, const struct log_store_usage *usage)
+{
+    struct persistence *persist = replica->persist;
+    const uint64_t whole = whole_tail_bytes(replica, usage);
+    if (replica->options.log_tail_bytes != 0 ||
+        archive_is_known(replica->statistics->archive, replica->wall_clock_ms)) {
+        return whole;
+    }
+    persist->start_bytes = persist->start_bytes != 0 ? persist->start_bytes : 1 + usage->entries_bytes;
+    const uint64_t kept =
+        replica->now_ms - replica->started_ms < ARCHIVE_RETURN_MS ? persist->start_bytes : 0;
+    return min_u64(whole, max_u64(max_u64(AUTO_TAIL_BYTES_MIN, kept), map_used_bytes(replica->map)));
+}
+
 /* How much log may be kept for members that are behind. So members that are a little behind are never cut
  * off, whoever leads. One that is further behind gets a snapshot. Half of the log's file is the limit in any
  * case: a full log can write nothing more (pitfall 19). */
 static uint64_t bytes_for_followers(const struct replica *replica, const struct log_store_usage *usage)
 {
     uint64_t tails = replica->io.send_snapshot == NULL ? TAILS_WITHOUT_SNAPSHOTS : TAILS_WITH_SNAPSHOTS;
-    uint64_t bytes = replica->options.log_tail_bytes * tails;
+    uint64_t bytes = whole_tail_bytes(replica, usage) * tails;
     return bytes < usage->map_bytes / 2 ? bytes : usage->map_bytes / 2;
 }
 
@@ -206,7 +236,7 @@ static void add_compaction(struct replica *replica, struct disk_job *job, uint32
     struct log_store_usage usage;
     log_store_get_usage(replica->options.log, &usage);
     bool is_short = is_log_short(replica);
-    uint64_t tail_bytes = is_short ? 0 : replica->options.log_tail_bytes;
+    uint64_t tail_bytes = is_short ? 0 : usual_tail_bytes(replica, &usage);
     if (usage.entries_bytes <= tail_bytes || replica->persist->reads_out > 0) {
         return;
     }

@@ -33,6 +33,7 @@ struct persistence {
     uint64_t persisted_sequence;
     struct held_message *held_first, *held_last;
     uint64_t unwanted_index; /* entries up to this one are dropped, even if a member lacks them */
+    uint64_t start_bytes;    /* of the log, when this node began; 0: not known yet */
     uint32_t reads_out;      /* LOG_READ jobs that are running */
 };
 

@@ -214,16 +214,16 @@ struct replica_options {
     uint64_t entry_bytes_max;
     uint64_t checkpoint_log_bytes; /* a checkpoint starts after this many bytes of applied log */
     uint64_t checkpoint_idle_ms;   /* ... or after so long without writes */
-    uint64_t log_tail_bytes;       /* kept in the log for slow followers, though the map on disk has it */
-    uint64_t data_bytes_max;       /* maxmemory; 0: no limit */
-    uint64_t eviction_policy;      /* maxmemory-policy: enum eviction_policy */
+    uint64_t log_tail_bytes;  /* kept in the log for slow followers, though the map on disk has it; 0: auto */
+    uint64_t data_bytes_max;  /* maxmemory; 0: no limit */
+    uint64_t eviction_policy; /* maxmemory-policy: enum eviction_policy */
     /* Requests and replies of one client in flight, before nothing more is read from it. */
     uint64_t client_pending_bytes_max;
     uint64_t pending_bytes_max; /* ... of all clients */
     /* Memory that one request may take: for its reply, or for what it changes. 0: kvd's own. */
     uint64_t request_bytes_max;
     uint64_t pop_room_bytes;   /* for tests: see pop_room.h. 0: kvd's own */
-    uint64_t pinned_bytes_max; /* by which the data file may grow during a read; 0: no limit */
+    uint64_t pinned_bytes_max; /* by which the data file may grow during a read; 0: the default */
     /* Clients that sent READONLY get answers from the local map as it is, without a read index. */
     uint64_t follower_reads_stale, standby_reads_stale;
     uint64_t leader_reads_lease; /* see leases.h */

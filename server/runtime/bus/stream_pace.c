@@ -44,6 +44,13 @@ bool stream_pace_allows(struct stream_pace *pace)
         return true;
     }
     pace->looked_ms = now;
+    if (map_snapshot_fills_disk(pace->snapshot)) {
+        return stream_wire_fail(&stream->wire, "the old pages that it keeps have nearly filled the disk, or "
+                                               "data-map-size. Make room, or raise snapshot-rate");
+    }
+    if (stream->owner->options.pinned_bytes_max == 0) {
+        return true;
+    }
     if (map_snapshot_get_pinned_bytes(pace->snapshot, &bytes, &error) != STORAGE_OK) {
         return stream_wire_fail(&stream->wire, "%.150s", error.text);
     }

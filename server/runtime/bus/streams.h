@@ -35,7 +35,7 @@ enum { STREAM_RATE_BYTES_MIN = 64 * 1024 }; /* what rate_bytes_max is at least, 
 struct streams_options {
     uint64_t node_id;
     uint64_t rate_bytes_max;   /* per second, of each stream that is sent, backups too */
-    uint64_t pinned_bytes_max; /* of pages that a stream keeps from being used again */
+    uint64_t pinned_bytes_max; /* of pages that a stream keeps from being used again; 0: no limit */
     uint64_t data_map_bytes;
     uint64_t compression;             /* enum compression */
     struct data_directory *directory; /* borrowed */

@@ -46,7 +46,6 @@ void config_fit_size(struct config *config, const char *name, uint64_t most)
 static void fit_address_space(struct config *config)
 {
     static const char *const names[] = {"data-map-size", "log-map-size"};
-    uint64_t log_map_before = config->log_map_bytes;
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         const struct setting *setting = config_find_setting(names[i]);
@@ -58,9 +57,6 @@ static void fit_address_space(struct config *config)
         while (*size / 2 >= setting->min && !address_space_has(2 * *size)) {
             *size /= 2;
         }
-    }
-    if (config->log_map_bytes < log_map_before) {
-        config_fit_size(config, "log-tail-bytes", config->log_map_bytes / 4);
     }
 }
 

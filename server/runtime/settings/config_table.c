@@ -23,7 +23,7 @@ enum { FIXED = false, LIVE = true }; /* is_changeable */
 static const char *const follower_reads_choices[] = {"linearizable", "stale", NULL};
 static const char *const leader_reads_choices[] = {"confirmed", "lease", NULL};
 static const char *const doubt_choices[] = {"lose", "put-back", NULL};
-static const char *const id_words[] = {"auto", NULL}; /* for 0 */
+static const char *const auto_words[] = {"auto", NULL}; /* for 0 */
 static const char *const role_choices[] = {"voter", "standby", NULL};
 static const char *const outage_choices[] = {"error", "close", NULL};
 static const char *const compression_choices[] = {"none", "lz4", "zstd", NULL}; /* as in enum compression */
@@ -51,7 +51,7 @@ _Static_assert(LOG_FORMAT_TEXT == 0 && LOG_FORMAT_JSON == 1, "log_format_choices
 #define GROUP_LOG     "Logging"
 
 const struct setting config_settings[] = {
-    {GROUP_CLUSTER, "id", FIXED, SETTING_NUMBER, AT(set_id), "1", 1, INT64_MAX, id_words, "NUMBER|auto",
+    {GROUP_CLUSTER, "id", FIXED, SETTING_NUMBER, AT(set_id), "1", 1, INT64_MAX, auto_words, "NUMBER|auto",
      "This node's id: one from `cluster`, or a new one with `join`. A data directory keeps its id forever. "
      "auto: the cluster assigns it."},
     {GROUP_CLUSTER, "cluster", FIXED, SETTING_LIST, AT(cluster), "", 0, 0, NULL, "ID=HOST:PORT,...",
@@ -310,7 +310,8 @@ const struct setting config_settings[] = {
     {GROUP_STORAGE, "checkpoint-log-bytes", LIVE, SETTING_SIZE, AT(replica.checkpoint_log_bytes), "1GiB",
      64 * KIB, 16 * GIB, NULL, "SIZE",
      "A checkpoint writes the changes in memory to the data file. It starts after this much log; earlier if "
-     "write-buffer-bytes is full, or if a restart would take too long. Not set: at most a 32nd of the "
+     "write-buffer-bytes is full, if the changes outgrow the data, or if a restart would take too long. Not "
+     "set: at most a 32nd of the "
      "memory."},
     {GROUP_STORAGE, "checkpoint-idle", LIVE, SETTING_DURATION, AT(replica.checkpoint_idle_ms), "10s", 100,
      60 * MINUTE, NULL, "TIME", "A checkpoint is also due when there were no writes for this time."},
@@ -319,17 +320,20 @@ const struct setting config_settings[] = {
      "A checkpoint is also due when replaying the changes would take about this long. Above 800 MB of "
      "data, the limit grows in proportion. A higher value means fewer disk writes, more memory, and a "
      "slower start after a crash."},
-    {GROUP_STORAGE, "log-tail-bytes", LIVE, SETTING_SIZE, AT(replica.log_tail_bytes), "1GiB", 1 * MIB,
-     1 * TIB, NULL, "SIZE",
-     "How much log is kept for members that were down; up to four times this while one lags a little. A "
-     "member that needs more gets a snapshot. On disk the log may take twice as much."},
+    {GROUP_STORAGE, "log-tail-bytes", LIVE, SETTING_SIZE, AT(replica.log_tail_bytes), "auto", 1 * MIB,
+     1 * TIB, auto_words, "SIZE|auto",
+     "How much log is kept for members and archives that were down; up to four times this while a member "
+     "lags. A "
+     "member that needs more gets a snapshot. On disk the log may take twice as much. auto: 1GiB, but "
+     "without an archive or a lagging member only as much as the data, at least 32MiB."},
     {GROUP_STORAGE, "snapshot-rate", FIXED, SETTING_SIZE, AT(snapshot_rate_bytes), "50MiB",
      STREAM_RATE_BYTES_MIN, 64 * GIB, NULL, "SIZE",
      "The most that a snapshot or a backup sends in a second."},
-    {GROUP_STORAGE, "snapshot-pinned-bytes", FIXED, SETTING_SIZE, AT(replica.pinned_bytes_max), "8GiB",
-     1 * MIB, 64 * TIB, NULL, "SIZE",
-     "While a snapshot or backup is sent, the data file keeps the old pages. If they exceed this, a snapshot "
-     "starts over and a backup fails."},
+    {GROUP_STORAGE, "snapshot-pinned-bytes", FIXED, SETTING_SIZE, AT(replica.pinned_bytes_max), "auto",
+     1 * MIB, 64 * TIB, auto_words, "SIZE|auto",
+     "While a snapshot or backup is sent, the data file keeps the old pages. If they exceed this, or nearly "
+     "fill the disk, a snapshot "
+     "starts over and a backup fails. auto: only the disk counts, but a long read may keep 8GiB."},
     {GROUP_STORAGE, "write-buffer-bytes", FIXED, SETTING_SIZE, AT(write_buffer_bytes), "1GiB", 1 * MIB,
      64 * GIB, NULL, "SIZE",
      "Memory for writes that are not in the data file yet; twice this during a checkpoint. A higher value "

@@ -168,15 +168,15 @@ void config_format_size(uint64_t bytes, char to[CONFIG_VALUE_BYTES_MAX])
 
 void config_format_value(const struct setting *setting, uint64_t value, char to[CONFIG_VALUE_BYTES_MAX])
 {
+    if (value == 0 && setting->choices != NULL) {
+        (void)snprintf(to, CONFIG_VALUE_BYTES_MAX, "%s", setting->choices[0]);
+        return;
+    }
     switch (setting->type) {
     case SETTING_NUMBER:
     case SETTING_LIMIT:
     case SETTING_SIGNED:
     case SETTING_BYTES:
-        if (value == 0 && setting->choices != NULL) {
-            (void)snprintf(to, CONFIG_VALUE_BYTES_MAX, "%s", setting->choices[0]);
-            return;
-        }
         (void)snprintf(to, CONFIG_VALUE_BYTES_MAX, "%" PRId64, (int64_t)value); /* CONFIG_NO_LIMIT: -1 */
         return;
     case SETTING_DURATION:
@@ -242,6 +242,10 @@ bool config_set(struct config *config, const struct setting *setting, const char
     bool understood = false;
     const char *form = "";
 
+    if (setting->choices != NULL && strcasecmp(setting->choices[0], text) == 0) {
+        *config_number(config, setting) = 0;
+        return true;
+    }
     switch (setting->type) {
     case SETTING_TEXT:
     case SETTING_LIST:
@@ -254,10 +258,6 @@ bool config_set(struct config *config, const struct setting *setting, const char
     case SETTING_SIGNED:
         return set_signed(config, setting, text, problem, problem_bytes);
     case SETTING_NUMBER:
-        if (setting->choices != NULL && strcasecmp(setting->choices[0], text) == 0) {
-            *config_number(config, setting) = 0;
-            return true;
-        }
         understood = config_parse_number(text, &value);
         form = "a whole number, in digits only";
         break;

@@ -384,9 +384,10 @@ static bool others_wait(const struct replica *replica)
 
 static bool keeps_old_data(const struct replica *replica, const struct long_read *read)
 {
-    const uint64_t pinned_max = replica->options.pinned_bytes_max;
+    const uint64_t pinned_max =
+        replica->options.pinned_bytes_max != 0 ? replica->options.pinned_bytes_max : UINT64_C(8) << 30;
     return read->view != NULL && (map_views_keep_too_much(read->map, replica_request_bytes_max(replica)) ||
-                                  (pinned_max != 0 && map_view_growth_bytes(read->view) > pinned_max));
+                                  map_view_growth_bytes(read->view) > pinned_max);
 }
 
 /* Why it has to end; NULL: it need not. `unsent_bytes`: of this one and all newer ones. */

@@ -1,8 +1,11 @@
 /* test_entries_compaction.c: which entries of the log are dropped, and whom that may cut off. */
 #include "replica_cluster.h"
+#include "replica_state.h"
+#include "statistics.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
@@ -164,9 +167,41 @@ static void test_pitfall_19_a_member_that_stays_away_does_not_fill_the_log_of_th
     cluster_destroy(cluster);
 }
 
+/* Returns how many MiB the log has then. */
+static uint64_t overwrite_one_key(struct cluster_node *node, int mib)
+{
+    static char line[52 * 1024];
+    struct log_store_usage usage;
+    (void)snprintf(line, sizeof line, "SET key %0*d", (int)sizeof line - 10, 0);
+    for (int i = 0; i < mib * 20; i++) {
+        cluster_tell_leader(node->cluster, line, "+OK");
+        cluster_run(node->cluster, 200);
+    }
+    log_store_get_usage(node->log, &usage);
+    return usage.entries_bytes >> 20;
+}
+
+static void test_the_log_of_little_data_stays_short_unless_there_is_an_archive(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(1, 9);
+    cluster->log_map_bytes = 1 << 30;
+    cluster->defaults.log_tail_bytes = 0;
+    cluster_start_all(cluster);
+    struct cluster_node *node = cluster_await_leader(cluster);
+    assert_in_range(overwrite_one_key(node, 42), 30, 35);
+    node->replica->statistics->archive.heard_ms = node->replica->wall_clock_ms;
+    assert_in_range(overwrite_one_key(node, 10), 40, 46);
+    cluster_crash(node);
+    assert_true(cluster_start_node(node));
+    assert_in_range(overwrite_one_key(cluster_await_leader(cluster), 2), 40, 48);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_log_of_little_data_stays_short_unless_there_is_an_archive),
         cmocka_unit_test(test_the_log_is_compacted_behind_the_map_but_for_a_tail),
         cmocka_unit_test(test_a_member_that_is_a_little_behind_is_not_cut_off_by_compaction),
         cmocka_unit_test(test_one_that_is_cut_off_takes_nobody_with_it),
