@@ -1,0 +1,204 @@
+#!/usr/bin/python3
+"""What data costs on one node, beside RocksDB and Redis. It needs root, librocksdb-dev and `tests/get-server redis`.
+
+space     bytes for each item of seven kinds
+requests  bytes written, pages read and processor time for each request: cached, and with over nine times the memory
+get       a cached GET through a socket, with each kind of compression
+"""
+import argparse
+import contextlib
+import ctypes
+import json
+import os
+import random
+import re
+import statistics
+import subprocess
+import sys
+import tempfile
+import types
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from cost_data import KINDS, MANY_ITEMS, Command, session, token
+from cost_systems import PATIENCE_S, Rocks, Usage, redis, save, send  # it puts the harness of tests/cluster on the path
+
+import kvcli
+from control_groups import Limits, empty_page_cache
+from kvd_cluster import Cluster, test_directory_root
+
+Rows = Iterator[tuple[str, ...]]
+
+REDIS = str(Path(__file__).resolve().parents[2] / "build" / "redis" / "redis-server")
+SETTINGS = {"scrub-rate": 0, "command-timeout": "10m"}
+MEMORY_MIB = 256
+STORED = {"session": (1_950_000, 1_950_000), "sorted": (600_000, 100), "hash": (1_000_000, 1_000_000), "list": (1_200_000, 60_000)}  # items, keys
+REQUESTS = {"get": "`GET` of a session", "session": "`SET EX` over a session", "sorted": "`ZADD`", "hash": "`HSET`", "list": "`LPUSH`"}
+REQUESTS_COUNT = 100_000
+
+
+def items(kind: str, count: int, keys: int) -> Iterator[Command]:
+    return (KINDS[kind].write(number % keys, number) for number in range(count))
+
+
+def folder() -> tempfile.TemporaryDirectory[str]:
+    return tempfile.TemporaryDirectory(prefix="kvd-cost-", dir=test_directory_root())
+
+
+# ---- space ----
+
+def lz4_share(commands: list[Command]) -> float:
+    """What is left of values that are compressed alone."""
+    library, room = ctypes.CDLL("liblz4.so.1"), ctypes.create_string_buffer(1 << 20)
+    values = [max(one, key=len) for one in commands[:2000]]
+    return float(sum(min(len(value), library.LZ4_compress_default(value, room, len(value), len(room))) for value in values) / sum(map(len, values)))
+
+
+def kvd_bytes(commands: list[Command], compression: str) -> tuple[int, int]:
+    """Of the data file, before and after a compaction. The buffer is that of a node with 1 GiB."""
+    with Cluster(1, SETTINGS | {"compression": compression, "write-buffer-bytes": "32MiB"}) as cluster, cluster.wait_for_leader().connect() as client:
+        send(client, commands)
+        save(cluster.nodes[0])
+        before = cluster.nodes[0].status()["data_file_bytes"]
+        subprocess.run(kvcli.command(cluster.nodes, "compact"), check=True, capture_output=True, timeout=PATIENCE_S)
+        return before, cluster.nodes[0].status()["data_file_bytes"]
+
+
+def space(scale: float, only: list[str]) -> Rows:
+    yield "bytes for each item", "sent", "LZ4 leaves", "`lz4`; compacted", "`zstd`; compacted", "RocksDB", "Redis 8, in memory"
+    for kind in only or KINDS:
+        count = int(KINDS[kind].count * scale)
+        commands = list(items(kind, count, 20 if kind in MANY_ITEMS else count))
+        with folder() as directory, redis(REDIS, directory) as (_, client):
+            send(client, commands)
+            in_redis = int(re.findall(rb"used_memory:(\d+)", client.command("INFO", "memory"))[0])
+            rocks = Rocks(directory)
+            rocks.run(commands)
+            in_rocks = rocks.close()
+        sent = sum(len(word) for one in commands for word in one[1:])
+        yield (KINDS[kind].title, f"{sent / count:,.0f}", f"{lz4_share(commands):.2f}",
+               *("; ".join(f"{size / count:,.0f}" for size in kvd_bytes(commands, method)) for method in ("lz4", "zstd")),
+               f"{in_rocks / count:,.0f}", f"{in_redis / count:,.0f}")
+
+
+# ---- requests ----
+
+def stored(kind: str, scale: float) -> Iterator[Command]:
+    """What is added before the requests of this kind. The sessions come first, and stay."""
+    name = {"get": "session", "session": ""}.get(kind, kind)
+    return items(name, *(1 + int(count * scale) for count in STORED[name])) if name else iter(())
+
+
+def requests_of(kind: str, scale: float) -> list[Command]:
+    keys = random.choices(range(1 + int(STORED.get(kind, STORED["session"])[1] * scale)), k=int(REQUESTS_COUNT * scale))
+    return [(b"GET", b"session:" + token(key)) if kind == "get" else KINDS[kind].write(key, random.getrandbits(40)) for key in keys]
+
+
+def cost_of(pid: int, client: Any, commands: list[Command], node: Any = None) -> Usage:
+    before = Usage.of(pid)
+    send(client, commands, 50)
+    if node is not None:
+        save(node)
+    return Usage.of(pid).each_since(before, len(commands))
+
+
+def kvd_costs(kinds: list[str], scale: float) -> Iterator[tuple[Usage, Usage]]:
+    with Cluster(1, SETTINGS) as cluster:
+        node = cluster.wait_for_leader()
+        for kind in kinds:
+            with node.connect() as client:
+                send(client, stored(kind, scale))
+                save(node)
+                subprocess.run(["cat", *Path(node.directory).glob("map-*/data.mdb")], stdout=subprocess.DEVNULL, check=True)
+                cached = cost_of(node.process.pid, client, requests_of(kind, scale), node)
+            with Limits() as limits:
+                limits.reboot(cluster, MEMORY_MIB)
+                with node.connect() as client:
+                    cold = cost_of(node.process.pid, client, requests_of(kind, scale), node)
+                node.terminate()
+                node.wait_exit()
+            node.prefix = []
+            cluster.restart_all()
+            cluster.wait_for_leader()
+            yield cached, cold
+
+
+def rocks_cost(directory: str, kind: str, scale: float) -> Usage:
+    """The time includes Python's calls."""
+    rocks, commands = Rocks(directory), requests_of(kind, scale)
+    before = Usage.of(os.getpid())
+    rocks.run(commands, reads_first=True)
+    rocks.settle()
+    cost = Usage.of(os.getpid()).each_since(before, len(commands))
+    rocks.close()
+    return cost
+
+
+def rocks_costs(kinds: list[str], scale: float) -> Iterator[tuple[Usage, Usage]]:
+    with folder() as directory, Limits() as limits:
+        child = types.SimpleNamespace(id=1, prefix=[], directory=directory)
+        limits.limit_memory(child, MEMORY_MIB + 96)  # for Python and the requests
+        for kind in kinds:
+            rocks = Rocks(directory)
+            rocks.run(stored(kind, scale))
+            rocks.close()
+            subprocess.run(["cat", *Path(directory).glob("*.sst")], stdout=subprocess.DEVNULL, check=True)
+            cached = rocks_cost(directory, kind, scale)
+            empty_page_cache(child)
+            said = subprocess.check_output([*child.prefix, sys.executable, __file__, "requests", f"--rocks={directory}", f"--scale={scale}", "--only", kind])
+            yield cached, Usage(**json.loads(said))
+
+
+def redis_costs(kinds: list[str], scale: float) -> Iterator[tuple[Usage]]:
+    with folder() as directory, redis(REDIS, directory) as (pid, client):
+        for kind in kinds:
+            send(client, stored(kind, scale))
+            yield (cost_of(pid, client, requests_of(kind, scale)),)
+
+
+def requests(scale: float, only: list[str]) -> Rows:
+    kinds = only or list(REQUESTS)
+    yield "bytes written; pages read; µs", "kvd, cached", "kvd, cold", "RocksDB, cached", "RocksDB, cold", "Redis 8"
+    for kind, *systems in zip(kinds, *(list(costs(kinds, scale)) for costs in (kvd_costs, rocks_costs, redis_costs))):
+        yield REQUESTS[kind], *(f"{one.written:,.0f}; {one.pages:.1f}; {one.microseconds:.0f}" for system in systems for one in system)
+
+
+# ---- a cached GET ----
+
+def get(scale: float, only: list[str]) -> Rows:
+    values = [value for value in map(session, range(5000)) if 900 <= len(value) <= 1200]
+    keys, methods = int(50_000 * scale), ["none", *(only or ["lz4", "zstd"])]
+    yield "`GET` of 1 kB, 50 clients", "µs", "times that of `none`"
+    with contextlib.ExitStack() as stack:
+        nodes = [stack.enter_context(Cluster(1, SETTINGS | {"compression": method})).wait_for_leader() for method in methods]
+        times: list[list[float]] = [[] for _ in nodes]
+        for node in nodes:
+            with node.connect() as client:
+                send(client, ((b"SET", b"key:%012d" % key, values[key % len(values)]) for key in range(keys)))
+            save(node)
+        for node, its_times in list(zip(nodes, times)) * 15:
+            before = Usage.of(node.process.pid)
+            subprocess.run(f"redis-benchmark -h {node.host} -p {node.client_port} -t get -r {keys} -n {keys}".split(), check=True, capture_output=True)
+            its_times.append(Usage.of(node.process.pid).each_since(before, keys).microseconds)
+    for method, its_times in zip(methods, times):
+        yield f"`{method}`", f"{statistics.median(its_times):.1f}", f"{statistics.median(one / plain for one, plain in zip(its_times, times[0])):.2f}"
+
+
+def main() -> None:
+    parts = {"space": space, "requests": requests, "get": get}
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("part", choices=parts)
+    parser.add_argument("--scale", type=float, default=1, help="of all counts")
+    parser.add_argument("--only", nargs="+", default=[], help="these rows; requests begin with get")
+    parser.add_argument("--rocks", help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    if options.rocks:
+        print(json.dumps(vars(rocks_cost(options.rocks, options.only[0], options.scale))))
+        return
+    for row in parts[options.part](options.scale, options.only):
+        print(f"| {' | '.join(row)} |", flush=True)
+
+
+if __name__ == "__main__":
+    main()
