@@ -187,6 +187,7 @@ struct prepared_node compressor_prepare_node(struct compressor *compressor, MDB_
     struct prepared_node prepared = {.key = key, .plain = node};
 
     if (takes_size(compressor, node.size, NODE_BYTES_MIN) && !may_be_inner(compressor, &node) &&
+        map_node_get_number(key.mv_data) < MAP_NODE_PLAIN_FROM &&
         map_node_get_number(key.mv_data) != MAP_SUBTREES_NODE) {
         prepared.compressed = try_compress(compressor, NODE_FRAME, node.bytes, node.size);
     }

@@ -27,6 +27,9 @@ enum { MAP_NODE_BYTES_MAX = 1024 * 1024 * 1024 };
 /* With its hash and LMDB's header, such a node fills a page of 4 KiB. */
 enum { MAP_NODE_PIECE_BYTES = 4072 };
 
+/* Nodes from this number on are never compressed: commands pass very many of them to read a few bytes. */
+#define MAP_NODE_PLAIN_FROM (UINT64_C(1) << 62)
+
 /* The entry that made the tree, and a number within that entry. */
 struct map_tree {
     uint64_t entry;

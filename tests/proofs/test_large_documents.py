@@ -97,3 +97,14 @@ def test_many_long_reads_share_the_memory():
             client.send("JSON.GET", "d", "$[*]")
         assert all("1000000 matches" in client.read_reply() for client in clients)
         assert cluster.node(1).resident_bytes("VmHWM") < 150 * MIB
+
+
+def test_a_small_node_reads_more_than_request_memory_from_its_disk():
+    """What is compressed there is borrowed as a copy."""
+    with Cluster(1, {"request-memory": "32MiB"}, plain=True) as cluster, Connection(cluster.node(1).settings["plain-listen"]) as client:
+        assert client.command("JSON.SET", "d", "$", "[]") == "OK"
+        for n in range(500):
+            assert client.pipeline([("JSON.ARRAPPEND", "d", "$", string(100000)), ("JSON.SET", n, "$", f"[{string(100000)},1]")])[1] == "OK"
+        assert client.command("SAVE") == "OK"
+        assert client.command("JSON.STRLEN", "d", "[499]") == 99998
+        assert client.command("JSON.MGET", *range(500), "[1]") == [b"1"] * 500

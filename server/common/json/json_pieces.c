@@ -9,6 +9,9 @@
 #include "tree_change.h"
 
 enum { IN_STRING = 128, PIECE_BYTES_MIN = 32, PIECES_AT_ONCE = 64 };
+/* A search reads the head of each piece on its way, and keeps them all borrowed. So the further nodes of a
+ * document that has so many pieces are not compressed. */
+enum { COMPRESSED_PIECES = 64 };
 
 bool json_pieces_read_head(const struct item *item, struct json_head *head)
 {
@@ -76,6 +79,7 @@ static void splice(struct json_cutter *cutter, const struct item *items, size_t 
     struct tree_splice change = {
         .from = NODE_HEAD_BYTES, .removed = cutter->old_count > 0, .items = items, .count = count};
     struct tree_path path;
+    tree->nodes->next |= tree->count >= COMPRESSED_PIECES ? MAP_NODE_PLAIN_FROM : 0;
     if (!pace_note(tree->nodes->home->pace, (count + 1) * 2 * JSON_PIECE_BYTES_MAX)) {
         (void)tree_nodes_stop(tree->nodes);
     } else if (tree_seek_position(tree, cutter->position, &path) &&
