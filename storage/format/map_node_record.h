@@ -10,9 +10,9 @@
  * that seed, plus storage_hash_blocks() of the node with it. A root has the sum of the hashes of its nodes.
  * So the digest covers them.
  *
- * A node has no room for a flag, so its checksum is one. A compressed node begins with the hash of what follows,
- * with all bits inverted, as no plain one does. Then come a tag (4), the plain node's hash (8), and compressed
- * bytes (compressed.h). A node without the tag is plain, which shows without reading all of it.
+ * A node has no room for a flag, so its checksum is one. A compressed node begins with the hash of what
+ * follows, with all bits inverted, as no plain one does. Then come a tag (4), the plain node's hash (8), and
+ * compressed bytes (compressed.h). A node without the tag is plain, which shows without reading all of it.
  */
 #ifndef MAP_NODE_RECORD_H
 #define MAP_NODE_RECORD_H

@@ -14,8 +14,8 @@
  *
  * The hash is both what the key adds to the digest and how disk rot is noticed (pitfall 27).
  *
- * With flag 2, the value is a checksum (8) and compressed bytes (compressed.h). The hash stays that of the plain
- * record. The checksum covers the name and all else that is stored, so the head can be trusted without
+ * With flag 2, the value is a checksum (8) and compressed bytes (compressed.h). The hash stays that of the
+ * plain record. The checksum covers the name and all else that is stored, so the head can be trusted without
  * decompressing. Roots and the values of long keys are always plain.
  */
 #ifndef MAP_RECORD_H

@@ -1,7 +1,7 @@
 /* index_checkpoint.h: what a checkpoint changes in `scan` and `expiry` (map_store.h).
  *
- * The changes are collected while the keys are written, and are made in the order of the index. So each of its
- * pages is read and written once. Results are LMDB's.
+ * The changes are collected while the keys are written, and are made in the order of the index. So each of
+ * its pages is read and written once. Results are LMDB's.
  */
 #ifndef INDEX_CHECKPOINT_H
 #define INDEX_CHECKPOINT_H

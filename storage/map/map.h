@@ -166,9 +166,10 @@ uint64_t map_scan(struct map *map, unsigned database, uint64_t cursor, size_t ke
                                 const struct map_value *value),
                   void *context);
 
-/* What is compressed on the disk is borrowed as a copy. Copies last until their command ends or yields; outside
- * of commands, until the entry or the turn ends. A loop that may read more than memory holds frees them earlier:
- * it takes a mark before it begins, and releases whenever it holds nothing that it has read since. */
+/* What is compressed on the disk is borrowed as a copy. Copies last until their command ends or yields;
+ * outside of commands, until the entry or the turn ends. A loop that may read more than memory holds frees
+ * them earlier: it takes a mark before it begins, and releases whenever it holds nothing that it has read
+ * since. */
 uint64_t map_mark(const struct map *map);
 void map_release(struct map *map, uint64_t mark);
 /* Memory that the copies of this task take. */

@@ -17,6 +17,7 @@ from pathlib import Path
 
 from bench import Bench  # first, because it puts the harness of tests/cluster on the path
 
+import cost
 import failover
 import gateway_bench
 import headline
@@ -115,6 +116,8 @@ TABLES: dict[str, tuple[str, Callable[[Bench], Rows]]] = {
     "failover": (BENCHMARKS, failovers),
     "gateway": (BENCHMARKS, gateway),
     "distance": (BENCHMARKS, far_apart),
+    "space": (BENCHMARKS, lambda bench: cost.space(0.01 if bench.options.quick else 1, [])),
+    "requests": (BENCHMARKS, lambda bench: cost.requests(0.01 if bench.options.quick else 1, [])),
     "operations": (BENCHMARKS, operations.rows),
 }
 

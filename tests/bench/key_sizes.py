@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The bytes that one string takes: as data, in the data file, in a backup and in the log. Keys are written through a gateway."""
+"""The bytes that one random string takes: as data, in the data file, in a backup and in the log. Keys are written through a gateway."""
 import argparse
 import secrets
 import sys
@@ -21,7 +21,7 @@ def measure(name_bytes: int, value_bytes: int) -> dict[str, float]:
         with Archive(cluster.nodes, log) as archive:
             archive.wait_for_backups()
             for _ in range(PIPELINES):
-                writes = [("SET", secrets.token_urlsafe(name_bytes)[:name_bytes], "x" * value_bytes) for _ in range(PIPELINE)]
+                writes = [("SET", secrets.token_urlsafe(name_bytes)[:name_bytes], secrets.token_bytes(value_bytes)) for _ in range(PIPELINE)]
                 assert client.pipeline(writes) == ["OK"] * PIPELINE
             archive.stop()
         kvcli(cluster.nodes, "backup", backup)  # it begins with a checkpoint

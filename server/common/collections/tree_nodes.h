@@ -43,12 +43,12 @@ struct tree_home {
 /* For loops that hold nothing of what they have read since the mark: see map_mark(). */
 static inline uint64_t tree_home_mark(const struct tree_home *home)
 {
-    return home->calls->mark == NULL ? 0 : home->calls->mark(home->map);
+    return home->calls == NULL || home->calls->mark == NULL ? 0 : home->calls->mark(home->map);
 }
 
 static inline void tree_home_release(const struct tree_home *home, uint64_t mark)
 {
-    if (home->calls->release != NULL) {
+    if (home->calls != NULL && home->calls->release != NULL) {
         home->calls->release(home->map, mark);
     }
 }

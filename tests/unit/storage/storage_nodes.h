@@ -44,6 +44,8 @@ static inline enum storage_status node_try_open(const char *path, struct node_st
             .directory = data_directory_map_path(stores->directory, log_store_map_generation(stores->log)),
             .map_bytes = TESTING_MAP_BYTES,
             .hash_seed = 42,
+            .compression = COMPRESSION_LZ4,
+            .node_bytes = 64, /* so that small values are compressed */
             .buffer_bytes_max = 1024 * 1024};
         status = map_open(&options, &stores->map, error);
     }

@@ -1,5 +1,5 @@
-/* test_storage_read_ahead.c: which pages are read ahead. madvise() and getrusage() are defined here in place of
- * the C library's. */
+/* test_storage_read_ahead.c: which pages are read ahead. madvise() and getrusage() are defined here in place
+ * of the C library's. */
 #include "map_internal.h"
 #include "storage_snapshots.h"
 

@@ -196,8 +196,8 @@ static void note_change(struct replica *listener, const struct key_change *chang
     }
 }
 
-/* With KVD_TEST_COMPRESSED=N, the first N writes of a test are compressed at once. So its commands meet copies,
- * and the sanitizer sees whether they hold one for too long. */
+/* With KVD_TEST_COMPRESSED=N, the first N writes of a test are compressed at once. So its commands meet
+ * copies, and the sanitizer sees whether they hold one for too long. */
 static void maybe_compress(struct commands_testing *testing)
 {
     const char *count = getenv("KVD_TEST_COMPRESSED");
