@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "minimum.h"
+#include "prefetch.h"
 #include "storage_bytes.h"
 
 enum { PIECES_AHEAD = 64, LISTED_PIECES = 8 * PIECES_LIST_BYTES };
@@ -77,7 +78,7 @@ static struct map_node get_piece(const struct pieces *pieces, uint64_t index)
 {
     const struct tree_home *home = pieces->home;
     struct map_node node;
-    if (index < pieces_count(pieces)) {
+    if (index * pieces->piece_bytes < pieces->size) {
         if (home->calls->get(home->map, home->database, pieces->tree, number_of(pieces, index), &node) &&
             node.size <= pieces->piece_bytes) {
             return node;
@@ -95,8 +96,10 @@ uint8_t pieces_get_byte(const struct pieces *pieces, uint64_t at)
     if (pieces->home == NULL) {
         return pieces->bytes[at];
     }
-    const struct map_node node = get_piece(pieces, at / pieces->piece_bytes);
-    return at % pieces->piece_bytes < node.size ? node.bytes[at % pieces->piece_bytes] : 0;
+    const uint32_t size = (uint32_t)pieces->piece_bytes, index = (uint32_t)at / size,
+                   within = (uint32_t)at % size;
+    const struct map_node node = get_piece(pieces, index);
+    return within < node.size ? node.bytes[within] : 0;
 }
 
 void pieces_ask(const struct pieces *pieces, uint64_t at)
@@ -227,13 +230,38 @@ static void write_piece(struct pieces *pieces, uint64_t index, struct map_node o
     pieces->stored_bytes += end - old.size;
 }
 
-void pieces_set_bits(struct pieces *pieces, uint64_t at, uint8_t bits)
+/* Each step is taken for all bits, so that their cache misses overlap. */
+void pieces_set_bits(struct pieces *pieces, const uint64_t *bits, size_t count)
 {
-    const uint64_t index = at / pieces->piece_bytes, within = at % pieces->piece_bytes;
-    const struct map_node old = get_piece(pieces, index);
-    const uint8_t before = within < old.size ? old.bytes[within] : 0, after = before | bits;
-    if (after != before) {
-        write_piece(pieces, index, old, within, (struct argument){&after, 1});
+    enum { CACHED_BYTES = 2 << 20, HASHED_BYTES = 128 };
+    const struct tree_home *home = pieces->home;
+    struct map_next_node next[PIECES_BITS_MAX];
+    struct map_node old[PIECES_BITS_MAX];
+    uint32_t index[PIECES_BITS_MAX], within[PIECES_BITS_MAX];
+    uint64_t written = 0; /* a bit for each piece, by its index modulo 64 */
+    assert(count > 0 && count <= PIECES_BITS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        index[i] = (uint32_t)(bits[i] / 8) / (uint32_t)pieces->piece_bytes;
+        within[i] = (uint32_t)(bits[i] / 8) % (uint32_t)pieces->piece_bytes;
+        next[i] = (struct map_next_node){pieces->tree, number_of(pieces, index[i]), home->database};
+    }
+    if (pieces->stored_bytes > CACHED_BYTES && !pieces_may_be_cold(pieces)) {
+        home->calls->prefetch(home->map, next, count);
+    }
+    for (size_t i = 0; i < count; i++) {
+        old[i] = get_piece(pieces, index[i]);
+        const size_t block = min_u64(within[i] - within[i] % HASHED_BYTES, old[i].size);
+        prefetch_bytes(old[i].bytes + block, min_u64(HASHED_BYTES, old[i].size - block));
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct map_node node =
+            (written >> index[i] % 64 & 1) != 0 ? get_piece(pieces, index[i]) : old[i];
+        const uint8_t before = within[i] < node.size ? node.bytes[within[i]] : 0;
+        const uint8_t after = (uint8_t)(before | 1 << bits[i] % 8);
+        if (after != before) {
+            write_piece(pieces, index[i], node, within[i], (struct argument){&after, 1});
+            written |= UINT64_C(1) << index[i] % 64;
+        }
     }
 }
 

@@ -13,6 +13,7 @@
 enum {
     PIECES_BYTES_MAX = 512 * 1024 * 1024, /* as in Redis */
     PIECES_ROOT_BYTES = 64,
+    PIECES_BITS_MAX = 16,
     PIECES_LIST_BYTES = 256,
 };
 
@@ -73,8 +74,8 @@ static inline bool pieces_may_be_cold(const struct pieces *pieces)
 
 /* After pieces_may_be_cold(): the piece with this byte is read along with the next one that is needed. */
 void pieces_ask(const struct pieces *pieces, uint64_t at);
-/* In a byte within its size. */
-void pieces_set_bits(struct pieces *pieces, uint64_t at, uint8_t bits);
+/* Up to PIECES_BITS_MAX, within its size. The lowest bit of a byte comes first. */
+void pieces_set_bits(struct pieces *pieces, const uint64_t *bits, size_t count);
 /* It grows if need be. */
 void pieces_write(struct pieces *pieces, uint64_t at, struct argument bytes);
 /* `to` is empty. */

@@ -103,12 +103,14 @@ void open_string_write(struct open_string *open, uint64_t at, struct argument by
     }
 }
 
-void open_string_set_bits(struct open_string *open, uint64_t at, uint8_t bits)
+void open_string_set_bits(struct open_string *open, const uint64_t *bits, size_t count)
 {
     if (open->text.home != NULL) {
-        pieces_set_bits(&open->text, at, bits);
-    } else {
-        open->copy[at] |= bits;
+        pieces_set_bits(&open->text, bits, count);
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        open->copy[bits[i] / 8] |= (uint8_t)(1 << bits[i] % 8);
     }
 }
 

@@ -37,7 +37,7 @@ bool open_string_may_grow(const struct open_string *open, uint64_t size, bool is
 bool open_string_prepare(struct open_string *open, uint64_t size);
 /* Within its size. */
 void open_string_write(struct open_string *open, uint64_t at, struct argument bytes);
-void open_string_set_bits(struct open_string *open, uint64_t at, uint8_t bits);
+void open_string_set_bits(struct open_string *open, const uint64_t *bits, size_t count); /* see pieces.h */
 /* `event` is of the class of strings, or NULL. False: nothing was stored, see key_store_value(). */
 bool open_string_save(struct open_string *open, const char *event);
 void open_string_discard(struct open_string *open); /* if no byte has changed */

@@ -170,9 +170,13 @@ enum filter_addition open_filter_add(struct open_filter *open, struct argument i
         return FILTER_STOPPED;
     }
     struct bloom_part *last = &head->parts[head->count - 1];
-    for (uint32_t i = 0; i < last->hashes; i++) {
-        const uint64_t bit = bloom_part_bit(last, hash, i);
-        open_string_set_bits(&open->string, bit / 8, (uint8_t)(1 << bit % 8));
+    for (uint32_t i = 0; i < last->hashes;) {
+        uint64_t bits[PIECES_BITS_MAX];
+        size_t count = 0;
+        while (count < PIECES_BITS_MAX && i < last->hashes) {
+            bits[count++] = bloom_part_bit(last, hash, i++);
+        }
+        open_string_set_bits(&open->string, bits, count);
     }
     last->items++;
     head->items++;

@@ -194,7 +194,7 @@ static void a_list_tells_a_lost_piece_from_zeros(void **state)
     pieces.has_list = true;
     pieces.size = 100000;
     for (uint64_t at = 5; at < pieces.size; at += 10000) {
-        pieces_set_bits(&pieces, at, 4);
+        pieces_set_bits(&pieces, &(uint64_t){8 * at + 2}, 1);
     }
     pieces_write_root(&pieces, root);
     pieces = pieces_read_root(&home, root);
