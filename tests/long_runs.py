@@ -122,6 +122,7 @@ def report() -> None:
 def figures() -> None:
     """measures the figures of the manual, beside Debian's newest Valkey, and writes their tables"""
     prepare("bench", "programs", "bench-programs")
+    server("redis")
     step("tests/get-server", "valkey", BUILD / "newest", DEBIAN_RELEASE=os.environ.get("DEBIAN_RELEASE", "sid"))
     words = shlex.split(os.environ.get("FIGURES", ""))
     if "--quick" not in words and not (BUILD / "etcd" / "etcd").exists():

@@ -5,6 +5,8 @@
 
 #include <stdlib.h>
 
+enum { BYTES_PER_WORK = 8 }; /* whoever uses the bytes counts them again */
+
 struct plain_copy {
     struct hash_link link;
     struct plain_copy *before;
@@ -55,7 +57,7 @@ const uint8_t *plain_copies_get(struct plain_copies *copies, struct codec *codec
     }
     copies->newest = copy;
     copies->bytes += size;
-    *work += 1 + size;
+    *work += 1 + size / BYTES_PER_WORK;
     return copy->bytes;
 }
 

@@ -48,7 +48,7 @@ bool map_yield(struct map *map)
 {
     enum { KEPT_BYTES_MAX = 256 * 1024 }; /* the next step often needs the same leaves */
     const struct map_task *task = map->store->checks.task;
-    if (map_copies_bytes(map) > KEPT_BYTES_MAX || map->node_bytes != 0) {
+    if (map_copies_bytes(map) > KEPT_BYTES_MAX || map->store->compression.takes_all) {
         map_release(map, 0);
     }
     if (task != NULL && task->is_turn_over != NULL && task->is_turn_over(task->context)) {

@@ -91,8 +91,10 @@ static void put_many_scored(struct collection *it, const struct item *items, siz
 {
     const bool is_large = it->members.levels > 0;
     struct item_list all = copy_without(it, 0, is_large ? it->items.count : 0);
+    const uint64_t mark = tree_home_mark(it->nodes.home);
     struct item found;
     for (size_t i = 0; i < count; i++) {
+        tree_home_release(it->nodes.home, mark);
         if (is_large && collection_find(it, items[i].a, &found)) {
             collection_put_scored(it, &items[i], &found);
         } else {
@@ -123,6 +125,7 @@ static bool has_large_one(const struct collection *it, const struct item *items,
 uint64_t collection_put_many(struct collection *it, const struct item *items, size_t count)
 {
     const uint64_t before = collection_count(it);
+    const uint64_t mark = tree_home_mark(it->nodes.home);
     assert(it->type != COLLECTION_LIST);
     for (size_t i = 0; i < count && it->due_count > 0; i++) {
         if (field_times_is_due(it, items[i].a)) {
@@ -135,6 +138,7 @@ uint64_t collection_put_many(struct collection *it, const struct item *items, si
                (it->nodes.has_large_items || has_large_one(it, items, count))) {
         for (size_t i = 0; i < count; i++) {
             (void)collection_put(it, &items[i]);
+            tree_home_release(it->nodes.home, mark);
         }
     } else {
         merge(&it->items, items, count);
@@ -277,7 +281,9 @@ void collection_remove_range(struct collection *it, uint64_t first, uint64_t cou
         build_without(it, first, count);
         return;
     }
+    const uint64_t mark = tree_home_mark(it->nodes.home);
     while (count > 0 && it->nodes.state == TREE_USABLE) {
+        tree_home_release(it->nodes.home, mark);
         if (tree_reads_ahead(&it->members)) {
             ask_for_members(it, first, count);
         }

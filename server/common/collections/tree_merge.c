@@ -133,6 +133,7 @@ void tree_merge(struct tree *tree, const struct tree_new_item *items, size_t cou
 {
     uint8_t hash[TREE_HASH_BYTES];
     struct tree_path path;
+    const uint64_t mark = tree_home_mark(tree->nodes->home);
     for (size_t i = 0, next; i < count; i = next) {
         tree_ask_for_next(tree, &items[i].item.a, sizeof items[i], count - i);
         if (!tree_seek_key(tree, tree_key(tree, items[i].item.a, hash), &path)) {
@@ -144,5 +145,6 @@ void tree_merge(struct tree *tree, const struct tree_new_item *items, size_t cou
             next++;
         }
         merge_into_leaf(tree, &path, items + i, next - i);
+        tree_home_release(tree->nodes->home, mark);
     }
 }

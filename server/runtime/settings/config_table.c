@@ -325,7 +325,7 @@ const struct setting config_settings[] = {
      "How much log is kept for members and archives that were down; up to four times this while a member "
      "lags. A "
      "member that needs more gets a snapshot. On disk the log may take twice as much. auto: 1GiB, but "
-     "without an archive or a lagging member only as much as the data, at least 32MiB."},
+     "without an archive or a lagging member only as much as the data, at least 16MiB."},
     {GROUP_STORAGE, "snapshot-rate", FIXED, SETTING_SIZE, AT(snapshot_rate_bytes), "50MiB",
      STREAM_RATE_BYTES_MIN, 64 * GIB, NULL, "SIZE",
      "The most that a snapshot or a backup sends in a second."},

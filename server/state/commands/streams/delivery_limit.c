@@ -97,7 +97,10 @@ static void add_next(struct measure measure, uint64_t claim_idle_ms)
     }
     collection_walk_begin(&walk, measure.open->it.items, range.first, false);
     collection_walk_pass(&walk, min_u64(range.count, measure.wanted));
-    for (uint64_t i = 0; i < range.count && wants_more(&measure) && stream_walk_next(&walk, &entry); i++) {
+    /* The walk holds a leaf, so it must not yield. */
+    for (uint64_t i = 0; i < range.count && measure.wanted > 0 &&
+                         items_may_work(measure.open->context, PACE_STEP) && stream_walk_next(&walk, &entry);
+         i++) {
         add(&measure, &entry);
     }
 }

@@ -10,6 +10,7 @@ bool open_stream_begin(struct open_stream *open, struct command_context *context
 {
     struct map_value value;
     open->context = context;
+    open->mark = map_mark(context->map);
     open->exists = key_find(context, key, &value);
     open->is_open = !open->exists || value.type == MAP_VALUE_STREAM;
     if (!open->is_open) {
@@ -37,6 +38,7 @@ void open_stream_end(struct open_stream *open)
     if (open->is_open) {
         stream_close(&open->it);
         open_key_end(&open->key);
+        map_release(open->key.home.map, open->mark);
     }
 }
 

@@ -14,6 +14,7 @@ struct open_stream {
     struct command_context *context;
     bool is_open, exists;
     struct map_version version; /* of the key, if it exists */
+    uint64_t mark;              /* what is read while it is open is borrowed only until it is closed */
     struct open_key key;
 };
 

@@ -60,6 +60,7 @@ uint64_t stream_references_pass(struct open_stream *open, uint64_t index, uint64
     struct stream_group group;
     size_t found = 0, passed = 1;
     collection_walk_begin(&walk, stream->items, stream_entries(stream).first + index, false);
+    collection_walk_pass(&walk, 0);
     while (found < min_u64(count, IDS_MAX) && stream_walk_next(&walk, &entry)) {
         ids[found++] = entry.id;
     }

@@ -25,6 +25,7 @@ static bool reply_popped(struct open_key *open, const struct sorted_set_pop *pop
         reply_array(context->reply, count);
     }
     collection_walk_begin(&walk, &open->it, first, pop->takes_highest);
+    collection_walk_pass(&walk, 0);
     for (; count > 0 && collection_walk_next(&walk, &item); count--) {
         if (!items_may_read(context, item.a.size + item.b.size)) {
             return false;

@@ -189,12 +189,12 @@ static void test_the_log_of_little_data_stays_short_unless_there_is_an_archive(v
     cluster->defaults.log_tail_bytes = 0;
     cluster_start_all(cluster);
     struct cluster_node *node = cluster_await_leader(cluster);
-    assert_in_range(overwrite_one_key(node, 42), 30, 35);
+    assert_in_range(overwrite_one_key(node, 26), 14, 19);
     node->replica->statistics->archive.heard_ms = node->replica->wall_clock_ms;
-    assert_in_range(overwrite_one_key(node, 10), 40, 46);
+    assert_in_range(overwrite_one_key(node, 10), 24, 30);
     cluster_crash(node);
     assert_true(cluster_start_node(node));
-    assert_in_range(overwrite_one_key(cluster_await_leader(cluster), 2), 40, 48);
+    assert_in_range(overwrite_one_key(cluster_await_leader(cluster), 2), 24, 32);
     cluster_destroy(cluster);
 }
 

@@ -7,6 +7,7 @@
 #include "storage_snapshots.h"
 
 #include <lz4.h>
+#include <malloc.h>
 #include <unistd.h>
 
 enum { ITEMS = 400, ITEM_BYTES = 3000, TWINS = 3 };
@@ -173,6 +174,7 @@ static void long_commands_answer_the_same_and_hold_few_copies(void **state)
         {"COPY hash copy", NULL},
         {"COPY long longer", NULL},
         {"LTRIM list 100 300", NULL},
+        {"HSET hash", ""},
         {"HDEL hash", ""},
         {"DEL", ""},
     };
@@ -204,6 +206,29 @@ static void hmget_reads_values_again_that_it_cannot_hold(void **state)
     copies_bytes_max = 0;
     run("HMGET hash%s", all_names(""));
     assert_in_range(copies_bytes_max, 1, 5 << 20);
+}
+
+static void reads_of_many_streams_hold_few_copies_and_no_freed_one(void **state)
+{
+    char ids[2][2 * ITEMS + 1] = {{0}};
+
+    (void)state;
+    for (size_t i = 0; i < ITEMS; i++) {
+        run("XGROUP CREATE s%zu g 0 MKSTREAM", i);
+        for (int entry = 1; entry <= 8; entry++) {
+            run("XADD s%zu 1-%d f %0500d", i, entry, entry);
+        }
+        strcpy(ids[0] + 2 * i, " 0");
+        strcpy(ids[1] + 2 * i, " >");
+    }
+    save();
+    copies_bytes_max = 0;
+    run("XREAD STREAMS%s%s", all_names("s"), ids[0]);
+    assert_in_range(copies_bytes_max, 1, 10000);
+    twins[COMPRESSION_LZ4]->map->store->compression.takes_all = true; /* each yield frees the copies */
+    (void)mallopt(M_PERTURB, 165);
+    run("XREADGROUP GROUP g c STREAMS%s%s", all_names("s"), ids[1]);
+    (void)mallopt(M_PERTURB, 0);
 }
 
 static void who_needs_no_bytes_decompresses_nothing(void **state)
@@ -332,6 +357,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH_TWINS(long_commands_answer_the_same_and_hold_few_copies),
         WITH_TWINS(hmget_reads_values_again_that_it_cannot_hold),
+        WITH_TWINS(reads_of_many_streams_hold_few_copies_and_no_freed_one),
         WITH_TWINS(who_needs_no_bytes_decompresses_nothing),
         WITH_TWINS(snapshots_are_plain_and_are_compressed_when_loaded),
         WITH_TWINS(older_rules_store_plain_values_and_a_compaction_converts_them),

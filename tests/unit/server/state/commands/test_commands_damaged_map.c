@@ -2,6 +2,7 @@
  * meets the damage. Also after a checkpoint has written over the damaged pages. */
 #include "commands_testing.h"
 #include "disk_faults.h"
+#include "map_internal.h"
 #include "map_pace.h"
 #include "map_scrub.h"
 #include "map_snapshot.h"
@@ -62,6 +63,9 @@ __attribute__((format(printf, 3, 4))) static void ask(struct scene *scene, bool 
 /* Both databases have the same keys. Many of them expire at one time, a few at another, and some alone. */
 static void write_some(struct scene *scene, int step)
 {
+    /* Only later rounds are compressed, so that faults hit both forms. */
+    scene->testing->map->store->compression =
+        (struct compressor_options){step > 1 ? COMPRESSION_LZ4 : COMPRESSION_NONE, true};
     for (int database = 0; database < DATABASES; database++) {
         scene->testing->client.selection.database = (uint8_t)database;
         for (int i = 0; i < (database == 0 ? KEYS : KEYS / 4); i += step) {
