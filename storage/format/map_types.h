@@ -7,10 +7,10 @@
 
 /* How the values of a type are stored. */
 enum map_shape {
-    MAP_NO_SHAPE,   /* no type has this number */
-    MAP_WHOLE,      /* bytes in the key's record */
-    MAP_BYTES,      /* the same, or in pieces if they are many */
-    MAP_COLLECTION, /* items, in a tree if they are many */
+    MAP_NO_SHAPE,    /* no type has this number */
+    MAP_WHOLE,       /* bytes in the key's record */
+    MAP_BYTE_STRING, /* the same, or in pieces if they are many */
+    MAP_COLLECTION,  /* items, in a tree if they are many */
 };
 
 #ifndef KVD_TEST_TYPE
@@ -19,16 +19,16 @@ enum map_shape {
 
 /* The numbers are on disk. */
 #define MAP_TYPES(ROW)                                                                                       \
-    ROW(STRING, 1, MAP_BYTES)                                                                                \
+    ROW(STRING, 1, MAP_BYTE_STRING)                                                                          \
     ROW(ANSWER, 2, MAP_WHOLE) /* of a command that ran ONCE */                                               \
     ROW(HASH, 3, MAP_COLLECTION)                                                                             \
     ROW(LIST, 4, MAP_COLLECTION)                                                                             \
     ROW(SET, 5, MAP_COLLECTION)                                                                              \
     ROW(SORTED_SET, 6, MAP_COLLECTION)                                                                       \
     ROW(STREAM, 7, MAP_COLLECTION)                                                                           \
-    ROW(UPLOAD, 8, MAP_BYTES) /* a large request that is arriving; no client sees it */                      \
+    ROW(UPLOAD, 8, MAP_BYTE_STRING) /* a large request that is arriving; no client sees it */                \
     ROW(JSON, 9, MAP_COLLECTION)                                                                             \
-    ROW(BLOOM, 10, MAP_BYTES)                                                                                \
+    ROW(BLOOM, 10, MAP_BYTE_STRING)                                                                          \
     KVD_TEST_TYPE(ROW)
 
 #define MAP_TYPE_CONSTANT(name, number, shape) MAP_VALUE_##name = (number),

@@ -1,7 +1,7 @@
 /* rdb_module_type.h: the functions of a type that Redis has in a module (value_types.h). DUMP, RESTORE and
  * kvcli need no more of it. Pure.
  *
- * The *content* of a value is one run of bytes. For the shape MAP_BYTES, it is what the key stores.
+ * The *content* of a value is one run of bytes. For the shape MAP_BYTE_STRING, it is what the key stores.
  */
 #ifndef RDB_MODULE_TYPE_H
 #define RDB_MODULE_TYPE_H

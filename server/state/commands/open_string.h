@@ -47,7 +47,7 @@ void open_string_discard(struct open_string *open); /* if no byte has changed */
 /* SET. `value` may be the argument that an upload stands for. */
 bool string_store(struct command_context *context, const char *event, const struct argument *key,
                   const struct argument *value, uint64_t expiry_ms);
-/* The same for any type of the shape MAP_BYTES, without an event. */
+/* The same for any type of the shape MAP_BYTE_STRING, without an event. */
 bool string_store_as_type(struct command_context *context, const struct argument *key,
                           enum map_value_type type, struct argument bytes, uint64_t expiry_ms);
 /* These are for a string that key_find() has found. */
