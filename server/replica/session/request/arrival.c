@@ -17,6 +17,7 @@
 #include "once.h"
 #include "patience.h"
 #include "pipeline.h"
+#include "reads.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "request_sizes.h"
@@ -160,10 +161,23 @@ static bool may_be_hidden(const struct replica *replica, struct command_call cal
             !command_arity_fits(call.command->arity, call.count));
 }
 
-/* As with rights, nobody is refused by a setting that may be old. */
+/* A stale read goes by the setting that came with its data. It is refused by that only if there is no leader
+ * to ask. */
+static bool takes_stale_setting(const struct replica_client *client, const struct command *command)
+{
+    const struct replica *replica = client->replica;
+    const uint64_t applied = map_get_meta(replica->map)->applied_index;
+    return replica->raft != NULL && !replica_leads(replica) && applied > 0 &&
+           applied >= replica->started_commit && (command->flags & COMMAND_READ) != 0 &&
+           reads_may_be_stale(client, command) &&
+           !(modules_hide(replica->map, command) && replica_has_fresh_leader(replica));
+}
+
+/* As with rights, nobody else is refused by a setting that may be old. */
 static const char *judge_module(struct replica_client *client, struct command_call call,
                                 enum users_known users, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
+    users = takes_stale_setting(client, call.command) ? USERS_NEWEST : users;
     if (users == USERS_OF_NOW && old_rights_may_lack_some(client, client->replica->now_ms)) {
         return COMES_AGAIN;
     }
