@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 enum { PIECE_WORDS = 20000, PIECE_BYTES = 1 << 20 };
+enum { FILTER_PIECE_ITEMS = 32 }; /* each may change 640 KiB, and the smallest node allows a write 32 MiB */
 
 struct write {
     const struct argument *words;
@@ -55,6 +56,12 @@ static void find_list(struct write *write)
                                                                                                    : 0;
     while (is(write, 0, "zadd") && is(write, write->list_at, "nx xx gt lt ch incr")) {
         write->list_at++;
+    }
+    if (is(write, 0, "bf.madd bf.insert")) {
+        write->list_at = 2;
+        while (is(write, 0, "bf.insert") && write->list_at < write->count &&
+               !is(write, write->list_at++, "items")) {
+        }
     }
     if (write->count <= write->list_at || (write->count - write->list_at) % write->step != 0) {
         write->list_at = 0;
@@ -126,6 +133,7 @@ static bool is_skipped(struct replay *replay, const struct write *write)
 static bool fits(struct replay *replay, const struct write *write)
 {
     struct moved_key key = {.database = replay->database, .name = write->words[write->count > 1]};
+    const bool is_json = redis_modules_of_command(write->words[0]) == MODULES_JSON;
     uint64_t bytes = 0;
     if (!is_known(replay, write->words[0])) {
         char text[MOVE_QUOTED_BYTES];
@@ -136,6 +144,9 @@ static bool fits(struct replay *replay, const struct write *write)
     for (uint32_t i = 1; i < write->count; i++) {
         key.name = write->list_at == 1 && (i - 1) % write->step == 0 ? write->words[i] : key.name;
         const char *misfit = write->words[i].size > KVD_ELEMENT_BYTES ? MISFIT_TOO_LARGE : key_misfit(&key);
+        if (misfit == NULL && is_json) {
+            misfit = document_misfit(replay->kvd.move, write->words[i]);
+        }
         if (misfit != NULL && !move_skips(replay->kvd.move, key.name) && !is(write, 0, "eval")) {
             return refuse(replay, key.name, misfit);
         }
@@ -333,6 +344,29 @@ static void check_module_write(struct replay *replay, const struct write *write,
     }
 }
 
+static void add_module_words(const struct replay *replay, const struct write *write, uint32_t end)
+{
+    const uint32_t rate_at = (replay->dialect.of_redis_8 & MODULES_BLOOM) != 0 ? find_high_rate(write) : 0;
+    struct words *words = &replay->steps->words;
+    words_add(words, is(write, 0, "bf.add") ? argument_of_text("BF.MADD") : write->words[0]);
+    for (uint32_t i = 1; i < end; i++) {
+        words_add(words, i == rate_at ? argument_of_text("0.25") : write->words[i]);
+    }
+}
+
+/* Options count only for a new filter, and one that is full takes no items of later pieces either. */
+static void add_filter_items(const struct replay *replay, const struct write *write)
+{
+    for (uint32_t at = write->list_at; at < write->count;) {
+        const uint32_t end = (uint32_t)min_u64(at + FILTER_PIECE_ITEMS, write->count);
+        add_module_words(replay, write, write->list_at);
+        do {
+            words_add(&replay->steps->words, write->words[at++]);
+        } while (at < end && byte_buffer_size(&replay->steps->words.bytes) < PIECE_BYTES);
+        steps_add_words(replay->steps, replay->database);
+    }
+}
+
 /* A primary also sends a BF.ADD that has found its filter full. As BF.MADD, that is no failed write. It sends
  * a JSON.DEL only if that has deleted something. */
 static void add_module_write(const struct replay *replay, const struct write *write, unsigned module)
@@ -341,12 +375,8 @@ static void add_module_write(const struct replay *replay, const struct write *wr
         "if redis.pcall('JSON.OBJLEN', KEYS[1]) == 0 or redis.pcall('JSON.ARRLEN', KEYS[1]) == 0 then "
         "redis.call('DEL', KEYS[1]) end";
     const bool is_of_redis_8 = (replay->dialect.of_redis_8 & module) != 0;
-    const uint32_t rate_at = is_of_redis_8 ? find_high_rate(write) : 0;
     struct steps *steps = replay->steps;
-    words_add(&steps->words, is(write, 0, "bf.add") ? argument_of_text("BF.MADD") : write->words[0]);
-    for (uint32_t i = 1; i < write->count; i++) {
-        words_add(&steps->words, i == rate_at ? argument_of_text("0.25") : write->words[i]);
-    }
+    add_module_words(replay, write, write->count);
     if (is_of_redis_8 && may_empty_document(write)) {
         steps_add_words(steps, replay->database);
         steps_add(steps, replay->database, "EVAL %s 1 %p", DELETE_IF_EMPTY, &write->words[1]);
@@ -388,7 +418,9 @@ static void pass_on(struct replay *replay, struct write *write)
                write->words[2].size > MAP_VALUE_BYTES_MAX) {
         add_long_string(replay, write);
     } else if (fits(replay, write) && replay->steps != NULL) {
-        if (write->list_at > 0) {
+        if (write->list_at > 0 && module == MODULES_BLOOM) {
+            add_filter_items(replay, write);
+        } else if (write->list_at > 0) {
             add_in_pieces(replay, write);
         } else if (write->count == 4 && write->words[3].size > PIECE_BYTES && is(write, 0, "bf.loadchunk")) {
             add_long_chunk(replay, write);

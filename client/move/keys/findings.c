@@ -60,8 +60,9 @@ static void on_begin(void *context, const struct moved_key *key)
 static void on_element(void *context, const struct rdb_element *element)
 {
     struct findings *findings = context;
-    findings->misfit =
-        findings->misfit != NULL ? findings->misfit : element_misfit(element, findings->misfit_room);
+    findings->misfit = findings->misfit != NULL
+                           ? findings->misfit
+                           : element_misfit(findings->move, element, findings->misfit_room);
     findings->types |= 1u << element->type;
     findings->bytes += element->item.a.size + element->item.b.size;
     if (element->type == MAP_VALUE_STREAM && element->part == RDB_STREAM_ENTRY) {

@@ -186,7 +186,7 @@ static void on_element(void *context, const struct rdb_element *element)
     struct key_pieces *pieces = context;
     const bool is_import = pieces->steps->source != NULL; /* Redis takes all that kvd holds */
     if (pieces->misfit == NULL && (is_import || element->refusal != NULL)) {
-        pieces->misfit = element_misfit(element, pieces->misfit_room);
+        pieces->misfit = element_misfit(pieces->steps->wire.move, element, pieces->misfit_room);
     }
     pieces->is_short_string =
         element->type == MAP_VALUE_STRING && element->string_bytes <= MAP_VALUE_BYTES_MAX;

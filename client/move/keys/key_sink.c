@@ -1,5 +1,6 @@
 /* key_sink.c: see key_sink.h. */
 #include "key_sink.h"
+#include "node_memory.h"
 #include "pieces.h"
 
 _Static_assert(KVD_ELEMENT_BYTES == 64 << 20 && MAP_KEY_BYTES_MAX == 65535 && MAP_DATABASES == 256,
@@ -20,14 +21,25 @@ static bool fits(struct item item)
            item.a.size + item.b.size <= KVD_REQUEST_BYTES;
 }
 
-const char *element_misfit(const struct rdb_element *element, char room[RDB_MODULE_REFUSAL_BYTES])
+/* The limit on an argument is that of request_sizes.c. */
+const char *document_misfit(struct move *move, struct argument text)
+{
+    enum { MEMORY_PER_BYTE = 16 };
+    const bool is_too_large =
+        text.size > MAP_VALUE_BYTES_MAX && text.size > node_memory_least(move) / MEMORY_PER_BYTE;
+    return is_too_large ? "is a JSON document that needs a request-memory of 16 times its size on each node"
+                        : NULL;
+}
+
+const char *element_misfit(struct move *move, const struct rdb_element *element,
+                           char room[RDB_MODULE_REFUSAL_BYTES])
 {
     if (element->refusal != NULL) {
         (void)snprintf(room, RDB_MODULE_REFUSAL_BYTES, "%s", element->refusal);
         return room;
     }
-    if (value_type(element->type)->module != NULL) { /* its reader knows the limits */
-        return NULL;
+    if (value_type(element->type)->module != NULL) { /* its reader knows the fixed limits */
+        return element->type == MAP_VALUE_JSON ? document_misfit(move, element->item.a) : NULL;
     }
     if (element->type == MAP_VALUE_STRING) {
         return element->string_bytes > PIECES_BYTES_MAX ? "has a value of over 512 MiB" : NULL;

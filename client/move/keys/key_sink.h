@@ -24,7 +24,10 @@ struct key_sink {
 
 /* Why kvd cannot hold it, as the end of a sentence that begins with the key. NULL: it can. */
 const char *key_misfit(const struct moved_key *key);
-const char *element_misfit(const struct rdb_element *element, char room[RDB_MODULE_REFUSAL_BYTES]);
+const char *element_misfit(struct move *move, const struct rdb_element *element,
+                           char room[RDB_MODULE_REFUSAL_BYTES]);
+/* For JSON text in a command. About a large one, it asks the nodes for their memory. */
+const char *document_misfit(struct move *move, struct argument text);
 
 extern const char MISFIT_TOO_LARGE[];
 /* These fit into a step, if the nodes have enough memory. */

@@ -160,10 +160,11 @@ static bool is_on(struct wire *kvd, const struct redis_module *module)
 }
 
 /* NULL: an import may change the settings. */
-static const char *why_settings_stay(struct wire *kvd)
+static const char *why_settings_stay(struct wire *kvd, bool is_wanted)
 {
     enum { VERSION_OF_MODULES = 11 };
-    if (info_number(wire_ask_kvd(kvd, "RAFT STATUS"), "rules_version:") < VERSION_OF_MODULES) {
+    /* One that is on needs no upgrade, though a new cluster has version 0 until its first write. */
+    if (is_wanted && info_number(wire_ask_kvd(kvd, "RAFT STATUS"), "rules_version:") < VERSION_OF_MODULES) {
         return "Finish the upgrade to kvd 0.6.0 first.";
     }
     return info_keys_count(wire_ask_kvd(kvd, "INFO keyspace")) == 0
@@ -175,7 +176,7 @@ void redis_modules_check_kvd(struct findings *findings, struct wire *kvd)
 {
     FOR_EACH_MODULE (module) {
         const char *reason =
-            (findings->types & module->bit) == 0 || is_on(kvd, module) ? NULL : why_settings_stay(kvd);
+            (findings->types & module->bit) == 0 || is_on(kvd, module) ? NULL : why_settings_stay(kvd, true);
         if (reason != NULL) {
             findings_add(findings, WILL_FAIL, "settings that are off in kvd, and that the source needs",
                          reason, "%s", module->setting);
@@ -191,7 +192,7 @@ void redis_modules_set(struct wire *kvd, unsigned modules)
         if (is_on(kvd, module) == is_wanted) {
             continue;
         }
-        const char *reason = why_settings_stay(kvd);
+        const char *reason = why_settings_stay(kvd, is_wanted);
         if (reason != NULL) {
             move_say(kvd->move, "warning", "The source has %s%s, but the setting %s stays %s. %s", article,
                      module->what, module->setting, is_wanted ? "off" : "on",

@@ -24,6 +24,7 @@ struct move {
     void *undo_context;
     pthread_mutex_t lock;       /* of the rest */
     struct endpoint_list nodes; /* of kvd, as far as they have been found */
+    uint64_t least_memory;      /* see node_memory.h; 0: not asked yet */
     struct progress progress;
 };
 

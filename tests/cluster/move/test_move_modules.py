@@ -163,6 +163,12 @@ def test_an_import_sets_the_settings_only_in_an_empty_cluster(move):
     assert settings(move) == []
 
 
+def test_it_does_so_before_the_first_write_too(scratch):
+    with Cluster(1, STEADY) as cluster, Move(cluster, scratch) as move:
+        move.run("import", move.file(rdb(b"\0\1a\1b")))
+        assert settings(move) == []
+
+
 def test_what_kvd_lacks_is_named(move):
     path = move.file(rdb(record(b"a", b"", 4, "MBbloomCF") + record(b"b", b"", 0) + record(b"c", b'"\xff"') + record(b"good", b"1")))
     text = move.run("import", path, code=1)
@@ -192,6 +198,40 @@ def test_commands_mean_what_they_meant_at_their_server(move, version):
         "JSON.NUMINCRBY skipped $ 1", "BF.RESERVE rate 0.5 50", "BF.MADD rate error 0.9", "BF.INSERT inserted ERROR 0.5 CAPACITY 50 ITEMS error 0.9",
         "BF.RESERVE full 0.01 1 NONSCALING", "BF.ADD full a", "BF.ADD full b", ["BF.LOADCHUNK", "large", 1, head], ["BF.LOADCHUNK", "large", 1 + len(bits), bits])))
     assert contents(move.kvd) == keys
+
+
+@pytest.fixture
+def small(move):
+    """Gives the node the least request-memory, when it is called."""
+    before = move.kvd.command("CONFIG", "GET", "request-memory")
+    yield lambda: run_all(move.kvd, ["CONFIG SET request-memory 32mb"])
+    run_all(move.kvd, [["CONFIG", "SET", *before]])
+
+
+def test_long_lists_of_items_are_split_with_equal_results(move, small):
+    def digests():
+        return [move.kvd.command("BF.INFO", key) + move.kvd.command("BF.MEXISTS", key, *range(2500)) for key in ("a", "b", "items", "full")]
+    writes = ["BF.RESERVE a 1e-20 10000000", ["BF.MADD", "a", *range(2000)], ["BF.INSERT", "b", "ERROR", "1e-20", "CAPACITY", 10 ** 7, "ITEMS", *range(2000)],
+              ["BF.INSERT", "items", "ERROR", "0.2", "CAPACITY", 9, "ITEMS", "items", *range(500)], ["BF.INSERT", "full", "NONSCALING", "ITEMS", *range(500)]]
+    run_all(move.kvd, writes)
+    wanted = digests()
+    move.empty()
+    small()
+    assert "request-memory" in move.kvd.command(*writes[2])
+    move.run("import", move.file(aof(*writes)))
+    assert digests() == wanted
+
+
+def test_a_document_that_is_too_large_for_the_nodes_is_unfit(move, small):
+    largest, longer = (b'"%s"' % (b"x" * ((8 << 20) - 2 + more)) for more in (0, 1))
+    path = move.file(rdb(record(b"largest", largest) + record(b"longer", longer)))
+    move.run("import", "--check", path)
+    small()
+    assert "too long" in move.kvd.command("JSON.SET", "longer", "$", longer)
+    for file in path, move.file(aof(["JSON.SET", "longer", "$", longer]), "commands"):
+        assert "request-memory" in move.run("import", "--check", file, code=1)
+    move.run("import", "--skip-unfit", path)
+    assert move.kvd.command("KEYS", "*") == [b"largest"]
 
 
 def test_a_live_import_stops_at_a_refused_write_and_a_scan_repairs_it(move, mock):
