@@ -18,7 +18,7 @@
 #include "byte_buffer.h"
 
 enum {
-    ANSWER_READER_DEPTH_MAX = 32,
+    ANSWER_READER_DEPTH_MAX = 160,            /* JSON.RESP has up to 128, and may be inside other replies */
     ANSWER_READER_LINE_BYTES_MAX = 64 * 1024, /* of one line: a status, an error, a number */
 };
 
