@@ -1,5 +1,5 @@
 """The most that JSON commands can do. None causes an election, stops a node's loop, or takes too much of a small node's memory.
-Reads hold up no other client. With -s it prints how long each takes, and how long others wait meanwhile."""
+Reads and refused writes hold up no reads. With -s it prints how long each takes, and how long others wait meanwhile."""
 
 import contextlib
 import multiprocessing
@@ -81,7 +81,7 @@ def test_the_longest_commands(memory):
                     was_short = was_short or (memory == 32 and "request-memory" in refusal)
                     assert was_short or (error in refusal if error else not refusal)
                     assert not refusal or client.command("JSON.GET", "d") == before
-                    assert (max(ping, read) if name in ("GET", "RESP", "OBJKEYS") else ping) < WAIT_SECONDS_MAX
+                    assert (max(ping, read) if refusal or name in ("GET", "RESP", "OBJKEYS") else ping) < WAIT_SECONDS_MAX
         cluster.wait_until_equal()
         assert leader.status()["term"] == term
         peak = max(node.resident_bytes("VmHWM") for node in cluster.nodes) // MIB

@@ -1,10 +1,13 @@
 """JSON and Bloom filters: their settings, an upgrade, and both together with the other features."""
 
+from pathlib import Path
+
 import pytest
 
 import earlier
 from archives import Archive, position, restore, state
 from gateways import Gateway, lossy_gateway
+from kvcli import kvcli
 from kvd_cluster import Cluster, kvd_binary, wait_until
 from resp import encode_command
 from upgrades import end_cleanly, plain, rules
@@ -122,6 +125,38 @@ def test_each_has_its_category(client):
         assert [not str(reply).startswith("NOPERM") for reply in client.pipeline(READS + WRITES)] == allowed
         assert {reply.code for reply in client.pipeline([("JSON.MGET", "app:doc", "other", "$"), ("BF.CARD", "other")])} == {"NOPERM"}
         client.command("RESET")
+
+
+@pytest.mark.without_tls
+def test_the_deepest_reply_comes_through(nodes, client):
+    text, read, wanted = "[" * 127 + "1" + "]" * 127, ("JSON.RESP", "deep", "$"), 1
+    for _ in range(127):
+        wanted = ["[", wanted]
+    assert client.command("JSON.SET", "deep", "$", text) == "OK"
+    with Gateway(nodes) as gateway, gateway.connect() as behind:
+        for door, protocol in (client, 2), (behind, 2), (client, 3), (behind, 3):
+            assert door.pipeline([("HELLO", protocol), read, ("EVAL", CALL, 0, *read)])[1:] == [[wanted]] * 2
+            assert door.pipeline([("MULTI",), ("ONCE", "token", 99), ("INCR", "depths"), read, ("EXEC",)])[-1][-2:] == [1, [wanted]]
+    assert kvcli(nodes.nodes, *read).stdout.count("[") == 127
+
+
+@pytest.mark.without_tls
+def test_a_write_that_is_refused_after_long_work_stays_out_of_the_log(nodes, client):
+    """The overflow comes after the search, and much sooner than the limit on scanning."""
+    def write(mark, number):
+        return "JSON.NUMINCRBY", "slow", f"$[?(@..*..*..*..*.{mark} || @ > 0)]", number
+
+    def is_logged(mark):
+        return any(mark in path.read_bytes() for path in Path(nodes.node(1).directory).rglob("*") if path.is_file())
+    refused = write("never_logged", 2 ** 63 - 1)
+    with Gateway(nodes) as gateway, gateway.connect() as behind, plain(nodes.wait_for_leader()) as near:
+        for i, door in enumerate((near, client, behind)):
+            error = door.pipeline([("SELECT", 2 + i), ("JSON.SET", "slow", "$", "[1,%s]" % ("[" * 30 + "]" * 30)), refused])[-1]
+            assert "overflow" in error and error in door.command("EVAL", CALL, 0, *refused)
+            assert door.command("ONCE", f"slow{i}", 99, *refused) == error
+            assert door.pipeline([("MULTI",), ("INCR", "n"), refused, write("is_logged", 1), ("EXEC",)])[-1] == [1, error, b"[2]"]
+    nodes.wait_until_equal()
+    assert is_logged(b"is_logged") and not is_logged(b"never_logged")
 
 
 def test_a_cache_evicts_both(client):

@@ -7,6 +7,9 @@
  * Work. A write waits for all that is before it in the log. Fifty SUNIONSTOREs are a short entry, and would
  * hold everybody for seconds. So each node lets only so much of such work be in flight. The other long writes
  * wait with their clients, and short ones pass them.
+ *
+ * Reads wait while a write is applied, but not for a draft. So a write that may be refused after long work
+ * is tried there too. If it is refused, the log gets only its error.
  */
 #include "write_preflight.h"
 
@@ -83,7 +86,7 @@ bool write_preflight_holds(struct replica *replica, const struct request *reques
     if (cost.moves_much) {
         pipeline_order_note(client, number, MARK_LARGE_MOVE);
     }
-    if (cost.memory > budget.bytes_max) {
+    if (cost.memory > budget.bytes_max || (cost.may_fail_late && can_be_led(replica, &request->call))) {
         *result = begin_on_draft(replica, request);
         return true;
     }

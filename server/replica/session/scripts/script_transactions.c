@@ -1,12 +1,13 @@
 /* script_transactions.c: an EXEC that contains a script, or a write while keys are watched, or that may take
- * too much memory (write_preflight.c); or a command among the scripts of a pipeline (joined_commands.h).
+ * too much (write_preflight.c); or a command among the scripts of a pipeline (joined_commands.h).
  *
  * It runs as a script does: on the leader, with nothing in the log that is not applied. So what is watched is
  * compared with the very state that the transaction will meet, and nobody else has to compare anything.
  *
  * The log gets the same transaction. Only its scripts are replaced by what each of them did. The other
  * commands run on the draft for the sake of the scripts behind them, and give their replies when the entry is
- * applied, on the node that the client is connected to: some are about the connection.
+ * applied, on the node that the client is connected to: some are about the connection. A write that has
+ * failed at a limit is replaced by its error, as if a script had answered that.
  */
 #include "scripting_internal.h"
 
@@ -14,7 +15,9 @@
 #include "client.h"
 #include "disk_space.h"
 #include "monitors.h"
+#include "rules.h"
 #include "scripting.h"
+#include "statistics.h"
 
 #include "cluster_settings.h"
 #include "command_rows.h"
@@ -43,6 +46,18 @@ static void run_script(struct scripting *scripting, const struct transaction_wal
     byte_buffer_deinit(&answer);
 }
 
+/* For the last command of the log's transaction. */
+static void replace_by_error(struct scripting *scripting, const struct command_call *call,
+                             struct argument error)
+{
+    const struct command *effects = command_by_opcode(COMMAND_OPCODE_EFFECTS);
+    const struct argument arguments[TRANSACTION_FIRST_COMMAND] = {command_name_argument(effects), error};
+    scripting->transaction.commands.end -= command_call_size(call);
+    scripting->transaction.count--;
+    script_output_add(&scripting->transaction,
+                      &(struct command_call){effects, arguments, TRANSACTION_FIRST_COMMAND, call->database});
+}
+
 /* Nobody gets `replies`, but they count for the memory of the EXEC. */
 static void run_on_draft(struct scripting *scripting, const struct transaction_walk *walk,
                          struct byte_buffer *replies)
@@ -50,7 +65,18 @@ static void run_on_draft(struct scripting *scripting, const struct transaction_w
     const bool is_write = (walk->call.command->flags & COMMAND_WRITE) != 0;
     struct reply reply = {.out = replies, .protocol = scripting->client->info.protocol};
     struct command_context context = script_calls_context(scripting, &walk->call, &reply);
+    const size_t begin = byte_buffer_size(replies);
     command_run(&context);
+    /* Newer rules, which the entry may bring, have other limits. An import keeps errors with their keys. */
+    if (is_write && context.write.met_limit && context.refusal != NULL && !scripting->is_step &&
+        rules_in_force(scripting->replica) == COMMAND_RULES_VERSION) {
+        replace_by_error(
+            scripting, &walk->call,
+            (struct argument){byte_buffer_front(replies) + begin, byte_buffer_size(replies) - begin});
+        if (scripting->client->kind != CLIENT_REMOTE) { /* another node counts the error in the entry */
+            statistics_note_refusal(scripting->replica, walk->call.command, context.refusal);
+        }
+    }
     script_calls_check_memory(scripting, &context);
     scripting->has_written = scripting->has_written || is_write;
 }

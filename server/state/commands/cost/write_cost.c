@@ -29,6 +29,7 @@
 enum {
     ARGUMENT_WORK = 16,
     COLD_KEY_WORK = 32 * 1024,
+    UNTRIED_WORK_MAX = 4 << 20, /* a quarter of what a command may scan in documents */
     LARGE_ITEM_BYTES = 64 * 1024,
     PAYLOAD_AT = 3, /* in RESTORE */
 
@@ -80,6 +81,7 @@ struct guess {
     uint64_t moved;            /* ... or given to any key */
     uint64_t large, large_max; /* bytes of large elements: that commands may come to, and that there are */
     uint64_t copied_items;     /* the leaves of collections, which count for one entry at most */
+    uint64_t worst_work;       /* in documents */
     bool has_reply_limit;      /* a transaction, whose replies are dropped if they are too large */
     bool is_pop;               /* a blocking one, which cannot be tried first */
     bool is_once;              /* all nodes make the replies */
@@ -433,6 +435,7 @@ static void add_documents(struct guess *guess, const struct command_call *call)
         const struct json_cost most =
             unknown == 0 || guess->budget == NULL ? likely : json_cost_guess(call, i, size.bytes + unknown);
         guess->cost.work += likely.work;
+        guess->worst_work += max_u64(most.worst_work, likely.work);
         guess->copied_items += likely.copied;
         guess->cost.memory += most.memory;
         guess->moved = min_u64(guess->moved + most.growth, ANY_COST);
@@ -489,6 +492,7 @@ struct write_cost write_cost_guess(struct map *map, const struct command_call *c
     guess.cost.memory +=
         guess.is_pop || budget == NULL ? 0 : fed * COPIES_IN_FEED; /* a pop changes one key or two */
     guess.cost.moves_much = budget != NULL && guess.moved > budget->bytes_max / MOVED_PARTS;
+    guess.cost.may_fail_late = budget != NULL && guess.worst_work > UNTRIED_WORK_MAX;
     return guess.cost;
 }
 

@@ -23,8 +23,9 @@ struct write_cost {
     uint64_t largest;      /* value that it may give to a key */
     uint32_t copies_count; /* of its commands that copy whole keys, which earlier writes may yet fill */
     /* Only with a budget: */
-    uint64_t memory; /* the most that it may take while it is applied. It errs on the high side */
-    bool moves_much; /* to other keys. Until it is applied, later guesses of memory would be too low */
+    uint64_t memory;    /* the most that it may take while it is applied. It errs on the high side */
+    bool moves_much;    /* to other keys. Until it is applied, later guesses of memory would be too low */
+    bool may_fail_late; /* it may work for long, only to be refused at a limit */
 };
 
 /* To guess memory takes more lookups, and a dry run if the guess is close to the limit. */

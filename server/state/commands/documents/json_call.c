@@ -12,6 +12,8 @@
 
 #include <stdlib.h>
 
+enum { LONG_WORK_MIN = 1 << 20 };
+
 void json_call_begin(struct json_call *call, struct command_context *context)
 {
     call->context = context;
@@ -56,6 +58,9 @@ void json_call_end(struct json_call *call)
     }
     json_call_store(call, &call->edits);
     const char *error = call->work.error;
+    /* On a draft, this keeps it out of the log: no node need take so long again to change nothing. */
+    context->write.met_limit |= error != NULL && error != JSON_ERROR_MEMORY && error != JSON_ERROR_STOPPED &&
+                                call->work.done > LONG_WORK_MIN;
     if (context->refusal == NULL) {
         context->refusal = error == JSON_ERROR_MEMORY    ? request_memory_exceed(context->memory)
                            : error == JSON_ERROR_STOPPED ? ERROR_ABANDONED

@@ -1,7 +1,7 @@
 /* json_cost.h: what a JSON write may cost, for write_cost.h.
  *
  * A short command can do much, so the guess assumes the worst document of its size: a path with a wildcard,
- * slice or filter matches a value in every second byte.
+ * slice or filter matches a value in every second byte, and each byte lies at the deepest level.
  */
 #ifndef JSON_COST_H
 #define JSON_COST_H
@@ -13,6 +13,7 @@ enum { JSON_COST_OF_KEY = 768 }; /* memory for its list of edits, however short 
 struct json_cost {
     uint64_t work, memory, copied; /* as in struct write_cost */
     uint64_t growth;               /* of the document, beyond the arguments */
+    uint64_t worst_work; /* with the slowest numbers. 0: each step of its path is one name or index */
 };
 
 /* `key_at`: the position of one of its keys. False: what that holds makes no difference. */

@@ -94,6 +94,29 @@ static void a_cold_key_is_taken_for_a_large_one(void **state)
     assert_true(cold.work > 10000 && cold.copied > 100000);
 }
 
+static void paths_inside_filters_count(void **state)
+{
+    enum { DIGITS = 6000 };
+    static const char *const SLOW[] = {"JSON.DEL d $[?(@..*..*..*.x)]", "JSON.DEL d $[?@<$[*]]",
+                                       "JSON.DEL d $[?@.*<@.*]", "JSON.SET d $[?@.a||@[?1==@..*..*..x]] 1"};
+    static const char *const USUAL[] = {"JSON.DEL d $.a[1]", "JSON.DEL d $..a",
+                                        "JSON.NUMINCRBY d $.a[?@.b==1&&@.c].n 1"};
+    struct commands_testing *testing = *state;
+    assert_true(guess(testing, SLOW[0], &(struct write_budget){.bytes_max = MEGABYTE, .pending_bytes = 200})
+                    .may_fail_late);
+    assert_false(guess(testing, SLOW[0], &BUDGET).may_fail_late);
+    char line[DIGITS + 32];
+    (void)snprintf(line, sizeof line, "JSON.SET d $ 0.%0*d", DIGITS, 0);
+    expect(testing, line, "+OK\r\n");
+    for (size_t i = 0; i < sizeof SLOW / sizeof *SLOW; i++) {
+        const struct write_cost cost = guess(testing, SLOW[i], &BUDGET);
+        assert_true(cost.may_fail_late && cost.work > MEGABYTE);
+    }
+    for (size_t i = 0; i < sizeof USUAL / sizeof *USUAL; i++) {
+        assert_false(guess(testing, USUAL[i], &BUDGET).may_fail_late);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -103,6 +126,7 @@ int main(void)
         commands_test(a_copy_counts_in_every_part),
         commands_test(each_key_is_looked_up_once),
         commands_test(a_cold_key_is_taken_for_a_large_one),
+        commands_test(paths_inside_filters_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
