@@ -6,6 +6,7 @@
 #include "map_compaction.h"
 
 #include "allocate.h"
+#include "free_pages.h"
 #include "lmdb_environment.h"
 #include "map_internal.h"
 #include "map_structure.h"
@@ -30,7 +31,6 @@ struct map_compaction {
     struct map_store_options options; /* of the copy */
     char *folder;
     struct copy_front front;
-    uint64_t used_bytes; /* of the old file, at the beginning */
     uint64_t copied_bytes;
     bool is_switched;           /* then `old` is ours; NULL when it is closed */
     enum storage_status status; /* of the first failure */
@@ -60,7 +60,6 @@ struct map_compaction *map_compaction_create(struct map *map)
         .checks = map->store->checks.mode,
         .compression = map->store->compression,
     };
-    compaction->used_bytes = map->store->reading.used_bytes;
     return compaction;
 }
 
@@ -163,12 +162,26 @@ static enum storage_status check_filesystem(const struct map_compaction *compact
                     : STORAGE_OK;
 }
 
+/* Compressed data may take fewer bytes of pages than it has. */
+static uint64_t count_used_bytes(const struct map_store *store)
+{
+    uint64_t file_bytes = 0, free_bytes = 0;
+    MDB_txn *transaction = NULL;
+    lmdb_environment_get_usage(store->environment, &file_bytes, &(uint64_t){0});
+    if (mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &transaction) == 0) {
+        (void)free_pages_bytes(transaction, 0, &free_bytes);
+        mdb_txn_abort(transaction);
+    }
+    return file_bytes - min_u64(file_bytes, free_bytes);
+}
+
 static enum storage_status begin_copy(struct map_compaction *compaction, struct storage_error *error)
 {
     const uint64_t stored_bytes = atomic_load(&compaction->old->stored.total);
     remove_copy(compaction);
     enum storage_status status = check_room(
-        compaction, stored_bytes == STORED_BYTES_UNKNOWN ? 0 : min_u64(stored_bytes, compaction->used_bytes),
+        compaction,
+        stored_bytes == STORED_BYTES_UNKNOWN ? 0 : min_u64(stored_bytes, count_used_bytes(compaction->old)),
         error);
     if (status != STORAGE_OK) {
         return status;

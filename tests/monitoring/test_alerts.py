@@ -97,7 +97,7 @@ def test_a_full_disk_and_a_node_that_is_behind_for_it() -> None:
         leader = cluster.wait_for_leader()
         with leader.connect() as connection:  # more than its reserve holds
             for number in range(3000):
-                assert connection.command("SET", f"key:{number}", "x" * 20000) == "OK"
+                assert connection.command("SET", f"key:{number}", os.urandom(20000)) == "OK"
         expect(prometheus, "KvdLowSpace", instance=at(victim))
         expect(prometheus, "KvdNodeLags", member=str(victim.id))
         disk.grow(512)
@@ -107,7 +107,7 @@ def test_a_full_disk_and_a_node_that_is_behind_for_it() -> None:
 def test_data_that_reaches_its_limit() -> None:
     with watched(1, {"data-map-size": "64MiB", "checkpoint-idle": "200ms", "checkpoint-log-bytes": "1MiB"}) as (cluster, prometheus):
         for number in range(185):
-            assert cluster.nodes[0].command("SET", f"key:{number}", "x" * 100000) == "OK"
+            assert cluster.nodes[0].command("SET", f"key:{number}", os.urandom(100000)) == "OK"
         expect(prometheus, "KvdDataNearLimit")
 
 
@@ -127,7 +127,7 @@ def test_a_bit_that_flips_on_a_disk() -> None:
     with watched(settings=SCRUBBED) as (cluster, prometheus):
         fill(cluster)
         victim = cluster.followers()[0]
-        flip(victim, "map-1", b"value-000077-" * 2)
+        flip(victim, "map-1", b"value-000077-")
         expect(prometheus, "KvdDiskRepaired", instance=at(victim))
 
 

@@ -158,7 +158,7 @@ def test_reads_of_cold_data_on_nodes_of_256_mib(scene):
     def prepare():
         with scene.cluster.wait_for_leader().connect() as client:
             for first in range(0, count, 1000):
-                assert set(client.pipeline([("SET", "old:%d" % n, "v" * 3000) for n in range(first, first + 1000)])) == {"OK"}
+                assert set(client.pipeline([("SET", "old:%d" % n, random.randbytes(3000)) for n in range(first, first + 1000)])) == {"OK"}
         limits.reboot(scene.cluster, 256, 1000)
 
     scene.start_well(prepare)

@@ -30,7 +30,7 @@ def test_a_thousand_blocked_readers_add_nothing_to_the_log():
 
 @pytest.mark.parametrize("add, most", [("'xadd', KEYS[1], '*', 'f', string.rep('x', 99)", 1.5), ("'rpush', KEYS[1], string.rep('x', 100)", 1.25)])
 def test_streams_and_lists_fill_the_pages_of_the_file(add, most):
-    with Cluster(1, {**STEADY, "script-timeout": "60s"}) as cluster:
+    with Cluster(1, {**STEADY, "script-timeout": "60s", "compression": "none"}) as cluster:
         node = cluster.wait_for_leader()
         for key in "abab":
             assert node.command("EVAL", "for i = 1, 25000 do redis.call(%s) end" % add, 1, key) is None

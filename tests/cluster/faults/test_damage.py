@@ -12,7 +12,7 @@ from random import Random
 
 import pytest
 
-from data_damage import SETTINGS as SCRUBBED, fill, flip, value_of
+from data_damage import SETTINGS as SCRUBBED, fill, flip, stored_part_of, value_of
 from growing import Growing
 from kvcli import SERVER_ERROR, kvcli
 from kvd_cluster import EXIT_CORRUPT, STEADY, Cluster, rounds, run_kvd, runs_under_sanitizer, wait_until
@@ -85,7 +85,7 @@ def test_pitfall_27_a_flipped_bit_is_found_and_named(folder, running):
         if running:
             node.start()
             cluster.wait_until_equal()
-        flip(node, folder, value_of(77).encode())
+        flip(node, folder, stored_part_of(77))
         if not running:
             node.start()
         wait_for_damage(node, "the key with hash" if folder == "map-1" else "log entry")
@@ -280,7 +280,7 @@ def test_pitfall_27_a_leader_whose_map_is_damaged_is_replaced_by_one_command():
         wait_until(lambda: leader.status()["first_index"] > 100, 60, "the log to be cut short")
         wait_until(lambda: all(node.status()["map_durable_index"] >= 3000 for node in cluster.nodes[:3]), 60,
                    "checkpoints")
-        flip(leader, "map-1", value_of(77).encode())
+        flip(leader, "map-1", stored_part_of(77))
         new = cluster.node(4)
         cluster.tell("REPLACE", leader.id, 4, "%s:%d" % (new.bus_host, new.bus_port))
         cluster.join(new, next(node for node in cluster.nodes[:3] if node is not leader))

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from data_damage import SETTINGS, change_memory, flip, value_of
+from data_damage import SETTINGS, change_memory, flip, stored_part_of, value_of
 from disk_faults import PAGE, is_whole, try_one_fault
 from gateways import Gateway
 from kvcli import kvcli
@@ -119,6 +119,7 @@ def test_a_script_whose_writes_meet_damage_at_a_follower_has_its_reply(cluster):
 def test_reads_that_meet_damage_behind_a_write_get_their_answers(cluster, leads):
     node = cluster.wait_for_leader() if leads else cluster.followers()[0]
     items = [b"item %030d" % i for i in range(300)]
+    items[150] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ"  # compression leaves it as it is
     with standalone(node) as client:
         assert client.pipeline([("RPUSH", "list", *items), ("SAVE",)]) == [300, "OK"]
         flip(node, "map-1", items[150])
@@ -155,7 +156,7 @@ def test_what_the_scrub_finds_is_repaired_under_the_same_id(folder):
         node.wait_exit()
         node.start()
         cluster.wait_until_equal()
-        flip(node, folder, VALUE)
+        flip(node, folder, stored_part_of(77))
         wait_for_repair(cluster, node)
         assert node.status()["node_id"] == node.id and node.read("GET", "key:77") == VALUE
 

@@ -19,6 +19,11 @@ def value_of(number):
     return "value-%06d-" % number * 60
 
 
+def stored_part_of(number):
+    """What is left of that value when it is compressed."""
+    return b"value-%06d-" % number
+
+
 def fill(cluster):
     leader = cluster.wait_for_leader()
     with leader.connect() as connection:

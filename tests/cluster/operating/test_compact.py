@@ -1,6 +1,7 @@
 """kvcli compact: data files shrink while clients write; a node that is away, a backup in the way, a disk without room."""
 
 import json
+import os
 import shutil
 import signal
 from pathlib import Path
@@ -118,7 +119,7 @@ def test_a_disk_without_room_for_the_copy_costs_no_write() -> None:
             made.nodes[0], "directory", disk.path + "/data")) as cluster:
         node = cluster.wait_for_leader()
         with node.connect() as connection:  # each value takes twice its size, so the copy is larger than expected
-            assert set(connection.pipeline([("SET", f"key:{number}", "x" * 2100) for number in range(4000)])) == {"OK"}
+            assert set(connection.pipeline([("SET", f"key:{number}", os.urandom(2100)) for number in range(4000)])) == {"OK"}
         assert node.command("SAVE") == "OK"
         for free_megabytes, has_begun in ((16, True), (8, False)):
             disk.take(free_megabytes << 20)
