@@ -83,7 +83,8 @@ static bool survey_measure(struct survey *survey, const struct answer *keys, con
         if (type != 0 && survey->sizes.is_memory) {
             questions_add(&sizes, "MEMORY", "USAGE", &keys->elements[i]);
         } else if (type != 0) {
-            questions_add(&sizes, value_type(type)->length_command, NULL, &keys->elements[i]);
+            questions_add(&sizes, value_type(type)->length_command, value_type(type)->length_subcommand,
+                          &keys->elements[i]);
         }
     }
     const bool answered = survey_ask(survey, &sizes);

@@ -69,6 +69,8 @@ def test_bigkeys_counts_all_and_names_the_longest(nodes):
     found, progress = largest(nodes, "--bigkeys")
     assert (found["outcome"], found["keys"]) == ("ok", STRINGS + 12)
     assert found["types"] == {
+        "MBbloom--": {"keys": 0, "unit": "item", "total": 0, "largest": []},
+        "ReJSON-RL": {"keys": 0, "unit": "byte", "total": 0, "largest": []},
         "stream": {"keys": 0, "unit": "entry", "total": 0, "largest": []},
         "string": {"keys": STRINGS + 7, "unit": "byte", "total": sum(i % 100 for i in range(STRINGS)) + 28 * 1024,
                    "largest": [{"key": "long:%d" % i, "size": 1024 * i} for i in (7, 6, 5, 4, 3)]},
@@ -78,6 +80,12 @@ def test_bigkeys_counts_all_and_names_the_longest(nodes):
         "zset": {"keys": 1, "unit": "member", "total": 30, "largest": [{"key": "zset", "size": 30}]},
     }
     assert " of %d keys, " % (STRINGS + 12) in json.loads(progress.splitlines()[0])["message"]
+
+
+def test_bigkeys_measures_documents(nodes):
+    assert kvcli(nodes, "-n", 5, "json.set", "document", "$", "[1,2]").returncode == OK
+    found = json.loads(kvcli(nodes, "-n", 5, "--json", "--bigkeys").stdout)
+    assert found["types"]["ReJSON-RL"]["largest"] == [{"key": "document", "size": 5}]
 
 
 def test_memkeys_names_the_heaviest(nodes):

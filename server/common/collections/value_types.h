@@ -33,6 +33,7 @@ struct value_type {
     bool can_be_sorted;
     /* The functions that read and write its RDB form. NULL: Redis has the type without a module. */
     const struct rdb_module_type *module;
+    const char *length_subcommand; /* NULL: the key follows length_command */
 };
 
 /* For a number that no type has, the name is empty and all else is 0. */

@@ -150,6 +150,9 @@ static const struct rdb_module_type JSON_MODULE = {
 
 const struct value_type JSON_TYPE = {
     .name = "ReJSON-RL",
+    .length_command = "JSON.DEBUG",
+    .length_subcommand = "MEMORY",
+    .unit = "byte",
     .add_command = "JSON.SET",
     .order = TREE_BY_POSITION,
     .event_letter = 'd',

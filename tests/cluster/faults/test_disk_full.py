@@ -2,6 +2,7 @@
 error, or goes to a leader that has room; deletions go on; it all clears by itself; nothing acknowledged is lost."""
 
 import contextlib
+import secrets
 import time
 
 import pytest
@@ -54,7 +55,7 @@ class Load:
         """None, or the error."""
         self.count += 1
         key = "full:%d" % self.count
-        value = "%08d" % self.count * (VALUE_BYTES // 8)
+        value = secrets.token_urlsafe(VALUE_BYTES * 3 // 4)
         outcome, reply = self.client.execute("SET", key, value, patience=60.0)
         if outcome == DONE:
             self.acknowledged[key] = value.encode()
