@@ -332,7 +332,7 @@ NOTES := $(patsubst %,$(B)/objects/notes/%.o,storage/format/map_types server/com
 $(B)/objects/notes/%.o: %.c
 	@mkdir -p $(@D)
 	$(call say,CC,$@)
-	$(Q)$(CC) $(CFLAGS) $(addprefix -iquote ,$(SEES_server/common/rdb)) '-DKVD_TEST_TYPE(ROW)=ROW(NOTE, 15, MAP_BYTES)' -MMD -MP -c $< -o $@
+	$(Q)$(CC) $(CFLAGS) $(addprefix -iquote ,$(SEES_server/common/rdb)) '-DKVD_TEST_TYPE(ROW)=ROW(NOTE, 15, MAP_BYTE_STRING)' -MMD -MP -c $< -o $@
 $(B)/kvd-notes: $(B)/objects/server/main.o $(NOTES) $(SERVER_LIBRARIES)
 	$(call say,LD,$@)
 	$(Q)$(link) $(SERVER_LINK)

@@ -172,8 +172,8 @@ static void a_root_has_its_form(void **state)
         assert_int_equal(map_record_decode(bytes, sizeof bytes, &found), bytes[0] != 2 && bytes[0] <= 10);
     }
     value.size--;
-    assert_false(
-        map_record_is_sound(name, 2, &(struct map_record){value, map_record_hash(name + 1, 1, &value)}));
+    assert_false(map_record_is_sound(
+        name, 2, &(struct map_record){.value = value, .hash = map_record_hash(name + 1, 1, &value)}));
 }
 
 static void a_node_has_its_form(void **state)

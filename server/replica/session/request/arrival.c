@@ -166,7 +166,7 @@ static bool may_be_hidden(const struct replica *replica, struct command_call cal
 static bool takes_stale_setting(const struct replica_client *client, const struct command *command)
 {
     const struct replica *replica = client->replica;
-    const uint64_t applied = map_get_meta(replica->map)->applied_index;
+    const uint64_t applied = replica->map == NULL ? 0 : map_get_meta(replica->map)->applied_index;
     return replica->raft != NULL && !replica_leads(replica) && applied > 0 &&
            applied >= replica->started_commit && (command->flags & COMMAND_READ) != 0 &&
            reads_may_be_stale(client, command) &&

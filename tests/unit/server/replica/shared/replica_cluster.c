@@ -164,7 +164,7 @@ static enum storage_status open_map(void *context, uint64_t hash_seed, struct ma
         .map_bytes = node->cluster->data_map_bytes,
         .hash_seed = hash_seed,
         .buffer_bytes_max = node->cluster->map_buffer_bytes_max,
-        .compression = COMPRESSION_LZ4,
+        .compression = node->cluster->node_bytes != 0 ? COMPRESSION_LZ4 : COMPRESSION_NONE,
         .node_bytes = node->cluster->node_bytes,
         .checks = node->cluster->data_is_cold ? PAGE_CHECKS_SIMULATED : PAGE_CHECKS_NEVER,
     };

@@ -117,7 +117,7 @@ struct cluster {
     bool hold_streams;               /* after their first chunk */
     struct replica_options defaults; /* for every start of a node; a test may change them */
     size_t map_buffer_bytes_max, log_map_bytes, data_map_bytes;
-    uint32_t node_bytes; /* as in map_options */
+    uint32_t node_bytes; /* as in map_options. Such maps also compress */
     uint64_t now_ms;
     uint64_t random;
     /* Drawn anew for each message and job: */

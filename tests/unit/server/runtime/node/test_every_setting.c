@@ -26,6 +26,8 @@ static const char *const EXAMPLES[][3] = {
     {"old-secret-file", "secret-1", "secret-2"},
     {"cluster-secret", "the-first-secret-of-the-members", "the-second-secret-of-the-members"},
     {"requirepass", PASSWORD, "another-password"},
+    {"log-tail-bytes", "2MiB", "3MiB"},
+    {"snapshot-pinned-bytes", "2MiB", "3MiB"},
     {"timeout", "1000", "2000"},
     {"queues", "mail", "orders"},
     {"maxmemory", "500000000", "600000000"},

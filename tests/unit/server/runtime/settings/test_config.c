@@ -486,7 +486,8 @@ static void values_are_checked_against_each_other(void **state)
     (void)state;
     expect_error(FLAGS("--heartbeat-interval", "400ms"), "more than a third of election-timeout (1s)");
     expect_error(FLAGS("--unreachable-delay", "2s"), "more than election-timeout (1s)");
-    expect_error(FLAGS("--log-map-size", "1GiB"), "less than four times log-tail-bytes (1GiB)");
+    expect_error(FLAGS("--log-map-size", "1GiB", "--log-tail-bytes", "1GiB"),
+                 "less than four times log-tail-bytes (1GiB)");
     expect_error(FLAGS("--client-pending-bytes", "512MiB"), "more than pending-bytes (256MiB)");
 }
 
