@@ -18,7 +18,7 @@ MEASURES_MEMORY = re.compile("resident|rss|control_groups|RLIMIT|prlimit", re.IG
 STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "check-mutants")
 SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}
 LONG_APPLICATIONS = {"asynq_suite", "client_side_caches", "consumer_groups", "stream_suites", "collections", "first_programs", "messages",
-                     "python_redis_lock"}
+                     "python_redis_lock", "module_suites"}
 # These take 2 s or more. `make test` leaves them out, and CI runs them under the sanitizers.
 LONG_UNIT_TESTS = {
     "client_cluster_client", "commands_item_limits", "commands_streams", "connection", "disk_snapshot", "disk_space", "entries_persist",
