@@ -245,7 +245,7 @@ static enum storage_status key_sorter_advance_run(struct key_sorter *sorter, str
     const uint8_t *head = storage_read_bytes(&reader, PAIR_HEAD_BYTES);
     size_t key_size = head == NULL ? 0 : storage_get_u16(head + 8);
     const uint8_t *key = storage_read_bytes(&reader, key_size);
-    if (reader.failed || key_size > MAP_NAME_BYTES_MAX) {
+    if (head == NULL || reader.failed || key_size > MAP_NAME_BYTES_MAX) {
         return key_sorter_fail(sorter, error);
     }
     run->pair = (struct key_sorter_pair){head[10], storage_get_u64(head), key, key_size};
