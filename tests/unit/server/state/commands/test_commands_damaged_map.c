@@ -63,9 +63,6 @@ __attribute__((format(printf, 3, 4))) static void ask(struct scene *scene, bool 
 /* Both databases have the same keys. Many of them expire at one time, a few at another, and some alone. */
 static void write_some(struct scene *scene, int step)
 {
-    /* Only later rounds are compressed, so that faults hit both forms. */
-    scene->testing->map->store->compression =
-        (struct compressor_options){step > 1 ? COMPRESSION_LZ4 : COMPRESSION_NONE, true};
     for (int database = 0; database < DATABASES; database++) {
         scene->testing->client.selection.database = (uint8_t)database;
         for (int i = 0; i < (database == 0 ? KEYS : KEYS / 4); i += step) {
@@ -258,6 +255,17 @@ static void no_fault_of_the_data_file_gives_a_wrong_answer(void **state)
     end_scene(&scene);
 }
 
+static void nor_does_one_in_compressed_values(void **state)
+{
+    static struct scene scene;
+    struct commands_testing *testing = *state;
+
+    testing->map->store->compression.takes_all = true;
+    begin_scene(&scene, testing);
+    disk_faults_try_all(look, &scene, disk_faults_count(FAULTS) / 2);
+    end_scene(&scene);
+}
+
 static void a_snapshot_does_not_leave_out_the_users_if_their_name_is_altered(void **state)
 {
     static uint8_t content[1 << 20];
@@ -329,6 +337,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         commands_test(no_fault_of_the_data_file_gives_a_wrong_answer),
+        commands_test(nor_does_one_in_compressed_values),
         commands_test(a_snapshot_does_not_leave_out_the_users_if_their_name_is_altered),
         commands_test(the_scrub_finds_a_page_that_has_kept_its_older_content),
     };
