@@ -135,8 +135,8 @@ void map_report_damage(struct map *map, unsigned database, const uint8_t *key, s
  * value->bytes is borrowed; map_node.h says how long. */
 bool map_get(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
              struct map_value *value);
-/* The same for whoever needs no bytes, but those of a root or an integer. Others are NULL if the value is
- * compressed. Scans, walks and purges show values in the same way. */
+/* Like map_get, but value->bytes is NULL for a compressed value. Roots and integers always have their bytes.
+ * Scans, walks and purges show values in the same way. */
 bool map_look(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
               struct map_value *value);
 /* How many keys there are, and how many of them have an expiry; expired ones that are not purged yet

@@ -97,7 +97,8 @@ static bool has_grown(const struct replica *replica)
            map_is_filled(map, part, parts) || map_replay_part(map) >= PACED_SYNC_WHOLE / parts * part;
 }
 
-/* Keeps memory and log small if the data is. Under heavy load that would be all the time, hence the pause. */
+/* Small data gets early checkpoints, which keep memory and log small too. Without the pause, heavy load
+ * would start one after another. */
 static bool has_outgrown_data(const struct replica *replica)
 {
     return replica->now_ms >=

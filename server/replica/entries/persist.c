@@ -186,8 +186,8 @@ static uint64_t whole_tail_bytes(const struct replica *replica, const struct log
                                                 : min_u64(AUTO_TAIL_BYTES_MAX, usage->map_bytes / 4);
 }
 
-/* A snapshot is cheaper than a log that is longer than the data. But an archive has no use for it. Members
- * know of an archive only in memory, so after a start it gets time to return. */
+/* A log longer than the data costs more than a snapshot, so only an archive needs one. A restart makes a
+ * member forget the archive, so the archive gets time to reconnect. */
 static uint64_t usual_tail_bytes(struct replica *replica, const struct log_store_usage *usage)
 {
     struct persistence *persist = replica->persist;
