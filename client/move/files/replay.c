@@ -2,6 +2,7 @@
 #include "replay.h"
 
 #include "allocate.h"
+#include "bloom_filter.h"
 #include "clock.h"
 #include "double_text.h"
 #include "key_pieces.h"
@@ -60,7 +61,7 @@ static void find_list(struct write *write)
     if (is(write, 0, "bf.madd bf.insert")) {
         write->list_at = 2;
         while (is(write, 0, "bf.insert") && write->list_at < write->count &&
-               !is(write, write->list_at++, "items")) {
+               bloom_word_of(write->words[write->list_at++]) != BLOOM_ITEMS) {
         }
     }
     if (write->count <= write->list_at || (write->count - write->list_at) % write->step != 0) {
@@ -288,8 +289,8 @@ static uint32_t find_high_rate(const struct write *write)
 {
     uint32_t at = is(write, 0, "bf.reserve") ? 2 : 0;
     double rate;
-    for (uint32_t i = 2; is(write, 0, "bf.insert") && i < write->count && !is(write, i, "items"); i++) {
-        at = is(write, i, "error") ? i + 1 : at;
+    for (uint32_t i = 2; is(write, 0, "bf.insert") && i < write->list_at; i++) {
+        at = bloom_word_of(write->words[i]) == BLOOM_ERROR ? i + 1 : at;
     }
     return at < write->count && double_text_read(write->words[at].bytes, write->words[at].size, &rate) &&
                    rate > 0.25

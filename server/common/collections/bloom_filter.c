@@ -17,6 +17,20 @@ enum { OPTION_ANY_SIZE = 1, OPTION_LONG_HASH = 4, OPTION_FIXED = 8 };
 /* With the digits that RedisBloom uses. */
 static const double LN_2 = 0.693147180559945, LN_2_SQUARED = 0.480453013918201;
 
+static bool has_letter(struct argument word, size_t at, char letter)
+{
+    return at < word.size && (word.bytes[at] | ('a' - 'A')) == letter;
+}
+
+enum bloom_word bloom_word_of(struct argument word)
+{
+    return has_letter(word, 0, 'c')   ? BLOOM_CAPACITY
+           : has_letter(word, 0, 'e') ? (has_letter(word, 1, 'r') ? BLOOM_ERROR : BLOOM_EXPANSION)
+           : has_letter(word, 0, 'n') ? (has_letter(word, 2, 'c') ? BLOOM_NOCREATE : BLOOM_NONSCALING)
+           : has_letter(word, 0, 'i') ? BLOOM_ITEMS
+                                      : BLOOM_NO_OPTION;
+}
+
 struct bloom_hash bloom_hash_of(struct argument item)
 {
     const uint64_t first = murmur_hash(item.bytes, item.size, MURMUR_MULTIPLIER);

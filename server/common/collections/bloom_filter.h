@@ -65,6 +65,19 @@ void bloom_filter_write_head(const struct bloom_filter *filter, struct byte_buff
 void bloom_filter_add_part(struct bloom_filter *filter, struct bloom_part part);
 enum bloom_verdict bloom_filter_check(const struct bloom_filter *filter);
 
+enum bloom_word {
+    BLOOM_CAPACITY,
+    BLOOM_ERROR,
+    BLOOM_EXPANSION,
+    BLOOM_NOCREATE,
+    BLOOM_NONSCALING,
+    BLOOM_ITEMS,
+    BLOOM_NO_OPTION
+};
+
+/* An option of BF.INSERT. As in RedisBloom, only the letters count that tell it from the others. */
+enum bloom_word bloom_word_of(struct argument word);
+
 struct bloom_hash {
     uint64_t first, step;
 };

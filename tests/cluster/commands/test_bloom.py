@@ -112,6 +112,8 @@ def test_defaults_options_and_other_types(client):
             ("BF.INFO f", ["Capacity", 100, "Size", 240, "Number of filters", 1, "Number of items inserted", 1, "Expansion rate", 2]),
             ("BF.RESERVE f 0.1 5", "ERR item exists"), ("BF.ADD f b", 1), ("PERSIST f", 1), ("OBJECT ENCODING f", b"raw"),
             ("SET s x", "OK"), ("BF.EXISTS s a", 0), ("SCAN 0 TYPE MBbloom--", [b"0", [b"f"]]),
+            ("BF.INSERT h noc i a", "ERR not found"), ("BF.INSERT h cap 1 err 1e-9 n item a b", [1, FULL]),
+            ("BF.INSERT i E 7 I a", [1]), ("BF.INFO i EXPANSION", [7]),
             ("BF.INSERT g CAPACITY 1 ERROR 1e-9 NONSCALING ITEMS a b a", [1, FULL]), ("BF.INFO g EXPANSION", [None])):
         assert client.command(*request.split()) == reply, request
     assert {reply.code for reply in client.pipeline([("BF.ADD", "s", "a"), ("GET", "f"), ("SETBIT", "f", 0, 1)])} == {"WRONGTYPE"}

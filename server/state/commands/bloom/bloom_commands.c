@@ -147,16 +147,17 @@ void command_bf_insert(struct command_context *context)
     const uint32_t count = context->arguments_count;
     struct filter_options options = DEFAULTS;
     uint32_t at = 2;
-    for (; at + 1 < count && !command_word_is(&words[at], "items") && context->refusal == NULL; at++) {
-        if (command_word_is(&words[at], "nocreate")) {
+    for (; at + 1 < count && bloom_word_of(words[at]) != BLOOM_ITEMS && context->refusal == NULL; at++) {
+        const enum bloom_word word = bloom_word_of(words[at]);
+        if (word == BLOOM_NOCREATE) {
             options.must_exist = true;
-        } else if (command_word_is(&words[at], "nonscaling")) {
+        } else if (word == BLOOM_NONSCALING) {
             options.is_fixed = true;
-        } else if (command_word_is(&words[at], "error")) {
+        } else if (word == BLOOM_ERROR) {
             (void)read_error(context, &words[++at], &options.error);
-        } else if (command_word_is(&words[at], "capacity")) {
+        } else if (word == BLOOM_CAPACITY) {
             (void)read_capacity(context, &words[++at], &options.capacity);
-        } else if (command_word_is(&words[at], "expansion")) {
+        } else if (word == BLOOM_EXPANSION) {
             (void)read_expansion(context, &words[++at], &options.expansion);
         } else {
             context->refusal = command_word_is(&words[at], "seed")
