@@ -131,11 +131,21 @@ static bool is_skipped(struct replay *replay, const struct write *write)
     return count > 0;
 }
 
+/* How far into its string it writes. */
+static uint64_t reach_of(const struct write *write)
+{
+    if (write->count != 4 || !is(write, 0, "setbit setrange")) {
+        return 0;
+    }
+    return is(write, 0, "setbit") ? number_at(write, 2) / 8 + 1 : number_at(write, 2) + write->words[3].size;
+}
+
 static bool fits(struct replay *replay, const struct write *write)
 {
     struct moved_key key = {.database = replay->database, .name = write->words[write->count > 1]};
-    const bool is_json = redis_modules_of_command(write->words[0]) == MODULES_JSON;
-    uint64_t bytes = 0;
+    struct move *move = replay->kvd.move;
+    const bool is_split = write->list_at > 0 && !is(write, 0, "json.mset");
+    uint64_t bytes = 0; /* that stay in one command */
     if (!is_known(replay, write->words[0])) {
         char text[MOVE_QUOTED_BYTES];
         (void)snprintf(text, sizeof text, "is written by %.80s, a command that kvd lacks",
@@ -144,17 +154,22 @@ static bool fits(struct replay *replay, const struct write *write)
     }
     for (uint32_t i = 1; i < write->count; i++) {
         key.name = write->list_at == 1 && (i - 1) % write->step == 0 ? write->words[i] : key.name;
-        const char *misfit = write->words[i].size > KVD_ELEMENT_BYTES ? MISFIT_TOO_LARGE : key_misfit(&key);
-        if (misfit == NULL && is_json) {
-            misfit = document_misfit(replay->kvd.move, write->words[i]);
+        if (write->list_at == 1 && move_skips(move, key.name)) {
+            continue;
         }
-        if (misfit != NULL && !move_skips(replay->kvd.move, key.name) && !is(write, 0, "eval")) {
+        const bool begins_item = is_split && i >= write->list_at && (i - write->list_at) % write->step == 0;
+        const uint64_t size = i == 3 && is(write, 0, "bf.loadchunk") ? 0 : write->words[i].size;
+        bytes = (begins_item ? 0 : bytes) + size;
+        const char *misfit = key_misfit(&key);
+        misfit = misfit != NULL && !is(write, 0, "eval") ? misfit : size_misfit(move, size, bytes);
+        if (misfit != NULL) {
             return refuse(replay, key.name, misfit);
         }
-        bytes += write->words[i].size;
     }
-    return write->list_at > 0 || (bytes <= KVD_REQUEST_BYTES && write->count <= KVD_REQUEST_WORDS) ||
-           refuse(replay, key.name, "is written by a command of over 70 MiB or a million arguments");
+    const char *misfit = is_split || write->count <= KVD_REQUEST_WORDS
+                             ? reach_misfit(move, reach_of(write))
+                             : "is written by a command of over a million arguments";
+    return misfit == NULL || refuse(replay, key.name, misfit);
 }
 
 /* ---- what needs another form ---- */

@@ -1,12 +1,12 @@
 /* key_sink.c: see key_sink.h. */
 #include "key_sink.h"
+#include "minimum.h"
 #include "node_memory.h"
 #include "pieces.h"
 
-_Static_assert(KVD_ELEMENT_BYTES == 64 << 20 && MAP_KEY_BYTES_MAX == 65535 && MAP_DATABASES == 256,
+_Static_assert(KVD_ELEMENT_BYTES == 64 << 20 && KVD_REQUEST_BYTES == 70 << 20 && MAP_KEY_BYTES_MAX == 65535 &&
+                   MAP_DATABASES == 256,
                "as the texts say");
-
-const char MISFIT_TOO_LARGE[] = "has an element of over 64 MiB";
 
 const char *key_misfit(const struct moved_key *key)
 {
@@ -15,20 +15,26 @@ const char *key_misfit(const struct moved_key *key)
                                                 : NULL;
 }
 
-static bool fits(struct item item)
+/* The limits of request_sizes.c. A step is a transaction, and needs a part of the spare bytes itself. */
+enum { VALUE_COPIES = 2, WHOLE_COPIES = 16, SPARE_BYTES = 8 << 20, STEP_BYTES = 512 << 10 };
+
+const char *size_misfit(struct move *move, uint64_t largest, uint64_t all)
 {
-    return item.a.size <= KVD_ELEMENT_BYTES && item.b.size <= KVD_ELEMENT_BYTES &&
-           item.a.size + item.b.size <= KVD_REQUEST_BYTES;
+    if (largest > KVD_ELEMENT_BYTES || all > KVD_REQUEST_BYTES) {
+        return largest > KVD_ELEMENT_BYTES ? "has an element of over 64 MiB"
+                                           : "needs a command of over 70 MiB";
+    }
+    const uint64_t bytes = max_u64(largest + SPARE_BYTES, all + STEP_BYTES) - SPARE_BYTES;
+    return bytes > MAP_VALUE_BYTES_MAX && bytes > node_memory_least(move) / WHOLE_COPIES
+               ? "has an element or document that needs a request-memory of 16 times its size on each node"
+               : NULL;
 }
 
-/* The limit on an argument is that of request_sizes.c. */
-const char *document_misfit(struct move *move, struct argument text)
+const char *reach_misfit(struct move *move, uint64_t bytes)
 {
-    enum { MEMORY_PER_BYTE = 16 };
-    const bool is_too_large =
-        text.size > MAP_VALUE_BYTES_MAX && text.size > node_memory_least(move) / MEMORY_PER_BYTE;
-    return is_too_large ? "is a JSON document that needs a request-memory of 16 times its size on each node"
-                        : NULL;
+    return bytes > MAP_VALUE_BYTES_MAX && bytes + SPARE_BYTES > node_memory_least(move) / VALUE_COPIES
+               ? "is written at an offset that needs more request-memory on each node"
+               : NULL;
 }
 
 const char *element_misfit(struct move *move, const struct rdb_element *element,
@@ -39,16 +45,17 @@ const char *element_misfit(struct move *move, const struct rdb_element *element,
         return room;
     }
     if (value_type(element->type)->module != NULL) { /* its reader knows the fixed limits */
-        return element->type == MAP_VALUE_JSON ? document_misfit(move, element->item.a) : NULL;
+        return element->type == MAP_VALUE_JSON ? size_misfit(move, element->item.a.size, 0) : NULL;
     }
-    if (element->type == MAP_VALUE_STRING) {
+    if (element->type == MAP_VALUE_STRING) { /* it goes in pieces, which any node takes */
         return element->string_bytes > PIECES_BYTES_MAX ? "has a value of over 512 MiB" : NULL;
     }
     const bool is_entry = element->type == MAP_VALUE_STREAM && element->part == RDB_STREAM_ENTRY;
     struct argument fields = is_entry ? element->stream->entry.fields : (struct argument){0};
-    bool all_fit = fits(element->item) && fields.size <= KVD_REQUEST_BYTES;
-    for (struct item field; all_fit && stream_next_field(&fields, &field);) {
-        all_fit = fits(field);
+    const uint64_t all = max_u64(element->item.a.size + element->item.b.size, fields.size);
+    uint64_t largest = max_u64(element->item.a.size, element->item.b.size);
+    for (struct item field; stream_next_field(&fields, &field);) {
+        largest = max_u64(largest, max_u64(field.a.size, field.b.size));
     }
-    return all_fit ? NULL : MISFIT_TOO_LARGE;
+    return size_misfit(move, largest, all);
 }

@@ -26,10 +26,12 @@ struct key_sink {
 const char *key_misfit(const struct moved_key *key);
 const char *element_misfit(struct move *move, const struct rdb_element *element,
                            char room[RDB_MODULE_REFUSAL_BYTES]);
-/* For JSON text in a command. About a large one, it asks the nodes for their memory. */
-const char *document_misfit(struct move *move, struct argument text);
+/* For the bytes of a command's largest argument, and of all. If they are many, it asks the nodes for their
+ * memory. */
+const char *size_misfit(struct move *move, uint64_t largest, uint64_t all);
+/* The same for a write that ends so far into a string. */
+const char *reach_misfit(struct move *move, uint64_t bytes);
 
-extern const char MISFIT_TOO_LARGE[];
 /* These fit into a step, if the nodes have enough memory. */
 enum { KVD_ELEMENT_BYTES = 64 << 20, KVD_REQUEST_BYTES = 70 << 20, KVD_REQUEST_WORDS = 1000000 };
 

@@ -45,7 +45,7 @@ static uint64_t ask_nodes(struct move *move, struct endpoint_list *nodes)
         const uint64_t bytes = ask_node(&wire, node);
         if (bytes == 0) {
             move_say(move, "warning",
-                     "Node %lu does not tell its request-memory, so large documents may not fit.", node->id);
+                     "Node %lu does not tell its request-memory, so large values may not fit.", node->id);
         } else {
             least = min_u64(least, bytes);
         }

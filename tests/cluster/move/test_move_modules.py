@@ -195,7 +195,7 @@ def test_commands_mean_what_they_meant_at_their_server(move, version):
     turn(move, "no")
     move.run("import", "--skip", "skipped", move.file(written_by(b"redis", version) + aof(
         'JSON.MSET object $ {"a":1} skipped $ 1 array $ [1] kept $ {"=~":1,"b":2}', "JSON.DEL object a", "JSON.FORGET array $[0]", "JSON.DEL kept $['=~']",
-        "JSON.NUMINCRBY skipped $ 1", "BF.RESERVE rate 0.5 50", "BF.MADD rate error 0.9", "BF.INSERT inserted ERROR 0.5 CAPACITY 50 ITEMS error 0.9",
+        "JSON.NUMINCRBY skipped $ 1", "BF.RESERVE rate 0.5 50", "BF.MADD rate error 0.9", "BF.INSERT inserted ERR 0.5 CAP 50 ITEM error 0.9",
         "BF.RESERVE full 0.01 1 NONSCALING", "BF.ADD full a", "BF.ADD full b", ["BF.LOADCHUNK", "large", 1, head], ["BF.LOADCHUNK", "large", 1 + len(bits), bits])))
     assert contents(move.kvd) == keys
 
@@ -211,7 +211,7 @@ def small(move):
 def test_long_lists_of_items_are_split_with_equal_results(move, small):
     def digests():
         return [move.kvd.command("BF.INFO", key) + move.kvd.command("BF.MEXISTS", key, *range(2500)) for key in ("a", "b", "items", "full")]
-    writes = ["BF.RESERVE a 1e-20 10000000", ["BF.MADD", "a", *range(2000)], ["BF.INSERT", "b", "ERROR", "1e-20", "CAPACITY", 10 ** 7, "ITEMS", *range(2000)],
+    writes = ["BF.RESERVE a 1e-20 10000000", ["BF.MADD", "a", *range(2000)], ["BF.INSERT", "b", "ERROR", "1e-20", "CAPACITY", 10 ** 7, "I", *range(2000)],
               ["BF.INSERT", "items", "ERROR", "0.2", "CAPACITY", 9, "ITEMS", "items", *range(500)], ["BF.INSERT", "full", "NONSCALING", "ITEMS", *range(500)]]
     run_all(move.kvd, writes)
     wanted = digests()
@@ -232,6 +232,17 @@ def test_a_document_that_is_too_large_for_the_nodes_is_unfit(move, small):
         assert "request-memory" in move.run("import", "--check", file, code=1)
     move.run("import", "--skip-unfit", path)
     assert move.kvd.command("KEYS", "*") == [b"largest"]
+
+
+def test_elements_are_unfit_as_documents_are_but_strings_come_in_pieces(move, small):
+    longer = bytes((8 << 20) + 1)
+    path = move.file(rdb(b"\0\6string" + string(longer) + b"\1\4list\1" + string(longer) + b"\4\4pair\1" + string(longer[1:]) * 2))
+    small()
+    writes = aof(["SET", "string", longer], ["SETBIT", "string", (64 << 20) - 1, 1], ["SETBIT", "bits", 64 << 20, 1], ["SADD", "set", longer])
+    text = move.run("import", "--check", move.file(writes, "commands"), code=1)
+    assert '"set"' in text and '"bits"' in text and '"string"' not in text and "request-memory" in text
+    move.run("import", "--skip-unfit", path)
+    assert move.kvd.command("KEYS", "*") == [b"string"]
 
 
 def test_a_live_import_stops_at_a_refused_write_and_a_scan_repairs_it(move, mock):
