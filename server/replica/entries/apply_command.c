@@ -4,6 +4,7 @@
 #include "apply_marked.h"
 #include "apply_waiters.h"
 #include "batch.h"
+#include "modules.h"
 #include "replica_state.h"
 #include "request_memory.h"
 #include "skips.h"
@@ -48,6 +49,8 @@ static void run_counted(struct replica *replica, struct command_context *context
         reply_error(context->reply, SKIPS_ERROR);
     } else if ((context->command->flags & COMMAND_LOCAL) != 0 && context->session.run_inside != NULL) {
         context->session.run_inside(context); /* a PUBLISH that rides in the entry */
+    } else if (modules_matter(context->command) && modules_reply_refusal(context)) {
+        return;
     } else if (is_counted) {
         statistics_run(replica, context, info);
     } else {

@@ -3,6 +3,7 @@
 
 #include "cluster_settings.h"
 #include "command_text.h"
+#include "transaction_walk.h"
 
 enum { MODULES_COUNT = 2, VERSION = 20800 };
 
@@ -33,6 +34,35 @@ bool modules_hide(const struct map *map, const struct command *command)
 {
     const struct module *module = find_module(command);
     return module != NULL && cluster_setting(map, module->setting) == 0;
+}
+
+/* The commands of a script were checked when it ran. */
+const char *modules_refuse(const struct map *map, const struct command_call *call,
+                           char buffer[COMMAND_ERROR_BYTES_MAX])
+{
+    if (!(modules_have(call->command) || transaction_is(call->command)) ||
+        call->command->opcode == COMMAND_OPCODE_EFFECTS ||
+        (cluster_setting(map, CLUSTER_SETTING_JSON) != 0 &&
+         cluster_setting(map, CLUSTER_SETTING_BLOOM) != 0)) {
+        return NULL;
+    }
+    FOR_EACH_COMMAND (walk, call) {
+        if (modules_hide(map, walk.call.command)) {
+            return command_unknown_error(walk.call.arguments, walk.call.count, buffer);
+        }
+    }
+    return NULL;
+}
+
+bool modules_reply_refusal(const struct command_context *context)
+{
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    const struct command_call call = command_call_of(context);
+    const char *error = modules_refuse(context->map, &call, buffer);
+    if (error != NULL) {
+        reply_error(context->reply, error);
+    }
+    return error != NULL;
 }
 
 uint32_t modules_count_visible(const struct map *map)

@@ -2,6 +2,7 @@
 #include "upload.h"
 
 #include "command_call.h"
+#include "modules.h"
 #include "open_string.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
@@ -115,7 +116,7 @@ static void run_request(struct command_context *context, struct argument encoded
         inner.write.upload = upload;
         if ((call.command->flags & COMMAND_LOCAL) != 0 && context->session.run_inside != NULL) {
             context->session.run_inside(&inner); /* PUBLISH needs its node to count the subscribers */
-        } else {
+        } else if (!modules_reply_refusal(&inner)) {
             command_run(&inner);
         }
     }

@@ -15,8 +15,8 @@
 #include "users_lease.h"
 #include "vitals.h"
 
+#include "command_rows.h"
 #include "command_text.h"
-#include "node_rows.h"
 
 enum {
     BRIEF_MS = 250,
@@ -122,10 +122,30 @@ bool old_rights_hold_open_read(const struct replica_client *client)
            old_rights_wait_briefly(client->replica, old_rights_question_of(client)) != USERS_ARE_KNOWN;
 }
 
+static bool shows_modules(const struct command_call *call)
+{
+    const uint16_t opcode = call->command->opcode;
+    return opcode == OPCODE_info
+               ? command_info_shows_modules(call->arguments, call->count)
+               : opcode == OPCODE_hello || opcode == OPCODE_command || opcode == OPCODE_module;
+}
+
+/* Clients connect with several such commands. After one has waited in vain, the others do not wait. */
+static bool may_show_old_modules(const struct replica_client *client, const struct command_call *call)
+{
+    const struct replica *replica = client->replica;
+    const struct users_question last = client->old_rights->question;
+    return shows_modules(call) && client->info.is_plain && !client->info.is_sentinel &&
+           !client->info.expects_replica && replica->raft != NULL &&
+           !(replica_is_leader(replica) &&
+             map_get_meta(replica->map)->applied_term == raft_get_term(replica->raft)) &&
+           (old_rights_is_answered(replica, last) || replica->now_ms < last.since_ms + BRIEF_MS);
+}
+
 enum users_wait old_rights_hold_local(const struct replica_client *client, const struct command_call *call)
 {
-    return old_rights_matter(client->replica) && !client->info.is_administrator &&
-                   command_exposure_is_administrative(call)
+    const bool administers = old_rights_matter(client->replica) && command_exposure_is_administrative(call);
+    return !client->info.is_administrator && (administers || may_show_old_modules(client, call))
                ? old_rights_wait_briefly(client->replica, old_rights_question_of(client))
                : USERS_ARE_KNOWN;
 }

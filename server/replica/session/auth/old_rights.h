@@ -39,7 +39,7 @@ void old_rights_hold_reply(struct replica_client *client, const struct command *
 /* This node has heard of a change of users, and not applied it. */
 bool old_rights_are_outdated(const struct replica *replica);
 /* For the client's first request, a local command. One that administers the node asks for the newest
- * users. */
+ * users. So does one that shows which modules are on (modules.h), except at the leader. */
 enum users_wait old_rights_hold_local(const struct replica_client *client, const struct command_call *call);
 /* For the client's first request, which asks for a backup or the log. */
 enum users_wait old_rights_hold_export(const struct replica_client *client);

@@ -10,6 +10,7 @@
 #include "forwarding.h"
 #include "leader_commands.h"
 #include "local_command.h"
+#include "modules.h"
 #include "monitors.h"
 #include "patience.h"
 #include "pipeline_order.h"
@@ -76,10 +77,13 @@ bool read_run_begin(struct replica *replica, struct read_run *run, struct reader
     const struct slot *slot = client_slot(client, reader.slot);
     const struct command *command = slot->command;
     tracking_begin_run(client, reader.slot, slot);
-    const char *refusal = access_refuses(
-        client,
-        &(struct command_call){command, arguments->items, arguments->count, client->info.selection.database},
-        RIGHTS_AT_COMMAND);
+    const struct command_call call = {command, arguments->items, arguments->count,
+                                      client->info.selection.database};
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    const char *refusal = access_refuses(client, &call, RIGHTS_AT_COMMAND);
+    if (refusal == NULL && modules_matter(command)) {
+        refusal = modules_refuse(replica->map, &call, buffer);
+    }
     if (refusal != NULL) {
         client_answer_error(replica, client, reader.slot, refusal);
         return false;

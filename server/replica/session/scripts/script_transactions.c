@@ -14,6 +14,7 @@
 #include "admission.h"
 #include "client.h"
 #include "disk_space.h"
+#include "modules.h"
 #include "monitors.h"
 #include "rules.h"
 #include "scripting.h"
@@ -103,6 +104,9 @@ static const char *run_next(struct scripting *scripting, const struct transactio
     }
     (void)command_selects(&walk->call, &scripting->selection);
     scripting->sets_caches |= command_config_names_caches(&walk->call); /* which a draft does not show */
+    /* Nor does it show that a module is off, so the next job needs a new draft. */
+    scripting->has_shared |= walk->call.command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG &&
+                             modules_are_named(walk->call.arguments, walk->call.count);
     script_time_maybe_pause(scripting);
     if (scripting->is_over_maxmemory) {
         return scripting->is_once ? ERROR_MAXMEMORY : ERROR_EXEC_MAXMEMORY;
@@ -131,7 +135,7 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
                                   ? &scripting->client->transaction.watched
                                   : &none;
     scripting->job.has_no_timeout = byte_buffer_size(context.session.watched) == 0; /* until a script comes */
-    if (transaction_answer_again(&context) ||
+    if (modules_reply_refusal(&context) || transaction_answer_again(&context) ||
         !transaction_can_compare(context.map, context.session.watched)) {
         return false;
     }

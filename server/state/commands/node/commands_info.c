@@ -495,26 +495,36 @@ static bool has_section(const struct node_view *node, size_t row)
                      write == write_stats || write == write_cpu;
 }
 
-static void choose_sections(const struct command_context *context, bool wanted[SECTIONS_COUNT])
+static void choose_sections(const struct argument *arguments, uint32_t count, bool wanted[SECTIONS_COUNT])
 {
-    bool all = false, usual = context->arguments_count == 1;
-    for (uint32_t i = 1; i < context->arguments_count; i++) {
-        const struct argument *word = &context->arguments[i];
+    bool all = false, usual = count == 1;
+    for (uint32_t i = 1; i < count; i++) {
+        const struct argument *word = &arguments[i];
         all = all || command_word_is(word, "all") || command_word_is(word, "everything");
         usual = usual || command_word_is(word, "default");
     }
     for (size_t row = 0; row < SECTIONS_COUNT; row++) {
         wanted[row] = all || (usual && !SECTIONS[row].is_long);
-        for (uint32_t i = 1; i < context->arguments_count; i++) {
-            wanted[row] = wanted[row] || command_word_is(&context->arguments[i], SECTIONS[row].name);
+        for (uint32_t i = 1; i < count; i++) {
+            wanted[row] = wanted[row] || command_word_is(&arguments[i], SECTIONS[row].name);
         }
     }
+}
+
+bool command_info_shows_modules(const struct argument *arguments, uint32_t count)
+{
+    bool wanted[SECTIONS_COUNT], shows = false;
+    choose_sections(arguments, count, wanted);
+    for (size_t row = 0; row < SECTIONS_COUNT; row++) {
+        shows |= wanted[row] && SECTIONS[row].write == NULL;
+    }
+    return shows;
 }
 
 void command_info(struct command_context *context)
 {
     bool wanted[SECTIONS_COUNT];
-    choose_sections(context, wanted);
+    choose_sections(context->arguments, context->arguments_count, wanted);
     struct byte_buffer text = {0};
     for (size_t row = 0; row < SECTIONS_COUNT; row++) {
         if (!wanted[row] || !has_section(context->local->node, row)) {

@@ -24,6 +24,7 @@ void command_write_raft_status(struct byte_buffer *text, const struct node_view 
                                const char *line_end);
 void command_raft_status(struct command_context *context);
 /* Sections of INFO. */
+bool command_info_shows_modules(const struct argument *arguments, uint32_t count);
 void command_write_counts(struct byte_buffer *text, const struct node_view *node);
 void command_write_errors(struct byte_buffer *text, const struct node_view *node);
 void command_write_latencies(struct byte_buffer *text, const struct node_view *node);
