@@ -93,7 +93,7 @@ OPTIMISE_fuzz = -O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-re
 # Lines are enough for backtraces and sanitizers, and compile much faster. DEBUG=-g adds the variables.
 DEBUG := $(if $(UNIT_DEBUG)$(filter package,$(V)),-g,-g1)
 # Without -ffp-contract=off, a * b + c is rounded once on arm64 and twice on x86: members would differ.
-CFLAGS := -std=gnu11 -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread $(CPPFLAGS)
+CFLAGS := -std=gnu11 -pipe -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread $(CPPFLAGS)
 LDFLAGS = $(OPTIMISE_$(V)) -pthread
 # The server is optimised as a whole. Its objects also have plain code, so the other programs link quickly.
 # PLAIN_CODE= leaves that out, which is faster if only kvd and kvcli are built.
@@ -480,7 +480,8 @@ $(B)/bench/%: $(B)/objects/tests/bench/%.o $(call libraries,$(SEES_tests/bench))
 
 $(B)/bench/long_sync.so: tests/bench/preload/long_sync.c
 $(B)/report/jumping_clock.so: tests/report/preload/jumping_clock.c
-$(B)/bench/long_sync.so $(B)/report/jumping_clock.so:
+$(B)/huge_pages.so: tests/runner/huge_pages.c
+$(B)/bench/long_sync.so $(B)/report/jumping_clock.so $(B)/huge_pages.so:
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(CFLAGS) -shared -fPIC -o $@ $^

@@ -1,4 +1,4 @@
-"""sources.py: which headers a file includes, and whether it is as it was in the last release. From the top of the tree."""
+"""sources.py: which headers a file includes, and whether it has changed since it was checked. From the top of the tree."""
 import functools
 import os
 import re
@@ -6,6 +6,7 @@ import subprocess
 from pathlib import Path
 
 LAST_CHECKED_RELEASE = "eaefe2ce"  # 0.5.0
+LAST_CHECKED_COMMIT = "c0146a27"  # only a commit that has passed CI may stand here
 
 
 def tracked(pattern: str) -> list[Path]:
@@ -49,15 +50,15 @@ def with_headers(file: Path) -> set[Path]:
 
 
 @functools.cache
-def unchanged_files() -> set[Path]:
-    """There are none with CHECK_ALL=1, or in a clone that lacks the release."""
-    changed = subprocess.run(["git", "diff", "--name-only", LAST_CHECKED_RELEASE, "--"], capture_output=True, text=True, check=False)
+def unchanged_since(commit: str) -> set[Path]:
+    """There are none with CHECK_ALL=1, or in a clone that lacks the commit."""
+    changed = subprocess.run(["git", "diff", "--name-only", commit, "--"], capture_output=True, text=True, check=False)
     if changed.returncode != 0 or os.environ.get("CHECK_ALL") == "1":
         return set()
-    released = subprocess.check_output(["git", "ls-tree", "-r", "--name-only", LAST_CHECKED_RELEASE], text=True)
-    return set(map(Path, set(released.split()) - set(changed.stdout.split())))
+    present = subprocess.check_output(["git", "ls-tree", "-r", "--name-only", commit], text=True)
+    return set(map(Path, set(present.split()) - set(changed.stdout.split())))
 
 
-def are_as_released(*files: Path) -> bool:
-    """With all their headers."""
-    return all(with_headers(file) <= unchanged_files() for file in files)
+def were_checked(*files: Path) -> bool:
+    """CI has checked them as they are now, with all their headers."""
+    return all(with_headers(file) <= unchanged_since(LAST_CHECKED_COMMIT) for file in files)

@@ -1,6 +1,6 @@
 """simulations.py: the jobs of the simulator. Their seeds are always the same: `make soak` tries new ones."""
 
-from .builds import ASAN, CLANG, FAST_HEAP, SANITIZERS, SIMULATOR, TOOLS
+from .builds import ASAN, CLANG, FAST_COMPILER, FAST_HEAP, SANITIZERS, SIMULATOR, TOOLS
 from .jobs import Job
 from .report import LOGS
 from .verdicts import by_closing_line
@@ -42,7 +42,8 @@ def drawn(first: int, last: int, *options: str) -> list[Job]:
 
 
 def check(title: str, command: str, *needs: Job) -> Job:
-    return Job(title, ("tests/sim/" + command).split(), [SIMULATOR, *needs], environment=SANITIZERS | FAST_HEAP, is_background=True)
+    environment = FAST_COMPILER if command.startswith("mutants/") else SANITIZERS | FAST_HEAP
+    return Job(title, ("tests/sim/" + command).split(), [SIMULATOR, *needs], environment=environment, is_background=True)
 
 
 def short() -> list[Job]:

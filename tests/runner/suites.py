@@ -1,6 +1,7 @@
 """suites.py: the jobs of each suite. tests/README.md says why some tests run more than once."""
 
 import dataclasses
+import functools
 import os
 import re
 from collections.abc import Callable
@@ -14,7 +15,7 @@ from .verdicts import by_closing_line, by_exit_code, of_cmocka, of_fuzzer, of_py
 
 FUZZ_SECONDS = 10 if builds.CHECKS_ALL else 5
 SHORT_FUZZERS = {"fuzz_json": 1, "fuzz_rdb_module": 1}  # seconds; `make fuzz` gives them the full time
-MEASURES_MEMORY = re.compile("resident|rss|control_groups|RLIMIT|prlimit", re.IGNORECASE)
+MEASURES_MEMORY = re.compile("resident|rss|statm|mallinfo|control_groups|RLIMIT|prlimit", re.IGNORECASE)
 STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "check-mutants")
 SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}
 LONG_APPLICATIONS = {"asynq_suite", "client_side_caches", "consumer_groups", "stream_suites", "collections", "first_programs", "messages",
@@ -41,14 +42,25 @@ def topic(path: Path) -> str:
     return path.stem.removeprefix("test_")
 
 
+def heap_for(path: Path) -> dict[str, str]:
+    return {} if MEASURES_MEMORY.search(path.read_text()) else {**builds.FAST_HEAP, "PYTHONMALLOC": "malloc"}
+
+
 # ---- unit tests and fuzzers ----
 
+@functools.cache
+def unit_sources() -> dict[str, Path]:
+    return {path.stem: path for path in files("unit", "c")}
+
+
 def cmocka(program: str, build: Job) -> Job:
-    return Job(os.path.basename(program), [program], [build], of_cmocka, {"CMOCKA_MESSAGE_OUTPUT": "tap", **builds.SANITIZERS}, seconds_max=900)
+    name = os.path.basename(program)
+    environment = {"CMOCKA_MESSAGE_OUTPUT": "tap", **builds.SANITIZERS, **heap_for(unit_sources()[name])}
+    return Job(name, [program], [build], of_cmocka, environment, seconds_max=900)
 
 
 def topics_without(left_out: set[str]) -> set[str]:
-    return set(map(topic, files("unit", "c"))) - left_out
+    return set(map(topic, unit_sources().values())) - left_out
 
 
 def unit(topics: set[str], *built_first: Job) -> list[Job]:
@@ -89,7 +101,7 @@ def structure() -> list[Job]:
 
 
 def lint() -> list[Job]:
-    return [Job("check-lint", ["tests/check-lint"], is_background=True)]
+    return [Job("check-lint", ["tests/check-lint"], environment=builds.FAST_HEAP, is_background=True)]
 
 
 def scripts() -> list[Job]:
@@ -100,10 +112,6 @@ def scripts() -> list[Job]:
 
 
 # ---- real processes ----
-
-def heap_for(path: Path) -> dict[str, str]:
-    return {} if MEASURES_MEMORY.search(path.read_text()) else {**builds.FAST_HEAP, "PYTHONMALLOC": "malloc"}
-
 
 def pytest(paths: list[Path], needs: list[Job], *options: str, **environment: str) -> list[Job]:
     command = [builds.PYTHON, "-B", "-m", "pytest", "-p", "no:cacheprovider", "-rfEs", "--tb=short", "-v", "--color=no", "--durations=0", *options]
