@@ -264,6 +264,26 @@ static void a_path_may_be_relative_and_end_with_a_slash(void **state)
     assert_ok(storage_create_directory("/", &error), error);
 }
 
+static void a_fence_stays_until_its_file_is_removed(void **state)
+{
+    char *fence = temp_directory_join(*state, DATA_DIRECTORY_FENCE);
+    struct data_directory *directory = NULL;
+    struct storage_error error = {{0}};
+    assert_ok(data_directory_open(*state, &directory, &error), error);
+    assert_false(data_directory_is_fenced(directory));
+    assert_ok(data_directory_fence(directory, &error), error);
+    data_directory_close(directory);
+    assert_ok(data_directory_open(*state, &directory, &error), error);
+    assert_true(data_directory_is_fenced(directory));
+    assert_int_equal(unlink(fence), 0);
+    assert_false(data_directory_is_fenced(directory));
+    assert_int_equal(mkdir(fence, 0700), 0); /* now it cannot be created */
+    assert_int_equal(data_directory_fence(directory, &error), STORAGE_FAILED);
+    assert_non_null(strstr(error.text, fence));
+    data_directory_close(directory);
+    free(fence);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -279,6 +299,7 @@ int main(void)
         testing_in_directory(a_map_that_cannot_be_removed_is_named),
         testing_in_directory(folders_that_cannot_be_synced_or_removed_are_named),
         testing_in_directory(a_path_may_be_relative_and_end_with_a_slash),
+        testing_in_directory(a_fence_stays_until_its_file_is_removed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

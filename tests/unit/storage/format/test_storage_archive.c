@@ -1,13 +1,9 @@
-/* test_storage_archive.c: the log files of an archive, and their names. */
+/* test_storage_archive.c: the log files and backups of an archive, and their names. */
 #include "archive_log.h"
-#include "temp_directory.h"
+#include "backup_testing.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
-
-#include <cmocka.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 /* If this cannot be read any more, neither can existing archives. */
 static const uint8_t FORM_1[] = {
@@ -144,27 +140,219 @@ static void test_the_log_is_followed_up_to_a_gap(void **state)
     }
 }
 
-static int set_up(void **state)
+static void test_a_log_file_that_is_missing_or_of_another_cluster_is_refused(void **state)
 {
-    *state = temp_directory_create();
-    return 0;
+    const struct archive_log_name name = {archive_log_path(*state, 7, 8), 7, 8};
+    struct archive_log log = {0};
+    struct storage_error error = {{0}};
+    assert_int_equal(archive_log_read_of(&log, &name, (uint64_t[]){5, 6}, &error), STORAGE_FAILED);
+    archive_log_deinit(&log);
+    write_bytes(name.path, FORM_1, sizeof FORM_1);
+    assert_int_equal(archive_log_read_of(&log, &name, (uint64_t[]){5, 6}, &error), STORAGE_OK);
+    archive_log_deinit(&log);
+    assert_int_equal(archive_log_read_of(&log, &name, (uint64_t[]){5, 7}, &error), STORAGE_CORRUPT);
+    assert_non_null(strstr(error.text, "is of another cluster"));
+    archive_log_deinit(&log);
+    free(name.path);
 }
 
-static int tear_down(void **state)
+/* ---- backups. These tests work in their directory ---- */
+
+/* Of cluster `cluster`, one entry later than the backup before. */
+static void write_backup(const char *path, uint64_t cluster, uint64_t created_ms)
 {
-    temp_directory_remove(*state);
-    return 0;
+    const struct backup_head head = {.cluster_id = {cluster}, .node_id = 1, .created_ms = created_ms};
+    struct map *map = testing_open_map("map", TESTING_MAP_BYTES);
+    struct storage_error error = {{0}};
+    testing_put_text(map, path, "value", 0);
+    testing_checkpoint(map);
+    assert_ok(testing_write_backup(map, &head, path, &error), error);
+    map_close(map);
+}
+
+static void touch(const char *path)
+{
+    write_bytes(path, FORM_1, 0);
+}
+
+static void test_backups_are_listed_by_position_and_a_damaged_one_is_named(void **state)
+{
+    struct archive_directory files;
+    struct storage_error error = {{0}};
+    char warning[512] = "", *first = archive_backup_path(".", 9999);
+    FILE *warnings = fmemopen(warning, sizeof warning, "w");
+    assert_int_equal(chdir(*state), 0);
+    write_backup(first, 5, 9000);
+    write_backup("backup-19700101T000002Z.kvd", 5, 2000); /* the clocks were set back */
+    touch("backup-19700101T000003Z.kvd");
+    assert_int_equal(archive_directory_list(&files, ".", warnings, &error), STORAGE_OK);
+    assert_int_equal(fclose(warnings), 0);
+    assert_non_null(strstr(warning, "000003Z.kvd is left out"));
+    assert_int_equal(files.left_out, STORAGE_CORRUPT);
+    assert_int_equal(files.backups_count, 2);
+    assert_string_equal(files.backups[0].path, "./backup-19700101T000009Z.kvd");
+    assert_int_equal(files.backups[0].asked_ms, 9000);
+    assert_int_equal(files.backups[1].summary.applied_index, 2);
+    assert_int_equal(archive_directory_check_cluster(&files, &error), STORAGE_OK);
+    archive_directory_deinit(&files);
+    free(first);
+}
+
+static void test_loose_backups_are_listed_by_time_and_two_clusters_are_noticed(void **state)
+{
+    struct archive_directory files;
+    struct storage_error error = {{0}};
+    assert_int_equal(chdir(*state), 0);
+    write_backup("a.kvd", 5, 9000);
+    write_backup("b.kvd", 6, 2000);
+    assert_int_equal(archive_directory_list_backups(&files, ".", NULL, &error), STORAGE_OK);
+    assert_int_equal(files.left_out, STORAGE_OK);
+    assert_int_equal(files.backups_count, 2);
+    assert_int_equal(files.backups[0].asked_ms, 2000);
+    assert_int_equal(archive_directory_check_cluster(&files, &error), STORAGE_CORRUPT);
+    assert_non_null(strstr(error.text, "./b.kvd and ./a.kvd are of different clusters"));
+    archive_directory_deinit(&files);
+}
+
+static void test_the_check_of_a_backup_finds_a_missing_end_and_can_be_cancelled(void **state)
+{
+    struct storage_error error = {{0}};
+    struct stat information;
+    atomic_bool is_cancelled = true;
+    assert_int_equal(chdir(*state), 0);
+    write_backup("a.kvd", 5, 9000);
+    assert_int_equal(backup_file_check("a.kvd", &is_cancelled, &error), STORAGE_FAILED);
+    atomic_store(&is_cancelled, false);
+    assert_int_equal(backup_file_check("a.kvd", &is_cancelled, &error), STORAGE_OK);
+    assert_int_equal(stat("a.kvd", &information), 0);
+    assert_int_equal(truncate("a.kvd", information.st_size - 1), 0);
+    assert_int_equal(backup_file_check("a.kvd", &is_cancelled, &error), STORAGE_CORRUPT);
+    assert_non_null(strstr(error.text, "a.kvd is not sound"));
+}
+
+static enum storage_status verify_from_pipe(const uint8_t *bytes, size_t size, struct storage_error *error)
+{
+    struct backup_summary summary;
+    int ends[2];
+    assert_int_equal(pipe(ends), 0);
+    assert_int_equal(write(ends[1], bytes, size), size);
+    assert_int_equal(dup2(ends[0], STDIN_FILENO), STDIN_FILENO);
+    close(ends[0]);
+    close(ends[1]);
+    return backup_file_verify("-", NULL, NULL, &summary, error);
+}
+
+static void test_standard_input_must_hold_exactly_one_backup(void **state)
+{
+    struct storage_error error = {{0}};
+    uint8_t bytes[4096] = {0}; /* any pipe takes so much */
+    assert_int_equal(chdir(*state), 0);
+    write_backup("a.kvd", 5, 9000);
+    FILE *file = fopen("a.kvd", "rb");
+    assert_non_null(file);
+    const size_t size = fread(bytes, 1, sizeof bytes - 1, file);
+    assert_int_equal(fclose(file), 0);
+    assert_int_equal(verify_from_pipe(bytes, size, &error), STORAGE_OK);
+    assert_int_equal(verify_from_pipe(bytes, size + 1, &error), STORAGE_CORRUPT);
+    assert_int_equal(verify_from_pipe(bytes, size / 2, &error), STORAGE_CORRUPT);
+    assert_non_null(strstr(error.text, "standard input: this backup is cut short"));
+    assert_int_equal(verify_from_pipe(FORM_1, sizeof FORM_1, &error), STORAGE_INCOMPATIBLE);
+    assert_non_null(strstr(error.text, "it is a log file of an archive"));
+}
+
+static struct archive_backup backup_at(uint64_t index, uint64_t ms)
+{
+    return (struct archive_backup){.asked_ms = ms,
+                                   .summary = {.head.created_ms = ms, .applied_index = index}};
+}
+
+static void test_a_backup_is_too_old_only_if_both_clocks_say_so(void **state)
+{
+    struct archive_backup backups[] = {backup_at(1, 100), backup_at(2, 200), backup_at(3, 300)};
+    const struct archive_directory files = {.backups = backups, .backups_count = 3};
+    (void)state;
+    assert_int_equal(archive_directory_count_too_old(&files, 100), 1);
+    assert_int_equal(archive_directory_count_too_old(&files, 101), 0); /* moment 199 needs the first */
+    backups[2].asked_ms = 9000;
+    assert_int_equal(archive_directory_count_too_old(&files, 101), 0);
+    backups[2].summary.head.created_ms = 9000;
+    assert_int_equal(archive_directory_count_too_old(&files, 101), 1);
+    backups[2].asked_ms = 300;
+    assert_int_equal(archive_directory_count_too_old(&files, 101), 0);
+}
+
+static void test_a_backup_is_later_than_a_moment_only_if_both_clocks_say_so(void **state)
+{
+    struct archive_backup backups[] = {backup_at(1, 100), backup_at(2, 200), backup_at(3, 300)};
+    const struct archive_directory files = {.backups = backups, .backups_count = 3};
+    (void)state;
+    assert_int_equal(archive_directory_find_later(&files, backups, 199), 2);
+    assert_int_equal(archive_directory_find_later(&files, backups, 200), 3);
+    backups[1].summary.log_time_ms = 150;
+    assert_int_equal(archive_directory_find_later(&files, backups, 199), 3);
+    backups[2].asked_ms = 150;
+    assert_int_equal(archive_directory_find_later(&files, backups, 199), UINT64_MAX);
+}
+
+static void test_archives_that_are_set_aside_in_one_second_stay_apart(void **state)
+{
+    struct archive_directory files;
+    struct storage_error error = {{0}};
+    char note[256] = "";
+    FILE *notes = fmemopen(note, sizeof note, "w");
+    assert_int_equal(chdir(*state), 0);
+    touch("log-1-2.kvdlog");
+    touch("notes.txt");
+    assert_int_equal(archive_directory_set_aside(".", 1000, &error), STORAGE_OK);
+    touch(ARCHIVE_BUCKET_MARK);
+    assert_int_equal(archive_directory_set_aside(".", 1000, &error), STORAGE_OK);
+    assert_int_equal(access("until-19700101T000001Z/log-1-2.kvdlog", F_OK), 0);
+    assert_int_equal(access("until-19700101T000002Z/" ARCHIVE_BUCKET_MARK, F_OK), 0);
+    assert_int_equal(access("notes.txt", F_OK), 0);
+    assert_int_equal(archive_directory_list(&files, ".", NULL, &error), STORAGE_OK);
+    assert_int_equal(files.logs_count, 0);
+    archive_directory_tell_of_earlier(&files, notes);
+    assert_int_equal(fclose(notes), 0);
+    assert_non_null(strstr(note, "./until-19700101T000002Z\n"));
+    archive_directory_deinit(&files);
+}
+
+static void test_what_a_killed_writer_has_left_is_refused_until_it_is_cleaned(void **state)
+{
+    struct archive_directory files;
+    struct storage_error error = {{0}};
+    assert_int_equal(chdir(*state), 0);
+    assert_int_equal(mkdir("until-19700101T000001Z.part", 0700), 0);
+    touch("log-1-2.kvdlog");
+    touch("log-3-4.kvdlog.part");
+    touch("notes.part");
+    assert_int_equal(archive_directory_list(&files, ".", NULL, &error), STORAGE_CORRUPT);
+    assert_non_null(strstr(error.text, "files were being moved"));
+    archive_directory_deinit(&files);
+    assert_int_equal(archive_directory_clean(".", &error), STORAGE_OK);
+    assert_int_equal(access("until-19700101T000001Z/log-1-2.kvdlog", F_OK), 0);
+    assert_int_equal(access("log-3-4.kvdlog.part", F_OK), -1);
+    assert_int_equal(access("notes.part", F_OK), 0);
+    assert_int_equal(archive_directory_list(&files, ".", NULL, &error), STORAGE_OK);
+    archive_directory_deinit(&files);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_a_file_has_these_bytes_and_gives_its_entries_back, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_any_change_of_bytes_length_or_name_is_noticed, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(test_large_and_small_files_follow_each_other, set_up, tear_down),
+        testing_in_directory(test_a_file_has_these_bytes_and_gives_its_entries_back),
+        testing_in_directory(test_any_change_of_bytes_length_or_name_is_noticed),
+        testing_in_directory(test_large_and_small_files_follow_each_other),
         cmocka_unit_test(test_the_log_is_followed_up_to_a_gap),
+        testing_in_directory(test_backups_are_listed_by_position_and_a_damaged_one_is_named),
+        testing_in_directory(test_loose_backups_are_listed_by_time_and_two_clusters_are_noticed),
+        testing_in_directory(test_the_check_of_a_backup_finds_a_missing_end_and_can_be_cancelled),
+        cmocka_unit_test(test_a_backup_is_too_old_only_if_both_clocks_say_so),
+        cmocka_unit_test(test_a_backup_is_later_than_a_moment_only_if_both_clocks_say_so),
+        testing_in_directory(test_archives_that_are_set_aside_in_one_second_stay_apart),
+        testing_in_directory(test_what_a_killed_writer_has_left_is_refused_until_it_is_cleaned),
+        testing_in_directory(test_a_log_file_that_is_missing_or_of_another_cluster_is_refused),
+        testing_in_directory(test_standard_input_must_hold_exactly_one_backup),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
