@@ -1,8 +1,10 @@
-/* test_disk_backup.c: when RAFT BACKUP begins to stream, what it holds at least, what it keeps open. */
+/* test_disk_backup.c: when RAFT BACKUP begins to stream, what it holds at least, what it keeps open; and
+ * the entries that RAFT LOG gives to an archive. */
 #include "replica_cluster.h"
 
 #include "backup_source.h"
 
+#include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -194,6 +196,76 @@ static void the_map_that_is_read_stays_open_when_a_snapshot_takes_its_place(void
     cluster_destroy(cluster);
 }
 
+static bool has_received(const struct cluster_client *client, const char *text)
+{
+    return memmem(byte_buffer_front(&client->received), byte_buffer_size(&client->received), text,
+                  strlen(text)) != NULL;
+}
+
+static struct cluster_client *ask_for_log(struct cluster_node *node, uint64_t first)
+{
+    struct cluster_client *client = cluster_connect(node, 0);
+    char line[40];
+    (void)snprintf(line, sizeof line, "RAFT LOG %" PRIu64, first);
+    cluster_send(client, line);
+    cluster_run(node->cluster, 50);
+    return client;
+}
+
+static void an_archive_gets_the_entries_from_its_index_on_and_only_committed_ones(void **state)
+{
+    (void)state;
+    struct cluster *cluster = make_cluster(3, 7);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    cluster_tell_leader(cluster, "SET k earlier", "+OK");
+    cluster_tell_leader(cluster, "SET k wanted", "+OK");
+    const uint64_t index = cluster_last_index(leader);
+    cluster_hold_disk(cluster_follower(cluster, 0), DISK_QUEUE_LOG, true);
+    cluster_hold_disk(cluster_follower(cluster, 1), DISK_QUEUE_LOG, true);
+    cluster_send(cluster_connect(leader, 0), "SET k uncommitted");
+    cluster_run(cluster, 50);
+    assert_int_equal(cluster_last_index(leader), index + 1);
+
+    const struct cluster_client *client = ask_for_log(leader, index);
+    assert_true(has_received(client, "entries\r\n*1\r\n"));
+    assert_true(has_received(client, "wanted"));
+    assert_true(has_received(ask_for_log(leader, index + 1), "entries\r\n*0\r\n"));
+    assert_true(has_received(ask_for_log(cluster_follower(cluster, 0), 1), "earlier"));
+    cluster_destroy(cluster);
+}
+
+static void a_log_that_cannot_be_read_for_an_archive_does_not_stop_the_node(void **state)
+{
+    (void)state;
+    struct cluster *cluster = make_cluster(1, 8);
+    struct cluster_node *node = cluster_node(cluster, 1);
+    cluster_tell_leader(cluster, "SET k v", "+OK");
+    cluster_hold_disk(node, DISK_QUEUE_READ, true);
+    struct cluster_client *client = ask_for_log(node, 1);
+    cluster_disconnect(ask_for_log(node, 1)); /* its read outlives it */
+    assert_true(cluster_run_job(node, DISK_QUEUE_READ, STORAGE_CORRUPT));
+    cluster_hold_disk(node, DISK_QUEUE_READ, false);
+    cluster_expect_prefix(client, "-ERR this node cannot read its log");
+    cluster_tell_leader(cluster, "SET k w", "+OK");
+    cluster_destroy(cluster);
+}
+
+static void a_late_request_does_not_make_the_archive_look_newer(void **state)
+{
+    (void)state;
+    struct cluster *cluster = make_cluster(1, 9);
+    struct cluster_node *node = cluster_node(cluster, 1);
+    struct node_view view;
+    const uint64_t asked_ms = cluster_wall_ms(cluster);
+    struct cluster_client *client = ask_for_log(node, 1);
+    cluster_run(cluster, 2000);
+    cluster_send(client, "RAFT LOG 1 300");
+    cluster_run(cluster, 50);
+    replica_fill_view(node->replica, 0, &view);
+    assert_in_range(view.archived_ms + 300, asked_ms, asked_ms + 50);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -203,6 +275,9 @@ int main(void)
         cmocka_unit_test(a_follower_makes_one_too_and_nobody_does_who_stops),
         cmocka_unit_test(a_full_disk_is_said),
         cmocka_unit_test(the_map_that_is_read_stays_open_when_a_snapshot_takes_its_place),
+        cmocka_unit_test(an_archive_gets_the_entries_from_its_index_on_and_only_committed_ones),
+        cmocka_unit_test(a_log_that_cannot_be_read_for_an_archive_does_not_stop_the_node),
+        cmocka_unit_test(a_late_request_does_not_make_the_archive_look_newer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* test_session_view.c: what INFO, CLUSTER and RAFT STATUS show. */
 #include "replica_cluster.h"
+#include "view_queues.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -294,6 +295,43 @@ static void test_time_is_told_to_the_microsecond(void **state)
     cluster_destroy(cluster);
 }
 
+/* The result lives until the next call. */
+static const struct queue_state *expect_queue(struct cluster *cluster, const struct queue_name *name,
+                                              const char *type, uint64_t length)
+{
+    static struct queue_state queue;
+    view_queues_read(cluster_find_leader(cluster)->replica, name, &queue);
+    assert_string_equal(queue.type, type);
+    assert_int_equal(queue.length, length);
+    return &queue;
+}
+
+static void test_a_queue_is_as_long_as_its_list_or_the_lag_of_its_slowest_group(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 10);
+    cluster_tell_leader(cluster, "RPUSH list a b", ":2");
+    cluster_tell_leader(cluster, "SADD set a b", ":2");
+    expect_queue(cluster, &(struct queue_name){0, "list"}, "list", 2);
+    expect_queue(cluster, &(struct queue_name){1, "list"}, "none", 0);
+    expect_queue(cluster, &(struct queue_name){0, "set"}, "set", 0);
+
+    for (int i = 0; i < 3; i++) {
+        cluster_tell_leader(cluster, "XADD s * f v", "$");
+    }
+    cluster_tell_leader(cluster, "XGROUP CREATE s behind 0", "+OK");
+    cluster_tell_leader(cluster, "XGROUP CREATE s done $", "+OK");
+    cluster_tell_leader(cluster, "XREADGROUP GROUP behind me COUNT 1 STREAMS s >", "*1");
+    cluster_run(cluster, 1000);
+    cluster_tell_leader(cluster, "PING", "+PONG");
+    const struct queue_state *queue = expect_queue(cluster, &(struct queue_name){0, "s"}, "stream", 2);
+    assert_int_equal(queue->groups_count, 2);
+    assert_int_equal(queue->groups[0].pending, 1);
+    assert_in_range(queue->groups[0].idle_ms, 1000, 1100);
+    assert_int_equal(queue->groups[1].idle_ms, 0);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -306,6 +344,7 @@ int main(void)
         cmocka_unit_test(test_all_nodes_tell_who_has_failed_and_not_at_a_short_silence),
         cmocka_unit_test(test_waiting_commands_and_clients_are_counted),
         cmocka_unit_test(test_time_is_told_to_the_microsecond),
+        cmocka_unit_test(test_a_queue_is_as_long_as_its_list_or_the_lag_of_its_slowest_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

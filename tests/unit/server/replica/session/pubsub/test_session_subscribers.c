@@ -345,6 +345,44 @@ static void the_first_subscription_after_a_start_gets_the_message_behind_it(void
     cluster_destroy(cluster);
 }
 
+static void plain_clients_see_the_channels_of_all_nodes_and_others_those_of_their_own(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 20);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *far = subscriber_at(cluster_follower(cluster, 0));
+    struct cluster_client *plain = plain_client(leader), *other = cluster_connect(leader, 0);
+    cluster_send(far, "PSUBSCRIBE p*");
+    cluster_run(cluster, 200);
+    ask(plain, "PUBSUB CHANNELS", "*1\r\n$1\r\nc\r\n");
+    ask(plain, "PUBSUB CHANNELS d*", "*0\r\n");
+    ask(plain, "PUBSUB NUMSUB c d", "*4\r\n$1\r\nc\r\n:1\r\n$1\r\nd\r\n:0\r\n");
+    ask(plain, "PUBSUB NUMPAT", ":1\r\n");
+    ask(other, "PUBSUB CHANNELS", "*0\r\n");
+    ask(other, "PUBSUB NUMPAT", ":0\r\n");
+    cluster_destroy(cluster);
+}
+
+static void the_idle_timeout_spares_subscribers_and_blocked_clients(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(1, 21);
+    cluster->defaults.idle_timeout_ms = 1000;
+    cluster_start_all(cluster);
+    struct cluster_node *node = cluster_await_leader(cluster);
+    struct cluster_client *subscriber = subscriber_at(node), *blocked = plain_client(node),
+                          *idle = plain_client(node);
+    cluster_send(blocked, "BLPOP list 0");
+    ask(idle, "PING", "+PONG\r\n");
+    cluster_run(cluster, 900);
+    assert_false(idle->ended_by_node);
+    cluster_run(cluster, 1000);
+    assert_true(idle->ended_by_node);
+    assert_false(subscriber->ended_by_node);
+    assert_false(blocked->ended_by_node);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -363,6 +401,8 @@ int main(void)
         cmocka_unit_test(applying_does_not_wait_for_the_messages_of_the_bus),
         cmocka_unit_test(names_and_subscriptions_have_limits),
         cmocka_unit_test(the_first_subscription_after_a_start_gets_the_message_behind_it),
+        cmocka_unit_test(plain_clients_see_the_channels_of_all_nodes_and_others_those_of_their_own),
+        cmocka_unit_test(the_idle_timeout_spares_subscribers_and_blocked_clients),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
