@@ -225,11 +225,8 @@ static enum storage_status copy_some(struct map_compaction *compaction, uint64_t
                                      struct storage_error *error)
 {
     struct map_store *old = compaction->old;
-    struct table_copy step = {.from = old,
-                              .to = compaction->copy,
-                              .front = &compaction->front,
-
-                              .bytes_max = bytes};
+    struct table_copy step = {
+        .from = old, .to = compaction->copy, .front = &compaction->front, .bytes_max = bytes};
     int result = map_structure_follow(old);
     result = result != 0 ? result : mdb_txn_begin(old->environment, NULL, MDB_RDONLY, &step.reading);
     result = result != 0 ? result : mdb_txn_begin(compaction->copy->environment, NULL, 0, &step.writing);

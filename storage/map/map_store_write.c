@@ -215,9 +215,6 @@ static int checkpoint_write_index(struct checkpoint_writer *writer, enum map_tab
 {
     const struct index_checkpoint index = {writer->store, writer->transaction, writer->number, table,
                                            &writer->guards[table]};
-    if (count == 0) {
-        return MDB_SUCCESS;
-    }
     *rows = write_buffer_sort_by_digits(*rows, count);
     return index_checkpoint_write(&index, *rows, count);
 }
