@@ -28,7 +28,7 @@ COPY server server
 COPY client client
 ARG BUILD_NAME=unknown
 RUN tools=$(cat /tools-prefix) \
-    && GLIBC_TUNABLES=glibc.malloc.hugetlb=1 \
+    && GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=0x400000 \
         make -j"$(nproc)" CC="${tools}gcc" AR="${tools}gcc-ar" BUILD_NAME="${BUILD_NAME}" DEBUG= PLAIN_CODE= programs \
     && "${tools}strip" build/kvd build/kvcli
 

@@ -13,6 +13,7 @@ CHECKS_ALL = os.environ.get("CHECK_ALL") == "1"  # before a release
 # shrinks. Tests that measure memory do not get it.
 MALLOC_SETTINGS = ("hugetlb=1", "trim_threshold=0x40000000", "mmap_threshold=0x2000000", "top_pad=0x400000")
 FAST_HEAP = {"GLIBC_TUNABLES": ":".join("glibc.malloc." + setting for setting in MALLOC_SETTINGS)}
+SMALL_HEAP = {"GLIBC_TUNABLES": "glibc.malloc.mmap_threshold=0x100000"}  # for tests that fork: each child would copy a large one
 HUGE_PAGES = Job("huge pages", ["make", "build/huge_pages.so"], judge=of_build)
 PRELOADED = str(Path(__file__).resolve().parents[2] / "build" / "huge_pages.so")
 FAST_COMPILER = FAST_HEAP | ({} if set(PRELOADED) & set(" :") else {"LD_PRELOAD": PRELOADED})  # the loader splits at these

@@ -16,6 +16,7 @@ from .verdicts import by_closing_line, by_exit_code, of_cmocka, of_fuzzer, of_py
 FUZZ_SECONDS = 10 if builds.CHECKS_ALL else 5
 SHORT_FUZZERS = {"fuzz_json": 1, "fuzz_rdb_module": 1}  # seconds; `make fuzz` gives them the full time
 MEASURES_MEMORY = re.compile("resident|rss|statm|mallinfo|control_groups|RLIMIT|prlimit", re.IGNORECASE)
+FORKS = re.compile(r"flipped_bit\.h|disk_faults\.h|= fork\(\)")
 STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "check-mutants")
 SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}
 LONG_APPLICATIONS = {"asynq_suite", "client_side_caches", "consumer_groups", "stream_suites", "collections", "first_programs", "messages",
@@ -43,7 +44,10 @@ def topic(path: Path) -> str:
 
 
 def heap_for(path: Path) -> dict[str, str]:
-    return {} if MEASURES_MEMORY.search(path.read_text()) else {**builds.FAST_HEAP, "PYTHONMALLOC": "malloc"}
+    text = path.read_text()
+    if MEASURES_MEMORY.search(text):
+        return {}
+    return builds.SMALL_HEAP if FORKS.search(text) else {**builds.FAST_HEAP, "PYTHONMALLOC": "malloc"}
 
 
 # ---- unit tests and fuzzers ----
