@@ -34,7 +34,7 @@ struct application {
     uint64_t log_time_ms;
     struct command_draws draws;
     const struct command *running; /* of the entry, also while it pauses; NULL: none */
-    bool is_skipped;               /* it gets an error instead: see skips.h */
+    bool is_skipped;               /* it gets an error instead: see skips.h and modules.h */
     struct lane_mark mark;         /* of the command that runs */
     struct applied_chain chain;
     struct { /* of the last kvd.origin, if it is this process: commands that its clients wait for */

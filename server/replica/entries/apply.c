@@ -277,7 +277,6 @@ static void apply_next_command(struct replica *replica)
             give_up(replica, requester, false, encoded);
         }
         application->running = NULL;
-        application->is_skipped = false;
         note_running(replica, NULL);
     } else if (requester.client != NULL) {
         run_read(replica, requester, own.encoded);

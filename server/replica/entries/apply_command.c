@@ -50,7 +50,10 @@ static void run_counted(struct replica *replica, struct command_context *context
     } else if ((context->command->flags & COMMAND_LOCAL) != 0 && context->session.run_inside != NULL) {
         context->session.run_inside(context); /* a PUBLISH that rides in the entry */
     } else if (modules_matter(context->command) && modules_reply_refusal(context)) {
-        return;
+        replica->application->is_skipped = true;
+        if (info != NULL) {
+            statistics_note_refusal(replica, NULL, "ERR");
+        }
     } else if (is_counted) {
         statistics_run(replica, context, info);
     } else {
@@ -198,5 +201,6 @@ bool apply_command(struct replica *replica, const struct command_call *call, str
                     has_moved ? replica->requesters->begin_answer(replica, requester).reply.out : out);
     }
     clear_reply(application);
+    application->is_skipped = false;
     return has_reply;
 }

@@ -59,6 +59,30 @@ static void test_a_follower_that_is_behind_goes_by_the_new_setting(void **state)
     cluster_destroy(cluster);
 }
 
+static void test_a_write_that_is_refused_in_the_log_counts_as_an_error_and_is_not_monitored(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 4);
+    struct cluster_node *follower = cluster_follower(cluster, 0);
+    struct cluster_link *link = cluster_link(cluster, cluster_find_leader(cluster)->id, follower->id);
+    struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *monitor = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    cluster_tell_leader(cluster, "SET a 1", OK);
+    cluster_send(monitor, "MONITOR");
+    cluster_run(cluster, 500);
+    link->held = true;
+    cluster_tell_leader(cluster, "CONFIG SET json no", OK);
+    cluster_send(client,
+                 "MULTI\nSET refused 1\nJSON.SET j $ 1\nEXEC\nJSON.GET j\nSET done 1\nINFO errorstats");
+    cluster_run(cluster, 20);
+    link->held = false;
+    cluster_run(cluster, 500);
+    assert_non_null(strstr(cluster_received(monitor), "done"));
+    assert_null(strstr(cluster_received(monitor), "refused"));
+    assert_non_null(strstr(cluster_received(client), "errorstat_ERR:count=2"));
+    cluster_destroy(cluster);
+}
+
 static void test_a_follower_that_is_cut_off_still_describes_itself(void **state)
 {
     (void)state;
@@ -100,6 +124,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_follower_that_is_behind_goes_by_the_new_setting),
+        cmocka_unit_test(test_a_write_that_is_refused_in_the_log_counts_as_an_error_and_is_not_monitored),
         cmocka_unit_test(test_a_follower_that_is_cut_off_still_describes_itself),
         cmocka_unit_test(test_no_script_sees_a_write_that_is_then_refused),
     };
