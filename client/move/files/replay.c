@@ -131,9 +131,35 @@ static bool is_skipped(struct replay *replay, const struct write *write)
     return count > 0;
 }
 
+/* The 8 of u8, or of #8. */
+static uint64_t number_behind_prefix(struct argument word)
+{
+    uint64_t number = 0;
+    return word.size > 0 && number_parse_uint64(word.bytes + 1, word.size - 1, &number) ? number : 0;
+}
+
+static uint64_t reach_of_bitfield(const struct write *write)
+{
+    uint64_t bits = 0;
+    for (uint32_t i = 2; i + 2 < write->count; i++) {
+        if (is(write, i, "set incrby")) {
+            const struct argument offset = write->words[i + 2];
+            const uint64_t width = number_behind_prefix(write->words[i + 1]);
+            const bool counts_fields = offset.size > 0 && offset.bytes[0] == '#';
+            const uint64_t first =
+                counts_fields ? number_behind_prefix(offset) * width : number_at(write, i + 2);
+            bits = max_u64(bits, first + width);
+        }
+    }
+    return (bits + 7) / 8;
+}
+
 /* How far into its string it writes. */
 static uint64_t reach_of(const struct write *write)
 {
+    if (is(write, 0, "bitfield")) {
+        return reach_of_bitfield(write);
+    }
     if (write->count != 4 || !is(write, 0, "setbit setrange")) {
         return 0;
     }

@@ -238,9 +238,10 @@ def test_elements_are_unfit_as_documents_are_but_strings_come_in_pieces(move, sm
     longer = bytes((8 << 20) + 1)
     path = move.file(rdb(b"\0\6string" + string(longer) + b"\1\4list\1" + string(longer) + b"\4\4pair\1" + string(longer[1:]) * 2))
     small()
-    writes = aof(["SET", "string", longer], ["SETBIT", "string", (64 << 20) - 1, 1], ["SETBIT", "bits", 64 << 20, 1], ["SADD", "set", longer])
+    writes = aof(["SET", "string", longer], ["SETBIT", "string", (64 << 20) - 1, 1], ["SETBIT", "bits", 64 << 20, 1], ["SADD", "set", longer],
+                 f"BITFIELD string GET u8 {1 << 30} SET i16 #{(4 << 20) - 1} 1", f"BITFIELD field OVERFLOW SAT INCRBY i16 #{4 << 20} 1 SET u1 0 1")
     text = move.run("import", "--check", move.file(writes, "commands"), code=1)
-    assert '"set"' in text and '"bits"' in text and '"string"' not in text and "request-memory" in text
+    assert '"set"' in text and '"bits"' in text and '"field"' in text and '"string"' not in text and "request-memory" in text
     move.run("import", "--skip-unfit", path)
     assert move.kvd.command("KEYS", "*") == [b"string"]
 
