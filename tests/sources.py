@@ -36,7 +36,8 @@ def find_headers(name: str) -> list[Path]:
 
 @functools.cache
 def included_by(file: Path) -> list[Path]:
-    return [header for name in re.findall(r'^\s*#\s*include "(.*?)"', read(file), re.MULTILINE) for header in find_headers(name)]
+    """The file may be a patch."""
+    return [header for name in re.findall(r'^\+?\s*#\s*include "(.*?)"', read(file), re.MULTILINE) for header in find_headers(name)]
 
 
 @functools.cache
