@@ -21,11 +21,14 @@ STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "ch
 SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}
 LONG_APPLICATIONS = {"asynq_suite", "client_side_caches", "consumer_groups", "stream_suites", "collections", "first_programs", "messages",
                      "python_redis_lock", "module_suites"}
-# These take 2 s or more. `make test` leaves them out, and CI runs them under the sanitizers.
+# These take a second or more. `make test` leaves them out, and CI runs them under the sanitizers.
 LONG_UNIT_TESTS = {
-    "client_cluster_client", "commands_item_limits", "commands_streams", "connection", "disk_snapshot", "disk_space", "entries_persist",
-    "every_state", "members_forced_cluster", "scripts_limits", "session_cold_reads", "session_dispatch", "session_large_things",
-    "session_patience", "session_sent_scripts", "storage_log_journal", "storage_log_scrub", "storage_map_scrub", "storage_map_snapshot",
+    "client_cluster_client", "collections_equal_hashes", "commands_compression", "commands_glob", "commands_item_limits",
+    "commands_streams", "connection", "disk_snapshot", "disk_space", "entries_apply", "entries_persist", "every_setting", "every_state",
+    "members_forced_cluster", "members_formation", "members_membership", "members_priorities", "scripts_heap", "scripts_limits",
+    "session_cold_reads", "session_dispatch", "session_large_things", "session_patience", "session_polling", "session_sent_scripts",
+    "session_ticket_reports", "session_tickets", "session_transaction", "storage_crash", "storage_install_faults", "storage_kept_files",
+    "storage_log_journal", "storage_log_scrub", "storage_map_scrub", "storage_map_snapshot", "storage_page_tail",
 }
 # These repeat their steps with many seeds, sizes or moments. CI runs them without sanitizers, unless it checks a release.
 REPEATING_UNIT_TESTS = {
