@@ -413,7 +413,7 @@ $(B)/libhelpers.a: $(call objects,$(filter-out $(UNIT_MAINS),$(UNIT_SOURCES)))
 # mapping them. Leaving out the debug information halves the time again; UNIT_DEBUG=1 keeps it.
 GOLD_FLAGS := -fuse-ld=gold -Wl,--no-map-whole-files,--no-mmap-output-file,--build-id=none
 GOLD := $(if $(findstring gold,$(shell $(CC) -fuse-ld=gold -Wl,--version 2>/dev/null)),$(GOLD_FLAGS))
-STRIP := $(if $(UNIT_DEBUG)$(filter-out release,$(V)),,-Xlinker --strip-debug)
+STRIP := $(if $(UNIT_DEBUG)$(filter-out release asan,$(V)),,-Xlinker --strip-debug)
 
 $(UNIT_TESTS): $(B)/objects/tests/unit/sanitizer_pages.o $(B)/libhelpers.a $(call libraries,$(FOLDERS))
 	$(if $(realpath $(@D)),,@mkdir -p $(@D))
@@ -424,8 +424,13 @@ unit-programs: $(UNIT_TESTS)
 unit-objects: $(call objects,$(UNIT_SOURCES))
 
 # clang finds its warnings without generating code. It is slow to start, so -Xclang hands all files to one process.
+find_warnings = clang $(CFLAGS) $(UNIT_INCLUDES) $(VERSION_FLAGS) -fsyntax-only $(addprefix -Xclang ,$(1)) -x c /dev/null
 unit-warnings:
-	$(Q)clang $(CFLAGS) $(UNIT_INCLUDES) -fsyntax-only $(addprefix -Xclang ,$(UNIT_SOURCES)) -x c /dev/null
+	$(Q)$(call find_warnings,$(UNIT_SOURCES))
+# What the simulator does not contain.
+.PHONY: program-warnings
+program-warnings:
+	$(Q)$(call find_warnings,$(wildcard $(addsuffix /*.c,$(filter-out $(DETERMINISTIC) $(SEES_tests/sim) tests/%,$(FOLDERS)))))
 
 -include $(shell find $(B)/objects -name '*.d' 2>/dev/null)
 

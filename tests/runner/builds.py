@@ -41,5 +41,5 @@ LAST_RELEASE = Job("last release", [PYTHON, "-B", "tests/cluster/harness/earlier
 TSAN = make("tsan", "tsan", "build-tsan/kvd")
 ASAN = make("asan", "asan", "unit-programs", "build-asan/kvsim")
 # Its warnings, and the order in which it evaluates, are the same without the optimiser.
-CLANG = make("clang", "clang", *([] if CHECKS_ALL else ["OPTIMISE_clang=-O0"]), "all", "unit-warnings", "build-clang/kvsim")
+CLANG = make("clang", "clang", *(["all"] if CHECKS_ALL else ["OPTIMISE_clang=-O0", "DEBUG=", "program-warnings"]), "unit-warnings", "build-clang/kvsim")
 FUZZERS = make("fuzzers", "fuzz", "fuzz-programs")
