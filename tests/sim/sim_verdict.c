@@ -2,6 +2,7 @@
 #include "sim_verdict.h"
 
 #include "map_inspection.h"
+#include "minimum.h"
 #include "sim_applications.h"
 #include "sim_archive.h"
 #include "sim_caches.h"
@@ -277,6 +278,19 @@ static bool maps_are_single(struct sim *sim)
     return true;
 }
 
+/* A leader whose clock has drifted away goes by the others' clocks, which it learns with the network's
+ * jitter. It may then write a new offset every second, so that no map stays clean. */
+static void align_wall_clocks(struct sim *sim)
+{
+    uint64_t latest_ms = 0;
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        latest_ms = max_u64(latest_ms, sim_node_wall_ms(sim->nodes[i]));
+    }
+    for (uint32_t i = 0; i < sim->nodes_count && sim->knobs.clock_rate_percent > 0; i++) {
+        sim->nodes[i]->wall_offset_ms += (int64_t)(latest_ms - sim_node_wall_ms(sim->nodes[i]));
+    }
+}
+
 static bool dead_trees_are_gone(struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
@@ -488,6 +502,7 @@ void sim_verdict(struct sim *sim, bool canary)
     compare_contents(sim);
     wait_until(sim, maps_are_single, "old maps are not removed");
     if (sim->knobs.collections_percent > 0) {
+        align_wall_clocks(sim);
         wait_until(sim, dead_trees_are_gone, "nodes of dead trees are still there");
         sim_check_all(sim);
     }
