@@ -130,13 +130,14 @@ static bool shows_modules(const struct command_call *call)
                : opcode == OPCODE_hello || opcode == OPCODE_command || opcode == OPCODE_module;
 }
 
-/* Clients connect with several such commands. After one has waited in vain, the others do not wait. */
+/* Clients connect with several such commands. After one has waited in vain, the others do not wait. Where
+ * a follower calls itself a replica, it may lag as one of Redis does. */
 static bool may_show_old_modules(const struct replica_client *client, const struct command_call *call)
 {
     const struct replica *replica = client->replica;
     const struct users_question last = client->old_rights->question;
     return shows_modules(call) && client->info.is_plain && !client->info.is_sentinel &&
-           !client->info.expects_replica && replica->raft != NULL &&
+           !client->info.expects_replica && !client->info.expects_role && replica->raft != NULL &&
            !(replica_is_leader(replica) &&
              map_get_meta(replica->map)->applied_term == raft_get_term(replica->raft)) &&
            (old_rights_is_answered(replica, last) || replica->now_ms < last.since_ms + BRIEF_MS);

@@ -101,6 +101,20 @@ static void test_a_follower_that_is_cut_off_still_describes_itself(void **state)
     cluster_destroy(cluster);
 }
 
+/* If it waited, the node could win an election meanwhile, and close the connection. */
+static void test_hello_at_a_role_port_does_not_wait_for_a_lost_leader(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 5);
+    struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
+    replica_client_info(client->client)->expects_role = true;
+    cluster_isolate(cluster, cluster_find_leader(cluster)->id);
+    cluster_send(client, "HELLO 2");
+    cluster_run(cluster, 2);
+    assert_non_null(strstr(cluster_received(client), "replica"));
+    cluster_destroy(cluster);
+}
+
 /* A draft does not show the setting, so others must not share the draft with its change. */
 static void test_no_script_sees_a_write_that_is_then_refused(void **state)
 {
@@ -126,6 +140,7 @@ int main(void)
         cmocka_unit_test(test_a_follower_that_is_behind_goes_by_the_new_setting),
         cmocka_unit_test(test_a_write_that_is_refused_in_the_log_counts_as_an_error_and_is_not_monitored),
         cmocka_unit_test(test_a_follower_that_is_cut_off_still_describes_itself),
+        cmocka_unit_test(test_hello_at_a_role_port_does_not_wait_for_a_lost_leader),
         cmocka_unit_test(test_no_script_sees_a_write_that_is_then_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
