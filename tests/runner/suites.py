@@ -15,7 +15,7 @@ from .verdicts import by_closing_line, by_exit_code, of_cmocka, of_fuzzer, of_py
 
 FUZZ_SECONDS = 10 if builds.CHECKS_ALL else 5
 SHORT_FUZZERS = {"fuzz_json": 1, "fuzz_rdb_module": 1}  # seconds; `make fuzz` gives them the full time
-MEASURES_MEMORY = re.compile("resident|rss|statm|mallinfo|control_groups|RLIMIT|prlimit", re.IGNORECASE)
+MEASURES_MEMORY = re.compile("resident|anonymous_bytes|rss|statm|mallinfo|control_groups|RLIMIT|prlimit", re.IGNORECASE)
 FORKS = re.compile(r"flipped_bit\.h|disk_faults\.h|= fork\(\)")
 STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "check-mutants")
 SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}

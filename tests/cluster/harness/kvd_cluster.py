@@ -259,6 +259,7 @@ def run_kvd(*arguments, seconds=60, binary=None):
 
 def resident_bytes(process, field="VmRSS"):
     """`field`: VmHWM is the most that it ever was, RssAnon leaves out mapped files."""
+    assert "hugetlb" not in os.environ.get("GLIBC_TUNABLES", ""), "huge pages blur the figure: see MEASURES_MEMORY in runner/suites.py"
     with open("/proc/%d/status" % process.pid) as file:
         for line in file:
             if line.startswith(field + ":"):
@@ -388,6 +389,11 @@ class Node:
         with self.connect(timeout) as connection:
             connection.command("READONLY")
             return connection.command(*arguments)
+
+    def wait_until_durable(self):
+        """A node shows entries before its own disk has them. After this, a kill loses none of those."""
+        index = self.status()["last_index"]
+        wait_until(lambda: self.status()["durable_index"] >= index, 20, "the sync of entry %d" % index)
 
     def status(self, timeout=10.0):
         """RAFT STATUS as a dictionary (numbers as int), or None when the node does not answer."""
