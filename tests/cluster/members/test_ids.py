@@ -209,6 +209,7 @@ def test_after_a_lost_majority_was_given_up_the_empty_nodes_join_the_survivor():
         for node in cluster.nodes[:2]:
             cluster.lose_disk(node)
         survivor = cluster.nodes[2]
+        survivor.wait_until_durable()
         survivor.kill9()
         forced = run_kvd("force-new-cluster", "--accept-data-loss", *survivor.arguments()[1:])
         assert forced.returncode == 0, forced

@@ -34,6 +34,7 @@ def two_sites(**settings):
         assert added.returncode == 0 and "added as a standby" in added.stdout + added.stderr, added
         cluster.join(standby, cluster.node(1))
         wait_until(lambda: "standby=yes" in (standby.status() or {}).get("member_4", ""), 20, "the standby")
+        standby.wait_until_durable()
         yield cluster, first_site, standby
 
 
@@ -44,6 +45,7 @@ def force(standby):
 
 def take_over(first_site, standby):
     wait_until(lambda: standby.read("GET", "n") == b"1", 10, "the standby")
+    standby.wait_until_durable()
     for node in (*first_site, standby):
         node.kill9()
     force(standby)

@@ -63,7 +63,10 @@ def wait_for_story(nodes):
     def is_told():
         leader = next((node for node in nodes if node.status()["role"] == "leader"), nodes[0])
         wanted = story_of(leader.role_address, [node.role_address for node in nodes if node is not leader])
-        return all(story(sentinel, [node.role_address for node in nodes]) == wanted for sentinel in sentinels) and leader
+        try:
+            return all(story(sentinel, [node.role_address for node in nodes]) == wanted for sentinel in sentinels) and leader
+        except ConnectionLost:  # a role port closes its connections when the role changes
+            return False
 
     with contextlib.ExitStack() as stack:
         sentinels = [stack.enter_context(Connection(node.sentinel_address)) for node in nodes]
