@@ -10,6 +10,7 @@
 
 #include "allocate.h"
 #include "answer_times.h"
+#include "pipeline_order.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "statistics.h"
@@ -252,6 +253,9 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
         drop_front_slot(client);
         while (client->first_slot < client->end_slot) {
             struct slot *front = client_slot(client, client->first_slot);
+            if (client->info.tracking.is_on && front->state == SLOT_DONE) {
+                replica->sessions->end_tracked_reply(client);
+            }
             size_t size = byte_buffer_size(&front->reply);
             if (size > 0 && client_takes_replies(client)) {
                 byte_buffer_append(&client->output, byte_buffer_front(&front->reply), size);
@@ -366,12 +370,8 @@ static bool has_room(const struct replica *replica, const struct replica_client 
 
 bool replica_client_wants_input(struct replica *replica, struct replica_client *client)
 {
-    if (client->closing) {
+    if (client->closing || !pipeline_order_allows_input(client)) {
         return false;
-    }
-    client->holds_input = client->holds_input && client->first_slot != client->end_slot;
-    if (client->holds_input) {
-        return false; /* what follows is judged as that of another user */
     }
     if (replica->now_ms >= replica->input_ends_ms) {
         return false; /* what was read is answered; nothing more is read */

@@ -27,6 +27,7 @@ struct replica;
 
 /* What a request may mean for others of its pipeline. Only pipeline_order.c reads these marks. */
 enum pipeline_mark {
+    MARK_INPUT,       /* nothing more is read until it is answered */
     MARK_BARRIER,     /* nothing begins until it is answered */
     MARK_RIGHTS,      /* CHANGES_RIGHTS */
     MARK_LARGE_MOVE,  /* it puts much data under another key */
@@ -110,8 +111,7 @@ struct replica_client {
     TAILQ_ENTRY(replica_client) of_all, of_ready, of_parked;
 
     /* Its input, while it is open: */
-    bool throttled;   /* it was told to stop sending */
-    bool holds_input; /* nothing is read until all is answered: AUTH and SUBSCRIBE change what may follow */
+    bool throttled;           /* it was told to stop sending */
     struct byte_buffer *lent; /* holds the request that arrives now, and may be taken; or NULL */
     struct silence silence;
     struct transaction transaction;
@@ -208,6 +208,7 @@ struct sessions {
     bool (*would_begin)(struct replica_client *client, const struct command_call *call);
     void (*end_write)(struct replica *replica, struct slot *slot);
     void (*end_pop)(struct replica_client *client, const struct slot *slot);
+    void (*end_tracked_reply)(struct replica_client *client);
     void (*refuse_request)(struct replica *replica, struct replica_client *client, const char *text);
 #define NODE_STATE(name) struct name *name;
     SESSION_FEATURES(NODE_STATE)

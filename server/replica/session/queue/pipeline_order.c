@@ -26,15 +26,20 @@
  *
  * There are three ways, and each keeps the order by itself: the log, the queue of reads and scripts on this
  * node, and the link that takes scripts to the leader. pipeline_order_allows() has the rule for each step.
- * Nothing at all passes a barrier: a request that may block, an upload, or one after which the database or
- * the settings are not known yet.
+ * Nothing at all passes a barrier: a request that may block, an upload, a pause, or one after which the
+ * database is not known yet.
+ *
+ * A request is also checked when it arrives. So nothing is even read behind one that changes those checks: a
+ * login, a subscription, a setting, or an EXEC that changes its connection.
  *
  * To save the wait, a request may take the way of its neighbours: see riding_reads.h and joined_commands.h.
  * The order between different connections is in writes_in_flight.h.
  */
 #include "pipeline_order.h"
 
+#include "command_rows.h"
 #include "minimum.h"
+#include "node_bytes.h"
 #include "replica_state.h"
 #include "transaction_walk.h"
 
@@ -55,6 +60,55 @@ void pipeline_order_note_plan(struct replica_client *client, uint64_t number, st
     }
     if ((plan.changes & CHANGES_RIGHTS) != 0) {
         pipeline_order_note(client, number, MARK_RIGHTS);
+    }
+}
+
+/* ---- what stops the input ---- */
+
+static bool names_own_user(const struct replica_client *client, const struct command_call *call)
+{
+    for (uint32_t i = 2; i < call->count && client->info.user != NULL; i++) {
+        if (argument_is_same(call->arguments[i], argument_of_text(client->info.user))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Outside a transaction, CLIENT and its like run before anything behind them begins. */
+static bool changes_checks(const struct replica_client *client, const struct command_call *call)
+{
+    const struct command *command = call->command;
+
+    switch (command->opcode) {
+    case COMMAND_OPCODE_LED_CONFIG:
+    case COMMAND_OPCODE_CLUSTER_CONFIG:
+    case OPCODE_gateway:
+        return true;
+    case COMMAND_OPCODE_LED_ACL:
+        return names_own_user(client, call);
+    case OPCODE_exec:
+        return client->transaction.changes_checks;
+    default:
+        return (command->flags & (COMMAND_SUBSCRIBES | COMMAND_NO_AUTH)) != 0 ||
+               ((command->opcode == OPCODE_config || client->transaction.is_open) &&
+                command_arity_fits(command->arity, call->count) &&
+                (request_plan_make(call).changes & (CHANGES_CONNECTION | CHANGES_NODE)) != 0);
+    }
+}
+
+void pipeline_order_note_arrival(struct replica_client *client, const struct command_call *call)
+{
+    const struct command *command = call->command;
+    const bool is_about_data = (command->flags & COMMAND_LOCAL) == 0 && command->subcommands == NULL;
+
+    if (is_about_data || !changes_checks(client, call)) {
+        return;
+    }
+    client->transaction.changes_checks = client->transaction.is_open;
+    if (!client->transaction.is_open || command->opcode == OPCODE_exec ||
+        (command->flags & COMMAND_NO_AUTH) != 0) {
+        pipeline_order_note(client, client->end_slot, MARK_INPUT);
     }
 }
 
@@ -158,6 +212,11 @@ bool pipeline_order_allows(const struct replica_client *client, uint64_t number,
         return !has_entries_of_old_term(client);
     }
     return false;
+}
+
+bool pipeline_order_allows_input(const struct replica_client *client)
+{
+    return !is_behind(client, client->end_slot, MARK_INPUT);
 }
 
 bool pipeline_order_allows_retry(const struct replica_client *client, uint64_t number)

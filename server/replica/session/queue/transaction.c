@@ -24,7 +24,7 @@ void transaction_reset(struct transaction *transaction)
     transaction->is_open = transaction->is_aborted = transaction->is_once = false;
     transaction->has_write = transaction->has_script = false;
     transaction->has_clear = transaction->has_select = transaction->has_message = false;
-    transaction->has_watched = transaction->only_publishes = false;
+    transaction->has_watched = transaction->only_publishes = transaction->changes_checks = false;
     transaction->count = 0;
 }
 

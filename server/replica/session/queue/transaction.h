@@ -16,6 +16,7 @@ struct transaction {
     bool has_write, has_script, has_clear, has_select, has_message; /* among the commands */
     bool only_publishes;                                            /* an EXEC in the log for its messages */
     bool is_once;                                                   /* ONCE is the first command */
+    bool changes_checks;         /* of later requests: see pipeline_order.c */
     bool has_watched;            /* WATCH came, and nothing since that ends it: keys are watched */
     struct selection selection;  /* with has_select: by the last one */
     uint32_t count;              /* of the commands */

@@ -17,6 +17,7 @@
 #include "once.h"
 #include "patience.h"
 #include "pipeline.h"
+#include "pipeline_order.h"
 #include "reads.h"
 #include "replica.h"
 #include "replica_state.h"
@@ -35,6 +36,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define EXEC_REFUSED "EXECABORT Transaction discarded because of: "
+
 /* `answer`: the text of an error, or "+OK" and the like. */
 static void answer_at_arrival(struct replica *replica, struct replica_client *client, const char *answer)
 {
@@ -45,7 +48,8 @@ static void answer_at_arrival(struct replica *replica, struct replica_client *cl
     if (answer[0] != '+') {
         client_maybe_spare_error(replica, client, answer);
     }
-    (void)client_push_slot(replica, client, NULL, 0);
+    client_push_slot(replica, client, NULL, 0)->ends_watch =
+        strncmp(answer, EXEC_REFUSED, strlen(EXEC_REFUSED)) == 0;
     uint64_t number = client->end_slot - 1;
     if (client->next_slot == number) {
         client->next_slot = client->end_slot;
@@ -228,22 +232,15 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
                : NULL;
 }
 
-/* An EXEC that is refused itself ends its transaction, and forgets the watched keys. */
+/* An EXEC that is refused itself ends its transaction. Earlier requests may still need the watched keys, so these go with its reply. */
 static const char *refuse_exec(struct replica *replica, struct replica_client *client, const char *error,
                                char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    struct transaction *transaction = &client->transaction;
-    /* Otherwise an EXEC before it may need them. They stay, and the next EXEC looks at them too. */
-    const bool may_forget = client->first_slot == client->end_slot;
-    const bool has_watched = transaction->has_watched && !may_forget;
-    char reason[COMMAND_ERROR_BYTES_MAX - sizeof "EXECABORT Transaction discarded because of: "];
+    char reason[COMMAND_ERROR_BYTES_MAX - sizeof EXEC_REFUSED];
     (void)snprintf(reason, sizeof reason, "%s", error + (strncmp(error, "ERR ", 4) == 0 ? 4 : 0));
-    (void)snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "EXECABORT Transaction discarded because of: %s", reason);
-    if (may_forget) {
-        byte_buffer_deinit(&transaction->watched);
-    }
-    transaction_reset(transaction);
-    transaction->has_watched = has_watched;
+    (void)snprintf(buffer, COMMAND_ERROR_BYTES_MAX, EXEC_REFUSED "%s", reason);
+    transaction_reset(&client->transaction);
+    pipeline_order_note(client, client->end_slot, MARK_INPUT);
     client_count_gathered(replica, client);
     return buffer;
 }
@@ -260,6 +257,14 @@ static bool lacks_room_to_queue(const struct replica *replica, const struct repl
            opcode != OPCODE_discard && opcode != OPCODE_reset && opcode != OPCODE_quit &&
            client->gathered_counted + command_codec_size(arguments + 1, count - 1) >
                limit / 4 / replica->sessions->clients_count;
+}
+
+/* So a reply on arrival means that it has run. */
+static bool is_never_queued(const struct command *command)
+{
+    const uint16_t opcode = command->opcode;
+    return opcode == OPCODE_multi || opcode == OPCODE_exec || opcode == OPCODE_discard ||
+           opcode == OPCODE_watch;
 }
 
 /* The text of an error, "+OK" and the like, NULL: it is carried out; or COMES_AGAIN. */
@@ -288,6 +293,10 @@ static const char *judge(struct replica *replica, struct replica_client *client,
     if (error == NULL) {
         client->transaction.memory_bytes_max = replica_write_bytes_max(replica);
         error = transaction_take(&client->transaction, command, arguments, count);
+    }
+    if (error != NULL && is_never_queued(command)) {
+        statistics_note_done(replica, command);
+        statistics_count(replica, command, NULL)->failed += error[0] != '+';
     }
     client_count_gathered(replica, client);
     return error;
@@ -329,7 +338,7 @@ static void come_again(struct replica *replica, struct replica_client *client, c
     struct slot *slot = client_push_slot(replica, client, command, sizeof *slot + size);
     slot->judged = ACCESS_COMES_AGAIN;
     command_codec_write(client_keep_encoded(slot, size), command->opcode, arguments + 1, count - 1);
-    client->holds_input = true;
+    pipeline_order_note(client, client->end_slot - 1, MARK_INPUT);
     client_mark_parked(replica, client);
 }
 
@@ -348,31 +357,15 @@ static const struct command *find_led(const struct replica_client *client, const
     return led != NULL ? led : call->command;
 }
 
-/* If so, later requests are checked against the user's new rights, as after AUTH. */
-static bool changes_own_user(const struct replica_client *client, const struct command_call *call)
-{
-    const struct user_account *account = client->access->account;
-
-    if (call->command->opcode != COMMAND_OPCODE_LED_ACL || account == NULL) {
-        return false;
-    }
-    for (uint32_t i = 2; i < call->count; i++) {
-        if (call->arguments[i].size == account->name_size &&
-            memcmp(call->arguments[i].bytes, account->name, account->name_size) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void arrive(struct replica *replica, struct replica_client *client, const struct command *command,
                    const struct argument *arguments, uint32_t count, enum users_known users)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
     if (command != NULL && command->subcommands != NULL) {
-        client->holds_input |= command->opcode == OPCODE_config && modules_are_named(arguments, count);
         command = find_led(client, &(struct command_call){command, arguments, count, 0});
-        client->holds_input |= changes_own_user(client, &(struct command_call){command, arguments, count, 0});
+    }
+    if (command != NULL) {
+        pipeline_order_note_arrival(client, &(struct command_call){command, arguments, count, 0});
     }
     const char *answer = judge(replica, client, command, arguments, count, users, buffer);
     if (command != NULL && answer == COMES_AGAIN) {
@@ -382,9 +375,6 @@ static void arrive(struct replica *replica, struct replica_client *client, const
     client->is_silent = silence_covers(&client->silence, answer == NULL ? arguments : NULL, count);
     note_command(&client->info, command, arguments, count);
     if (answer != NULL) {
-        if (answer[0] == '+' && command != NULL && command->opcode == OPCODE_multi) {
-            statistics_note_done(replica, command);
-        }
         if (answer[0] == '+') {
             silence_note_queued(&client->silence, arguments, count);
         }
@@ -454,7 +444,6 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
     client->capitals = command_capitals(&arguments[0]);
     if (command != NULL && (command->flags & (COMMAND_SUBSCRIBES | COMMAND_PUBLISHES)) != 0) {
         client->subscribers->uses_channels = true;
-        client->holds_input |= (command->flags & COMMAND_SUBSCRIBES) != 0; /* what it may send next */
     }
     if (command != NULL && command->subcommands != NULL) {
         sentinel_access_note(client, command, arguments, count);
@@ -462,10 +451,6 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
     if (command == NULL || (command->secrets == SECRETS_NONE && (command->flags & COMMAND_NO_AUTH) == 0)) {
         arrive(replica, client, command, arguments, count, USERS_OF_NOW);
         return false;
-    }
-    if ((command->flags & COMMAND_NO_AUTH) != 0 ||
-        command->opcode == OPCODE_gateway) { /* AUTH and its like */
-        client->holds_input = true;
     }
     struct hidden_request hidden;
     const bool is_hidden = hidden_request_make(&hidden, arguments, count);

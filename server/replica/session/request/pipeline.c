@@ -49,7 +49,7 @@ static void keep_large(struct replica *replica, struct slot *slot, const struct 
 {
     struct replica_client *client = request->client;
     client_count_slot(replica, client, slot, COMMAND_REQUEST_BYTES_MAX);
-    client->holds_input = true;
+    pipeline_order_note(client, request->number, MARK_INPUT);
     if ((slot->command->flags & COMMAND_TAKES_LARGE) != 0) {
         client_take_input(slot, client->lent, &request->call);
     }
@@ -75,7 +75,6 @@ static void describe_exec(struct replica_client *client, struct slot *slot, uint
     slot->needs_audit = transaction->has_clear;
     slot->ends_silent = client->silence.is_queued && !client->is_silent;
     client->awaits_exec = slot->ends_silent && number == client->first_slot;
-    client->holds_input |= slot->ends_silent;
 }
 
 static void describe_command(struct replica_client *client, struct slot *slot)

@@ -2,6 +2,7 @@
  * gateway. */
 #include "client.h"
 #include "lanes.h"
+#include "pipeline_order.h"
 #include "replica.h"
 #include "replica_state.h"
 
@@ -45,7 +46,7 @@ static struct client_read take_error(struct replica_client *client, struct resp_
     }
     if (is_whole && client->first_slot != client->end_slot) {
         resp_parser_deinit(parser);
-        client->holds_input = true;
+        pipeline_order_note(client, client->end_slot - 1, MARK_INPUT);
         return (struct client_read){.result = CLIENT_READ_HELD};
     }
     replica_client_protocol_error(client->replica, client, parser->error);

@@ -10,6 +10,7 @@
 #include "answers.h"
 #include "arrival.h"
 #include "databases.h"
+#include "invalidations.h"
 #include "joined_commands.h"
 #include "links.h"
 #include "local_command.h"
@@ -48,6 +49,7 @@ void sessions_start(struct replica *replica)
     sessions->read_request = replica_client_read;
     sessions->would_begin = arrival_would_begin;
     sessions->end_write = writes_in_flight_remove;
+    sessions->end_tracked_reply = invalidations_release_own;
     sessions->end_pop = ticket_reports_await_socket;
     sessions->refuse_request = replica_client_refuse_request;
 #define ALLOCATE_STATE(name) sessions->name = allocate_zeroed(1, name##_feature.node_bytes);

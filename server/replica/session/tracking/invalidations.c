@@ -75,13 +75,14 @@ static struct parcel *pack(const struct replica_client *client, const struct byt
     return parcel_create(&client->replica->sessions->mail.memory_bytes, bytes);
 }
 
-static void maybe_release(struct replica *replica, struct client_tracking *state)
+void invalidations_release_own(struct replica_client *client)
 {
-    if (byte_buffer_size(&state->held) > 0 && !state->has_lost_some && !awaits_reply(state->client)) {
-        struct parcel *parcel = pack(state->client, &state->held);
-        client_post(replica, state->client, parcel);
+    struct client_tracking *state = client->tracking;
+    if (byte_buffer_size(&state->held) > 0 && !state->has_lost_some && !awaits_reply(client)) {
+        struct parcel *parcel = pack(client, &state->held);
+        client_post(client->replica, client, parcel);
         parcel_unref(parcel);
-        drop_held(replica, state);
+        drop_held(client->replica, state);
     }
 }
 
@@ -89,7 +90,7 @@ static void post(struct replica_client *client, struct parcel *parcel)
 {
     struct replica *replica = client->replica;
     struct client_tracking *state = client->tracking;
-    maybe_release(replica, state);
+    invalidations_release_own(client);
     if (byte_buffer_size(&state->held) == 0) {
         if (!awaits_reply(client)) {
             client_post(replica, client, parcel);
@@ -116,7 +117,7 @@ void invalidations_release(struct replica *replica)
             replica_client_cut_off(replica, state->client);
             drop_held(replica, state);
         } else {
-            maybe_release(replica, state);
+            invalidations_release_own(state->client);
         }
     }
 }

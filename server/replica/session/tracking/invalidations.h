@@ -37,5 +37,7 @@ struct replica_client *invalidations_find(const struct replica *replica, uint64_
 void invalidations_follow_reply(struct replica_client *client);
 /* Sends those that need not be held any more. */
 void invalidations_release(struct replica *replica);
+/* The same for one client, between two of its replies. */
+void invalidations_release_own(struct replica_client *client);
 
 #endif
