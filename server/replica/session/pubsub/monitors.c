@@ -130,8 +130,8 @@ static void write_text(struct byte_buffer *text, const char *who, const struct a
         return;
     }
     const size_t begin = byte_buffer_size(text);
-    struct selection selection = {.database = call->database};
-    (void)command_selects(call, &selection); /* told after it */
+    struct selection selection = {.database = command->opcode == OPCODE_reset ? 0 : call->database};
+    (void)command_selects(call, &selection); /* both are told after they have run */
     command_text_append(text, "[%u %s]", (unsigned)selection.database, who);
     const struct argument hidden = argument_of_text(COMMAND_SECRET_SHOWN);
     for (uint32_t i = 0; i < count; i++) {

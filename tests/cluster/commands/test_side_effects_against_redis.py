@@ -1,0 +1,42 @@
+"""What requests do besides replying is the same as in redis-server, at the leader, a follower and a gateway."""
+
+import re
+import shlex
+
+import pytest
+
+from gateways import Gateway
+from kvd_cluster import STEADY, Cluster
+from redis_reference import RedisReference
+from resp import Connection
+
+
+@pytest.fixture(scope="module", name="addresses")
+def fixture_addresses(tmp_path_factory):
+    with Cluster(3, STEADY, plain=True) as cluster, RedisReference(str(tmp_path_factory.mktemp("redis"))) as redis:
+        cluster.wait_until_all_follow()
+        with Gateway(cluster) as gateway:
+            yield {"redis": redis.address, "gateway": gateway.address, "leader": "127.0.0.1:%d" % cluster.wait_for_leader().plain_port,
+                   "follower": "127.0.0.1:%d" % cluster.followers()[0].plain_port}
+
+
+def run(client, requests):
+    return client.pipeline([shlex.split(request) for request in requests.split(";")])
+
+
+def compare(addresses, observe):
+    seen = {}
+    for place, address in addresses.items():
+        with Connection(address) as client, Connection(address) as observer:
+            assert observer.command("FLUSHALL") == "OK"
+            seen[place] = observe(client, observer)
+    assert seen == dict.fromkeys(addresses, seen["redis"])
+
+
+def test_monitor_shows_the_database_after_the_command(addresses):
+    def observe(client, monitor):
+        assert monitor.command("MONITOR") == "OK"
+        replies = run(client, "SELECT 1; RESET; SELECT 2; SELECT 999; GET a; RESET; GET a")
+        return [re.sub(r"^\S+ | 127[^\]]*", "", monitor.read_reply()) for _ in replies]
+
+    compare(addresses, observe)
