@@ -40,3 +40,12 @@ def test_monitor_shows_the_database_after_the_command(addresses):
         return [re.sub(r"^\S+ | 127[^\]]*", "", monitor.read_reply()) for _ in replies]
 
     compare(addresses, observe)
+
+
+@pytest.mark.parametrize("first", ["PING", "GET a", "INCR a", "EVAL 'return 1' 0"])
+def test_a_client_kills_itself_in_a_transaction(addresses, first):
+    def observe(client, observer):
+        replies = run(client, "MULTI; %s; CLIENT KILL ID %d SKIPME no; EXEC" % (first, client.command("CLIENT", "ID")))
+        return replies, client.read_until_closed(3), observer.command("GET", "a")
+
+    compare(addresses, observe)

@@ -137,6 +137,7 @@ static void run_local(struct replica_client *client, struct command_context *con
     local_command_fill(client, context, &local);
     statistics_run(client->replica, context, &client->info);
     context->local = NULL;
+    client->closing |= local.close_client; /* the transaction still ends, and is answered */
     const uint64_t ns = statistics_clock_ns(client->replica) - begun_ns;
     map_add_work(client->replica->map, ns * MAP_WORK_BYTES_PER_US / 1000);
 }
