@@ -49,3 +49,18 @@ def test_a_client_kills_itself_in_a_transaction(addresses, first):
         return replies, client.read_until_closed(3), observer.command("GET", "a")
 
     compare(addresses, observe)
+
+
+@pytest.mark.parametrize("requests", [
+    "SCRIPT LOAD 'return 1'; EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0; INCR a; EVAL_RO 'return 2' 0; SCRIPT FLUSH",
+    "EVALSHA %s 0; FCALL none 0; FUNCTION FLUSH; SCRIPT EXISTS x" % ("0" * 40),
+    "INCR a; EVAL_RO \"return redis.call('llen', 'a')\" 0; EVAL \"return redis.call('incr', 'a')\" 0"])
+def test_scripts_in_a_transaction_count_under_their_names(addresses, requests):
+    def observe(client, observer):
+        assert observer.command("CONFIG", "RESETSTAT") == "OK"
+        run(client, "MULTI; %s; EXEC" % requests)
+        counts = observer.command("INFO", "commandstats")
+        return (sorted(re.findall(rb"cmdstat_(?!config|gateway|ping|raft|info)(\S+:calls=\d+).*(rejected\S+)", counts)),
+                sorted(observer.command("INFO", "errorstats").split()))
+
+    compare(addresses, observe)

@@ -3,7 +3,6 @@
 
 #include "acl.h"
 #include "all_nodes.h"
-#include "apply.h"
 #include "checkpoint.h"
 #include "client.h"
 #include "command_local.h"
@@ -124,12 +123,6 @@ void local_command_fill(struct replica_client *client, struct command_context *c
     }
 }
 
-/* What a script did is here, and not the script: it was counted where it ran. */
-static bool was_counted(const struct replica *replica, const struct command *command)
-{
-    return command->opcode == COMMAND_OPCODE_EFFECTS && replica->application->batch != NULL;
-}
-
 static void run_local(struct replica_client *client, struct command_context *context)
 {
     const uint64_t begun_ns = statistics_clock_ns(client->replica);
@@ -155,8 +148,8 @@ void local_command_run_inside(struct command_context *context)
     } else if (command_is_local(call.command, call.arguments, call.count)) {
         run_local(client, context);
         all_nodes_note_run_inside(client, &call);
-    } else if (was_counted(client->replica, context->command)) {
-        command_run(context);
+    } else if (call.command->opcode == COMMAND_OPCODE_EFFECTS) {
+        command_run(context); /* its script counts when it runs, or in counted_calls_take() */
     } else {
         statistics_run(client->replica, context, &client->info);
         context->counts.keys_found = context->counts.keys_missed = 0; /* they are counted */

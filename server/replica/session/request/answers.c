@@ -86,7 +86,7 @@ static void was_run(struct replica *replica, struct requester requester, const s
         monitors_on_run(replica, requester, call, is_own);
     }
     if (!is_own && command_runs_script(client_slot(client, requester.number)->command)) {
-        counted_calls_take(client, call);
+        counted_calls_take(client, requester.number, call);
     }
     if (client->info.tracking.is_on) {
         invalidations_follow_reply(client);

@@ -196,9 +196,6 @@ static void take_sums(struct replica_client *client, struct argument sums)
 
 static void take_of_script(struct replica_client *client, const struct command_call *effects)
 {
-    if (effects->command->opcode != COMMAND_OPCODE_EFFECTS) {
-        return;
-    }
     FOR_EACH_COMMAND (walk, effects) {
         const struct script_note note = script_note_read(&walk.call);
         if (note.kind == SCRIPT_NOTE_STATISTICS) {
@@ -207,13 +204,39 @@ static void take_of_script(struct replica_client *client, const struct command_c
     }
 }
 
-void counted_calls_take(struct replica_client *client, const struct command_call *done)
+/* `sent`: a command of a transaction that the leader has answered. */
+static void count_answered(struct replica *replica, const struct command_call *sent, struct argument reply)
+{
+    const bool is_error = reply.size > 0 && reply.bytes[0] == '-';
+    const struct sum sum = {.kind = command_runs_script(sent->command) ? SUM_CALLS : SUM_REJECTED,
+                            .subject = sent->command->opcode,
+                            .count = 1,
+                            .failed = is_error};
+    take_calls(replica, &sum, sent->count > 1 ? sent->arguments[1] : argument_of_text(""));
+    if (is_error) {
+        size_t end = 1;
+        while (end < reply.size && strchr(" \r\n", reply.bytes[end]) == NULL) {
+            end++;
+        }
+        statistics_note_errors(replica, (struct argument){reply.bytes + 1, end - 1}, 1);
+    }
+}
+
+void counted_calls_take(struct replica_client *client, uint64_t number, const struct command_call *done)
 {
     if (done->command->opcode == COMMAND_OPCODE_EFFECTS) {
         take_of_script(client, done);
         return;
     }
+    struct argument_list arguments = {0};
+    const struct command_call exec = command_call_read_own(client_slot(client, number)->encoded, &arguments);
+    struct transaction_walk sent = transaction_walk_all(&exec);
     FOR_EACH_COMMAND (walk, done) {
-        take_of_script(client, &walk.call);
+        if (transaction_walk_next(&sent) && walk.call.command->opcode == COMMAND_OPCODE_EFFECTS) {
+            count_answered(client->replica, &sent.call, walk.call.arguments[1]);
+            take_of_script(client, &walk.call);
+        }
     }
+    transaction_end_walk(&sent);
+    argument_list_deinit(&arguments);
 }

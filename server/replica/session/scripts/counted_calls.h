@@ -25,7 +25,8 @@ void counted_calls_record(struct scripting *scripting, const char *own_error);
 /* The writes of a job that was stopped are dropped by now. Its sums take their place. */
 void counted_calls_end_job(struct scripting *scripting);
 
-/* At the client's node. `done`: what the log has for its script or transaction. */
-void counted_calls_take(struct replica_client *client, const struct command_call *done);
+/* At the client's node. `done`: what the log has for the script or transaction in slot `number`. The scripts
+ * of a transaction are counted here too, because only the slot has their names. */
+void counted_calls_take(struct replica_client *client, uint64_t number, const struct command_call *done);
 
 #endif
