@@ -31,11 +31,50 @@ static void send(struct replica *replica, const struct published *message, struc
     map_add_work(replica->map, MESSAGE_WORK + message->channel.size + message->text.size);
 }
 
+/* On the channel PREFIX DATABASE __: END. */
+static void tell(struct replica *replica, const char *prefix, uint8_t database, struct argument end,
+                 struct argument message)
+{
+    struct byte_buffer *channel = &replica->notifications->channel;
+    char number[NUMBER_TEXT_BYTES_MAX];
+    byte_buffer_append(channel, prefix, strlen(prefix));
+    byte_buffer_append(channel, number, number_write_uint64(number, database));
+    byte_buffer_append(channel, "__:", 3);
+    byte_buffer_append(channel, end.bytes, end.size);
+    const struct argument name = {byte_buffer_front(channel), byte_buffer_size(channel)};
+    send(replica, &(struct published){CHANNEL_PLAIN, name, message}, (struct flight_id){0},
+         replica->notifications->is_new);
+    byte_buffer_consume(channel, name.size);
+}
+
+static void send_event(struct replica *replica, const struct key_event *event)
+{
+    if (event->is_by_key) {
+        tell(replica, "__keyspace@", event->database, event->key, argument_of_text(event->name));
+    }
+    if (event->is_by_name) {
+        tell(replica, "__keyevent@", event->database, argument_of_text(event->name), event->key);
+    }
+}
+
+/* The order is a rule, because a gateway resumes at another node by place (message_place.h). The message
+ * cannot wait for room with the events: one that follows its reply would overtake it. */
+static void send_earlier_events(struct replica *replica)
+{
+    struct key_events *events = replica->notifications->events;
+    while (key_events_wait(events) && rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_EVENT_ORDER) {
+        const struct key_event event = key_events_first(events);
+        send_event(replica, &event);
+        key_events_drop_first(events);
+    }
+}
+
 static void note_message(struct replica *replica, const struct command *command,
                          const struct argument *arguments)
 {
     struct relay *relay = &replica->channels->relay;
     const struct lane_mark *mark = replica->notifications->mark;
+    send_earlier_events(replica);
     relay->message_index = map_get_meta(replica->map)->applied_index + 1;
     raft_await_commit(replica->raft, relay->message_index); /* followers may hold messages for it */
     const bool was_given_up = relay->message_index <= relay->early.given_up_index;
@@ -52,6 +91,7 @@ void notifications_begin_entry(struct replica *replica, struct raft_entry_id id,
     struct notifications *notifications = replica->notifications;
     const struct raft_entry_id old = notifications->last_at_start;
     notifications->mark = mark;
+    notifications->events = events;
     notifications->is_new = id.index > old.index || id.term > old.term;
     events->note_message =
         rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES ? note_message : NULL;
@@ -60,22 +100,6 @@ void notifications_begin_entry(struct replica *replica, struct raft_entry_id id,
     if (replica->channels->keeps || (notifications->is_new && channels_have_subscribers_here(replica))) {
         key_events_follow(events, replica->map);
     }
-}
-
-/* On the channel PREFIX DATABASE __: END. */
-static void tell(struct replica *replica, const char *prefix, uint8_t database, struct argument end,
-                 struct argument message)
-{
-    struct byte_buffer *channel = &replica->notifications->channel;
-    char number[NUMBER_TEXT_BYTES_MAX];
-    byte_buffer_append(channel, prefix, strlen(prefix));
-    byte_buffer_append(channel, number, number_write_uint64(number, database));
-    byte_buffer_append(channel, "__:", 3);
-    byte_buffer_append(channel, end.bytes, end.size);
-    const struct argument name = {byte_buffer_front(channel), byte_buffer_size(channel)};
-    send(replica, &(struct published){CHANNEL_PLAIN, name, message}, (struct flight_id){0},
-         replica->notifications->is_new);
-    byte_buffer_consume(channel, name.size);
 }
 
 /* With more, handing out would go beyond its time in a turn (channels_next_handout()). */
@@ -96,12 +120,7 @@ bool notifications_send(struct replica *replica, const struct key_event *event)
     if (!has_room(replica)) {
         return false;
     }
-    if (event->is_by_key) {
-        tell(replica, "__keyspace@", event->database, event->key, argument_of_text(event->name));
-    }
-    if (event->is_by_name) {
-        tell(replica, "__keyevent@", event->database, argument_of_text(event->name), event->key);
-    }
+    send_event(replica, event);
     return true;
 }
 

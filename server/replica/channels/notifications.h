@@ -3,6 +3,7 @@
  *
  * Each node makes its own, while it applies entries: none travels. The events of a command leave when it has
  * ended: behind its reply, and before the next command runs. None is dropped: applying waits instead.
+ * A message leaves at once, so the earlier events of its transaction or script do too.
  */
 #ifndef NOTIFICATIONS_H
 #define NOTIFICATIONS_H
@@ -15,6 +16,7 @@ struct replica;
 
 struct notifications {
     const struct lane_mark *mark;       /* of the command that is being applied */
+    struct key_events *events;          /* of the same command */
     struct raft_entry_id last_at_start; /* of the log. Its events, and earlier ones, may have left before */
     bool is_new;                /* the entry that is being applied: it was not in the log at the start */
     struct byte_buffer channel; /* room for a name */

@@ -4,7 +4,7 @@
  *   calls key_changed(). The listener hears of it at once, so a command of a million keys takes no memory.
  * - Notifications, with the names that Redis gives them. key_access.c tells what follows from storing and
  *   removing alone: `new`, `del` and `expired`. The commands tell all other names, after the change. They
- *   wait in a list until their command has ended.
+ *   wait in a list until their command has ended, or publishes a message.
  *
  * Drafts tell only of changes, and dry runs of nothing. Changes fill feeds and decide which blocked clients
  * are served, so they and their order are a part of the rules. Notifications are not: one node may make them,

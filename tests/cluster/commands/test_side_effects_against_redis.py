@@ -64,3 +64,16 @@ def test_scripts_in_a_transaction_count_under_their_names(addresses, requests):
                 sorted(observer.command("INFO", "errorstats").split()))
 
     compare(addresses, observe)
+
+
+@pytest.mark.parametrize("requests", ["MULTI; SET a 1; PUBLISH c m; DEL a; PUBLISH c n; SET b 1; EXEC", "{script}",
+                                      "MULTI; SET b 1; {script}; PUBLISH c n; EXEC"])
+def test_messages_keep_their_place_among_keyspace_events(addresses, requests):
+    script = "EVAL \"redis.call('set', 'a', 1) redis.call('publish', 'c', 'm') redis.call('del', 'a')\" 0"
+
+    def observe(client, subscriber):
+        run(subscriber, "CONFIG SET notify-keyspace-events KEA; PSUBSCRIBE *")
+        run(client, requests.format(script=script) + "; SET last 1")
+        return list(iter(lambda: subscriber.read_reply()[2:], [b"__keyevent@0__:set", b"last"]))
+
+    compare(addresses, observe)
