@@ -77,3 +77,13 @@ def test_messages_keep_their_place_among_keyspace_events(addresses, requests):
         return list(iter(lambda: subscriber.read_reply()[2:], [b"__keyevent@0__:set", b"last"]))
 
     compare(addresses, observe)
+
+
+@pytest.mark.parametrize("inside", ["GET a", "DEL a", "EVAL 'return 1' 0"])
+def test_an_exec_that_watch_stops_is_counted(addresses, inside):
+    def observe(client, observer):
+        assert observer.command("CONFIG", "RESETSTAT") == "OK"
+        replies = run(client, "WATCH a; INCR a; MULTI; %s; EXEC" % inside)
+        return replies, re.findall(rb"cmdstat_exec:calls=\d+", observer.command("INFO", "commandstats"))
+
+    compare(addresses, observe)

@@ -144,6 +144,9 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
         if (!scripting->job.was_counted) {
             monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");
             monitors_tell_word(scripting->replica, scripting->client, call.database, "exec");
+            if (scripting->client->kind != CLIENT_REMOTE) { /* another node counts it with the reply */
+                statistics_note_done(scripting->replica, call.command);
+            }
         }
         reply_null_array(reply);
         return false;
