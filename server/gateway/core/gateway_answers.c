@@ -156,6 +156,8 @@ void answers_give(struct gateway_lane *lane, struct argument reply)
     assert(reply.size > 0 && lane->at_node == LANE_CLOSED && byte_buffer_size(&lane->replies) == 0);
     if ((traits & REQUEST_IS_EXEC) != 0) {
         lane_state_end_exec(lane, reply.size > 1 && reply.bytes[0] == '*' && reply.bytes[1] != '-');
+    } else if (lane->flight.requests[lane->flight.answered_count].ends_watch) {
+        lane_state_end_exec(lane, false);
     }
     lane->has_error = reply.bytes[0] == '-';
     lane->whole_bytes = (traits & REQUEST_IS_SILENT) != 0 ? 0 : reply.size;

@@ -9,6 +9,7 @@
 #include "allocate.h"
 #include "gateway_internal.h"
 #include "minimum.h"
+#include "once.h"
 #include "request_sizes.h"
 #include "transaction_rows.h"
 
@@ -65,8 +66,10 @@ static struct flight_request describe(const struct gateway_lane *lane, size_t si
     if (lane->state.is_silent) {
         request.traits |= REQUEST_IS_SILENT;
     }
-    if (call.command != NULL && call.command->opcode == OPCODE_exec && lane->state.watched_bytes > 0) {
-        request.traits |= REQUEST_CHANGES_STATE; /* also without MULTI, if it is refused */
+    request.ends_watch = lane->state.watched_bytes > 0 && request.mode.of_exec == 0 && call.command != NULL &&
+                         (call.command->opcode == OPCODE_exec || once_is(call.command));
+    if (request.ends_watch) {
+        request.traits |= REQUEST_CHANGES_STATE; /* also an EXEC without MULTI, if it is refused */
     }
     return request;
 }

@@ -22,6 +22,7 @@ struct flight_request {
     struct request_mode mode; /* after it */
     uint8_t database;         /* with REQUEST_SELECTS */
     bool subscribes;          /* see request_subscribes() */
+    bool ends_watch;          /* an EXEC or a ONCE, while keys are watched */
 };
 
 /* Requests that go to the node together. The next flight begins when all are answered. */

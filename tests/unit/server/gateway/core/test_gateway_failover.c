@@ -120,6 +120,25 @@ static void a_connection_keeps_its_user_unless_it_has_logged_in_within_multi(voi
     expect_of_exec(bob, "*1\r\n:1");
 }
 
+static void a_watch_that_has_ended_does_not_come_back(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *answered = scene_connect(scene, "WATCH a\r\nONCE t 60 INCR a");
+    struct cluster_client *discarded = scene_connect(scene, "WATCH b\r\nMULTI\r\nDISCARD");
+    struct cluster_client *refused = scene_connect(scene, "WATCH b\r\nONCE t");
+    struct cluster_client *lost = scene_connect(scene, "WATCH b");
+    cluster_run(scene->cluster, 1000);
+    cluster_forget_received(refused);
+    scene->wire->loses_replies = true;
+    cluster_send(lost, "ONCE u 60 INCR b");
+    scene_expect_soon(scene, "GET b", "$1\r\n1");
+    scene->wire->is_cut = true;
+    scene_ask(lost, "ONCE v 60 INCR b", "+OK\r\n:1\r\n:2\r\n");
+    scene_ask(answered, "ONCE w 60 INCR a", "+OK\r\n:1\r\n:2\r\n");
+    scene_ask(discarded, "ONCE x 60 INCR a", "+OK\r\n+OK\r\n+OK\r\n:3\r\n");
+    scene_ask(refused, "MULTI\r\nEXEC", "+OK\r\n*-1\r\n");
+}
+
 static void subscribers_are_kept(void **state)
 {
     const struct gateway_scene *scene = *state;
@@ -178,6 +197,8 @@ int main(void)
         SCENE(a_connection_keeps_its_transaction, at_follower),
         SCENE(a_connection_keeps_its_user_unless_it_has_logged_in_within_multi, at_leader),
         SCENE(a_connection_keeps_its_user_unless_it_has_logged_in_within_multi, at_follower),
+        SCENE(a_watch_that_has_ended_does_not_come_back, at_leader),
+        SCENE(a_watch_that_has_ended_does_not_come_back, at_follower),
         SCENE(subscribers_are_kept, at_leader),
         SCENE(subscribers_are_kept, at_follower),
         cmocka_unit_test(a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus),
