@@ -27,6 +27,7 @@ enum { GATEWAY_LOCKOUT_LOGIN = 1, GATEWAY_LOCKOUT_CONNECTION = 2 };
 enum {
     GATEWAY_LEVEL = 3,
     GATEWAY_LEVEL_OF_APPENDING = 3,
+    GATEWAY_LEVEL_OF_REFUSALS = 3,
     GATEWAY_LANES_MAX = UINT16_MAX + 1,
     GATEWAY_NAME_BYTES_MAX = 64, /* with its terminator */
     GATEWAY_SECRET_BYTES = 32,
@@ -84,6 +85,7 @@ enum {
     NOTE_TOKEN = '/',      /* at the next node, this proves the lane's login. Empty: it has none */
     NOTE_PLACE = '`',      /* a struct place_note follows at once */
     NOTE_RANK = '<',       /* the next request waits with this struct wait_rank: see FLIGHT_HAS_RANK */
+    NOTE_REFUSED = '?',    /* the next request is answered with an error, and its flight ends there */
 };
 
 struct frame_head {
@@ -147,6 +149,7 @@ enum {
     /* 3: the struct wait_rank of its blocking command follows, and the gateway knows NOTE_RANK. Nodes use
      * both from rules version 11 on. */
     FLIGHT_HAS_RANK = 64,
+    FLIGHT_MAY_END_EARLY = 128, /* 3: with NOTE_REFUSED. The gateway sends the rest again */
 };
 
 struct frame_flight {

@@ -51,9 +51,26 @@ static void undo_multi(struct gateway_lane *lane)
     struct flight *flight = &lane->flight;
     for (uint32_t i = flight->answered_count; i < flight->head.count && flight->requests[i].mode.of_exec != 0;
          i++) {
-        lane->has_lost_state |= (flight->requests[i].mode.of_exec & REQUEST_CHANGES_STATE) != 0;
+        lane->has_lost_state |= (flight->head.flags & FLIGHT_MAY_END_EARLY) == 0 &&
+                                (flight->requests[i].mode.of_exec & REQUEST_CHANGES_STATE) != 0;
         flight->requests[i].traits = REQUEST_WRITES;
         flight->requests[i].mode.of_exec = 0;
+    }
+}
+
+/* Its traits were found as if it would succeed. */
+static void follow_error(struct gateway_lane *lane)
+{
+    struct flight_request *request = &lane->flight.requests[lane->flight.answered_count];
+    request->mode.skips_reply = false;
+    if (lane->mode.of_exec == 0) {
+        undo_multi(lane);
+        if (lane->mode.skips_reply) { /* the SKIP before it is used up */
+            request->traits &= (uint16_t)~REQUEST_PREPARES;
+        }
+    } else if ((request->traits & (REQUEST_IS_EXEC | REQUEST_PREPARES)) == 0) { /* DISCARD */
+        request->mode = lane->mode;
+        request->traits = REQUEST_PREPARES | REQUEST_IS_QUEUED;
     }
 }
 
@@ -83,8 +100,8 @@ static void end_request(struct gateway_lane *lane)
     assert(request->size <= flight->unanswered_bytes &&
            flight->unanswered_bytes <= byte_buffer_size(&lane->input));
     const struct argument bytes = {byte_buffer_front(&lane->input), request->size};
-    if (lane->has_error && lane->mode.of_exec == 0) {
-        undo_multi(lane);
+    if (lane->has_error) {
+        follow_error(lane);
     }
     if (lane->has_error && lane->puts_back) {
         lane->gateway->io.log(lane->gateway->io.context, true, "item-lost", NULL,
@@ -235,6 +252,22 @@ static bool take_note(struct gateway_lane *lane, struct argument note)
     return true;
 }
 
+/* The node has thrown the rest of the flight away. These requests begin the next one. */
+static bool take_refusal(struct gateway_lane *lane, struct argument note)
+{
+    enum { NEXT_REQUESTS_MAX = 16 };
+    if (!awaits_answer(&lane->flight) || (lane->flight.head.flags & FLIGHT_MAY_END_EARLY) == 0 ||
+        locals_are_asked(lane)) {
+        return false;
+    }
+    lane->has_error = true; /* even if it is silent */
+    end_request(lane);
+    lane_drop_flight(lane);
+    lane->flight_requests_max = NEXT_REQUESTS_MAX;
+    byte_buffer_consume(&lane->replies, lane->is_over ? 0 : note.size);
+    return true;
+}
+
 /* Removes what follows the whole bytes. */
 static void cut_out(struct gateway_lane *lane, size_t size)
 {
@@ -278,6 +311,8 @@ static bool take_whole(struct gateway_lane *lane, struct argument next)
     case NOTE_MORE_STATE:
     case NOTE_REWRITTEN:
         return take_note(lane, next);
+    case NOTE_REFUSED:
+        return take_refusal(lane, next);
     case NOTE_PLACE:
         messages_take_note(lane, next);
         cut_out(lane, next.size);

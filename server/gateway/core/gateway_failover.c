@@ -43,7 +43,8 @@ static void answer_or_fail(struct gateway_lane *lane, const char *error)
     answers_give(lane, choose_reply(flight_next_traits(&lane->flight), error));
 }
 
-/* A later write has run, but no reply to this request is kept. */
+/* A later write has run, but no reply to this request is kept. If the node had refused it on arrival,
+ * the flight would have ended there (NOTE_REFUSED). */
 static void answer_passed(struct gateway_lane *lane)
 {
     const unsigned traits = flight_next_traits(&lane->flight);
@@ -69,6 +70,10 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
     }
     const bool is_awaited = number == flight->head.number && flight->stage == FLIGHT_HAS_LEFT;
     while (frame_take_kept(&body, &place, &reply)) {
+        if (is_awaited && place < flight->head.count && flight->answered_count <= place &&
+            (flight->requests[place].traits & REQUEST_IS_QUEUED) != 0) {
+            lane_drop(lane); /* a node of 0.5.0 has refused its MULTI, and gone on */
+        }
         while (is_awaited && place < flight->head.count && flight->answered_count <= place &&
                !locals_are_asked(lane)) {
             lane->gateway->numbers.recovered_total++;

@@ -119,7 +119,9 @@ static void gather(struct gateway_lane *lane)
     struct flight *flight = &lane->flight;
     bool takes_writes = true;
     size_t size;
-    const uint32_t count_max = lane->repeat.count > 0 ? lane->repeat.count : GATEWAY_FLIGHT_REQUESTS_MAX;
+    const uint32_t count_max = lane->repeat.count > 0          ? lane->repeat.count
+                               : lane->flight_requests_max > 0 ? lane->flight_requests_max
+                                                               : GATEWAY_FLIGHT_REQUESTS_MAX;
     while (flight->head.count < count_max && (size = parse_next(lane)) > 0) {
         const struct flight_request request = describe(lane, size);
         const size_t bytes_max =
@@ -171,6 +173,10 @@ static void begin(struct gateway_lane *lane)
     }
     if (lane->puts_back || !has_left_in_outage(lane)) {
         gather(lane);
+        lane->flight_requests_max =
+            flight_is_on(flight)
+                ? (uint32_t)min_u64(UINT64_C(8) * lane->flight_requests_max, GATEWAY_FLIGHT_REQUESTS_MAX)
+                : 0;
     }
     order_note_flight(lane);
     if (flight_is_on(flight) && lane->waiting_since_ms == 0) {
@@ -261,6 +267,10 @@ static void announce(struct gateway_lane *lane)
     flight->head.flags =
         (uint16_t)((flight->head.flags & ~FLIGHT_IS_NARROW) | (lane->is_narrow ? FLIGHT_IS_NARROW : 0) |
                    (lane->puts_back ? FLIGHT_PUTS_BACK : 0) | (flight_blocks(flight) ? FLIGHT_HAS_RANK : 0));
+    if (gateway->node->level >= GATEWAY_LEVEL_OF_REFUSALS && !repeats && !lane->puts_back &&
+        (flight->head.flags & (FLIGHT_RESTORES | FLIGHT_ONLY_PUBLISHES)) == 0) {
+        flight->head.flags |= FLIGHT_MAY_END_EARLY;
+    }
     flight->stage = flight->head.bytes > GATEWAY_SMALL_FLIGHT_BYTES ? FLIGHT_AWAITS_GO : FLIGHT_HAS_LEFT;
     send_frame(
         lane, FRAME_FLIGHT, (struct argument){(const uint8_t *)&flight->head, sizeof flight->head},

@@ -2,7 +2,7 @@
  * before for this login.
  *
  * They are not in the log, and no node keeps their replies. If a write behind one has run before a failover,
- * the gateway answers it. So they need not end their flight.
+ * the gateway answers it. So they need not end their flight, unless the node refuses them.
  */
 #include "commands_databases.h"
 #include "gateway_internal.h"

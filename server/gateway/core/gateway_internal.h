@@ -101,6 +101,7 @@ struct gateway_lane {
     uint64_t told_of_input_ms; /* when the node last heard that a request is arriving */
 
     struct flight flight;
+    uint32_t flight_requests_max; /* low after NOTE_REFUSED, so that little is sent in vain; 0: no limit */
     struct lane_order order;
     struct byte_buffer restore; /* the requests of a flight that restores */
     /* Its first so many requests may have taken the shortcut, and are the flight of this number. */

@@ -48,7 +48,9 @@ enum reply_scan reply_scanner_feed(struct reply_scanner *scanner, struct argumen
 {
     if (scanner->at == 0) {
         const uint8_t type = bytes.size > 0 ? bytes.bytes[0] : 0;
-        scanner->at = type == NOTE_ANSWERED ? 1 : type == NOTE_PLACE ? 1 + sizeof(struct place_note) : 0;
+        scanner->at = type == NOTE_ANSWERED || type == NOTE_REFUSED ? 1
+                      : type == NOTE_PLACE                          ? 1 + sizeof(struct place_note)
+                                                                    : 0;
         scanner->missing_count = scanner->at == 0;
     }
     while (scanner->missing_count > 0 && scanner->at < bytes.size) {

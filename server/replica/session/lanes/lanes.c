@@ -84,6 +84,34 @@ bool lanes_expect_request(const struct node_lane *lane)
     return command != NULL && (command->flags & (COMMAND_LOCAL | COMMAND_PUBLISHES)) == COMMAND_LOCAL;
 }
 
+void lanes_note_refusal(struct node_lane *lane)
+{
+    struct replica_client *client = lane->client;
+    const struct command *command = client->info.last_command;
+    const bool is_local =
+        command != NULL &&
+        (command->flags & (COMMAND_LOCAL | COMMAND_SUBSCRIBES | COMMAND_PUBLISHES)) == COMMAND_LOCAL;
+    const uint64_t end = client->end_slot + 1;
+    if ((lane->flight.flags & FLIGHT_MAY_END_EARLY) != 0 && end != client->lane.state_end &&
+        end - client->lane.first_slot <= lane->flight.count &&
+        (is_local || client_must_log(client, client->end_slot))) {
+        lane->ends_early = true;
+        lane->flight.count = (uint32_t)(end - client->lane.first_slot);
+        client->lane.state_end = end;
+    }
+}
+
+/* It may hold a password. */
+static void drop_input(struct node_lane *lane)
+{
+    if (byte_buffer_size(&lane->input) > 0) {
+        explicit_bzero(lane->input.bytes + lane->input.start, byte_buffer_size(&lane->input));
+    }
+    byte_buffer_deinit(&lane->input);
+    lane->missing_bytes = 0;
+    lane->is_held = false;
+}
+
 /* True: the request that is arriving is too large, and is skipped. */
 static bool maybe_skip(struct node_lane *lane)
 {
@@ -126,9 +154,10 @@ static void parse(struct node_lane *lane)
 {
     enum { IDLE_INPUT_BYTES = 4096 };
     lane->is_held = false;
-    while (byte_buffer_size(&lane->input) > 0 && parse_next(lane)) {
+    while (!lane->ends_early && byte_buffer_size(&lane->input) > 0 && parse_next(lane)) {
         lane->client->info.query_bytes = byte_buffer_size(&lane->input);
     }
+    lane->link->had_secret |= lane->ends_early;
     if (lane->missing_bytes == 0 && byte_buffer_size(&lane->input) == 0 && !is_large(lane)) {
         reserve(lane, 0);
     }
@@ -207,6 +236,7 @@ static bool begin_flight(struct node_lane *lane, struct argument body)
         lane_opening_restore(client, lane->login.grants);
     }
     lane->flight = flight;
+    lane->ends_early = false;
     lane->missing_bytes = flight.bytes;
     lane->narrow_bytes = (flight.flags & FLIGHT_IS_NARROW) != 0 ? GATEWAY_NARROW_BYTES : UINT64_MAX;
     if (byte_buffer_size(&client->output) > 0 ||
@@ -274,6 +304,11 @@ bool lanes_take_frame(struct gateway_link *link, struct frame frame)
     if (frame.kind == FRAME_OPEN || frame.kind == FRAME_OLD_OPEN) {
         return lane == NULL && open_lane(link, frame);
     }
+    if (lane != NULL && lane->ends_early &&
+        (frame.kind == FRAME_APPEND || (frame.kind == FRAME_DATA && frame.body.size > 0))) {
+        link->had_secret = true; /* perhaps */
+        return true;
+    }
     if (frame.kind == FRAME_APPEND) {
         return lane == NULL || lane->client->closing || append_request(lane, frame.body);
     }
@@ -338,6 +373,13 @@ static void maybe_send_token(struct node_lane *lane)
 void lanes_maybe_send_state(struct node_lane *lane)
 {
     if (lane->client->lane.state_end == 0 || !is_answered(lane)) {
+        return;
+    }
+    if (lane->ends_early) {
+        drop_input(lane);
+        lane->client->lane.state_end = 0;
+        byte_buffer_append(&lane->client->output, &(char){NOTE_REFUSED}, 1);
+        client_count_output(lane->client->replica, lane->client);
         return;
     }
     const size_t size = byte_buffer_size(&lane->client->transaction.watched);

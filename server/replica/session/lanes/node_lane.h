@@ -72,6 +72,7 @@ struct node_lane {
     uint32_t reserved_bytes; /* none, or all of the flight */
     struct lane_login login; /* of the token that the gateway has */
     bool restores;           /* its flight does, and is not answered yet */
+    bool ends_early;         /* its flight does, and the rest of it is thrown away */
     size_t watched_bytes;    /* that the gateway has */
     uint64_t credit_bytes;
     uint64_t

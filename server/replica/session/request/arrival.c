@@ -10,6 +10,7 @@
 #include "command_text.h"
 #include "disk_space.h"
 #include "hidden_request.h"
+#include "lanes.h"
 #include "links.h"
 #include "logged_way.h"
 #include "modules.h"
@@ -47,6 +48,9 @@ static void answer_at_arrival(struct replica *replica, struct replica_client *cl
     }
     if (answer[0] != '+') {
         client_maybe_spare_error(replica, client, answer);
+    }
+    if (answer[0] != '+' && client_is_lane(client)) {
+        lanes_note_refusal(client->lane.own);
     }
     client_push_slot(replica, client, NULL, 0)->ends_watch =
         strncmp(answer, EXEC_REFUSED, strlen(EXEC_REFUSED)) == 0;
@@ -380,6 +384,10 @@ static void arrive(struct replica *replica, struct replica_client *client, const
         }
         answer_at_arrival(replica, client, answer);
     } else if (!client->transaction.is_open) {
+        if (client_is_lane(client) && client->info.last_subcommand != NULL &&
+            tracking_commands_is_bad_caching(client, &(struct command_call){command, arguments, count, 0})) {
+            lanes_note_refusal(client->lane.own);
+        }
         pipeline_add(replica, client, command, arguments, count);
     } else {
         if (client->transaction.is_aborted) { /* EXEC says so itself */

@@ -178,6 +178,13 @@ void tracking_commands_note_arrival(struct replica_client *client, const struct 
     }
 }
 
+bool tracking_commands_is_bad_caching(const struct replica_client *client, const struct command_call *call)
+{
+    return call->command->opcode == OPCODE_client && call->count == 3 &&
+           command_word_is(&call->arguments[1], "caching") &&
+           check_caching(&client->info.tracking, read_caching(call)) != NULL;
+}
+
 bool tracking_commands_answer_ahead(struct replica_client *client, uint64_t number,
                                     const struct command_call *call)
 {

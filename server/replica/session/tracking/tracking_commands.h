@@ -20,5 +20,7 @@ void tracking_commands_note_arrival(struct replica_client *client, const struct 
 /* True: the request was a CLIENT CACHING that fits the client's mode, and is answered. */
 bool tracking_commands_answer_ahead(struct replica_client *client, uint64_t number,
                                     const struct command_call *call);
+/* It is a CLIENT CACHING that fails with the tracking options of now. */
+bool tracking_commands_is_bad_caching(const struct replica_client *client, const struct command_call *call);
 
 #endif

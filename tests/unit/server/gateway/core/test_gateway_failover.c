@@ -18,7 +18,6 @@ static void lost_replies_come_from_the_table(void **state)
         {"INCR k\r\nSREM s 1", "-ERR value is not an integer or out of range\r\n:0\r\n"},
         {"EVAL \"return redis.call('GET', 'k')\" 0", "$1\r\nv\r\n"},
         {"ZINCRBY z 1.5 m\r\nPUBLISH c 1\r\nCLIENT REPLY SKIP\r\nDEL k", ",1.5\r\n:1\r\n"},
-        {"SET k v BAD", "-ERR the command was refused by a node that has failed since\r\n"},
         {"MULTI\r\nINCR n\r\nHGETALL h", "+OK\r\n+QUEUED\r\n+QUEUED\r\n"},
         {"PUBLISH c 2\r\nECHO 1\r\nSELECT 2", "+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n"},
         {"EXEC\r\nINCR n", "*5\r\n:1\r\n%0\r\n:1\r\n$1\r\n1\r\n+OK\r\n:1\r\n"},
@@ -101,7 +100,7 @@ static void a_connection_keeps_its_transaction(void **state)
     expect_of_exec(aborted, "-EXECABORT");
 }
 
-static void a_connection_keeps_its_user_unless_it_has_logged_in_within_multi(void **state)
+static void a_connection_keeps_its_user(void **state)
 {
     const struct gateway_scene *scene = *state;
     cluster_tell_leader(scene->cluster, "ACL SETUSER ann on >a ~* +@all", "+OK");
@@ -115,7 +114,8 @@ static void a_connection_keeps_its_user_unless_it_has_logged_in_within_multi(voi
     assert_non_null(strstr(cluster_received(changed), "\r\n+OK\r\n"));
     scene->wire->is_cut = true;
     scene_expect_soon(scene, "GET n", "$-1");
-    assert_true(changed->ended_by_node);
+    cluster_forget_received(changed);
+    scene_ask(changed, "ACL WHOAMI", "$3\r\nann\r\n");
     scene_ask(ann, "ACL WHOAMI", "+OK\r\n$3\r\nann\r\n");
     expect_of_exec(bob, "*1\r\n:1");
 }
@@ -137,6 +137,54 @@ static void a_watch_that_has_ended_does_not_come_back(void **state)
     scene_ask(answered, "ONCE w 60 INCR a", "+OK\r\n:1\r\n:2\r\n");
     scene_ask(discarded, "ONCE x 60 INCR a", "+OK\r\n+OK\r\n+OK\r\n:3\r\n");
     scene_ask(refused, "MULTI\r\nEXEC", "+OK\r\n*-1\r\n");
+}
+
+/* As a user with these rules, on an empty database. The gateway then changes its node. */
+static void talk(const struct gateway_scene *scene, struct cluster_client *client, const char *rules,
+                 const char *lines, bool loses_replies)
+{
+    struct cluster_wire *wire = scene->gateway->attached;
+    char line[128];
+    (void)snprintf(line, sizeof line, "ACL SETUSER ann reset on >a ~* &* +@all %s", rules);
+    cluster_tell_leader(scene->cluster, line, "+OK");
+    cluster_tell_leader(scene->cluster, "FLUSHALL", "+OK");
+    scene_ask(client, "AUTH ann a", "+OK\r\n");
+    wire->loses_replies = loses_replies;
+    cluster_send(client, lines);
+    cluster_run(scene->cluster, 1000);
+    wire->is_cut = true;
+    cluster_send(client, "INCR a\r\nRESET\r\nGET a");
+    cluster_run(scene->cluster, 3000);
+}
+
+static void refused_requests_get_the_replies_that_a_node_gives(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    static char long_one[100000];
+    static const char *const CASES[][2] = {
+        {"-multi", "MULTI\r\nINCR a\r\nINCR a\r\nEXEC"},
+        {"-multi", "INCR a\r\nMULTI\r\nSELECT 1\r\nINCR a"},
+        {"-multi", "CLIENT REPLY SKIP\r\nMULTI\r\nINCR a"},
+        {"-discard", "MULTI\r\nINCR a\r\nDISCARD\r\nINCR a"},
+        {"-client", "CLIENT REPLY SKIP\r\nINCR a\r\nINCR a"},
+        {"-ping -echo", "INCR a\r\nPING\r\nECHO 1\r\nINCR a\r\nSUBSCRIBE c\r\nUNSUBSCRIBE c"},
+        {"-llen", "MULTI\r\nLLEN l\r\nGET\r\nINCR a\r\nEXEC\r\nINCR a"},
+        {"-ping", long_one},
+        {"", "CLIENT CACHING YES\r\nINCR a"},
+        {"", "CLIENT REPLY SKIP\r\nCLIENT CACHING YES"},
+        {"", "MULTI\r\nMULTI\r\nWATCH a\r\nINCR a\r\nEXEC"},
+        {"", "SET a 1 BAD\r\nNOSUCH\r\nINCR a"},
+    };
+    (void)snprintf(long_one, sizeof long_one, "PING\r\nSET b %040000d\r\nSET b %040000d", 1, 2);
+    for (size_t i = 0; i < 2 * (sizeof CASES / sizeof *CASES); i++) {
+        const char *rules = CASES[i / 2][0], *lines = CASES[i / 2][1];
+        struct cluster_client *client = cluster_connect_to_gateway(scene->gateway);
+        struct cluster_client *direct =
+            cluster_connect(cluster_find_leader(scene->cluster), CLUSTER_PLAIN_LISTENER);
+        talk(scene, client, rules, lines, i % 2 == 0);
+        talk(scene, direct, rules, lines, false);
+        assert_string_equal(cluster_received(client), cluster_received(direct));
+    }
 }
 
 static void subscribers_are_kept(void **state)
@@ -195,10 +243,12 @@ int main(void)
         SCENE(a_connection_keeps_its_state, at_follower),
         SCENE(a_connection_keeps_its_transaction, at_leader),
         SCENE(a_connection_keeps_its_transaction, at_follower),
-        SCENE(a_connection_keeps_its_user_unless_it_has_logged_in_within_multi, at_leader),
-        SCENE(a_connection_keeps_its_user_unless_it_has_logged_in_within_multi, at_follower),
+        SCENE(a_connection_keeps_its_user, at_leader),
+        SCENE(a_connection_keeps_its_user, at_follower),
         SCENE(a_watch_that_has_ended_does_not_come_back, at_leader),
         SCENE(a_watch_that_has_ended_does_not_come_back, at_follower),
+        SCENE(refused_requests_get_the_replies_that_a_node_gives, at_leader),
+        SCENE(refused_requests_get_the_replies_that_a_node_gives, at_follower),
         SCENE(subscribers_are_kept, at_leader),
         SCENE(subscribers_are_kept, at_follower),
         cmocka_unit_test(a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus),
