@@ -185,7 +185,7 @@ $(call folder,server/replica/channels,raft storage/format storage/map protocol c
 $(call folder,server/replica/disk,raft storage/map view commands gateways shared members channels)
 $(call folder,server/replica/entries,raft storage/map protocol collections commands commands/keys commands/node commands/feeds \
 	commands/cost commands/streams commands/transactions gateways waiters messages shared members channels disk)
-$(call folder,server/replica/session/queue,protocol view commands commands/keys commands/transactions commands/table plan messages \
+$(call folder,server/replica/session/queue,protocol collections view commands commands/keys commands/transactions commands/table plan messages \
 	shared members channels entries)
 $(call folder,server/replica/session/pubsub,storage/format protocol commands commands/keys commands/node commands/transactions \
 	commands/table rights shared members channels session/queue)

@@ -8,7 +8,7 @@ import pytest
 from gateways import Gateway
 from kvd_cluster import STEADY, Cluster
 from redis_reference import RedisReference
-from resp import Connection
+from resp import Connection, encode_command
 
 
 @pytest.fixture(scope="module", name="addresses")
@@ -22,6 +22,10 @@ def fixture_addresses(tmp_path_factory):
 
 def run(client, requests):
     return client.pipeline([shlex.split(request) for request in requests.split(";")])
+
+
+def send(client, requests):
+    client.send_raw(b"".join(encode_command(*shlex.split(request)) for request in requests.split(";")))
 
 
 def compare(addresses, observe):
@@ -45,8 +49,8 @@ def test_monitor_shows_the_database_after_the_command(addresses):
 @pytest.mark.parametrize("first", ["PING", "GET a", "INCR a", "EVAL 'return 1' 0"])
 def test_a_client_kills_itself_in_a_transaction(addresses, first):
     def observe(client, observer):
-        replies = run(client, "MULTI; %s; CLIENT KILL ID %d SKIPME no; EXEC" % (first, client.command("CLIENT", "ID")))
-        return replies, client.read_until_closed(3), observer.command("GET", "a")
+        send(client, "MULTI; %s; CLIENT KILL ID %d SKIPME no; EXEC; INCR a" % (first, client.command("CLIENT", "ID")))
+        return client.read_until_closed(3), observer.command("GET", "a")
 
     compare(addresses, observe)
 
@@ -85,5 +89,33 @@ def test_an_exec_that_watch_stops_is_counted(addresses, inside):
         assert observer.command("CONFIG", "RESETSTAT") == "OK"
         replies = run(client, "WATCH a; INCR a; MULTI; %s; EXEC" % inside)
         return replies, re.findall(rb"cmdstat_exec:calls=\d+", observer.command("INFO", "commandstats"))
+
+    compare(addresses, observe)
+
+
+def test_a_command_that_is_out_of_place_counts_as_failed(addresses):
+    def observe(client, observer):
+        assert observer.command("CONFIG", "RESETSTAT") == "OK"
+        run(client, "EXEC; DISCARD; MULTI; MULTI; WATCH a; DISCARD")
+        return sorted(re.findall(rb"cmdstat_(exec|discard|multi|watch):calls=(\d+).*(rejected\S+)", observer.command("INFO", "commandstats")))
+
+    compare(addresses, observe)
+
+
+@pytest.mark.parametrize("requests", [
+    "CONFIG SET maxmemory 1; SET a 1; CONFIG SET maxmemory 0; SET a 2",
+    "CONFIG SET maxmemory 1; MULTI; INCR a; EXEC; CONFIG SET maxmemory 0; MULTI; INCR a; EXEC",
+    "MULTI; CONFIG SET maxmemory 1; EXEC; MULTI; INCR a; EXEC; CONFIG SET maxmemory 0",
+    "CLIENT TRACKING ON OPTIN; MULTI; CLIENT TRACKING OFF; EXEC; CLIENT CACHING YES",
+    "MULTI; CLIENT TRACKING ON; SET a 0; EXEC; GET a; SET a 1; PING",
+    "CLIENT TRACKING ON; GET a; SET a 1; SELECT 0",
+    "CLIENT TRACKING ON; GET a; SET a 1; MULTI; GET a; EXEC; SET a 2; GET",
+    "WATCH a; INCR a; MULTI; EXEC x; MULTI; INCR b; EXEC",
+    "WATCH a; INCR a; MULTI; INCR b; EXEC; MULTI; EXEC x; WATCH a; INCR a; MULTI; INCR b; EXEC"])
+def test_a_request_has_its_effect_before_the_next_of_its_pipeline(addresses, requests):
+    def observe(client, _):
+        run(client, "HELLO 3; MSET a 0 b 0; SAVE")
+        send(client, requests + "; ECHO END")
+        return re.sub(rb"(?m)^(-\w+) .*", rb"\1", client.read_until(b"END\r\n"))
 
     compare(addresses, observe)

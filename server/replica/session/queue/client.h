@@ -292,6 +292,11 @@ static inline bool client_is_blocked(const struct replica_client *client)
  * and the simulator. */
 void client_check(const struct replica_client *client);
 
+/* ---- client_input.c ---- */
+
+bool client_has_room(const struct replica *replica, const struct replica_client *client);
+void clients_release_throttled(struct replica *replica);
+
 /* ---- client_output.c ---- */
 
 /* Its output has grown or shrunk. */
@@ -416,7 +421,6 @@ void client_requeue_slot(struct replica *replica, struct replica_client *client,
                          const uint8_t *encoded);
 /* Frees a client if its connection is gone and nothing refers to it any more. */
 void client_maybe_free(struct replica *replica, struct replica_client *client);
-void clients_release_throttled(struct replica *replica);
 /* False: this read round is applied. Otherwise it is asked for, and waiting requests are looked at then. */
 bool sessions_await_round(struct sessions *sessions, uint64_t round);
 /* Each change of state goes through here. */

@@ -236,7 +236,8 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
                : NULL;
 }
 
-/* An EXEC that is refused itself ends its transaction. Earlier requests may still need the watched keys, so these go with its reply. */
+/* An EXEC that is refused itself ends its transaction. Earlier requests may still need the watched keys, so
+ * these go with its reply. */
 static const char *refuse_exec(struct replica *replica, struct replica_client *client, const char *error,
                                char buffer[COMMAND_ERROR_BYTES_MAX])
 {

@@ -63,6 +63,29 @@ static bool node_holds(struct replica *replica, const struct request *request, e
     return true;
 }
 
+/* A gateway takes PING and SELECT for accepted if a write behind them has run (lanes_note_refusal()). */
+static bool would_mislead_gateway(const struct request *request)
+{
+    struct replica_client *client = request->client;
+
+    return client_must_log(client, request->number) && request->slot->plan.route == ROUTE_LOCAL &&
+           !request_plan_only_publishes(request->slot->plan) &&
+           request->slot->judged != client->access->version && !access_allows(client, &request->call);
+}
+
+static enum wait_reason refuse_and_close(const struct request *request)
+{
+    struct replica_client *client = request->client;
+
+    if (!request_may(request, STEP_ALONE) || !request_may(request, STEP_READ)) {
+        return WAIT_ORDER;
+    }
+    client_drop_behind(client->replica, client, request->number);
+    client->closing = true;
+    (void)access_judge(client, request->number, &request->call);
+    return BEGUN;
+}
+
 static bool rights_hold(const struct request *request, enum wait_reason *reason)
 {
     struct replica_client *client = request->client;
@@ -74,6 +97,8 @@ static bool rights_hold(const struct request *request, enum wait_reason *reason)
         *reason = wait_with_own_timeout(request, request_await_users(wait));
     } else if (client->access->is_limited && old_rights_hold(client, request->number, &request->call)) {
         *reason = WAIT_USERS;
+    } else if (client->access->is_limited && would_mislead_gateway(request)) {
+        *reason = refuse_and_close(request);
     } else if (client->access->is_limited && !access_judge(client, request->number, &request->call)) {
         *reason = BEGUN;
     } else {

@@ -187,6 +187,23 @@ static void refused_requests_get_the_replies_that_a_node_gives(void **state)
     }
 }
 
+static void a_select_that_loses_its_right_while_it_waits_gets_no_ok(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    cluster_tell_leader(scene->cluster, "ACL SETUSER ann on >a ~* +@all", "+OK");
+    struct cluster_client *client = scene_connect(scene, "AUTH ann a");
+    scene_ask(client, "SELECT 1\r\nSELECT 0\r\nCLIENT PAUSE 1000 WRITE", "+OK\r\n+OK\r\n+OK\r\n+OK\r\n");
+    scene->wire->loses_replies = true;
+    cluster_send(client, "INCR a\r\nSELECT 1\r\nINCR a");
+    cluster_run(scene->cluster, 100);
+    cluster_tell_leader(scene->cluster, "ACL SETUSER ann -select", "+OK");
+    cluster_run(scene->cluster, 1500);
+    scene->wire->is_cut = true;
+    cluster_run(scene->cluster, 3000);
+    assert_non_null(strstr(cluster_received(client), ":1\r\n-NOPERM"));
+    scene_expect_soon(scene, "GET a", "$1\r\n2");
+}
+
 static void subscribers_are_kept(void **state)
 {
     const struct gateway_scene *scene = *state;
@@ -249,6 +266,8 @@ int main(void)
         SCENE(a_watch_that_has_ended_does_not_come_back, at_follower),
         SCENE(refused_requests_get_the_replies_that_a_node_gives, at_leader),
         SCENE(refused_requests_get_the_replies_that_a_node_gives, at_follower),
+        SCENE(a_select_that_loses_its_right_while_it_waits_gets_no_ok, at_leader),
+        SCENE(a_select_that_loses_its_right_while_it_waits_gets_no_ok, at_follower),
         SCENE(subscribers_are_kept, at_leader),
         SCENE(subscribers_are_kept, at_follower),
         cmocka_unit_test(a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus),
