@@ -16,7 +16,8 @@ struct table_walk {
     enum copy_table kind; /* nodes count as COPY_DATA */
     bool is_nodes;
     struct live_nodes nodes;
-    struct lmdb_tree tree; /* that is copied */
+    struct lmdb_tree tree;     /* that is copied */
+    struct lmdb_tree outdated; /* its rows that are left out */
     struct read_ahead_walk ahead;
     uint64_t checked_leaf;
     MDB_cursor *from, *to;
@@ -138,6 +139,10 @@ static int append(struct table_walk *walk)
     front->number = number_of(walk);
     front->name_size = name_of(walk)->mv_size;
     memcpy(front->name, name_of(walk)->mv_data, front->name_size);
+    if (outdated_rows_have(&walk->outdated, &key, &value)) {
+        count(copy, &key, &value);
+        return MDB_SUCCESS;
+    }
     const int result = put(walk, is_same_number ? MDB_APPENDDUP : MDB_APPEND);
     return result == MDB_KEYEXIST ? MDB_CORRUPTED : result; /* it is out of order */
 }
@@ -154,12 +159,12 @@ static int copy_records(struct table_walk *walk)
     return result;
 }
 
-static int compare_counts(const struct table_copy *copy, unsigned table)
+static int compare_counts(const struct table_copy *copy, unsigned table, uint64_t left_out)
 {
     MDB_stat from = {0}, to = {0};
     int result = mdb_stat(copy->reading, find_table(copy->from, table), &from);
     result = result != 0 ? result : mdb_stat(copy->writing, find_table(copy->to, table), &to);
-    return result == 0 && from.ms_entries != to.ms_entries ? MDB_CORRUPTED : result;
+    return result == 0 && from.ms_entries != to.ms_entries + left_out ? MDB_CORRUPTED : result;
 }
 
 static int copy_table(struct table_copy *copy)
@@ -175,6 +180,10 @@ static int copy_table(struct table_copy *copy)
             map_structure_open_tree(copy->from, walk.is_nodes ? MAP_TABLE_NODES : (enum map_table)walk.kind,
                                     table / COPY_PART_TABLES, &walk.tree);
     }
+    if (result == 0 && walk.kind == COPY_EXPIRY) {
+        result =
+            map_structure_open_tree(copy->from, MAP_TABLE_OUTDATED, table / COPY_PART_TABLES, &walk.outdated);
+    }
     walk.ahead.tree = walk.tree;
     result = result != 0 ? result : copy_records(&walk);
     lmdb_close_cursor(&walk.to);
@@ -183,7 +192,8 @@ static int copy_table(struct table_copy *copy)
         return result;
     }
     *copy->front = (struct copy_front){.table = table + 1};
-    return walk.is_nodes ? MDB_SUCCESS : compare_counts(copy, table); /* each has other dead nodes */
+    /* Each file has other dead nodes. */
+    return walk.is_nodes ? MDB_SUCCESS : compare_counts(copy, table, walk.outdated.records_count);
 }
 
 static int copy_meta(struct table_copy *copy)

@@ -17,7 +17,7 @@ static MDB_val expiry_at(const void *rows, size_t place, uint8_t room[sizeof(uin
     return (MDB_val){sizeof(uint64_t), room};
 }
 
-/* An index has a row exactly if there is such a key. Anything else is damage. */
+/* An index has a row exactly if there is such a key, or the row is outdated. Anything else is damage. */
 static int change_row(const struct index_checkpoint *index, const struct write_buffer_sorted *row,
                       MDB_val key)
 {
@@ -36,6 +36,10 @@ static int change_row(const struct index_checkpoint *index, const struct write_b
     if (result == 0) {
         result = adds ? mdb_put(index->transaction, table, &key, &name, MDB_NODUPDATA)
                       : mdb_del(index->transaction, table, &key, &name);
+    }
+    if (result == MDB_KEYEXIST && !is_scan) {
+        name = map_store_borrow(row->entry->key, row->entry->key_size);
+        result = outdated_checkpoint_forget(index->outdated, (struct expiry_row){row->digits, name});
     }
     if (result == MDB_KEYEXIST || result == MDB_NOTFOUND) {
         return MDB_CORRUPTED;

@@ -6,7 +6,7 @@
 #ifndef INDEX_CHECKPOINT_H
 #define INDEX_CHECKPOINT_H
 
-#include "map_structure.h"
+#include "outdated_checkpoint.h"
 
 struct index_checkpoint {
     struct map_store *store;
@@ -14,6 +14,7 @@ struct index_checkpoint {
     unsigned part;
     enum map_table table;
     struct write_guard *guard;
+    struct outdated_checkpoint *outdated; /* for `expiry` */
 };
 
 /* The rows are sorted by their `digits`: a hash or an expiry. A row is added if it is the one that its entry

@@ -21,7 +21,7 @@ struct walk {
     struct map_store *store;
     struct scrub_progress *progress;
     MDB_txn *transaction;
-    struct lmdb_tree trees[MAP_TABLE_NODES + 1]; /* of the part that the pass is at */
+    struct lmdb_tree trees[MAP_TABLE_OUTDATED + 1]; /* of the part that the pass is at */
     struct map_scrub_slice *slice;
     uint64_t work_bytes_max;
     struct map_meta *meta;
@@ -272,6 +272,9 @@ static void check_expiry(struct walk *walk, const MDB_val *key, const MDB_val *v
     MDB_val stored;
     struct map_record record;
     walk->slice->work_bytes += LOOKUP_WORK_BYTES;
+    if (outdated_rows_have(&walk->trees[MAP_TABLE_OUTDATED], key, value)) {
+        return;
+    }
     walk->progress->sum.unmet_rows--;
     if (key->mv_size != 8 || !map_name_is_one(value->mv_data, value->mv_size) ||
         !look_up_in(walk, MAP_TABLE_DATA, &stored_key, &stored) ||
@@ -372,7 +375,8 @@ static enum storage_status check_sum(struct walk *walk, struct storage_error *er
                     "the keys on the disk are not those that were written: some are missing or too many",
                     error);
     }
-    if (sum->expiring != walk->trees[MAP_TABLE_EXPIRY].records_count ||
+    if (sum->expiring + walk->trees[MAP_TABLE_OUTDATED].records_count !=
+            walk->trees[MAP_TABLE_EXPIRY].records_count ||
         sum->keys != walk->trees[MAP_TABLE_SCAN].records_count) {
         return fail(walk, "an index has not as many keys as it should", error);
     }
@@ -454,7 +458,7 @@ static int begin_slice(struct walk *walk)
     const bool is_first = progress->part == 0 && progress->table == SCRUB_DATA && !progress->has_begun;
     int result = is_first ? map_structure_check(walk->store) : map_structure_follow(walk->store);
 
-    for (enum map_table table = MAP_TABLE_DATA; table <= MAP_TABLE_NODES && result == 0; table++) {
+    for (enum map_table table = MAP_TABLE_DATA; table <= MAP_TABLE_OUTDATED && result == 0; table++) {
         result = map_structure_open_tree(walk->store, table, progress->part, &walk->trees[table]);
     }
     return result != 0 ? result

@@ -7,7 +7,8 @@
  * checks:
  * - in `data`: the checksum of each value, over key, header and bytes;
  * - at a root: the checksum of each node of its tree, and that their sum is the root's;
- * - in `scan`: that each hash is that of its key; in `expiry`: that the key in `data` has this expiry;
+ * - in `scan`: that each hash is that of its key; in `expiry`: that the key in `data` has this expiry,
+ *   or the row is outdated;
  * - in all three: that a lookup finds each key where it stands, and that the indexes lack no key;
  * - at the end of `data`: the number of keys and expiries, and that the sum of all checksums is the digest.
  *

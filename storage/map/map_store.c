@@ -252,6 +252,7 @@ static int map_store_measure(struct map_store *store)
     int result = MDB_SUCCESS;
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
         result = measure_part(&store->parts[i], store->reading.transaction);
+        store->parts[i].expiring_count -= store->reading.outdated[i].records_count;
     }
     return result != 0 ? result : node_store_measure(&store->nodes, store->reading.transaction);
 }
@@ -271,6 +272,8 @@ static int open_trees(const struct map_store *store, struct map_store_reading *r
         result =
             result != 0 ? result : map_structure_open_tree(store, MAP_TABLE_EXPIRY, i, &reading->expiry[i]);
         result = result != 0 ? result : map_structure_open_tree(store, MAP_TABLE_SCAN, i, &reading->scan[i]);
+        result = result != 0 ? result
+                             : map_structure_open_tree(store, MAP_TABLE_OUTDATED, i, &reading->outdated[i]);
     }
     return result;
 }
@@ -465,11 +468,15 @@ enum { PAGES_PER_EXPIRY = 3 }; /* copied for a change in `expiry`: the keys of o
 
 /* Of one part: LMDB copies the pages that it changes: for each key a leaf of `data` and one of `scan`, at
  * most all leaves, and the pages above them. A page_tail changes some leaves more, but has at least 64 keys
- * for each. New data comes on top. */
-static uint64_t copied_pages(const struct map_store_part *part, const struct write_buffer *table)
+ * for each. New data comes on top. Outdated rows go too: one for each change in `expiry`, and all at its
+ * front. */
+static uint64_t copied_pages(const struct map_store *store, unsigned number, const struct write_buffer *table)
 {
+    const struct map_store_part *part = &store->parts[number];
+    const struct lmdb_tree *outdated = &store->reading.outdated[number];
     const uint64_t keys = table->entries_count;
-    const uint64_t expiries = table->expiring_count + min_u64(keys, part->expiring_count);
+    const uint64_t changes = table->expiring_count + min_u64(keys, part->expiring_count);
+    const uint64_t expiries = changes + min_u64(changes, outdated->records_count) + outdated->leaves_count;
     return table->cleared ? 0
                           : min_u64(keys, part->data_leaves) + min_u64(keys, part->scan_leaves) +
                                 expiries * PAGES_PER_EXPIRY + part->branch_pages;
@@ -489,7 +496,7 @@ struct space_need map_store_need(const struct map_store *store, const struct wri
     const uint64_t page = store->page_bytes;
     uint64_t copied = node_checkpoint_copied_pages(&store->nodes, tables), new_bytes = 0, value_bytes_max = 0;
     for (unsigned i = 0, end = tables_end(tables); i < end; i++) {
-        copied += tables[i] == NULL ? 0 : copied_pages(&store->parts[i], tables[i]);
+        copied += tables[i] == NULL ? 0 : copied_pages(store, i, tables[i]);
         for (const struct write_buffer *table = tables[i]; table != NULL; table = table->nodes) {
             new_bytes += table->page_bytes;
             value_bytes_max =

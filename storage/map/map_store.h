@@ -10,9 +10,10 @@
  * The first three are those of part 0. Each part of the map (map_databases.h) has its own: `data.7` and so
  * on. All are made when the map is opened, so that every read transaction knows them.
  *
- * The nodes of trees have two more tables (node_store.h).
+ * The nodes of trees have two more tables (node_store.h), and a part may have `outdated` (outdated_rows.h).
  *
- * Invariant: `scan` has exactly the names of `data`, `expiry` exactly those with an expiry.
+ * Invariant: `scan` has exactly the names of `data`, and `expiry` without its outdated rows exactly those
+ * with an expiry.
  *
  * All reads go through one read transaction. It shows the same state until map_store_renew(), and borrowed
  * bytes live as long. One thread reads; map_store_write() may run on another one at the same time.
@@ -31,6 +32,7 @@
 #include "map_record.h"
 #include "map_row.h"
 #include "node_store.h"
+#include "outdated_rows.h"
 #include "page_checks.h"
 #include "page_owners.h"
 #include "scrub_progress.h"
@@ -43,7 +45,7 @@
 
 enum {
     MAP_STORE_KEY_TABLES_MAX = 3 * MAP_DATABASES + 2, /* the first release made one more, which nobody uses */
-    MAP_STORE_TABLES_MAX = MAP_STORE_KEY_TABLES_MAX + NODE_STORE_TABLES + DIRTY_PAGES_TABLES,
+    MAP_STORE_TABLES_MAX = MAP_STORE_KEY_TABLES_MAX + MAP_DATABASES + NODE_STORE_TABLES + DIRTY_PAGES_TABLES,
     MAP_STORE_OLD_TABLES_MAX = 5, /* before rules version 7 */
 };
 
@@ -64,7 +66,8 @@ struct map_store_reading {
     uint64_t file_bytes, map_bytes;
     struct saved_pages saved;
     struct page_owners *owners;
-    struct lmdb_tree data[MAP_DATABASES], expiry[MAP_DATABASES], scan[MAP_DATABASES], nodes;
+    struct lmdb_tree data[MAP_DATABASES], expiry[MAP_DATABASES], outdated[MAP_DATABASES], scan[MAP_DATABASES],
+        nodes;
 };
 
 /* A read transaction that views (map_view.h) keep open beyond map_store_renew(). */
@@ -89,7 +92,7 @@ struct map_store_part {
     uint64_t keys;
     uint64_t branch_pages; /* of the three tables */
     uint64_t data_leaves, scan_leaves, large_value_pages;
-    uint64_t expiring_count; /* keys in `expiry` */
+    uint64_t expiring_count; /* keys that expire */
 };
 
 /* Where nodes were found. Their hashes are checked once in a round: see map_begin_lookups(). */
@@ -149,6 +152,7 @@ struct map_store {
     struct compressor_options compression;
     struct space_reserve space;
     struct scrub_progress scrub;
+    struct outdated_progress outdated[MAP_DATABASES];
     struct dirty_pages dirty;
     struct stored_bytes stored;
     size_t freed_by; /* the transaction whose freed pages may still be in the page cache; 0: none */

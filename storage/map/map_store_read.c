@@ -4,7 +4,8 @@
  * - A record has a checksum, and lies on a leaf of its table (page_owners.h).
  * - A key is missing only if `scan` lacks it too. The two tables share no page.
  * - A range, or a node that is left out, lies between two checked records (lmdb_cursor.h).
- * - A row of `scan` has the hash of its name, and a row of `expiry` the time that is in `data`.
+ * - A row of `scan` has the hash of its name, and a row of `expiry` the time that is in `data`, unless it is
+ *   outdated.
  *
  * Each lookup first asks whether its pages are in memory, if page_checks_begin() says so. A large value is
  * found without a look at its pages, so these are asked for afterwards.
@@ -431,13 +432,36 @@ static bool move_expiry(struct map_store *store, unsigned part, struct map_store
     return move_in_index(store, &store->shown->expiry[part], cursor, (MDB_val){sizeof bytes, bytes});
 }
 
-/* False: a page is missed, or the row is damaged. */
+static bool need_outdated_runs(struct map_store *store, const struct lmdb_tree *table, struct expiry_row row)
+{
+    uint8_t room[MAP_NAME_BYTES_MAX];
+    bool has_all = true;
+
+    if (table->records_count == 0 || row.name.mv_size > OUTDATED_NAME_BYTES_MAX) {
+        return true;
+    }
+    store->checks.work += (uint64_t)OUTDATED_RUNS * PACE_LOOKUP;
+    const bool is_checked = page_checks_begin(&store->checks);
+    for (unsigned run = 0; run < OUTDATED_RUNS; run++) {
+        has_all = need_way(store, is_checked, table, outdated_rows_make_key(room, run, row)) && has_all;
+    }
+    return has_all;
+}
+
+/* Passes it if it is outdated. False: a page is missed, or the row is damaged. */
 static bool check_expiry_row(struct map_store *store, unsigned part, struct map_store_cursor *cursor)
 {
     const struct map_store_place place = cursor->place;
+    const struct expiry_row row = {place.number, map_store_borrow(place.name, place.name_size)};
     const uint64_t hash = map_name_hash(store->hash_seed, place.name, place.name_size);
     struct map_record record;
 
+    if (!need_outdated_runs(store, &store->shown->outdated[part], row)) {
+        return false;
+    }
+    if (outdated_rows_find(&store->shown->outdated[part], row) < OUTDATED_RUNS) {
+        return cursor->place.name != place.name || move_expiry(store, part, cursor, place.number);
+    }
     if (map_store_find(store, part, place.name, place.name_size, hash, &record) &&
         record.value.expiry_ms == place.number) {
         cursor->checked_hash = hash;

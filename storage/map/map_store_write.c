@@ -50,6 +50,7 @@ struct checkpoint_writer {
     size_t run_end; /* up to here new keys follow each other, with no old one between them */
     struct page_tail tail;
     uint64_t hash_seed;
+    uint32_t rules_version;
     struct scrub_sum *changed;
     struct stored_count *stored;
     struct compressor *compressor;
@@ -210,13 +211,33 @@ static int checkpoint_write_entries(struct checkpoint_writer *writer)
     return result;
 }
 
-static int checkpoint_write_index(struct checkpoint_writer *writer, enum map_table table,
-                                  struct write_buffer_sorted **rows, size_t count)
+static int checkpoint_write_scan(struct checkpoint_writer *writer)
 {
-    const struct index_checkpoint index = {writer->store, writer->transaction, writer->number, table,
-                                           &writer->guards[table]};
-    *rows = write_buffer_sort_by_digits(*rows, count);
-    return index_checkpoint_write(&index, *rows, count);
+    const struct index_checkpoint index = {
+        writer->store, writer->transaction, writer->number, MAP_TABLE_SCAN, &writer->guards[MAP_TABLE_SCAN],
+        NULL};
+    writer->sorted = write_buffer_sort_by_digits(writer->sorted, writer->scan_changes_count);
+    return index_checkpoint_write(&index, writer->sorted, writer->scan_changes_count);
+}
+
+/* The copy of a compaction has no outdated rows. */
+static int checkpoint_write_expiry(struct checkpoint_writer *writer)
+{
+    struct write_guard *guard = &writer->guards[MAP_TABLE_EXPIRY];
+    struct outdated_checkpoint outdated = {
+        .store = writer->store, .transaction = writer->transaction, .part = writer->number, .index = guard};
+    const struct index_checkpoint index = {
+        writer->store, writer->transaction, writer->number, MAP_TABLE_EXPIRY, guard, &outdated};
+    uint32_t count = writer->expiry_changes_count;
+    int result = MDB_SUCCESS;
+
+    writer->expiry_changes = write_buffer_sort_by_digits(writer->expiry_changes, count);
+    if (writer->cleared) {
+        result = outdated_checkpoint_clear(&outdated);
+    } else if (writer->rules_version >= OUTDATED_RULES_VERSION && writer->store->front == NULL) {
+        result = outdated_checkpoint_write(&outdated, writer->expiry_changes, &count);
+    }
+    return result != 0 ? result : index_checkpoint_write(&index, writer->expiry_changes, count);
 }
 
 /* Where the file is mapped. `transaction` must not have changed anything yet. MDB_NOTFOUND: not known. */
@@ -267,14 +288,9 @@ static int checkpoint_write_part(struct checkpoint_writer *writer, const struct 
         result = map_structure_open_guard(writer->store, i, writer->number, &writer->guards[i]);
     }
     result = result != 0 ? result : checkpoint_write_entries(writer);
-    if (result == 0) {
-        result = checkpoint_write_index(writer, MAP_TABLE_SCAN, &writer->sorted, writer->scan_changes_count);
-    }
+    result = result != 0 ? result : checkpoint_write_scan(writer);
     free(writer->sorted);
-    if (result == 0) {
-        result = checkpoint_write_index(writer, MAP_TABLE_EXPIRY, &writer->expiry_changes,
-                                        writer->expiry_changes_count);
-    }
+    result = result != 0 ? result : checkpoint_write_expiry(writer);
     free(writer->expiry_changes);
     result = result != 0 ? result : mdb_stat(writer->transaction, writer->part->data, &statistics);
     return result == 0 && copy_front_has_table(front, data) && statistics.ms_entries != keys ? MDB_CORRUPTED
@@ -310,6 +326,7 @@ static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
         .store = store,
         .transaction = transaction,
         .hash_seed = changes->meta->hash_seed,
+        .rules_version = changes->meta->rules_version,
         .changed = changed,
         .stored = stored,
         .compressor = &compressor,

@@ -9,24 +9,61 @@
 #include <string.h>
 
 #define COUNT_NAME "expiring"
-enum { COUNT_FORM = 1, COUNT_BODY_BYTES = 16, RECORD_NAME_BYTES_MAX = 31 };
+enum { COUNT_FORM = 1, COUNT_BODY_BYTES = 16, RECORD_NAME_BYTES_MAX = 31, TABLE_NAME_BYTES = 24 };
 
+static const struct {
+    const char *name;
+    unsigned flags;
+} TABLES[] = {{"data", 0},
+              {"scan", MDB_DUPSORT | MDB_INTEGERKEY},
+              {"expiry", MDB_DUPSORT},
+              {"nodes", 0},
+              {"outdated", 0}};
+
+static const char *name_table(const struct map_store *store, enum map_table table, unsigned part,
+                              char name[TABLE_NAME_BYTES])
+{
+    strcpy(stpcpy(name, TABLES[table].name),
+           table == MAP_TABLE_NODES ? "" : store->parts[part].data_name + strlen("data"));
+    return name;
+}
+
+/* If the name of `outdated` is damaged, check_count() notices. */
 int map_structure_open_tree(const struct map_store *store, enum map_table table, unsigned part,
                             struct lmdb_tree *tree)
 {
-    static const struct {
-        const char *name;
-        unsigned flags;
-    } TABLES[] = {{"data", 0}, {"scan", MDB_DUPSORT | MDB_INTEGERKEY}, {"expiry", MDB_DUPSORT}, {"nodes", 0}};
-    char name[sizeof "expiry" + sizeof store->parts[0].data_name];
+    char name[TABLE_NAME_BYTES];
+    const int result =
+        page_owners_open_tree(store->owners, name_table(store, table, part, name), TABLES[table].flags, tree);
 
-    strcpy(stpcpy(name, TABLES[table].name),
-           table == MAP_TABLE_NODES ? "" : store->parts[part].data_name + strlen("data"));
-    return page_owners_open_tree(store->owners, name, TABLES[table].flags, tree) == 0 ? MDB_SUCCESS
-                                                                                      : MDB_CORRUPTED;
+    return result == 0 || (result == MDB_NOTFOUND && table == MAP_TABLE_OUTDATED) ? MDB_SUCCESS
+                                                                                  : MDB_CORRUPTED;
+}
+
+int map_structure_open_outdated(const struct map_store *store, MDB_txn *transaction, unsigned part,
+                                unsigned flags, MDB_dbi *table)
+{
+    char name[TABLE_NAME_BYTES];
+
+    return mdb_dbi_open(transaction, name_table(store, MAP_TABLE_OUTDATED, part, name), flags, table);
 }
 
 /* ---- the number of keys that expire ---- */
+
+static int add_expiring_keys(const struct map_store *store, MDB_txn *transaction, unsigned part,
+                             uint64_t *count)
+{
+    MDB_stat rows = {0}, outdated = {0};
+    MDB_dbi table = 0;
+    int result = mdb_stat(transaction, store->parts[part].expiry, &rows);
+
+    if (result == 0 && rows.ms_entries > 0) {
+        result = map_structure_open_outdated(store, transaction, part, 0, &table);
+        result = result != 0 ? result : mdb_stat(transaction, table, &outdated);
+    }
+    *count += rows.ms_entries - outdated.ms_entries;
+    return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
+}
 
 int map_structure_put_count(const struct map_store *store, MDB_txn *transaction, uint64_t applied_index)
 {
@@ -36,10 +73,7 @@ int map_structure_put_count(const struct map_store *store, MDB_txn *transaction,
     int result = MDB_SUCCESS;
 
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
-        MDB_stat table = {0};
-
-        result = mdb_stat(transaction, store->parts[i].expiry, &table);
-        count += table.ms_entries;
+        result = add_expiring_keys(store, transaction, i, &count);
     }
     storage_put_u64(record + STORAGE_RECORD_HEAD_BYTES, applied_index);
     storage_put_u64(record + STORAGE_RECORD_HEAD_BYTES + 8, count);
@@ -60,10 +94,11 @@ static int check_count(const struct map_store *store, const uint8_t *stored, con
         return MDB_SUCCESS;
     }
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
-        struct lmdb_tree tree;
+        struct lmdb_tree tree, outdated = {0};
 
         result = map_structure_open_tree(store, MAP_TABLE_EXPIRY, i, &tree);
-        count += tree.records_count;
+        result = result != 0 ? result : map_structure_open_tree(store, MAP_TABLE_OUTDATED, i, &outdated);
+        count += tree.records_count - outdated.records_count;
     }
     return result == 0 && count == storage_get_u64(stored + 8) ? MDB_SUCCESS : MDB_CORRUPTED;
 }

@@ -6,7 +6,7 @@
 #include "map_store.h"
 #include "write_guard.h"
 
-enum map_table { MAP_TABLE_DATA, MAP_TABLE_SCAN, MAP_TABLE_EXPIRY, MAP_TABLE_NODES };
+enum map_table { MAP_TABLE_DATA, MAP_TABLE_SCAN, MAP_TABLE_EXPIRY, MAP_TABLE_NODES, MAP_TABLE_OUTDATED };
 
 /* Finds store->owners anew, and checks all records of the table `meta`. */
 int map_structure_check(struct map_store *store);
@@ -17,6 +17,10 @@ int map_structure_follow(struct map_store *store);
 /* A table as store->owners know it. */
 int map_structure_open_tree(const struct map_store *store, enum map_table table, unsigned part,
                             struct lmdb_tree *tree);
+
+/* In a write transaction. `flags`: MDB_CREATE, or 0. */
+int map_structure_open_outdated(const struct map_store *store, MDB_txn *transaction, unsigned part,
+                                unsigned flags, MDB_dbi *table);
 
 /* For a checkpoint that follows map_structure_check(). */
 int map_structure_open_guard(struct map_store *store, enum map_table table, unsigned part,

@@ -28,7 +28,7 @@ LONG_UNIT_TESTS = {
     "members_forced_cluster", "members_formation", "members_membership", "members_priorities", "scripts_heap", "scripts_limits",
     "session_cold_reads", "session_dispatch", "session_large_things", "session_patience", "session_polling", "session_sent_scripts",
     "session_ticket_reports", "session_tickets", "session_transaction", "storage_crash", "storage_install_faults", "storage_kept_files",
-    "storage_log_journal", "storage_log_scrub", "storage_map_scrub", "storage_map_snapshot", "storage_page_tail",
+    "storage_log_journal", "storage_log_scrub", "storage_map_scrub", "storage_map_snapshot", "storage_outdated_rows", "storage_page_tail",
 }
 # These repeat their steps with many seeds, sizes or moments. CI runs them without sanitizers, unless it checks a release.
 REPEATING_UNIT_TESTS = {

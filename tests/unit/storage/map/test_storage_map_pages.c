@@ -19,7 +19,8 @@ static size_t name_key(char name[32], int number)
     return (size_t)snprintf(name, 32, "key:%d", number);
 }
 
-/* Half of the keys share their expiry with many others. Each tenth value has pages of its own. */
+/* Half of the keys share their expiry with many others. Each tenth value has pages of its own. The index has
+ * outdated rows. */
 static struct map *open_map(const char *directory, enum page_checks_mode checks)
 {
     struct map *map = testing_open_map(directory, TESTING_MAP_BYTES);
@@ -29,9 +30,16 @@ static struct map *open_map(const char *directory, enum page_checks_mode checks)
         testing_put(map, name, name_key(name, i), filling, i % 10 == 0 ? 2500 : 100,
                     (uint64_t)(i < KEYS / 2 ? 1 + i / KEYS_OF_ONE_TIME : i));
     }
+    testing_put(map, "large", 5, filling, LARGE_BYTES, 1);
+    testing_put(map, filling, LONG_KEY_BYTES, filling, 5000, KEYS - 100);
+    testing_begin(map);
+    map_set_rules_version(map, OUTDATED_RULES_VERSION);
+    map_end_entry(map, 1);
+    testing_checkpoint(map);
     testing_put(map, "large", 5, filling, LARGE_BYTES, 0);
     testing_put(map, filling, LONG_KEY_BYTES, filling, 5000, 0);
     testing_checkpoint(map);
+    assert_int_equal(map->store->reading.outdated[0].records_count, 2);
     map_close(map);
     const struct map_options options = {.directory = directory,
                                         .map_bytes = TESTING_MAP_BYTES,
