@@ -240,6 +240,31 @@ size_t lmdb_tree_get_leaves(const struct lmdb_tree *tree, const MDB_val *key, co
     return get_leaves(tree, key, 1, leaves, count_max);
 }
 
+/* A key with many values has them as the keys of a tree of its own. False: this one has not. */
+static bool read_values(const struct lmdb_tree *tree, const uint8_t *leaf, const struct page_record *record,
+                        struct table_record *table)
+{
+    const uint8_t *value = record->key + record->head.key_size;
+    if ((record->head.flags & VALUE_IS_TABLE) == 0 || value + sizeof *table > leaf + tree->page_bytes) {
+        return false;
+    }
+    memcpy(table, value, sizeof *table);
+    return true;
+}
+
+uint64_t lmdb_tree_count_value_leaves(const struct lmdb_tree *tree, const uint8_t *leaf)
+{
+    struct page_record record;
+    struct table_record table;
+    uint64_t count = 0;
+    for (size_t i = count_records(tree, leaf, LMDB_LEAF); i-- > 0;) {
+        if (read_record(tree, leaf, i, &record) && read_values(tree, leaf, &record, &table)) {
+            count += table.leaf_pages;
+        }
+    }
+    return count;
+}
+
 /* ---- a whole way; where a page is not as expected, it ends as if all were there ---- */
 
 struct way {
@@ -250,16 +275,13 @@ struct way {
 
 static bool has_way(const struct lmdb_tree *tree, const struct lmdb_target *target, const struct way *way);
 
-/* A key with many values has them as the keys of a tree of its own. */
 static bool has_values(const struct lmdb_tree *tree, const struct page_record *record,
                        const struct lmdb_target *target, const uint8_t *leaf, const struct way *way)
 {
     struct table_record table;
-    const uint8_t *value = record->key + record->head.key_size;
-    if ((record->head.flags & VALUE_IS_TABLE) == 0 || value + sizeof table > leaf + tree->page_bytes) {
+    if (!read_values(tree, leaf, record, &table)) {
         return true;
     }
-    memcpy(&table, value, sizeof table);
     struct lmdb_tree values = *tree;
     values.root = lmdb_tree_page(tree, table.root);
     values.levels = table.levels;

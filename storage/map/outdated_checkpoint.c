@@ -10,8 +10,8 @@
 #include <string.h>
 
 enum {
-    ROWS_PER_OUTDATED = 16,  /* where rows are removed, twice that share is outdated: about six on a page */
-    ROWS_PER_SCATTERED = 32, /* a page with more changes is worth writing at once */
+    ROWS_PER_OUTDATED = 16, /* where rows are removed, twice that share is outdated: about six on a page */
+    SCATTERED_MAX = 3,      /* a page with more changes is worth writing at once */
 };
 
 static int open_table(struct outdated_checkpoint *outdated, unsigned flags)
@@ -159,14 +159,14 @@ static int leave_row(struct outdated_checkpoint *outdated, const struct write_bu
     return result == MDB_KEYEXIST ? MDB_CORRUPTED : result;
 }
 
-/* Reads only branches. NULL: the index has one leaf. */
+/* Reads only branches. NULL: the index is empty. */
 static const uint8_t *find_leaf(const struct lmdb_tree *index, uint64_t expiry_ms)
 {
     uint8_t room[sizeof(uint64_t)];
     const MDB_val key = make_index_key(expiry_ms, room);
     const uint8_t *leaf = NULL;
 
-    return lmdb_tree_get_leaves(index, &key, &leaf, 1) > 0 ? leaf : NULL;
+    return lmdb_tree_get_leaves(index, &key, &leaf, 1) > 0 ? leaf : index->root;
 }
 
 /* How many of these changes are on the leaf of the first one. */
@@ -183,6 +183,16 @@ static uint32_t count_neighbours(const struct lmdb_tree *index, const struct wri
     return end;
 }
 
+/* Keys that were written in one pipeline share their expiry, so one leaf may stand for hundreds of pages. */
+static bool are_scattered(const struct lmdb_tree *index, uint64_t expiry_ms, uint32_t neighbours)
+{
+    if (neighbours <= SCATTERED_MAX) {
+        return true;
+    }
+    const uint8_t *leaf = find_leaf(index, expiry_ms);
+    return leaf != NULL && neighbours / SCATTERED_MAX <= lmdb_tree_count_value_leaves(index, leaf);
+}
+
 static bool may_wait(const struct write_buffer_sorted *change)
 {
     const struct write_buffer_entry *entry = change->entry;
@@ -195,16 +205,15 @@ static int leave_scattered_rows(struct outdated_checkpoint *outdated, struct wri
                                 uint32_t *count)
 {
     const struct lmdb_tree *index = &outdated->index->tree;
-    const uint64_t scattered_max =
-        1 + index->records_count / max_u64(index->leaves_count, 1) / ROWS_PER_SCATTERED;
     uint32_t kept = 0;
     int result = MDB_SUCCESS;
 
     for (uint32_t i = 0; i < *count && result == 0;) {
         const uint32_t neighbours = count_neighbours(index, changes + i, *count - i);
+        const bool may_stay = are_scattered(index, changes[i].digits, neighbours);
 
         for (const uint32_t end = i + neighbours; i < end && result == 0; i++) {
-            if (neighbours <= scattered_max && may_wait(&changes[i])) {
+            if (may_stay && may_wait(&changes[i])) {
                 result = leave_row(outdated, &changes[i]);
             } else {
                 changes[kept++] = changes[i];

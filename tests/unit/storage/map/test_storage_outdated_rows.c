@@ -95,12 +95,28 @@ static void rows_do_not_stay_if_they_are_dense_or_at_the_front(void **state)
         put(map, i, 5000);
     }
     testing_checkpoint(map);
-    assert_in_range(count_outdated(map), 0, 2);
+    assert_in_range(count_outdated(map), 0, 3);
     for (uint64_t i = 1000; i < 1010; i++) {
         put(map, i, 5000);
         testing_checkpoint(map);
         assert_int_equal(count_outdated(map), 1);
     }
+    map_close(map);
+}
+
+static void rows_of_one_expiry_can_be_scattered_too(void **state)
+{
+    struct map *map = fill(open_map(*state, "map-1", OUTDATED_RULES_VERSION), 5000);
+
+    for (uint64_t i = 0; i < 5000; i++) {
+        put(map, 5000 + i, 2500);
+    }
+    testing_checkpoint(map);
+    for (uint64_t i = 0; i < 50; i++) {
+        put(map, 5000 + i * 100, 9000);
+    }
+    testing_checkpoint(map);
+    assert_int_equal(count_outdated(map), 50);
     map_close(map);
 }
 
@@ -312,6 +328,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         testing_in_directory(scattered_renewals_share_their_pages),
         testing_in_directory(rows_do_not_stay_if_they_are_dense_or_at_the_front),
+        testing_in_directory(rows_of_one_expiry_can_be_scattered_too),
         testing_in_directory(purges_scrubs_compactions_and_restarts_pass_over_them),
         testing_in_directory(no_damage_changes_which_keys_are_purged),
         testing_in_directory(a_record_with_a_wrong_checksum_hides_no_row),
