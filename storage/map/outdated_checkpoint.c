@@ -12,6 +12,7 @@
 enum {
     ROWS_PER_OUTDATED = 16, /* where rows are removed, twice that share is outdated: about six on a page */
     SCATTERED_MAX = 3,      /* a page with more changes is worth writing at once */
+    OF_ONE_EXPIRY_MAX = 64, /* more could be a long stretch, which the loop would have to skip */
 };
 
 static int open_table(struct outdated_checkpoint *outdated, unsigned flags)
@@ -193,10 +194,14 @@ static bool are_scattered(const struct lmdb_tree *index, uint64_t expiry_ms, uin
     return leaf != NULL && neighbours / SCATTERED_MAX <= lmdb_tree_count_value_leaves(index, leaf);
 }
 
-static bool may_wait(const struct write_buffer_sorted *change)
+/* For the first of `count` changes. */
+static bool may_wait(const struct write_buffer_sorted *change, uint32_t count)
 {
     const struct write_buffer_entry *entry = change->entry;
 
+    if (count > OF_ONE_EXPIRY_MAX && change[OF_ONE_EXPIRY_MAX].digits == change->digits) {
+        return false;
+    }
     return (entry->deleted || entry->expiry_ms != change->digits) &&
            entry->key_size <= OUTDATED_NAME_BYTES_MAX;
 }
@@ -213,7 +218,7 @@ static int leave_scattered_rows(struct outdated_checkpoint *outdated, struct wri
         const bool may_stay = are_scattered(index, changes[i].digits, neighbours);
 
         for (const uint32_t end = i + neighbours; i < end && result == 0; i++) {
-            if (may_stay && may_wait(&changes[i])) {
+            if (may_stay && may_wait(&changes[i], end - i)) {
                 result = leave_row(outdated, &changes[i]);
             } else {
                 changes[kept++] = changes[i];

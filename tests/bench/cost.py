@@ -115,7 +115,7 @@ def kvd_costs(kinds: list[str], scale: float) -> Iterator[tuple[Usage, Usage]]:
             with Limits() as limits:
                 limits.reboot(cluster, MEMORY_MIB)
                 with node.connect() as client:
-                    for _ in range(2 if kind == "session" else 0):  # until outdated rows of the index go as fast as they come
+                    for _ in range(4 if kind == "session" else 0):  # until outdated rows of the index go as fast as they come
                         cost_of(node.process.pid, client, requests_of(kind, scale), node)
                     cold = cost_of(node.process.pid, client, requests_of(kind, scale), node)
                 node.terminate()

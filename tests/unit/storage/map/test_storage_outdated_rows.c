@@ -117,6 +117,11 @@ static void rows_of_one_expiry_can_be_scattered_too(void **state)
     }
     testing_checkpoint(map);
     assert_int_equal(count_outdated(map), 50);
+    for (uint64_t i = 1; i < 150; i++) {
+        put(map, 5000 + i, 9000);
+    }
+    testing_checkpoint(map);
+    assert_in_range(count_outdated(map), 50, 50 + 64);
     map_close(map);
 }
 
