@@ -64,13 +64,18 @@ size_t page_cache_present_bytes(const void *pages, size_t size)
     return count * page_bytes;
 }
 
-static void remember(struct page_cache *cache, uint64_t page)
+static struct page_bits *find_bits(struct page_cache *cache, uint64_t page)
 {
     const uint32_t before = cache->known_words;
     cache->known =
         allocate_reserve(cache->known, &cache->known_words, (uint32_t)(page / 64 + 1), sizeof *cache->known);
     memset(cache->known + before, 0, (cache->known_words - before) * sizeof *cache->known);
-    cache->known[page / 64] |= UINT64_C(1) << page % 64;
+    return &cache->known[page / 64];
+}
+
+static void remember(struct page_cache *cache, uint64_t page)
+{
+    find_bits(cache, page)->used |= UINT64_C(1) << page % 64;
 }
 
 static bool is_known(const struct page_cache *cache, uint64_t page)
@@ -79,17 +84,19 @@ static bool is_known(const struct page_cache *cache, uint64_t page)
 }
 
 /* The kernel keeps a page longer when it is read from the file. Reads through memory do not count since Linux
- * 6.3, if the kernel was told not to read ahead. */
-static void mark_as_used(const struct page_cache *cache, uint64_t first, uint64_t end)
+ * 6.3, if the kernel was told not to read ahead. False: a page is gone, or the file system cannot read
+ * without blocking. */
+static bool mark_as_used(const struct page_cache *cache, uint64_t first, uint64_t end)
 {
     uint8_t ignored[MARKED_BYTES_MAX];
     const uint64_t last = (end - 1) * cache->page_bytes; /* of the last page, one byte is enough */
     for (uint64_t at = first * cache->page_bytes; at <= last; at += sizeof ignored) {
         const struct iovec piece = {ignored, last - at < sizeof ignored ? last - at + 1 : sizeof ignored};
         if (preadv2(cache->file, &piece, 1, (off_t)at, RWF_NOWAIT) < 0) {
-            return; /* not every file system can read without blocking */
+            return false;
         }
     }
+    return true;
 }
 
 /* What the kernel does not tell counts as being in memory. */
@@ -120,6 +127,21 @@ static bool has_pages(struct page_cache *cache, uint64_t first, size_t count, st
     return has_all;
 }
 
+/* While nearly all pages are found, the kernel is asked for 64 at a time. */
+static bool was_seen(struct page_cache *cache, uint64_t page)
+{
+    enum { HITS_MIN = 16 };
+    unsigned char answers[64];
+    struct page_bits *bits = find_bits(cache, page);
+    if (bits->seen == 0 && cache->hits_in_row >= HITS_MIN && !cache->is_simulated) {
+        ask_kernel(cache, page - page % 64, 64, answers);
+        for (unsigned i = 0; i < 64; i++) {
+            bits->seen |= (uint64_t)(answers[i] & 1) << i;
+        }
+    }
+    return (bits->seen >> page % 64 & 1) != 0;
+}
+
 bool page_cache_has(struct page_cache *cache, const void *bytes, size_t size, struct page_list *missing)
 {
     const uint64_t at = (uint64_t)((const uint8_t *)bytes - cache->begin);
@@ -127,6 +149,12 @@ bool page_cache_has(struct page_cache *cache, const void *bytes, size_t size, st
     bool has_all = true;
     assert(size > 0);
     if (end == first + 1 && is_known(cache, first)) {
+        return true;
+    }
+    if (end == first + 1 && cache->is_contended && was_seen(cache, first) &&
+        mark_as_used(cache, first, end)) {
+        cache->hits_in_row++;
+        remember(cache, first);
         return true;
     }
     for (uint64_t page = first; page < end; page += ASKED_PAGES_MAX) {
@@ -137,7 +165,7 @@ bool page_cache_has(struct page_cache *cache, const void *bytes, size_t size, st
     cache->misses += has_all ? 0 : 1;
     if (has_all && cache->is_contended && !is_known(cache, first)) {
         remember(cache, first);
-        mark_as_used(cache, first, end);
+        (void)mark_as_used(cache, first, end);
     }
     return has_all;
 }

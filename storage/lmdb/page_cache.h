@@ -50,7 +50,10 @@ struct page_cache {
     bool is_contended;    /* pages leave memory: those that are found are remembered, and marked as used */
     uint64_t hits_in_row; /* answers of the kernel since it last lacked a page */
     uint64_t misses;      /* answers without a page, since page_cache_forget() */
-    uint64_t *known;      /* a bit for each page that was in memory */
+    struct page_bits {    /* of 64 pages */
+        uint64_t used;    /* they were asked for, and in memory */
+        uint64_t seen;    /* they were in memory when a neighbour was asked for */
+    } * known;
     uint32_t known_words;
 };
 
@@ -58,7 +61,7 @@ struct page_cache {
 static inline bool page_cache_knows(const struct page_cache *cache, const void *byte)
 {
     const uint64_t page = ((uintptr_t)byte - (uintptr_t)cache->begin) >> __builtin_ctzl(cache->page_bytes);
-    return page / 64 < cache->known_words && (cache->known[page / 64] >> page % 64 & 1) != 0;
+    return page / 64 < cache->known_words && (cache->known[page / 64].used >> page % 64 & 1) != 0;
 }
 
 /* Are these bytes of the file in memory? `missing` gets the pages that are not; it may be NULL. */
