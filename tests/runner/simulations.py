@@ -59,6 +59,7 @@ def rest() -> list[Job]:
         *(simulate(f"seed {seed}", f"{seed}:1", "impatient_clients=0 module_clients=0") for seed in RARE_SEEDS),
         *(simulate(f"seed {seed}", f"{seed}:1", "module_clients=0") for seed in LATER_RARE_SEEDS),
         simulate("clocks that have drifted apart", "1798884888686:1"),
+        simulate("a small map whose free pages are scattered", "1798906806190:1"),
         simulate("workers that leave their gateway", "1:10", WORKERS_THAT_LEAVE, "--neutral"),
         simulate("workers beside planned changes", "1:10", PLANNED_CHANGES + " doubts=0", "--neutral"),
         simulate("workers in doubt beside planned changes", "1:10", PLANNED_CHANGES + " doubts=1", "--neutral"),
