@@ -37,7 +37,9 @@ static uint64_t own_lag_ms(const struct replica *replica)
 uint64_t standby_lag_ms(const struct replica *replica, const struct peer *peer)
 {
     if (peer->is_self) {
-        return max_u64(1, own_lag_ms(replica));
+        const bool awaits_replay = replica->map != NULL && map_get_meta(replica->map)->log_time_ms == 0 &&
+                                   map_get_meta(replica->map)->applied_index < replica->started_commit;
+        return awaits_replay ? 0 : max_u64(1, own_lag_ms(replica));
     }
     const uint64_t age_ms = replica->now_ms - peer->vitals.heard_ms;
     return peer->vitals.standby_lag_ms == 0

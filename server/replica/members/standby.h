@@ -23,7 +23,7 @@ static inline bool standby_is(const struct peer *peer)
 bool standby_is_here(const struct replica *replica);
 /* ... and its standalone clients read what it has, also without a leader. */
 bool standby_serves_stale_reads(const struct replica *replica);
-/* It has all writes that were acknowledged longer ago than this. 0: it has not told this node. */
+/* It has all writes that were acknowledged longer ago than this. 0: not known yet. */
 uint64_t standby_lag_ms(const struct replica *replica, const struct peer *peer);
 /* This node has just started, and has a standby that may have taken over. Its clients wait for the answer. */
 bool standby_is_awaited(const struct replica *replica);

@@ -113,7 +113,7 @@ def test_a_restart_does_not_make_its_lag_small():
         time.sleep(2)
         for node, is_right in (first_site[0], lambda lag: lag is None), (standby, lambda lag: lag > 2000):
             node.start()
-            wait_until(node.status, 10, "its start")
+            wait_until(lambda node=node: node.status() and (node is not standby or lag_ms(node)), 10, "its start", 0.001)
             assert is_right(lag_ms(node))
             node.kill9()
 
