@@ -81,7 +81,7 @@ enum storage_status map_open(const struct map_options *options, struct map **map
     hash_cache_init(&opened->hash_cache, options->buffer_bytes_max, opened->meta.key_count);
     open_parts(opened, &databases);
     opened->durable_index = opened->meta.applied_index;
-    opened->puts.known_since = map_moment(opened);
+    opened->puts.known_since = opened->puts.opened = map_moment(opened);
     opened->frozen_index = opened->meta.applied_index;
     opened->buffer_bytes_max = options->buffer_bytes_max;
     opened->replay_ms = options->replay_ms;
@@ -484,6 +484,7 @@ static void put(struct map *map, struct map_part *part, const struct map_name *n
         subtract(map, part, replaced.value);
     }
     add(map, part, cache_key, stored, content_hash);
+    map_note_put(map, part, name);
     write_buffer_put(map_active_of(map, part), name->hash, name->bytes, name->size, stored, content_hash);
 }
 
@@ -538,6 +539,7 @@ bool map_put_expiry(struct map *map, unsigned database, const uint8_t *key, size
         draft_expiry(map, part, &name, &record.value);
         return true;
     }
+    map_note_put(map, part, &name);
     const uint64_t content_hash = hash_stored(&name, &record.value);
     map_count_change(map, part, &name, &record.value);
     subtract(map, part, replaced);

@@ -50,6 +50,8 @@ struct map_part {
 
 #define MAP_GENERATION_LIVE UINT64_MAX
 
+enum { MAP_LAST_PUTS = 4096 };
+
 struct map {
     struct map_store *store;
     struct map_part *parts;               /* MAP_DATABASES of them */
@@ -84,6 +86,11 @@ struct map {
         map_forgetting *tell;
         void *context;
         uint64_t known_since; /* a moment */
+        uint64_t opened;      /* the same */
+        uint64_t count;
+        struct map_last_put {
+            uint64_t hash, moment;
+        } last[MAP_LAST_PUTS];
     } puts;
     bool in_entry; /* between map_begin_entry() and map_end_entry() */
     uint64_t entry_term;
@@ -173,6 +180,7 @@ static inline bool map_hides_store(const struct map *map, const struct map_part 
 /* Does a table know this name, so that LMDB's record of it does not count? */
 bool map_buffers_know(const struct map_part *part, const struct map_name *name);
 
+void map_note_put(struct map *map, const struct map_part *part, const struct map_name *name);
 /* What was put up to this moment is about to be forgotten. */
 void map_forget_puts(struct map *map, uint64_t moment);
 uint64_t map_moment_after(uint64_t index);

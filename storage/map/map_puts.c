@@ -1,8 +1,9 @@
 /* map_puts.c: whether a key that is not there has been there meanwhile, for WATCH.
  *
- * This needs no record of its own. A table keeps the version of the last put of a key also when the key is
+ * A table keeps the version of the last put of a key also when the key is
  * removed again. So it is known until the tables go, because a checkpoint has ended or all was cleared.
- * Before that, those who hold a moment are told.
+ * Before that, those who hold a moment are told. A client that comes from another node, with its gateway, was
+ * not. For it the map also keeps the hashes of its last puts.
  *
  * The moment after entry n is 2n + 1. map_clear() makes the map forget in the middle of an entry, and that is
  * the moment 2n. Whoever holds it has seen the entry's earlier puts, so any put of that entry counts.
@@ -30,6 +31,24 @@ bool map_was_swapped_since(const struct map *map, unsigned database, uint64_t mo
     return 2 * part->is.swapped_index > moment || part->is.number != database; /* ... or in the draft */
 }
 
+void map_note_put(struct map *map, const struct map_part *part, const struct map_name *name)
+{
+    map->puts.last[map->puts.count++ % MAP_LAST_PUTS] = (struct map_last_put){
+        name->hash + map_part_number(map, part), map_moment_after(map->meta.applied_index + 1)};
+}
+
+/* Also true if they do not reach back to that moment. */
+static bool is_among_last_puts(const struct map *map, uint64_t hash, uint64_t moment)
+{
+    for (uint64_t age = 1; age <= MAP_LAST_PUTS && moment >= map->puts.opened; age++) {
+        const struct map_last_put *put = &map->puts.last[(map->puts.count - age) % MAP_LAST_PUTS];
+        if (put->moment <= moment || put->hash == hash) {
+            return put->moment > moment;
+        }
+    }
+    return true;
+}
+
 bool map_was_put_since(const struct map *map, unsigned database, const uint8_t *key, size_t key_size,
                        uint64_t moment)
 {
@@ -38,8 +57,9 @@ bool map_was_put_since(const struct map *map, unsigned database, const uint8_t *
     const struct write_buffer *draft = map_visible_draft(map, part);
     uint8_t bytes[MAP_NAME_BYTES_MAX];
     const struct map_name name = map_name_key(map, bytes, key, key_size);
-    if (!map_knows_puts_since(map, moment) || map_was_swapped_since(map, database, moment) ||
-        (draft != NULL && draft->cleared)) {
+    if ((!map_knows_puts_since(map, moment) &&
+         is_among_last_puts(map, name.hash + map_part_number(map, part), moment)) ||
+        map_was_swapped_since(map, database, moment) || (draft != NULL && draft->cleared)) {
         return true;
     }
     for (size_t i = map_get_tables(map, part, tables); i > 0; i--) {

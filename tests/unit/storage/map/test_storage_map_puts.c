@@ -61,7 +61,7 @@ static void maybe_write(struct map *map, struct map_checkpoint **checkpoint, uin
     }
 }
 
-static void a_put_is_noticed_and_nothing_else(void **state)
+static void play(void **state, map_forgetting *tell)
 {
     char *path = temp_directory_join(*state, "map");
     struct map *map = testing_open_map(path, TESTING_MAP_BYTES);
@@ -71,7 +71,7 @@ static void a_put_is_noticed_and_nothing_else(void **state)
     for (int i = 0; i < KEYS_COUNT; i++) {
         watches.list[i].moment = map_moment(map);
     }
-    map_tell_before_forgetting(map, look, &watches);
+    map_tell_before_forgetting(map, tell, &watches);
     for (uint64_t index = 1; index <= ENTRIES_COUNT; index++) {
         map_begin_entry(map, index, 1, index);
         for (uint64_t i = testing_random_below(&random, CHANGES_MAX); i > 0; i--) {
@@ -96,11 +96,40 @@ static void a_put_is_noticed_and_nothing_else(void **state)
     free(path);
 }
 
+static void a_put_is_noticed_and_nothing_else(void **state)
+{
+    play(state, look);
+}
+
+static void the_same_holds_for_a_client_of_another_node(void **state)
+{
+    play(state, NULL);
+}
+
+static void a_put_is_not_denied_after_many_others_or_a_restart(void **state)
+{
+    struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
+    const uint64_t moment = map_moment(map);
+    testing_put_text(map, "k", "", 0);
+    testing_clear(map);
+    for (int i = 0; i < 10000; i++) {
+        assert_true(map_was_put_since(map, 0, (const uint8_t *)"k", 1, moment));
+        testing_put_text(map, "other", "", 0);
+    }
+    testing_checkpoint(map);
+    map_close(map);
+    map = testing_open_map(*state, TESTING_MAP_BYTES);
+    assert_true(map_was_put_since(map, 0, (const uint8_t *)"k", 1, moment));
+    map_close(map);
+}
+
 int main(void)
 {
     temp_directory_prefer_memory();
     const struct CMUnitTest tests[] = {
         testing_in_directory(a_put_is_noticed_and_nothing_else),
+        testing_in_directory(the_same_holds_for_a_client_of_another_node),
+        testing_in_directory(a_put_is_not_denied_after_many_others_or_a_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
