@@ -30,7 +30,8 @@ class Usage:
     @staticmethod
     def of(pid: int) -> "Usage":
         io = dict(line.split(": ") for line in Path(f"/proc/{pid}/io").read_text().splitlines())
-        return Usage(int(io["write_bytes"]), int(io["read_bytes"]) / 4096,
+        # write_bytes counts a whole large folio for each page of it that is written, and wchar counts sockets too.
+        return Usage(min(int(io["write_bytes"]), int(io["wchar"])), int(io["read_bytes"]) / 4096,
                      sum(int(path.read_text().split()[0]) for path in Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1000)
 
     def each_since(self, before: "Usage", count: int) -> "Usage":
