@@ -94,8 +94,8 @@ size_t lmdb_tree_get_group(const struct lmdb_tree *tree, const MDB_val *key,
 size_t lmdb_tree_get_leaves(const struct lmdb_tree *tree, const MDB_val *key, const uint8_t **leaves,
                             size_t count_max);
 
-/* In a table with MDB_DUPSORT: how many further leaves the values of this one's keys take. It is not
- * checked. */
+/* In a table with MDB_DUPSORT: counts the leaves of the subtrees below this leaf. On a damaged page the
+ * count may be wrong. */
 uint64_t lmdb_tree_count_value_leaves(const struct lmdb_tree *tree, const uint8_t *leaf);
 
 /* Where a lookup or a cursor goes. */

@@ -2,8 +2,8 @@
  *
  * A table keeps the version of the last put of a key also when the key is
  * removed again. So it is known until the tables go, because a checkpoint has ended or all was cleared.
- * Before that, those who hold a moment are told. A client that comes from another node, with its gateway, was
- * not. For it the map also keeps the hashes of its last puts.
+ * Before that, those who hold a moment are told. A gateway's clients miss that while they are at another
+ * node, so the map also keeps the hashes of its last puts.
  *
  * The moment after entry n is 2n + 1. map_clear() makes the map forget in the middle of an entry, and that is
  * the moment 2n. Whoever holds it has seen the entry's earlier puts, so any put of that entry counts.

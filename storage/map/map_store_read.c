@@ -448,7 +448,7 @@ static bool need_outdated_runs(struct map_store *store, const struct lmdb_tree *
     return has_all;
 }
 
-/* Passes it if it is outdated. False: a page is missed, or the row is damaged. */
+/* Skips an outdated row. False: a page is missed, or the row is damaged. */
 static bool check_expiry_row(struct map_store *store, unsigned part, struct map_store_cursor *cursor)
 {
     const struct map_store_place place = cursor->place;

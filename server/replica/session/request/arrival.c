@@ -237,7 +237,7 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
 }
 
 /* An EXEC that is refused itself ends its transaction. Earlier requests may still need the watched keys, so
- * these go with its reply. */
+ * they are forgotten only when its reply leaves. */
 static const char *refuse_exec(struct replica *replica, struct replica_client *client, const char *error,
                                char buffer[COMMAND_ERROR_BYTES_MAX])
 {
@@ -264,7 +264,7 @@ static bool lacks_room_to_queue(const struct replica *replica, const struct repl
                limit / 4 / replica->sessions->clients_count;
 }
 
-/* So a reply on arrival means that it has run. */
+/* If one of these is answered on arrival, it counts as a call. */
 static bool is_never_queued(const struct command *command)
 {
     const uint16_t opcode = command->opcode;
