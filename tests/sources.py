@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 LAST_CHECKED_RELEASE = "eaefe2ce"  # 0.5.0
-LAST_CHECKED_COMMIT = "27fbcd6cb8f7f38882f2f0501ca4e2522e8f085a"  # only a commit that has passed CI may stand here
+LAST_CHECKED_COMMIT = "1b9fdcacbc7c9811bbb9af39370b0b8bdc4cb3a6"  # only a commit that has passed CI may stand here
 
 
 def tracked(pattern: str) -> list[Path]:

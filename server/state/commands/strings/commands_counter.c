@@ -82,14 +82,7 @@ void command_decrby(struct command_context *context)
 
 static const char ERROR_NOT_A_FLOAT[] = "ERR value is not a valid float";
 
-const char *command_check_incrbyfloat(const struct command *command, const struct argument *arguments,
-                                      uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
-{
-    (void)command, (void)count, (void)buffer;
-    struct extended_float number;
-    return extended_float_read(arguments[2].bytes, arguments[2].size, &number) ? NULL : ERROR_NOT_A_FLOAT;
-}
-
+/* Its row has no check: as in Redis, a key of the wrong type is reported before a bad increment. */
 void command_incrbyfloat(struct command_context *context)
 {
     const struct argument *key = &context->arguments[1], *increment = &context->arguments[2];

@@ -12,7 +12,6 @@ COMMAND_CHECK(command_check_msetex);
 COMMAND_CHECK(command_check_set);
 COMMAND_CHECK(command_check_setex);
 COMMAND_CHECK(command_check_getex);
-COMMAND_CHECK(command_check_incrbyfloat);
 COMMAND_CHECK(command_check_incrby);
 COMMAND_CHECK(command_check_increx);
 COMMAND_CHECK(command_check_decrby);
@@ -117,9 +116,8 @@ COMMAND_ROW(incrby, 107, command_incrby, COMMAND_WRITE | COMMAND_GROWS | COMMAND
             .syntax = "key increment", .example = "k 1")
 COMMAND_ROW(incrbyfloat, 121, command_incrbyfloat,
             COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_FLOATS, .arity = 3,
-            ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_incrbyfloat,
-            .group = GROUP_STRING, .since = "2.6.0", .complexity = "O(1)",
-            .summary = "Adds a number to another one, either with or without decimals.",
+            ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .group = GROUP_STRING, .since = "2.6.0",
+            .complexity = "O(1)", .summary = "Adds a number to another one, either with or without decimals.",
             .syntax = "key increment", .example = "k 1")
 COMMAND_ROW(increx, 127, command_increx, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = -2,
             ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_increx,
@@ -166,7 +164,8 @@ COMMAND_ROW(pfcount, 141, command_pfcount, COMMAND_READ, .arity = -2, KEYS(1, -1
             .group = GROUP_HYPERLOGLOG, .since = "2.8.9", .complexity = "O(N) where N is the number of keys",
             .summary = "Estimates how many different elements were added to HyperLogLogs together.",
             .syntax = "key [key ...]", .example = "k")
-COMMAND_ROW(pfdebug, 143, command_pfdebug, COMMAND_WRITE | COMMAND_GROWS | COMMAND_ADMIN, .arity = 3,
+COMMAND_ROW(pfdebug, 143, command_pfdebug,
+            COMMAND_WRITE | COMMAND_GROWS | COMMAND_ADMIN | COMMAND_ALLOW_MULTI, .arity = 3,
             KEYS(2, 2, 1, KEY_RW | KEY_ACCESS), .cost = COST_DENSE, .group = GROUP_HYPERLOGLOG,
             .since = "2.8.9", .complexity = "O(1)",
             .summary = "Shows the inside of a HyperLogLog; for tests.",
