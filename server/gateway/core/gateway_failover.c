@@ -28,19 +28,16 @@ void failover_begin(struct gateway *gateway)
     }
 }
 
-/* A request that only prepares another one is repeated with it. So it need not fail. */
-static struct argument choose_reply(unsigned traits, const char *error)
+/* Of a request that its node has not refused on arrival. */
+static const char *deduce_reply(unsigned traits)
 {
-    return argument_of_text((traits & REQUEST_PREPARES) == 0 ? error
-                            : (traits & REQUEST_IS_IGNORED) != 0
-                                ? "-ERR MULTI and WATCH are not allowed inside MULTI\r\n"
-                            : (traits & REQUEST_IS_QUEUED) != 0 ? "+QUEUED\r\n"
-                                                                : "+OK\r\n");
-}
-
-static void answer_or_fail(struct gateway_lane *lane, const char *error)
-{
-    answers_give(lane, choose_reply(flight_next_traits(&lane->flight), error));
+    if ((traits & REQUEST_PREPARES) == 0) {
+        return (traits & REQUEST_IS_EXEC) != 0 ? REPLY_ABORTED : REPLY_REFUSED;
+    }
+    if ((traits & REQUEST_IS_IGNORED) != 0) {
+        return "-ERR MULTI and WATCH are not allowed inside MULTI\r\n";
+    }
+    return (traits & REQUEST_IS_QUEUED) != 0 ? "+QUEUED\r\n" : "+OK\r\n";
 }
 
 /* A later write has run, but no reply to this request is kept. If the node had refused it on arrival,
@@ -52,7 +49,7 @@ static void answer_passed(struct gateway_lane *lane)
     if ((traits & REQUEST_IS_FORESEEN) != 0) {
         foreseen_write_reply(lane, &reply);
     } else {
-        answer_or_fail(lane, (traits & REQUEST_IS_EXEC) != 0 ? REPLY_ABORTED : REPLY_REFUSED);
+        answers_give(lane, argument_of_text(deduce_reply(traits)));
         return;
     }
     answers_give(lane, argument_of_buffer(&reply));
@@ -132,7 +129,7 @@ void failover_refuse_rest(struct gateway_lane *lane)
     struct command_call call;
     for (uint32_t i = 0; request_traits_try_parse(&gateway->parser, &rest, &call); i++) {
         const unsigned traits = request_traits_find(&mode, &call);
-        const struct argument reply = choose_reply(traits, i < count ? REPLY_UNKNOWN : REPLY_DOWN);
+        const struct argument reply = argument_of_text(i < count ? REPLY_UNKNOWN : REPLY_DOWN);
         byte_buffer_append(&lane->output, reply.bytes, (traits & REQUEST_IS_SILENT) != 0 ? 0 : reply.size);
         gateway->numbers.unknown_total += i < count && (traits & REQUEST_WRITES) != 0;
         gateway->numbers.refused_total += i >= count && (traits & REQUEST_PREPARES) == 0;
@@ -157,6 +154,26 @@ void gateway_give_up(struct gateway *gateway)
     }
 }
 
+/* The commands behind a failed MULTI must not run alone, so they fail with it. False: the end of the
+ * transaction is not in this flight, or its client would see no error. */
+static bool fail_until_exec(struct gateway_lane *lane)
+{
+    const struct flight *flight = &lane->flight;
+    uint32_t end = flight->answered_count;
+
+    while (end < flight->head.count && flight->requests[end].mode.of_exec != 0) {
+        end++;
+    }
+    if (end == flight->head.count || lane->state.is_silent) {
+        return false;
+    }
+    const char *error = count_in_doubt(lane) > 0 ? REPLY_UNKNOWN : REPLY_DOWN;
+    while (flight->answered_count < end) {
+        answers_give(lane, argument_of_text(error));
+    }
+    return true;
+}
+
 /* Later requests must not run in a state that they do not expect, as in another database. */
 static void fail_request(struct gateway_lane *lane)
 {
@@ -164,12 +181,23 @@ static void fail_request(struct gateway_lane *lane)
         lane_drop(lane);
         return;
     }
+    const struct request_mode next = lane->flight.requests[lane->flight.answered_count].mode;
+    if (next.skips_reply) { /* CLIENT REPLY SKIP shows no reply, and is repeated with the next request */
+        answers_give(lane, argument_of_text("+OK\r\n"));
+        return;
+    }
+    if (lane->mode.of_exec == 0 && next.of_exec != 0 && !fail_until_exec(lane)) {
+        failover_refuse_rest(lane);
+        lane_drop(lane);
+        return;
+    }
     const unsigned traits = flight_next_traits(&lane->flight);
+    const bool prepares_doubt = (traits & REQUEST_PREPARES) != 0 && count_in_doubt(lane) > 0;
     const bool is_in_doubt =
         lane->repeat.count > 0 || (lane->flight.stage == FLIGHT_HAS_LEFT && (traits & REQUEST_WRITES) != 0);
     lane->gateway->numbers.unknown_total += is_in_doubt;
     lane->gateway->numbers.refused_total += !is_in_doubt && (traits & REQUEST_PREPARES) == 0;
-    answer_or_fail(lane, is_in_doubt ? REPLY_UNKNOWN : REPLY_DOWN);
+    answers_give(lane, argument_of_text(is_in_doubt || prepares_doubt ? REPLY_UNKNOWN : REPLY_DOWN));
     if ((traits & (REQUEST_CHANGES_STATE | REQUEST_SELECTS)) != 0) {
         answer_doubts(lane);
         lane_drop(lane);

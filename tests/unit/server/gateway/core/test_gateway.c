@@ -233,7 +233,7 @@ static void writes_in_flight_get_unknown_before_their_connection_closes(void **s
     pass_time(scene, MINUTE_MS - TURN_MS);
     expect(scene, FIRST, "");
     pass_time(scene, 1000);
-    expect(scene, FIRST, "-UNKNOWN +OK +QUEUED -UNKNOWN -CLUSTERDOWN -CLUSTERDOWN");
+    expect(scene, FIRST, "-UNKNOWN -UNKNOWN -UNKNOWN -UNKNOWN -CLUSTERDOWN -CLUSTERDOWN");
     for (int i = 0; i <= THIRD; i++) {
         assert_true(gateway_client_is_over(scene->clients[i]));
     }
@@ -472,7 +472,7 @@ static void also_of_those_that_it_has_not_accepted_or_read(void **state)
     scene->has_unaccepted = false;
     turn(scene);
     ask(scene, FIRST, "MULTI\nSET k old\nEXEC\n");
-    expect(scene, FIRST, "+OK +QUEUED -CLUSTERDOWN");
+    expect(scene, FIRST, "-CLUSTERDOWN -CLUSTERDOWN -CLUSTERDOWN");
     assert_string_equal(sent(scene), "");
 }
 

@@ -6,6 +6,8 @@
 
 #include <cmocka.h>
 
+#define DOWN "-CLUSTERDOWN The cluster is down, or the gateway cannot reach it: see its log\r\n"
+
 static void begin_outage(const struct gateway_scene *scene)
 {
     cluster_pause(scene->wire->node);
@@ -78,6 +80,32 @@ static void unsent_writes_are_dropped_if_their_client_leaves_before_the_outage_i
     cluster_resume(scene->wire->node);
     cluster_expect(next, ":1\r\n");
     scene_expect_soon(scene, "EXISTS unsent", ":0");
+}
+
+static void an_outage_accepts_no_part_of_a_transaction(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct gateway_options options = cluster_gateway_options(scene->wire->node);
+    options.close_after_ms = 0;
+    struct cluster_gateway *gateway = cluster_start_gateway(scene->cluster, options);
+    struct cluster_client *forbidden = cluster_connect_to_gateway(gateway),
+                          *whole = cluster_connect_to_gateway(gateway),
+                          *inside = cluster_connect_to_gateway(gateway);
+    cluster_tell_leader(scene->cluster, "ACL SETUSER ann on >a ~* +@all -multi", "+OK");
+    scene_ask(forbidden, "AUTH ann a", "+OK\r\n");
+    scene_ask(inside, "MULTI\r\nINCR n", "+OK\r\n+QUEUED\r\n");
+    gateway->attached->is_cut = true;
+    begin_outage(scene);
+
+    scene_ask(forbidden, "MULTI\r\nINCR n", DOWN DOWN);
+    scene_ask(whole, "CLIENT CACHING YES\r\nMULTI\r\nBLPOP l 0\r\nINCR n\r\nEXEC", DOWN DOWN DOWN DOWN DOWN);
+    scene_ask(inside, "INCR n", DOWN);
+    assert_true(forbidden->ended_by_node);
+
+    cluster_resume(scene->wire->node);
+    scene_ask(inside, "INCR n\r\nEXEC",
+              "+QUEUED\r\n-EXECABORT Transaction discarded because of previous errors.\r\n");
+    scene_ask(whole, "INCR n", ":1\r\n");
 }
 
 /* Celery drops a job that comes after it has lost its subscriber. */
@@ -194,6 +222,7 @@ int main(void)
         SCENE(a_pipeline_that_is_sent_again_runs_again, at_only_node),
         SCENE(the_jobs_of_an_abandoned_pipeline_go_back, at_only_node),
         SCENE(unsent_writes_are_dropped_if_their_client_leaves_before_the_outage_is_noticed, at_only_node),
+        SCENE(an_outage_accepts_no_part_of_a_transaction, at_only_node),
         SCENE(workers_are_closed_with_the_subscriber_of_their_application, at_only_node),
         SCENE(unsubscribe_follows_a_message_that_its_node_has_not_heard_of, at_follower),
         SCENE(unsubscribe_follows_a_message_when_only_the_publishers_node_has_missed_a_frame, at_follower),
