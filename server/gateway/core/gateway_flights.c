@@ -5,6 +5,8 @@
  * foreseen (gateway_foreseen.c). Any other request is followed by no write. Nothing follows one that changes
  * the state of its connection, or blocks, or an EXEC that may have to be completed at the next
  * node (gateway_locals.c). But subscriptions follow each other, even into a flight that has left.
+ *
+ * A subscriber's flight also ends where it may publish: kept replies would overtake its own message.
  */
 #include "allocate.h"
 #include "gateway_internal.h"
@@ -135,6 +137,9 @@ static void gather(struct gateway_lane *lane)
         }
         add(lane, request);
         if (request_ends_flight(request.traits) && !request.subscribes) {
+            return;
+        }
+        if (request_may_publish(request.traits) && lane->subscriptions.by_name.count > 0) {
             return;
         }
         takes_writes =

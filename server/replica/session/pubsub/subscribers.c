@@ -166,6 +166,13 @@ static void hand_out(struct replica *replica)
     }
 }
 
+void subscribers_follow_reply(struct replica_client *client)
+{
+    if (client_info_is_subscriber(&client->info)) {
+        hand_out(client->replica);
+    }
+}
+
 /* ---- requests ------------------------------------------------------------------------------------ */
 
 const char *subscribers_refuse(const struct replica_client *client, const struct command *command,

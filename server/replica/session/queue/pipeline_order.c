@@ -30,7 +30,9 @@
  * database is not known yet.
  *
  * A request is also checked when it arrives. So nothing is even read behind one that changes those checks: a
- * login, a subscription, a setting, or an EXEC that changes its connection.
+ * login, a subscription, a setting, or an EXEC that changes its connection. Nor is anything read behind a
+ * subscriber's request that may publish: its own message must come before all later replies, and some of
+ * those are made on arrival.
  *
  * To save the wait, a request may take the way of its neighbours: see riding_reads.h and joined_commands.h.
  * The order between different connections is in writes_in_flight.h.
@@ -40,6 +42,7 @@
 #include "command_rows.h"
 #include "minimum.h"
 #include "node_bytes.h"
+#include "once.h"
 #include "replica_state.h"
 #include "transaction_walk.h"
 
@@ -97,11 +100,28 @@ static bool changes_checks(const struct replica_client *client, const struct com
     }
 }
 
+static bool may_publish(const struct replica_client *client, const struct command_call *call)
+{
+    const struct transaction *transaction = &client->transaction;
+
+    if (transaction->is_open) {
+        return call->command->opcode == OPCODE_exec && (transaction->has_message || transaction->has_script);
+    }
+    const struct command *command = once_unwrap(*call).command;
+    return command != NULL && (command->flags & (COMMAND_PUBLISHES | COMMAND_RUNS_SCRIPT)) != 0;
+}
+
 void pipeline_order_note_arrival(struct replica_client *client, const struct command_call *call)
 {
     const struct command *command = call->command;
     const bool is_about_data = (command->flags & COMMAND_LOCAL) == 0 && command->subcommands == NULL;
 
+    if (is_about_data && (command->flags & COMMAND_NOSCRIPT) == 0) { /* scripts and ONCE have that flag */
+        return;
+    }
+    if (client_info_is_subscriber(&client->info) && may_publish(client, call)) {
+        pipeline_order_note(client, client->end_slot, MARK_INPUT);
+    }
     if (is_about_data || !changes_checks(client, call)) {
         return;
     }

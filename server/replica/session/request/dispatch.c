@@ -207,6 +207,9 @@ enum wait_reason dispatch_begin(struct replica *replica, const struct request *r
     }
     reason = begin_by_route(replica, request, needs_log);
     if (request->number < client->first_slot) {
+        if ((request->call.command->flags & (COMMAND_PUBLISHES | COMMAND_TRANSACTION)) != 0) {
+            subscribers_follow_reply(client);
+        }
         return reason;
     }
     if (needs_log) {

@@ -1,0 +1,99 @@
+/* test_own_messages.c: a subscriber gets its own message before the replies to its later requests. */
+#include "gateway_scene.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#define MESSAGE ">3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n"
+#define SCRIPT  "EVAL \"return redis.call('PUBLISH', 'c', 'm')\" 0"
+
+struct exchange {
+    const char *lines, *replies;
+};
+
+static const struct exchange WAYS[] = {
+    {"PUBLISH c m", ":1\r\n"},
+    {"SET k v\r\nPUBLISH c m", "+OK\r\n:1\r\n"},
+    {"MULTI\r\nPUBLISH c m\r\nEXEC", "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n"},
+    {"MULTI\r\nPUBLISH c m\r\nSET k v\r\nEXEC", "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n+OK\r\n"},
+    {SCRIPT, ":1\r\n"},
+    {"MULTI\r\n" SCRIPT "\r\nEXEC", "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n"},
+    {"DEL token\r\nONCE token 60 " SCRIPT, ":1\r\n:1\r\n"},
+};
+
+static const struct exchange LATER[] = {
+    {"SET k v", "+OK\r\n"},
+    {"EXISTS none", ":0\r\n"},
+    {"PING", "+PONG\r\n"},
+    {"SELECT 0", "+OK\r\n"},
+    {"EVAL \"return 2\" 0", ":2\r\n"},
+    {"PUBLISH c m", ":1\r\n" MESSAGE},
+    {"MULTI\r\nDISCARD", "+OK\r\n+OK\r\n"},
+    {"GET", "-ERR wrong number of arguments for 'get' command\r\n"},
+};
+
+static struct cluster_client *subscribe(const struct gateway_scene *scene, struct cluster_client *client)
+{
+    cluster_send(client, "HELLO 3\r\nSUBSCRIBE c\r\nSET token 1");
+    cluster_run(scene->cluster, 1000);
+    cluster_forget_received(client);
+    return client;
+}
+
+static void try_all_pairs(struct cluster_client *client)
+{
+    char lines[256], replies[256];
+
+    for (size_t i = 0; i < sizeof WAYS / sizeof *WAYS; i++) {
+        for (size_t j = 0; j < sizeof LATER / sizeof *LATER; j++) {
+            (void)snprintf(lines, sizeof lines, "%s\r\n%s", WAYS[i].lines, LATER[j].lines);
+            (void)snprintf(replies, sizeof replies, "%s" MESSAGE "%s", WAYS[i].replies, LATER[j].replies);
+            scene_ask(client, lines, replies);
+        }
+    }
+}
+
+static void a_node_sends_the_message_before_later_replies(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *client =
+        subscribe(scene, cluster_connect(scene->wire->node, CLUSTER_PLAIN_LISTENER));
+
+    try_all_pairs(client);
+    cluster_run(scene->cluster, 20000); /* from now on, PUBLISH needs no log */
+    try_all_pairs(client);
+}
+
+static void a_gateway_sends_the_message_before_later_replies(void **state)
+{
+    const struct gateway_scene *scene = *state;
+
+    try_all_pairs(subscribe(scene, cluster_connect_to_gateway(scene->gateway)));
+}
+
+static void a_failover_keeps_that_order(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *client = subscribe(scene, cluster_connect_to_gateway(scene->gateway));
+
+    scene->wire->loses_replies = true;
+    cluster_send(client, "PUBLISH c m\r\nSET k v");
+    cluster_run(scene->cluster, 500);
+    scene->wire->is_cut = true;
+    cluster_expect(client, ":1\r\n" MESSAGE "+OK\r\n");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        SCENE(a_node_sends_the_message_before_later_replies, at_leader),
+        SCENE(a_node_sends_the_message_before_later_replies, at_follower),
+        SCENE(a_gateway_sends_the_message_before_later_replies, at_leader),
+        SCENE(a_gateway_sends_the_message_before_later_replies, at_follower),
+        SCENE(a_failover_keeps_that_order, at_follower),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
