@@ -46,6 +46,21 @@ def test_monitor_shows_the_database_after_the_command(addresses):
     compare(addresses, observe)
 
 
+@pytest.mark.parametrize("requests", [
+    "exec; DISCARD; SET a 1; EXEC; SELECT 1; GET a; Discard; BLPOP none 0.01; EXEC x; DISCARD x",
+    "MULTI; SELECT 1; INCR a; EXEC; MULTI; INCR a; WATCH a b; MULTI; WATCH; EXEC; MULTI; INCR a; EXEC",
+    "MULTI; INCR a; WATCH a; EXEC; MULTI; MULTI; GET a; EXEC; MULTI; MULTI; DISCARD; MULTI; EXEC",
+    "EVAL 'return 1' 0; MULTI; EVAL 'return 2' 0; MULTI; EXEC; MULTI; EVAL 'return 3' 0; EXEC",
+    "INCR a; MULTI; EXEC x; MULTI; MULTI; RESET; MULTI; INCR a; EXEC"])
+def test_monitor_shows_commands_that_are_out_of_place(addresses, requests):
+    def observe(client, monitor):
+        assert monitor.command("MONITOR") == "OK"
+        replies = run(client, requests + "; SELECT 0; ECHO END")
+        return replies, list(iter(lambda: re.sub(r"^\S+ | 127[^\]]*", "", monitor.read_reply()), '[0] "ECHO" "END"'))
+
+    compare(addresses, observe)
+
+
 @pytest.mark.parametrize("first", ["PING", "GET a", "INCR a", "EVAL 'return 1' 0"])
 def test_a_client_kills_itself_in_a_transaction(addresses, first):
     def observe(client, observer):

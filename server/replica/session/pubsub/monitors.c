@@ -6,6 +6,9 @@
  * is not shown, and a transaction is shown whole, when it is carried out. A script runs on the leader: there
  * it is shown with what it calls. The node of its client learns these calls from the log (shown_calls.c).
  *
+ * A misplaced MULTI, EXEC, DISCARD or WATCH is shown too, as in Redis. If a transaction is open, its MULTI is
+ * shown first, and not again at its end.
+ *
  * Commands for administrators are not shown, and passwords are left out.
  *
  * A monitor that does not take its lines is cut off (client_limit_output()), before monitors could hold up
@@ -35,6 +38,7 @@ struct monitors {
 struct client_monitors {
     struct replica_client *client; /* NULL: it is not in the list */
     LIST_ENTRY(client_monitors) of_listed;
+    uint64_t shown_multi_end; /* the transaction that ends before this slot has had its MULTI shown */
 };
 
 static void leave(struct replica *replica, struct replica_client *client)
@@ -201,6 +205,30 @@ void monitors_tell_word(struct replica *replica, const struct replica_client *cl
     }
 }
 
+void monitors_tell_multi(struct replica *replica, const struct replica_client *client, uint8_t database)
+{
+    if (client->first_slot >= client->monitors->shown_multi_end) {
+        monitors_tell_word(replica, client, database, "multi");
+    }
+    client->monitors->shown_multi_end = 0;
+}
+
+void monitors_note_multi(struct replica_client *client)
+{
+    client->monitors->shown_multi_end = min_u64(client->monitors->shown_multi_end, client->end_slot);
+}
+
+void monitors_tell_misplaced(struct replica *replica, struct replica_client *client,
+                             const struct command_call *call)
+{
+    client->shown_capitals = client->capitals;
+    if (client->transaction.is_open) {
+        monitors_tell_multi(replica, client, call->database);
+        client->monitors->shown_multi_end = UINT64_MAX;
+    }
+    tell_of_client(replica, client, call);
+}
+
 /* EXEC, also one that was refused, and DISCARD. */
 static bool ends_transaction(const struct command *command)
 {
@@ -212,7 +240,7 @@ void monitors_write_call(struct byte_buffer *texts, const struct command_call *c
     write_text(texts, "lua", &call->arguments[0], call, LINE_BYTES_LEAST);
 }
 
-/* `done`: a command in the log. If it is what a script did, its last command may have the script's calls. */
+/* `done`: a command in the log. If it is what a script did, a note in it may have the script's calls. */
 static void tell_recorded_calls(struct replica *replica, const struct command_call *done)
 {
     struct argument texts = {0};
@@ -257,7 +285,7 @@ static void tell_request(struct replica *replica, const struct replica_client *c
 {
     struct command_call last = *sent;
     if (ends_transaction(sent->command)) {
-        monitors_tell_word(replica, client, sent->database, "multi");
+        monitors_tell_multi(replica, client, sent->database);
     }
     if (transaction_is(sent->command)) {
         last.count = 1; /* EXEC itself */

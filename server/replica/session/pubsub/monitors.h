@@ -18,6 +18,9 @@ void monitors_follow(struct replica *replica, struct replica_client *client);
 /* Appends the line of a script's call, without the time, for the monitors of another node. */
 void monitors_write_call(struct byte_buffer *texts, const struct command_call *call);
 
+/* A MULTI has just opened a transaction. */
+void monitors_note_multi(struct replica_client *client);
+
 /* Those below do nothing unless somebody monitors. */
 
 /* A command of this client has run here. */
@@ -26,6 +29,11 @@ void monitors_tell(struct replica *replica, const struct replica_client *client,
 /* One without arguments. */
 void monitors_tell_word(struct replica *replica, const struct replica_client *client, uint8_t database,
                         const char *name);
+/* The MULTI of the transaction that runs, unless it was shown already. */
+void monitors_tell_multi(struct replica *replica, const struct replica_client *client, uint8_t database);
+/* It has just arrived, and all earlier requests of its client are answered. */
+void monitors_tell_misplaced(struct replica *replica, struct replica_client *client,
+                             const struct command_call *call);
 /* A script has called it. */
 void monitors_tell_call(struct replica *replica, const struct command_call *call);
 /* requester_functions.was_run */

@@ -14,6 +14,7 @@
 #include "links.h"
 #include "logged_way.h"
 #include "modules.h"
+#include "monitors.h"
 #include "old_rights.h"
 #include "once.h"
 #include "patience.h"
@@ -75,7 +76,7 @@ enum users_known {
     USERS_UNKNOWN, /* nobody could tell in time whether the client was given the right */
 };
 
-/* It waits until this node knows the newest users. */
+/* It waits until this node knows the newest users, or for its turn if monitors will see it. */
 static const char COMES_AGAIN[] = "";
 
 /* As in Redis, this comes after the command's form, and before what its words mean. */
@@ -272,14 +273,32 @@ static bool is_never_queued(const struct command *command)
            opcode == OPCODE_watch;
 }
 
+/* EXEC or DISCARD outside a transaction, MULTI or WATCH inside one, or an EXEC with arguments. */
+static bool is_misplaced(const struct replica_client *client, const struct command *command, uint32_t count)
+{
+    if (command == NULL || !is_never_queued(command)) {
+        return false;
+    }
+    const bool ends = command->opcode == OPCODE_exec || command->opcode == OPCODE_discard;
+    return ends != client->transaction.is_open || (command->opcode == OPCODE_exec && count > 1);
+}
+
 /* The text of an error, "+OK" and the like, NULL: it is carried out; or COMES_AGAIN. */
 static const char *judge(struct replica *replica, struct replica_client *client,
                          const struct command *command, const struct argument *arguments, uint32_t count,
                          enum users_known users, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
+    const bool is_shown = replica->has_monitors && is_misplaced(client, command, count);
+    if (is_shown && client->first_slot != client->end_slot) {
+        return COMES_AGAIN;
+    }
     const char *error = find_refusal(replica, client, command, arguments, count, users, buffer);
     if (error == COMES_AGAIN) {
         return error;
+    }
+    if (is_shown && (error == NULL || command->opcode == OPCODE_exec)) {
+        const struct command_call call = {command, arguments, count, client->info.selection.database};
+        monitors_tell_misplaced(replica, client, &call);
     }
     if (error != NULL) {
         client->transaction.is_aborted = client->transaction.is_open;
@@ -302,6 +321,9 @@ static const char *judge(struct replica *replica, struct replica_client *client,
     if (error != NULL && is_never_queued(command)) {
         statistics_note_done(replica, command);
         statistics_count(replica, command, NULL)->failed += error[0] != '+';
+        if (error[0] == '+') {
+            monitors_note_multi(client);
+        }
     }
     client_count_gathered(replica, client);
     return error;
@@ -412,6 +434,11 @@ bool arrival_repeat(struct replica *replica, struct replica_client *client)
         return true;
     }
     const struct slot *slot = client_slot(client, number);
+    if (replica->has_monitors && is_never_queued(slot->command) && number != client->first_slot) {
+        client->waits_for = WAIT_ORDER;
+        client_mark_parked(replica, client);
+        return false;
+    }
     client->waits_for = WAIT_USERS;
     const bool is_over = patience_with_leader_is_over(replica, client);
     if (!is_over && old_rights_may_lack_some(client, slot->waiting_since_ms)) {

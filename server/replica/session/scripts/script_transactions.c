@@ -142,7 +142,7 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
     /* A job that gave up on a page finds no key. It gets its error below. */
     if (!transaction_is_unchanged(&context) && !task_is_stopped(&scripting->task)) {
         if (!scripting->job.was_counted) {
-            monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");
+            monitors_tell_multi(scripting->replica, scripting->client, call.database);
             monitors_tell_word(scripting->replica, scripting->client, call.database, "exec");
             if (scripting->client->kind != CLIENT_REMOTE) { /* another node counts it with the reply */
                 statistics_note_done(scripting->replica, call.command);
@@ -160,7 +160,7 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
                             : admission_refuses(scripting->replica, &call, buffer);
     const bool is_alone = scripting_is_alone(scripting->client, scripting->job.number);
     if (!is_alone) {
-        monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");
+        monitors_tell_multi(scripting->replica, scripting->client, call.database);
     }
     while (error == NULL && transaction_walk_next(&walk)) {
         error = run_next(scripting, &walk, &replies);
