@@ -66,6 +66,9 @@ static void reply_line(struct reply *reply, char mark, const char *text, size_t 
 
 void reply_simple(struct reply *reply, const char *text)
 {
+    if (reply->out == NULL) {
+        return;
+    }
     assert(strpbrk(text, "\r\n") == NULL);
     reply_line(reply, '+', text, strlen(text));
 }

@@ -32,8 +32,8 @@ uint64_t statistics_clock_ns(const struct replica *replica)
     return replica->io.clock_ns == NULL ? 0 : replica->io.clock_ns(replica->io.context);
 }
 
-struct command_count *statistics_count(struct replica *replica, const struct command *command,
-                                       const struct command_subcommand *subcommand)
+inline struct command_count *statistics_count(struct replica *replica, const struct command *command,
+                                              const struct command_subcommand *subcommand)
 {
     struct command_count **count = &replica->statistics->commands.counts[command_number(command, subcommand)];
     if (*count == NULL) {
@@ -113,7 +113,7 @@ static bool answers_keys(const struct command_context *context)
 }
 
 /* A command may be slow because of its work, or because it may wait for the disk. */
-static bool may_be_slow(const struct replica *replica, const struct command_context *context)
+static inline bool may_be_slow(const struct replica *replica, const struct command_context *context)
 {
     const struct argument *last = &context->arguments[context->arguments_count - 1];
     const uint64_t flags = context->command->flags;

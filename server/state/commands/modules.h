@@ -21,7 +21,7 @@ static inline bool modules_have(const struct command *command)
 /* False: modules_refuse() need not be asked. */
 static inline bool modules_matter(const struct command *command)
 {
-    return (command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0;
+    return modules_have(command) || (command->flags & COMMAND_TRANSACTION) != 0;
 }
 
 /* As MODULE LIST names it. NULL: the command is in no module. */

@@ -205,7 +205,7 @@ static void drop_front_slot(struct replica_client *client)
     }
 }
 
-static void end_slot(struct replica *replica, struct replica_client *client, struct slot *slot)
+static inline void end_slot(struct replica *replica, struct replica_client *client, struct slot *slot)
 {
     if (slot->state == SLOT_DONE) {
         return;

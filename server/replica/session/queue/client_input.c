@@ -7,7 +7,7 @@
 /* Others may not keep the administrator from being heard. While requests wait because the cluster has no room
  * for them, or because their client takes no replies, further ones take less memory and time where they
  * are. */
-bool client_has_room(const struct replica *replica, const struct replica_client *client)
+inline bool client_has_room(const struct replica *replica, const struct replica_client *client)
 {
     uint64_t bytes = client->pending_bytes + byte_buffer_size(&client->output);
     if (client->next_slot < client->end_slot &&

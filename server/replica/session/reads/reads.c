@@ -47,7 +47,7 @@ void reads_begin_turn(struct replica *replica)
 }
 
 /* The disk hangs, or others' scripts take too long. */
-static bool has_waited_too_long(const struct replica *replica, struct reader reader)
+static inline bool has_waited_too_long(const struct replica *replica, struct reader reader)
 {
     if (reader.slot != reader.client->first_slot || reader.client->kind == CLIENT_REMOTE) {
         return false;
@@ -130,7 +130,7 @@ static bool serve(struct replica *replica, struct reader *reader)
 /* An earlier request of its client is unanswered, clients that waited for its key pop first, slow reads have
  * had their share, it waits for the disk, or its script waits for the log. Scripts of other nodes run in
  * the order in which they came, so they also wait until this node leads again or is known not to. */
-static bool waits_for_turn(struct replica *replica, struct reader reader)
+static inline bool waits_for_turn(struct replica *replica, struct reader reader)
 {
     if (!client_takes_replies(reader.client)) {
         return false;

@@ -163,7 +163,7 @@ static const char *find_objection(struct replica_client *client, const struct co
 
 /* Its module is off, as far as this node knows. Or the node knows nothing yet; or the request is a probe,
  * whose sender goes by the kind of error. */
-static bool may_be_hidden(const struct replica *replica, struct command_call call)
+static inline bool may_be_hidden(const struct replica *replica, struct command_call call)
 {
     return modules_have(call.command) &&
            (modules_hide(replica->map, call.command) || rules_in_force(replica) < call.command->rules ||

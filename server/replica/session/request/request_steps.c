@@ -8,7 +8,7 @@
 #include "statistics.h"
 #include "writes_in_flight.h"
 
-void request_keep(const struct request *request)
+inline void request_keep(const struct request *request)
 {
     if (request->slot->encoded == NULL) {
         command_call_write(client_keep_encoded(request->slot, command_call_size(&request->call)),

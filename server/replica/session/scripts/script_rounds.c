@@ -169,9 +169,12 @@ bool scripting_is_its_turn(struct replica *replica, const struct replica_client 
     if (number == client->first_slot) {
         return true;
     }
+    if (client->scripting->round != scripting->round.number ||
+        client->scripting->round_end != client_open_before(client, number) + 1) {
+        return false;
+    }
     scripting_maybe_end_round(replica);
-    return scripting->round.is_on && client->scripting->round == scripting->round.number &&
-           client->scripting->round_end == client_open_before(client, number) + 1;
+    return scripting->round.is_on;
 }
 
 static void note_change(struct replica *replica, const struct key_change *change)

@@ -161,17 +161,29 @@ const struct command *command_table(uint32_t *count)
 
 _Static_assert(COMMAND_ROWS_COUNT *(COMMAND_SUBCOMMANDS_MAX + 1) <= COMMAND_NUMBERS_MAX, "room for all");
 
-uint32_t command_number(const struct command *command, const struct command_subcommand *subcommand)
+/* The client's command that an internal one counts as. */
+static uint32_t counted_row(const struct command *command)
 {
-    const bool is_transaction = (command->flags & COMMAND_TRANSACTION) != 0;
-    const uint16_t opcode = command->opcode;
-    const uint32_t row = opcode == COMMAND_OPCODE_LED_ACL      ? COMMAND_ROW_acl
-                         : opcode == COMMAND_OPCODE_LED_CLIENT ? COMMAND_ROW_client
-                         : opcode == COMMAND_OPCODE_CLUSTER_CONFIG || opcode == COMMAND_OPCODE_LED_CONFIG
-                             ? COMMAND_ROW_config
-                         : !is_transaction                 ? (uint32_t)(command - TABLE)
-                         : command->run == command_effects ? COMMAND_ROW_eval
-                                                           : COMMAND_ROW_exec;
+    switch (command->opcode) {
+    case COMMAND_OPCODE_LED_ACL:
+        return COMMAND_ROW_acl;
+    case COMMAND_OPCODE_LED_CLIENT:
+        return COMMAND_ROW_client;
+    case COMMAND_OPCODE_CLUSTER_CONFIG:
+    case COMMAND_OPCODE_LED_CONFIG:
+        return COMMAND_ROW_config;
+    case COMMAND_OPCODE_EFFECTS:
+        return COMMAND_ROW_eval;
+    default:
+        assert((command->flags & COMMAND_TRANSACTION) != 0);
+        return COMMAND_ROW_exec;
+    }
+}
+
+inline uint32_t command_number(const struct command *command, const struct command_subcommand *subcommand)
+{
+    const uint32_t row =
+        (command->flags & COMMAND_INTERNAL) != 0 ? counted_row(command) : (uint32_t)(command - TABLE);
     uint32_t place = subcommand == NULL ? 0 : (uint32_t)(subcommand - command->subcommands) + 1;
     assert(row < COMMAND_ROWS_COUNT && place <= COMMAND_SUBCOMMANDS_MAX);
     return row * (COMMAND_SUBCOMMANDS_MAX + 1) + place;

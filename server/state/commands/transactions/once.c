@@ -32,7 +32,7 @@ bool once_is(const struct command *command)
     return command->run == command_once;
 }
 
-struct command_call once_unwrap(struct command_call call)
+inline struct command_call once_unwrap(struct command_call call)
 {
     enum { ONCE_WORDS = 3 };
     if (call.command != NULL && once_is(call.command) && call.count > ONCE_WORDS) {
