@@ -172,7 +172,6 @@ bool apply_command(struct replica *replica, const struct command_call *call, str
         .session.selection = answer.selection,
         .session.run_inside = answer.run_inside,
         .counts.sent = answer.sent,
-        .counts.subcommand = answer.subcommand,
         .counts.capitals = answer.capitals,
         .memory = &memory,
         .session.replies_alone = answer.replies_alone,
