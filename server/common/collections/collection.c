@@ -84,8 +84,8 @@ static void write_root(struct collection *it)
     storage_put_u64(root + 56, it->type == COLLECTION_STREAM ? it->items.last_leaf : it->members.top);
 }
 
-void collection_open(struct collection *it, const struct tree_home *home, enum collection_type type,
-                     const struct collection_value *value)
+inline void collection_open(struct collection *it, const struct tree_home *home, enum collection_type type,
+                            const struct collection_value *value)
 {
     *it = (struct collection){
         .type = type,

@@ -113,7 +113,7 @@ void tree_nodes_remove(struct tree_nodes *nodes, uint64_t number, uint64_t old_h
     nodes->hash_sum -= old_hash;
 }
 
-uint8_t *tree_run_begin_with_room(struct tree_run *run, size_t bytes)
+inline uint8_t *tree_run_begin_with_room(struct tree_run *run, size_t bytes)
 {
     *run = (struct tree_run){.bytes = {.bytes = run->bytes.bytes, .capacity = run->bytes.capacity}};
     uint8_t *head = byte_buffer_reserve(&run->bytes, NODE_HEAD_BYTES + bytes);

@@ -63,7 +63,7 @@ static void byte_buffer_make_room(struct byte_buffer *buffer, size_t size)
     *buffer = (struct byte_buffer){.bytes = bytes, .end = used, .capacity = capacity};
 }
 
-uint8_t *byte_buffer_reserve(struct byte_buffer *buffer, size_t size)
+inline uint8_t *byte_buffer_reserve(struct byte_buffer *buffer, size_t size)
 {
     byte_buffer_check(buffer);
     if (buffer->bytes == NULL || buffer->capacity - buffer->end < size) {

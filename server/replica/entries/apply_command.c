@@ -42,8 +42,8 @@ static void end_request(struct replica *replica, struct requester requester,
     }
 }
 
-static void run_counted(struct replica *replica, struct command_context *context,
-                        const struct client_info *info, bool is_counted)
+static inline void run_counted(struct replica *replica, struct command_context *context,
+                               const struct client_info *info, bool is_counted)
 {
     if (replica->application->is_skipped) {
         reply_error(context->reply, SKIPS_ERROR);

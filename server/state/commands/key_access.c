@@ -137,7 +137,7 @@ bool key_find_string(struct command_context *context, const struct argument *key
     return is_string;
 }
 
-void key_make_home(struct command_context *context, struct tree_home *home)
+inline void key_make_home(struct command_context *context, struct tree_home *home)
 {
     enum { TEST_PIECES_PER_NODE = 4 };
     const uint32_t test_bytes = map_node_bytes(context->map);

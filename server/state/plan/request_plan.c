@@ -81,7 +81,7 @@ static uint8_t find_needs_of_once(const struct command_call *call)
     return NEEDS_DATA | NEEDS_SUBSCRIBERS | (blocks ? NEEDS_EVENT : 0);
 }
 
-struct request_plan request_plan_make(const struct command_call *call)
+inline struct request_plan request_plan_make(const struct command_call *call)
 {
     const struct command *command = call->command;
 

@@ -89,8 +89,8 @@ static void trim_slots(struct replica_client *client)
     }
 }
 
-struct slot *client_push_slot(struct replica *replica, struct replica_client *client,
-                              const struct command *command, size_t bytes)
+inline struct slot *client_push_slot(struct replica *replica, struct replica_client *client,
+                                     const struct command *command, size_t bytes)
 {
     if (client->end_slot - client->first_slot == client->slots_capacity) {
         grow_slots(client);
@@ -171,7 +171,7 @@ void client_count_gathered(struct replica *replica, struct replica_client *clien
     replica->sessions->gathered_bytes += client->gathered_counted;
 }
 
-struct byte_buffer *client_reply_target(struct replica_client *client, uint64_t number)
+inline struct byte_buffer *client_reply_target(struct replica_client *client, uint64_t number)
 {
     struct slot *slot = client_slot(client, number);
     if (slot->is_silent) {
@@ -180,7 +180,7 @@ struct byte_buffer *client_reply_target(struct replica_client *client, uint64_t 
     if (!client_takes_replies(client)) {
         return NULL;
     }
-    return number == client->first_slot ? &client->output : &client_slot(client, number)->reply;
+    return number == client->first_slot ? &client->output : &slot->reply;
 }
 
 static void drop_front_slot(struct replica_client *client)

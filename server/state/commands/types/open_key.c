@@ -43,8 +43,8 @@ void open_key_begin_new(struct open_key *open, struct command_context *context, 
     begin(open, context, key, type, NULL);
 }
 
-void open_key_begin_found(struct open_key *open, struct command_context *context, const struct argument *key,
-                          const struct map_value *value)
+inline void open_key_begin_found(struct open_key *open, struct command_context *context,
+                                 const struct argument *key, const struct map_value *value)
 {
     struct collection_value found = {value->has_nodes, value->bytes, value->size};
     assert(map_type_is_collection(value->type));
