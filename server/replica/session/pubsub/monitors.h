@@ -31,7 +31,7 @@ void monitors_tell_word(struct replica *replica, const struct replica_client *cl
                         const char *name);
 /* The MULTI of the transaction that runs, unless it was shown already. */
 void monitors_tell_multi(struct replica *replica, const struct replica_client *client, uint8_t database);
-/* It has just arrived, and all earlier requests of its client are answered. */
+/* Shows a misplaced command on arrival. All earlier requests of its client must be answered. */
 void monitors_tell_misplaced(struct replica *replica, struct replica_client *client,
                              const struct command_call *call);
 /* A script has called it. */

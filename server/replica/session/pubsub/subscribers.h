@@ -52,7 +52,7 @@ struct subscriber *subscribers_open(struct replica_client *client);
 /* After its subscriptions have changed. */
 void subscribers_count(struct replica_client *client);
 void subscribers_unsubscribe_all(struct replica_client *client);
-/* A request was answered at once. A subscriber gets what it has published before its next one is read. */
+/* Call after an immediate reply: a subscriber gets its own messages before its next request is read. */
 void subscribers_follow_reply(struct replica_client *client);
 
 /* The request cannot begin yet. If it is a SUBSCRIBE or its like, later messages wait for it. */
