@@ -339,7 +339,7 @@ bool writes_in_flight_are_ahead(const struct replica *replica, const struct slot
 
 static bool has_reason_to_wait(const struct replica *replica, const struct slot *slot)
 {
-    return writes_in_flight_are_ahead(replica, slot) && !slot->was_begun && !replica->batches->is_paused;
+    return writes_in_flight_are_ahead(replica, slot) && !replica->batches->is_paused;
 }
 
 static void look_again_at(struct writes_in_flight *all, uint64_t due_ms)
@@ -352,7 +352,7 @@ bool writes_in_flight_hold_read(const struct replica_client *client, const struc
     const struct replica *replica = client->replica;
     const uint64_t due_ms =
         slot->read_begun_ms + min_u64(WAIT_MS_MAX, replica->options.command_timeout_ms / 2);
-    if (!has_reason_to_wait(replica, slot) || replica->now_ms >= due_ms) {
+    if (!has_reason_to_wait(replica, slot) || slot->was_begun || replica->now_ms >= due_ms) {
         return false;
     }
     look_again_at(replica->sessions->writes_in_flight, due_ms);
@@ -378,7 +378,8 @@ static void forget_writes_of_stalled_clients(struct replica *replica)
     }
 }
 
-/* As behind a request of its own connection, its time begins anew whenever an earlier write is answered. */
+/* As behind a request of its own connection, its time begins anew whenever an earlier write is answered. One
+ * that has come back waits too: its read index may have come sooner than that of the write before it. */
 static bool hold_until_timeout(const struct replica_client *client, struct slot *slot)
 {
     struct replica *replica = client->replica;

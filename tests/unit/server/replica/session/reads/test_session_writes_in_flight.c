@@ -353,6 +353,26 @@ static void a_pop_that_is_sent_back_is_not_passed(void **state)
     cluster_destroy(cluster);
 }
 
+static void a_dry_run_whose_read_index_is_lost_is_not_passed(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 13);
+    struct cluster_node *follower = cluster_follower(cluster, 0);
+    struct cluster_client *first = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *second = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    cluster_tell_leader(cluster, "SET other 1", "+OK");
+    cluster_assert_equal(cluster);
+    cluster->drop_per_mille = 1000;
+    cluster_send(first, "LPOP l");
+    cluster_settle(cluster);
+    cluster->drop_per_mille = 0;
+    cluster_send(second, "LPOP l");
+    cluster_expect(second, "$-1\r\n");
+    cluster_tell_leader(cluster, "RPUSH l a", YES);
+    cluster_expect(first, "$-1\r\n");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +391,7 @@ int main(void)
         cmocka_unit_test(writes_that_begin_again_after_a_change_of_users_keep_their_order),
         cmocka_unit_test(a_write_that_is_dropped_lets_none_pass_the_one_before_it),
         cmocka_unit_test(a_pop_that_is_sent_back_is_not_passed),
+        cmocka_unit_test(a_dry_run_whose_read_index_is_lost_is_not_passed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
