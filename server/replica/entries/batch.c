@@ -250,6 +250,19 @@ void batch_add_write(struct replica *replica, struct requester requester, const 
     batch->clients_bytes += bytes;
 }
 
+struct batch *batch_add_eviction(struct replica *replica, const struct command_call *call)
+{
+    const struct write_cost cost = guess_cost(replica, call);
+    struct batch *batch = replica->batches->unsealed.first;
+    while (batch != NULL && (batch->script_clock_ms != 0 || batch->evicts.keys > 0 ||
+                             batch->copied + cost.copied > ENTRY_COPIED_BYTES_MAX)) {
+        batch = batch->next;
+    }
+    batch = batch != NULL ? batch : open_batch(replica, command_call_size(call), cost.copied);
+    add_command(replica, batch, (struct requester){0}, call, NULL, &cost);
+    return batch;
+}
+
 static void begin_origin(struct replica *replica, struct batch *batch, uint64_t process_id, uint64_t number)
 {
     const uint64_t numbers[] = {htole64(process_id), htole64(number)};

@@ -84,6 +84,9 @@ bool batch_is_crowded(const struct replica *replica);
 
 /* Nobody requests kvd's own commands. */
 void batch_add_write(struct replica *replica, struct requester requester, const struct command_call *call);
+/* It passes the commands that wait: nodes refuse writes if many entries come without an eviction (caches.c).
+ * Returns the batch that has it. */
+struct batch *batch_add_eviction(struct replica *replica, const struct command_call *call);
 /* A command of another node's client, with the number that it has there. */
 void batch_add_forwarded(struct replica *replica, struct script_origin origin,
                          const struct command_call *call);

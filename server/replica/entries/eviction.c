@@ -242,9 +242,8 @@ static void propose(const struct sample *sample, uint32_t count, uint8_t databas
     }
     arguments[0] = command_name_argument(command);
     arguments[1] = (struct argument){versions, keys * MAP_VERSION_BYTES};
-    batch_add_write(replica, (struct requester){0},
-                    &(struct command_call){command, arguments, (uint32_t)(EVICT_FIRST_KEY + keys), database});
-    struct batch *batch = replica->batches->unsealed.last;
+    struct batch *batch = batch_add_eviction(
+        replica, &(struct command_call){command, arguments, (uint32_t)(EVICT_FIRST_KEY + keys), database});
     batch->evicts.first_choice =
         batch->evicts.keys == 0 ? replica->caches->choice : batch->evicts.first_choice;
     batch->evicts.keys += keys;

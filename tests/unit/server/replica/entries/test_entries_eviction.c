@@ -67,6 +67,31 @@ static void test_keys_on_their_way_are_not_chosen_again(void **state)
     cluster_destroy(cluster);
 }
 
+/* The leader takes far longer for these entries than a node waits for an eviction before it refuses. */
+static void test_an_eviction_does_not_wait_behind_a_long_queue(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_cache(false);
+    struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
+    struct cluster_client *writer = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    fill(leader, 0, 20);
+    replica_options(leader->replica)->entry_bytes_max = 100;
+    cluster->delay_ms_min = cluster->delay_ms_max = 25;
+    for (int i = 0; i < 200; i++) {
+        cluster_send_set(writer, "queued", 100);
+    }
+    cluster_run(cluster, 100);
+    for (uint64_t id = 1; id <= 3; id++) {
+        replica_options(cluster_node(cluster, id)->replica)->data_bytes_max = 10 * KEY_BYTES;
+    }
+    cluster_run(cluster, 7000);
+    assert_false(cluster_has_event(leader, "over-maxmemory") ||
+                 cluster_has_event(follower, "over-maxmemory"));
+    cluster_run(cluster, 7000);
+    assert_just_within(leader);
+    cluster_destroy(cluster);
+}
+
 /* Also where the cursor comes to its end. */
 static void test_a_small_cache_keeps_what_is_in_use(void **state)
 {
@@ -199,6 +224,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_keys_on_their_way_are_not_chosen_again),
+        cmocka_unit_test(test_an_eviction_does_not_wait_behind_a_long_queue),
         cmocka_unit_test(test_a_small_cache_keeps_what_is_in_use),
         cmocka_unit_test(test_keys_that_are_only_on_the_disk_are_evicted),
         cmocka_unit_test(test_writes_cannot_outrun_eviction),
