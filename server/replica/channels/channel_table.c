@@ -152,18 +152,21 @@ uint32_t channel_count_here(const struct channel *channel, struct channel_gatewa
     }
     uint32_t count = channel->here_count;
     for (uint32_t i = 0; i < channel->interests_count; i++) {
-        count -= channel->interests[i].member == CHANNEL_MEMBER_HERE ? channel->interests[i].count : 0;
+        const struct channel_interest *interest = &channel->interests[i];
+        if (interest->member == CHANNEL_MEMBER_HERE && !channel_interest_has_ended(interest)) {
+            count -= interest->count;
+        }
     }
     return count;
 }
 
-/* It has come, or has left. */
-static void count_for_gateway(struct channel_table *table, const struct subscription *subscription, bool adds)
+void channel_table_count_for_gateway(struct channel_table *table, struct channel *channel,
+                                     struct channel_gateway gateway, bool adds)
 {
-    const struct channel_gateway gateway = subscription->subscriber->gateway;
     if (gateway.id != 0) {
-        const uint32_t count = channel_count_here(subscription->channel, gateway);
-        set_interest(table, subscription->channel,
+        const uint32_t count = channel_count_here(channel, gateway);
+        assert(adds || count > 0);
+        set_interest(table, channel,
                      (struct channel_interest){CHANNEL_MEMBER_HERE, adds ? count + 1 : count - 1, gateway});
     }
 }
@@ -219,7 +222,7 @@ struct subscription *channel_table_subscribe(struct channel_table *table, struct
     LIST_INSERT_HEAD(&subscriber->subscriptions[kind], subscription, of_subscriber);
     subscriber->counts[kind]++;
     table->additions++;
-    count_for_gateway(table, subscription, true);
+    channel_table_count_for_gateway(table, channel, subscriber->gateway, true);
     return subscription;
 }
 
@@ -237,7 +240,7 @@ void channel_table_unsubscribe(struct channel_table *table, struct subscription 
         resize_here(channel, channel->here_capacity / 2);
     }
     subscription->subscriber->counts[channel->kind]--;
-    count_for_gateway(table, subscription, false);
+    channel_table_count_for_gateway(table, channel, subscription->subscriber->gateway, false);
     LIST_REMOVE(subscription, of_subscriber);
     hash_chains_remove(&table->subscriptions, &subscription->link);
     free(subscription);

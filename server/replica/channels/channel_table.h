@@ -7,6 +7,7 @@
 #ifndef CHANNEL_TABLE_H
 #define CHANNEL_TABLE_H
 
+#include "byte_buffer.h"
 #include "commands_pubsub.h"
 #include "hash_chains.h"
 
@@ -19,6 +20,10 @@ struct channel_gateway {
     uint32_t id, generation;
 };
 
+/* No link has this generation. It stands for subscriptions that have ended, but which the gateway may still
+ * make again. They get no messages, are not counted, and are not among `here`. */
+enum { CHANNEL_GENERATION_ENDED = 0 };
+
 #define CHANNEL_MEMBER_HERE UINT32_MAX
 
 /* The subscribers of a channel at another member, or behind one gateway. */
@@ -27,6 +32,11 @@ struct channel_interest {
     uint32_t count;  /* not 0 */
     struct channel_gateway gateway;
 };
+
+static inline bool channel_interest_has_ended(const struct channel_interest *interest)
+{
+    return interest->gateway.id != 0 && interest->gateway.generation == CHANNEL_GENERATION_ENDED;
+}
 
 struct channel {
     struct hash_link link;
@@ -55,6 +65,7 @@ struct subscriber {
     LIST_HEAD(, subscription) subscriptions[CHANNEL_KINDS];
     uint32_t counts[CHANNEL_KINDS];
     struct channel_gateway gateway; /* that it is behind, for good */
+    struct byte_buffer *ended;      /* may be NULL: see channels_unsubscribe() */
     bool is_apart;                  /* for good: see channels.apart */
 };
 
@@ -85,6 +96,9 @@ void channel_table_unsubscribe(struct channel_table *table, struct subscription 
 /* So many subscribers are at that member from now on; it may be 0. */
 void channel_table_set_interest(struct channel_table *table, enum channel_kind kind, struct argument name,
                                 struct channel_interest interest);
+/* Counts one more, or one less, at this node. It frees no channel. */
+void channel_table_count_for_gateway(struct channel_table *table, struct channel *channel,
+                                     struct channel_gateway gateway, bool adds);
 /* It has none any more. Walks all channels. */
 void channel_table_forget_member(struct channel_table *table, uint32_t member);
 

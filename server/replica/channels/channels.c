@@ -100,6 +100,20 @@ void channels_subscribe(struct replica *replica, struct subscriber *subscriber, 
     }
 }
 
+static void count_ended(struct replica *replica, struct channel *channel, uint32_t gateway_id, bool adds)
+{
+    const struct channel_gateway gateway = {gateway_id, CHANNEL_GENERATION_ENDED};
+    channel_table_count_for_gateway(&replica->channels->table, channel, gateway, adds);
+    relay_tell_interest(replica, &replica->channels->relay, channel, gateway);
+}
+
+void channels_forget_ended(struct replica *replica, struct channel *channel, uint32_t gateway_id)
+{
+    channel_hold(channel);
+    count_ended(replica, channel, gateway_id, false);
+    channel_table_release(&replica->channels->table, channel);
+}
+
 void channels_unsubscribe(struct replica *replica, struct subscription *subscription)
 {
     struct channels *channels = replica->channels;
@@ -109,6 +123,10 @@ void channels_unsubscribe(struct replica *replica, struct subscription *subscrip
         return;
     }
     const struct channel_gateway gateway = subscription->subscriber->gateway;
+    if (subscription->subscriber->ended != NULL) {
+        count_ended(replica, channel, gateway.id, true);
+        byte_buffer_append(subscription->subscriber->ended, &channel, sizeof(struct channel *));
+    }
     channel_hold(channel);
     channel_table_unsubscribe(&channels->table, subscription);
     relay_tell_interest(replica, &channels->relay, channel, gateway);
@@ -131,7 +149,7 @@ static bool counts_elsewhere(const struct replica *replica, const struct channel
 {
     const struct known_gateway *gateway =
         interest->gateway.id == 0 ? NULL : gateway_table_find(replica->gateways, interest->gateway.id);
-    return interest->member != CHANNEL_MEMBER_HERE &&
+    return interest->member != CHANNEL_MEMBER_HERE && !channel_interest_has_ended(interest) &&
            (gateway == NULL || gateway->is.generation == interest->gateway.generation);
 }
 
@@ -146,7 +164,7 @@ uint64_t channels_count_subscribers(const struct replica *replica, const struct 
 
 struct audience {
     uint64_t count;
-    bool is_here, has_gateway;
+    bool is_here, has_gateway, has_ended;
     relay_members members;
     struct byte_buffer *targets; /* may be NULL */
 };
@@ -162,6 +180,7 @@ static void add_audience(const struct replica *replica, struct audience *audienc
     for (uint32_t i = 0; i < channel->interests_count; i++) {
         const struct channel_interest *interest = &channel->interests[i];
         audience->has_gateway = audience->has_gateway || interest->gateway.id != 0;
+        audience->has_ended = audience->has_ended || channel_interest_has_ended(interest);
         if (interest->member != CHANNEL_MEMBER_HERE) {
             audience->members |= (relay_members)1 << interest->member;
         }
@@ -204,7 +223,8 @@ bool channels_may_reach_gateway(struct replica *replica, const struct published 
 bool channels_find_targets_here(struct replica *replica, const struct published *message,
                                 struct byte_buffer *targets)
 {
-    return find_audience(replica, message, targets).members == 0;
+    const struct audience audience = find_audience(replica, message, targets);
+    return audience.members == 0 && !audience.has_ended;
 }
 
 void channels_note_shortcut(struct replica *replica, const struct published *message)

@@ -75,7 +75,10 @@ const char *channels_refuse(const struct replica *replica, const struct subscrib
  * UINT64_MAX: it is new. */
 void channels_subscribe(struct replica *replica, struct subscriber *subscriber, enum channel_kind kind,
                         struct argument name, uint64_t resumed_ms);
+/* If its subscriber has `ended`, a pointer to the channel is appended there. The channel's messages then go
+ * through the log until channels_forget_ended(). */
 void channels_unsubscribe(struct replica *replica, struct subscription *subscription);
+void channels_forget_ended(struct replica *replica, struct channel *channel, uint32_t gateway_id);
 void channels_unsubscribe_all(struct replica *replica, struct subscriber *subscriber);
 
 /* ---- messages ---- */
@@ -93,7 +96,7 @@ uint64_t channels_announce_users(struct replica *replica);
 uint64_t channels_count_audience(struct replica *replica, const struct published *message);
 bool channels_may_reach_gateway(struct replica *replica, const struct published *message);
 /* Appends a pointer to its channel and to each pattern that matches, if they have subscribers. False: some of
- * these are at other nodes, or there is no time to find out. */
+ * these are at other nodes or have just ended, or there is no time to find out. */
 bool channels_find_targets_here(struct replica *replica, const struct published *message,
                                 struct byte_buffer *targets);
 /* It has gone to those. */

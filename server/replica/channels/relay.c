@@ -67,7 +67,9 @@ static void say_interest(const struct replica *replica, struct relay_link *link,
 static void say_all_interest(const struct replica *replica, struct relay_link *link,
                              const struct channel *channel)
 {
-    say_interest(replica, link, channel, (struct channel_gateway){0});
+    if (channel->here_count > 0) {
+        say_interest(replica, link, channel, (struct channel_gateway){0});
+    }
     for (uint32_t i = 0; i < channel->interests_count; i++) {
         if (channel->interests[i].member == CHANNEL_MEMBER_HERE) {
             say_interest(replica, link, channel, channel->interests[i].gateway);
@@ -80,9 +82,7 @@ static void tell_all_interest(const struct replica *replica, struct relay *relay
     for (int kind = 0; kind < CHANNEL_KINDS; kind++) {
         for (const struct channel *channel = TAILQ_FIRST(&relay->table->of_kind[kind]); channel != NULL;
              channel = TAILQ_NEXT(channel, of_kind)) {
-            if (channel->here_count > 0) {
-                say_all_interest(replica, link, channel);
-            }
+            say_all_interest(replica, link, channel);
         }
     }
     relay_say_index(replica, link, relay->users_index, true); /* before it sends any message */

@@ -143,7 +143,8 @@ def test_gateway_tells_nothing_to_strangers(steady):
         gateway.command("SET", "k", "private", "GET")
         attach(leader, "s" * 32).close()
         assert b"s" * 32 not in monitor.read_for(0.2) + repr(leader.command("SLOWLOG", "GET", 100)).encode() + leader.log_text().encode()
-        for words in ((2, "s" * 32, 1, "n"), (1, "short", 1, "n"), (1, "s" * 32, -1, "n"), (1, "s" * 32, 1, "<b>"), (1,)):
+        for words in ((2, "s" * 32, 1, "n"), (1, "short", 1, "n"), (1, "s" * 32, -1, "n"), (1, "s" * 32, 0, "n"),
+                      (1, "s" * 32, 1, "<b>"), (1,)):
             assert connection.command("GATEWAY", "ATTACH", *words).code == "ERR"
         assert gateway.command("GATEWAY", "ATTACH", 1, "s" * 32, 2, "n").code == "ERR"
         connection.command("AUTH", "application", "")

@@ -35,8 +35,8 @@ static const char *read_record(const struct replica *replica, const struct argum
         return "ERR this node does not know the protocol of the gateway: upgrade the nodes first";
     }
     if (secret->size != GATEWAY_SECRET_BYTES ||
-        !number_parse_uint64(arguments[4].bytes, arguments[4].size, &generation) || generation > UINT32_MAX ||
-        !gateway_name_is_valid(*name)) {
+        !number_parse_uint64(arguments[4].bytes, arguments[4].size, &generation) || generation == 0 ||
+        generation > UINT32_MAX || !gateway_name_is_valid(*name)) {
         return ERROR_SYNTAX;
     }
     *record = (struct gateway_record){.generation = (uint32_t)generation,

@@ -2,12 +2,14 @@
 #include "lanes.h"
 
 #include "allocate.h"
+#include "ended_subscriptions.h"
 #include "lane_opening.h"
 #include "lane_state.h"
 #include "logged_way.h"
 #include "minimum.h"
 #include "request_sizes.h"
 #include "shortcut.h"
+#include "subscribers.h"
 #include "ticket_reports.h"
 
 #include <stdlib.h>
@@ -28,10 +30,7 @@ void lanes_mark_ready(struct node_lane *lane)
 
 static void send_signal(const struct gateway_link *link, enum frame_kind kind, uint16_t lane)
 {
-    if (link->client->open && !link->client->closing) {
-        frame_write(&link->client->output, kind, lane, NULL, 0);
-        link_note_output(link);
-    }
+    link_send_frame(link, kind, lane, (struct argument){0});
 }
 
 /* ---- memory for flights ---- */
@@ -203,6 +202,7 @@ static bool open_lane(struct gateway_link *link, struct frame frame)
         .own = lane,
         .link = link->client,
         .mark = {.gateway = link->is.id, .generation = link->is.generation, .lane = frame.lane}};
+    client->subscribers->subscriber.ended = &lane->ended_subscriptions;
     links_of(link)->lanes_count++;
     lane_opening_admit(client, &opening, &lane->login);
     if (client->info.is_stranger) {
@@ -407,6 +407,9 @@ static void flush(struct node_lane *lane)
         replica_client_close(client->replica, client);
         return;
     }
+    if (byte_buffer_size(&lane->ended_subscriptions) > 0 && !lane_is_behind(client)) {
+        ended_subscriptions_note_sent(lane);
+    }
     if (left > 0 && lane_allowed_bytes(lane) > 0) {
         lanes_mark_ready(lane);
     }
@@ -432,6 +435,7 @@ static bool may_hold_item(const struct node_lane *lane)
 static void finish(struct node_lane *lane)
 {
     send_signal(lane->link, FRAME_CLOSE, lane->number);
+    ended_subscriptions_note_sent(lane);
     links_of(lane->link)->lanes_count--;
     lane_wait_in(lane, NULL);
     free(lane);
@@ -477,6 +481,8 @@ void lanes_free(struct node_lane *lane)
     lane->number = lane->client->lane.mark.lane;
     lane->ticket = lane->client->lane.ticket;
     assert(link->lanes[lane->number] == lane && links_of(link)->lanes_count > 0);
+    subscribers_unsubscribe_all(lane->client);
+    lane->client->subscribers->subscriber.ended = NULL;
     link->lanes[lane->number] = NULL;
     lane->client->lane.link = NULL;
     if (lane->is_ready) {
@@ -503,11 +509,13 @@ void lanes_close_all(struct gateway_link *link)
                 has_subscribers = true;
                 logged_way_note_lost_gateway(link->client->replica);
             }
+            link->lanes[i]->client->subscribers->subscriber.ended = NULL; /* all messages are logged now */
             replica_client_close(link->client->replica, link->lanes[i]->client);
         }
     }
     assert(TAILQ_EMPTY(&link->ready));
     finish_ended(link, true);
+    ended_subscriptions_note_closed(link);
     free(link->lanes);
 }
 

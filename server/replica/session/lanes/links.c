@@ -5,6 +5,7 @@
 #include "allocate.h"
 #include "batch.h"
 #include "command_text.h"
+#include "ended_subscriptions.h"
 #include "forwarding.h"
 #include "gateway_row.h"
 #include "gateway_story.h"
@@ -238,7 +239,9 @@ static bool take_frame(struct gateway_link *link, struct frame frame)
     } else if (frame.kind == FRAME_PING) {
         take_ping(link, frame.body);
     } else if (frame.kind == FRAME_RECEIPT) {
-        return shortcut_take_receipt(link, frame.body);
+        const bool is_sound = shortcut_take_receipt(link, frame.body);
+        ended_subscriptions_note_receipt(link);
+        return is_sound;
     } else {
         return lanes_take_frame(link, frame);
     }

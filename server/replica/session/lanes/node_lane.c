@@ -10,6 +10,15 @@ void link_note_output(const struct gateway_link *link)
     client_mark_ready(link->client->replica, link->client);
 }
 
+void link_send_frame(const struct gateway_link *link, enum frame_kind kind, uint16_t lane,
+                     struct argument body)
+{
+    if (link->client->open && !link->client->closing) {
+        frame_write(&link->client->output, kind, lane, body.bytes, body.size);
+        link_note_output(link);
+    }
+}
+
 void lane_restart_parser(struct node_lane *lane)
 {
     resp_parser_deinit(&lane->parser);

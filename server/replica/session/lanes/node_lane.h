@@ -46,6 +46,7 @@ struct gateway_link {
     struct lane_list ready; /* they may have replies, or may end */
     struct lane_list ended; /* their FRAME_CLOSE waits for the log */
     struct link_shortcut shortcut;
+    struct byte_buffer ended_subscriptions; /* they wait for a receipt: see ended_subscriptions.h */
     LIST_ENTRY(gateway_link) of_all;
 };
 
@@ -84,7 +85,8 @@ struct node_lane {
     bool is_ready; /* it is in its link's list */
     /* `held`; `asking`, before any byte of its flight; that of the shortcut; `ended`; NULL: none */
     struct lane_list *waits_in;
-    uint16_t number; /* when it has ended, and has no client: what that had */
+    struct byte_buffer ended_subscriptions; /* their channels, until the news of it has left */
+    uint16_t number;                        /* when it has ended, and has no client: what that had */
     uint64_t ticket;
     struct {
         uint64_t serial, due_ms; /* while it waits for receipts */
@@ -94,6 +96,9 @@ struct node_lane {
 
 /* After frames were added to its output. */
 void link_note_output(const struct gateway_link *link);
+/* Nothing happens if the link is closing. */
+void link_send_frame(const struct gateway_link *link, enum frame_kind kind, uint16_t lane,
+                     struct argument body);
 /* It forgets the request that it has begun to parse. */
 void lane_restart_parser(struct node_lane *lane);
 /* Not all that is meant for this client of a gateway has left yet. */

@@ -188,6 +188,13 @@ static void drop_frames(struct attempt *attempt)
     }
 }
 
+static void await_receipt(struct gateway_link *link, uint64_t serial)
+{
+    struct link_shortcut *own = &link->shortcut;
+    own->received = own->received == own->sent ? serial - 1 : own->received;
+    own->sent = links_of(link)->shortcut.serial = serial;
+}
+
 /* The publisher's own gateway sends no receipt: it gets the replies behind the frame. Returns the serial
  * number of the receipts that are owed; 0: none is. */
 static uint64_t send_frames(struct attempt *attempt)
@@ -206,8 +213,7 @@ static uint64_t send_frames(struct attempt *attempt)
         byte_buffer_deinit(&to->frame);
         link_note_output(link);
         if (link != own) {
-            to->received = to->received == to->sent ? serial - 1 : to->received;
-            to->sent = attempt->all->serial = serial;
+            await_receipt(link, serial);
         }
     }
     return attempt->all->serial == serial ? serial : 0;
@@ -269,6 +275,14 @@ static void send_all_by_log(struct shortcut *all)
         lane->link->shortcut.series = 0;
         release(lane);
     }
+}
+
+uint64_t shortcut_ask_for_receipt(struct gateway_link *link)
+{
+    const struct frame_messages head = {.serial = links_of(link)->shortcut.serial + 1};
+    link_send_frame(link, FRAME_MESSAGES, 0, (struct argument){(const uint8_t *)&head, sizeof head});
+    await_receipt(link, head.serial);
+    return head.serial;
 }
 
 static bool owes_receipt(const struct gateway_link *link)

@@ -17,6 +17,8 @@
 bool shortcut_holds(struct node_lane *lane);
 /* Its flight is answered, or its client closed. */
 void shortcut_forget(struct node_lane *lane);
+/* Returns its serial number. When it comes, the gateway has all that is in the link's output now. */
+uint64_t shortcut_ask_for_receipt(struct gateway_link *link);
 /* A FRAME_RECEIPT. False: it is broken. */
 bool shortcut_take_receipt(struct gateway_link *link, struct argument body);
 void shortcut_note_closed(struct gateway_link *link);

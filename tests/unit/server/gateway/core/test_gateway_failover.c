@@ -218,6 +218,67 @@ static void subscribers_are_kept(void **state)
                    MESSAGE("b", "2") "*4\r\n$8\r\npmessage\r\n$2\r\nc*\r\n$1\r\nc\r\n$1\r\n3\r\n");
 }
 
+/* The subscription ends at the node, but the gateway does not hear of it, and makes it again. */
+static void a_subscription_whose_end_is_lost_has_no_gap(void **state)
+{
+    static const struct {
+        const char *own, *of_others, *reply;
+    } ENDS[] = {
+        {"UNSUBSCRIBE c", NULL, "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n"},
+        {"RESET", NULL, "+RESET\r\n"},
+        {NULL, "CLIENT KILL TYPE pubsub", ""},
+    };
+    const struct gateway_scene *scene = *state;
+    struct cluster *cluster = scene->cluster;
+    struct cluster_gateway *other =
+        cluster_start_gateway(cluster, cluster_gateway_options(scene->wire->node));
+    struct cluster_client *publishers[] = {
+        cluster_connect_to_gateway(other),
+        cluster_connect(cluster_follower(cluster, 1), CLUSTER_PLAIN_LISTENER)};
+    for (size_t i = 0; i < 2 * (sizeof ENDS / sizeof *ENDS); i++) {
+        struct cluster_client *subscriber = scene_connect(scene, "SUBSCRIBE c");
+        struct cluster_wire *wire = scene->gateway->attached;
+        char expected[200];
+        cluster_run(cluster, MESSAGES_KEPT_MS + 1000); /* until then all messages go through the log */
+        cluster_forget_received(subscriber);
+        wire->loses_replies = true;
+        if (ENDS[i / 2].own != NULL) {
+            scene_send(subscriber, ENDS[i / 2].own);
+        } else {
+            scene_ask(cluster_connect(wire->node, CLUSTER_PLAIN_LISTENER), ENDS[i / 2].of_others, ":1\r\n");
+        }
+        scene_ask(publishers[i % 2], "*3\r\n$7\r\nPUBLISH\r\n$1\r\nc\r\n$1\r\n1", ":0\r\n");
+        scene_ask(publishers[i % 2], "EVAL \"return redis.call('PUBLISH', 'c', 2)\" 0", ":0\r\n");
+        scene_ask(publishers[i % 2], "PUBSUB CHANNELS", "*0\r\n");
+        wire->is_cut = true;
+        (void)snprintf(expected, sizeof expected, MESSAGE("c", "1") MESSAGE("c", "2") "%s",
+                       ENDS[i / 2].reply);
+        cluster_expect(subscriber, expected);
+        cluster_disconnect(subscriber);
+    }
+}
+
+static void messages_leave_the_log_once_the_gateway_knows_of_an_end(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *stays = scene_connect(scene, "SUBSCRIBE c");
+    struct cluster_client *unsubscribes = scene_connect(scene, "SUBSCRIBE c d");
+    struct cluster_client *closes = scene_connect(scene, "PSUBSCRIBE *");
+    cluster_run(scene->cluster, MESSAGES_KEPT_MS + 1000);
+    cluster_forget_received(stays);
+    scene_send(unsubscribes, "UNSUBSCRIBE");
+    cluster_disconnect(closes);
+    cluster_run(scene->cluster, 20);
+    const struct cluster_node *leader = cluster_find_leader(scene->cluster);
+    const uint64_t last = cluster_last_index(leader);
+    scene_ask(cluster_connect(cluster_follower(scene->cluster, 1), CLUSTER_PLAIN_LISTENER), "PUBLISH d 1",
+              ":0\r\n");
+    scene_ask(cluster_connect_to_gateway(scene->gateway), "*3\r\n$7\r\nPUBLISH\r\n$1\r\nc\r\n$1\r\n2",
+              ":1\r\n");
+    cluster_expect(stays, MESSAGE("c", "2"));
+    assert_int_equal(cluster_last_index(leader), last);
+}
+
 static void a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus(void **state)
 {
     (void)state;
@@ -270,6 +331,8 @@ int main(void)
         SCENE(a_select_that_loses_its_right_while_it_waits_gets_no_ok, at_follower),
         SCENE(subscribers_are_kept, at_leader),
         SCENE(subscribers_are_kept, at_follower),
+        SCENE(a_subscription_whose_end_is_lost_has_no_gap, at_leader),
+        SCENE(messages_leave_the_log_once_the_gateway_knows_of_an_end, at_leader),
         cmocka_unit_test(a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus),
         SCENE(a_stop_does_not_end_a_request_that_waits_at_the_node, at_only_node),
     };
