@@ -75,9 +75,9 @@ static void on_report(void *target, uint64_t incarnation)
     }
 }
 
-/* A small map has no room for the pages that a snapshot or a long read keeps from being used again; and free
- * pages need not lie side by side, as a large value wants them. Once either has made the file grow to the
- * map's end, the latter also holds for smaller values. */
+/* A small map has no room for the pages that a snapshot or a long read keeps from being used again. And a
+ * large value wants its pages side by side: once the file has grown to the map's end, half of them may be
+ * free, but scattered. The node must recover from both. */
 static bool may_find_no_room(const struct sim_node *node, const struct disk_job *job)
 {
     struct map_usage usage;
@@ -87,11 +87,11 @@ static bool may_find_no_room(const struct sim_node *node, const struct disk_job 
     }
     map_get_usage(job->map, &usage);
     map_get_room_wanted(job->map, &wanted);
-    uint64_t run_bytes = wanted.run_pages * (uint64_t)sysconf(_SC_PAGESIZE);
+    const uint64_t run_bytes = wanted.run_pages * (uint64_t)sysconf(_SC_PAGESIZE);
+    const bool are_scattered = wanted.run_pages > 2 && usage.file_bytes + run_bytes > usage.map_bytes &&
+                               usage.used_bytes <= usage.map_bytes / 2;
     return (node->replica != NULL && map_readers_has(node->replica, job->map)) ||
-           run_bytes > usage.map_bytes / 10 ||
-           (node->disk.has_filled_map && wanted.run_pages > 2 &&
-            usage.file_bytes + run_bytes > usage.map_bytes);
+           run_bytes > usage.map_bytes / 10 || are_scattered;
 }
 
 static void run(struct sim_node *node, struct disk_job *job)
@@ -109,7 +109,6 @@ static void run(struct sim_node *node, struct disk_job *job)
     if (done) {
         disk_job_run(job);
         if (may_find_no_room(node, job)) {
-            disk->has_filled_map = true;
             sim_trace(node->sim, node, SIM_TRACE_STORY, "a checkpoint finds no room");
             return;
         }
