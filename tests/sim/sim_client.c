@@ -9,7 +9,6 @@
 #include "sim_workload.h"
 
 #include "command.h"
-#include "membership.h"
 #include "minimum.h"
 #include "replica_state.h"
 
@@ -169,8 +168,8 @@ bool sim_client_has_waited(const struct sim *sim, uint64_t sent_us)
 {
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         const struct sim_node *node = sim->nodes[i];
-        if (node->snapshot_us >= sent_us || node->gone_us >= sent_us ||
-            (node->replica != NULL && (node->replica->membership->left || node->replica->is_stuck))) {
+        if (node->snapshot_us >= sent_us || node->gone_us >= sent_us || node->gave_up_us >= sent_us ||
+            sim_node_gives_up(node)) {
             return true;
         }
     }
@@ -285,6 +284,18 @@ static bool connect_somewhere(struct sim_client *client)
 
 /* Without snapshots a member that is further behind than eight tails of the log cannot catch up, so clients
  * wait before it comes to that. What is not committed yet is the rest. */
+/* Clients that are told -UNKNOWN would keep the queue growing for ever. */
+static bool leader_is_overloaded(const struct sim *sim)
+{
+    enum { WAITING_ENTRIES_MAX = 2 };
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        if (sim_promise_unproposed_count(sim->nodes[i]) > WAITING_ENTRIES_MAX) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool sim_client_somebody_lags(const struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->nodes_count && sim->knobs.snapshots == 0; i++) {
@@ -292,7 +303,7 @@ bool sim_client_somebody_lags(const struct sim *sim)
             return true;
         }
     }
-    return sim->clients_rest;
+    return sim->clients_rest || (sim->clients_are_patient && leader_is_overloaded(sim));
 }
 
 bool sim_client_writers_wait(const struct sim *sim)

@@ -15,7 +15,7 @@ void sim_client_create_all(struct sim *sim);
 void sim_client_destroy_all(struct sim *sim);
 /* They begin to send. */
 void sim_client_start_all(struct sim *sim);
-/* A member is so far behind that nothing may be added to the log. */
+/* A member, or the leader's queue, is so far behind that nothing may be added to the log. */
 bool sim_client_somebody_lags(const struct sim *sim);
 /* That, or an import is the only one that may write. */
 bool sim_client_writers_wait(const struct sim *sim);

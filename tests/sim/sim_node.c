@@ -19,6 +19,9 @@
 #include "sim_stream.h"
 #include "sim_witness.h"
 
+#include "membership.h"
+#include "replica_state.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -316,6 +319,11 @@ void sim_node_start_in(struct sim_node *node, uint64_t in_us)
 
 /* ---- ending -------------------------------------------------------------------------------------- */
 
+bool sim_node_gives_up(const struct sim_node *node)
+{
+    return node->replica != NULL && (node->replica->membership->left || node->replica->is_stuck);
+}
+
 static void close_process(struct sim_node *node)
 {
     node->silent = true;
@@ -323,6 +331,9 @@ static void close_process(struct sim_node *node)
     sim_stream_node_ended(node);
     sim_connection_node_ended(node);
     sim_copy_keep_memory(node);
+    if (sim_node_gives_up(node)) {
+        node->gave_up_us = node->sim->now_us;
+    }
     replica_destroy(node->replica);
     node->replica = NULL;
     log_store_close(node->log);

@@ -5,6 +5,9 @@
 #include "sim_entries.h"
 #include "sim_members.h"
 
+#include "batch.h"
+#include "replica_state.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -541,6 +544,11 @@ bool sim_promise_holds(const struct sim_node *node, struct raft_entry_id id)
 uint64_t sim_promise_last_index(const struct sim_node *node)
 {
     return disk_of(node)->last.index;
+}
+
+uint32_t sim_promise_unproposed_count(const struct sim_node *node)
+{
+    return node->replica == NULL ? 0 : node->replica->batches->unsealed.count;
 }
 
 uint64_t sim_promise_base_index(const struct sim_node *node)

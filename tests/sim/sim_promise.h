@@ -56,6 +56,8 @@ const struct raft_entry *sim_promise_committed_entry(struct sim *sim, uint64_t i
 uint64_t sim_promise_rival_terms(const struct sim *sim);
 /* Bytes of committed entries that the node's disk does not have. */
 uint64_t sim_promise_lag_bytes(const struct sim_node *node);
+/* Entries that wait at a leader for their place in the log. */
+uint32_t sim_promise_unproposed_count(const struct sim_node *node);
 uint64_t sim_promise_base_index(const struct sim_node *node);
 
 #endif

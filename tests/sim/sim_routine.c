@@ -6,7 +6,7 @@
 
 enum {
     PATIENCE_US = 5000000,
-    LONG_PATIENCE_US = 15000000,
+    LONG_PATIENCE_US = 60000000, /* an upload passes a long queue several times */
     AGAIN_US = 40000,
     HOPS_ONE_IN = 50,
     TEXT_BYTES = 400
