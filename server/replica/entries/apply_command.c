@@ -114,15 +114,18 @@ static void clear_reply(struct application *application)
     }
 }
 
-/* A script was counted when it ran. Of a pop or a large write, the command inside counts; and ONCE, where
- * it is answered. */
+/* A script counts when it runs, or by the leader's note (counted_calls.h). Of a pop or a large write, the
+ * command inside counts; and ONCE, where it is answered. */
 static bool is_counted_here(const struct application *application, const struct command_call *call,
                             const struct answer *answer)
 {
     const uint16_t opcode = call->command->opcode;
     const bool has_client = answer->info != NULL;
+    if (opcode == COMMAND_OPCODE_EFFECTS &&
+        (application->batch != NULL || (has_client && !transaction_is(answer->sent)))) {
+        return false;
+    }
     return !answer->replies_alone && !command_is_internal_write(call->command) &&
-           (application->batch == NULL || opcode != COMMAND_OPCODE_EFFECTS) &&
            (has_client || application->mark.gateway == 0) &&
            (opcode != COMMAND_OPCODE_POP || (has_client && call->count > TRANSACTION_FIRST_COMMAND + 1));
 }
@@ -169,7 +172,6 @@ bool apply_command(struct replica *replica, const struct command_call *call, str
         .session.selection = answer.selection,
         .session.run_inside = answer.run_inside,
         .counts.sent = answer.sent,
-        .counts.subcommand = answer.subcommand,
         .counts.capitals = answer.capitals,
         .memory = &memory,
         .session.replies_alone = answer.replies_alone,

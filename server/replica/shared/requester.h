@@ -41,7 +41,6 @@ struct answer {
     struct selection *selection;
     void (*run_inside)(struct command_context *context);
     const struct command *sent; /* by the client; NULL: nobody waits */
-    const struct command_subcommand *subcommand;
     uint32_t capitals;
     bool replies_alone, may_block, has_waited;
     bool *has_changed_users;

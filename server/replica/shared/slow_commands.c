@@ -86,6 +86,13 @@ static void resize(struct command_slow_log *log, uint32_t room)
     log->begin = begin;
 }
 
+/* The leader's slow log has it too, and a gateway shows only that entry. */
+static bool has_run_at_leader(const struct command_context *context)
+{
+    return context->command->opcode == COMMAND_OPCODE_EFFECTS ||
+           (context->mode == COMMAND_IN_ENTRY && command_runs_script(context->command));
+}
+
 static void keep(const struct replica *replica, struct command_slow_log *log,
                  const struct command_context *context, const struct client_info *client,
                  uint64_t microseconds)
@@ -100,7 +107,7 @@ static void keep(const struct replica *replica, struct command_slow_log *log,
     byte_buffer_deinit(&slow->arguments);
     *slow = (struct command_slow){
         .id = log->end, .unix_ms = replica->wall_clock_ms, .microseconds = microseconds};
-    if (context->command->opcode != COMMAND_OPCODE_EFFECTS) {
+    if (!has_run_at_leader(context)) {
         slow->cluster_id = log->last_cluster_id =
             max_u64(log->last_cluster_id + 1, replica->io.wall_clock_us(replica->io.context));
     }

@@ -85,6 +85,18 @@ def test_scripts_in_a_transaction_count_under_their_names(addresses, requests):
     compare(addresses, observe)
 
 
+@pytest.mark.parametrize("requests", ["MULTI; INCR a; %s; EXEC", "%s"])
+def test_a_slow_script_has_its_time_and_one_slowlog_entry(addresses, requests):
+    def observe(client, observer):
+        run(observer, "CONFIG SET slowlog-log-slower-than 1000; CONFIG RESETSTAT; SLOWLOG RESET")
+        run(client, "CLIENT SETNAME shop; " + requests % "EVAL 'for i = 1, 3e6 do end' 1 a")
+        entries = [entry for entry in observer.command("SLOWLOG", "GET", -1) if entry[3][0] == b"EVAL"]
+        counted = int(re.findall(rb"cmdstat_eval:calls=1,usec=(\d+)", observer.command("INFO", "commandstats"))[0])
+        return counted >= 1000, [(entry[3], entry[5]) for entry in entries]
+
+    compare(addresses, observe)
+
+
 @pytest.mark.parametrize("requests", ["MULTI; SET a 1; PUBLISH c m; DEL a; PUBLISH c n; SET b 1; EXEC", "{script}",
                                       "MULTI; SET b 1; {script}; PUBLISH c n; EXEC"])
 def test_messages_keep_their_place_among_keyspace_events(addresses, requests):

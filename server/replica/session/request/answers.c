@@ -39,16 +39,6 @@ static struct lane_mark mark(struct requester requester)
     return requester.client == NULL ? (struct lane_mark){0} : client_mark(requester.client, requester.number);
 }
 
-/* Of SCRIPT and its like: they came by the log from the leader, which ran them. */
-static const struct command_subcommand *find_subcommand(struct replica *replica, const struct slot *slot)
-{
-    if (slot->command->subcommands == NULL || slot->encoded == NULL) {
-        return NULL;
-    }
-    const struct argument_list *sent = client_decode(replica, slot->command, slot->encoded);
-    return sent->count < 2 ? NULL : command_find_subcommand(slot->command, &sent->items[1]);
-}
-
 static struct answer begin_answer(struct replica *replica, struct requester requester)
 {
     struct replica_client *client = requester.client;
@@ -67,7 +57,6 @@ static struct answer begin_answer(struct replica *replica, struct requester requ
         .selection = &client->info.selection,
         .run_inside = local_command_run_inside,
         .sent = slot->command,
-        .subcommand = find_subcommand(replica, slot),
         .capitals = client_begin_run(client, requester.number),
         .replies_alone = slot->replies_alone,
         .has_changed_users = &client->access->has_changed_users,

@@ -5,6 +5,7 @@
 #include "minimum.h"
 #include "replica_state.h"
 #include "scripting_internal.h"
+#include "slow_commands.h"
 #include "statistics.h"
 
 #include <endian.h>
@@ -19,6 +20,7 @@ enum sum_kind {
     SUM_ERRORS = 2,   /* text: their code */
     SUM_LOOKUPS = 3,  /* of keys; those that missed have failed */
     SUM_DENIALS = 4,  /* subject: the reason; text: the object */
+    SUM_TIME = 5,     /* of the script itself */
 };
 
 /* Little-endian in the note. */
@@ -122,14 +124,19 @@ void counted_calls_note_denial(struct replica_client *client, struct acl_log_eve
         event.object);
 }
 
-void counted_calls_record(struct scripting *scripting, const char *own_error)
+void counted_calls_note_own_error(struct scripting *scripting, const char *error)
+{
+    if (byte_buffer_size(&scripting->job.sums) > 0) {
+        add_errors(scripting, error, -1); /* the other node counts it with the script's reply */
+    }
+}
+
+void counted_calls_record(struct scripting *scripting, uint64_t nanoseconds)
 {
     struct byte_buffer *sums = &scripting->job.sums;
-    if (byte_buffer_size(sums) > 0) {
-        add_errors(scripting, own_error, -1); /* the other node counts it with the script's reply */
-        (void)script_output_add_note(scripting, SCRIPT_NOTE_STATISTICS, argument_of_buffer(sums));
-        byte_buffer_append(&scripting->job.recorded_sums, byte_buffer_front(sums), byte_buffer_size(sums));
-    }
+    add(scripting, (struct sum){.kind = SUM_TIME, .nanoseconds = nanoseconds}, argument_of_text(""));
+    (void)script_output_add_note(scripting, SCRIPT_NOTE_STATISTICS, argument_of_buffer(sums));
+    byte_buffer_append(&scripting->job.recorded_sums, byte_buffer_front(sums), byte_buffer_size(sums));
     byte_buffer_deinit(sums);
 }
 
@@ -175,7 +182,7 @@ static void take_denials(struct replica_client *client, const struct sum *sum, s
     }
 }
 
-static void take_sums(struct replica_client *client, struct argument sums)
+static void take_sums(struct replica_client *client, struct argument sums, uint64_t *script_ns)
 {
     struct replica *replica = client->replica;
     struct sum sum;
@@ -190,29 +197,43 @@ static void take_sums(struct replica_client *client, struct argument sums)
             replica->statistics->counts.keys_missed_total += sum.failed;
         } else if (sum.kind == SUM_DENIALS) {
             take_denials(client, &sum, text);
+        } else if (sum.kind == SUM_TIME) {
+            *script_ns = sum.nanoseconds;
         }
     }
 }
 
-static void take_of_script(struct replica_client *client, const struct command_call *effects)
+/* Returns the script's own time in nanoseconds; 0: the leader has not told it. */
+static uint64_t take_of_script(struct replica_client *client, const struct command_call *effects)
 {
+    uint64_t script_ns = 0;
     FOR_EACH_COMMAND (walk, effects) {
         const struct script_note note = script_note_read(&walk.call);
         if (note.kind == SCRIPT_NOTE_STATISTICS) {
-            take_sums(client, note.content);
+            take_sums(client, note.content, &script_ns);
         }
     }
+    return script_ns;
 }
 
-/* `sent`: a command of a transaction that the leader has answered. */
-static void count_answered(struct replica *replica, const struct command_call *sent, struct argument reply)
+/* `sent`: a command that the leader has answered, alone or in a transaction. */
+static void count_answered(struct replica_client *client, const struct command_call *sent,
+                           struct argument reply, uint64_t nanoseconds)
 {
+    struct replica *replica = client->replica;
     const bool is_error = reply.size > 0 && reply.bytes[0] == '-';
     const struct sum sum = {.kind = command_runs_script(sent->command) ? SUM_CALLS : SUM_REJECTED,
                             .subject = sent->command->opcode,
                             .count = 1,
-                            .failed = is_error};
+                            .failed = is_error,
+                            .nanoseconds = nanoseconds};
     take_calls(replica, &sum, sent->count > 1 ? sent->arguments[1] : argument_of_text(""));
+    if (sum.kind == SUM_CALLS) {
+        struct command_context context = command_call_context(COMMAND_IN_ENTRY, sent, NULL, NULL, 0);
+        context.counts.capitals = client->shown_capitals;
+        slow_commands_note(replica, &replica->statistics->commands, &context, &client->info,
+                           nanoseconds / 1000);
+    }
     if (is_error) {
         size_t end = 1;
         while (end < reply.size && strchr(" \r\n", reply.bytes[end]) == NULL) {
@@ -224,17 +245,24 @@ static void count_answered(struct replica *replica, const struct command_call *s
 
 void counted_calls_take(struct replica_client *client, uint64_t number, const struct command_call *done)
 {
-    if (done->command->opcode == COMMAND_OPCODE_EFFECTS) {
-        take_of_script(client, done);
+    const struct slot *slot = client_slot(client, number);
+    if (done->command->opcode == COMMAND_OPCODE_EFFECTS && !transaction_is(slot->command)) {
+        const uint64_t nanoseconds = take_of_script(client, done);
+        const struct argument_list *words = client_decode(client->replica, slot->command, slot->encoded);
+        const struct command_call script = {slot->command, words->items, words->count, done->database};
+        count_answered(client, &script, done->arguments[1], nanoseconds);
+        return;
+    }
+    if (done->command->opcode == COMMAND_OPCODE_EFFECTS) { /* the transaction was not carried out */
+        (void)take_of_script(client, done);
         return;
     }
     struct argument_list arguments = {0};
-    const struct command_call exec = command_call_read_own(client_slot(client, number)->encoded, &arguments);
+    const struct command_call exec = command_call_read_own(slot->encoded, &arguments);
     struct transaction_walk sent = transaction_walk_all(&exec);
     FOR_EACH_COMMAND (walk, done) {
         if (transaction_walk_next(&sent) && walk.call.command->opcode == COMMAND_OPCODE_EFFECTS) {
-            count_answered(client->replica, &sent.call, walk.call.arguments[1]);
-            take_of_script(client, &walk.call);
+            count_answered(client, &sent.call, walk.call.arguments[1], take_of_script(client, &walk.call));
         }
     }
     transaction_end_walk(&sent);

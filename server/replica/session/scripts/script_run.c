@@ -37,8 +37,9 @@ static void end_script(struct scripting *scripting, const char *error)
                        "%s. Nothing was carried out.", scripting->lack_of_room);
         scripting->excess = scripting->output_error;
     }
-    const bool is_own_error = error != NULL && statistics_is_same_error(error, scripting->call_error);
-    counted_calls_record(scripting, is_own_error ? scripting->call_error : NULL);
+    if (error != NULL && statistics_is_same_error(error, scripting->call_error)) {
+        counted_calls_note_own_error(scripting, scripting->call_error);
+    }
     shown_calls_record(scripting);
 }
 
@@ -119,7 +120,8 @@ void script_run_counted(struct scripting *scripting, struct command_context *con
     if (scripting->job.was_counted) {
         command_run(context);
     } else if (client->kind == CLIENT_REMOTE) {
-        (void)statistics_run_for_other_node(scripting->replica, context, &client->info);
+        const uint64_t ns = statistics_run_for_other_node(scripting->replica, context, &client->info);
+        counted_calls_record(scripting, ns);
     } else {
         statistics_run(scripting->replica, context, &client->info);
     }

@@ -10,7 +10,7 @@
 /* The numbers are in the log. */
 enum script_note_kind {
     SCRIPT_NOTE_NONE = 0,
-    SCRIPT_NOTE_STATISTICS = 1, /* of the script's calls, for INFO and ACL LOG */
+    SCRIPT_NOTE_STATISTICS = 1, /* of the script and its calls, for INFO, SLOWLOG and ACL LOG */
     SCRIPT_NOTE_MONITOR_LINES = 2,
     SCRIPT_NOTE_READ_KEY = 3,  /* for CLIENT TRACKING */
     SCRIPT_NOTE_READ_MORE = 4, /* the same, without content: too many keys to name */
