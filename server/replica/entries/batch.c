@@ -105,7 +105,7 @@ void batch_release(struct replica *replica, struct batch *batch)
     batch->waiters_count = 0;
     batch->commands_count = batch->clients_writes = 0;
     batch->copied = batch->largest = batch->clients_bytes = 0;
-    batch->evicts.keys = batch->evicts.bytes = 0;
+    batch->evicts.keys = batch->evicts.bytes = batch->evicts.encoded_bytes = 0;
     batch->rules = (struct entry_rules){0};
     batch->script_clock_ms = batch->number = 0;
     replica->batches->users_changes -= batch->changes_users;
@@ -260,6 +260,7 @@ struct batch *batch_add_eviction(struct replica *replica, const struct command_c
     }
     batch = batch != NULL ? batch : open_batch(replica, command_call_size(call), cost.copied);
     add_command(replica, batch, (struct requester){0}, call, NULL, &cost);
+    batch->evicts.encoded_bytes += (uint32_t)command_call_size(call);
     return batch;
 }
 

@@ -152,7 +152,7 @@ void sealing_propose(struct replica *replica)
             if (batch->publishes) {
                 batch->early_news = early_news_tell(replica, &replica->channels->relay, batch->id);
             }
-            note_large_entry(replica, batch->payload->size);
+            note_large_entry(replica, batch->payload->size - batch->evicts.encoded_bytes);
             replica->batches->has_only_scripts &=
                 batch->script_clock_ms != 0 && !batch->changes_users && rules <= rules_in_force(replica);
             batch_note_sealed(replica);

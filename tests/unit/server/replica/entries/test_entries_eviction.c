@@ -1,8 +1,10 @@
 /* test_entries_eviction.c: which keys the leader chooses, and how many. */
 #include "replica_cluster.h"
 
+#include "batch.h"
 #include "command.h"
 #include "eviction_policy.h"
+#include "replica_state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -75,7 +77,7 @@ static void test_an_eviction_does_not_wait_behind_a_long_queue(void **state)
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *writer = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
     fill(leader, 0, 20);
-    replica_options(leader->replica)->entry_bytes_max = 100;
+    replica_options(leader->replica)->entry_bytes_max = 250;
     cluster->delay_ms_min = cluster->delay_ms_max = 25;
     for (int i = 0; i < 200; i++) {
         cluster_send_set(writer, "queued", 100);
@@ -87,6 +89,7 @@ static void test_an_eviction_does_not_wait_behind_a_long_queue(void **state)
     cluster_run(cluster, 7000);
     assert_false(cluster_has_event(leader, "over-maxmemory") ||
                  cluster_has_event(follower, "over-maxmemory"));
+    assert_int_equal(leader->replica->batches->large_entries_until_ms, 0); /* that would stop timeouts */
     cluster_run(cluster, 7000);
     assert_just_within(leader);
     cluster_destroy(cluster);
