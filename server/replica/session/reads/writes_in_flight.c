@@ -347,16 +347,20 @@ static void look_again_at(struct writes_in_flight *all, uint64_t due_ms)
     all->due_ms = all->due_ms == 0 ? due_ms : min_u64(all->due_ms, due_ms);
 }
 
-bool writes_in_flight_hold_read(const struct replica_client *client, const struct slot *slot)
+static bool hold_briefly(const struct replica *replica, const struct slot *slot)
 {
-    const struct replica *replica = client->replica;
     const uint64_t due_ms =
         slot->read_begun_ms + min_u64(WAIT_MS_MAX, replica->options.command_timeout_ms / 2);
-    if (!has_reason_to_wait(replica, slot) || slot->was_begun || replica->now_ms >= due_ms) {
+    if (!has_reason_to_wait(replica, slot) || replica->now_ms >= due_ms) {
         return false;
     }
     look_again_at(replica->sessions->writes_in_flight, due_ms);
     return true;
+}
+
+bool writes_in_flight_hold_read(const struct replica_client *client, const struct slot *slot)
+{
+    return !slot->was_begun && hold_briefly(client->replica, slot);
 }
 
 bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint64_t number)
@@ -390,7 +394,7 @@ static bool hold_until_timeout(const struct replica_client *client, struct slot 
     if ((int32_t)(slot->awaited.latest - all->answered_serial) > 0) {
         slot->waiting_since_ms = max_u64(slot->waiting_since_ms, all->answered_ms);
     }
-    if (writes_in_flight_hold_read(client, slot)) {
+    if (hold_briefly(replica, slot)) {
         return true;
     }
     if (replica->now_ms >= all->looked_ms + LOOK_MS) {
