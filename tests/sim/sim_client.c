@@ -282,8 +282,6 @@ static bool connect_somewhere(struct sim_client *client)
     return true;
 }
 
-/* Without snapshots a member that is further behind than eight tails of the log cannot catch up, so clients
- * wait before it comes to that. What is not committed yet is the rest. */
 /* Clients that are told -UNKNOWN would keep the queue growing for ever. */
 static bool leader_is_overloaded(const struct sim *sim)
 {
@@ -296,6 +294,8 @@ static bool leader_is_overloaded(const struct sim *sim)
     return false;
 }
 
+/* Without snapshots a member that is further behind than eight tails of the log cannot catch up, so clients
+ * wait before it comes to that. What is not committed yet is the rest. */
 bool sim_client_somebody_lags(const struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->nodes_count && sim->knobs.snapshots == 0; i++) {

@@ -12,7 +12,7 @@
 
 #include "node_lane.h"
 
-/* The link's output has all that tells of this lane's ended subscriptions. */
+/* All that tells of this lane's ended subscriptions is in the link's output, or has left it. */
 void ended_subscriptions_note_sent(struct node_lane *lane);
 /* Forgets those for which a receipt has come. */
 void ended_subscriptions_note_receipt(struct gateway_link *link);

@@ -15,7 +15,7 @@ struct link_shortcut {
     uint64_t series;         /* of its own flights (seen_flights.h); 0: the next one begins a new series */
     uint64_t sent, received; /* serial numbers: of its last frame that wants a receipt; of its last receipt */
     uint64_t sent_bytes, received_bytes; /* as in struct frame_receipt */
-    bool is_late;                        /* nobody waits for the receipts that it owes */
+    uint64_t late;                       /* until this receipt has come, nobody waits for any that it owes */
     uint64_t rests_until_ms;             /* it gets no such frame before */
     struct byte_buffer frame;            /* that is being made, with ... */
     uint64_t part;                       /* ... the number of its last part, and ... */

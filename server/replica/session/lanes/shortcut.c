@@ -70,6 +70,11 @@ static bool read_messages(struct attempt *attempt)
 
 /* ---- the frames ---- */
 
+static bool is_late(const struct gateway_link *link)
+{
+    return link->shortcut.received < link->shortcut.late;
+}
+
 /* A message must not overtake what the subscriber has yet to get. */
 static bool can_take(const struct attempt *attempt, const struct replica_client *client, size_t size)
 {
@@ -81,7 +86,7 @@ static bool can_take(const struct attempt *attempt, const struct replica_client 
     const struct gateway_link *link = lane->link;
     return !lane_is_behind(client) && client->long_count == 0 && client->lane.state_end == 0 &&
            !lane->restores && lane_allowed_bytes(lane) >= size && !link->client->closing &&
-           attempt->replica->now_ms >= link->shortcut.rests_until_ms && !link->shortcut.is_late &&
+           attempt->replica->now_ms >= link->shortcut.rests_until_ms && !is_late(link) &&
            link->shortcut.sent_bytes + size <= link->shortcut.received_bytes + GATEWAY_MESSAGES_BYTES_MAX &&
            byte_buffer_size(&link->client->output) <= GATEWAY_WINDOW_BYTES;
 }
@@ -287,7 +292,7 @@ uint64_t shortcut_ask_for_receipt(struct gateway_link *link)
 
 static bool owes_receipt(const struct gateway_link *link)
 {
-    return link->shortcut.received < link->shortcut.sent && !link->shortcut.is_late;
+    return link->shortcut.received < link->shortcut.sent && !is_late(link);
 }
 
 bool shortcut_take_receipt(struct gateway_link *link, struct argument body)
@@ -300,7 +305,6 @@ bool shortcut_take_receipt(struct gateway_link *link, struct argument body)
     }
     own->received = max_u64(own->received, receipt.serial);
     own->received_bytes = receipt.bytes;
-    own->is_late = own->is_late && own->received < own->sent;
     return true;
 }
 
@@ -330,7 +334,7 @@ void shortcut_tick(struct replica *replica)
     }
     FOR_EACH_LINK (link, replica) {
         if (owes_receipt(link) && link->shortcut.received < first->shortcut.serial) {
-            link->shortcut.is_late = true;
+            link->shortcut.late = link->shortcut.sent;
             link->shortcut.rests_until_ms = replica->now_ms + REST_MS;
         }
     }

@@ -1,6 +1,8 @@
 /* test_gateway_failover.c: what a connection keeps when its gateway changes the node. */
 #include "gateway_scene.h"
 
+#include "channels.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -279,6 +281,25 @@ static void messages_leave_the_log_once_the_gateway_knows_of_an_end(void **state
     assert_int_equal(cluster_last_index(leader), last);
 }
 
+static void a_subscriber_that_stays_behind_keeps_no_ended_subscriptions(void **state)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_node *leader = cluster_find_leader(scene->cluster);
+    const struct channel_table *table = &leader->replica->channels->table;
+    struct cluster_client *subscriber = scene_connect(scene, "SUBSCRIBE busy old");
+    subscriber->takes_output = false;
+    /* The reply waits for this member, and the messages line up behind it. */
+    cluster_link(scene->cluster, cluster_follower(scene->cluster, 0)->id, leader->id)->held = true;
+    scene_send(subscriber, "UNSUBSCRIBE old");
+    scene_send(cluster_connect(leader, 0),
+               "EVAL \"for i = 1, 40 do redis.call('PUBLISH', 'busy', ('x'):rep(50000)) end\" 0");
+    cluster_heal(scene->cluster);
+    cluster_run(scene->cluster, 100);
+    assert_non_null(channel_table_find(table, CHANNEL_PLAIN, argument_of_text("old")));
+    scene_send(subscriber, "PING");
+    assert_null(channel_table_find(table, CHANNEL_PLAIN, argument_of_text("old")));
+}
+
 static void a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus(void **state)
 {
     (void)state;
@@ -333,6 +354,7 @@ int main(void)
         SCENE(subscribers_are_kept, at_follower),
         SCENE(a_subscription_whose_end_is_lost_has_no_gap, at_leader),
         SCENE(messages_leave_the_log_once_the_gateway_knows_of_an_end, at_leader),
+        SCENE(a_subscriber_that_stays_behind_keeps_no_ended_subscriptions, at_leader),
         cmocka_unit_test(a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus),
         SCENE(a_stop_does_not_end_a_request_that_waits_at_the_node, at_only_node),
     };
