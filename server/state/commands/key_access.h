@@ -44,7 +44,7 @@ bool key_matches(struct command_context *context, const struct argument *pattern
                  size_t key_size);
 /* Sets a value, with the version of this command. An expiry that has passed removes the key: false. */
 bool key_store_value(struct command_context *context, const struct argument *key, struct map_value value);
-/* Replaces the value of a key that is there, with the value's own version. The caller tells of the change. */
+/* Stores a value with its own version, and without events. The caller tells of the change. */
 void key_store_quietly(struct command_context *context, const struct argument *key,
                        const struct map_value *value);
 /* key_store_value() for a short string. Others need open_string.h. */

@@ -32,7 +32,7 @@ struct key_change {
     uint8_t database;
     const struct argument *key;    /* NULL for a whole database */
     struct replica_client *writer; /* NULL: no client of this node has sent the command */
-    bool keeps_version; /* WATCH and caches do not see it: the entries of its stream are the same */
+    bool is_quiet; /* caches are not told: a stream has the same entries, or a string only more zeros */
 };
 
 enum { FEEDS_MAX = 64 };

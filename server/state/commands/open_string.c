@@ -120,23 +120,51 @@ void open_string_discard(struct open_string *open)
     open->copy = NULL;
 }
 
-bool open_string_save(struct open_string *open, const char *event)
+static inline struct map_value make_record(struct open_string *open, uint8_t root[PIECES_ROOT_BYTES])
 {
-    uint8_t root[PIECES_ROOT_BYTES];
     struct map_value value = {
         .type = open->type, .expiry_ms = open->expiry_ms, .bytes = open->text.bytes, .size = open->text.size};
     if (open->text.home != NULL) {
         pieces_write_root(&open->text, root);
         value.has_nodes = true;
         value.bytes = root;
-        value.size = sizeof root;
+        value.size = PIECES_ROOT_BYTES;
     }
-    const bool is_stored = key_store_value(open->context, open->key, value);
+    return value;
+}
+
+bool open_string_save(struct open_string *open, const char *event)
+{
+    uint8_t root[PIECES_ROOT_BYTES];
+    const bool is_stored = key_store_value(open->context, open->key, make_record(open, root));
     if (is_stored && event != NULL) {
         key_event(open->context, KEY_EVENTS_STRING, event, open->key);
     }
     open_string_discard(open);
     return is_stored;
+}
+
+/* WATCH sees a new key all the same. The map knows only a key's last put, so hiding this one would also hide
+ * that the key was set and removed before. */
+void open_string_save_padding(struct open_string *open)
+{
+    struct command_context *context = open->context;
+    struct map_value old;
+    const bool has_record =
+        map_look(context->map, context->database, open->key->bytes, open->key->size, &old);
+    if (context->refusal != NULL || (has_record && !key_is_visible(context, &old))) {
+        (void)open_string_save(open, NULL); /* the expiry of the old key is a change */
+        return;
+    }
+    uint8_t root[PIECES_ROOT_BYTES];
+    struct map_value value = make_record(open, root);
+    value.version = has_record ? old.version : context->write.version;
+    if (!has_record) {
+        key_tell_renewal(context, open->key);
+    }
+    key_store_quietly(context, open->key, &value);
+    key_tell_change(context, (struct key_change){KEY_STORED, context->database, open->key, .is_quiet = true});
+    open_string_discard(open);
 }
 
 /* ---- all of a string ---- */

@@ -32,7 +32,7 @@ void open_string_begin_found(struct open_string *open, struct command_context *c
 
 /* False: it may not grow to this size, and the error is written. `is_bit`: for a bit at its end. */
 bool open_string_may_grow(const struct open_string *open, uint64_t size, bool is_bit);
-/* Begins a change, and adds zeros up to `size`. False: the command is refused. Else one of the last two
+/* Begins a change, and adds zeros up to `size`. False: the command is refused. Else one of the last three
  * calls must follow. It may be called again, to grow further. */
 bool open_string_prepare(struct open_string *open, uint64_t size);
 /* Within its size. */
@@ -40,6 +40,9 @@ void open_string_write(struct open_string *open, uint64_t at, struct argument by
 void open_string_set_bits(struct open_string *open, const uint64_t *bits, size_t count); /* see pieces.h */
 /* `event` is of the class of strings, or NULL. False: nothing was stored, see key_store_value(). */
 bool open_string_save(struct open_string *open, const char *event);
+/* If it has only gained zeros, and Redis does not count that as a change: no event but `new`, and nothing for
+ * caches or WATCH. */
+void open_string_save_padding(struct open_string *open);
 void open_string_discard(struct open_string *open); /* if no byte has changed */
 
 /* ---- all of a string ---- */

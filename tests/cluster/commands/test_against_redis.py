@@ -10,7 +10,7 @@ from redis_reference import RedisReference
 from resp import Connection
 from seeds import seeded_random
 
-# SWAPDB changes all keys of both databases that are watched, also absent ones. BITFIELD makes a key or a longer value even if each of
+# SWAPDB changes all keys of both databases that are watched, also absent ones. BITFIELD makes a key even if each of
 # its operations fails; Redis does not tell those who watch it.
 SEEN_BY_WATCH_IN_KVD = ["SWAPDB", "FAIL"]
 

@@ -110,6 +110,22 @@ def test_messages_keep_their_place_among_keyspace_events(addresses, requests):
     compare(addresses, observe)
 
 
+@pytest.mark.parametrize("operations", ["INCRBY u2 800 9", "SET u2 800 9 GET u2 0", "INCRBY u2 800 9 INCRBY u2 0 0", "SET u2 800 0",
+                                        "INCRBY u2 8000000 9"])
+@pytest.mark.parametrize("before", ["DEL a", "SET a 1 EX 100", "SETRANGE a 100000 1"])
+def test_a_bitfield_that_only_adds_zeros_is_no_change(addresses, before, operations):
+    def observe(client, observer):
+        run(client, "CONFIG SET notify-keyspace-events KAn; %s" % before)
+        watch = "PING" if before == "DEL a" else "WATCH a"  # in kvd, WATCH sees every new key
+        run(observer, "HELLO 3; SUBSCRIBE __keyspace@0__:a; CLIENT TRACKING ON; EXISTS a; %s" % watch)
+        replies = run(client, "BITFIELD a OVERFLOW FAIL %s; STRLEN a" % operations)
+        send(observer, "STRLEN a; ECHO END")
+        told = re.findall(rb"invalidate|setbit|new", observer.read_until(b"END\r\n"))
+        return replies, sorted(told), run(observer, "MULTI; SET b 1; EXEC"), client.command("TTL", "a") > 0
+
+    compare(addresses, observe)
+
+
 @pytest.mark.parametrize("inside", ["GET a", "DEL a", "EVAL 'return 1' 0"])
 def test_an_exec_that_watch_stops_is_counted(addresses, inside):
     def observe(client, observer):

@@ -49,11 +49,11 @@ def is_drawn(request: Request, features: set[str]) -> bool:
     # Redis finds keys in some malformed requests, and says NOPERM where kvd names the mistake. Neither runs them.
     if "users" in features and name.startswith("XREAD") and not re.fullmatch(SOUND_XREAD, " ".join(map(str, request))):
         return False
-    # kvd counts SWAPDB as a change of absent keys too, and BITFIELD as a change if it makes a key and then overflows. That costs a
-    # client of WATCH one more try, and a cache one more read. Both must expect that at any time.
+    # For WATCH, kvd counts SWAPDB as a change of absent keys too, and BITFIELD as a change if it makes a key and then overflows. That
+    # costs a client one more try, which it must expect at any time.
     if "SWAPDB" in str(request[:2]) and not swaps_databases(features):
         return False
-    return not (name == "BITFIELD" and "FAIL" in request and features & {"watch", "tracking"})
+    return not (name == "BITFIELD" and "FAIL" in request and "watch" in features)
 
 
 # ---- replies ------------------------------------------------------------------------------------------

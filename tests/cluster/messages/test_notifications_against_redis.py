@@ -67,8 +67,7 @@ class Both:
         self.theirs.pipeline(reference)
         expected = self.reference.until(set_mark(self.theirs, self.classes))
         mark = set_mark(self.ours)
-        for listener in self.listeners:
-            heard = listener.until(mark)
+        for heard in [listener.until(mark) for listener in self.listeners]:  # all are read first: a failure leaves no events for the next test
             at = next((i for i, pair in enumerate(zip(heard, expected)) if pair[0] != pair[1]), min(len(heard), len(expected)))
             assert heard == expected, "event %d: kvd %s, redis %s, of\n%s" % (
                 at, short(heard[at:at + 4]), short(expected[at:at + 4]), "\n".join(map(short, mine)))

@@ -76,6 +76,7 @@ WRITES = [line.strip() for line in re.split(r"[|\n]", """\
     set s 10 | set s 1 nx | set n 1 xx | setnx s 1 | msetnx s 1 n 1 | append s "" | append n "" | setrange s 0 "" | setrange s 0 1 | setrange n 0 ""
     incrby s 0 | incrbyfloat s 0 | getset s 10 | getex s | getex s persist | getex e persist | getex s ex 100 | getdel n | setbit s 0 0 | setbit s 99 0
     bitfield s set u8 0 49 | bitfield s incrby u8 0 0 | bitfield s get u8 0 | bitfield s overflow fail incrby u2 0 9 | bitop and n n2 | bitop and s s
+    bitfield s overflow fail incrby u2 99 9 | bitfield n overflow fail set u2 0 9 | bitfield s overflow fail set u2 99 9 set u8 0 49
     pfadd p a | pfadd p | pfadd n | pfmerge p | pfmerge p p | del n | unlink n | persist s | persist e
     expire s 100 xx | expire e 9 gt | expire n 9 | expire s -1 | rename s s | renamenx s e | copy s e | copy s e replace | move s 1 | move n 1
     lpop l 0 | lpushx n a | lset l 0 a | lrem l 0 n | ltrim l 0 -1 | ltrim n 0 1 | linsert l before n a | lmove l l left left | rpoplpush n l

@@ -183,7 +183,7 @@ static void invalidate_key(struct replica *replica, const struct key_change *cha
 
 static void note_change(struct replica *replica, const struct key_change *change)
 {
-    if (replica->sessions->tracking->clients_count == 0 || change->keeps_version) {
+    if (replica->sessions->tracking->clients_count == 0 || change->is_quiet) {
         return;
     }
     if (change->writer != NULL) {

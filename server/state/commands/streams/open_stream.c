@@ -51,7 +51,7 @@ void open_stream_save(struct open_stream *open, enum stream_change change, const
     } else if (open_key_save_quietly(&open->key, open->version) && change != STREAM_TOUCHED) {
         const enum key_change_kind kind = change == STREAM_PENDING_CHANGED ? KEY_GROUPS_CHANGED : KEY_STORED;
         key_tell_change(context,
-                        (struct key_change){kind, context->database, open->key.key, .keeps_version = true});
+                        (struct key_change){kind, context->database, open->key.key, .is_quiet = true});
     }
     if (change == STREAM_ENTRIES_CHANGED && context->write.events != NULL) {
         context->write.events->has_stream_entries = true;

@@ -152,8 +152,8 @@ const char *command_check_bitfield(const struct command *command, const struct a
     return NULL;
 }
 
-/* True: the string has changed. */
-static bool run_operation(struct open_string *open, const struct operation *operation)
+/* True: it counts as a change. In a string that has just grown, any write does that does not fail. */
+static bool run_operation(struct open_string *open, const struct operation *operation, bool has_grown)
 {
     struct reply *reply = open->context->reply;
     uint8_t bytes[sizeof(int64_t) + 1];
@@ -176,7 +176,7 @@ static bool run_operation(struct open_string *open, const struct operation *oper
         bitfield_set(operation->type, bytes, operation->offset % 8, after);
         open_string_write(open, operation->offset / 8, (struct argument){bytes, size});
     }
-    return after != before;
+    return after != before || has_grown;
 }
 
 void command_bitfield(struct command_context *context)
@@ -194,7 +194,7 @@ void command_bitfield(struct command_context *context)
     struct open_string open;
     (void)open_string_begin(&open, context, key);
     /* It grows even if all operations fail then, as in Redis. */
-    bool has_changed = survey.size > open.text.size;
+    const bool grows = survey.size > open.text.size;
     if (survey.size > 0 &&
         !(open_string_may_grow(&open, survey.size, true) && open_string_prepare(&open, survey.size))) {
         return;
@@ -202,12 +202,15 @@ void command_bitfield(struct command_context *context)
 
     struct reader reader = read_operations(context->arguments, context->arguments_count);
     struct operation operation;
+    bool has_changed = grows && map_get_meta(context->map)->rules_version < COMMAND_RULES_VERSION_OF_PADDING;
     reply_array(context->reply, survey.operations_count);
     while (read_operation(&reader, &operation, &error)) {
-        has_changed = run_operation(&open, &operation) || has_changed;
+        has_changed = run_operation(&open, &operation, grows) || has_changed;
     }
     if (has_changed) {
         (void)open_string_save(&open, "setbit");
+    } else if (grows) {
+        open_string_save_padding(&open);
     } else {
         open_string_discard(&open);
     }

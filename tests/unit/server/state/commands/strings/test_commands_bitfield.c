@@ -37,6 +37,43 @@ static void a_value_grows_even_if_nothing_is_written(void **state)
     expect(*state, "STRLEN k", ":4\r\n");
 }
 
+static uint64_t version_of_k(const struct commands_testing *testing)
+{
+    struct map_value value;
+    assert_true(map_look(testing->map, 0, (const uint8_t *)"k", 1, &value));
+    return value.version.index;
+}
+
+static void use_rules(struct commands_testing *testing, uint32_t rules)
+{
+    map_begin_entry(testing->map, ++testing->index, 1, testing->log_time_ms);
+    map_set_rules_version(testing->map, rules);
+    map_end_entry(testing->map, 100);
+}
+
+static void growing_alone_is_no_change_from_rules_11_on(void **state)
+{
+    struct commands_testing *testing = *state;
+    use_rules(testing, 10);
+    expect(testing, "SET k v PX 5000", "+OK\r\n");
+    testing->events.classes = KEY_EVENTS_BY_KEY | KEY_EVENTS_STRING;
+    expect(testing, "BITFIELD k OVERFLOW FAIL SET u2 30 9", "*1\r\n$-1\r\n");
+    assert_string_equal(key_events_first(&testing->events).name, "setbit");
+    key_events_drop_first(&testing->events);
+    const uint64_t version = testing->index;
+    assert_int_equal(version_of_k(testing), version);
+
+    use_rules(testing, 11);
+    expect(testing, "BITFIELD k OVERFLOW FAIL SET u2 60 9", "*1\r\n$-1\r\n");
+    assert_int_equal(version_of_k(testing), version);
+    assert_false(key_events_wait(&testing->events));
+
+    testing->log_time_ms += 6000; /* the key that takes the place of an expired one is new */
+    expect(testing, "BITFIELD k OVERFLOW FAIL SET u2 0 9", "*1\r\n$-1\r\n");
+    assert_int_equal(version_of_k(testing), testing->index);
+    expect(testing, "STRLEN k", ":1\r\n");
+}
+
 static void the_expiry_stays(void **state)
 {
     expect(*state, "SET k v PX 5000", "+OK\r\n");
@@ -115,6 +152,7 @@ int main(void)
         commands_test(operations_are_carried_out_in_order),
         commands_test(overflow_is_as_asked_for_from_there_on),
         commands_test(a_value_grows_even_if_nothing_is_written),
+        commands_test(growing_alone_is_no_change_from_rules_11_on),
         commands_test(the_expiry_stays),
         commands_test(wrong_words_are_refused_before_anything_is_done),
         commands_test(all_types_are_checked),
