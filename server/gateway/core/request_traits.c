@@ -34,25 +34,25 @@ static unsigned traits_alone(const struct command_call *call)
         return 0;
     }
     const struct request_plan plan = request_plan_make(call);
-    unsigned traits = 0;
+    unsigned traits = request_plan_may_publish(plan) ? REQUEST_MAY_PUBLISH : 0;
 
     if ((plan.changes & CHANGES_NODE) != 0) { /* CONFIG SET and ACL may write */
         return REQUEST_IS_NOT_REPEATED | REQUEST_WRITES | REQUEST_CHANGES_STATE;
     }
     if (request_plan_only_publishes(plan)) {
-        return REQUEST_WRITES | REQUEST_MAY_BE_LOGGED | REQUEST_PUBLISHES;
+        return traits | REQUEST_WRITES | REQUEST_MAY_BE_LOGGED | REQUEST_PUBLISHES;
     }
     if ((plan.changes & CHANGES_DATA) != 0) {
-        traits = (plan.needs & NEEDS_DATA) != 0 ? REQUEST_WRITES | REQUEST_MAY_BE_LOGGED : REQUEST_WRITES;
+        traits |= (plan.needs & NEEDS_DATA) != 0 ? REQUEST_WRITES | REQUEST_MAY_BE_LOGGED : REQUEST_WRITES;
     } else if (plan.changes != 0) {
-        traits = REQUEST_CHANGES_STATE;
+        traits |= REQUEST_CHANGES_STATE;
     } else if (command_may_be_logged(command)) {
-        traits = REQUEST_MAY_BE_LOGGED;
+        traits |= REQUEST_MAY_BE_LOGGED;
     }
     if ((plan.needs & NEEDS_EVENT) != 0) {
         traits |= takes_job(call) ? REQUEST_BLOCKS | REQUEST_TAKES_JOB : REQUEST_BLOCKS;
     }
-    return traits | ((plan.needs & NEEDS_SUBSCRIBERS) != 0 ? REQUEST_SEES_SUBSCRIBERS : 0);
+    return traits;
 }
 
 bool request_needs_its_node(const struct command_call *call)
@@ -76,7 +76,7 @@ static unsigned traits_inside(struct request_mode *mode, const struct command_ca
     }
     mode->of_exec |=
         (uint16_t)((own & REQUEST_WRITES) != 0 ? own & ~(unsigned)(REQUEST_BLOCKS | REQUEST_TAKES_JOB)
-                                               : own & (REQUEST_CHANGES_STATE | REQUEST_SEES_SUBSCRIBERS));
+                                               : own & (REQUEST_CHANGES_STATE | REQUEST_MAY_PUBLISH));
     mode->of_exec |= request_needs_its_node(call) ? REQUEST_HAS_LOCALS : 0;
     return REQUEST_PREPARES | REQUEST_IS_QUEUED;
 }

@@ -14,14 +14,14 @@ enum request_trait {
     REQUEST_CHANGES_STATE = 1 << 5, /* of its connection */
     REQUEST_BLOCKS = 1 << 6,
     REQUEST_IS_SILENT = 1 << 7,
-    REQUEST_IS_NOT_REPEATED = 1 << 8,   /* it administers one node */
-    REQUEST_IS_IGNORED = 1 << 9,        /* its error does not abort the transaction */
-    REQUEST_PUBLISHES = 1 << 10,        /* so it has to go through the log, though it changes no data */
-    REQUEST_HAS_LOCALS = 1 << 11,       /* an EXEC with a command of which request_needs_its_node() is true */
-    REQUEST_TAKES_JOB = 1 << 12,        /* it blocks, and what it pops can be pushed back */
-    REQUEST_IS_FORESEEN = 1 << 13,      /* the gateway knows its reply: see gateway_foreseen.c */
-    REQUEST_SELECTS = 1 << 14,          /* ... and it is a SELECT */
-    REQUEST_SEES_SUBSCRIBERS = 1 << 15, /* PUBSUB, or it runs other commands, which may publish */
+    REQUEST_IS_NOT_REPEATED = 1 << 8, /* it administers one node */
+    REQUEST_IS_IGNORED = 1 << 9,      /* its error does not abort the transaction */
+    REQUEST_PUBLISHES = 1 << 10,      /* so it has to go through the log, though it changes no data */
+    REQUEST_HAS_LOCALS = 1 << 11,     /* an EXEC with a command of which request_needs_its_node() is true */
+    REQUEST_TAKES_JOB = 1 << 12,      /* it blocks, and what it pops can be pushed back */
+    REQUEST_IS_FORESEEN = 1 << 13,    /* the gateway knows its reply: see gateway_foreseen.c */
+    REQUEST_SELECTS = 1 << 14,        /* ... and it is a SELECT */
+    REQUEST_MAY_PUBLISH = 1 << 15,    /* request_plan_may_publish() */
 };
 
 static inline bool request_is_publish(unsigned traits)
@@ -31,7 +31,7 @@ static inline bool request_is_publish(unsigned traits)
 
 static inline bool request_may_publish(unsigned traits)
 {
-    return (traits & (REQUEST_PUBLISHES | REQUEST_SEES_SUBSCRIBERS)) != 0;
+    return (traits & REQUEST_MAY_PUBLISH) != 0;
 }
 
 /* Or unsubscribes. `command` may be NULL. */

@@ -42,6 +42,12 @@ struct request_plan {
  * adds what they change. */
 struct request_plan request_plan_make(const struct command_call *call);
 
+/* It errs on the safe side, as for PUBSUB. Keyspace events do not count. */
+static inline bool request_plan_may_publish(struct request_plan plan)
+{
+    return (plan.needs & NEEDS_SUBSCRIBERS) != 0;
+}
+
 static inline bool request_plan_only_publishes(struct request_plan plan)
 {
     return (plan.changes & (CHANGES_DATA | CHANGES_CHANNELS)) == CHANGES_CHANNELS;

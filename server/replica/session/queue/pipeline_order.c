@@ -42,7 +42,6 @@
 #include "command_rows.h"
 #include "minimum.h"
 #include "node_bytes.h"
-#include "once.h"
 #include "replica_state.h"
 #include "transaction_walk.h"
 
@@ -100,28 +99,11 @@ static bool changes_checks(const struct replica_client *client, const struct com
     }
 }
 
-static bool may_publish(const struct replica_client *client, const struct command_call *call)
-{
-    const struct transaction *transaction = &client->transaction;
-
-    if (transaction->is_open) {
-        return call->command->opcode == OPCODE_exec && (transaction->has_message || transaction->has_script);
-    }
-    const struct command *command = once_unwrap(*call).command;
-    return command != NULL && (command->flags & (COMMAND_PUBLISHES | COMMAND_RUNS_SCRIPT)) != 0;
-}
-
 void pipeline_order_note_arrival(struct replica_client *client, const struct command_call *call)
 {
     const struct command *command = call->command;
     const bool is_about_data = (command->flags & COMMAND_LOCAL) == 0 && command->subcommands == NULL;
 
-    if (is_about_data && (command->flags & COMMAND_NOSCRIPT) == 0) { /* scripts and ONCE have that flag */
-        return;
-    }
-    if (client_info_is_subscriber(&client->info) && may_publish(client, call)) {
-        pipeline_order_note(client, client->end_slot, MARK_INPUT);
-    }
     if (is_about_data || !changes_checks(client, call)) {
         return;
     }
@@ -129,6 +111,13 @@ void pipeline_order_note_arrival(struct replica_client *client, const struct com
     if (!client->transaction.is_open || command->opcode == OPCODE_exec ||
         (command->flags & COMMAND_NO_AUTH) != 0) {
         pipeline_order_note(client, client->end_slot, MARK_INPUT);
+    }
+}
+
+void pipeline_order_note_slot(struct replica_client *client, uint64_t number, struct request_plan plan)
+{
+    if (request_plan_may_publish(plan) && client_info_is_subscriber(&client->info)) {
+        pipeline_order_note(client, number, MARK_INPUT);
     }
 }
 

@@ -71,6 +71,7 @@ static void describe_exec(struct replica_client *client, struct slot *slot, uint
 
     slot->plan.changes = transaction->only_publishes ? CHANGES_CHANNELS : slot->plan.changes;
     slot->plan.changes |= transaction->has_select ? CHANGES_DATABASE : 0;
+    slot->plan.needs |= transaction->has_message ? NEEDS_SUBSCRIBERS : 0;
     slot->ends_watch = transaction->has_watched;
     slot->needs_audit = transaction->has_clear;
     slot->ends_silent = client->silence.is_queued && !client->is_silent;
@@ -112,8 +113,11 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     } else {
         describe_command(client, slot);
     }
-    if (request_plan_blocks_on_keys(slot->plan)) {
-        client->blocking->pops_end = client->end_slot;
+    if (slot->plan.needs != NEEDS_DATA) {
+        pipeline_order_note_slot(client, number, slot->plan);
+        if (request_plan_blocks_on_keys(slot->plan)) {
+            client->blocking->pops_end = client->end_slot;
+        }
     }
     if (client->kind == CLIENT_LOCAL && client->wait == NULL &&
         client->blocking->pops_end <= client->first_slot) {

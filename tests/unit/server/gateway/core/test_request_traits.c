@@ -39,8 +39,8 @@ static void what_may_write_counts_as_a_write(void **state)
     (void)state;
     assert_int_equal(traits("GET k"), REQUEST_MAY_BE_LOGGED);
     assert_int_equal(traits("SET k v"), OF_WRITE);
-    assert_int_equal(traits("EVAL x 0"), OF_WRITE | REQUEST_SEES_SUBSCRIBERS);
-    assert_int_equal(traits("PUBLISH c m"), OF_WRITE | REQUEST_PUBLISHES);
+    assert_int_equal(traits("EVAL x 0"), OF_WRITE | REQUEST_MAY_PUBLISH);
+    assert_int_equal(traits("PUBLISH c m"), OF_WRITE | REQUEST_PUBLISHES | REQUEST_MAY_PUBLISH);
     assert_int_equal(traits("BLPOP k 0"), OF_WRITE | REQUEST_BLOCKS | REQUEST_TAKES_JOB);
     assert_int_equal(traits("BLMOVE a b LEFT LEFT 0"), OF_WRITE | REQUEST_BLOCKS);
     assert_int_equal(traits("OF-A-LATER-RELEASE"), REQUEST_WRITES);
