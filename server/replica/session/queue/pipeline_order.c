@@ -203,6 +203,8 @@ bool pipeline_order_allows(const struct replica_client *client, uint64_t number,
         return may_run_ahead(client, number) && are_all_in_log(client, number);
     case STEP_CACHING:
         return may_run_ahead(client, number) || number == client->first_slot;
+    case STEP_SHOW:
+        return !client->replica->has_monitors || number == client->first_slot;
     case STEP_PLACE: /* a subscriber gets earlier messages before the reply to its own */
         return follows_write(client, number) && !client_info_is_subscriber(&client->info);
     case STEP_LOG:

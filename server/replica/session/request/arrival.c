@@ -289,7 +289,7 @@ static const char *judge(struct replica *replica, struct replica_client *client,
                          enum users_known users, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     const bool is_shown = replica->has_monitors && is_misplaced(client, command, count);
-    if (is_shown && client->first_slot != client->end_slot) {
+    if (is_shown && !pipeline_order_allows(client, client->end_slot, STEP_SHOW)) {
         return COMES_AGAIN;
     }
     const char *error = find_refusal(replica, client, command, arguments, count, users, buffer);
@@ -434,7 +434,7 @@ bool arrival_repeat(struct replica *replica, struct replica_client *client)
         return true;
     }
     const struct slot *slot = client_slot(client, number);
-    if (replica->has_monitors && is_never_queued(slot->command) && number != client->first_slot) {
+    if (is_never_queued(slot->command) && !pipeline_order_allows(client, number, STEP_SHOW)) {
         client->waits_for = WAIT_ORDER;
         client_mark_parked(replica, client);
         return false;
