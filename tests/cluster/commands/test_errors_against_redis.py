@@ -6,12 +6,11 @@ import pytest
 
 from command_examples import examples
 from kvd_cluster import Cluster
-from redis_reference import RedisReference
+from redis_reference import LONGER_THAN_IN_REDIS_7_0, RedisReference
 from resp import Connection, ErrorReply
 
 SETUPS = ["EXISTS k", "SET k 1", "SET k text", "RPUSH k a", "SADD k a", "ZADD k 1 a", "HSET k f v", "XGROUP CREATE k g 0 MKSTREAM"]
 WORDS = ["x", "", "0", "-1", "1.5", "nan", "inf", "9223372036854775808"]
-LONGER_THAN_IN_REDIS_7_0 = {"zrank", "zrevrank"}  # WITHSCORE
 WITH_OPTIONS = """
     SET k v GET EX 100; GETEX k PX 100000; EXPIRE k 100 NX; COPY k k DB 1; BITCOUNT k 0 1 BIT; BITPOS k 1 0 1 BYTE; LCS k k IDX MINMATCHLEN 1;
     BITFIELD k OVERFLOW SAT INCRBY u8 0 1; LPOP k 1; LPOS k a RANK 1 COUNT 1 MAXLEN 1; LMPOP 1 k LEFT COUNT 1; SORT k LIMIT 0 1 ALPHA;

@@ -1,12 +1,11 @@
 """What redis-server refuses when a command is queued behind MULTI, kvd refuses then, with the same words."""
 
 from kvd_cluster import Cluster
-from redis_reference import RedisReference
+from redis_reference import LONGER_THAN_IN_REDIS_7_0, RedisReference
 from resp import Connection, ErrorReply
 
 ENDS = {"discard", "exec", "multi", "quit", "reset"}  # they are not queued
 REFUSED_BY_KVD_ONLY = ("ERR Command not allowed inside a transaction", "ERR This instance has cluster support disabled")
-LONGER_THAN_IN_REDIS_7_0 = {"zrank", "zrevrank"}  # WITHSCORE
 
 SEQUENCES = [
     ["MULTI", "SET a 1", "EXEC x", "GET a", "EXEC"],

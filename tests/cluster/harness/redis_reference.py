@@ -10,6 +10,8 @@ import pytest
 from kvd_cluster import free_ports, spawn, wait_until
 from resp import WITHOUT_TLS, Connection, ConnectionLost, ReplyTimeout
 
+LONGER_THAN_IN_REDIS_7_0 = {"zrank", "zrevrank"}  # WITHSCORE
+
 
 class RedisReference:
     def __init__(self, directory, cluster_enabled=False, databases=256, program="redis-server", options=()):
