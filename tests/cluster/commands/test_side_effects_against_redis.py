@@ -51,12 +51,24 @@ def test_monitor_shows_the_database_after_the_command(addresses):
     "MULTI; SELECT 1; INCR a; EXEC; MULTI; INCR a; WATCH a b; MULTI; WATCH; EXEC; MULTI; INCR a; EXEC",
     "MULTI; INCR a; WATCH a; EXEC; MULTI; MULTI; GET a; EXEC; MULTI; MULTI; DISCARD; MULTI; EXEC",
     "EVAL 'return 1' 0; MULTI; EVAL 'return 2' 0; MULTI; EXEC; MULTI; EVAL 'return 3' 0; EXEC",
-    "INCR a; MULTI; EXEC x; MULTI; MULTI; RESET; MULTI; INCR a; EXEC"])
+    "INCR a; MULTI; EXEC x; MULTI; MULTI; RESET; MULTI; INCR a; EXEC",
+    "INCR a; MULTI; INCR a; RESET; MULTI; INCR a; EXEC; SELECT 1; multi; reset; MULTI; RESET x; DISCARD",
+    "ACL SETUSER u on >p ~* +@all -exec; AUTH u p; INCR a; MULTI; INCR a; EXEC; EXEC; MULTI; DISCARD; RESET; MULTI; INCR a; EXEC"])
 def test_monitor_shows_commands_that_are_out_of_place(addresses, requests):
     def observe(client, monitor):
         assert monitor.command("MONITOR") == "OK"
         replies = run(client, requests + "; SELECT 0; ECHO END")
         return replies, list(iter(lambda: re.sub(r"^\S+ | 127[^\]]*", "", monitor.read_reply()), '[0] "ECHO" "END"'))
+
+    compare(addresses, observe)
+
+
+@pytest.mark.parametrize("requests", ["INCR a; QUIT", "INCR a; MULTI; INCR a; QUIT"])
+def test_monitor_shows_quit(addresses, requests):
+    def observe(client, monitor):
+        assert monitor.command("MONITOR") == "OK"
+        replies = run(client, requests)
+        return replies, list(iter(lambda: re.sub(r"^\S+ | 127[^\]]*", "", monitor.read_reply()), '[0] "QUIT"'))
 
     compare(addresses, observe)
 

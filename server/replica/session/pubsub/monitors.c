@@ -6,8 +6,8 @@
  * is not shown, and a transaction is shown whole, when it is carried out. A script runs on the leader: there
  * it is shown with what it calls. The node of its client learns these calls from the log (shown_calls.c).
  *
- * A misplaced MULTI, EXEC, DISCARD or WATCH is shown too, as in Redis. If a transaction is open, its MULTI is
- * shown first, and not again at its end.
+ * A misplaced MULTI, EXEC, DISCARD or WATCH is shown too, as in Redis, and so is a refused EXEC. If a
+ * transaction is open, its MULTI is shown first, and not again at its end. RESET and QUIT show it too.
  *
  * Commands for administrators are not shown, and passwords are left out.
  *
@@ -130,7 +130,7 @@ static void write_text(struct byte_buffer *text, const char *who, const struct a
     const struct command_subcommand *subcommand =
         command->subcommands == NULL || count < 2 ? NULL : command_find_subcommand(command, &arguments[1]);
     const uint64_t flags = subcommand == NULL ? command->flags : subcommand->flags;
-    if ((flags & COMMAND_ADMIN) != 0 || command->opcode == OPCODE_quit) {
+    if ((flags & COMMAND_ADMIN) != 0) {
         return;
     }
     const size_t begin = byte_buffer_size(text);
@@ -218,15 +218,17 @@ void monitors_note_multi(struct replica_client *client)
     client->monitors->shown_multi_end = min_u64(client->monitors->shown_multi_end, client->end_slot);
 }
 
-void monitors_tell_misplaced(struct replica *replica, struct replica_client *client,
-                             const struct command_call *call)
+void monitors_tell_arrival(struct replica *replica, struct replica_client *client,
+                           const struct command_call *call)
 {
     client->shown_capitals = client->capitals;
     if (client->transaction.is_open) {
         monitors_tell_multi(replica, client, call->database);
         client->monitors->shown_multi_end = UINT64_MAX;
     }
-    tell_of_client(replica, client, call);
+    if (call->command->opcode != OPCODE_reset && call->command->opcode != OPCODE_quit) { /* these still run */
+        tell_of_client(replica, client, call);
+    }
 }
 
 /* EXEC, also one that was refused, and DISCARD. */

@@ -31,9 +31,10 @@ void monitors_tell_word(struct replica *replica, const struct replica_client *cl
                         const char *name);
 /* The MULTI of the transaction that runs, unless it was shown already. */
 void monitors_tell_multi(struct replica *replica, const struct replica_client *client, uint8_t database);
-/* Shows a misplaced command on arrival. All earlier requests of its client must be answered. */
-void monitors_tell_misplaced(struct replica *replica, struct replica_client *client,
-                             const struct command_call *call);
+/* For a command that is misplaced, or drops its transaction. All earlier requests of its client must be
+ * answered. */
+void monitors_tell_arrival(struct replica *replica, struct replica_client *client,
+                           const struct command_call *call);
 /* A script has called it. */
 void monitors_tell_call(struct replica *replica, const struct command_call *call);
 /* requester_functions.was_run */

@@ -12,7 +12,7 @@ enum pipeline_step {
     STEP_ECHO,        /* PING or ECHO is answered at once */
     STEP_SELECT,      /* the same for SELECT */
     STEP_CACHING,     /* ... and for CLIENT CACHING */
-    STEP_SHOW,        /* a misplaced MULTI or its like is judged, and shown to monitors at once */
+    STEP_SHOW,        /* it is judged on arrival, and monitors are told of it at once */
     STEP_PLACE,       /* TIME or PUBLISH takes a place in the log, behind a write */
     STEP_LOG,         /* it goes into the log */
     STEP_READ,        /* it waits for a read index */

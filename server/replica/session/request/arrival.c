@@ -273,14 +273,27 @@ static bool is_never_queued(const struct command *command)
            opcode == OPCODE_watch;
 }
 
-/* EXEC or DISCARD outside a transaction, MULTI or WATCH inside one, or an EXEC with arguments. */
-static bool is_misplaced(const struct replica_client *client, const struct command *command, uint32_t count)
+/* Monitors are told on arrival of a misplaced command: EXEC or DISCARD outside a transaction, MULTI or WATCH
+ * inside one. The same goes for what drops a transaction: RESET, QUIT, or an EXEC that is refused. */
+static bool is_shown_on_arrival(struct replica_client *client, const struct command_call *call,
+                                char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    if (command == NULL || !is_never_queued(command)) {
+    const bool is_open = client->transaction.is_open;
+
+    switch (call->command->opcode) {
+    case OPCODE_exec:
+        return !is_open || find_objection(client, call, buffer) != NULL ||
+               (client->access->is_limited && !access_allows(client, call));
+    case OPCODE_discard:
+        return !is_open;
+    case OPCODE_multi:
+    case OPCODE_watch:
+    case OPCODE_reset:
+    case OPCODE_quit:
+        return is_open;
+    default:
         return false;
     }
-    const bool ends = command->opcode == OPCODE_exec || command->opcode == OPCODE_discard;
-    return ends != client->transaction.is_open || (command->opcode == OPCODE_exec && count > 1);
 }
 
 /* The text of an error, "+OK" and the like, NULL: it is carried out; or COMES_AGAIN. */
@@ -288,7 +301,9 @@ static const char *judge(struct replica *replica, struct replica_client *client,
                          const struct command *command, const struct argument *arguments, uint32_t count,
                          enum users_known users, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    const bool is_shown = replica->has_monitors && is_misplaced(client, command, count);
+    const bool is_shown =
+        replica->has_monitors && command != NULL &&
+        is_shown_on_arrival(client, &(struct command_call){command, arguments, count, 0}, buffer);
     if (is_shown && !pipeline_order_allows(client, client->end_slot, STEP_SHOW)) {
         return COMES_AGAIN;
     }
@@ -298,7 +313,7 @@ static const char *judge(struct replica *replica, struct replica_client *client,
     }
     if (is_shown && (error == NULL || command->opcode == OPCODE_exec)) {
         const struct command_call call = {command, arguments, count, client->info.selection.database};
-        monitors_tell_misplaced(replica, client, &call);
+        monitors_tell_arrival(replica, client, &call);
     }
     if (error != NULL) {
         client->transaction.is_aborted = client->transaction.is_open;
@@ -434,7 +449,7 @@ bool arrival_repeat(struct replica *replica, struct replica_client *client)
         return true;
     }
     const struct slot *slot = client_slot(client, number);
-    if (is_never_queued(slot->command) && !pipeline_order_allows(client, number, STEP_SHOW)) {
+    if (!pipeline_order_allows(client, number, STEP_SHOW)) {
         client->waits_for = WAIT_ORDER;
         client_mark_parked(replica, client);
         return false;

@@ -55,7 +55,7 @@ static void commands_are_shown_as_they_are_carried_out(void **state)
                                                 "me] \"INCR\" \"k\"\n"
                                                 "me] \"CLIENT\" \"ID\"\n");
     cluster_send(client, "QUIT");
-    assert_string_equal(seen(cluster, watcher), "");
+    assert_string_equal(seen(cluster, watcher), "me] \"QUIT\"\n");
     cluster_destroy(cluster);
 }
 
