@@ -10,6 +10,7 @@
 #include "command_rows.h"
 #include "logged_way.h"
 #include "minimum.h"
+#include "notifications.h"
 #include "pipeline_order.h"
 #include "resuming.h"
 #include "rights_check.h"
@@ -168,9 +169,18 @@ static void hand_out(struct replica *replica)
 
 void subscribers_follow_reply(struct replica_client *client)
 {
-    if (client_info_is_subscriber(&client->info)) {
-        hand_out(client->replica);
+    struct replica *replica = client->replica;
+    if (!client_info_is_subscriber(&client->info) || replica->is_within_command) {
+        return;
     }
+    struct key_events *events = replica->notifications->events; /* NULL before the first entry */
+    for (; events != NULL && key_events_wait(events); key_events_drop_first(events)) {
+        const struct key_event event = key_events_first(events);
+        if (!notifications_send(replica, &event)) {
+            break;
+        }
+    }
+    hand_out(replica);
 }
 
 /* ---- requests ------------------------------------------------------------------------------------ */

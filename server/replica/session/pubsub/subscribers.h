@@ -52,7 +52,8 @@ struct subscriber *subscribers_open(struct replica_client *client);
 /* After its subscriptions have changed. */
 void subscribers_count(struct replica_client *client);
 void subscribers_unsubscribe_all(struct replica_client *client);
-/* Call after an immediate reply: a subscriber gets its own messages before its next request is read. */
+/* A request has just been answered. A subscriber gets the messages and keyspace events that it has caused,
+ * before its next reply. */
 void subscribers_follow_reply(struct replica_client *client);
 
 /* The request cannot begin yet. If it is a SUBSCRIBE or its like, later messages wait for it. */

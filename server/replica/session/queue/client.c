@@ -252,8 +252,8 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
         drop_front_slot(client);
         while (client->first_slot < client->end_slot) {
             struct slot *front = client_slot(client, client->first_slot);
-            if (client->info.tracking.is_on && front->state == SLOT_DONE) {
-                replica->sessions->end_tracked_reply(client);
+            if (client->mail != NULL) {
+                replica->sessions->push_between_replies(client);
             }
             size_t size = byte_buffer_size(&front->reply);
             if (size > 0 && client_takes_replies(client)) {

@@ -208,7 +208,7 @@ struct sessions {
     bool (*would_begin)(struct replica_client *client, const struct command_call *call);
     void (*end_write)(struct replica *replica, struct slot *slot);
     void (*end_pop)(struct replica_client *client, const struct slot *slot);
-    void (*end_tracked_reply)(struct replica_client *client);
+    void (*push_between_replies)(struct replica_client *client);
     void (*refuse_request)(struct replica *replica, struct replica_client *client, const char *text);
 #define NODE_STATE(name) struct name *name;
     SESSION_FEATURES(NODE_STATE)

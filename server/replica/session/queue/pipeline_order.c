@@ -32,7 +32,8 @@
  * A request is also checked when it arrives. So nothing is even read behind one that changes those checks: a
  * login, a subscription, a setting, or an EXEC that changes its connection. Nor is anything read behind a
  * subscriber's request that may publish: its own message must come before all later replies, and some of
- * those are made on arrival.
+ * those are made on arrival. Its writes need no such wait: their keyspace events are put between the replies
+ * (subscribers_follow_reply()).
  *
  * To save the wait, a request may take the way of its neighbours: see riding_reads.h and joined_commands.h.
  * The order between different connections is in writes_in_flight.h.

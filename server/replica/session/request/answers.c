@@ -20,6 +20,7 @@
 #include "remote_scripts.h"
 #include "replica_state.h"
 #include "statistics.h"
+#include "subscribers.h"
 #include "tracking.h"
 #include "tried_pops.h"
 #include "watching.h"
@@ -87,7 +88,8 @@ static void end_answer(struct replica *replica, struct requester requester)
 {
     watching_maybe_begin(replica, requester.client);
     client_finish_slot(replica, requester.client, requester.number);
-    if (requester.client->info.tracking.is_on) {
+    if (requester.client->mail != NULL) {
+        subscribers_follow_reply(requester.client);
         invalidations_release(replica);
     }
     client_limit_output(replica, requester.client);

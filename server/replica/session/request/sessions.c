@@ -23,6 +23,7 @@
 #include "replica.h"
 #include "replica_state.h"
 #include "returning_clients.h"
+#include "subscribers.h"
 #include "ticket_reports.h"
 #include "uploads.h"
 #include "writes_in_flight.h"
@@ -33,6 +34,12 @@ enum { SHARE_BYTES = 64 * 1024 }; /* that one client may begin before it is the 
 
 #define ADDRESS(name) &name##_feature,
 static const struct feature *const FEATURES[] = {SESSION_FEATURES(ADDRESS) NULL};
+
+static void push_between_replies(struct replica_client *client)
+{
+    subscribers_follow_reply(client);
+    invalidations_release_own(client);
+}
 
 void sessions_start(struct replica *replica)
 {
@@ -49,7 +56,7 @@ void sessions_start(struct replica *replica)
     sessions->read_request = replica_client_read;
     sessions->would_begin = arrival_would_begin;
     sessions->end_write = writes_in_flight_remove;
-    sessions->end_tracked_reply = invalidations_release_own;
+    sessions->push_between_replies = push_between_replies;
     sessions->end_pop = ticket_reports_await_socket;
     sessions->refuse_request = replica_client_refuse_request;
 #define ALLOCATE_STATE(name) sessions->name = allocate_zeroed(1, name##_feature.node_bytes);
