@@ -133,6 +133,8 @@ def any_command(choose):
 # ---- what redis-server 7.0 lacks ----------------------------------------------------------------------
 
 CONDITION = {"IFEQ": "redis.call('GET', KEYS[1]) == ARGV[1]", "IFNE": "redis.call('GET', KEYS[1]) ~= ARGV[1]"}
+ONLY_STRINGS = """local kind = redis.call('TYPE', KEYS[1]).ok
+    if kind ~= 'string' and kind ~= 'none' then return {err = 'ERR Key should be of string type if conditions are specified'} end """
 
 
 def model(command):
@@ -146,7 +148,8 @@ def model(command):
         return ("DEL", command[1])
     if name in ("DELEX", "DELIFEQ"):
         _, key, condition, operand = command if name == "DELEX" else ("", command[1], "IFEQ", command[2])
-        return ("EVAL", "if %s then return redis.call('DEL', KEYS[1]) end return 0" % CONDITION[condition], 1, key, operand)
+        check = ONLY_STRINGS if name == "DELEX" else ""
+        return ("EVAL", check + "if %s then return redis.call('DEL', KEYS[1]) end return 0" % CONDITION[condition], 1, key, operand)
     if name == "MSETEX":
         _, _, first, value, second, other, *options = command
         condition = [word for word in options if word in ("NX", "XX")]

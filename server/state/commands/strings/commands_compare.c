@@ -6,8 +6,6 @@
 #include "string_rows.h"
 #include "value_condition.h"
 
-#include <stdio.h>
-
 void command_digest(struct command_context *context)
 {
     struct map_value value;
@@ -20,61 +18,71 @@ void command_digest(struct command_context *context)
     reply_bulk(context->reply, digest, sizeof digest);
 }
 
-static void delete_if(struct command_context *context, const struct value_condition *condition)
+/* `value` is NULL if the key was not found. */
+static void delete_if(struct command_context *context, const struct value_condition *condition,
+                      const struct map_value *value)
 {
-    const struct argument *key = &context->arguments[1];
-    struct map_value value;
-    const bool is_condition = condition->kind != VALUE_CONDITION_NONE;
-    const bool found =
-        is_condition ? key_find_any_string(context, key, &value) : key_find(context, key, &value);
-    const bool deletes = found && value_condition_holds(context, condition, &value);
+    const bool deletes = value != NULL && value_condition_holds(context, condition, value);
     if (deletes) {
-        key_delete(context, key);
+        key_delete(context, &context->arguments[1]);
     }
     reply_integer(context->reply, deletes ? 1 : 0);
-}
-
-static const char *delex_parse(const struct command *command, const struct argument *arguments,
-                               uint32_t count, struct value_condition *condition,
-                               char buffer[COMMAND_ERROR_BYTES_MAX])
-{
-    *condition = (struct value_condition){0};
-    if (count == 2) {
-        return NULL;
-    }
-    if (count != 4) {
-        snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR wrong number of arguments for '%s' command",
-                 command->name);
-        return buffer;
-    }
-    *condition = (struct value_condition){value_condition_kind(&arguments[2]), &arguments[3]};
-    return condition->kind == VALUE_CONDITION_NONE ? "ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE"
-                                                   : value_condition_check(condition);
 }
 
 const char *command_check_delex(const struct command *command, const struct argument *arguments,
                                 uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    struct value_condition condition;
-    return delex_parse(command, arguments, count, &condition, buffer);
+    (void)command, (void)arguments, (void)buffer;
+    return count == 2 || count == 4 ? NULL : "ERR wrong number of arguments for 'delex' command";
+}
+
+static void delex_with_condition(struct command_context *context)
+{
+    const struct argument *arguments = context->arguments;
+    const struct value_condition condition = {value_condition_kind(&arguments[2]), &arguments[3]};
+    const char *error = condition.kind == VALUE_CONDITION_NONE
+                            ? "ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE"
+                            : value_condition_check(&condition);
+    struct map_value value;
+    bool found;
+    if (value_condition_is_checked_first(context)) {
+        found = error == NULL && key_find_any_string(context, &arguments[1], &value);
+    } else {
+        found = key_find(context, &arguments[1], &value);
+        error = !found ? NULL
+                : value.type != MAP_VALUE_STRING
+                    ? "ERR Key should be of string type if conditions are specified"
+                    : error;
+    }
+    if (error != NULL) {
+        reply_error(context->reply, error);
+    } else {
+        delete_if(context, &condition, found ? &value : NULL);
+    }
 }
 
 void command_delex(struct command_context *context)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    struct value_condition condition;
     const char *error =
-        delex_parse(context->command, context->arguments, context->arguments_count, &condition, buffer);
+        command_check_delex(context->command, context->arguments, context->arguments_count, buffer);
+    struct map_value value;
     if (error != NULL) {
         reply_error(context->reply, error);
-        return;
+    } else if (context->arguments_count == 4) {
+        delex_with_condition(context);
+    } else {
+        const bool found = key_find(context, &context->arguments[1], &value);
+        delete_if(context, &(struct value_condition){0}, found ? &value : NULL);
     }
-    delete_if(context, &condition);
 }
 
 void command_delifeq(struct command_context *context)
 {
-    delete_if(context, &(struct value_condition){VALUE_CONDITION_IFEQ, &context->arguments[2]});
+    struct map_value value;
+    const bool found = key_find_any_string(context, &context->arguments[1], &value);
+    delete_if(context, &(struct value_condition){VALUE_CONDITION_IFEQ, &context->arguments[2]},
+              found ? &value : NULL);
 }
 
 /* With a condition, the answer tells whether the value is the one given. */

@@ -71,9 +71,9 @@ static bool set_parse_options(const struct argument *arguments, uint32_t count, 
     return true;
 }
 
-/* Options from `first` on. */
+/* Options from `first` on. `context` is NULL before the log. */
 static const char *set_parse(const struct command *command, const struct argument *arguments, uint32_t count,
-                             uint32_t first, enum set_form form, uint64_t base_ms,
+                             uint32_t first, enum set_form form, const struct command_context *context,
                              struct set_options *options, uint64_t *expiry_ms,
                              char buffer[COMMAND_ERROR_BYTES_MAX])
 {
@@ -81,11 +81,14 @@ static const char *set_parse(const struct command *command, const struct argumen
     if (!set_parse_options(arguments, count, first, form, options)) {
         return ERROR_SYNTAX;
     }
-    const char *error = value_condition_check(&options->condition);
+    const bool checks = options->condition.kind != VALUE_CONDITION_NONE && context != NULL &&
+                        value_condition_is_checked_first(context);
+    const char *error = checks ? value_condition_check(&options->condition) : NULL;
     if (error != NULL || options->expiry == EXPIRY_NONE) {
         return error;
     }
-    return expiry_option_read(command, options->expiry, options->expiry_number, base_ms, expiry_ms, buffer);
+    return expiry_option_read(command, options->expiry, options->expiry_number,
+                              context == NULL ? 0 : context->log_time_ms, expiry_ms, buffer);
 }
 
 /* `is_new_expiry`: the command names one, and does not keep the key's. */
@@ -104,7 +107,7 @@ const char *command_check_set(const struct command *command, const struct argume
 {
     struct set_options options;
     uint64_t expiry_ms;
-    return set_parse(command, arguments, count, 3, FORM_SET, 0, &options, &expiry_ms, buffer);
+    return set_parse(command, arguments, count, 3, FORM_SET, NULL, &options, &expiry_ms, buffer);
 }
 
 static bool has_condition(const struct argument *arguments, uint32_t count)
@@ -123,7 +126,7 @@ void command_set(struct command_context *context)
     if (context->arguments_count > 3) {
         char buffer[COMMAND_ERROR_BYTES_MAX];
         const char *error = set_parse(context->command, context->arguments, context->arguments_count, 3,
-                                      FORM_SET, context->log_time_ms, &options, &expiry_ms, buffer);
+                                      FORM_SET, context, &options, &expiry_ms, buffer);
         if (error != NULL) {
             reply_error(context->reply, error);
             return;
@@ -135,6 +138,11 @@ void command_set(struct command_context *context)
     if (options.nx || options.xx || options.keep_ttl || looks_at_value) {
         struct map_value value;
         found = looks_at_value ? key_find_any_string(context, key, &value) : key_find(context, key, &value);
+        const char *error = found ? value_condition_check(&options.condition) : NULL;
+        if (error != NULL) {
+            reply_error(context->reply, error);
+            return;
+        }
         holds = value_condition_holds(context, &options.condition, found ? &value : NULL);
         if (found && options.keep_ttl) {
             expiry_ms = value.expiry_ms;
@@ -246,7 +254,7 @@ void command_getex(struct command_context *context)
 /* ---- MSETEX: number of keys, keys and values, options ---- */
 
 static const char *msetex_parse(const struct command *command, const struct argument *arguments,
-                                uint32_t count, uint64_t base_ms, uint32_t *options_at,
+                                uint32_t count, const struct command_context *context, uint32_t *options_at,
                                 struct set_options *options, uint64_t *expiry_ms,
                                 char buffer[COMMAND_ERROR_BYTES_MAX])
 {
@@ -259,7 +267,7 @@ static const char *msetex_parse(const struct command *command, const struct argu
         return "ERR wrong number of key-value pairs";
     }
     *options_at = 2 + 2 * (uint32_t)keys_count;
-    return set_parse(command, arguments, count, *options_at, FORM_MSETEX, base_ms, options, expiry_ms,
+    return set_parse(command, arguments, count, *options_at, FORM_MSETEX, context, options, expiry_ms,
                      buffer);
 }
 
@@ -269,7 +277,7 @@ const char *command_check_msetex(const struct command *command, const struct arg
     uint32_t options_at;
     struct set_options options;
     uint64_t expiry_ms;
-    return msetex_parse(command, arguments, count, 0, &options_at, &options, &expiry_ms, buffer);
+    return msetex_parse(command, arguments, count, NULL, &options_at, &options, &expiry_ms, buffer);
 }
 
 void command_msetex(struct command_context *context)
@@ -280,8 +288,8 @@ void command_msetex(struct command_context *context)
     struct set_options options;
     struct map_value value;
     uint64_t expiry_ms;
-    const char *error = msetex_parse(context->command, arguments, context->arguments_count,
-                                     context->log_time_ms, &options_at, &options, &expiry_ms, buffer);
+    const char *error = msetex_parse(context->command, arguments, context->arguments_count, context,
+                                     &options_at, &options, &expiry_ms, buffer);
     if (error != NULL) {
         reply_error(context->reply, error);
         return;

@@ -27,6 +27,12 @@ struct value_condition {
 enum value_condition_kind value_condition_kind(const struct argument *word);
 /* NULL, or the error: a digest of a wrong form. */
 const char *value_condition_check(const struct value_condition *condition);
+/* As in Redis, a malformed condition is an error only if the key holds a string. True: older rules apply, by
+ * which it always is. */
+static inline bool value_condition_is_checked_first(const struct command_context *context)
+{
+    return map_get_meta(context->map)->rules_version < COMMAND_RULES_VERSION_OF_LATE_CONDITIONS;
+}
 /* `value` is NULL when there is no such key: it is unequal to everything. */
 bool value_condition_holds(struct command_context *context, const struct value_condition *condition,
                            const struct map_value *value);

@@ -250,6 +250,13 @@ static void run_found(struct commands_testing *testing, const struct command *co
                 testing->may_change_unnoticed || (command->flags & COMMAND_INTERNAL) != 0);
 }
 
+void commands_testing_use_rules(struct commands_testing *testing, uint32_t rules)
+{
+    map_begin_entry(testing->map, ++testing->index, 1, testing->log_time_ms);
+    map_set_rules_version(testing->map, rules);
+    map_end_entry(testing->map, 100);
+}
+
 static struct reply begin_reply(struct commands_testing *testing)
 {
     byte_buffer_consume(&testing->out, byte_buffer_size(&testing->out));

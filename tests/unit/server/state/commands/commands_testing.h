@@ -55,6 +55,7 @@ int commands_testing_setup(void **state);
 /* All nodes of collections have so many bytes. */
 int commands_testing_setup_with_nodes(void **state, uint32_t node_bytes);
 int commands_testing_teardown(void **state);
+void commands_testing_use_rules(struct commands_testing *testing, uint32_t rules);
 
 /* Runs a command as the server would: find, validate, an entry of its own for a write. The reply as text. */
 const char *commands_run(struct commands_testing *testing, const char *line);

@@ -44,17 +44,10 @@ static uint64_t version_of_k(const struct commands_testing *testing)
     return value.version.index;
 }
 
-static void use_rules(struct commands_testing *testing, uint32_t rules)
-{
-    map_begin_entry(testing->map, ++testing->index, 1, testing->log_time_ms);
-    map_set_rules_version(testing->map, rules);
-    map_end_entry(testing->map, 100);
-}
-
 static void growing_alone_is_no_change_from_rules_11_on(void **state)
 {
     struct commands_testing *testing = *state;
-    use_rules(testing, 10);
+    commands_testing_use_rules(testing, 10);
     expect(testing, "SET k v PX 5000", "+OK\r\n");
     testing->events.classes = KEY_EVENTS_BY_KEY | KEY_EVENTS_STRING;
     expect(testing, "BITFIELD k OVERFLOW FAIL SET u2 30 9", "*1\r\n$-1\r\n");
@@ -63,7 +56,7 @@ static void growing_alone_is_no_change_from_rules_11_on(void **state)
     const uint64_t version = testing->index;
     assert_int_equal(version_of_k(testing), version);
 
-    use_rules(testing, 11);
+    commands_testing_use_rules(testing, 11);
     expect(testing, "BITFIELD k OVERFLOW FAIL SET u2 60 9", "*1\r\n$-1\r\n");
     assert_int_equal(version_of_k(testing), version);
     assert_false(key_events_wait(&testing->events));

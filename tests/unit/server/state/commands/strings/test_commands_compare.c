@@ -69,6 +69,32 @@ static void delex_removes_what_fits(void **state)
     expect(*state, "DELEX c IFDEQ 1", "-ERR must be exactly 16 hexadecimal characters\r\n");
 }
 
+/* The replies are those of redis-server 8.6. */
+static void from_rules_11_on_the_key_comes_before_the_condition(void **state)
+{
+    static const char NO_DIGEST[] = "-ERR must be exactly 16 hexadecimal characters\r\n";
+    static const char NO_STRING[] = "-ERR Key should be of string type if conditions are specified\r\n";
+    static const char WRONG_TYPE[] = "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n";
+    commands_testing_use_rules(*state, 10);
+    expect(*state, "RPUSH l a", ":1\r\n");
+    expect(*state, "DELEX l IFEQ x", WRONG_TYPE);
+    expect(*state, "SET a 1 IFDNE x", NO_DIGEST);
+
+    commands_testing_use_rules(*state, 11);
+    expect(*state, "DELEX l IFEQ x", NO_STRING);
+    expect(*state, "DELEX l NX x", NO_STRING);
+    expect(*state, "SET l 1 IFDEQ x", WRONG_TYPE);
+    expect(*state, "DELEX a IFDNE x", ":0\r\n");
+    expect(*state, "DELEX a NX x", ":0\r\n");
+    expect(*state, "SET a 1 IFDEQ x", "$-1\r\n");
+    expect(*state, "SET a 1 IFDNE x", "+OK\r\n");
+    expect(*state, "SET a 2 IFDNE x", NO_DIGEST);
+    expect(*state, "SET a 2 IFDNE x EX 0", "-ERR invalid expire time in 'set' command\r\n");
+    expect(*state, "DELEX a IFDEQ x", NO_DIGEST);
+    expect(*state, "DELEX a NX x", "-ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE\r\n");
+    expect(*state, "DELEX a IFEQ 1", ":1\r\n");
+}
+
 static void delifeq_releases_a_lock_that_is_still_held(void **state)
 {
     struct commands_testing *testing = *state;
@@ -89,6 +115,7 @@ int main(void)
         commands_test(set_goes_by_the_present_value),
         commands_test(one_condition_at_most),
         commands_test(delex_removes_what_fits),
+        commands_test(from_rules_11_on_the_key_comes_before_the_condition),
         commands_test(delifeq_releases_a_lock_that_is_still_held),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
