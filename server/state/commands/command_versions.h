@@ -41,6 +41,7 @@ enum {
     COMMAND_RULES_VERSION_OF_EVENT_ORDER = 11,      /* a message follows earlier events of its EXEC */
     COMMAND_RULES_VERSION_OF_PADDING = 11,          /* a BITFIELD that only adds zeros is no change */
     COMMAND_RULES_VERSION_OF_LATE_CONDITIONS = 11,  /* SET and DELEX look at the key first */
+    COMMAND_RULES_VERSION_OF_PAST_EXPIRIES = 11,    /* a SET with one has the event `expired` */
     COMMAND_RULES_VERSION_SERVED = 10,              /* of 0.5.0: clients are not served under older ones */
     COMMAND_RULES_VERSION_MIN = 1,                  /* the oldest whose entries this kvd can apply */
 };

@@ -271,6 +271,22 @@ bool key_store_value(struct command_context *context, const struct argument *key
     return true;
 }
 
+bool key_maybe_expire_at_once(struct command_context *context, const struct argument *key, uint64_t expiry_ms)
+{
+    if (!is_past(context, expiry_ms, context->log_time_ms) || context->refusal != NULL ||
+        map_get_meta(context->map)->rules_version < COMMAND_RULES_VERSION_OF_PAST_EXPIRIES) {
+        return false;
+    }
+    if (key_events_are_on(context) && !tell_if_expired(context, key)) {
+        key_event(context, KEY_EVENTS_NEW, "new", key);
+    }
+    key_event(context, KEY_EVENTS_STRING, "set", key);
+    key_event(context, KEY_EVENTS_GENERIC, "expire", key);
+    key_event(context, KEY_EVENTS_EXPIRED, "expired", key);
+    (void)key_remove(context, context->database, key);
+    return true;
+}
+
 void key_store_quietly(struct command_context *context, const struct argument *key,
                        const struct map_value *value)
 {

@@ -44,6 +44,9 @@ bool key_matches(struct command_context *context, const struct argument *pattern
                  size_t key_size);
 /* Sets a value, with the version of this command. An expiry that has passed removes the key: false. */
 bool key_store_value(struct command_context *context, const struct argument *key, struct map_value value);
+/* For SET. True: the expiry has passed. The key is then gone, with the events of one that has expired. */
+bool key_maybe_expire_at_once(struct command_context *context, const struct argument *key,
+                              uint64_t expiry_ms);
 /* Stores a value with its own version, and without events. The caller tells of the change. */
 void key_store_quietly(struct command_context *context, const struct argument *key,
                        const struct map_value *value);

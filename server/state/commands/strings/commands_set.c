@@ -158,7 +158,9 @@ void command_set(struct command_context *context)
     if (refused) {
         return;
     }
-    store(context, key, new_value, expiry_ms, options.expiry != EXPIRY_NONE);
+    if (options.expiry < EXPIRY_EXAT || !key_maybe_expire_at_once(context, key, expiry_ms)) {
+        store(context, key, new_value, expiry_ms, options.expiry != EXPIRY_NONE);
+    }
     if (!options.get) {
         reply_simple(context->reply, "OK");
     }
@@ -302,6 +304,9 @@ void command_msetex(struct command_context *context)
     }
     expiry_ms = expiry_option_to_store(context, options.expiry, expiry_ms);
     for (uint32_t i = 2; i < options_at; i += 2) {
+        if (key_maybe_expire_at_once(context, &arguments[i], expiry_ms)) {
+            continue;
+        }
         const bool keeps = options.keep_ttl && key_look(context, &arguments[i], &value);
         store(context, &arguments[i], &arguments[i + 1], keeps ? value.expiry_ms : expiry_ms,
               options.expiry != EXPIRY_NONE);

@@ -149,6 +149,22 @@ static void a_time_that_has_passed_is_a_removal(void **state)
     expect_events(testing, "GETEX k PXAT 1", "del:k");
 }
 
+/* redis-server sends these too, the last one a moment later. */
+static void from_rules_11_on_a_set_with_such_a_time_expires(void **state)
+{
+    struct commands_testing *testing = *state;
+    commands_testing_use_rules(testing, 11);
+    set_classes(testing, "EAn");
+    expect_events(testing, "SET k v PXAT 1", "new:k set:k expire:k expired:k");
+    expect_events(testing, "RPUSH k a", "new:k rpush:k");
+    expect_events(testing, "SET k v GET EXAT 1", "");
+    expect_events(testing, "SET k v EXAT 1", "set:k expire:k expired:k");
+    expect_events(testing, "SET k v PX 1", "new:k set:k expire:k");
+    testing->log_time_ms += 2;
+    expect_events(testing, "MSETEX 1 k v PXAT 1", "expired:k new:k set:k expire:k expired:k");
+    expect(testing, "DBSIZE", ":0\r\n");
+}
+
 static void only_wanted_classes_are_told(void **state)
 {
     struct commands_testing *testing = *state;
@@ -219,6 +235,7 @@ int main(void)
         commands_test(the_purge_names_long_keys_and_their_databases),
         commands_test(times_of_fields_have_events),
         commands_test(a_time_that_has_passed_is_a_removal),
+        commands_test(from_rules_11_on_a_set_with_such_a_time_expires),
         commands_test(only_wanted_classes_are_told),
         cmocka_unit_test(classes_are_written_as_they_are_read),
     };
