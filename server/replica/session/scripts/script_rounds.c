@@ -169,8 +169,10 @@ bool scripting_is_its_turn(struct replica *replica, const struct replica_client 
     if (number == client->first_slot) {
         return true;
     }
-    if (client->scripting->round != scripting->round.number ||
-        client->scripting->round_end != client_open_before(client, number) + 1) {
+    /* A read of this round may have timed out, and have to run again. */
+    const uint64_t before = client_open_before(client, number);
+    if (client->scripting->round != scripting->round.number || client->scripting->round_end != before + 1 ||
+        client_slot(client, before)->state != SLOT_PROPOSED) {
         return false;
     }
     scripting_maybe_end_round(replica);
