@@ -40,8 +40,9 @@ enum way {
     WAY_HELD = 8,
     WAY_SCRIPT = 16,
     WAY_READING_SCRIPT = 32, /* it waits for a read index: see script_guess.h */
+    WAY_BACKLOG = 64,        /* it waits for room in the log, or in a cache */
     /* Such a write may yet go into the log, behind writes that came later. */
-    WAYS_ASIDE = WAY_DRY_RUN | WAY_HELD | WAY_SCRIPT | WAY_READING_SCRIPT,
+    WAYS_ASIDE = WAY_DRY_RUN | WAY_HELD | WAY_SCRIPT | WAY_READING_SCRIPT | WAY_BACKLOG,
 };
 
 /* A write that was dropped or refused while it waited. Later requests know only of it, so it counts as held
@@ -436,7 +437,13 @@ bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t 
     return holds;
 }
 
-bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t number)
+void writes_in_flight_note_backlog(struct replica *replica, const struct slot *slot)
+{
+    set_way(replica, slot, WAY_BACKLOG);
+}
+
+bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t number,
+                                 enum wait_reason *reason)
 {
     struct writes_in_flight *all = client->replica->sessions->writes_in_flight;
     if (all->indirect_count == 0) {
@@ -449,7 +456,9 @@ bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t n
     if (holds) {
         all->urgent_serial = later_of(all, all->urgent_serial, slot->write_serial);
     }
-    set_way(client->replica, slot, holds ? WAY_HELD : WAY_LOG);
+    const bool is_in_backlog = (ahead & WAY_BACKLOG) != 0; /* then it has no timeout either */
+    set_way(client->replica, slot, !holds ? WAY_LOG : is_in_backlog ? WAY_BACKLOG : WAY_HELD);
+    *reason = is_in_backlog ? WAIT_ROOM : WAIT_OTHER_WRITE;
     return holds;
 }
 

@@ -5,7 +5,8 @@
  *
  * The log keeps the order of the writes that go straight into it. All else takes another way, and waits:
  * - a read, a script, or a write that seems to change nothing (dry_runs.c), until that write is answered;
- * - any write behind such a script or write, until that one is answered or goes into the log.
+ * - any write behind such a script or write, or behind one that waits for room, until that one is answered or
+ *   goes into the log.
  * Scripts keep their order among themselves, and so do dry runs. In the middle of a pipeline, scripts and
  * writes do not wait for each other here: they share a round (joined_commands.h).
  *
@@ -33,12 +34,15 @@ void writes_in_flight_remove(struct replica *replica, struct slot *slot);
 /* Of a request that is about to begin. True: it has to wait, and its client is woken. */
 bool writes_in_flight_hold_read(const struct replica_client *client, const struct slot *slot);
 bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t number);
-bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t number);
+bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t number,
+                                 enum wait_reason *reason);
 bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint64_t number);
 /* This one may set `needs_entry` instead. */
 bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct slot *slot);
 /* The request waits for a read index now. */
 void writes_in_flight_note_reading(struct replica *replica, const struct slot *slot);
+/* The write waits for room. A later one might find some first. */
+void writes_in_flight_note_backlog(struct replica *replica, const struct slot *slot);
 /* The write did not get into the log, and will begin again. Later requests must not pass it. */
 void writes_in_flight_note_return(struct replica *replica, struct slot *slot);
 /* A write that came before this request is not answered yet. */

@@ -59,10 +59,16 @@ static enum wait_reason begin_write(struct replica *replica, const struct reques
     if (!replica_leads(replica) && !request_may_be_forwarded(request)) {
         return request_redirect(replica, request);
     }
-    if (writes_in_flight_hold_write(client, request->number)) {
-        return WAIT_OTHER_WRITE;
+    if (writes_in_flight_hold_write(client, request->number, &reason)) {
+        return reason;
     }
-    return write_preflight_holds(replica, request, &reason) ? reason : dispatch_write(replica, request);
+    if (!write_preflight_holds(replica, request, &reason)) {
+        reason = dispatch_write(replica, request);
+    }
+    if (wait_reason_stops_input(reason)) {
+        writes_in_flight_note_backlog(replica, request->slot);
+    }
+    return reason;
 }
 
 static enum wait_reason begin_stale_read(struct replica *replica, const struct request *request)

@@ -1,10 +1,12 @@
 /* test_session_writes_in_flight.c: a request does not pass a write to its key on another connection. */
+#include "batch.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -373,6 +375,71 @@ static void a_dry_run_whose_read_index_is_lost_is_not_passed(void **state)
     cluster_destroy(cluster);
 }
 
+static void hold_logs(struct cluster *cluster, bool hold)
+{
+    for (uint64_t id = 1; id <= cluster->nodes_count; id++) {
+        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, hold);
+    }
+}
+
+/* The leader's own clients get a share of its queue, so the writes of a follower make room for them. */
+static void a_write_that_waits_for_room_is_not_passed(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 14);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *early = cluster_connect(leader, 0), *late = cluster_connect(leader, 0);
+    struct cluster_client *others = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
+    cluster_tell_leader(cluster, "SET k 0", "+OK");
+    replica_options(leader->replica)->entry_bytes_max = 100;
+    replica_options(leader->replica)->entries_in_flight_max = 1;
+    hold_logs(cluster, true);
+    for (int i = 0; i < 2; i++) {
+        cluster_send_set(cluster_connect(leader, 0), "own", 300);
+        cluster_run(cluster, 2);
+    }
+    cluster_send(early, "INCR k");
+    cluster_run(cluster, 2);
+    cluster_send_set(others, "forwarded", 3000);
+    cluster_run(cluster, 3);
+    cluster_send(late, "INCR k");
+    cluster_run(cluster, 2);
+    hold_logs(cluster, false);
+    cluster_expect(early, YES);
+    cluster_expect(late, ":2\r\n");
+    cluster_destroy(cluster);
+}
+
+static void a_read_among_scripts_that_begins_again_sees_no_later_write(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 15);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(leader, 0);
+    struct replica_options *options = replica_options(leader->replica);
+    cluster_tell_leader(cluster, "SET k old", "+OK");
+    cluster_send(client, SCRIPT("m"));
+    cluster_expect(client, YES);
+    options->entry_bytes_max = 8192; /* the round's first entry ends with the GET */
+    options->entries_in_flight_max = 1;
+    options->command_timeout_ms = 20;
+    hold_logs(cluster, true);
+    cluster_send(client, "INCR n\r\nGET k\r\nSET k new\r\n" SCRIPT("n"));
+    cluster_run(cluster, 2);
+
+    /* The leader wakes when that entry's time is over. The GET gets a new time, and the round may go on. */
+    cluster_pause(leader);
+    cluster_run(cluster, 100);
+    leader->replica->batches->busy_ms = leader->replica->now_ms + 100;
+    options->entries_in_flight_max = 4;
+    cluster_resume(leader);
+    cluster_run(cluster, 2);
+    hold_logs(cluster, false);
+    cluster_run(cluster, 100);
+    assert_string_equal(strstr(cluster_received(client), "\r\n"), "\r\n$3\r\nold\r\n+OK\r\n:2\r\n");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -392,6 +459,8 @@ int main(void)
         cmocka_unit_test(a_write_that_is_dropped_lets_none_pass_the_one_before_it),
         cmocka_unit_test(a_pop_that_is_sent_back_is_not_passed),
         cmocka_unit_test(a_dry_run_whose_read_index_is_lost_is_not_passed),
+        cmocka_unit_test(a_write_that_waits_for_room_is_not_passed),
+        cmocka_unit_test(a_read_among_scripts_that_begins_again_sees_no_later_write),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
