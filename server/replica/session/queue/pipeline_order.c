@@ -241,5 +241,7 @@ bool pipeline_order_allows_retry(const struct replica_client *client, uint64_t n
     while (next < client->next_slot && client_slot(client, next)->state == SLOT_DONE) {
         next++;
     }
-    return client->proposed_count == 1 || next == client->next_slot;
+    /* A script behind it goes on in their round, and may be running already. */
+    return next == client->next_slot ||
+           (client->proposed_count == 1 && client_slot(client, next)->state != SLOT_SCRIPT);
 }

@@ -169,10 +169,8 @@ bool scripting_is_its_turn(struct replica *replica, const struct replica_client 
     if (number == client->first_slot) {
         return true;
     }
-    /* A read of this round may have timed out, and have to run again. */
-    const uint64_t before = client_open_before(client, number);
-    if (client->scripting->round != scripting->round.number || client->scripting->round_end != before + 1 ||
-        client_slot(client, before)->state != SLOT_PROPOSED) {
+    if (client->scripting->round != scripting->round.number ||
+        client->scripting->round_end != client_open_before(client, number) + 1) {
         return false;
     }
     scripting_maybe_end_round(replica);

@@ -410,7 +410,7 @@ static void a_write_that_waits_for_room_is_not_passed(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_read_among_scripts_that_begins_again_sees_no_later_write(void **state)
+static void a_read_among_scripts_that_times_out_sees_no_later_write(void **state)
 {
     (void)state;
     struct cluster *cluster = cluster_create_led(3, 15);
@@ -427,7 +427,7 @@ static void a_read_among_scripts_that_begins_again_sees_no_later_write(void **st
     cluster_send(client, "INCR n\r\nGET k\r\nSET k new\r\n" SCRIPT("n"));
     cluster_run(cluster, 2);
 
-    /* The leader wakes when that entry's time is over. The GET gets a new time, and the round may go on. */
+    /* The leader wakes when that entry's time is over. It was busy, so a retry would get a new time. */
     cluster_pause(leader);
     cluster_run(cluster, 100);
     leader->replica->batches->busy_ms = leader->replica->now_ms + 100;
@@ -436,7 +436,7 @@ static void a_read_among_scripts_that_begins_again_sees_no_later_write(void **st
     cluster_run(cluster, 2);
     hold_logs(cluster, false);
     cluster_run(cluster, 100);
-    assert_string_equal(strstr(cluster_received(client), "\r\n"), "\r\n$3\r\nold\r\n+OK\r\n:2\r\n");
+    assert_non_null(strstr(cluster_received(client), "blindly\r\n-CLUSTERDOWN "));
     cluster_destroy(cluster);
 }
 
@@ -460,7 +460,7 @@ int main(void)
         cmocka_unit_test(a_pop_that_is_sent_back_is_not_passed),
         cmocka_unit_test(a_dry_run_whose_read_index_is_lost_is_not_passed),
         cmocka_unit_test(a_write_that_waits_for_room_is_not_passed),
-        cmocka_unit_test(a_read_among_scripts_that_begins_again_sees_no_later_write),
+        cmocka_unit_test(a_read_among_scripts_that_times_out_sees_no_later_write),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
