@@ -282,13 +282,13 @@ static void wake_held(struct replica *replica)
     }
 }
 
-static void set_way(struct replica *replica, const struct slot *slot, enum way way)
+static void set_way(struct replica *replica, uint32_t serial, enum way way)
 {
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
-    if (is_open(all, slot->write_serial) && way_of(all, slot->write_serial) != way) {
-        all->indirect_count -= way_of(all, slot->write_serial) != WAY_LOG;
+    if (is_open(all, serial) && way_of(all, serial) != way) {
+        all->indirect_count -= way_of(all, serial) != WAY_LOG;
         all->indirect_count += way != WAY_LOG;
-        all->ways[slot->write_serial % SERIALS] = (uint8_t)way;
+        all->ways[serial % SERIALS] = (uint8_t)way;
         wake_held(replica);
     }
 }
@@ -297,7 +297,7 @@ void writes_in_flight_remove(struct replica *replica, struct slot *slot)
 {
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
     if (slot->state == SLOT_QUEUED && writes_in_flight_are_ahead(replica, slot)) {
-        set_way(replica, slot, WAY_HELD);
+        set_way(replica, slot->write_serial, WAY_HELD);
         all->dropped = allocate_reserve(all->dropped, &all->dropped_capacity, all->dropped_count + 1,
                                         sizeof *all->dropped);
         all->dropped[all->dropped_count++] = (struct dropped_write){slot->write_serial, slot->awaited};
@@ -409,7 +409,7 @@ static bool hold_until_timeout(const struct replica_client *client, struct slot 
 void writes_in_flight_note_reading(struct replica *replica, const struct slot *slot)
 {
     if (command_runs_script(slot->command)) {
-        set_way(replica, slot, WAY_READING_SCRIPT);
+        set_way(replica, slot->write_serial, WAY_READING_SCRIPT);
     }
 }
 
@@ -419,7 +419,7 @@ void writes_in_flight_note_return(struct replica *replica, struct slot *slot)
     slot->needs_entry |= (slot->command->flags & COMMAND_MAY_CHANGE_NOTHING) != 0;
     replica->sessions->has_returned_writes = true;
     if (may_write(slot->command)) {
-        set_way(replica, slot, WAY_HELD);
+        set_way(replica, slot->write_serial, WAY_HELD);
     }
 }
 
@@ -433,13 +433,16 @@ bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t 
     const bool holds =
         !follows && number == client->first_slot &&
         (is_read ? writes_in_flight_hold_read(client, slot) : hold_until_timeout(client, slot));
-    set_way(client->replica, slot, holds ? WAY_HELD : WAY_SCRIPT);
+    set_way(client->replica, slot->write_serial, holds ? WAY_HELD : WAY_SCRIPT);
     return holds;
 }
 
-void writes_in_flight_note_backlog(struct replica *replica, const struct slot *slot)
+void writes_in_flight_note_room(struct replica *replica, uint32_t serial, bool has_room)
 {
-    set_way(replica, slot, WAY_BACKLOG);
+    const struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    if (!has_room || all->indirect_count > 0) {
+        set_way(replica, serial, has_room ? WAY_LOG : WAY_BACKLOG);
+    }
 }
 
 bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t number,
@@ -453,11 +456,11 @@ bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t n
     const unsigned ahead = ways_of(all, &slot->awaited) & WAYS_ASIDE;
     const bool holds = ahead != WAY_NONE && (ahead != WAY_SCRIPT || number == client->first_slot) &&
                        hold_until_timeout(client, slot);
+    const bool is_in_backlog = (ahead & WAY_BACKLOG) != 0; /* then it has no timeout either */
     if (holds) {
         all->urgent_serial = later_of(all, all->urgent_serial, slot->write_serial);
+        set_way(client->replica, slot->write_serial, is_in_backlog ? WAY_BACKLOG : WAY_HELD);
     }
-    const bool is_in_backlog = (ahead & WAY_BACKLOG) != 0; /* then it has no timeout either */
-    set_way(client->replica, slot, !holds ? WAY_LOG : is_in_backlog ? WAY_BACKLOG : WAY_HELD);
     *reason = is_in_backlog ? WAIT_ROOM : WAIT_OTHER_WRITE;
     return holds;
 }
@@ -476,7 +479,7 @@ bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct s
         slot->needs_entry = true;
         return false;
     }
-    set_way(client->replica, slot, must_wait ? WAY_HELD : WAY_DRY_RUN);
+    set_way(client->replica, slot->write_serial, must_wait ? WAY_HELD : WAY_DRY_RUN);
     return must_wait;
 }
 

@@ -41,8 +41,8 @@ bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint
 bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct slot *slot);
 /* The request waits for a read index now. */
 void writes_in_flight_note_reading(struct replica *replica, const struct slot *slot);
-/* The write waits for room. A later one might find some first. */
-void writes_in_flight_note_backlog(struct replica *replica, const struct slot *slot);
+/* For each write that was not held. If it waits for room, a later one might find some first. */
+void writes_in_flight_note_room(struct replica *replica, uint32_t serial, bool has_room);
 /* The write did not get into the log, and will begin again. Later requests must not pass it. */
 void writes_in_flight_note_return(struct replica *replica, struct slot *slot);
 /* A write that came before this request is not answered yet. */

@@ -389,6 +389,7 @@ static void a_write_that_waits_for_room_is_not_passed(void **state)
     struct cluster *cluster = cluster_create_led(3, 14);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *early = cluster_connect(leader, 0), *late = cluster_connect(leader, 0);
+    struct cluster_client *second = cluster_connect(leader, 0);
     struct cluster_client *others = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
     cluster_tell_leader(cluster, "SET k 0", "+OK");
     replica_options(leader->replica)->entry_bytes_max = 100;
@@ -400,13 +401,18 @@ static void a_write_that_waits_for_room_is_not_passed(void **state)
     }
     cluster_send(early, "INCR k");
     cluster_run(cluster, 2);
+    cluster_send(second, "INCR k");
+    cluster_run(cluster, 2);
+    replica_wake(leader->replica);
+    cluster_run(cluster, 200); /* the two do not keep waking each other */
     cluster_send_set(others, "forwarded", 3000);
     cluster_run(cluster, 3);
     cluster_send(late, "INCR k");
     cluster_run(cluster, 2);
     hold_logs(cluster, false);
     cluster_expect(early, YES);
-    cluster_expect(late, ":2\r\n");
+    cluster_expect(second, ":2\r\n");
+    cluster_expect(late, ":3\r\n");
     cluster_destroy(cluster);
 }
 
