@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { CROWDED_PER_MILLE = 650, CROWDED_DURATION_MS_MAX = 4000 };
+enum { CROWDED_PER_MILLE = 650, CROWDED_MAP_KIB_MIN = 1000, CROWDED_DURATION_MS_MAX = 4000 };
 
 struct row {
     const char *name;
@@ -121,6 +121,10 @@ void sim_knobs_draw(struct sim_knobs *knobs, uint64_t seed)
     }
     if (knobs->crowded != 0 && knobs->duration_ms > CROWDED_DURATION_MS_MAX) {
         knobs->duration_ms = CROWDED_DURATION_MS_MAX;
+    }
+    /* The features leave data in their own databases, which the last writer cannot remove to make room. */
+    if (knobs->crowded != 0 && knobs->map_kib < CROWDED_MAP_KIB_MIN) {
+        knobs->map_kib = CROWDED_MAP_KIB_MIN;
     }
     fit_node_size(knobs);
 }
