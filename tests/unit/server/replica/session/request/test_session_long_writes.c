@@ -1,9 +1,11 @@
-/* test_session_long_writes.c: short writes pass long ones, and all long ones have their turn. */
+/* test_session_long_writes.c: short writes pass long ones to other keys, and all long ones have a turn. */
 #include "replica_cluster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -22,10 +24,10 @@ static struct cluster *create_with_sets(void)
     return cluster;
 }
 
-/* Each client stores a key of its own, and then another client removes all these. Returns how many it has
- * found. */
-static long count_stored_before_a_short_write(struct cluster_node *node, const char *before,
-                                              const char *after, const char *reply)
+/* Each client stores a key of its own, and then another client sends `write`. Returns the last number in its
+ * reply. */
+static long write_behind_stores(struct cluster_node *node, const char *before, const char *after,
+                                const char *reply, const char *write)
 {
     struct cluster_client *clients[CLIENTS], *other = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
     char line[100];
@@ -36,13 +38,24 @@ static long count_stored_before_a_short_write(struct cluster_node *node, const c
         (void)snprintf(line, sizeof line, "%s %d %s", before, i, after);
         cluster_send(clients[i], line);
     }
-    cluster_send(other, "DEL 0 1 2 3 4 5 6 7");
+    cluster_send(other, write);
     for (int i = 0; i < CLIENTS; i++) {
         cluster_expect(clients[i], reply);
     }
     cluster_run(node->cluster, 50);
-    assert_int_equal(cluster_received(other)[0], ':');
-    return cluster_received(other)[1] - '0';
+    const char *number = strrchr(cluster_received(other), ':');
+    assert_non_null(number);
+    return strtol(number + 1, NULL, 10);
+}
+
+/* The short write is to another key, and counts all keys. */
+static long count_stored_before_a_short_write(struct cluster_node *node, const char *before,
+                                              const char *after, const char *reply)
+{
+    const long seen =
+        write_behind_stores(node, before, after, reply, "MULTI\r\nINCR other\r\nDBSIZE\r\nEXEC");
+    const long all = strtol(cluster_ask(cluster_find_leader(node->cluster), "DBSIZE") + 1, NULL, 10);
+    return CLIENTS - (all - seen);
 }
 
 static void test_a_short_write_waits_for_one_long_write_only(void **state)
@@ -57,6 +70,9 @@ static void test_a_short_write_waits_for_one_long_write_only(void **state)
                                                            "large large\r\nEXEC",
                                                            "+OK\r\n+QUEUED\r\n*1\r\n:300\r\n"),
                          1);
+        assert_int_equal(
+            write_behind_stores(nodes[i], "SUNIONSTORE", "large", ":300\r\n", "DEL 0 1 2 3 4 5 6 7"),
+            CLIENTS);
     }
     cluster_assert_equal(cluster);
     cluster_destroy(cluster);
