@@ -226,6 +226,15 @@ static void closed_clients_do_not_pile_up(void **node)
     expect_after(client, "SET a 1", INVALID("a"));
 }
 
+static void an_xread_with_an_unknown_option_is_not_tracked(void **node)
+{
+    struct cluster_client *client = track(*node, "");
+    SEND(client, "MULTI", "XREAD nonsense 3 STREAMS a 0", "XREAD COUNT x STREAMS b 0", "EXEC");
+    cluster_expect(client, OK QUEUED QUEUED
+                   "*2\r\n-ERR syntax error\r\n-ERR value is not an integer or out of range\r\n");
+    expect_after(client, "MSET a 1 b 1", INVALID("b"));
+}
+
 /* ---- with clusters of their own ---- */
 
 static void a_failover_keeps_caches(void **state)
@@ -332,6 +341,7 @@ int main(void)
         AT_BOTH(flushes_and_swaps_invalidate_all),
         AT_BOTH(a_node_that_is_cut_off_empties_caches_in_three_seconds),
         AT_BOTH(closed_clients_do_not_pile_up),
+        AT_BOTH(an_xread_with_an_unknown_option_is_not_tracked),
         cmocka_unit_test(a_failover_keeps_caches),
         cmocka_unit_test(a_full_table_invalidates_what_was_read_longest_ago),
         cmocka_unit_test(a_client_that_does_not_read_is_closed),
