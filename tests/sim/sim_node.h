@@ -64,7 +64,7 @@ struct sim_node {
     bool counts;           /* at the end it must have everything */
     bool was_cut_off;      /* by sim_learner: that is after all other faults */
     uint64_t gone_us;      /* when it ended because it is no member any more */
-    uint64_t gave_up_us;   /* when a process ended of which sim_node_gives_up() was true */
+    uint64_t gave_up_us;   /* when it last ended while sim_node_gives_up() was true */
     uint16_t bus_port;     /* that it is told to listen on; the others lead to it as well */
     bool asks_to_join;     /* a try is under way (sim_join) */
     /* sim_sites: */
@@ -98,7 +98,8 @@ struct sim_node *sim_node_create(struct sim *sim, uint32_t number);
 void sim_node_destroy(struct sim_node *node);
 
 void sim_node_start(struct sim_node *node);
-bool sim_node_gives_up(const struct sim_node *node); /* on commands, at once: it is removed, or stuck */
+/* It may refuse commands at once, because it is removed or needs a snapshot. */
+bool sim_node_gives_up(const struct sim_node *node);
 void sim_node_kill(struct sim_node *node, const char *why);
 void sim_node_pause(struct sim_node *node);
 void sim_node_resume(struct sim_node *node);

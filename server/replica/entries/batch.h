@@ -39,7 +39,7 @@ struct batch {
     struct { /* see eviction.c */
         uint64_t keys, bytes;
         uint32_t first_choice;
-        uint32_t encoded_bytes; /* they may take a full batch beyond entry-bytes */
+        uint32_t encoded_bytes; /* of these commands, which may be added to a full batch */
     } evicts;
     uint64_t script_clock_ms; /* it holds what scripts wrote, who saw this log time; 0: it does not */
     bool changes_users;       /* one of these did: see users_mark.h */

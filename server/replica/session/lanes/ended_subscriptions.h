@@ -4,15 +4,15 @@
  * subscription again, and gets the log's messages since its last one. Any that took another way would be
  * missing among these.
  *
- * So when the news has left, the node asks for a receipt (shortcut.h). Until that comes, the channel keeps an
- * interest that counts no receiver (channel_table.h).
+ * So the node asks for a receipt behind that reply or frame (shortcut.h). Until it comes, the channel keeps
+ * an interest that counts no receiver (channel_table.h).
  */
 #ifndef ENDED_SUBSCRIPTIONS_H
 #define ENDED_SUBSCRIPTIONS_H
 
 #include "node_lane.h"
 
-/* All that tells of this lane's ended subscriptions is in the link's output, or has left it. */
+/* The replies or the FRAME_CLOSE for this lane's ended subscriptions have been written to the link. */
 void ended_subscriptions_note_sent(struct node_lane *lane);
 /* Forgets those for which a receipt has come. */
 void ended_subscriptions_note_receipt(struct gateway_link *link);

@@ -230,7 +230,7 @@ static bool begin_flight(struct node_lane *lane, struct argument body)
     }
     reserve(lane, 0);
     shortcut_forget(lane);
-    ended_subscriptions_note_sent(lane); /* one that is always behind would keep them for ever */
+    ended_subscriptions_note_sent(lane); /* a slow subscriber may never get there in flush() */
     maybe_end_restoring(lane);
     lane->restores = (flight.flags & FLIGHT_RESTORES) != 0;
     if (lane->restores && lane->flight.number == 0) {

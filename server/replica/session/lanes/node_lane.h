@@ -85,7 +85,7 @@ struct node_lane {
     bool is_ready; /* it is in its link's list */
     /* `held`; `asking`, before any byte of its flight; that of the shortcut; `ended`; NULL: none */
     struct lane_list *waits_in;
-    struct byte_buffer ended_subscriptions; /* their channels, until the news of it has left */
+    struct byte_buffer ended_subscriptions; /* their channels, until a receipt is asked for */
     uint16_t number;                        /* when it has ended, and has no client: what that had */
     uint64_t ticket;
     struct {
