@@ -78,7 +78,7 @@ static const uint8_t *form_to_send(const struct replica *replica, const struct f
 
 bool forwarding_has_room(const struct replica *replica)
 {
-    return replica->forwarding->bytes < BYTES_MAX;
+    return replica->forwarding->bytes + replica->forwarding->abandoned_bytes < BYTES_MAX;
 }
 
 void forwarding_add(struct replica *replica, struct requester requester, const struct command_call *call,
@@ -146,10 +146,17 @@ static uint64_t send(struct replica *replica, uint64_t number)
 }
 
 /* It is decided. Scripts are so in another order than they were sent. */
-static struct forwarded take_out(struct forwarding *forwarding, uint64_t number)
+static struct forwarded take_out(struct replica *replica, uint64_t number)
 {
+    struct forwarding *forwarding = replica->forwarding;
     struct forwarded *place = find_forwarded(forwarding, number), forwarded = *place;
+    const bool had_room = forwarding_has_room(replica);
     forwarding->bytes -= command_codec_whole_size(forwarded.encoded);
+    forwarding->abandoned_bytes -= forwarded.abandoned_bytes;
+    forwarding->moved_ms = replica->now_ms;
+    if (!had_room && forwarding_has_room(replica)) {
+        replica_wake(replica);
+    }
     place->encoded = NULL;
     place->requester.client = NULL;
     while (forwarding->first != forwarding->end &&
@@ -164,10 +171,12 @@ static struct forwarded take_out(struct forwarding *forwarding, uint64_t number)
 
 /* A command that nobody waits for is not sent again. Its client may have gone on at another node, and a
  * script would hold up all others after a change of users. If the leader has it already, the log still brings
- * it. */
+ * it. So it takes up room until it is decided. */
 static void keep_only_place(struct replica *replica, struct forwarded *forwarded)
 {
-    replica->forwarding->bytes -= command_codec_whole_size(forwarded->encoded);
+    forwarded->abandoned_bytes = (uint32_t)command_codec_whole_size(forwarded->encoded);
+    replica->forwarding->abandoned_bytes += forwarded->abandoned_bytes;
+    replica->forwarding->bytes -= forwarded->abandoned_bytes;
     replica->forwarding->bytes += PLACE_BYTES;
     free(forwarded->encoded);
     forwarded->encoded = memcpy(allocate(PLACE_BYTES), encoded_place(replica), PLACE_BYTES);
@@ -255,12 +264,11 @@ uint64_t forwarding_deadline_ms(const struct replica *replica)
 
 static void return_forwarded(struct replica *replica, uint64_t number)
 {
-    struct forwarded lost = take_out(replica->forwarding, number);
+    struct forwarded lost = take_out(replica, number);
     if (lost.requester.client != NULL) {
         replica->requesters->give_back(replica, lost.requester, lost.encoded);
     }
     free(lost.encoded);
-    replica->forwarding->moved_ms = replica->now_ms;
 }
 
 void forwarding_note_term(struct replica *replica, uint64_t term)
@@ -291,13 +299,7 @@ struct forwarded forwarding_take(struct replica *replica, uint64_t number)
         find_forwarded(forwarding, number)->encoded == NULL) {
         return (struct forwarded){0};
     }
-    const bool had_room = forwarding_has_room(replica);
-    const struct forwarded forwarded = take_out(forwarding, number);
-    forwarding->moved_ms = replica->now_ms;
-    if (!had_room && forwarding_has_room(replica)) {
-        replica_wake(replica);
-    }
-    return forwarded;
+    return take_out(replica, number);
 }
 
 void forwarding_forget(struct replica *replica)
@@ -350,7 +352,7 @@ void forwarding_on_commands(struct replica *replica, const struct bus_commands *
     struct argument_list arguments = {0};
     const struct raft_payload *payload = commands->payload;
     size_t position = 0;
-    for (uint64_t number = commands->first; sender != NULL && position < payload->size; number++) {
+    for (uint64_t number = commands->first; position < payload->size; number++) {
         struct command_call call;
         const size_t size =
             command_call_read(payload->bytes + position, payload->size - position, &arguments, &call);

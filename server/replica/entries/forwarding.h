@@ -19,6 +19,7 @@ struct forwarded {
     uint64_t term;              /* in which it is sent */
     bool is_read;               /* the leader only gives it a place in the log */
     bool is_script;             /* the leader runs it, and judges it then */
+    uint32_t abandoned_bytes;   /* its size, if only its place is kept */
     uint8_t *encoded;           /* command_codec form; owned */
 };
 
@@ -33,6 +34,8 @@ struct forwarding {
     uint64_t bytes;    /* of their encoded forms */
     uint64_t moved_ms; /* when one was decided last, or all were sent again */
     uint64_t look_ms;  /* when somebody may have waited too long */
+
+    uint64_t abandoned_bytes; /* of those that nobody waits for, which may be in the leader's queue */
 };
 
 /* False: too much is on its way; later. */

@@ -48,7 +48,7 @@
     ROW(reports, reports, NO_STEP, report_deadline_ms, NO_STEP)                                              \
     ROW(returning_clients, returning_clients, NO_STEP, NEVER, NO_STEP)                                       \
     ROW(scrub, replica_scrub, NO_STEP, scrub_deadline_ms, NO_STEP)                                           \
-    ROW(senders, senders, NO_STEP, NEVER, NO_STEP)                                                           \
+    ROW(senders, senders, NO_STEP, NEVER, senders_destroy)                                                   \
     ROW(shutdown, shutdown, NO_STEP, shutdown_deadline_ms, NO_STEP)                                          \
     ROW(story, node_view_story, NO_STEP, NEVER, NO_STEP)                                                     \
     ROW(vitals, vitals, NO_STEP, vitals_deadline_ms, NO_STEP)

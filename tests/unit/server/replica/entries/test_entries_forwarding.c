@@ -89,9 +89,7 @@ static void test_a_script_sees_earlier_writes_of_its_connection(void **state)
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
     cluster_send(client, "SET k 1");
     cluster_expect(client, "+OK\r\n");
-    cluster_hold_disk(leader, DISK_QUEUE_LOG, true);
-    cluster_hold_disk(cluster_follower(cluster, 0), DISK_QUEUE_LOG, true);
-    cluster_hold_disk(cluster_follower(cluster, 1), DISK_QUEUE_LOG, true);
+    cluster_hold_logs(cluster, true);
     for (uint32_t i = 0; i < cluster->defaults.entries_in_flight_max; i++) {
         cluster_send(cluster_connect(leader, 0), "SET other 1");
         cluster_run(cluster, 10);
@@ -99,9 +97,7 @@ static void test_a_script_sees_earlier_writes_of_its_connection(void **state)
     cluster_send(client, "APPEND k 2");
     cluster_send(client, "EVAL \"return redis.call('GET', KEYS[1])\" 1 k");
     cluster_run(cluster, 100);
-    for (uint64_t id = 1; id <= 3; id++) {
-        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, false);
-    }
+    cluster_hold_logs(cluster, false);
     cluster_expect(client, ":2\r\n$2\r\n12\r\n");
     cluster_destroy(cluster);
 }
@@ -324,6 +320,58 @@ static void test_reads_that_are_lost_with_their_writes_come_again_in_order(void 
     cluster_destroy(cluster);
 }
 
+/* Each start is a new process for the leader, who remembers what it has taken from each. */
+static void test_a_follower_serves_after_many_restarts_under_one_leader(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 10);
+    struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
+    const uint64_t term = cluster_status(leader).term;
+    for (int i = 1; i <= 70; i++) {
+        char expected[16];
+        struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+        (void)snprintf(expected, sizeof expected, ":%d\r\n", i);
+        cluster_send(client, "INCR k");
+        cluster_expect(client, expected);
+        cluster_crash(node);
+        assert_true(cluster_start_node(node));
+        cluster_run(cluster, 300);
+    }
+    assert_int_equal(cluster_status(leader).term, term);
+    cluster_destroy(cluster);
+}
+
+/* The cluster gets 30 such writes while it commits ten. What has reached the leader stays in its queue,
+ * also after the client was told that the outcome is unknown. */
+static void test_writes_that_time_out_do_not_pile_up_at_the_leader(void **state)
+{
+    (void)state;
+    enum { VALUE_BYTES = 100 * 1000 };
+    struct cluster *cluster = cluster_create_led(3, 11);
+    struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
+    cluster_tell_leader(cluster, "SET k 1", "+OK");
+    replica_options(leader->replica)->entries_in_flight_max = 1;
+    replica_options(node->replica)->command_timeout_ms = 100;
+    for (int round = 0; round < 20; round++) {
+        cluster_hold_logs(cluster, true);
+        for (int i = 0; i < 30; i++) {
+            cluster_send_set(cluster_connect(node, CLUSTER_PLAIN_LISTENER), "k", VALUE_BYTES);
+        }
+        cluster_run(cluster, 3000);
+        cluster_hold_logs(cluster, false);
+        const uint64_t last = cluster_last_index(leader);
+        for (int ms = 0; ms < 100 && cluster_last_index(leader) == last; ms++) {
+            cluster_run(cluster, 1);
+        }
+    }
+    cluster_crash(node); /* with the writes that wait there for room */
+    const uint64_t before = cluster_last_index(leader);
+    cluster_run(cluster, 3000);
+    assert_ptr_equal(cluster_find_leader(cluster), leader);
+    assert_in_range(cluster_last_index(leader) - before, 0, 8);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,6 +387,8 @@ int main(void)
         cmocka_unit_test(test_reads_that_are_lost_with_their_writes_come_again_in_order),
         cmocka_unit_test(test_scripts_run_once_and_in_order_when_their_leader_hands_over),
         cmocka_unit_test(test_scripts_keep_their_order_when_their_leader_stays),
+        cmocka_unit_test(test_a_follower_serves_after_many_restarts_under_one_leader),
+        cmocka_unit_test(test_writes_that_time_out_do_not_pile_up_at_the_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

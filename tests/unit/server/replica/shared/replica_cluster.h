@@ -206,6 +206,7 @@ void cluster_end_backup(struct cluster_node *node, bool ok);
 /* ---- disks ---- */
 
 void cluster_hold_disk(struct cluster_node *node, enum disk_queue queue, bool hold);
+void cluster_hold_logs(struct cluster *cluster, bool hold); /* of all nodes */
 /* Also lets go what waits. */
 void cluster_hold_reports(struct cluster_node *node, enum disk_queue queue, bool hold);
 /* Runs (with `status` STORAGE_OK), or fails, the first job that was not run. False: there is none. */

@@ -14,6 +14,13 @@ void cluster_hold_disk(struct cluster_node *node, enum disk_queue queue, bool ho
     node->held[queue] = hold;
 }
 
+void cluster_hold_logs(struct cluster *cluster, bool hold)
+{
+    for (uint64_t id = 1; id <= cluster->nodes_count; id++) {
+        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, hold);
+    }
+}
+
 void cluster_hold_reports(struct cluster_node *node, enum disk_queue queue, bool hold)
 {
     node->held_report[queue] = hold;

@@ -113,14 +113,10 @@ static void a_write_does_not_pass_one_that_takes_long(void **state)
     static const struct step STORY[] = {{"SADD s m", YES}, {"SREM s m", YES}};
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_client *clients[2];
-    for (uint64_t id = 1; id <= 3; id++) {
-        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, true);
-    }
+    cluster_hold_logs(cluster, true);
     send_together(cluster_find_leader(cluster), STORY, 2, clients);
     cluster_expect_nothing(clients[1], 800);
-    for (uint64_t id = 1; id <= 3; id++) {
-        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, false);
-    }
+    cluster_hold_logs(cluster, false);
     expect_all(STORY, 2, clients);
     cluster_destroy(cluster);
 }
@@ -375,13 +371,6 @@ static void a_dry_run_whose_read_index_is_lost_is_not_passed(void **state)
     cluster_destroy(cluster);
 }
 
-static void hold_logs(struct cluster *cluster, bool hold)
-{
-    for (uint64_t id = 1; id <= cluster->nodes_count; id++) {
-        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, hold);
-    }
-}
-
 /* The leader's own clients get a share of its queue, so the writes of a follower make room for them. */
 static void a_write_that_waits_for_room_is_not_passed(void **state)
 {
@@ -394,7 +383,7 @@ static void a_write_that_waits_for_room_is_not_passed(void **state)
     cluster_tell_leader(cluster, "SET k 0", "+OK");
     replica_options(leader->replica)->entry_bytes_max = 100;
     replica_options(leader->replica)->entries_in_flight_max = 1;
-    hold_logs(cluster, true);
+    cluster_hold_logs(cluster, true);
     for (int i = 0; i < 2; i++) {
         cluster_send_set(cluster_connect(leader, 0), "own", 300);
         cluster_run(cluster, 2);
@@ -409,7 +398,7 @@ static void a_write_that_waits_for_room_is_not_passed(void **state)
     cluster_run(cluster, 3);
     cluster_send(late, "INCR k");
     cluster_run(cluster, 2);
-    hold_logs(cluster, false);
+    cluster_hold_logs(cluster, false);
     cluster_expect(early, YES);
     cluster_expect(second, ":2\r\n");
     cluster_expect(late, ":3\r\n");
@@ -429,7 +418,7 @@ static void a_read_among_scripts_that_times_out_sees_no_later_write(void **state
     options->entry_bytes_max = 8192; /* the round's first entry ends with the GET */
     options->entries_in_flight_max = 1;
     options->command_timeout_ms = 20;
-    hold_logs(cluster, true);
+    cluster_hold_logs(cluster, true);
     cluster_send(client, "INCR n\r\nGET k\r\nSET k new\r\n" SCRIPT("n"));
     cluster_run(cluster, 2);
 
@@ -440,7 +429,7 @@ static void a_read_among_scripts_that_times_out_sees_no_later_write(void **state
     options->entries_in_flight_max = 4;
     cluster_resume(leader);
     cluster_run(cluster, 2);
-    hold_logs(cluster, false);
+    cluster_hold_logs(cluster, false);
     cluster_run(cluster, 100);
     assert_non_null(strstr(cluster_received(client), "blindly\r\n-CLUSTERDOWN "));
     cluster_destroy(cluster);
