@@ -195,8 +195,8 @@ $(call folder,server/replica/session/blocking,storage/format storage/map command
 $(call folder,server/replica/session/sentinel,view commands commands/table shared members session/queue session/pubsub)
 $(call folder,server/replica/session/auth,storage/format protocol view commands commands/keys commands/node commands/transactions \
 	commands/table rights waiters messages shared members channels disk entries session/queue session/pubsub session/sentinel)
-$(call folder,server/replica/session/tracking,storage/format protocol commands commands/node commands/table waiters shared entries \
-	session/queue session/pubsub session/blocking session/auth)
+$(call folder,server/replica/session/tracking,storage/format protocol commands commands/node commands/streams commands/table waiters shared \
+	entries session/queue session/pubsub session/blocking session/auth)
 $(call folder,server/replica/session/lanes,storage/format protocol commands gateways shared members channels disk entries \
 	session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking)
 $(call folder,server/replica/session/scripts,storage/format storage/map protocol commands commands/keys commands/feeds commands/cost \

@@ -260,7 +260,6 @@ struct batch *batch_add_eviction(struct replica *replica, const struct command_c
     }
     batch = batch != NULL ? batch : open_batch(replica, command_call_size(call), cost.copied);
     add_command(replica, batch, (struct requester){0}, call, NULL, &cost);
-    batch->evicts.encoded_bytes += (uint32_t)command_call_size(call);
     return batch;
 }
 

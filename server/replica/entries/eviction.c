@@ -242,12 +242,13 @@ static void propose(const struct sample *sample, uint32_t count, uint8_t databas
     }
     arguments[0] = command_name_argument(command);
     arguments[1] = (struct argument){versions, keys * MAP_VERSION_BYTES};
-    struct batch *batch = batch_add_eviction(
-        replica, &(struct command_call){command, arguments, (uint32_t)(EVICT_FIRST_KEY + keys), database});
+    const struct command_call call = {command, arguments, (uint32_t)(EVICT_FIRST_KEY + keys), database};
+    struct batch *batch = batch_add_eviction(replica, &call);
     batch->evicts.first_choice =
         batch->evicts.keys == 0 ? replica->caches->choice : batch->evicts.first_choice;
     batch->evicts.keys += keys;
     batch->evicts.bytes += bytes;
+    batch->evicts.encoded_bytes += (uint32_t)command_call_size(&call);
     free(versions);
     free(arguments);
 }

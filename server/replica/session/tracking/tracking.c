@@ -5,14 +5,12 @@
 #include "apply.h"
 #include "apply_waiters.h"
 #include "broadcasts.h"
-#include "command_text.h"
 #include "invalidations.h"
 #include "minimum.h"
 #include "node_rows.h"
 #include "stale_caches.h"
+#include "stream_read.h"
 #include "transaction_walk.h"
-
-#include <string.h>
 
 enum {
     TABLE_BYTES_MAX = 256 * 1024 * 1024,
@@ -90,28 +88,6 @@ void tracking_note_read_key(struct replica_client *client, const struct argument
     }
 }
 
-/* Redis tracks the keys of a read that fails, too. But it finds none behind an unknown option of XREAD. */
-static bool hides_its_keys(const struct command_call *call)
-{
-    if (call->command->next_odd_key == NULL || strcmp(call->command->name, "xread") != 0) {
-        return false;
-    }
-    const struct argument *words = call->arguments;
-    uint32_t at = 1;
-    while (at < call->count && !command_word_is(&words[at], "streams")) {
-        if (command_word_is(&words[at], "count") || command_word_is(&words[at], "block")) {
-            at += 2;
-        } else if (command_word_is(&words[at], "group")) {
-            at += 3;
-        } else if (command_word_is(&words[at], "noack")) {
-            at++;
-        } else {
-            return true;
-        }
-    }
-    return false;
-}
-
 void tracking_note_read(struct replica_client *client, const struct command_call *call,
                         bool is_answered_at_once)
 {
@@ -121,7 +97,8 @@ void tracking_note_read(struct replica_client *client, const struct command_call
     if (!is_answered_at_once) {
         invalidations_follow_reply(client);
     }
-    if (!tracking_remembers(client, client->running.caching) || hides_its_keys(call)) {
+    /* Redis also tracks the keys of a read that fails. But it finds none behind an unknown option. */
+    if (!tracking_remembers(client, client->running.caching) || stream_read_has_unknown_option(call)) {
         return;
     }
     for (uint32_t at = 0; (at = command_next_key(call->command, call->arguments, call->count, at)) != 0;) {

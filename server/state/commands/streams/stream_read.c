@@ -15,11 +15,33 @@ const struct command_key_word XREADGROUP_KEY_WORDS[] = {{"STREAMS", 4, -1, 2}, {
 /* Each option may be repeated, but the search for STREAMS is made for each key, and must be short. */
 enum { OPTION_WORDS_MAX = 32 };
 
+/* Of an option with its values. One that is unknown is taken to have one value. */
+static uint32_t count_option_words(const struct argument *option)
+{
+    return command_word_is(option, "group") ? 3 : command_word_is(option, "noack") ? 1 : 2;
+}
+
+bool stream_read_has_unknown_option(const struct command_call *call)
+{
+    if (call->command->opcode != OPCODE_xread) {
+        return false;
+    }
+    const struct argument *words = call->arguments;
+    for (uint32_t at = 1; at < call->count && !command_word_is(&words[at], "streams");
+         at += count_option_words(&words[at])) {
+        if (count_option_words(&words[at]) == 2 && !command_word_is(&words[at], "count") &&
+            !command_word_is(&words[at], "block")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint32_t command_xread_next_key(const struct argument *arguments, uint32_t count, uint32_t before)
 {
     uint32_t at = 1;
     while (at < count && at < OPTION_WORDS_MAX && !command_word_is(&arguments[at], "streams")) {
-        at += command_word_is(&arguments[at], "group") ? 3 : command_word_is(&arguments[at], "noack") ? 1 : 2;
+        at += count_option_words(&arguments[at]);
     }
     const uint32_t first = at + 1, next = before == 0 ? first : before + 1;
     const bool is_sound = at < OPTION_WORDS_MAX && first < count && (count - first) % 2 == 0;

@@ -33,5 +33,7 @@ struct stream_read {
 const char *stream_read_parse(struct stream_read *read, const struct command_call *call);
 /* True: it is sound, and has BLOCK. */
 bool stream_read_blocks(const struct command_call *call);
+/* False for every command but XREAD. */
+bool stream_read_has_unknown_option(const struct command_call *call);
 
 #endif
