@@ -437,11 +437,31 @@ bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t 
     return holds;
 }
 
-void writes_in_flight_note_room(struct replica *replica, uint32_t serial, bool has_room)
+void writes_in_flight_note_room(struct replica *replica, const struct slot *slot, bool has_room)
 {
     const struct writes_in_flight *all = replica->sessions->writes_in_flight;
     if (!has_room || all->indirect_count > 0) {
-        set_way(replica, serial, has_room ? WAY_LOG : WAY_BACKLOG);
+        set_way(replica, slot->write_serial, has_room ? WAY_LOG : WAY_BACKLOG);
+    }
+}
+
+void writes_in_flight_note_waiting(const struct replica_client *client, uint64_t from)
+{
+    const bool is_in_backlog = wait_reason_stops_input(client->waits_for);
+    if (!is_in_backlog && client->waits_for != WAIT_OTHER_WRITE) {
+        return;
+    }
+    const enum way way = is_in_backlog ? WAY_BACKLOG : WAY_HELD;
+    for (uint64_t number = client->end_slot; number-- > from;) {
+        const struct slot *slot = client_slot(client, number);
+        const uint32_t serial = slot->state == SLOT_QUEUED ? slot->write_serial : 0;
+        const enum way known = way_of(client->replica->sessions->writes_in_flight, serial);
+        if (known == way) {
+            return; /* and so are those before it */
+        }
+        if ((known & (WAY_LOG | WAY_UNDECIDED | WAY_HELD | WAY_BACKLOG)) != 0) {
+            set_way(client->replica, serial, way);
+        }
     }
 }
 

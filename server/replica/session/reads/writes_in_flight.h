@@ -6,12 +6,14 @@
  * The log keeps the order of the writes that go straight into it. All else takes another way, and waits:
  * - a read, a script, or a write that seems to change nothing (dry_runs.c), until that write is answered;
  * - any write behind such a script or write, or behind one that waits for room, until that one is answered or
- *   goes into the log.
+ *   goes into the log. That includes the writes that are queued behind these in their pipelines.
  * Scripts keep their order among themselves, and so do dry runs. In the middle of a pipeline, scripts and
  * writes do not wait for each other here: they share a round (joined_commands.h).
  *
  * A read goes on after half a second. A write or a script times out rather than pass, unless the earlier
  * write is held up by its own client, which is blocked or takes no replies.
+ *
+ * A request has reached the node when it is read. A connection that waits for room is not read.
  *
  * A request waits for the last write to each of its keys, and that write for the one before it.
  *
@@ -42,7 +44,9 @@ bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct s
 /* The request waits for a read index now. */
 void writes_in_flight_note_reading(struct replica *replica, const struct slot *slot);
 /* For each write that was not held. If it waits for room, a later one might find some first. */
-void writes_in_flight_note_room(struct replica *replica, uint32_t serial, bool has_room);
+void writes_in_flight_note_room(struct replica *replica, const struct slot *slot, bool has_room);
+/* The client's next request waits. So do its writes from this number on. */
+void writes_in_flight_note_waiting(const struct replica_client *client, uint64_t from);
 /* The write did not get into the log, and will begin again. Later requests must not pass it. */
 void writes_in_flight_note_return(struct replica *replica, struct slot *slot);
 /* A write that came before this request is not answered yet. */

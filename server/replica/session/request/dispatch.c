@@ -62,11 +62,12 @@ static enum wait_reason begin_write(struct replica *replica, const struct reques
     if (writes_in_flight_hold_write(client, request->number, &reason)) {
         return reason;
     }
-    const uint32_t serial = request->slot->write_serial; /* the slot may end */
     if (!write_preflight_holds(replica, request, &reason)) {
         reason = dispatch_write(replica, request);
     }
-    writes_in_flight_note_room(replica, serial, !wait_reason_stops_input(reason));
+    if (request->number >= client->first_slot) {
+        writes_in_flight_note_room(replica, request->slot, !wait_reason_stops_input(reason));
+    }
     return reason;
 }
 

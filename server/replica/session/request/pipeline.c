@@ -31,6 +31,7 @@ void pipeline_keep_waiting(struct replica *replica, struct replica_client *clien
     replica->sessions->has_parked_writes |=
         slot->write_serial != 0 && client->next_slot == client->first_slot;
     client->waits_for = why;
+    writes_in_flight_note_waiting(client, client->next_slot + 1);
     client_mark_parked(replica, client);
 }
 
@@ -146,5 +147,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     subscribers_note_waiting(client, number, &request.call);
     if (is_next) {
         pipeline_keep_waiting(replica, client, slot, result);
+    } else {
+        writes_in_flight_note_waiting(client, number);
     }
 }

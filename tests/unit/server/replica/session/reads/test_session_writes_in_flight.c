@@ -405,6 +405,70 @@ static void a_write_that_waits_for_room_is_not_passed(void **state)
     cluster_destroy(cluster);
 }
 
+static void a_write_behind_one_that_waits_for_room_is_not_passed(void **state)
+{
+    (void)state;
+    static const char *const pipelines[] = {"INCR other\r\nINCR k", "INCR other\r\nSETNX k 1"};
+    for (int way = 0; way < 2; way++) {
+        struct cluster *cluster = cluster_create_led(3, 16);
+        struct cluster_node *leader = cluster_find_leader(cluster);
+        struct cluster_client *early = cluster_connect(leader, 0), *late = cluster_connect(leader, 0);
+        cluster_tell_leader(cluster, "SET own 0", "+OK");
+        replica_options(leader->replica)->entry_bytes_max = 100;
+        replica_options(leader->replica)->entries_in_flight_max = 1;
+        cluster_hold_logs(cluster, true);
+        for (int i = 0; i < 3; i++) {
+            cluster_send_set(cluster_connect(leader, 0), "own", 300);
+            cluster_run(cluster, 2);
+        }
+        replica_wake(leader->replica); /* so the whole pipeline is read before it looks for room */
+        cluster_send(early, pipelines[way]);
+        cluster_run(cluster, 2);
+        cluster_send_set(cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER), "far", 3000);
+        cluster_run(cluster, 3);
+        cluster_send(late, "INCR k");
+        cluster_run(cluster, 2);
+        cluster_hold_logs(cluster, false);
+        cluster_expect(early, YES YES);
+        cluster_expect(late, ":2\r\n");
+        cluster_destroy(cluster);
+    }
+}
+
+static void a_write_behind_one_that_waits_for_a_script_is_not_passed(void **state)
+{
+    (void)state;
+    static const struct step STORY[] = {
+        {SCRIPT("a"), YES}, {"INCR a\r\nINCR b", ":2\r\n" YES}, {"INCR b", ":2\r\n"}};
+    play(STORY, 3);
+}
+
+static void a_write_that_is_refused_lets_none_pass_the_one_before_it(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 17);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    struct cluster_client *clients[3];
+    for (int i = 0; i < 3; i++) {
+        clients[i] = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    }
+    cluster_tell_leader(cluster, "SET other 1", "+OK");
+    cluster_assert_equal(cluster);
+    cluster->delay_ms_min = cluster->delay_ms_max = 20;
+    cluster_send(clients[0], SCRIPT("a"));
+    cluster_send(clients[1], "INCR other");
+    cluster_settle(cluster);
+    replica_options(node->replica)->data_bytes_max = 1;
+    cluster_send(clients[1], "INCR a");
+    cluster_settle(cluster);
+    replica_options(node->replica)->data_bytes_max = 0;
+    cluster_send(clients[2], "INCR a");
+    cluster_expect(clients[0], YES);
+    cluster_expect(clients[2], ":2\r\n");
+    assert_non_null(strstr(cluster_received(clients[1]), "-OOM "));
+    cluster_destroy(cluster);
+}
+
 static void a_read_among_scripts_that_times_out_sees_no_later_write(void **state)
 {
     (void)state;
@@ -455,6 +519,9 @@ int main(void)
         cmocka_unit_test(a_pop_that_is_sent_back_is_not_passed),
         cmocka_unit_test(a_dry_run_whose_read_index_is_lost_is_not_passed),
         cmocka_unit_test(a_write_that_waits_for_room_is_not_passed),
+        cmocka_unit_test(a_write_behind_one_that_waits_for_room_is_not_passed),
+        cmocka_unit_test(a_write_behind_one_that_waits_for_a_script_is_not_passed),
+        cmocka_unit_test(a_write_that_is_refused_lets_none_pass_the_one_before_it),
         cmocka_unit_test(a_read_among_scripts_that_times_out_sees_no_later_write),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
