@@ -87,6 +87,16 @@ void caches_note_eviction(struct replica *replica)
     note_well(replica, true);
 }
 
+static bool has_leader(const struct replica *replica)
+{
+    return replica_leads(replica) || replica_has_fresh_leader(replica);
+}
+
+bool caches_hold_writes(const struct replica *replica)
+{
+    return replica->caches->holds_writes && has_leader(replica);
+}
+
 static bool should_hold_writes(struct replica *replica)
 {
     struct caches *caches = replica->caches;
@@ -101,8 +111,7 @@ static bool should_hold_writes(struct replica *replica)
     if (!caches_make_room(replica) || bytes <= caches->floor_bytes + SLACK_BYTES + limit / SLACK_SHARES) {
         return false;
     }
-    const bool has_leader = replica_leads(replica) || replica_has_fresh_leader(replica);
-    if (!caches->holds_writes || bytes < caches->looked_bytes || !has_leader) {
+    if (!caches->holds_writes || bytes < caches->looked_bytes || !has_leader(replica)) {
         caches->look_ms = replica->now_ms + (caches->has_evicted ? STALL_MS : HOLD_MS);
     }
     caches->looked_bytes = bytes;

@@ -38,6 +38,8 @@ uint64_t caches_all_keys(const struct replica *replica);
 uint64_t caches_excess_bytes(const struct replica *replica);
 /* Above maxmemory, keys are evicted. So no write is refused for it. */
 bool caches_make_room(const struct replica *replica);
+/* Writes that may add to the data wait for an eviction. Without a leader they time out instead. */
+bool caches_hold_writes(const struct replica *replica);
 /* The log has brought an eviction. */
 void caches_note_eviction(struct replica *replica);
 

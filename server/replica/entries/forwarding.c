@@ -81,6 +81,11 @@ bool forwarding_has_room(const struct replica *replica)
     return replica->forwarding->bytes + replica->forwarding->abandoned_bytes < BYTES_MAX;
 }
 
+bool forwarding_is_stuck(const struct replica *replica)
+{
+    return replica->forwarding->abandoned_bytes > replica->forwarding->bytes;
+}
+
 void forwarding_add(struct replica *replica, struct requester requester, const struct command_call *call,
                     bool is_read)
 {

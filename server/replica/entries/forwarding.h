@@ -40,6 +40,8 @@ struct forwarding {
 
 /* False: too much is on its way; later. */
 bool forwarding_has_room(const struct replica *replica);
+/* Most of what is on its way has timed out. */
+bool forwarding_is_stuck(const struct replica *replica);
 /* Sends a command with the end of the turn. */
 void forwarding_add(struct replica *replica, struct requester requester, const struct command_call *call,
                     bool is_read);

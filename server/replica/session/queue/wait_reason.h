@@ -23,7 +23,7 @@ enum wait_reason {
 
     /* Its timeout runs, and ends with CLUSTERDOWN. */
     WAIT_USERS,        /* the newest users */
-    WAIT_LEADER,       /* none is known, or it hands over */
+    WAIT_LEADER,       /* none is known, it hands over, or it is stuck */
     WAIT_OTHER_WRITE,  /* to its keys, by any client */
     WAIT_SUBSCRIBER,   /* to its channels, by any client */
     WAIT_OLD_MESSAGES, /* see late_messages.h */

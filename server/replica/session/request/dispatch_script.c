@@ -83,7 +83,7 @@ enum wait_reason dispatch_script(struct replica *replica, const struct request *
     if (writes_in_flight_hold_script(request->client, request->number)) {
         return WAIT_OTHER_WRITE;
     }
-    if (replica->caches->holds_writes && request->client->kind != CLIENT_REMOTE &&
+    if (caches_hold_writes(replica) && request->client->kind != CLIENT_REMOTE &&
         (request->call.command->flags & COMMAND_ONLY_READS) == 0 && !command_shares(request->call.command)) {
         return WAIT_EVICTION;
     }

@@ -39,7 +39,7 @@ enum wait_reason dispatch_forward(struct replica *replica, const struct request 
         return WAIT_LEADER;
     }
     if (!forwarding_has_room(replica)) {
-        return WAIT_ROOM;
+        return forwarding_is_stuck(replica) ? WAIT_LEADER : WAIT_ROOM;
     }
     const char *refusal =
         is_never_refused(request) ? NULL : admission_refuses(replica, &request->call, buffer);
@@ -55,7 +55,7 @@ enum wait_reason dispatch_forward(struct replica *replica, const struct request 
 static inline enum wait_reason propose(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
-    if (replica->caches->holds_writes && client->kind != CLIENT_INTERNAL && admission_grows(&request->call)) {
+    if (caches_hold_writes(replica) && client->kind != CLIENT_INTERNAL && admission_grows(&request->call)) {
         return WAIT_EVICTION;
     }
     if (!replica_leads(replica)) {

@@ -223,6 +223,30 @@ static void test_no_touch_holds_for_a_read_behind_a_write(void **state)
     cluster_destroy(cluster);
 }
 
+static void test_a_write_that_waits_for_eviction_times_out_without_a_leader(void **state)
+{
+    (void)state;
+    static const char *const lines[] = {"SET k 1", "DEL k", "EVAL \"return redis.call('incr','j')\" 1 j"};
+    struct cluster *cluster = create_cache(false);
+    struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
+    struct cluster_client *clients[3];
+    replica_options(node->replica)->data_bytes_max = 100 * KEY_BYTES;
+    for (int first = 0; first < 1500; first += 100) {
+        fill(leader, first, 100);
+    }
+    for (int i = 0; i < 3; i++) {
+        clients[i] = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+        cluster_send(clients[i], lines[i]);
+        cluster_expect_nothing(clients[i], 20);
+    }
+    cluster_crash(cluster_follower(cluster, 1));
+    cluster_crash(leader);
+    for (int i = 0; i < 3; i++) {
+        cluster_expect_prefix(clients[i], "-CLUSTERDOWN ");
+    }
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -232,6 +256,7 @@ int main(void)
         cmocka_unit_test(test_keys_that_are_only_on_the_disk_are_evicted),
         cmocka_unit_test(test_writes_cannot_outrun_eviction),
         cmocka_unit_test(test_a_write_does_not_wait_long_for_a_leader_with_a_higher_limit),
+        cmocka_unit_test(test_a_write_that_waits_for_eviction_times_out_without_a_leader),
         cmocka_unit_test(test_a_cache_in_use_does_not_let_other_data_outgrow_the_limit),
         cmocka_unit_test(test_the_size_of_a_new_cache_is_soon_counted_with_each_write),
         cmocka_unit_test(test_no_touch_holds_for_a_read_behind_a_write),

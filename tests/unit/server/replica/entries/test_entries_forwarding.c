@@ -372,6 +372,26 @@ static void test_writes_that_time_out_do_not_pile_up_at_the_leader(void **state)
     cluster_destroy(cluster);
 }
 
+static void test_a_write_behind_many_that_have_timed_out_gets_an_answer(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 12);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    struct cluster_client *large = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    cluster_tell_leader(cluster, "SET k 1", "+OK");
+    cluster_link(cluster, node->id, cluster_find_leader(cluster)->id)->held = true;
+    cluster_send_set(large, "large", 5000 * 1000);
+    cluster_run(cluster, 20 * 1000);
+    cluster_expect_prefix(large, "-UNKNOWN ");
+    cluster_send(client, "INCR k");
+    cluster_expect_prefix(client, "-CLUSTERDOWN ");
+    cluster_heal(cluster);
+    cluster_send(client, "INCR k");
+    cluster_expect(client, ":2\r\n");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -389,6 +409,7 @@ int main(void)
         cmocka_unit_test(test_scripts_keep_their_order_when_their_leader_stays),
         cmocka_unit_test(test_a_follower_serves_after_many_restarts_under_one_leader),
         cmocka_unit_test(test_writes_that_time_out_do_not_pile_up_at_the_leader),
+        cmocka_unit_test(test_a_write_behind_many_that_have_timed_out_gets_an_answer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
