@@ -41,8 +41,10 @@ enum way {
     WAY_SCRIPT = 16,
     WAY_READING_SCRIPT = 32, /* it waits for a read index: see script_guess.h */
     WAY_BACKLOG = 64,        /* it waits for room in the log, or in a cache */
+    WAY_BEHIND = 128,        /* an earlier request of its connection waits. With one of WAYS_DIRECT */
+    WAYS_DIRECT = WAY_LOG | WAY_UNDECIDED,
     /* Such a write may yet go into the log, behind writes that came later. */
-    WAYS_ASIDE = WAY_DRY_RUN | WAY_HELD | WAY_SCRIPT | WAY_READING_SCRIPT | WAY_BACKLOG,
+    WAYS_ASIDE = WAY_DRY_RUN | WAY_HELD | WAY_SCRIPT | WAY_READING_SCRIPT | WAY_BACKLOG | WAY_BEHIND,
 };
 
 /* A write that was dropped or refused while it waited. Later requests know only of it, so it counts as held
@@ -371,14 +373,40 @@ bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint
            writes_in_flight_hold_read(client, slot);
 }
 
-/* Such a client may wait for the very write that waits for it. */
-static void forget_writes_of_stalled_clients(struct replica *replica)
+/* What is added to the ways of the writes behind the client's next request. */
+static unsigned mark_of_queued(const struct replica_client *client)
+{
+    return wait_reason_stops_input(client->waits_for) ? WAY_BEHIND | WAY_BACKLOG
+           : client->waits_for == WAIT_OTHER_WRITE    ? WAY_BEHIND
+                                                      : 0;
+}
+
+static void mark_queued(const struct replica_client *client, uint64_t from, unsigned mark)
+{
+    for (uint64_t number = client->end_slot; number-- > from;) {
+        const struct slot *slot = client_slot(client, number);
+        const unsigned way = way_of(client->replica->sessions->writes_in_flight, slot->write_serial);
+        if (slot->state != SLOT_QUEUED || (way & WAYS_DIRECT) == 0) {
+            continue;
+        }
+        if (mark != 0 && (way & ~(unsigned)WAYS_DIRECT) == mark) {
+            return; /* so are those before it */
+        }
+        set_way(client->replica, slot->write_serial, (enum way)((way & WAYS_DIRECT) | mark));
+    }
+}
+
+/* A client that is stalled may wait for the very write that waits for it. And one that goes on with a long
+ * pipeline must not make others time out. */
+static void release_writes_of_slow_clients(struct replica *replica)
 {
     FOR_EACH_CLIENT (client, replica) {
         if (client->wait != NULL || client_output_is_full(replica, client, true)) {
             for (uint64_t number = client->next_slot; number < client->end_slot; number++) {
                 forget(replica->sessions->writes_in_flight, client_slot(client, number)->write_serial);
             }
+        } else if (mark_of_queued(client) == 0) {
+            mark_queued(client, client->next_slot, 0);
         }
     }
 }
@@ -400,7 +428,7 @@ static bool hold_until_timeout(const struct replica_client *client, struct slot 
     }
     if (replica->now_ms >= all->looked_ms + LOOK_MS) {
         all->looked_ms = replica->now_ms;
-        forget_writes_of_stalled_clients(replica);
+        release_writes_of_slow_clients(replica);
     }
     look_again_at(all, all->looked_ms + LOOK_MS);
     return writes_in_flight_are_ahead(replica, slot);
@@ -447,21 +475,9 @@ void writes_in_flight_note_room(struct replica *replica, const struct slot *slot
 
 void writes_in_flight_note_waiting(const struct replica_client *client, uint64_t from)
 {
-    const bool is_in_backlog = wait_reason_stops_input(client->waits_for);
-    if (!is_in_backlog && client->waits_for != WAIT_OTHER_WRITE) {
-        return;
-    }
-    const enum way way = is_in_backlog ? WAY_BACKLOG : WAY_HELD;
-    for (uint64_t number = client->end_slot; number-- > from;) {
-        const struct slot *slot = client_slot(client, number);
-        const uint32_t serial = slot->state == SLOT_QUEUED ? slot->write_serial : 0;
-        const enum way known = way_of(client->replica->sessions->writes_in_flight, serial);
-        if (known == way) {
-            return; /* and so are those before it */
-        }
-        if ((known & (WAY_LOG | WAY_UNDECIDED | WAY_HELD | WAY_BACKLOG)) != 0) {
-            set_way(client->replica, serial, way);
-        }
+    const unsigned mark = mark_of_queued(client);
+    if (mark != 0) {
+        mark_queued(client, from, mark);
     }
 }
 
