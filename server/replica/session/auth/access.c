@@ -54,7 +54,9 @@ static void note_rights(struct replica_client *client)
     client->info.hidden_databases = user == NULL ? (struct database_set){0} : database_rights_hidden(user);
     client->info.hidden_events =
         user == NULL ? (struct database_set){0} : database_rights_hidden_events(user);
-    client->access->version = ++client->replica->sessions->access->versions;
+    uint32_t *versions = &client->replica->sessions->access->versions;
+    *versions += *versions == UINT32_MAX ? 2 : 1; /* 0 is for requests that are not judged yet */
+    client->access->version = *versions;
     client->info.is_stranger = account == NULL && !is_administrator;
     client->info.user = account != NULL ? account->name : is_administrator ? ADMINISTRATOR : NULL;
 }

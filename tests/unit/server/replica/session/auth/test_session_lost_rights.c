@@ -1,6 +1,7 @@
 /* test_session_lost_rights.c: once a change of users is answered, nothing that is written or published later
  * reaches a client that has lost the right to it, at whichever node it waits. */
 #include "../blocking/held_jobs.h"
+#include "access.h"
 
 #define OK "+OK\r\n"
 
@@ -300,6 +301,19 @@ static void later_changes_of_keys_are_not_told(void **state)
     cluster_destroy(cluster);
 }
 
+/* A request that is not judged yet has version 0. */
+static void rights_never_have_version_zero(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_with_bob(3, 0);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    for (uint32_t left = 0; left < 4; left++) {
+        node->replica->sessions->access->versions = UINT32_MAX - left;
+        assert_int_not_equal(connect_bob(node)->client->access->version, 0);
+    }
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -316,6 +330,7 @@ int main(void)
         cmocka_unit_test(a_subscriber_does_not_wait_for_ever_at_a_node_that_stays_behind),
         cmocka_unit_test(a_monitor_at_a_node_that_lags_sees_no_later_message),
         cmocka_unit_test(later_changes_of_keys_are_not_told),
+        cmocka_unit_test(rights_never_have_version_zero),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
