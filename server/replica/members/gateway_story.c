@@ -51,15 +51,13 @@ static void tell(struct replica *replica, enum replica_log_level level, const ch
 }
 
 /* A gateway that was started again has its old name, and a higher id. */
-static void maybe_tell_back(struct replica *replica, struct known_gateway *lost)
+static void maybe_tell_back(struct replica *replica, const struct gateway_record *attached)
 {
-    FOR_EACH_GATEWAY (gateway, replica->gateways) {
-        if (gateway->is.id >= lost->is.id && is_attached(replica, &gateway->is) &&
-            strcmp(gateway->is.name, lost->is.name) == 0) {
-            lost->seen.node_id = gateway->is.node_id;
+    FOR_EACH_GATEWAY (lost, replica->gateways) {
+        if (is_lost(lost) && attached->id >= lost->is.id && strcmp(attached->name, lost->is.name) == 0) {
+            lost->seen.node_id = attached->node_id;
             tell(replica, REPLICA_LOG_INFO, "gateway-back", lost);
             lost->seen.node_id = 0;
-            return;
         }
     }
 }
@@ -72,12 +70,16 @@ void gateway_story_note_attached(struct replica *replica, uint32_t id)
 void gateway_story_follow(struct replica *replica)
 {
     const bool can_judge = replica_leads(replica) || replica_has_fresh_leader(replica);
+    bool has_lost = false;
 
     FOR_EACH_GATEWAY (gateway, replica->gateways) {
-        if (is_lost(gateway)) {
-            maybe_tell_back(replica, gateway);
-        }
+        has_lost |= is_lost(gateway);
+    }
+    FOR_EACH_GATEWAY (gateway, replica->gateways) {
         if (is_attached(replica, &gateway->is)) {
+            if (has_lost) {
+                maybe_tell_back(replica, &gateway->is);
+            }
             gateway->seen = (struct gateway_sighting){.node_id = gateway->is.node_id};
         } else if (gateway->seen.missed_seconds == SHOWN_SECONDS) {
             gateway->seen.node_id = 0;
