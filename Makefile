@@ -352,7 +352,8 @@ run:
 # ---- manual pages, completion, install (deploy/) ---------------------------------------------------
 
 PREFIX ?= /usr/local
-UNITS ?= $(PREFIX)/lib/systemd/system
+# UNITS gets no default of its own: redis-suite has a variable of that name too.
+SYSTEMD_UNITS = $(or $(UNITS),$(PREFIX)/lib/systemd/system)
 ZSH_FUNCTIONS ?= $(PREFIX)/share/zsh/site-functions
 PAGES := $(patsubst deploy/manual/%,$(B)/manual/%,$(wildcard deploy/manual/*.[1-8]))
 COMPLETIONS := $(addprefix $(B)/completion/,kvd.bash kvd.fish _kvd)
@@ -379,7 +380,7 @@ $(B)/completion/%: deploy/completion/% deploy/completion/make-completion $(B)/ta
 documents: $(PAGES) $(COMPLETIONS)
 
 install: programs documents
-	@deploy/install $(B) "$(DESTDIR)" "$(PREFIX)" "$(UNITS)" "$(ZSH_FUNCTIONS)"
+	@deploy/install $(B) "$(DESTDIR)" "$(PREFIX)" "$(SYSTEMD_UNITS)" "$(ZSH_FUNCTIONS)"
 
 # Installs what is missing first.
 deb:
