@@ -281,6 +281,31 @@ static void messages_leave_the_log_once_the_gateway_knows_of_an_end(void **state
     assert_int_equal(cluster_last_index(leader), last);
 }
 
+/* It owes a newer receipt by the time the late one arrives. */
+static void messages_leave_the_log_once_a_late_gateway_has_answered(void **state)
+{
+    static const char PUBLISH[] = "*3\r\n$7\r\nPUBLISH\r\n$1\r\nc\r\n$1\r\n1";
+    const struct gateway_scene *scene = *state;
+    struct cluster *cluster = scene->cluster;
+    struct cluster_wire *wire = scene->wire;
+    struct cluster_client *publisher =
+        cluster_connect_to_gateway(cluster_start_gateway(cluster, cluster_gateway_options(wire->node)));
+    struct cluster_client *subscriber = scene_connect(scene, "SUBSCRIBE c other");
+    cluster_run(cluster, MESSAGES_KEPT_MS + 1000);
+    wire->holds_requests = true;
+    scene_ask(publisher, PUBLISH, ":1\r\n");
+    scene_send(subscriber, "UNSUBSCRIBE other");
+    wire->loses_replies = true; /* so the receipt for this end never comes */
+    wire->holds_requests = false;
+    cluster_send_bytes(wire->far, byte_buffer_front(&wire->held), byte_buffer_size(&wire->held));
+    cluster_run(cluster, 20);
+    wire->loses_replies = false;
+    cluster_run(cluster, 1500);
+    const uint64_t last = cluster_last_index(wire->node);
+    scene_ask(publisher, PUBLISH, ":1\r\n");
+    assert_int_equal(cluster_last_index(wire->node), last);
+}
+
 static void a_subscriber_that_stays_behind_keeps_no_ended_subscriptions(void **state)
 {
     const struct gateway_scene *scene = *state;
@@ -354,6 +379,7 @@ int main(void)
         SCENE(subscribers_are_kept, at_follower),
         SCENE(a_subscription_whose_end_is_lost_has_no_gap, at_leader),
         SCENE(messages_leave_the_log_once_the_gateway_knows_of_an_end, at_leader),
+        SCENE(messages_leave_the_log_once_a_late_gateway_has_answered, at_leader),
         SCENE(a_subscriber_that_stays_behind_keeps_no_ended_subscriptions, at_leader),
         cmocka_unit_test(a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus),
         SCENE(a_stop_does_not_end_a_request_that_waits_at_the_node, at_only_node),
