@@ -267,7 +267,7 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
             drop_front_slot(client);
         }
         if (client->first_slot < client->end_slot && was_served) {
-            client_slot(client, client->first_slot)->waiting_since_ms = replica->now_ms;
+            client_slot(client, client->first_slot)->waiting_since_ms = client->moved_ms = replica->now_ms;
         }
         client_count_output(replica, client);
         client_mark_ready(replica, client);

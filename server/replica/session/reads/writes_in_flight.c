@@ -41,10 +41,8 @@ enum way {
     WAY_SCRIPT = 16,
     WAY_READING_SCRIPT = 32, /* it waits for a read index: see script_guess.h */
     WAY_BACKLOG = 64,        /* it waits for room in the log, or in a cache */
-    WAY_BEHIND = 128,        /* an earlier request of its connection waits. With one of WAYS_DIRECT */
-    WAYS_DIRECT = WAY_LOG | WAY_UNDECIDED,
     /* Such a write may yet go into the log, behind writes that came later. */
-    WAYS_ASIDE = WAY_DRY_RUN | WAY_HELD | WAY_SCRIPT | WAY_READING_SCRIPT | WAY_BACKLOG | WAY_BEHIND,
+    WAYS_ASIDE = WAY_DRY_RUN | WAY_HELD | WAY_SCRIPT | WAY_READING_SCRIPT | WAY_BACKLOG,
 };
 
 /* A write that was dropped or refused while it waited. Later requests know only of it, so it counts as held
@@ -64,7 +62,9 @@ struct writes_in_flight {
     uint32_t forgotten_serial; /* of the last one that has lost a key's place in the table */
     uint32_t answered_serial;  /* of the last one that was answered in time while a request waited, ... */
     uint64_t answered_ms;      /* ... and when */
-    uint64_t looked_ms;        /* for clients that hold up their own writes */
+    uint64_t looked_ms;        /* at the pipelines of all clients */
+    uint32_t moving_arrival;   /* of the oldest request that had just become the first of its pipeline, ... */
+    uint64_t moving_ms;        /* ... and when */
     uint64_t due_ms;           /* when the requests that wait are looked at again; 0: none waits */
     uint32_t open[SERIALS]; /* the serial number of a write in flight, at its place; else another one, or 0 */
     uint8_t ways[SERIALS];
@@ -373,46 +373,38 @@ bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint
            writes_in_flight_hold_read(client, slot);
 }
 
-/* What is added to the ways of the writes behind the client's next request. */
-static unsigned mark_of_queued(const struct replica_client *client)
-{
-    return wait_reason_stops_input(client->waits_for) ? WAY_BEHIND | WAY_BACKLOG
-           : client->waits_for == WAIT_OTHER_WRITE    ? WAY_BEHIND
-                                                      : 0;
-}
-
-static void mark_queued(const struct replica_client *client, uint64_t from, unsigned mark)
-{
-    for (uint64_t number = client->end_slot; number-- > from;) {
-        const struct slot *slot = client_slot(client, number);
-        const unsigned way = way_of(client->replica->sessions->writes_in_flight, slot->write_serial);
-        if (slot->state != SLOT_QUEUED || (way & WAYS_DIRECT) == 0) {
-            continue;
-        }
-        if (mark != 0 && (way & ~(unsigned)WAYS_DIRECT) == mark) {
-            return; /* so are those before it */
-        }
-        set_way(client->replica, slot->write_serial, (enum way)((way & WAYS_DIRECT) | mark));
-    }
-}
-
-/* A client that is stalled may wait for the very write that waits for it. And one that goes on with a long
- * pipeline must not make others time out. */
-static void release_writes_of_slow_clients(struct replica *replica)
+/* Such a client may wait for the very write that waits for it. */
+static void forget_writes_of_stalled_clients(struct replica *replica)
 {
     FOR_EACH_CLIENT (client, replica) {
         if (client->wait != NULL || client_output_is_full(replica, client, true)) {
             for (uint64_t number = client->next_slot; number < client->end_slot; number++) {
                 forget(replica->sessions->writes_in_flight, client_slot(client, number)->write_serial);
             }
-        } else if (mark_of_queued(client) == 0) {
-            mark_queued(client, client->next_slot, 0);
         }
     }
 }
 
-/* As behind a request of its own connection, its time begins anew whenever an earlier write is answered. One
- * that has come back waits too: its read index may have come sooner than that of the write before it. */
+/* A write may be queued behind many reads. */
+static void find_moving_pipeline(struct replica *replica, uint64_t since_ms)
+{
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    all->moving_ms = 0;
+    FOR_EACH_CLIENT (client, replica) {
+        if (client->kind != CLIENT_LOCAL || client->first_slot == client->end_slot ||
+            client->moved_ms < since_ms) {
+            continue;
+        }
+        const uint32_t arrival = client_slot(client, client->first_slot)->arrival;
+        if (all->moving_ms == 0 || (int32_t)(arrival - all->moving_arrival) < 0) {
+            all->moving_arrival = arrival;
+            all->moving_ms = client->moved_ms;
+        }
+    }
+}
+
+/* As behind a request of its own connection, its time begins anew whenever an earlier request is answered.
+ * One that has come back waits too: its read index may have come sooner than that of the write before it. */
 static bool hold_until_timeout(const struct replica_client *client, struct slot *slot)
 {
     struct replica *replica = client->replica;
@@ -427,8 +419,12 @@ static bool hold_until_timeout(const struct replica_client *client, struct slot 
         return true;
     }
     if (replica->now_ms >= all->looked_ms + LOOK_MS) {
+        find_moving_pipeline(replica, all->looked_ms);
         all->looked_ms = replica->now_ms;
-        release_writes_of_slow_clients(replica);
+        forget_writes_of_stalled_clients(replica);
+    }
+    if ((int32_t)(slot->arrival - all->moving_arrival) > 0) {
+        slot->waiting_since_ms = max_u64(slot->waiting_since_ms, all->moving_ms);
     }
     look_again_at(all, all->looked_ms + LOOK_MS);
     return writes_in_flight_are_ahead(replica, slot);
@@ -475,9 +471,21 @@ void writes_in_flight_note_room(struct replica *replica, const struct slot *slot
 
 void writes_in_flight_note_waiting(const struct replica_client *client, uint64_t from)
 {
-    const unsigned mark = mark_of_queued(client);
-    if (mark != 0) {
-        mark_queued(client, from, mark);
+    const bool is_in_backlog = wait_reason_stops_input(client->waits_for);
+    if (!is_in_backlog && !wait_reason_times_out(client->waits_for)) {
+        return;
+    }
+    const enum way way = is_in_backlog ? WAY_BACKLOG : WAY_HELD;
+    for (uint64_t number = client->end_slot; number-- > from;) {
+        const struct slot *slot = client_slot(client, number);
+        const uint32_t serial = slot->state == SLOT_QUEUED ? slot->write_serial : 0;
+        const enum way known = way_of(client->replica->sessions->writes_in_flight, serial);
+        if (known == way) {
+            return; /* and so are those before it */
+        }
+        if ((known & (WAY_LOG | WAY_UNDECIDED | WAY_HELD | WAY_BACKLOG)) != 0) {
+            set_way(client->replica, serial, way);
+        }
     }
 }
 

@@ -11,7 +11,8 @@
  * writes do not wait for each other here: they share a round (joined_commands.h).
  *
  * A read goes on after half a second. A write or a script times out rather than pass, unless the earlier
- * write is held up by its own client, which is blocked, takes no replies, or has much else to do first.
+ * write is held up by its own client, which is blocked or takes no replies. Its time begins anew while
+ * earlier requests get their answers.
  *
  * A request has reached the node when it is read. A connection that waits for room is not read.
  *

@@ -444,24 +444,29 @@ static void a_write_behind_one_that_waits_for_a_script_is_not_passed(void **stat
 }
 
 /* The pipeline waits for a write. Then its reads take a round trip each, and no write is answered. */
-static void a_pipeline_that_takes_long_makes_no_other_write_time_out(void **state)
+static void a_write_waits_for_a_pipeline_as_long_as_that_gets_answers(void **state)
 {
     (void)state;
-    struct cluster *cluster = cluster_create_led(3, 18);
-    struct cluster_node *leader = cluster_find_leader(cluster);
-    struct cluster_client *first = cluster_connect(leader, 0), *slow = cluster_connect(leader, 0);
-    struct cluster_client *late = cluster_connect(leader, 0);
-    cluster->delay_ms_min = cluster->delay_ms_max = 40;
-    cluster_send(first, "INCR a");
-    cluster_settle(cluster);
-    for (int i = 0; i < 150; i++) {
-        cluster_send(slow, "GET a\r\nCLIENT GETNAME\r\nSLOWLOG LEN");
+    static const char *const WRITES[] = {"INCR b", SCRIPT("b")};
+    for (int way = 0; way < 3; way++) {
+        struct cluster *cluster = cluster_create_led(3, 18);
+        struct cluster_node *leader = cluster_find_leader(cluster);
+        struct cluster_client *first = cluster_connect(leader, 0), *slow = cluster_connect(leader, 0);
+        struct cluster_client *late = cluster_connect(leader, 0);
+        replica_options(leader->replica)->command_timeout_ms = 1000;
+        cluster->delay_ms_min = cluster->delay_ms_max = 40;
+        cluster_send(first, "INCR a");
+        cluster_settle(cluster);
+        for (int i = 0; i < 60; i++) {
+            cluster_send(slow, "GET a\r\nSLOWLOG LEN");
+        }
+        cluster_send(slow, WRITES[way % 2]);
+        cluster_settle(cluster);
+        cluster_send(late, WRITES[way / 2]);
+        cluster_expect_nothing(late, 3000);
+        cluster_expect(late, ":2\r\n");
+        cluster_destroy(cluster);
     }
-    cluster_send(slow, "INCR b");
-    cluster_settle(cluster);
-    cluster_send(late, "INCR b");
-    cluster_expect(late, YES);
-    cluster_destroy(cluster);
 }
 
 static void a_write_that_is_refused_lets_none_pass_the_one_before_it(void **state)
@@ -542,7 +547,7 @@ int main(void)
         cmocka_unit_test(a_write_that_waits_for_room_is_not_passed),
         cmocka_unit_test(a_write_behind_one_that_waits_for_room_is_not_passed),
         cmocka_unit_test(a_write_behind_one_that_waits_for_a_script_is_not_passed),
-        cmocka_unit_test(a_pipeline_that_takes_long_makes_no_other_write_time_out),
+        cmocka_unit_test(a_write_waits_for_a_pipeline_as_long_as_that_gets_answers),
         cmocka_unit_test(a_write_that_is_refused_lets_none_pass_the_one_before_it),
         cmocka_unit_test(a_read_among_scripts_that_times_out_sees_no_later_write),
     };
