@@ -95,7 +95,7 @@ def test_it_serves_reads_while_the_first_site_is_gone():
         standby.terminate()
         standby.wait_exit()
         standby.start()
-        wait_until(lambda: standby.status() and lag_ms(standby) > 5500, 20, "the time after which other nodes close their ports")
+        wait_until(lambda: standby.status() and (lag_ms(standby) or 0) > 5500, 20, "the time after which other nodes close their ports")
         with plain(standby) as client:
             assert client.pipeline([("AUTH", "shop", "word"), ("SMEMBERS", "s")]) == ["OK", [b"a"]]
             assert client.command("JSON.GET").startswith("ERR wrong number") and client.command("JSON.GET", "none") is None
