@@ -7,6 +7,7 @@
 #include "sim_workload.h"
 
 #include "eviction_policy.h"
+#include "minimum.h"
 #include "replica_state.h"
 #include "statistics.h"
 
@@ -40,8 +41,9 @@ struct sim_eviction {
     struct sim_random random;
     struct filler fillers[CLIENTS_MAX];
     uint64_t keys_count, fills_count;
-    uint64_t limit_bytes; /* 0: there is none */
-    uint64_t tight_us;    /* when a node was last seen that may refuse writes */
+    uint64_t evicted_count; /* the most that a node has seen since its start */
+    uint64_t limit_bytes;   /* 0: there is none */
+    uint64_t tight_us;      /* when a node was last seen that may refuse writes */
     bool is_named, is_finishing, is_ending, is_done;
 };
 
@@ -107,7 +109,9 @@ void sim_eviction_watch(const struct sim_node *node)
         map_get_meta(map)->applied_index + LAG_ENTRIES < sim_check_committed(sim)) {
         sim->eviction->tight_us = sim->now_us;
     }
-    sim->counts.work[SIM_FEATURE_EVICTION] |= node->replica->statistics->counts.keys_evicted_total > 0;
+    const uint64_t evicted = node->replica->statistics->counts.keys_evicted_total;
+    sim->eviction->evicted_count = max_u64(sim->eviction->evicted_count, evicted);
+    sim->counts.work[SIM_FEATURE_EVICTION] |= evicted > 0;
 }
 
 static void send_fill(struct filler *filler, struct sim_eviction *all)
@@ -152,6 +156,13 @@ static void send_task(struct filler *filler, struct sim_eviction *all)
     }
 }
 
+/* A cluster that is too slow for its clients says -UNKNOWN to most fills. Then the evictions show them. */
+static bool was_filled(const struct sim *sim)
+{
+    return sim->eviction->fills_count >= FILLS_MIN ||
+           (sim->clients_are_patient && sim->eviction->evicted_count >= (uint64_t)FILLS_MIN * FILL_KEYS);
+}
+
 static void step(void *owner)
 {
     struct filler *filler = owner;
@@ -162,7 +173,7 @@ static void step(void *owner)
         filler->routine.is_over = true;
         return;
     }
-    const bool is_full = all->is_finishing && all->fills_count >= FILLS_MIN;
+    const bool is_full = all->is_finishing && was_filled(sim);
     const bool has_made_room = follow_others(sim);
     if (is_full && (has_made_room || sim_workload_has_small_map(sim))) {
         all->is_ending = true;
