@@ -157,7 +157,11 @@ static void test_clients_that_send_too_much_are_slowed_down(void **state)
     for (int i = 0; i < 3; i++) {
         assert_memory_equal(cluster_received(small[i]), ":", 1);
     }
-    assert_true(strlen(cluster_received(loaders[0])) < LOAD_COMMANDS * strlen("+OK\r\n"));
+    size_t answered = 0; /* they all write one key, so those that came first may be through */
+    for (int i = 0; i < LOADERS; i++) {
+        answered += strlen(cluster_received(loaders[i])) / strlen("+OK\r\n");
+    }
+    assert_in_range(answered, 1, (LOADERS - 1) * LOAD_COMMANDS);
     run_slowly(cluster, 20000);
     for (int i = 0; i < LOADERS; i++) {
         const char *received = cluster_received(loaders[i]);
