@@ -12,6 +12,9 @@
 #include "stream_read.h"
 #include "transaction_walk.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+
 enum {
     TABLE_BYTES_MAX = 256 * 1024 * 1024,
     ROWS_PER_TURN = 2048, /* that are evicted or freed, beyond one for each key that was read */
@@ -88,6 +91,23 @@ void tracking_note_read_key(struct replica_client *client, const struct argument
     }
 }
 
+/* A count of keys such as " 1" or "1.5" makes the command fail. Redis still finds its keys, with atoi(). */
+static void remember_behind_malformed_count(const struct replica_client *client,
+                                            const struct command_call *call)
+{
+    const uint32_t first = (uint32_t)call->command->keys_count_at + 1;
+    char text[32] = "";
+    if (first >= call->count) {
+        return;
+    }
+    const struct argument *number = &call->arguments[first - 1];
+    (void)snprintf(text, sizeof text, "%.*s", (int)min_u64(number->size, sizeof text - 1), number->bytes);
+    const uint32_t count = (uint32_t)strtoll(text, NULL, 10);
+    for (uint32_t i = 0; count <= call->count - first && i < count; i++) {
+        remember(client, &call->arguments[first + i]);
+    }
+}
+
 void tracking_note_read(struct replica_client *client, const struct command_call *call,
                         bool is_answered_at_once)
 {
@@ -101,7 +121,11 @@ void tracking_note_read(struct replica_client *client, const struct command_call
     if (!tracking_remembers(client, client->running.caching) || stream_read_has_unknown_option(call)) {
         return;
     }
-    for (uint32_t at = 0; (at = command_next_key(call->command, call->arguments, call->count, at)) != 0;) {
+    uint32_t at = command_next_key(call->command, call->arguments, call->count, 0);
+    if (at == 0 && call->command->keys_count_at != 0) {
+        remember_behind_malformed_count(client, call);
+    }
+    for (; at != 0; at = command_next_key(call->command, call->arguments, call->count, at)) {
         remember(client, &call->arguments[at]);
     }
 }

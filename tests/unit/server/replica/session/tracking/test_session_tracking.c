@@ -235,6 +235,15 @@ static void an_xread_with_an_unknown_option_is_not_tracked(void **node)
     expect_after(client, "MSET a 1 b 1", INVALID("b"));
 }
 
+static void keys_behind_a_malformed_count_are_tracked_as_in_redis(void **node)
+{
+#define NO_INTEGER "-ERR value is not an integer or out of range\r\n"
+    struct cluster_client *client = track(*node, "");
+    SEND(client, "ZUNION \" 1\" a b", "ZINTER x c", "ZDIFF 2.5 d");
+    cluster_expect(client, NO_INTEGER NO_INTEGER NO_INTEGER);
+    expect_after(client, "MSET a 1 b 1 c 1 d 1", INVALID("a"));
+}
+
 /* ---- with clusters of their own ---- */
 
 static void a_failover_keeps_caches(void **state)
@@ -342,6 +351,7 @@ int main(void)
         AT_BOTH(a_node_that_is_cut_off_empties_caches_in_three_seconds),
         AT_BOTH(closed_clients_do_not_pile_up),
         AT_BOTH(an_xread_with_an_unknown_option_is_not_tracked),
+        AT_BOTH(keys_behind_a_malformed_count_are_tracked_as_in_redis),
         cmocka_unit_test(a_failover_keeps_caches),
         cmocka_unit_test(a_full_table_invalidates_what_was_read_longest_ago),
         cmocka_unit_test(a_client_that_does_not_read_is_closed),
