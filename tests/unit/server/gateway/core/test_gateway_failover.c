@@ -293,9 +293,14 @@ static void messages_leave_the_log_once_a_late_gateway_has_answered(void **state
     struct cluster_client *subscriber = scene_connect(scene, "SUBSCRIBE c other");
     cluster_run(cluster, MESSAGES_KEPT_MS + 1000);
     wire->holds_requests = true;
-    scene_ask(publisher, PUBLISH, ":1\r\n");
     scene_send(subscriber, "UNSUBSCRIBE other");
+    const size_t before_receipt = byte_buffer_size(&wire->held);
+    assert_true(before_receipt > 0);
+    scene_ask(publisher, PUBLISH, ":1\r\n");
     wire->loses_replies = true; /* so the receipt for this end never comes */
+    cluster_send_bytes(wire->far, byte_buffer_front(&wire->held), before_receipt);
+    byte_buffer_consume(&wire->held, before_receipt);
+    cluster_run(cluster, 20);
     wire->holds_requests = false;
     cluster_send_bytes(wire->far, byte_buffer_front(&wire->held), byte_buffer_size(&wire->held));
     cluster_run(cluster, 20);
