@@ -461,21 +461,27 @@ bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t 
     return holds;
 }
 
-void writes_in_flight_note_room(struct replica *replica, const struct slot *slot, bool has_room)
+static enum way way_while(enum wait_reason reason)
 {
-    const struct writes_in_flight *all = replica->sessions->writes_in_flight;
-    if (!has_room || all->indirect_count > 0) {
-        set_way(replica, slot->write_serial, has_room ? WAY_LOG : WAY_BACKLOG);
+    if (wait_reason_stops_input(reason)) {
+        return WAY_BACKLOG;
+    }
+    return wait_reason_times_out(reason) ? WAY_HELD : WAY_LOG;
+}
+
+void writes_in_flight_note_attempt(struct replica *replica, const struct slot *slot, enum wait_reason result)
+{
+    if (result != BEGUN || replica->sessions->writes_in_flight->indirect_count > 0) {
+        set_way(replica, slot->write_serial, way_while(result));
     }
 }
 
 void writes_in_flight_note_waiting(const struct replica_client *client, uint64_t from)
 {
-    const bool is_in_backlog = wait_reason_stops_input(client->waits_for);
-    if (!is_in_backlog && !wait_reason_times_out(client->waits_for)) {
+    const enum way way = way_while(client->waits_for);
+    if (way == WAY_LOG) {
         return;
     }
-    const enum way way = is_in_backlog ? WAY_BACKLOG : WAY_HELD;
     for (uint64_t number = client->end_slot; number-- > from;) {
         const struct slot *slot = client_slot(client, number);
         const uint32_t serial = slot->state == SLOT_QUEUED ? slot->write_serial : 0;

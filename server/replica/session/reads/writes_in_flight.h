@@ -5,8 +5,8 @@
  *
  * The log keeps the order of the writes that go straight into it. All else takes another way, and waits:
  * - a read, a script, or a write that seems to change nothing (dry_runs.c), until that write is answered;
- * - any write behind such a script or write, or behind one that waits for room, until that one is answered or
- *   goes into the log. That includes the writes that are queued behind these in their pipelines.
+ * - any write behind such a script or write, or behind one that waits for room or for the cluster, until that
+ *   one is answered or goes into the log. That includes the writes queued behind these in their pipelines.
  * Scripts keep their order among themselves, and so do dry runs. In the middle of a pipeline, scripts and
  * writes do not wait for each other here: they share a round (joined_commands.h).
  *
@@ -44,8 +44,8 @@ bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint
 bool writes_in_flight_hold_dry_run(const struct replica_client *client, struct slot *slot);
 /* The request waits for a read index now. */
 void writes_in_flight_note_reading(struct replica *replica, const struct slot *slot);
-/* For each write that was not held. If it waits for room, a later one might find some first. */
-void writes_in_flight_note_room(struct replica *replica, const struct slot *slot, bool has_room);
+/* For each write that was not held. If it waits for room or a leader, a later one might be tried first. */
+void writes_in_flight_note_attempt(struct replica *replica, const struct slot *slot, enum wait_reason result);
 /* The client's next request waits. So do its writes from this number on. */
 void writes_in_flight_note_waiting(const struct replica_client *client, uint64_t from);
 /* The write did not get into the log, and will begin again. Later requests must not pass it. */

@@ -66,7 +66,7 @@ static enum wait_reason begin_write(struct replica *replica, const struct reques
         reason = dispatch_write(replica, request);
     }
     if (request->number >= client->first_slot) {
-        writes_in_flight_note_room(replica, request->slot, !wait_reason_stops_input(reason));
+        writes_in_flight_note_attempt(replica, request->slot, reason);
     }
     return reason;
 }

@@ -31,7 +31,7 @@ void pipeline_keep_waiting(struct replica *replica, struct replica_client *clien
     replica->sessions->has_parked_writes |=
         slot->write_serial != 0 && client->next_slot == client->first_slot;
     client->waits_for = why;
-    writes_in_flight_note_waiting(client, client->next_slot + 1);
+    writes_in_flight_note_waiting(client, client->next_slot);
     client_mark_parked(replica, client);
 }
 

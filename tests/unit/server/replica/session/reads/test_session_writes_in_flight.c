@@ -371,6 +371,31 @@ static void a_dry_run_whose_read_index_is_lost_is_not_passed(void **state)
     cluster_destroy(cluster);
 }
 
+/* The second client has waited for longer, so the node looks at it first. */
+static void a_write_that_waits_for_the_leader_is_not_passed(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 19);
+    struct cluster_node *follower = cluster_follower(cluster, 0);
+    struct cluster_client *first = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *second = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    cluster_tell_leader(cluster, "SET other 1", "+OK");
+    cluster_assert_equal(cluster);
+    cluster_hold_links_to(cluster, follower->id);
+    cluster_run(cluster, 200);
+    assert_false(replica_has_fresh_leader(follower->replica));
+    cluster_send(second, "INCR other");
+    cluster_run(cluster, 2);
+    cluster_send(first, "INCR k");
+    cluster_run(cluster, 2);
+    cluster_send(second, "INCR k");
+    cluster_run(cluster, 2);
+    cluster_heal(cluster);
+    cluster_expect(first, YES);
+    cluster_expect(second, ":2\r\n:2\r\n");
+    cluster_destroy(cluster);
+}
+
 /* The leader's own clients get a share of its queue, so the writes of a follower make room for them. */
 static void a_write_that_waits_for_room_is_not_passed(void **state)
 {
@@ -544,6 +569,7 @@ int main(void)
         cmocka_unit_test(a_write_that_is_dropped_lets_none_pass_the_one_before_it),
         cmocka_unit_test(a_pop_that_is_sent_back_is_not_passed),
         cmocka_unit_test(a_dry_run_whose_read_index_is_lost_is_not_passed),
+        cmocka_unit_test(a_write_that_waits_for_the_leader_is_not_passed),
         cmocka_unit_test(a_write_that_waits_for_room_is_not_passed),
         cmocka_unit_test(a_write_behind_one_that_waits_for_room_is_not_passed),
         cmocka_unit_test(a_write_behind_one_that_waits_for_a_script_is_not_passed),
