@@ -2,6 +2,7 @@
 #include "tracking.h"
 
 #include "access.h"
+#include "allocate.h"
 #include "apply.h"
 #include "apply_waiters.h"
 #include "broadcasts.h"
@@ -12,7 +13,6 @@
 #include "stream_read.h"
 #include "transaction_walk.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 enum {
@@ -96,13 +96,13 @@ static void remember_behind_malformed_count(const struct replica_client *client,
                                             const struct command_call *call)
 {
     const uint32_t first = (uint32_t)call->command->keys_count_at + 1;
-    char text[32] = "";
     if (first >= call->count) {
         return;
     }
     const struct argument *number = &call->arguments[first - 1];
-    (void)snprintf(text, sizeof text, "%.*s", (int)min_u64(number->size, sizeof text - 1), number->bytes);
+    char *text = allocate_copy(number->bytes, number->size);
     const uint32_t count = (uint32_t)strtoll(text, NULL, 10);
+    free(text);
     for (uint32_t i = 0; count <= call->count - first && i < count; i++) {
         remember(client, &call->arguments[first + i]);
     }

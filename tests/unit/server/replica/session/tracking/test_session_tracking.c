@@ -239,9 +239,11 @@ static void keys_behind_a_malformed_count_are_tracked_as_in_redis(void **node)
 {
 #define NO_INTEGER "-ERR value is not an integer or out of range\r\n"
     struct cluster_client *client = track(*node, "");
-    SEND(client, "ZUNION \" 1\" a b", "ZINTER x c", "ZDIFF 2.5 d");
-    cluster_expect(client, NO_INTEGER NO_INTEGER NO_INTEGER);
+    SEND(client, "ZUNION \" 1\" a b", "ZINTER x c", "ZDIFF 2.5 d",
+         "ZUNION 00000000000000000000000000000000000000001 e");
+    cluster_expect(client, NO_INTEGER NO_INTEGER NO_INTEGER NO_INTEGER);
     expect_after(client, "MSET a 1 b 1 c 1 d 1", INVALID("a"));
+    expect_after(client, "SET e 1", INVALID("e"));
 }
 
 /* ---- with clusters of their own ---- */
