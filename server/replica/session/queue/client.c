@@ -10,6 +10,7 @@
 
 #include "allocate.h"
 #include "answer_times.h"
+#include "minimum.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "statistics.h"
@@ -244,6 +245,7 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
     client_count_slot(replica, client, slot, waits ? sizeof *slot + byte_buffer_size(&slot->reply) : 0);
     if (number == client->first_slot) {
         /* Its reply is in the output already. The replies that waited behind it follow. */
+        const uint64_t next_since_ms = was_served ? replica->now_ms : slot->waiting_since_ms; /* patience.c */
         assert(byte_buffer_size(&slot->reply) == 0);
         byte_buffer_deinit(&slot->reply);
         if (client->wait != NULL) {
@@ -266,8 +268,9 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
             client_count_slot(replica, client, front, 0);
             drop_front_slot(client);
         }
-        if (client->first_slot < client->end_slot && was_served) {
-            client_slot(client, client->first_slot)->waiting_since_ms = client->moved_ms = replica->now_ms;
+        if (client->first_slot < client->end_slot) {
+            struct slot *next = client_slot(client, client->first_slot);
+            next->waiting_since_ms = max_u64(next->waiting_since_ms, next_since_ms);
         }
         client_count_output(replica, client);
         client_mark_ready(replica, client);

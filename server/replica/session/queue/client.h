@@ -126,7 +126,7 @@ struct replica_client {
     struct slot *slots;
     uint32_t slots_capacity;
     uint64_t first_slot, next_slot, end_slot;
-    uint64_t moved_ms;           /* when the cluster last answered one that had others behind it */
+    uint64_t seen_busy_ms;       /* with its own earlier requests: see writes_in_flight.c */
     uint64_t pending_bytes;      /* the sum of their `bytes` */
     uint32_t proposed_count;     /* of them in SLOT_PROPOSED */
     uint32_t unlogged_count;     /* ... and in flight in any other state */

@@ -5,7 +5,7 @@
  * and a leader again if its entry was lost. When the time is over, it gets an answer.
  *
  * The time begins when the command could first have been answered: when it arrived, or when the cluster
- * answered the request before it. An error, or the answer to a local command, is no such moment: requests
+ * last answered a request before it. An error, or the answer to a local command, is no such moment: requests
  * that arrived together have waited equally long. The time begins anew after the client itself held its
  * command up by not taking replies.
  *

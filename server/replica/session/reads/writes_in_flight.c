@@ -17,9 +17,9 @@ enum {
     BUCKETS = 2048,
     BUCKET_KEYS = 8,
     QUEUED_KEYS = 2048,
-    LOOK_MS = 100,     /* at a write that has waited for longer than a read would */
-    SERIALS = 32768,   /* an older write counts as answered */
-    WAIT_MS_MAX = 500, /* reads go on beside a long script, or a disk that hangs */
+    LOOKS_PER_WAIT = 5, /* how often a write is looked at once it has waited for longer than a read would */
+    SERIALS = 32768,    /* an older write counts as answered */
+    WAIT_MS_MAX = 500,  /* reads go on beside a long script, or a disk that hangs */
 };
 
 struct written_key {
@@ -63,8 +63,6 @@ struct writes_in_flight {
     uint32_t answered_serial;  /* of the last one that was answered in time while a request waited, ... */
     uint64_t answered_ms;      /* ... and when */
     uint64_t looked_ms;        /* at the pipelines of all clients */
-    uint32_t moving_arrival;   /* of the oldest request that had just become the first of its pipeline, ... */
-    uint64_t moving_ms;        /* ... and when */
     uint64_t due_ms;           /* when the requests that wait are looked at again; 0: none waits */
     uint32_t open[SERIALS]; /* the serial number of a write in flight, at its place; else another one, or 0 */
     uint8_t ways[SERIALS];
@@ -276,6 +274,15 @@ void writes_in_flight_note(struct replica *replica, struct slot *slot, const str
 
 /* ---- waiting ------------------------------------------------------------------------------------- */
 
+/* Of a write that is not held here, while it or a request before it waits for this reason. */
+static enum way way_while(enum wait_reason reason)
+{
+    if (wait_reason_stops_input(reason)) {
+        return WAY_BACKLOG;
+    }
+    return wait_reason_times_out(reason) ? WAY_HELD : WAY_LOG;
+}
+
 static void wake_held(struct replica *replica)
 {
     if (replica->sessions->writes_in_flight->due_ms != 0) {
@@ -350,10 +357,14 @@ static void look_again_at(struct writes_in_flight *all, uint64_t due_ms)
     all->due_ms = all->due_ms == 0 ? due_ms : min_u64(all->due_ms, due_ms);
 }
 
+static uint64_t brief_wait_ms(const struct replica *replica)
+{
+    return min_u64(WAIT_MS_MAX, replica->options.command_timeout_ms / 2);
+}
+
 static bool hold_briefly(const struct replica *replica, const struct slot *slot)
 {
-    const uint64_t due_ms =
-        slot->read_begun_ms + min_u64(WAIT_MS_MAX, replica->options.command_timeout_ms / 2);
+    const uint64_t due_ms = slot->read_begun_ms + brief_wait_ms(replica);
     if (!has_reason_to_wait(replica, slot) || replica->now_ms >= due_ms) {
         return false;
     }
@@ -373,37 +384,27 @@ bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint
            writes_in_flight_hold_read(client, slot);
 }
 
-/* Such a client may wait for the very write that waits for it. */
-static void forget_writes_of_stalled_clients(struct replica *replica)
+/* A client that is stalled may wait for the very write that waits for it. One that is busy with a long
+ * pipeline would make others time out. It must be seen so twice: after an outage, all are busy for a moment. */
+static void forget_writes_of_slow_clients(const struct replica_client *held)
 {
+    struct replica *replica = held->replica;
     FOR_EACH_CLIENT (client, replica) {
-        if (client->wait != NULL || client_output_is_full(replica, client, true)) {
-            for (uint64_t number = client->next_slot; number < client->end_slot; number++) {
-                forget(replica->sessions->writes_in_flight, client_slot(client, number)->write_serial);
+        const bool is_stalled = client->wait != NULL || client_output_is_full(replica, client, true);
+        const bool is_busy = client != held && way_while(client->waits_for) == WAY_LOG;
+        for (uint64_t number = client->next_slot; (is_stalled || is_busy) && number < client->end_slot;
+             number++) {
+            const struct slot *slot = client_slot(client, number);
+            if (is_stalled || (slot->state == SLOT_QUEUED &&
+                               slot->read_begun_ms + brief_wait_ms(replica) <= client->seen_busy_ms)) {
+                forget(replica->sessions->writes_in_flight, slot->write_serial);
             }
         }
+        client->seen_busy_ms = is_busy ? replica->now_ms : 0;
     }
 }
 
-/* A write may be queued behind many reads. */
-static void find_moving_pipeline(struct replica *replica, uint64_t since_ms)
-{
-    struct writes_in_flight *all = replica->sessions->writes_in_flight;
-    all->moving_ms = 0;
-    FOR_EACH_CLIENT (client, replica) {
-        if (client->kind != CLIENT_LOCAL || client->first_slot == client->end_slot ||
-            client->moved_ms < since_ms) {
-            continue;
-        }
-        const uint32_t arrival = client_slot(client, client->first_slot)->arrival;
-        if (all->moving_ms == 0 || (int32_t)(arrival - all->moving_arrival) < 0) {
-            all->moving_arrival = arrival;
-            all->moving_ms = client->moved_ms;
-        }
-    }
-}
-
-/* As behind a request of its own connection, its time begins anew whenever an earlier request is answered.
+/* As behind a request of its own connection, its time begins anew whenever an earlier write is answered.
  * One that has come back waits too: its read index may have come sooner than that of the write before it. */
 static bool hold_until_timeout(const struct replica_client *client, struct slot *slot)
 {
@@ -418,15 +419,12 @@ static bool hold_until_timeout(const struct replica_client *client, struct slot 
     if (hold_briefly(replica, slot)) {
         return true;
     }
-    if (replica->now_ms >= all->looked_ms + LOOK_MS) {
-        find_moving_pipeline(replica, all->looked_ms);
+    const uint64_t pause_ms = 1 + brief_wait_ms(replica) / LOOKS_PER_WAIT;
+    if (replica->now_ms >= all->looked_ms + pause_ms) {
         all->looked_ms = replica->now_ms;
-        forget_writes_of_stalled_clients(replica);
+        forget_writes_of_slow_clients(client);
     }
-    if ((int32_t)(slot->arrival - all->moving_arrival) > 0) {
-        slot->waiting_since_ms = max_u64(slot->waiting_since_ms, all->moving_ms);
-    }
-    look_again_at(all, all->looked_ms + LOOK_MS);
+    look_again_at(all, all->looked_ms + pause_ms);
     return writes_in_flight_are_ahead(replica, slot);
 }
 
@@ -459,14 +457,6 @@ bool writes_in_flight_hold_script(const struct replica_client *client, uint64_t 
         (is_read ? writes_in_flight_hold_read(client, slot) : hold_until_timeout(client, slot));
     set_way(client->replica, slot->write_serial, holds ? WAY_HELD : WAY_SCRIPT);
     return holds;
-}
-
-static enum way way_while(enum wait_reason reason)
-{
-    if (wait_reason_stops_input(reason)) {
-        return WAY_BACKLOG;
-    }
-    return wait_reason_times_out(reason) ? WAY_HELD : WAY_LOG;
 }
 
 void writes_in_flight_note_attempt(struct replica *replica, const struct slot *slot, enum wait_reason result)

@@ -7,12 +7,12 @@
  * - a read, a script, or a write that seems to change nothing (dry_runs.c), until that write is answered;
  * - any write behind such a script or write, or behind one that waits for room or for the cluster, until that
  *   one is answered or goes into the log. That includes the writes queued behind these in their pipelines.
- * Scripts keep their order among themselves, and so do dry runs. In the middle of a pipeline, scripts and
- * writes do not wait for each other here: they share a round (joined_commands.h).
+ * Scripts that have begun keep their order among themselves, and so do dry runs. In the middle of a pipeline,
+ * scripts and writes do not wait for each other here: they share a round (joined_commands.h).
  *
  * A read goes on after half a second. A write or a script times out rather than pass, unless the earlier
- * write is held up by its own client, which is blocked or takes no replies. Its time begins anew while
- * earlier requests get their answers.
+ * write is held up by its own client: that is blocked, takes no replies, or has been busy with the requests
+ * before it for half a second. Its time begins anew while earlier writes get their answers.
  *
  * A request has reached the node when it is read. A connection that waits for room is not read.
  *

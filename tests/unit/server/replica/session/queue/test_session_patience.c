@@ -57,6 +57,27 @@ static void test_all_of_a_pipeline_is_answered_when_the_time_of_its_first_comman
     cluster_destroy(cluster);
 }
 
+/* The pipeline is older than the time limit when the disks stall for half of it. */
+static void test_a_write_behind_a_local_command_has_all_its_time(void **state)
+{
+    (void)state;
+    struct cluster *cluster = start(3);
+    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
+    cluster_tell_leader(cluster, "SET other 1", "+OK");
+    cluster->delay_ms_min = cluster->delay_ms_max = 40;
+    for (int i = 0; i < 30; i++) {
+        cluster_send(client, "INCR n\r\nSLOWLOG LEN");
+    }
+    cluster_run(cluster, COMMAND_TIMEOUT_MS + 200);
+    cluster_hold_logs(cluster, true);
+    cluster_run(cluster, COMMAND_TIMEOUT_MS / 2);
+    cluster_hold_logs(cluster, false);
+    cluster_run(cluster, COMMAND_TIMEOUT_MS);
+    assert_null(strchr(cluster_received(client), '-'));
+    assert_non_null(strstr(cluster_received(client), ":30\r\n"));
+    cluster_destroy(cluster);
+}
+
 /* What needs no cluster is answered in between; that gives the others no new time. */
 static void test_a_pipeline_with_local_commands_is_answered_as_soon(void **state)
 {
@@ -292,6 +313,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_node_whose_cluster_is_not_formed_says_so),
         cmocka_unit_test(test_all_of_a_pipeline_is_answered_when_the_time_of_its_first_command_is_over),
+        cmocka_unit_test(test_a_write_behind_a_local_command_has_all_its_time),
         cmocka_unit_test(test_a_pipeline_with_local_commands_is_answered_as_soon),
         cmocka_unit_test(test_time_spent_waiting_for_a_leader_is_not_granted_again),
         cmocka_unit_test(test_a_write_behind_a_large_one_is_not_given_up),

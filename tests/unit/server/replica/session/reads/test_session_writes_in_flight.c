@@ -154,9 +154,14 @@ static void a_write_waits_for_a_script_as_long_as_the_leader_stalls(void **state
     cluster_assert_equal(cluster);
     cluster_pause(leader);
     send_together(follower, STORY, 2, clients);
+    cluster_send(cluster_connect(follower, CLUSTER_PLAIN_LISTENER), "GET other"); /* DEL enters the table */
     cluster_expect_nothing(clients[1], 1000);
+    struct cluster_client *late = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    cluster_send(late, "INCR k"); /* it passes neither of them */
+    cluster_run(cluster, 10);
     cluster_resume(leader);
     expect_all(STORY, 2, clients);
+    cluster_expect(late, YES);
     cluster_destroy(cluster);
 }
 
@@ -468,30 +473,54 @@ static void a_write_behind_one_that_waits_for_a_script_is_not_passed(void **stat
     play(STORY, 3);
 }
 
-/* The pipeline waits for a write. Then its reads take a round trip each, and no write is answered. */
-static void a_write_waits_for_a_pipeline_as_long_as_that_gets_answers(void **state)
+/* The pipeline waits for a write. Then its other requests take a round trip each. */
+static void a_write_passes_a_slow_pipeline_rather_than_time_out(void **state)
 {
     (void)state;
     static const char *const WRITES[] = {"INCR b", SCRIPT("b")};
-    for (int way = 0; way < 3; way++) {
+    static const char *const FILLERS[] = {"GET a\r\nSLOWLOG LEN", "CLIENT LIST ID 1"};
+    for (int way = 0; way < 6; way++) {
         struct cluster *cluster = cluster_create_led(3, 18);
         struct cluster_node *leader = cluster_find_leader(cluster);
-        struct cluster_client *first = cluster_connect(leader, 0), *slow = cluster_connect(leader, 0);
-        struct cluster_client *late = cluster_connect(leader, 0);
+        struct cluster_client *first = cluster_connect(leader, 0), *late = cluster_connect(leader, 0);
+        struct cluster_client *slow = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
+        cluster_tell_leader(cluster, "SET other 1", "+OK");
         replica_options(leader->replica)->command_timeout_ms = 1000;
         cluster->delay_ms_min = cluster->delay_ms_max = 40;
         cluster_send(first, "INCR a");
         cluster_settle(cluster);
+        cluster_send(slow, "GET a");
         for (int i = 0; i < 60; i++) {
-            cluster_send(slow, "GET a\r\nSLOWLOG LEN");
+            cluster_send(slow, FILLERS[way / 3]);
         }
-        cluster_send(slow, WRITES[way % 2]);
+        cluster_send(slow, WRITES[way % 3 == 1]);
         cluster_settle(cluster);
-        cluster_send(late, WRITES[way / 2]);
-        cluster_expect_nothing(late, 3000);
-        cluster_expect(late, ":2\r\n");
+        cluster_send(late, WRITES[way % 3 == 2]);
+        cluster_expect_nothing(late, 500);
+        cluster_run(cluster, 500);
+        assert_string_equal(cluster_received(late), YES);
         cluster_destroy(cluster);
     }
+}
+
+static void a_short_pipeline_is_not_passed_after_a_long_wait(void **state)
+{
+    (void)state;
+    static const struct step STORY[] = {{"GET a\r\nSLOWLOG LEN\r\nINCR k", "$-1\r\n" NO YES},
+                                        {"INCR k", ":2\r\n"}};
+    struct cluster *cluster = cluster_create_led(3, 20);
+    struct cluster_node *follower = cluster_follower(cluster, 0);
+    struct cluster_client *clients[2];
+    cluster_tell_leader(cluster, "SET other 1", "+OK");
+    cluster_assert_equal(cluster);
+    cluster->delay_ms_min = cluster->delay_ms_max = 10;
+    cluster_hold_links_to(cluster, follower->id);
+    cluster_run(cluster, 700);
+    send_together(follower, STORY, 2, clients);
+    cluster_run(cluster, 1000);
+    cluster_heal(cluster);
+    expect_all(STORY, 2, clients);
+    cluster_destroy(cluster);
 }
 
 static void a_write_that_is_refused_lets_none_pass_the_one_before_it(void **state)
@@ -573,7 +602,8 @@ int main(void)
         cmocka_unit_test(a_write_that_waits_for_room_is_not_passed),
         cmocka_unit_test(a_write_behind_one_that_waits_for_room_is_not_passed),
         cmocka_unit_test(a_write_behind_one_that_waits_for_a_script_is_not_passed),
-        cmocka_unit_test(a_write_waits_for_a_pipeline_as_long_as_that_gets_answers),
+        cmocka_unit_test(a_write_passes_a_slow_pipeline_rather_than_time_out),
+        cmocka_unit_test(a_short_pipeline_is_not_passed_after_a_long_wait),
         cmocka_unit_test(a_write_that_is_refused_lets_none_pass_the_one_before_it),
         cmocka_unit_test(a_read_among_scripts_that_times_out_sees_no_later_write),
     };
