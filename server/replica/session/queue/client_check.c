@@ -53,7 +53,7 @@ static void check_requests(const struct replica_client *client)
            client_slot(client, client->first_slot)->state != SLOT_QUEUED);
     const struct client_wait *wait = client->wait;
     if (wait == NULL) {
-        assert(client->patient_until_ms == 0 || client->kind == CLIENT_INTERNAL);
+        assert(client->patient_until_ms == 0 || client->kind != CLIENT_LOCAL);
     } else {
         const enum slot_state first = client_slot(client, client->first_slot)->state;
         assert(!wait->is_asleep || (first == SLOT_QUEUED && wait->kind != WAITS_NOT_YET));

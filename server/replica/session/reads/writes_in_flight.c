@@ -385,7 +385,7 @@ bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint
 }
 
 /* A client that is stalled may wait for the very write that waits for it. One that is busy with a long
- * pipeline would make others time out. It must be seen so twice: after an outage, all are busy for a moment. */
+ * pipeline would make others time out. It must be seen twice: after an outage, all are briefly busy. */
 static void forget_writes_of_slow_clients(const struct replica_client *held)
 {
     struct replica *replica = held->replica;

@@ -1,6 +1,9 @@
 /* remote_scripts.c: another node has a plain client that sent a script, or an EXEC that is run like one, and
  * this node leads. It runs here, for a client without a connection. What came of it is in the log, from which
  * the other node answers.
+ *
+ * These scripts may be parts of one pipeline, so they run in the order of their arrival. That holds also for
+ * one that has to begin again, and none is given up while this node leads.
  */
 #include "remote_scripts.h"
 
@@ -12,9 +15,13 @@
 #include "replica_state.h"
 #include "transaction_walk.h"
 
+struct client_remote_scripts {
+    TAILQ_ENTRY(replica_client) link;
+};
+
 struct remote_scripts {
-    uint32_t count;        /* of their clients */
-    enum script_busy told; /* to the other nodes */
+    struct client_list clients; /* the open ones, oldest first */
+    enum script_busy told;      /* to the other nodes */
     struct {
         enum script_busy busy;
         uint64_t term, until_ms;
@@ -29,13 +36,20 @@ struct replica_client *remote_scripts_open(struct replica *replica, struct scrip
     client->kind = CLIENT_REMOTE;
     client_description_take(description, client);
     client->origin = origin;
+    client->patient_until_ms = UINT64_MAX;
     client->info.selection.database = call->database;
     if (transaction_is(call->command)) {
         const struct argument *watched = &call->arguments[1];
         byte_buffer_append(&client->transaction.watched, watched->bytes, watched->size);
     }
-    replica->sessions->remote_scripts->count++;
+    TAILQ_INSERT_TAIL(&replica->sessions->remote_scripts->clients, client, remote_scripts->link);
     return client;
+}
+
+bool remote_scripts_is_next(const struct replica_client *client)
+{
+    const struct replica_client *before = TAILQ_PREV(client, client_list, remote_scripts->link);
+    return before == NULL || before->first_slot == before->end_slot || before->proposed_count > 0;
 }
 
 /* A message of commands to who does not lead has no other meaning, and says nothing to older versions. Its
@@ -92,13 +106,10 @@ enum script_busy remote_scripts_busy_leader(const struct replica *replica)
 
 static void end(struct replica *replica, bool all)
 {
-    struct replica_client *client =
-        replica->sessions->remote_scripts->count == 0 ? NULL : TAILQ_FIRST(&replica->sessions->clients);
+    struct replica_client *client = TAILQ_FIRST(&replica->sessions->remote_scripts->clients);
     while (client != NULL) {
-        struct replica_client *next = TAILQ_NEXT(client, of_all);
-        if (client->kind == CLIENT_REMOTE && (all || client->first_slot == client->end_slot)) {
-            assert(replica->sessions->remote_scripts->count > 0);
-            replica->sessions->remote_scripts->count--;
+        struct replica_client *next = TAILQ_NEXT(client, remote_scripts->link);
+        if (all || client->first_slot == client->end_slot) {
             replica_client_close(replica, client);
         }
         client = next;
@@ -116,14 +127,23 @@ static void end_turn(struct replica *replica)
     end(replica, false);
 }
 
-static void check(const struct replica *replica)
+static void start(struct replica *replica)
 {
-    uint32_t count = 0;
-    FOR_EACH_CLIENT (client, replica) {
-        count += client->kind == CLIENT_REMOTE;
+    TAILQ_INIT(&replica->sessions->remote_scripts->clients);
+}
+
+static void close_client(struct replica *replica, struct replica_client *client)
+{
+    if (client->kind == CLIENT_REMOTE) {
+        TAILQ_REMOVE(&replica->sessions->remote_scripts->clients, client, remote_scripts->link);
+        client->patient_until_ms = 0;
     }
-    assert(count == replica->sessions->remote_scripts->count);
 }
 
 const struct feature remote_scripts_feature = {
-    .node_bytes = sizeof(struct remote_scripts), .end_turn = end_turn, .check = check};
+    .node_bytes = sizeof(struct remote_scripts),
+    .client_bytes = sizeof(struct client_remote_scripts),
+    .start = start,
+    .close = close_client,
+    .end_turn = end_turn,
+};

@@ -14,6 +14,8 @@ struct replica;
 /* The client that is to send `call`. */
 struct replica_client *remote_scripts_open(struct replica *replica, struct script_origin origin,
                                            struct argument description, const struct command_call *call);
+/* Of such a client: the script that came before its own has run. */
+bool remote_scripts_is_next(const struct replica_client *client);
 /* This node leads no more, or in another term. Who sent them sends them again, so here none may run now. */
 void remote_scripts_forget(struct replica *replica);
 /* A script takes long on this leader. Other nodes hear that what they have sent is not lost, but waits. */

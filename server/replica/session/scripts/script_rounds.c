@@ -16,6 +16,7 @@
 #include "clocks.h"
 #include "feeding.h"
 #include "minimum.h"
+#include "remote_scripts.h"
 #include "replica_state.h"
 #include "skip_rule.h"
 #include "versions.h"
@@ -165,6 +166,9 @@ bool scripting_is_its_turn(struct replica *replica, const struct replica_client 
     const struct scripting *scripting = replica->sessions->scripting;
     if (!batch_have_left(replica, client_slot(client, number)->behind_batch)) {
         return false;
+    }
+    if (client->kind == CLIENT_REMOTE) { /* SCRIPT KILL passes a script that takes long */
+        return scripting->task.is_paused || remote_scripts_is_next(client);
     }
     if (number == client->first_slot) {
         return true;
