@@ -57,8 +57,8 @@ class Browser(webdriver.Chrome):
         self.save_screenshot(str(path))
 
     def messages(self) -> list[str]:
-        """Of the console, since the last call."""
-        return [entry["message"] for entry in self.get_log("browser")]
+        """Of the console, since the last call. Chromium cuts its connections whenever another test adds a network to the machine."""
+        return [entry["message"] for entry in self.get_log("browser") if "net::ERR_NETWORK_CHANGED" not in entry["message"]]
 
     def requested(self) -> set[str]:
         """The addresses that were asked for anything, since the last call."""
