@@ -155,6 +155,7 @@ void caches_note_reads(struct gateway_lane *lane, struct argument requests)
             continue;
         }
         const struct command *command = command_with_named_keys(call.command, &room);
+        command = command_with_meant_keys(command, call.arguments, call.count, &room);
         for (uint32_t at = 0; (at = command_next_key(command, call.arguments, call.count, at)) != 0;) {
             remember(listener, call.arguments[at]);
         }

@@ -20,11 +20,16 @@ enum command_key_access {
  * it where the row does not tell them. */
 const struct command *command_with_named_keys(const struct command *command, struct command *room);
 
+/* A count of keys such as " 1" or "1.5" makes a request fail. Redis still finds those keys, though not what
+ * happens to them: it checks the user's rights to them, and tracks them. `command` may be in `room`. */
+const struct command *command_with_meant_keys(const struct command *command, const struct argument *arguments,
+                                              uint32_t count, struct command *room);
+
 /* How many key specifications COMMAND tells. */
 uint32_t command_key_specifications_count(const struct command *command);
 
 /* Bits of enum command_key_use. `key` is a position that command_next_key() gave for `command`,
- * which command_with_named_keys() returned. */
+ * which one of the functions above returned. */
 uint32_t command_key_use(const struct command *command, const struct argument *arguments, uint32_t count,
                          uint32_t key);
 /* What an ACL has to allow for that: bits of enum command_key_access. */

@@ -123,6 +123,9 @@ uint32_t command_next_key(const struct command *command, const struct argument *
     if (before == 0 && command->first_key != 0) {
         return (uint32_t)command->first_key;
     }
+    if (before < (uint32_t)command->first_key) {
+        return 0; /* an odd key that stands before the others is the last */
+    }
     const uint32_t step = (uint32_t)command->key_step;
     const uint32_t next = before < first ? first : before + step;
     if (next < end) {

@@ -46,6 +46,7 @@ static bool allows_keys(const struct user_selector *selector, struct question *q
     struct command room;
     const struct command *command = command_with_named_keys(question->command, &room);
     const struct argument *arguments = question->arguments;
+    command = command_with_meant_keys(command, arguments, question->count, &room);
     for (uint32_t key = 0; (key = command_next_key(command, arguments, question->count, key)) != 0;) {
         const uint32_t access = command_key_access(command, arguments, question->count, key);
         if (!pattern_list_matches(&selector->keys, &arguments[key], (uint8_t)access, question->steps)) {

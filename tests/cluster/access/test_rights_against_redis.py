@@ -1,5 +1,6 @@
 """Users with random rules may do the same in kvd and in redis-server, command by command, and are told in the same words."""
 
+import itertools
 
 from kvd_cluster import Cluster
 from random_rules import differences, text
@@ -29,3 +30,15 @@ def test_rules_may_name_all_commands_of_redis(scratch):
         for category in categories:
             listed = [set(text(connection.command("ACL", "CAT", category))) for connection in (ours, theirs)]
             assert listed[0] & set(names) == listed[1] & known, category
+
+
+def test_the_keys_behind_a_malformed_count_are_those_of_redis(scratch):
+    shapes = [("ZINTERCARD", None), ("ZUNIONSTORE", "to", None), ("BLMPOP", 1, None), ("EVAL", "return 1", None)]
+    counts = ["1.5", " 2", "+1", "0" * 40 + "2", "1x", "x", "3.0", "-1.0"]
+    with Cluster(1) as cluster, RedisReference(scratch) as redis, \
+            Connection(cluster.nodes[0].address, 30) as ours, Connection(redis.address, 30) as theirs:
+        for keys, shape, count in itertools.product(["~none", "~a", "%R~*", "~a ~b"], shapes, counts):
+            request = [count if word is None else word for word in shape] + ["a", "b"]
+            questions = [("ACL", "SETUSER", "u", "reset", "+@all", *keys.split()), ("ACL", "DRYRUN", "u", *request),
+                         ("COMMAND", "GETKEYSANDFLAGS", *request)]
+            assert repr(ours.pipeline(questions)) == repr(theirs.pipeline(questions)), (keys, request)

@@ -19,8 +19,11 @@ bool script_reads_are_wanted(const struct replica_client *client, uint64_t numbe
 static void record_keys(struct scripting *scripting, const struct command_call *call)
 {
     size_t *bytes = &scripting->job.read_records_bytes;
+    struct command room;
+    const struct command *command =
+        command_with_meant_keys(call->command, call->arguments, call->count, &room);
     for (uint32_t at = 0; *bytes <= RECORDS_BYTES_MAX &&
-                          (at = command_next_key(call->command, call->arguments, call->count, at)) != 0;) {
+                          (at = command_next_key(command, call->arguments, call->count, at)) != 0;) {
         const struct argument key = call->arguments[at];
         if (*bytes + key.size < RECORDS_BYTES_MAX) {
             *bytes = min_u64(*bytes + script_output_add_note(scripting, SCRIPT_NOTE_READ_KEY, key),

@@ -2,18 +2,16 @@
 #include "tracking.h"
 
 #include "access.h"
-#include "allocate.h"
 #include "apply.h"
 #include "apply_waiters.h"
 #include "broadcasts.h"
+#include "command_key_use.h"
 #include "invalidations.h"
 #include "minimum.h"
 #include "node_rows.h"
 #include "stale_caches.h"
 #include "stream_read.h"
 #include "transaction_walk.h"
-
-#include <stdlib.h>
 
 enum {
     TABLE_BYTES_MAX = 256 * 1024 * 1024,
@@ -91,23 +89,6 @@ void tracking_note_read_key(struct replica_client *client, const struct argument
     }
 }
 
-/* A count of keys such as " 1" or "1.5" makes the command fail. Redis still finds its keys, with atoi(). */
-static void remember_behind_malformed_count(const struct replica_client *client,
-                                            const struct command_call *call)
-{
-    const uint32_t first = (uint32_t)call->command->keys_count_at + 1;
-    if (first >= call->count) {
-        return;
-    }
-    const struct argument *number = &call->arguments[first - 1];
-    char *text = allocate_copy(number->bytes, number->size);
-    const uint32_t count = (uint32_t)strtoll(text, NULL, 10);
-    free(text);
-    for (uint32_t i = 0; count <= call->count - first && i < count; i++) {
-        remember(client, &call->arguments[first + i]);
-    }
-}
-
 void tracking_note_read(struct replica_client *client, const struct command_call *call,
                         bool is_answered_at_once)
 {
@@ -121,11 +102,10 @@ void tracking_note_read(struct replica_client *client, const struct command_call
     if (!tracking_remembers(client, client->running.caching) || stream_read_has_unknown_option(call)) {
         return;
     }
-    uint32_t at = command_next_key(call->command, call->arguments, call->count, 0);
-    if (at == 0 && call->command->keys_count_at != 0) {
-        remember_behind_malformed_count(client, call);
-    }
-    for (; at != 0; at = command_next_key(call->command, call->arguments, call->count, at)) {
+    struct command room;
+    const struct command *command =
+        command_with_meant_keys(call->command, call->arguments, call->count, &room);
+    for (uint32_t at = 0; (at = command_next_key(command, call->arguments, call->count, at)) != 0;) {
         remember(client, &call->arguments[at]);
     }
 }

@@ -416,6 +416,7 @@ static void reply_keys(struct command_context *context, bool with_flags)
         reply_error(context->reply, "ERR Invalid number of arguments specified for command");
         return;
     }
+    command = command_with_meant_keys(command, arguments, count, &room);
     uint32_t keys_count = 0;
     for (uint32_t i = 0; (i = command_next_key(command, arguments, count, i)) != 0;) {
         keys_count++;
