@@ -33,6 +33,7 @@ enum {
     TURN_US_MIN = 5, /* what a turn takes at least */
     TURN_US_MAX = 60,
     BUSY_TURNS_MAX = 20000,
+    PIECES_BUSY_TURNS_MAX = 200000, /* a large value may take a turn for each of its pieces */
     BUS_PORT = 17000,
     CHANGE_CALLS_MAX = 8,
 };
@@ -548,7 +549,8 @@ static void plan_next(struct sim_node *node, bool left)
         node->busy_index = map_get_meta(map)->applied_index;
         node->busy_turns = 0;
     }
-    if (++node->busy_turns > BUSY_TURNS_MAX) {
+    const bool has_many_pieces = sim->knobs.node_bytes != 0 && sim->knobs.large_values != 0;
+    if (++node->busy_turns > (has_many_pieces ? PIECES_BUSY_TURNS_MAX : BUSY_TURNS_MAX)) {
         sim_fail(sim, SIM_LIVENESS, "node %" PRIu64 " asks for turn after turn", node->id);
     }
     plan_turn(node, in_us);
