@@ -245,7 +245,7 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
     client_count_slot(replica, client, slot, waits ? sizeof *slot + byte_buffer_size(&slot->reply) : 0);
     if (number == client->first_slot) {
         /* Its reply is in the output already. The replies that waited behind it follow. */
-        const uint64_t next_since_ms = was_served ? replica->now_ms : slot->waiting_since_ms; /* patience.c */
+        client->renewed_ms = was_served ? replica->now_ms : client->renewed_ms;
         assert(byte_buffer_size(&slot->reply) == 0);
         byte_buffer_deinit(&slot->reply);
         if (client->wait != NULL) {
@@ -270,7 +270,7 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
         }
         if (client->first_slot < client->end_slot) {
             struct slot *next = client_slot(client, client->first_slot);
-            next->waiting_since_ms = max_u64(next->waiting_since_ms, next_since_ms);
+            next->waiting_since_ms = max_u64(next->waiting_since_ms, client->renewed_ms);
         }
         client_count_output(replica, client);
         client_mark_ready(replica, client);

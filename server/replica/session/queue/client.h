@@ -126,6 +126,7 @@ struct replica_client {
     struct slot *slots;
     uint32_t slots_capacity;
     uint64_t first_slot, next_slot, end_slot;
+    uint64_t renewed_ms;         /* when their timeout last began anew: see patience.c */
     uint64_t seen_busy_ms;       /* with its own earlier requests: see writes_in_flight.c */
     uint64_t pending_bytes;      /* the sum of their `bytes` */
     uint32_t proposed_count;     /* of them in SLOT_PROPOSED */

@@ -96,6 +96,23 @@ static void test_a_pipeline_with_local_commands_is_answered_as_soon(void **state
     cluster_destroy(cluster);
 }
 
+static void test_a_local_command_that_asks_other_nodes_gives_no_new_time(void **state)
+{
+    (void)state;
+    struct cluster *cluster = start(3);
+    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
+    cluster_tell_leader(cluster, "SET other 1", "+OK");
+    cluster_hold_logs(cluster, true);
+    for (int i = 0; i < 4; i++) {
+        cluster_send(client, "INCR n\r\nCLIENT LIST ID 1");
+    }
+    cluster_send(client, "ECHO end");
+    cluster_run(cluster, COMMAND_TIMEOUT_MS + COMMAND_TIMEOUT_MS / 2);
+    assert_non_null(strstr(cluster_received(client), "end\r\n"));
+    cluster_hold_logs(cluster, false);
+    cluster_destroy(cluster);
+}
+
 static void test_time_spent_waiting_for_a_leader_is_not_granted_again(void **state)
 {
     (void)state;
@@ -315,6 +332,7 @@ int main(void)
         cmocka_unit_test(test_all_of_a_pipeline_is_answered_when_the_time_of_its_first_command_is_over),
         cmocka_unit_test(test_a_write_behind_a_local_command_has_all_its_time),
         cmocka_unit_test(test_a_pipeline_with_local_commands_is_answered_as_soon),
+        cmocka_unit_test(test_a_local_command_that_asks_other_nodes_gives_no_new_time),
         cmocka_unit_test(test_time_spent_waiting_for_a_leader_is_not_granted_again),
         cmocka_unit_test(test_a_write_behind_a_large_one_is_not_given_up),
         cmocka_unit_test(test_clients_that_send_too_much_are_slowed_down),
