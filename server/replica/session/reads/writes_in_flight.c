@@ -384,16 +384,25 @@ bool writes_in_flight_hold_unsubscribe(const struct replica_client *client, uint
            writes_in_flight_hold_read(client, slot);
 }
 
-/* A client that is stalled may wait for the very write that waits for it. One that is busy with a long
- * pipeline would make others time out. It must be seen twice: after an outage, all are briefly busy. */
+/* Its next request is a long write, which waits for other long writes: see write_preflight.c. */
+static bool waits_with_long_write(const struct replica_client *client)
+{
+    return client->waits_for == WAIT_ROOM && client->next_slot < client->end_slot &&
+           client_slot(client, client->next_slot)->work > 0;
+}
+
+/* Other writes stop waiting for the queued writes of two kinds of client. A stalled one may itself wait for
+ * those others. One that is busy with a long pipeline would make them time out. It must be busy at two checks
+ * in a row, because every client is busy for a moment after an outage. */
 static void forget_writes_of_slow_clients(const struct replica_client *held)
 {
     struct replica *replica = held->replica;
     FOR_EACH_CLIENT (client, replica) {
         const bool is_stalled = client->wait != NULL || client_output_is_full(replica, client, true);
-        const bool is_busy = client != held && way_while(client->waits_for) == WAY_LOG;
-        for (uint64_t number = client->next_slot; (is_stalled || is_busy) && number < client->end_slot;
-             number++) {
+        const bool has_long_write = !is_stalled && waits_with_long_write(client);
+        const bool is_busy = client != held && (has_long_write || way_while(client->waits_for) == WAY_LOG);
+        const uint64_t from = client->next_slot + (has_long_write ? 1 : 0);
+        for (uint64_t number = from; (is_stalled || is_busy) && number < client->end_slot; number++) {
             const struct slot *slot = client_slot(client, number);
             if (is_stalled || (slot->state == SLOT_QUEUED &&
                                slot->read_begun_ms + brief_wait_ms(replica) <= client->seen_busy_ms)) {
@@ -496,12 +505,11 @@ bool writes_in_flight_hold_write(const struct replica_client *client, uint64_t n
     const unsigned ahead = ways_of(all, &slot->awaited) & WAYS_ASIDE;
     const bool holds = ahead != WAY_NONE && (ahead != WAY_SCRIPT || number == client->first_slot) &&
                        hold_until_timeout(client, slot);
-    const bool is_in_backlog = (ahead & WAY_BACKLOG) != 0; /* then it has no timeout either */
+    *reason = (ahead & WAY_BACKLOG) != 0 ? WAIT_ROOM : WAIT_OTHER_WRITE; /* a backlog has no timeout */
     if (holds) {
         all->urgent_serial = later_of(all, all->urgent_serial, slot->write_serial);
-        set_way(client->replica, slot->write_serial, is_in_backlog ? WAY_BACKLOG : WAY_HELD);
+        set_way(client->replica, slot->write_serial, way_while(*reason));
     }
-    *reason = is_in_backlog ? WAIT_ROOM : WAIT_OTHER_WRITE;
     return holds;
 }
 

@@ -503,6 +503,31 @@ static void a_write_passes_a_slow_pipeline_rather_than_time_out(void **state)
     }
 }
 
+/* Only a few of the long writes may be in flight at a time. */
+static void a_write_passes_a_pipeline_of_long_writes(void **state)
+{
+    (void)state;
+    for (int at_leader = 0; at_leader < 2; at_leader++) {
+        struct cluster *cluster = cluster_create_led(3, 1);
+        struct cluster_node *node = at_leader ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
+        struct cluster_client *late = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+        struct cluster_client *slow = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+        cluster_tell_leader(cluster, "EVAL \"for i = 1, 20000 do redis.call('SADD', 's', i) end\" 0", "$-1");
+        cluster_assert_equal(cluster);
+        cluster->delay_ms_min = cluster->delay_ms_max = 100;
+        cluster_send(slow, "INCR a\r\nSLOWLOG LEN"); /* so all of the pipeline is read */
+        for (int i = 0; i < 30; i++) {
+            cluster_send(slow, "SUNIONSTORE d s s");
+        }
+        cluster_send(slow, "INCR k");
+        cluster_run(cluster, 600);
+        cluster_send(late, "INCR k");
+        cluster_run(cluster, 1500);
+        assert_string_equal(cluster_received(late), YES);
+        cluster_destroy(cluster);
+    }
+}
+
 static void a_short_pipeline_is_not_passed_after_a_long_wait(void **state)
 {
     (void)state;
@@ -603,6 +628,7 @@ int main(void)
         cmocka_unit_test(a_write_behind_one_that_waits_for_room_is_not_passed),
         cmocka_unit_test(a_write_behind_one_that_waits_for_a_script_is_not_passed),
         cmocka_unit_test(a_write_passes_a_slow_pipeline_rather_than_time_out),
+        cmocka_unit_test(a_write_passes_a_pipeline_of_long_writes),
         cmocka_unit_test(a_short_pipeline_is_not_passed_after_a_long_wait),
         cmocka_unit_test(a_write_that_is_refused_lets_none_pass_the_one_before_it),
         cmocka_unit_test(a_read_among_scripts_that_times_out_sees_no_later_write),
