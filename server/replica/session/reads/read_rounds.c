@@ -16,6 +16,7 @@
 enum {
     UNANSWERED_MAX = 4, /* but on a long link */
     ROUNDS_MAX = 2 * UNANSWERED_MAX * LINK_TIME_FACTOR,
+    RETRY_MS = 2, /* a leader that hands over refuses every round until it is done */
 };
 
 /* Reads that share a read index. */
@@ -31,6 +32,7 @@ struct read_round {
 struct read_rounds {
     struct reader_list gathering; /* for the next round */
     uint64_t asked_us;            /* for the last one */
+    uint64_t retry_ms;            /* after a refusal, no round begins before then */
     uint32_t count;
     struct read_round all[ROUNDS_MAX]; /* the oldest first. Behind `count` they keep only their memory */
 };
@@ -159,7 +161,7 @@ void read_rounds_ask(struct replica *replica)
             .asked_ms = replica->now_ms, .confirmed = true, .index = raft_get_commit(replica->raft)};
         begin_round(replica, round, &rounds->gathering);
     }
-    if (!is_wanted(replica->sessions) || !may_ask(replica)) {
+    if (!is_wanted(replica->sessions) || replica->now_ms < rounds->retry_ms || !may_ask(replica)) {
         return;
     }
     replica->sessions->freshness.wants_to_know = false;
@@ -186,6 +188,7 @@ void read_rounds_on_result(struct replica *replica, const struct raft_read_resul
             round->confirmed = true;
             round->index = result->index;
         } else {
+            rounds->retry_ms = replica->now_ms + RETRY_MS;
             give_back(replica, &round->list);
             end_round(rounds, i);
         }
@@ -274,7 +277,7 @@ bool read_rounds_have_next(const struct replica *replica)
 static uint64_t deadline_ms(const struct replica *replica)
 {
     const struct read_rounds *rounds = replica->sessions->read_rounds;
-    uint64_t first_ms = UINT64_MAX;
+    uint64_t first_ms = replica->now_ms < rounds->retry_ms ? rounds->retry_ms : UINT64_MAX;
     for (uint32_t i = 0; i < rounds->count; i++) {
         first_ms = min_u64(first_ms, due_ms(replica, &rounds->all[i]));
     }

@@ -527,6 +527,32 @@ static void test_pitfall_06_a_read_does_not_ride_past_one_that_waits(void **stat
 }
 
 /* The read meets a key that is due while its leader hands over, in vain. Nobody else could take it. */
+/* The links take no time, so a follower that asks again at once never ends its turn. */
+static void test_a_follower_pauses_when_a_leader_that_hands_over_refuses_it(void **state)
+{
+    (void)state;
+    static const char *const REQUESTS[][2] = {{"GET k", "$-1\r\n"},
+                                              {"SET k v", "+OK\r\n"},
+                                              {"SET k v XX", "$-1\r\n"},
+                                              {"EVAL \"return 1\" 0", ":1\r\n"},
+                                              {"EVAL_RO \"return 1\" 0", ":1\r\n"},
+                                              {"BLPOP k 0.01", "*-1\r\n"},
+                                              {"PUBLISH c m", ":0\r\n"}};
+    for (size_t i = 0; i < sizeof REQUESTS / sizeof REQUESTS[0]; i++) {
+        struct cluster *cluster = cluster_create_led(3, 1);
+        struct cluster_node *leader = cluster_find_leader(cluster), *away = cluster_follower(cluster, 1);
+        struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
+        cluster_tell_leader(cluster, "SET other 1", "+OK");
+        cluster_assert_equal(cluster);
+        cluster->delay_ms_min = cluster->delay_ms_max = 0;
+        cluster_isolate(cluster, away->id);
+        assert_true(replica_transfer_leadership(leader->replica, away->id));
+        cluster_send(client, REQUESTS[i][0]);
+        cluster_expect(client, REQUESTS[i][1]);
+        cluster_destroy(cluster);
+    }
+}
+
 static void test_a_read_at_a_leader_that_hands_over_is_not_overtaken_by_a_write(void **state)
 {
     (void)state;
@@ -629,6 +655,7 @@ int main(void)
         cmocka_unit_test(test_a_single_node_reads_by_itself),
         cmocka_unit_test(test_pitfall_06_a_read_that_is_tried_again_is_not_overtaken_by_the_next_one),
         cmocka_unit_test(test_pitfall_06_a_read_does_not_ride_past_one_that_waits),
+        cmocka_unit_test(test_a_follower_pauses_when_a_leader_that_hands_over_refuses_it),
         cmocka_unit_test(test_a_read_at_a_leader_that_hands_over_is_not_overtaken_by_a_write),
         cmocka_unit_test(test_large_reads_are_spread_over_turns),
         cmocka_unit_test(test_a_quick_read_passes_slow_ones_of_other_clients),
