@@ -27,11 +27,12 @@ static uint32_t next_destination(const struct argument *arguments, uint32_t coun
     return before == 0 ? 1 : 0;
 }
 
-/* What atoi() makes of a count that is no integer. 0 for an integer. */
+/* What atoi() makes of a count that is no integer of 32 bits. 0 for such an integer. */
 static uint32_t read_malformed_count(struct argument number)
 {
     int64_t integer;
-    if (number_parse_int64(number.bytes, number.size, &integer)) {
+    if (number_parse_int64(number.bytes, number.size, &integer) && integer >= INT32_MIN &&
+        integer <= INT32_MAX) {
         return 0;
     }
     char *text = allocate_copy(number.bytes, number.size);
