@@ -37,7 +37,9 @@ enum {
 
 void persist_send(struct replica *replica, const struct raft_message *message)
 {
-    struct bus_message out = {.type = BUS_MESSAGE_RAFT, .wall_clock_ms = replica->wall_clock_ms};
+    struct bus_message out; /* not cleared: most of its kilobytes are for other types */
+    out.type = BUS_MESSAGE_RAFT;
+    out.wall_clock_ms = replica->wall_clock_ms;
     out.raft = *message; /* borrowed for the call */
     replica->io.send(replica->io.context, message->to, &out);
 }

@@ -580,7 +580,7 @@ void bus_message_deinit(struct bus_message *message)
     } else if (message->type == BUS_MESSAGE_SNAPSHOT_BEGIN) {
         raft_payload_unref(message->snapshot_begin.membership);
     }
-    memset(message, 0, sizeof *message);
+    message->type = 0; /* it owns nothing now */
 }
 
 bool bus_message_is_urgent(const struct bus_message *message)
