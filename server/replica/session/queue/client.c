@@ -222,6 +222,13 @@ static inline void end_slot(struct replica *replica, struct replica_client *clie
     client_drop_encoded(slot);
 }
 
+static bool is_late(const struct replica *replica, const struct replica_client *client,
+                    const struct slot *slot)
+{
+    return replica->now_ms - slot->waiting_since_ms >=
+           min_u64(replica->options.command_timeout_ms, client_leader_wait_ms(replica, client));
+}
+
 static void finish_slot(struct replica *replica, struct replica_client *client, uint64_t number,
                         bool is_error)
 {
@@ -245,7 +252,9 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
     client_count_slot(replica, client, slot, waits ? sizeof *slot + byte_buffer_size(&slot->reply) : 0);
     if (number == client->first_slot) {
         /* Its reply is in the output already. The replies that waited behind it follow. */
-        client->renewed_ms = was_served ? replica->now_ms : client->renewed_ms;
+        client->has_timed_out =
+            !was_served && (client->has_timed_out || (is_error && is_late(replica, client, slot)));
+        const uint64_t next_since_ms = was_served ? replica->now_ms : slot->waiting_since_ms; /* patience.c */
         assert(byte_buffer_size(&slot->reply) == 0);
         byte_buffer_deinit(&slot->reply);
         if (client->wait != NULL) {
@@ -268,9 +277,11 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
             client_count_slot(replica, client, front, 0);
             drop_front_slot(client);
         }
-        if (client->first_slot < client->end_slot) {
+        if (client->first_slot == client->end_slot) {
+            client->has_timed_out = false;
+        } else if (!client->has_timed_out) {
             struct slot *next = client_slot(client, client->first_slot);
-            next->waiting_since_ms = max_u64(next->waiting_since_ms, client->renewed_ms);
+            next->waiting_since_ms = max_u64(next->waiting_since_ms, next_since_ms);
         }
         client_count_output(replica, client);
         client_mark_ready(replica, client);

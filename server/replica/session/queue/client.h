@@ -126,7 +126,6 @@ struct replica_client {
     struct slot *slots;
     uint32_t slots_capacity;
     uint64_t first_slot, next_slot, end_slot;
-    uint64_t renewed_ms;         /* when their timeout last began anew: see patience.c */
     uint64_t seen_busy_ms;       /* with its own earlier requests: see writes_in_flight.c */
     uint64_t pending_bytes;      /* the sum of their `bytes` */
     uint32_t proposed_count;     /* of them in SLOT_PROPOSED */
@@ -144,6 +143,7 @@ struct replica_client {
 
     /* While it has requests, and is open: */
     enum wait_reason waits_for; /* of the next one, when it was last looked at */
+    bool has_timed_out;         /* one of them, and the cluster has answered none since: see patience.c */
     bool is_paused;             /* the next one waits for the end of a pause: see pause.c */
     struct client_wait *wait;   /* of the first one; NULL: it has none */
     uint64_t patient_until_ms;  /* with `wait`, or CLIENT_INTERNAL: so long it waits for the cluster */

@@ -26,7 +26,6 @@ void pipeline_keep_waiting(struct replica *replica, struct replica_client *clien
         slot->was_begun = false;
         if (client_output_is_full(replica, client, true)) {
             slot->arrived_ns = 0; /* the client takes no replies: that is not the cluster's time */
-            client->renewed_ms = replica->now_ms;
         }
     }
     replica->sessions->has_parked_writes |=

@@ -113,6 +113,28 @@ static void test_a_local_command_that_asks_other_nodes_gives_no_new_time(void **
     cluster_destroy(cluster);
 }
 
+/* Together they take longer than the time limit. An earlier timeout of the connection plays no part. */
+static void test_a_write_behind_commands_that_ask_other_nodes_has_all_its_time(void **state)
+{
+    (void)state;
+    struct cluster *cluster = start(3);
+    struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
+    cluster_tell_leader(cluster, "SET other 1", "+OK");
+    cluster_hold_logs(cluster, true);
+    cluster_send(client, "INCR late");
+    cluster_expect(client, UNKNOWN);
+    cluster_hold_logs(cluster, false);
+    cluster_assert_equal(cluster);
+    cluster->delay_ms_min = cluster->delay_ms_max = 50;
+    for (int i = 0; i < 20; i++) {
+        cluster_send(client, "CLIENT LIST ID 1");
+    }
+    cluster_send(client, "INCR n");
+    cluster_run(cluster, 3 * COMMAND_TIMEOUT_MS);
+    assert_non_null(strstr(cluster_received(client), ":1\r\n"));
+    cluster_destroy(cluster);
+}
+
 static void test_time_spent_waiting_for_a_leader_is_not_granted_again(void **state)
 {
     (void)state;
@@ -333,6 +355,7 @@ int main(void)
         cmocka_unit_test(test_a_write_behind_a_local_command_has_all_its_time),
         cmocka_unit_test(test_a_pipeline_with_local_commands_is_answered_as_soon),
         cmocka_unit_test(test_a_local_command_that_asks_other_nodes_gives_no_new_time),
+        cmocka_unit_test(test_a_write_behind_commands_that_ask_other_nodes_has_all_its_time),
         cmocka_unit_test(test_time_spent_waiting_for_a_leader_is_not_granted_again),
         cmocka_unit_test(test_a_write_behind_a_large_one_is_not_given_up),
         cmocka_unit_test(test_clients_that_send_too_much_are_slowed_down),
