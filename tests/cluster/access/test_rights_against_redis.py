@@ -34,7 +34,7 @@ def test_rules_may_name_all_commands_of_redis(scratch):
 
 def test_the_keys_behind_a_malformed_count_are_those_of_redis(scratch):
     shapes = [("ZINTERCARD", None), ("ZUNIONSTORE", "to", None), ("BLMPOP", 1, None), ("EVAL", "return 1", None)]
-    counts = ["1.5", " 2", "+1", "0" * 40 + "2", "1x", "x", "3.0", "-1.0", 2**32 + 1, 1 - 2**32]
+    counts = ["1.5", " 2", "+1", "0" * 40 + "2", "1x", "x", "3.0", "-1.0", 1 - 2**32]  # Redis 7.0 and 7.4 disagree on 2**32 + 1
     with Cluster(1) as cluster, RedisReference(scratch) as redis, \
             Connection(cluster.nodes[0].address, 30) as ours, Connection(redis.address, 30) as theirs:
         for keys, shape, count in itertools.product(["~none", "~a", "%R~*", "~a ~b"], shapes, counts):
