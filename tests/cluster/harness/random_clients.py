@@ -109,7 +109,8 @@ class Round:
             call = Wrapped(("FCALL", "call", 0, *request))
         elif self.has("scripts", 0.25):
             script = f"{CALL} -- {client.name} {self.choose.randrange(2)}"
-            is_sent = script in client.scripts and self.both.redis_probe.command("SCRIPT", "EXISTS", sha(script)) == [1]
+            may_use_hash = "CREATECONSUMER" not in request  # Redis 7.0 needs the consumer, even after a SCRIPT FLUSH before EXEC
+            is_sent = may_use_hash and script in client.scripts and self.both.redis_probe.command("SCRIPT", "EXISTS", sha(script)) == [1]
             call = Wrapped(("EVALSHA", sha(script), 0, *request) if is_sent else ("EVAL", script, 0, *request))
             client.scripts.append(script)
         else:
