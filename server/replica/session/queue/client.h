@@ -143,7 +143,7 @@ struct replica_client {
 
     /* While it has requests, and is open: */
     enum wait_reason waits_for; /* of the next one, when it was last looked at */
-    bool has_timed_out;         /* one of them, and the cluster has answered none since: see patience.c */
+    bool has_timed_out;         /* a request has timed out, and none was served since: see patience.c */
     bool is_paused;             /* the next one waits for the end of a pause: see pause.c */
     struct client_wait *wait;   /* of the first one; NULL: it has none */
     uint64_t patient_until_ms;  /* with `wait`, or CLIENT_INTERNAL: so long it waits for the cluster */

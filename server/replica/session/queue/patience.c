@@ -9,8 +9,8 @@
  * that arrived together have waited equally long. The time begins anew after the client itself held its
  * command up by not taking replies.
  *
- * A wait that has no timeout (wait_reason.h) does not count against the requests behind it either. That ends
- * once a request of the pipeline has timed out, or each such wait would add a whole timeout.
+ * A wait that has no timeout (wait_reason.h) does not count against the requests behind it. But it does count
+ * once a request of the pipeline has timed out. Otherwise each such wait would add a whole timeout.
  *
  * The log takes commands in one order. So those behind much else are late, and not lost. As long as there is
  * a leader, nobody is given up while large entries are committed one after the other (up to a limit), nor

@@ -526,7 +526,6 @@ static void test_pitfall_06_a_read_does_not_ride_past_one_that_waits(void **stat
     cluster_destroy(cluster);
 }
 
-/* The read meets a key that is due while its leader hands over, in vain. Nobody else could take it. */
 /* The links take no time, so a follower that asks again at once never ends its turn. */
 static void test_a_follower_pauses_when_a_leader_that_hands_over_refuses_it(void **state)
 {
@@ -553,6 +552,7 @@ static void test_a_follower_pauses_when_a_leader_that_hands_over_refuses_it(void
     }
 }
 
+/* The read meets a key that is due while its leader hands over, in vain. Nobody else could take it. */
 static void test_a_read_at_a_leader_that_hands_over_is_not_overtaken_by_a_write(void **state)
 {
     (void)state;
