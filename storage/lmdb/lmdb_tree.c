@@ -54,6 +54,29 @@ bool lmdb_tree_check_leaf(const struct lmdb_tree *tree, uint64_t number)
            page_check_records(page, tree->page_bytes, LMDB_LEAF, tree->has_integer_keys) > 0;
 }
 
+static uint32_t find_owner_below(const struct lmdb_tree *tree, const uint8_t *branch, size_t number)
+{
+    struct page_record record;
+
+    return read_record(tree, branch, number, &record) && page_record_child(&record) < tree->pages_count
+               ? tree->owners[page_record_child(&record)]
+               : LMDB_PAGE_FREE;
+}
+
+bool lmdb_tree_check_branch(const struct lmdb_tree *tree, uint64_t number)
+{
+    const uint8_t *page = lmdb_tree_page(tree, number);
+    const size_t count = page_check_records(page, tree->page_bytes, LMDB_BRANCH, tree->has_integer_keys);
+    const uint32_t first = count == 0 ? LMDB_PAGE_FREE : find_owner_below(tree, page, 0);
+    bool is_sound = page_read_head(page).number == number &&
+                    (first == LMDB_PAGE_BRANCH || first - tree->first_leaf < tree->leaves_count);
+
+    for (size_t i = 1; i < count && is_sound; i++) {
+        is_sound = find_owner_below(tree, page, i) == (first == LMDB_PAGE_BRANCH ? first : first + i);
+    }
+    return is_sound;
+}
+
 /* May a value of this size begin on that page? */
 static bool may_be_large(const struct lmdb_tree *tree, uint64_t number, size_t size)
 {

@@ -46,6 +46,9 @@ bool lmdb_tree_has_leaf(const struct lmdb_tree *tree, const uint8_t *place, cons
 /* The page is a leaf of this tree, and lists each of its records once. */
 bool lmdb_tree_check_leaf(const struct lmdb_tree *tree, uint64_t number);
 
+/* The page is a sound branch of this tree. It names branches, or leaves that follow each other. */
+bool lmdb_tree_check_branch(const struct lmdb_tree *tree, uint64_t number);
+
 /* For a record that a cursor of LMDB has found. *checked is the leaf of the
  * record before, or 0. */
 bool lmdb_tree_check_record(const struct lmdb_tree *tree, const MDB_val *key, const MDB_val *value,

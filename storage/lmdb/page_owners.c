@@ -20,6 +20,7 @@ enum {
     TABLE_FLAGS =
         MDB_REVERSEKEY | MDB_DUPSORT | MDB_INTEGERKEY | MDB_DUPFIXED | MDB_INTEGERDUP | MDB_REVERSEDUP,
     UNWRITTEN_PAGES_MAX = 1 << 17, /* LMDB may free pages at the end of the file before it has written them */
+    COMMITS_WITHOUT_REUSE = 2,     /* LMDB gives a page in use new content in the third commit, or later */
 };
 #define LMDB_MAGIC UINT32_C(0xBEEFC0DE)
 
@@ -27,6 +28,17 @@ struct owned_table {
     char name[TABLE_NAME_BYTES_MAX + 1]; /* first: see compare_names() */
     uint16_t flags;
     struct lmdb_tree tree;
+};
+
+/* A branch that names leaves. Nearly all branches do. */
+struct low_branch {
+    uint32_t page, first_leaf, leaves_count;
+};
+
+/* What an earlier walk has found. */
+struct known_pages {
+    const struct page_owners *owners; /* NULL: nothing */
+    uint32_t *of_leaves;              /* by their numbers */
 };
 
 struct page_owners {
@@ -38,6 +50,9 @@ struct page_owners {
     uint64_t branches_count;
     struct owned_table *tables; /* in the order of their names, and so of their leaves */
     uint32_t tables_count, tables_capacity;
+    struct low_branch *low_branches; /* after the walk: in the order of their pages */
+    uint32_t low_branches_count, low_branches_capacity;
+    struct known_pages known; /* during the walk */
     bool reads_ahead, has_undone_commit;
 };
 
@@ -148,6 +163,33 @@ static int find_mapping(MDB_env *environment, int file, const struct meta_page *
     return result != 0 ? result : mdb_env_set_userctx(environment, (uint8_t *)name.mv_data - offset);
 }
 
+/* ---- what an earlier walk has found ---- */
+
+static struct known_pages know_pages(const struct page_owners *earlier)
+{
+    const struct known_pages known = {earlier, allocate_zeroed(earlier->next_leaf, sizeof *known.of_leaves)};
+
+    for (uint32_t i = 0; i < earlier->empty.pages_count; i++) {
+        known.of_leaves[earlier->pages[i]] = i;
+    }
+    return known;
+}
+
+static int compare_pages(const void *left, const void *right)
+{
+    const struct low_branch *a = left, *b = right;
+
+    return (a->page > b->page) - (a->page < b->page);
+}
+
+static const struct low_branch *find_known_branch(const struct page_owners *earlier, uint64_t number)
+{
+    return earlier == NULL || earlier->low_branches_count == 0
+               ? NULL
+               : bsearch(&(struct low_branch){.page = (uint32_t)number}, earlier->low_branches,
+                         earlier->low_branches_count, sizeof *earlier->low_branches, compare_pages);
+}
+
 /* ---- the walk ---- */
 
 static bool claim(struct page_owners *owners, uint64_t number, uint32_t use)
@@ -160,23 +202,27 @@ static bool claim(struct page_owners *owners, uint64_t number, uint32_t use)
     return true;
 }
 
-/* Reads no leaf. */
+static bool claim_known_leaves(struct page_owners *owners, const struct low_branch *branch)
+{
+    bool is_sound = true;
+
+    for (uint32_t i = 0; i < branch->leaves_count && is_sound; i++) {
+        is_sound = claim(owners, owners->known.of_leaves[branch->first_leaf + i], owners->next_leaf++);
+    }
+    return is_sound;
+}
+
 static bool claim_below(struct page_owners *owners, const struct lmdb_tree *tree, uint64_t number,
-                        unsigned levels)
+                        unsigned levels);
+
+static bool claim_children(struct page_owners *owners, const struct lmdb_tree *tree, uint64_t number,
+                           unsigned levels)
 {
     struct page_record record;
-
-    if (levels == 1) {
-        return claim(owners, number, owners->next_leaf++);
-    }
-    if (!claim(owners, number, LMDB_PAGE_BRANCH)) {
-        return false;
-    }
     const uint8_t *page = lmdb_tree_page(tree, number);
     const size_t count = page_check_records(page, tree->page_bytes, LMDB_BRANCH, tree->has_integer_keys);
     bool is_sound = count > 0 && page_read_head(page).number == number;
 
-    owners->branches_count++;
     for (size_t i = 0; i < count && levels > 2 && owners->reads_ahead; i++) {
         if (page_read_record(page, tree->page_bytes, i, &record) &&
             page_record_child(&record) < tree->pages_count) {
@@ -187,6 +233,32 @@ static bool claim_below(struct page_owners *owners, const struct lmdb_tree *tree
         is_sound = page_read_record(page, tree->page_bytes, i, &record) &&
                    claim_below(owners, tree, page_record_child(&record), levels - 1);
     }
+    return is_sound;
+}
+
+/* Reads no leaf. It always reads the root, because small tables have no write_guard. */
+static bool claim_below(struct page_owners *owners, const struct lmdb_tree *tree, uint64_t number,
+                        unsigned levels)
+{
+    if (levels == 1) {
+        return claim(owners, number, owners->next_leaf++);
+    }
+    if (!claim(owners, number, LMDB_PAGE_BRANCH)) {
+        return false;
+    }
+    owners->branches_count++;
+    if (levels > 2 || levels == tree->levels) {
+        return claim_children(owners, tree, number, levels);
+    }
+    const struct low_branch *known = find_known_branch(owners->known.owners, number);
+    const uint32_t first_leaf = owners->next_leaf;
+    const bool is_sound =
+        known != NULL ? claim_known_leaves(owners, known) : claim_children(owners, tree, number, levels);
+
+    owners->low_branches = allocate_reserve(owners->low_branches, &owners->low_branches_capacity,
+                                            owners->low_branches_count + 1, sizeof *owners->low_branches);
+    owners->low_branches[owners->low_branches_count++] =
+        (struct low_branch){(uint32_t)number, first_leaf, owners->next_leaf - first_leaf};
     return is_sound;
 }
 
@@ -286,7 +358,29 @@ static bool is_last_commit(const struct page_owners *owners, const struct meta_p
            metas[1].last_page <= metas[0].last_page;
 }
 
-int page_owners_find(MDB_env *environment, struct page_owners **owners)
+/* LMDB trusts its list of free pages, so all of that is read. */
+static bool claim_file(struct page_owners *owners, const struct meta_page metas[2],
+                       const struct page_owners *earlier)
+{
+    const bool is_known =
+        earlier != NULL && owners->transaction - earlier->transaction <= COMMITS_WITHOUT_REUSE;
+
+    owners->reads_ahead = !is_known;
+    if (!claim_all(owners, &metas[0].free, claim_free_pages)) {
+        return false;
+    }
+    owners->known = is_known ? know_pages(earlier) : (struct known_pages){0};
+    const bool is_sound = claim_all(owners, &metas[0].tables, claim_table);
+
+    free(owners->known.of_leaves);
+    owners->known = (struct known_pages){0};
+    if (owners->low_branches_count > 0) {
+        qsort(owners->low_branches, owners->low_branches_count, sizeof *owners->low_branches, compare_pages);
+    }
+    return is_sound && is_last_commit(owners, metas);
+}
+
+int page_owners_find(MDB_env *environment, const struct page_owners *earlier, struct page_owners **owners)
 {
     const bool is_first = mdb_env_get_userctx(environment) == NULL;
     struct meta_page metas[2] = {0};
@@ -310,14 +404,11 @@ int page_owners_find(MDB_env *environment, struct page_owners **owners)
     found->transaction = metas[0].transaction;
     found->pages = allocate_zeroed(metas[0].last_page + 1, sizeof *found->pages);
     found->next_leaf = LMDB_PAGE_FIRST_LEAF;
-    found->reads_ahead = is_first;
     found->empty = (struct lmdb_tree){.file = mdb_env_get_userctx(environment),
                                       .page_bytes = metas[0].free.page_bytes,
                                       .pages_count = metas[0].last_page + 1,
                                       .owners = found->pages};
-    if (found->transaction > 0 &&
-        (!claim_all(found, &metas[0].free, claim_free_pages) ||
-         !claim_all(found, &metas[0].tables, claim_table) || !is_last_commit(found, metas))) {
+    if (found->transaction > 0 && !claim_file(found, metas, earlier)) {
         page_owners_unref(found);
         return MDB_CORRUPTED;
     }
@@ -340,6 +431,7 @@ struct page_owners *page_owners_ref(struct page_owners *owners)
 void page_owners_unref(struct page_owners *owners)
 {
     if (owners != NULL && atomic_fetch_sub(&owners->references, 1) == 1) {
+        free(owners->low_branches);
         free(owners->tables);
         free(owners->pages);
         free(owners);

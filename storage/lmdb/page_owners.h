@@ -20,8 +20,11 @@ struct page_owners;
 /* Checks the first two pages of a file, before LMDB opens it. A file that is missing or empty passes. */
 int page_owners_check_head(const char *path);
 
-/* As of the last commit. No other thread may write meanwhile. */
-int page_owners_find(MDB_env *environment, struct page_owners **owners);
+/* As of the last commit. No other thread may write meanwhile.
+ *
+ * `earlier`: of the same file, or NULL. The lowest branches that it knows are not read again, because in a
+ * large file they may not fit in memory. Whoever writes checks those that it passes (write_guard.h). */
+int page_owners_find(MDB_env *environment, const struct page_owners *earlier, struct page_owners **owners);
 
 /* Any thread. NULL is allowed. */
 struct page_owners *page_owners_ref(struct page_owners *owners);

@@ -4,7 +4,6 @@
 #include "lmdb_layout.h"
 #include "lmdb_page.h"
 
-/* page_owners_find() has just checked the table's own branches. */
 static bool check_page_once(void *context, const uint8_t *page, size_t page_bytes)
 {
     struct write_guard *guard = context;
@@ -13,17 +12,19 @@ static bool check_page_once(void *context, const uint8_t *page, size_t page_byte
     const uint8_t bit = (uint8_t)(1U << number % 8);
 
     guard->leaf = owner >= LMDB_PAGE_FIRST_LEAF ? page : guard->leaf;
-    if (owner == LMDB_PAGE_BRANCH || (guard->checked[number / 8] & bit) != 0) {
+    if ((guard->checked[number / 8] & bit) != 0) {
         return true;
+    }
+    guard->checked[number / 8] |= bit;
+    if (owner != LMDB_PAGE_OF_VALUES) {
+        return owner == LMDB_PAGE_BRANCH ? lmdb_tree_check_branch(&guard->tree, number)
+                                         : lmdb_tree_check_leaf(&guard->tree, number);
     }
     const struct page_head head = page_read_head(page);
 
-    guard->checked[number / 8] |= bit;
-    return owner != LMDB_PAGE_OF_VALUES
-               ? lmdb_tree_check_leaf(&guard->tree, number)
-               : head.number == number &&
-                     page_check_records(page, page_bytes, head.flags == LMDB_BRANCH ? LMDB_BRANCH : LMDB_LEAF,
-                                        false) > 0;
+    return head.number == number &&
+           page_check_records(page, page_bytes, head.flags == LMDB_BRANCH ? LMDB_BRANCH : LMDB_LEAF, false) >
+               0;
 }
 
 /* For keys that ascend. */

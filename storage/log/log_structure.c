@@ -50,7 +50,7 @@ enum storage_status log_structure_check(const struct log_store *store, uint64_t 
     struct page_owners *owners = NULL;
     enum storage_status status = STORAGE_OK;
     size_t found = 0;
-    int result = page_owners_find(store->environment, &owners);
+    int result = page_owners_find(store->environment, NULL, &owners);
 
     for (size_t i = 0; i < sizeof NAMES / sizeof NAMES[0] && result == 0 && status == STORAGE_OK; i++) {
         struct lmdb_tree tree;

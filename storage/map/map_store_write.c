@@ -514,7 +514,7 @@ enum storage_status map_store_write(struct map_store *store, const struct map_st
     struct scrub_sum changed = {0};
     struct stored_count stored = store->stored.count;
     size_t id = 0;
-    int result = map_structure_check(store);
+    int result = map_structure_prepare(store, changes->tables);
 
     result = result != 0 ? result : lmdb_environment_clear_readers(store->environment);
     if (result == 0) {

@@ -169,21 +169,39 @@ static int check_meta_table(struct map_store *store)
 
 /* ---- the pages ---- */
 
-int map_structure_check(struct map_store *store)
+static int find_owners(struct map_store *store, bool reads_all)
 {
-    const uint64_t before = page_owners_transaction(store->owners);
+    struct page_owners *before = store->owners;
+    int result = MDB_SUCCESS;
 
-    page_owners_unref(store->owners);
     store->owners = NULL;
     free(store->checked_pages);
     store->checked_pages = NULL;
-    if (map_structure_is_partial(store)) {
-        return MDB_SUCCESS;
+    if (!map_structure_is_partial(store)) {
+        result = page_owners_find(store->environment, reads_all ? NULL : before, &store->owners);
+        result = result != 0 ? result
+                 : page_owners_transaction(store->owners) < page_owners_transaction(before)
+                     ? MDB_CORRUPTED
+                     : check_meta_table(store);
     }
-    const int result = page_owners_find(store->environment, &store->owners);
-    return result != 0                                       ? result
-           : page_owners_transaction(store->owners) < before ? MDB_CORRUPTED
-                                                             : check_meta_table(store);
+    page_owners_unref(before);
+    return result;
+}
+
+int map_structure_check(struct map_store *store)
+{
+    return find_owners(store, true);
+}
+
+/* To drop a table, LMDB reads all its branches. */
+int map_structure_prepare(struct map_store *store, const struct write_buffer *const *tables)
+{
+    bool drops = false;
+
+    for (unsigned i = 0; i < MAP_DATABASES; i++) {
+        drops = drops || (tables[i] != NULL && tables[i]->cleared);
+    }
+    return find_owners(store, drops);
 }
 
 int map_structure_follow(struct map_store *store)
@@ -229,7 +247,7 @@ int map_structure_check_copied(struct map_store *store, const struct write_buffe
     uint8_t *checked = store->checked_pages;
 
     store->checked_pages = NULL;
-    int result = map_structure_check(store);
+    int result = find_owners(store, false);
 
     if (result == 0 && before != NULL) {
         result =

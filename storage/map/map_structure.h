@@ -14,6 +14,9 @@ int map_structure_check(struct map_store *store);
 /* The same, unless store->owners are those of the last commit. */
 int map_structure_follow(struct map_store *store);
 
+/* The same before a checkpoint of these tables. It leaves most branches to the guards. */
+int map_structure_prepare(struct map_store *store, const struct write_buffer *const *tables);
+
 /* A table as store->owners know it. */
 int map_structure_open_tree(const struct map_store *store, enum map_table table, unsigned part,
                             struct lmdb_tree *tree);
@@ -22,7 +25,7 @@ int map_structure_open_tree(const struct map_store *store, enum map_table table,
 int map_structure_open_outdated(const struct map_store *store, MDB_txn *transaction, unsigned part,
                                 unsigned flags, MDB_dbi *table);
 
-/* For a checkpoint that follows map_structure_check(). */
+/* For a checkpoint that follows map_structure_prepare(). */
 int map_structure_open_guard(struct map_store *store, enum map_table table, unsigned part,
                              struct write_guard *guard);
 

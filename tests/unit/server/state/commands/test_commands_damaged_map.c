@@ -22,6 +22,7 @@ struct scene {
     char *sound, *copy, *file;
     uint64_t answers[ANSWERS_MAX], index, start_ms;
     size_t next;
+    int long_keys; /* they make the trees of LMDB deep */
     bool is_learning, sends;
 };
 
@@ -84,6 +85,11 @@ static void write_some(struct scene *scene, int step)
             ask(scene, true, "ZADD sorted %d %040d", step, i);
             ask(scene, true, "XADD stream %d-%d f %040d", step, i, i);
         }
+        for (int i = 0; i < scene->long_keys && database == 0; i += step) {
+            for (int next = i; next < i + (step < 20 ? 1 : step / 2); next++) {
+                ask(scene, true, step < 20 ? "SET %0480d v PX 4000" : "DEL %0480d", next);
+            }
+        }
         ask(scene, true, "DEL dead");
         ask(scene, true, "SETRANGE dead 70000 text");
         ask(scene, true, "SETRANGE pieces %d text", 65536 * (step % 5 + 1));
@@ -119,6 +125,9 @@ static void read_all(struct scene *scene)
         }
         for (int i = 0; i < (database == 0 ? KEYS : KEYS / 4) + 10; i++) {
             ask(scene, false, "GET key:%d", i);
+        }
+        for (int i = 0; i < scene->long_keys && database == 0; i++) {
+            ask(scene, false, "GET %0480d", i);
         }
         ask(scene, false, "GET %0600d", 1);
     }
@@ -219,8 +228,9 @@ static void close_map(struct scene *scene)
 /* Old copies of most pages lie in the file. */
 static void begin_scene(struct scene *scene, struct commands_testing *testing)
 {
-    *scene = (struct scene){
-        .testing = testing, .is_learning = true, .sends = true, .start_ms = testing->log_time_ms};
+    scene->testing = testing;
+    scene->is_learning = scene->sends = true;
+    scene->start_ms = testing->log_time_ms;
     scene->sound = temp_directory_join(testing->directory, "map-1");
     scene->copy = temp_directory_join(testing->directory, "copy");
     scene->file = temp_directory_join(scene->copy, "data.mdb");
@@ -262,6 +272,16 @@ static void nor_does_one_in_compressed_values(void **state)
 
     testing->map->store->compression.takes_all = true;
     begin_scene(&scene, testing);
+    disk_faults_try_all(look, &scene, disk_faults_count(FAULTS) / 2);
+    end_scene(&scene);
+}
+
+/* A checkpoint does not read all their branches. */
+static void nor_does_one_in_deep_trees(void **state)
+{
+    static struct scene scene = {.long_keys = KEYS};
+
+    begin_scene(&scene, *state);
     disk_faults_try_all(look, &scene, disk_faults_count(FAULTS) / 2);
     end_scene(&scene);
 }
@@ -338,6 +358,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         commands_test(no_fault_of_the_data_file_gives_a_wrong_answer),
         commands_test(nor_does_one_in_compressed_values),
+        commands_test(nor_does_one_in_deep_trees),
         commands_test(a_snapshot_does_not_leave_out_the_users_if_their_name_is_altered),
         commands_test(the_scrub_finds_a_page_that_has_kept_its_older_content),
     };

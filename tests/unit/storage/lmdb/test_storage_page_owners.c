@@ -1,0 +1,184 @@
+/* test_storage_page_owners.c: a checkpoint reads only the branches that it passes, and checks those. */
+#include "lmdb_layout.h"
+#include "map_internal.h"
+#include "storage_testing.h"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+enum { PAGE = 4096, KEYS = 1000, NAME_BYTES = 400 }; /* long names make a deep tree */
+
+static const char *name_key(uint64_t number)
+{
+    static char name[NAME_BYTES + 1];
+
+    (void)snprintf(name, sizeof name, "%0*u", NAME_BYTES, (unsigned)number);
+    return name;
+}
+
+static struct map *open_deep_map(const char *directory)
+{
+    struct map *map = testing_open_map(directory, TESTING_MAP_BYTES);
+
+    for (uint64_t i = 0; i < KEYS; i++) {
+        testing_put_text(map, name_key(i), "old", 0);
+    }
+    testing_checkpoint(map);
+    assert_true(map->store->reading.data[0].levels > 2);
+    return map;
+}
+
+/* The one above the leaf of this key. */
+static const uint8_t *find_low_branch(const struct map *map, uint64_t number)
+{
+    const struct lmdb_tree *tree = &map->store->reading.data[0];
+    char name[1 + NAME_BYTES] = {MAP_NAME_OF_SHORT_KEY};
+    const uint8_t *page = tree->root;
+
+    memcpy(name + 1, name_key(number), NAME_BYTES);
+    for (unsigned level = 2; level < tree->levels; level++) {
+        page = lmdb_tree_step(tree, page, &(MDB_val){sizeof name, name});
+    }
+    return page;
+}
+
+static void a_checkpoint_reads_no_low_branch_that_it_does_not_pass(void **state)
+{
+    struct map *map = open_deep_map(*state);
+
+    for (uint64_t i = KEYS / 2; i < KEYS; i++) {
+        assert_int_equal(mprotect((void *)(uintptr_t)find_low_branch(map, i), PAGE, PROT_NONE), 0);
+    }
+    for (uint64_t i = 0; i < 5; i++) {
+        testing_put_text(map, name_key(i * 50), "new", 0);
+        testing_checkpoint(map);
+        testing_assert_text(map, name_key(i * 50), "new");
+    }
+    map_close(map);
+}
+
+static void assert_same_owners(const struct page_owners *owners, const struct page_owners *others)
+{
+    struct lmdb_tree tree, other;
+
+    assert_int_equal(page_owners_open_tree(owners, "data", 0, &tree), 0);
+    assert_int_equal(page_owners_open_tree(others, "data", 0, &other), 0);
+    assert_int_equal(tree.pages_count, other.pages_count);
+    assert_memory_equal(tree.owners, other.owners, tree.pages_count * sizeof *tree.owners);
+}
+
+/* Also if what it knows is so old that pages have got new content since. */
+static void what_a_walk_knows_from_an_earlier_one_does_not_change_its_result(void **state)
+{
+    struct map *map = open_deep_map(*state);
+    struct page_owners *earlier[5] = {0};
+    uint64_t random = 1;
+
+    for (size_t round = 0; round < 40; round++) {
+        struct page_owners *whole = NULL;
+        const uint64_t first = testing_random_below(&random, KEYS);
+
+        for (uint64_t i = testing_random_below(&random, 100) + 1; i > 0; i--) {
+            testing_put_text(map, name_key(first + i), "new", 0);
+            if (round % 2 == 0) {
+                assert_true(testing_delete(map, name_key(first + i)));
+            }
+        }
+        testing_checkpoint(map);
+        assert_int_equal(page_owners_find(map->store->environment, NULL, &whole), 0);
+        assert_same_owners(map->store->owners, whole);
+        for (size_t i = 0; i < 5; i++) {
+            struct page_owners *found = NULL;
+
+            assert_int_equal(page_owners_find(map->store->environment, earlier[i], &found), 0);
+            assert_same_owners(found, whole);
+            page_owners_unref(found);
+        }
+        page_owners_unref(earlier[round % 5]);
+        earlier[round % 5] = whole;
+    }
+    for (size_t i = 0; i < 5; i++) {
+        page_owners_unref(earlier[i]);
+    }
+    map_close(map);
+}
+
+/* In the file, while the map is open. */
+static void flip(const struct map *map, const uint8_t *byte, unsigned bit)
+{
+    char *path = temp_directory_join(map->store->directory, "data.mdb");
+    const int file = open(path, O_WRONLY | O_CLOEXEC);
+    const uint8_t flipped = (uint8_t)(*byte ^ 1U << bit);
+
+    assert_int_equal(pwrite(file, &flipped, 1, byte - map->store->reading.data[0].file), 1);
+    (void)close(file);
+    free(path);
+}
+
+static void the_guard_refuses_each_flipped_bit_that_a_whole_walk_refuses(void **state)
+{
+    struct map *map = open_deep_map(*state);
+    const struct lmdb_tree *tree = &map->store->reading.data[0];
+    const uint8_t *branch = find_low_branch(map, KEYS / 2);
+    const uint64_t number = (uint64_t)(branch - tree->file) / PAGE;
+    int refused = 0;
+
+    assert_true(lmdb_tree_check_branch(tree, number));
+    for (unsigned i = 0; i < PAGE * 2; i++) {
+        struct page_owners *owners = NULL;
+
+        flip(map, branch + i / 2, i * 5 % 8);
+        if (page_owners_find(map->store->environment, NULL, &owners) != 0) {
+            assert_false(lmdb_tree_check_branch(tree, number));
+            refused++;
+        }
+        page_owners_unref(owners);
+        flip(map, branch + i / 2, i * 5 % 8);
+    }
+    assert_true(refused > 100);
+    map_close(map);
+}
+
+/* The branch names a wrong leaf, but not for the key that is written. */
+static void assert_refused_after_damage(struct map *map)
+{
+    const uint8_t *branch = find_low_branch(map, 0);
+    const uint64_t transaction = page_owners_transaction(map->store->owners);
+    struct storage_error error;
+    MDB_envinfo information;
+
+    flip(map, branch + storage_get_u16(branch + sizeof(struct page_head) + sizeof(uint16_t)), 0);
+    assert_int_equal(map_checkpoint_write(map_freeze(map), &error), STORAGE_CORRUPT);
+    assert_int_equal(mdb_env_info(map->store->environment, &information), 0);
+    assert_int_equal(information.me_last_txnid, transaction);
+    map_close(map);
+}
+
+static void a_checkpoint_that_passes_a_damaged_branch_is_not_committed(void **state)
+{
+    struct map *map = open_deep_map(*state);
+
+    testing_put_text(map, name_key(0), "new", 0);
+    assert_refused_after_damage(map);
+}
+
+static void nor_is_one_that_drops_its_table(void **state)
+{
+    struct map *map = open_deep_map(*state);
+
+    testing_clear(map);
+    assert_refused_after_damage(map);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        testing_in_directory(a_checkpoint_reads_no_low_branch_that_it_does_not_pass),
+        testing_in_directory(what_a_walk_knows_from_an_earlier_one_does_not_change_its_result),
+        testing_in_directory(the_guard_refuses_each_flipped_bit_that_a_whole_walk_refuses),
+        testing_in_directory(a_checkpoint_that_passes_a_damaged_branch_is_not_committed),
+        testing_in_directory(nor_is_one_that_drops_its_table),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
