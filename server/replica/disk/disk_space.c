@@ -26,6 +26,7 @@
 #include "disk_space.h"
 
 #include "caches.h"
+#include "minimum.h"
 #include "peers.h"
 #include "replica_state.h"
 #include "report.h"
@@ -165,6 +166,12 @@ static const struct map_usage *find_usage(const struct replica *replica)
     return &space->usage;
 }
 
+/* What compression saves is no room: another member may not compress. */
+static uint64_t counted_bytes(const struct map_usage *usage)
+{
+    return max_u64(usage->used_bytes, usage->stored_bytes);
+}
+
 /* A checkpoint that does not fit into the map's file could not be written by any node, so growth is refused
  * before that. LMDB copies the pages that it changes, and the pages of the last checkpoint may not be free
  * before the next one is done. So at worst there are three copies of each page. Changes in memory take up to
@@ -172,7 +179,7 @@ static const struct map_usage *find_usage(const struct replica *replica)
 static bool is_map_short(const struct replica *replica)
 {
     const struct map_usage *usage = find_usage(replica);
-    return usage->used_bytes + 2 * (usage->buffer_bytes + replica->pending_bytes) >
+    return counted_bytes(usage) + 2 * (usage->buffer_bytes + replica->pending_bytes) >
            usage->map_bytes / MAP_SHARES;
 }
 
@@ -231,11 +238,11 @@ void disk_space_fill_view(const struct replica *replica, struct node_view *view)
     struct log_store_usage log;
     map_get_usage(replica->map, &map);
     log_store_get_usage(replica->options.log, &log);
-    /* What is empty on the pages takes room in the file, too. What compression saves takes none. */
+    /* What is empty on the pages takes room in the file, too. */
     const uint64_t share = map.map_bytes / MAP_SHARES + map.stored_bytes;
     view->data_bytes = data_bytes(replica); /* as writes see it: a checkpoint's thread may know more */
     view->has_caches = replica->caches->uses.caches != 0;
-    view->data_limit_bytes = share > map.used_bytes ? share - map.used_bytes : 1;
+    view->data_limit_bytes = share > counted_bytes(&map) ? share - counted_bytes(&map) : 1;
     if (replica->options.data_bytes_max != 0 && replica->options.data_bytes_max < view->data_limit_bytes &&
         !caches_make_room(replica)) {
         view->data_limit_bytes = replica->options.data_bytes_max;

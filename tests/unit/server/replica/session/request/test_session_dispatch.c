@@ -1,5 +1,8 @@
 /* test_session_dispatch.c: what happens to a command: answered, redirected, parked, in which order. */
+#include "map_internal.h"
+#include "map_sizes.h"
 #include "replica_cluster.h"
+#include "replica_state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -323,6 +326,24 @@ static void test_pitfall_19_deletions_make_room_though_no_checkpoint_is_due(void
     cluster_destroy(cluster);
 }
 
+static void test_a_leader_that_compresses_leaves_room_for_followers_that_do_not(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 32);
+    cluster->data_map_bytes = 8 << 20;
+    cluster->defaults.checkpoint_log_bytes = 256 << 10;
+    cluster_start_all(cluster);
+    struct cluster_node *leader = cluster_await_leader(cluster);
+
+    leader->replica->map->store->compression.method = COMPRESSION_LZ4;
+    fill_map(cluster, cluster_connect(leader, 0), 10000);
+    cluster_run(cluster, 1000);
+    assert_true(leader->replica->map->store->reading.used_bytes < map_stored_bytes(leader->replica->map) / 2);
+    assert_true(map_stored_bytes(leader->replica->map) < cluster->data_map_bytes / 2);
+    cluster_assert_equal(cluster);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -336,6 +357,7 @@ int main(void)
         cmocka_unit_test(test_a_redirect_outlives_the_loss_of_one_of_the_two_connections),
         cmocka_unit_test(test_reads_and_writes_of_a_connection_keep_their_order),
         cmocka_unit_test(test_pitfall_19_what_grows_is_refused_before_the_map_is_full),
+        cmocka_unit_test(test_a_leader_that_compresses_leaves_room_for_followers_that_do_not),
         cmocka_unit_test(test_pitfall_19_deletions_make_room_though_no_checkpoint_is_due),
         cmocka_unit_test(test_protocol_3_begins_at_its_place_in_a_pipeline),
     };
