@@ -147,7 +147,11 @@ bool pieces_walk_next(struct pieces_walk *walk)
     walk->part = within < node.size ? (struct argument){node.bytes + within, node.size - within}
                                     : (struct argument){ZEROS, pieces->piece_bytes - within};
     walk->part.size = min_u64(walk->part.size, end - walk->at);
-    return pace_note(pieces->home->pace, pieces->piece_bytes - node.size); /* the map has counted the rest */
+    if (!pace_note(pieces->home->pace, pieces->piece_bytes - node.size)) { /* the map has counted the rest */
+        tree_home_release(pieces->home, walk->mark);
+        return false;
+    }
+    return true;
 }
 
 void pieces_read(const struct pieces *pieces, uint64_t at, uint8_t *to, size_t size)

@@ -81,27 +81,41 @@ static void write_node(struct byte_buffer *to, const struct stream_entry *entrie
     rdb_listpack_end(&pack, to);
 }
 
+/* The entries of one node, from the start of this range. Returns their number. */
+static size_t read_node(const struct rdb_stream_writing *out, struct stream_range range,
+                        struct stream_entry entries[NODE_ENTRIES_MAX])
+{
+    struct collection_walk walk;
+    size_t count = 0;
+
+    collection_walk_begin(&walk, out->stream->items, range.first, false);
+    collection_walk_expect(&walk, range.count);
+    for (size_t bytes = 0; count < range.count && count < NODE_ENTRIES_MAX && bytes < NODE_BYTES_MAX;
+         count++) {
+        if (!stream_walk_next(&walk, &entries[count]) || !may_go_on(out, entries[count].fields.size)) {
+            return 0;
+        }
+        bytes += entries[count].fields.size;
+    }
+    return count;
+}
+
 /* Returns their number. */
 static uint64_t write_nodes(const struct rdb_stream_writing *out, bool only_counts)
 {
-    const struct stream_range all = stream_entries(out->stream);
+    const struct tree_home *home = out->stream->items->nodes.home;
+    struct stream_range left = stream_entries(out->stream);
     struct stream_entry entries[NODE_ENTRIES_MAX];
-    struct collection_walk walk;
-    size_t count = 0, bytes = 0;
+    const uint64_t mark = tree_home_mark(home);
     uint64_t nodes_count = 0;
-    collection_walk_begin(&walk, out->stream->items, all.first, false);
-    collection_walk_expect(&walk, all.count);
-    for (uint64_t left = all.count;
-         left > 0 && stream_walk_next(&walk, &entries[count]) && may_go_on(out, entries[count].fields.size);
-         left--) {
-        bytes += entries[count++].fields.size;
-        if (left == 1 || count == NODE_ENTRIES_MAX || bytes >= NODE_BYTES_MAX) {
-            if (!only_counts) {
-                write_node(out->to, entries, count);
-            }
-            nodes_count++;
-            count = bytes = 0;
+
+    for (size_t count; (count = read_node(out, left, entries)) > 0; nodes_count++) {
+        if (!only_counts) {
+            write_node(out->to, entries, count);
         }
+        tree_home_release(home, mark);
+        left.first += count;
+        left.count -= count;
     }
     return nodes_count;
 }

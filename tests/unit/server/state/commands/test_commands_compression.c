@@ -2,6 +2,7 @@
 #include "commands_testing.h"
 #include "map_compaction.h"
 #include "map_internal.h"
+#include "map_pace.h"
 #include "map_scrub.h"
 #include "map_sizes.h"
 #include "storage_snapshots.h"
@@ -170,6 +171,7 @@ static void long_commands_answer_the_same_and_hold_few_copies(void **state)
         {"GET long", NULL},
         {"BITCOUNT long", NULL},
         {"DUMP list", NULL},
+        {"DUMP stream", NULL},
         {"SORT numbers BY * GET *", NULL},
         {"COPY hash copy", NULL},
         {"COPY long longer", NULL},
@@ -181,6 +183,9 @@ static void long_commands_answer_the_same_and_hold_few_copies(void **state)
 
     (void)state;
     fill();
+    run("XGROUP CREATE stream g 0");
+    run("XREADGROUP GROUP g c STREAMS stream >");
+    save();
     assert_true(is_compressed(twins[COMPRESSION_LZ4]->map) && is_compressed(twins[COMPRESSION_ZSTD]->map));
     run("HMGET hash%s none", all_names(""));
     for (size_t i = 0; i < sizeof COMMANDS / sizeof COMMANDS[0]; i++) {
@@ -206,6 +211,28 @@ static void hmget_reads_values_again_that_it_cannot_hold(void **state)
     copies_bytes_max = 0;
     run("HMGET hash%s", all_names(""));
     assert_in_range(copies_bytes_max, 1, 5 << 20);
+}
+
+/* It goes on with its operations, though nobody will see the reply. */
+static void a_bitfield_that_was_stopped_holds_few_copies(void **state)
+{
+    struct commands_testing *testing = twins[COMPRESSION_LZ4];
+    struct map_task task = {.stop = TASK_GOES_ON, .is_quick = true};
+    char line[ITEMS * 20] = "BITFIELD_RO long";
+
+    (void)state;
+    for (int i = 0; i < ITEMS; i++) {
+        run("APPEND long %0*d", ITEM_BYTES, i);
+        (void)sprintf(line + strlen(line), " GET u8 #%d", i * ITEM_BYTES);
+    }
+    save();
+    copies_bytes_max = 0;
+    testing->map->store->checks.pause_work = 100000;
+    (void)map_set_task(testing->map, &task);
+    (void)commands_run(testing, line);
+    (void)map_set_task(testing->map, NULL);
+    assert_int_equal(task.stop, TASK_TOO_LONG);
+    assert_in_range(copies_bytes_max, 0, 10000);
 }
 
 static void reads_of_many_streams_hold_few_copies_and_no_freed_one(void **state)
@@ -357,6 +384,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH_TWINS(long_commands_answer_the_same_and_hold_few_copies),
         WITH_TWINS(hmget_reads_values_again_that_it_cannot_hold),
+        WITH_TWINS(a_bitfield_that_was_stopped_holds_few_copies),
         WITH_TWINS(reads_of_many_streams_hold_few_copies_and_no_freed_one),
         WITH_TWINS(who_needs_no_bytes_decompresses_nothing),
         WITH_TWINS(snapshots_are_plain_and_are_compressed_when_loaded),
