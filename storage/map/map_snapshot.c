@@ -137,29 +137,46 @@ uint64_t map_snapshot_keys_count(const struct map_snapshot *snapshot)
     return snapshot->keys_count + snapshot->part_keys;
 }
 
-enum storage_status map_snapshot_get_pinned_bytes(const struct map_snapshot *snapshot, uint64_t *bytes,
-                                                  struct storage_error *error)
+/* Of the pages that this transaction and later ones have freed. An LMDB result. */
+static int get_freed_bytes(const struct map_snapshot *snapshot, size_t since, uint64_t *bytes)
 {
     MDB_txn *present = NULL; /* the snapshot's transaction does not see what was freed since */
     int result = mdb_txn_begin(snapshot->store->environment, NULL, MDB_RDONLY, &present);
     if (result == 0) {
-        result = free_pages_bytes(present, mdb_txn_id(snapshot->transaction) + 1, bytes);
+        result = free_pages_bytes(present, since, bytes);
         mdb_txn_abort(present);
     }
+    return result;
+}
+
+enum storage_status map_snapshot_get_pinned_bytes(const struct map_snapshot *snapshot, uint64_t *bytes,
+                                                  struct storage_error *error)
+{
+    const int result = get_freed_bytes(snapshot, mdb_txn_id(snapshot->transaction) + 1, bytes);
     return result == 0 ? STORAGE_OK : map_snapshot_fail(snapshot, result, error);
 }
 
-/* A node with a full disk must still be able to make a backup. Its deletions stay within the reserve. */
+/* Free pages in the file count as room. So a second try ends where the first one did, and the file grows no
+ * further. A node with a full disk must still be able to make a backup, while its deletions stay within the
+ * reserve. */
 bool map_snapshot_fills_disk(const struct map_snapshot *snapshot)
 {
-    enum { LEFT_PART = 8 }; /* of the growth */
+    enum { LEFT_PART = 8 }; /* of the pinned pages */
+    const uint64_t reserve_bytes = snapshot->store->space.reserve_bytes;
     struct storage_space space;
-    uint64_t file_bytes = 0, map_bytes = 0;
+    uint64_t file_bytes = 0, map_bytes = 0, pinned = 0, freed = 0;
+
+    if (get_freed_bytes(snapshot, mdb_txn_id(snapshot->transaction) + 1, &pinned) != 0 ||
+        get_freed_bytes(snapshot, 0, &freed) != 0) {
+        return false; /* the next checkpoint meets the damage */
+    }
     lmdb_environment_get_usage(snapshot->store->environment, &file_bytes, &map_bytes);
     space_reserve_get(&snapshot->store->space, &space);
-    const uint64_t grown = file_bytes - min_u64(file_bytes, snapshot->file_bytes);
-    return grown > snapshot->store->space.reserve_bytes &&
-           (space.low || min_u64(space.disk_free_bytes, map_bytes - file_bytes) < grown / LEFT_PART);
+    const uint64_t room =
+        min_u64(space.disk_free_bytes, map_bytes - file_bytes) + freed - min_u64(freed, pinned);
+
+    return (pinned > reserve_bytes && room < pinned / LEFT_PART) ||
+           (space.low && file_bytes > snapshot->file_bytes + reserve_bytes);
 }
 
 /* ---- records ---- */

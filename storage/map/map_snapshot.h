@@ -42,7 +42,7 @@ enum storage_status map_snapshot_read(struct map_snapshot *snapshot, uint8_t *ch
  * too. */
 enum storage_status map_snapshot_get_pinned_bytes(const struct map_snapshot *snapshot, uint64_t *bytes,
                                                   struct storage_error *error) STORAGE_MUST_CHECK;
-/* The file has grown since the snapshot began, and will soon have no more room to grow. */
+/* Those pages will soon leave checkpoints no room, on the disk or within the map's size. */
 bool map_snapshot_fills_disk(const struct map_snapshot *snapshot);
 
 #endif

@@ -413,21 +413,31 @@ static void pitfall_21_pinned_pages_are_counted_and_used_again_when_it_is_closed
     free(path);
 }
 
-static void a_snapshot_may_use_most_of_the_room_and_is_told_before_a_checkpoint_fails(void **state)
+/* Until a snapshot is told to give up. Returns the size of the file. */
+static uint64_t overwrite_beside_snapshot(struct map *map)
 {
-    enum { ROOM_BYTES = 16 << 20 };
     struct storage_error error = {{0}};
-    struct map *map = testing_open_map(*state, ROOM_BYTES);
     struct map_snapshot *snapshot = NULL;
     struct map_usage usage;
+
     assert_ok(map_snapshot_open(map, &snapshot, &error), error);
     for (int round = 0; round < 1000 && !map_snapshot_fills_disk(snapshot); round++) {
         overwrite(map, round);
     }
-    map_get_usage(map, &usage);
-    assert_in_range(usage.file_bytes, ROOM_BYTES / 8 * 7, ROOM_BYTES);
     map_snapshot_close(snapshot);
     overwrite(map, 0);
+    map_get_usage(map, &usage);
+    return usage.file_bytes;
+}
+
+static void a_snapshot_may_use_most_of_the_room_but_further_tries_do_not_take_the_rest(void **state)
+{
+    enum { ROOM_BYTES = 16 << 20 };
+    struct map *map = testing_open_map(*state, ROOM_BYTES);
+
+    for (int try = 0; try < 5; try++) {
+        assert_in_range(overwrite_beside_snapshot(map), ROOM_BYTES / 8 * 7, ROOM_BYTES / 16 * 15);
+    }
     map_close(map);
 }
 
@@ -662,7 +672,7 @@ int main(void)
         testing_in_directory(another_membership_may_take_the_place_of_the_streamed_one),
         testing_in_directory(a_map_that_does_not_fit_is_refused_and_removed),
         testing_in_directory(a_snapshot_shows_what_was_durable_when_it_was_opened),
-        testing_in_directory(a_snapshot_may_use_most_of_the_room_and_is_told_before_a_checkpoint_fails),
+        testing_in_directory(a_snapshot_may_use_most_of_the_room_but_further_tries_do_not_take_the_rest),
         testing_in_directory(pitfall_21_pinned_pages_are_counted_and_used_again_when_it_is_closed),
         testing_in_directory(snapshots_are_streamed_on_one_thread_while_another_writes_checkpoints),
         testing_in_directory(pitfall_27_damage_is_never_sent_on),
