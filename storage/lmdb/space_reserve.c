@@ -221,7 +221,8 @@ enum storage_status space_reserve_ensure(struct space_reserve *reserve, const st
     uint64_t least = need->spares_last_quarter ? reserve->reserve_bytes / LAST_SHARE : 0;
     struct free_pages free = {0};
     uint64_t room = room_at_end(reserve, &account);
-    bool is_whole = room >= needed_at_end(&account, 0, whole);
+    const uint64_t ample = whole + need->optional_pages * account.page_bytes;
+    bool is_whole = room >= needed_at_end(&account, 0, ample);
     if (!is_whole) {
         int result = free_pages_count(reserve->environment, account.run, &free);
         if (result != 0) {
@@ -231,13 +232,20 @@ enum storage_status space_reserve_ensure(struct space_reserve *reserve, const st
         free.later *= account.page_bytes;
         is_whole = room >= needed_at_end(&account, free.usable, whole);
     }
+    enum storage_status status = STORAGE_OK;
+
     if (!is_whole && !reserve->unsupported) {
-        enum storage_status status = extend(reserve, &account, free.usable, whole, least, &is_whole, error);
-        if (status != STORAGE_OK) {
-            return status;
-        }
-        room = room_at_end(reserve, &account);
+        status = extend(reserve, &account, free.usable, whole, least, &is_whole, error);
     }
+    if (is_whole && !reserve->unsupported) {
+        (void)try_extend(reserve, end_for(&account, needed_at_end(&account, free.usable, ample)), &status,
+                         error);
+    }
+    if (status != STORAGE_OK) {
+        return status;
+    }
+    room = room_at_end(reserve, &account);
+    reserve->has_ample_room = room >= needed_at_end(&account, free.usable, ample);
     /* Free pages that cannot be used yet are room too: later transactions can have them. */
     atomic_store(&reserve->low, !is_whole && room < needed_at_end(&account, free.later, whole));
     atomic_store(&reserve->room_bytes, room + free.later);

@@ -33,6 +33,7 @@ struct space_reserve {
     uint64_t allocated_bytes; /* the file has all its blocks up to here */
     uint64_t written_bytes;   /* zeros were written up to here */
     bool unsupported;         /* the filesystem has no fallocate() */
+    bool has_ample_room;      /* at the last call: for the optional pages too, with a whole reserve */
     atomic_bool low;
     _Atomic uint64_t room_bytes;
 };
@@ -41,6 +42,7 @@ struct space_reserve {
 struct space_need {
     uint64_t pages;
     uint64_t run_pages;       /* the longest run that must lie side by side; 0 counts as 1 */
+    uint64_t optional_pages;  /* more, for work that can wait */
     bool spares_last_quarter; /* leaves the last quarter of the reserve to more urgent transactions */
 };
 

@@ -466,20 +466,30 @@ void map_store_renew(struct map_store *store, uint64_t applied_index)
 
 enum { PAGES_PER_EXPIRY = 3 }; /* copied for a change in `expiry`: the keys of one time may be a tree */
 
+static uint64_t count_expiry_changes(const struct map_store_part *part, const struct write_buffer *table)
+{
+    return table->expiring_count + min_u64(table->entries_count, part->expiring_count);
+}
+
 /* Of one part: LMDB copies the pages that it changes: for each key a leaf of `data` and one of `scan`, at
  * most all leaves, and the pages above them. A page_tail changes some leaves more, but has at least 64 keys
- * for each. New data comes on top. Outdated rows go too: one for each change in `expiry`, and all at its
- * front. */
-static uint64_t copied_pages(const struct map_store *store, unsigned number, const struct write_buffer *table)
+ * for each. New data comes on top. */
+static uint64_t copied_pages(const struct map_store_part *part, const struct write_buffer *table)
 {
-    const struct map_store_part *part = &store->parts[number];
-    const struct lmdb_tree *outdated = &store->reading.outdated[number];
     const uint64_t keys = table->entries_count;
-    const uint64_t changes = table->expiring_count + min_u64(keys, part->expiring_count);
-    const uint64_t expiries = changes + min_u64(changes, outdated->records_count) + outdated->leaves_count;
-    return table->cleared ? 0
-                          : min_u64(keys, part->data_leaves) + min_u64(keys, part->scan_leaves) +
-                                expiries * PAGES_PER_EXPIRY + part->branch_pages;
+
+    return min_u64(keys, part->data_leaves) + min_u64(keys, part->scan_leaves) +
+           count_expiry_changes(part, table) * PAGES_PER_EXPIRY + part->branch_pages;
+}
+
+/* To remove outdated rows: one for each change in `expiry`, and all at its front. */
+static uint64_t outdated_pages(const struct map_store *store, unsigned number,
+                               const struct write_buffer *table)
+{
+    const struct lmdb_tree *outdated = &store->reading.outdated[number];
+    const uint64_t changes = count_expiry_changes(&store->parts[number], table);
+
+    return (min_u64(changes, outdated->records_count) + outdated->leaves_count) * PAGES_PER_EXPIRY;
 }
 
 /* Every turn asks, and few clusters use more than Redis' 16 databases. */
@@ -495,8 +505,12 @@ struct space_need map_store_need(const struct map_store *store, const struct wri
 {
     const uint64_t page = store->page_bytes;
     uint64_t copied = node_checkpoint_copied_pages(&store->nodes, tables), new_bytes = 0, value_bytes_max = 0;
+    uint64_t optional = 0;
     for (unsigned i = 0, end = tables_end(tables); i < end; i++) {
-        copied += tables[i] == NULL ? 0 : copied_pages(store, i, tables[i]);
+        if (tables[i] != NULL && !tables[i]->cleared) {
+            copied += copied_pages(&store->parts[i], tables[i]);
+            optional += outdated_pages(store, i, tables[i]);
+        }
         for (const struct write_buffer *table = tables[i]; table != NULL; table = table->nodes) {
             new_bytes += table->page_bytes;
             value_bytes_max =
@@ -507,6 +521,7 @@ struct space_need map_store_need(const struct map_store *store, const struct wri
         .pages = min_u64(copied, store->reading.used_bytes / page) + new_bytes / page +
                  MAP_MEMBERSHIP_BYTES_MAX / page + 1 + SPACE_SMALL_PAGES,
         .run_pages = (MAP_RECORD_HEAD_BYTES + value_bytes_max) / page + 2,
+        .optional_pages = min_u64(optional, store->reading.used_bytes / page),
     };
     for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
         const uint64_t pages =

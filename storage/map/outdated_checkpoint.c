@@ -236,7 +236,10 @@ int outdated_checkpoint_write(struct outdated_checkpoint *outdated, struct write
     int result =
         map_structure_open_guard(outdated->store, MAP_TABLE_OUTDATED, outdated->part, &outdated->guard);
 
-    if (result == 0 && outdated->guard.tree.records_count > 0) {
+    if (result != 0 || !outdated->store->space.has_ample_room) {
+        return result;
+    }
+    if (outdated->guard.tree.records_count > 0) {
         result = remove_some_rows(outdated, *count);
     }
     progress->run = (progress->run + 1) % OUTDATED_RUNS;

@@ -448,6 +448,37 @@ static void pitfall_19_deletions_make_room_in_a_map_whose_disk_stays_full(void *
     }
 }
 
+/* Their rows in the index must not be left for later, which takes room. */
+static void scattered_keys_with_expiries_can_be_deleted_from_a_full_disk(void **state)
+{
+    enum { KEYS = 30000, STEP = 7919 };
+    char key[512];
+
+    disk_reset(128 * MIB);
+    struct map *map = open_map(*state, MIB);
+
+    testing_begin(map);
+    map_set_rules_version(map, OUTDATED_RULES_VERSION);
+    map_end_entry(map, 1);
+    for (int i = 0; i < KEYS; i++) {
+        (void)snprintf(key, sizeof key, "%0400d", i);
+        testing_put_text(map, key, "", 1 + (uint64_t)i);
+        assert_true(i % 300 != 299 || write_checkpoint(map, map_freeze(map)) == STORAGE_OK);
+    }
+    for (int i = 0; i < KEYS / 6; i++) {
+        (void)snprintf(key, sizeof key, "%0400d", i * STEP % KEYS);
+        assert_true(testing_delete(map, key));
+        assert_true(i % 10 != 9 || write_checkpoint(map, map_freeze(map)) == STORAGE_OK);
+        if (i == KEYS / 60) {
+            assert_true(map->store->reading.outdated[0].records_count > KEYS / 100);
+            disk.free_bytes = 0;
+        }
+    }
+    testing_assert_counts(map);
+    map_close(map);
+    assert_false(disk.written_beyond);
+}
+
 static void change_map_at_random(struct map *map, uint64_t *random)
 {
     uint64_t count = 1 + testing_random_below(random, 40);
@@ -832,6 +863,7 @@ int main(void)
         testing_in_directory(a_log_without_room_opens_and_says_that_it_is_low),
         testing_in_directory(pitfall_18_no_log_write_goes_where_the_file_has_no_blocks),
         testing_in_directory(pitfall_19_deletions_make_room_in_a_map_whose_disk_stays_full),
+        testing_in_directory(scattered_keys_with_expiries_can_be_deleted_from_a_full_disk),
         testing_in_directory(pitfall_18_no_checkpoint_goes_where_the_file_has_no_blocks),
         testing_in_directory(a_tree_that_has_no_room_can_be_removed),
         testing_in_directory(dead_trees_make_room_in_a_map_whose_disk_stays_full),

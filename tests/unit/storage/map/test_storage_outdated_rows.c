@@ -125,6 +125,23 @@ static void rows_of_one_expiry_can_be_scattered_too(void **state)
     map_close(map);
 }
 
+static void without_room_no_row_is_left_but_an_old_one_can_count_again(void **state)
+{
+    struct map *map = fill(open_map(*state, "map-1", OUTDATED_RULES_VERSION), 2000);
+
+    put(map, 1000, 5000);
+    testing_checkpoint(map);
+    map->store->space.reserve_bytes = TESTING_MAP_BYTES;
+    put(map, 500, 5000);
+    testing_checkpoint(map);
+    assert_int_equal(count_outdated(map), 1);
+    put(map, 1000, 1001);
+    testing_checkpoint(map);
+    assert_int_equal(count_outdated(map), 0);
+    testing_assert_counts(map);
+    map_close(map);
+}
+
 /* ---- beside a twin ---- */
 
 /* One entry. A key has one of three times, so it often gets an earlier one back. Many keys share theirs. */
@@ -334,6 +351,7 @@ int main(void)
         testing_in_directory(scattered_renewals_share_their_pages),
         testing_in_directory(rows_do_not_stay_if_they_are_dense_or_at_the_front),
         testing_in_directory(rows_of_one_expiry_can_be_scattered_too),
+        testing_in_directory(without_room_no_row_is_left_but_an_old_one_can_count_again),
         testing_in_directory(purges_scrubs_compactions_and_restarts_pass_over_them),
         testing_in_directory(no_damage_changes_which_keys_are_purged),
         testing_in_directory(a_record_with_a_wrong_checksum_hides_no_row),
