@@ -32,21 +32,6 @@ static uint16_t get_u16(const uint8_t *bytes)
     return number;
 }
 
-bool lmdb_file_find(struct lmdb_file *file, const void *stored, size_t page_bytes)
-{
-    size_t number = 0;
-    const uint8_t *page = page_of(stored, page_bytes);
-    if (page == NULL) {
-        return false;
-    }
-    memcpy(&number, page, sizeof number);
-    *file = (struct lmdb_file){
-        .begin = (uint8_t *)(uintptr_t)(page - number * page_bytes),
-        .page_bytes = page_bytes,
-    };
-    return true;
-}
-
 bool lmdb_leaf_open(struct lmdb_leaf *leaf, const void *stored, size_t page_bytes)
 {
     const uint8_t *page = page_of(stored, page_bytes);

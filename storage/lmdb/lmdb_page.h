@@ -13,16 +13,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The file, as it lies in memory. */
-struct lmdb_file {
-    uint8_t *begin;
-    size_t page_bytes;
-};
-
-/* `stored` is a value that a transaction returned which has changed nothing so far: after that it may lie in
- * a copy elsewhere. False: the file was made where pages are larger, and they begin anywhere here. */
-bool lmdb_file_find(struct lmdb_file *file, const void *stored, size_t page_bytes);
-
 struct lmdb_leaf {
     const uint8_t *page;
     size_t page_bytes;

@@ -163,6 +163,11 @@ static int find_mapping(MDB_env *environment, int file, const struct meta_page *
     return result != 0 ? result : mdb_env_set_userctx(environment, (uint8_t *)name.mv_data - offset);
 }
 
+const uint8_t *page_owners_get_file(MDB_env *environment)
+{
+    return mdb_env_get_userctx(environment);
+}
+
 /* ---- what an earlier walk has found ---- */
 
 static struct known_pages know_pages(const struct page_owners *earlier)
@@ -382,7 +387,7 @@ static bool claim_file(struct page_owners *owners, const struct meta_page metas[
 
 int page_owners_find(MDB_env *environment, const struct page_owners *earlier, struct page_owners **owners)
 {
-    const bool is_first = mdb_env_get_userctx(environment) == NULL;
+    const bool is_first = page_owners_get_file(environment) == NULL;
     struct meta_page metas[2] = {0};
     struct stat information = {0};
     int file = -1;
@@ -404,7 +409,7 @@ int page_owners_find(MDB_env *environment, const struct page_owners *earlier, st
     found->transaction = metas[0].transaction;
     found->pages = allocate_zeroed(metas[0].last_page + 1, sizeof *found->pages);
     found->next_leaf = LMDB_PAGE_FIRST_LEAF;
-    found->empty = (struct lmdb_tree){.file = mdb_env_get_userctx(environment),
+    found->empty = (struct lmdb_tree){.file = page_owners_get_file(environment),
                                       .page_bytes = metas[0].free.page_bytes,
                                       .pages_count = metas[0].last_page + 1,
                                       .owners = found->pages};

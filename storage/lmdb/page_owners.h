@@ -26,6 +26,9 @@ int page_owners_check_head(const char *path);
  * large file they may not fit in memory. Whoever writes checks those that it passes (write_guard.h). */
 int page_owners_find(MDB_env *environment, const struct page_owners *earlier, struct page_owners **owners);
 
+/* Where the file lies in memory. Any thread. NULL: page_owners_find() has not seen a commit yet. */
+const uint8_t *page_owners_get_file(MDB_env *environment);
+
 /* Any thread. NULL is allowed. */
 struct page_owners *page_owners_ref(struct page_owners *owners);
 void page_owners_unref(struct page_owners *owners);

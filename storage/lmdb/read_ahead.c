@@ -5,6 +5,7 @@
 #include "lmdb_page.h"
 #include "minimum.h"
 #include "page_cache.h"
+#include "page_owners.h"
 
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -122,19 +123,17 @@ void read_ahead_in_list(struct read_ahead_list *ahead, size_t place)
 struct read_ahead_walk read_ahead_open_walk(MDB_txn *transaction, MDB_dbi tables, const char *name)
 {
     MDB_env *environment = mdb_txn_env(transaction);
-    struct lmdb_tree tree = {0};
+    struct lmdb_tree tree = {.file = page_owners_get_file(environment)};
     MDB_envinfo information;
     MDB_stat statistics = {0};
     MDB_val key = {strlen(name), (void *)(uintptr_t)name}, value;
     struct table_record table;
-    struct lmdb_file file;
 
     (void)mdb_env_stat(environment, &statistics);
     tree.page_bytes = statistics.ms_psize;
     if (mdb_env_info(environment, &information) == 0 && mdb_get(transaction, tables, &key, &value) == 0 &&
-        value.mv_size == sizeof table && lmdb_file_find(&file, value.mv_data, tree.page_bytes)) {
+        value.mv_size == sizeof table && tree.file != NULL) {
         memcpy(&table, value.mv_data, sizeof table);
-        tree.file = file.begin;
         tree.pages_count = information.me_last_pgno + 1;
         tree.root = lmdb_tree_page(&tree, table.root);
         tree.levels = table.levels;

@@ -11,7 +11,6 @@
 #include "index_checkpoint.h"
 #include "lmdb_environment.h"
 #include "lmdb_insides.h"
-#include "lmdb_page.h"
 #include "map_structure.h"
 #include "minimum.h"
 #include "node_checkpoint.h"
@@ -240,14 +239,6 @@ static int checkpoint_write_expiry(struct checkpoint_writer *writer)
     return result != 0 ? result : index_checkpoint_write(&index, writer->expiry_changes, count);
 }
 
-/* Where the file is mapped. `transaction` must not have changed anything yet. MDB_NOTFOUND: not known. */
-static int map_store_find_file(const struct map_store *store, MDB_txn *transaction, struct lmdb_file *file)
-{
-    MDB_val value;
-    int result = map_store_get_meta(store, transaction, &value);
-    return result == 0 && !lmdb_file_find(file, value.mv_data, store->page_bytes) ? MDB_NOTFOUND : result;
-}
-
 static int checkpoint_write_rows(struct map_store *store, MDB_txn *transaction,
                                  const struct map_row_share *rows)
 {
@@ -397,27 +388,26 @@ enum storage_status map_store_reserve(struct map_store *store, const struct spac
 
 static void evict_stretch(void *context, uint64_t page, uint64_t count)
 {
-    const struct lmdb_file *file = context;
+    const struct map_store *store = context;
+    const uintptr_t file = (uintptr_t)page_owners_get_file(store->environment);
     if (count < EVICTED_STRETCH_MIN) {
         return;
     }
     for (uint64_t done = 0; done < count; done += EVICTED_AT_ONCE) {
         const uint64_t piece = min_u64(count - done, EVICTED_AT_ONCE);
-        (void)madvise(file->begin + (page + done) * file->page_bytes, piece * file->page_bytes, MADV_PAGEOUT);
+        (void)madvise((void *)(file + (page + done) * store->page_bytes), piece * store->page_bytes,
+                      MADV_PAGEOUT);
     }
 }
 
 void map_store_evict_freed_pages(struct map_store *store)
 {
     MDB_txn *transaction = NULL;
-    struct lmdb_file file;
     if (store->freed_by == 0 || atomic_load(&store->snapshots_count) > 0 || /* they may read these pages */
         mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &transaction) != 0) {
         return;
     }
-    if (map_store_find_file(store, transaction, &file) == 0) {
-        (void)free_pages_visit(transaction, store->freed_by, evict_stretch, &file);
-    }
+    (void)free_pages_visit(transaction, store->freed_by, evict_stretch, store);
     mdb_txn_abort(transaction);
     store->freed_by = 0;
 }
@@ -490,7 +480,9 @@ static enum storage_status map_store_make_room(struct map_store *store,
         status == STORAGE_FULL ? node_checkpoint_dead_bytes(tables) / store->page_bytes : 0;
     if (dead_pages > 0) {
         assert(dead_pages < need->pages);
-        const struct space_need less = {.pages = need->pages - dead_pages, .run_pages = need->run_pages};
+        struct space_need less = *need;
+
+        less.pages -= dead_pages;
         status = map_store_reserve(store, &less, error);
     }
     if (status == STORAGE_FULL) {

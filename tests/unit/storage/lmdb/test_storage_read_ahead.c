@@ -5,6 +5,7 @@
 
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 enum { PAGE = 4096, KEYS = 6000, LARGE_BYTES = 3 * PAGE, PAGES_MAX = TESTING_MAP_BYTES / PAGE };
 
@@ -106,12 +107,30 @@ static void a_snapshot_asks_for_nearly_all_its_pages(void **state)
     map_close(map);
 }
 
+static void an_altered_page_number_does_not_move_the_file(void **state)
+{
+    struct map *map = open_map(*state, true);
+    char name[] = "data";
+    MDB_val table;
+
+    assert_int_equal(mdb_get(map->store->reading.transaction, map->store->tables,
+                             &(MDB_val){sizeof name - 1, name}, &table),
+                     0);
+    const off_t page = ((const uint8_t *)table.mv_data - asked.tree->file) / PAGE * PAGE;
+
+    assert_int_equal(pwrite(map->store->checks.cache.file, "\x20", 1, page + 4), 1);
+    testing_chunks_free(testing_take_snapshot(map, MAP_CHUNK_BYTES_MAX));
+    assert_true(asked.count > asked.tree->leaves_count);
+    map_close(map);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         testing_in_directory(a_cold_checkpoint_asks_for_its_own_pages_and_no_others),
         testing_in_directory(a_checkpoint_of_cached_pages_stops_asking),
         testing_in_directory(a_snapshot_asks_for_nearly_all_its_pages),
+        testing_in_directory(an_altered_page_number_does_not_move_the_file),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
