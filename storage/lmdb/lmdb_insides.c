@@ -54,6 +54,32 @@ void lmdb_insides_end_transaction(MDB_txn *transaction)
     }
 }
 
+/* MDB_cursor. */
+struct cursor_insides {
+    const void *lists[2];
+    const struct cursor_insides *values;
+    MDB_txn *transaction;
+    MDB_dbi table;
+    const void *about_table[3];
+    uint16_t levels, top;
+    unsigned flags;
+    const uint8_t *pages[LMDB_LEVELS_MAX];
+    uint16_t records[LMDB_LEVELS_MAX];
+};
+
+struct lmdb_way lmdb_insides_get_way(MDB_cursor *cursor, bool of_values)
+{
+    const struct cursor_insides *insides = (const struct cursor_insides *)cursor;
+
+    if (find_release() > RELEASE_KNOWN || insides->transaction != mdb_cursor_txn(cursor) ||
+        insides->table != mdb_cursor_dbi(cursor)) {
+        return (struct lmdb_way){0};
+    }
+    insides = of_values ? insides->values : insides;
+    return insides == NULL ? (struct lmdb_way){0}
+                           : (struct lmdb_way){insides->levels, insides->pages, insides->records};
+}
+
 /* ---- spare pages ----
  *
  * When a transaction ends, LMDB 0.9 keeps the single pages, and frees those of values that take several

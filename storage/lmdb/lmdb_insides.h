@@ -1,12 +1,13 @@
 /* lmdb_insides.h: which LMDB this is, and all that kvd does to its private memory.
  *
  * LMDB is a shared library, so its version is known only at run time. All of 0.9 has one file format, which
- * lmdb_page.h and free_pages.h read. The two functions at the end also know its structs. With a release that
- * was not tried they do nothing, and a node only takes more memory.
+ * lmdb_page.h and free_pages.h read. The other functions also know its structs. With a release that
+ * was not tried they do nothing: a node then takes more memory, and may crash on a damaged page.
  */
 #ifndef LMDB_INSIDES_H
 #define LMDB_INSIDES_H
 
+#include "lmdb_tree.h"
 #include "storage_error.h"
 #include "storage_status.h"
 
@@ -19,6 +20,16 @@ enum storage_status lmdb_insides_check_format(struct storage_error *error) STORA
 /* Right before a write transaction is committed or aborted. LMDB 0.9.24, which Debian 12 has, never frees
  * its list of the pages that it has written out early: a mebibyte for each such transaction (ITS#9155). */
 void lmdb_insides_end_transaction(MDB_txn *transaction);
+
+/* The pages from a root to a record, as the transaction has them: those that it has changed are copies. */
+struct lmdb_way {
+    unsigned levels; /* 0: not known */
+    const uint8_t *const *pages;
+    const uint16_t *records; /* the number of the one that it takes on each page */
+};
+
+/* Valid until the cursor moves. `of_values`: in the tree of the key's values, which it must have. */
+struct lmdb_way lmdb_insides_get_way(MDB_cursor *cursor, bool of_values);
 
 enum {
     SPARE_PAGES_AT_ONCE = 1024,

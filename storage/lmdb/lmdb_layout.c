@@ -1,7 +1,7 @@
 /* lmdb_layout.c: see lmdb_layout.h. */
 #include "lmdb_layout.h"
 
-static size_t bytes_on_page(const struct page_record *record, bool is_branch)
+size_t page_record_bytes(const struct page_record *record, bool is_branch)
 {
     const size_t value_size = is_branch                              ? 0
                               : record->head.flags == VALUE_IS_LARGE ? sizeof(uint64_t)
@@ -53,7 +53,7 @@ size_t page_check_records(const uint8_t *page, size_t page_bytes, uint16_t flags
             return 0;
         }
         const size_t place = (size_t)(record.key - page) - sizeof record.head,
-                     bytes = bytes_on_page(&record, is_branch);
+                     bytes = page_record_bytes(&record, is_branch);
         if (place < head.records_begin || place + bytes > page_bytes ||
             (!is_branch && !has_sound_value(&record)) ||
             (i > first_key && !page_record_is_above(&record, &before, is_integer))) {

@@ -49,7 +49,7 @@ int page_owners_open_tree(const struct page_owners *owners, const char *name, un
 
 /* Checks the leaves that a commit has replaced, in the tables that it has not dropped. LMDB has copied from
  * them, and a record that it has overlooked there leaves no trace in the copy. `checked`: as in
- * write_guard.h, which does not know the neighbours that LMDB merges with. */
+ * write_guard.h, which does not see every page. */
 int page_owners_check_replaced(const struct page_owners *before, const struct page_owners *after,
                                const uint8_t *checked,
                                bool (*was_dropped)(const void *context, const char *table),

@@ -23,8 +23,8 @@ static void keep(struct page_tail *tail, const MDB_val *key, const MDB_val *valu
     tail->size += sizeof head + key->mv_size + value->mv_size;
 }
 
-int page_tail_set_aside(struct page_tail *tail, MDB_cursor *cursor, MDB_val key, MDB_val value,
-                        size_t page_bytes)
+int page_tail_set_aside(struct page_tail *tail, const struct write_guard *guard, MDB_cursor *cursor,
+                        MDB_val key, MDB_val value, size_t page_bytes)
 {
     int result = MDB_SUCCESS;
     assert(tail->size == 0);
@@ -35,7 +35,7 @@ int page_tail_set_aside(struct page_tail *tail, MDB_cursor *cursor, MDB_val key,
     while (result == MDB_SUCCESS && tail->size < page_bytes &&
            lmdb_page_is_shared(page_bytes, key.mv_size, value.mv_size)) {
         keep(tail, &key, &value);
-        result = mdb_cursor_del(cursor, 0);
+        result = write_guard_delete(guard, cursor);
         if (result == MDB_SUCCESS) {
             result = mdb_cursor_get(cursor, &key, &value, MDB_NEXT); /* the one that has taken its place */
         }

@@ -10,6 +10,8 @@
 #ifndef PAGE_TAIL_H
 #define PAGE_TAIL_H
 
+#include "write_guard.h"
+
 #include <lmdb.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -21,8 +23,8 @@ struct page_tail {
 
 /* Removes the record at the cursor, `key` and `value`, and those behind it, and keeps them: a page's worth at
  * most. Stops at a value that has pages of its own. */
-int page_tail_set_aside(struct page_tail *tail, MDB_cursor *cursor, MDB_val key, MDB_val value,
-                        size_t page_bytes);
+int page_tail_set_aside(struct page_tail *tail, const struct write_guard *guard, MDB_cursor *cursor,
+                        MDB_val key, MDB_val value, size_t page_bytes);
 int page_tail_put_back(struct page_tail *tail, MDB_cursor *cursor);
 void page_tail_deinit(struct page_tail *tail);
 

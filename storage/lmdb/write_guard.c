@@ -1,30 +1,39 @@
 /* write_guard.c: see write_guard.h. */
 #include "write_guard.h"
 
+#include "lmdb_insides.h"
 #include "lmdb_layout.h"
 #include "lmdb_page.h"
 
-static bool check_page_once(void *context, const uint8_t *page, size_t page_bytes)
+static bool check_page_once(const struct write_guard *guard, uint64_t number)
 {
-    struct write_guard *guard = context;
-    const uint64_t number = (size_t)(page - guard->tree.file) / page_bytes;
-    const uint32_t owner = guard->tree.owners[number];
+    const struct lmdb_tree *tree = &guard->tree;
+    const uint32_t owner = tree->owners[number];
     const uint8_t bit = (uint8_t)(1U << number % 8);
 
-    guard->leaf = owner >= LMDB_PAGE_FIRST_LEAF ? page : guard->leaf;
     if ((guard->checked[number / 8] & bit) != 0) {
         return true;
     }
     guard->checked[number / 8] |= bit;
     if (owner != LMDB_PAGE_OF_VALUES) {
-        return owner == LMDB_PAGE_BRANCH ? lmdb_tree_check_branch(&guard->tree, number)
-                                         : lmdb_tree_check_leaf(&guard->tree, number);
+        return owner == LMDB_PAGE_BRANCH ? lmdb_tree_check_branch(tree, number)
+                                         : lmdb_tree_check_leaf(tree, number);
     }
+    const uint8_t *page = lmdb_tree_page(tree, number);
     const struct page_head head = page_read_head(page);
 
     return head.number == number &&
-           page_check_records(page, page_bytes, head.flags == LMDB_BRANCH ? LMDB_BRANCH : LMDB_LEAF, false) >
-               0;
+           page_check_records(page, tree->page_bytes, head.flags == LMDB_BRANCH ? LMDB_BRANCH : LMDB_LEAF,
+                              false) > 0;
+}
+
+static bool pass_page(void *context, const uint8_t *page, size_t page_bytes)
+{
+    struct write_guard *guard = context;
+    const uint64_t number = (size_t)(page - guard->tree.file) / page_bytes;
+
+    guard->leaf = guard->tree.owners[number] >= LMDB_PAGE_FIRST_LEAF ? page : guard->leaf;
+    return check_page_once(guard, number);
 }
 
 /* For keys that ascend. */
@@ -47,7 +56,7 @@ int write_guard_check(struct write_guard *guard, const MDB_val *key, const MDB_v
         return MDB_SUCCESS;
     }
     const struct lmdb_target target = {.key = *key, .value = value == NULL ? (MDB_val){0} : *value};
-    return lmdb_tree_has_way(&guard->tree, &target, check_page_once, guard) ? MDB_SUCCESS : MDB_CORRUPTED;
+    return lmdb_tree_has_way(&guard->tree, &target, pass_page, guard) ? MDB_SUCCESS : MDB_CORRUPTED;
 }
 
 int write_guard_check_old_value(const struct write_guard *guard, const MDB_val *key, const MDB_val *value)
@@ -57,4 +66,99 @@ int write_guard_check_old_value(const struct write_guard *guard, const MDB_val *
                    lmdb_tree_check_value(&guard->tree, value)
                ? MDB_SUCCESS
                : MDB_CORRUPTED;
+}
+
+/* ---- deleting: LMDB fills a page that becomes nearly empty from its neighbour, or merges the two ---- */
+
+/* The transaction has not written it. */
+static bool is_old(const struct lmdb_tree *tree, uint64_t number)
+{
+    return number < tree->pages_count && tree->owners[number] != LMDB_PAGE_FREE;
+}
+
+/* The page below this record of a branch. LMDB may also read the first key below that one. */
+static bool check_child(const struct write_guard *guard, const uint8_t *branch, size_t place)
+{
+    const struct lmdb_tree *tree = &guard->tree;
+    struct page_record record;
+
+    for (unsigned level = 0; level < LMDB_LEVELS_MAX; level++, place = 0) {
+        if (place >= page_count_records(branch, tree->page_bytes, page_read_head(branch).flags) ||
+            (page_read_head(branch).flags & LMDB_BRANCH) == 0 ||
+            !page_read_record(branch, tree->page_bytes, place, &record) ||
+            !is_old(tree, page_record_child(&record))) {
+            return true;
+        }
+        if (!check_page_once(guard, page_record_child(&record))) {
+            return false;
+        }
+        branch = lmdb_tree_page(tree, page_record_child(&record));
+    }
+    return false;
+}
+
+/* Without this record. mdb.c: mdb_rebalance(), which asks for two records in a branch, and a quarter of a leaf. */
+static bool gets_too_empty(const uint8_t *page, size_t page_bytes, const struct page_record *record)
+{
+    const struct page_head head = page_read_head(page);
+    const size_t free_bytes = head.records_begin - head.places_end + sizeof(uint16_t);
+
+    return (head.flags & LMDB_BRANCH) != 0
+               ? page_count_records(page, page_bytes, head.flags) <= 2
+               : free_bytes + page_record_bytes(record, false) > (page_bytes - sizeof head) / 4 * 3;
+}
+
+static bool check_way(const struct write_guard *guard, struct lmdb_way way)
+{
+    const struct lmdb_tree *tree = &guard->tree;
+    struct page_record record;
+
+    for (unsigned level = 0; level < way.levels; level++) {
+        const uint64_t number = ((uintptr_t)way.pages[level] - (uintptr_t)tree->file) / tree->page_bytes;
+
+        if (is_old(tree, number) && !check_page_once(guard, number)) {
+            return false;
+        }
+    }
+    for (unsigned level = way.levels;
+         level-- > 1 && page_read_record(way.pages[level], tree->page_bytes, way.records[level], &record) &&
+         gets_too_empty(way.pages[level], tree->page_bytes, &record);) {
+        const size_t place = way.records[level - 1];
+
+        if (!check_child(guard, way.pages[level - 1], place == 0 ? 1 : place - 1) ||
+            !check_child(guard, way.pages[level], 0)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+int write_guard_delete(const struct write_guard *guard, MDB_cursor *cursor)
+{
+    const struct lmdb_way way =
+        guard->tree.levels == 0 ? (struct lmdb_way){0} : lmdb_insides_get_way(cursor, false);
+    struct page_record record;
+
+    if (!check_way(guard, way) || (way.levels > 0 &&
+                                   page_read_record(way.pages[way.levels - 1], guard->tree.page_bytes,
+                                                    way.records[way.levels - 1], &record) &&
+                                   (record.head.flags & VALUE_IS_TABLE) != 0 &&
+                                   !check_way(guard, lmdb_insides_get_way(cursor, true)))) {
+        return MDB_CORRUPTED;
+    }
+    return mdb_cursor_del(cursor, 0);
+}
+
+int write_guard_delete_row(const struct write_guard *guard, MDB_txn *transaction, MDB_dbi table, MDB_val key,
+                           const MDB_val *value)
+{
+    MDB_cursor *cursor = NULL;
+    MDB_val found = value != NULL ? *value : (MDB_val){0};
+    int result = mdb_cursor_open(transaction, table, &cursor);
+
+    result =
+        result != 0 ? result : mdb_cursor_get(cursor, &key, &found, value != NULL ? MDB_GET_BOTH : MDB_SET);
+    result = result != 0 ? result : write_guard_delete(guard, cursor);
+    mdb_cursor_close(cursor);
+    return result;
 }

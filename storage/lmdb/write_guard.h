@@ -22,4 +22,11 @@ int write_guard_check(struct write_guard *guard, const MDB_val *key, const MDB_v
 /* The same for a value that the transaction has found, and is about to free. */
 int write_guard_check_old_value(const struct write_guard *guard, const MDB_val *key, const MDB_val *value);
 
+/* mdb_cursor_del(), after a check of the neighbouring pages that LMDB will use for it. */
+int write_guard_delete(const struct write_guard *guard, MDB_cursor *cursor);
+
+/* The same for mdb_del(). `value` may be NULL. */
+int write_guard_delete_row(const struct write_guard *guard, MDB_txn *transaction, MDB_dbi table, MDB_val key,
+                           const MDB_val *value);
+
 #endif

@@ -35,7 +35,7 @@ static int change_row(const struct index_checkpoint *index, const struct write_b
 
     if (result == 0) {
         result = adds ? mdb_put(index->transaction, table, &key, &name, MDB_NODUPDATA)
-                      : mdb_del(index->transaction, table, &key, &name);
+                      : write_guard_delete_row(index->guard, index->transaction, table, key, &name);
     }
     if (result == MDB_KEYEXIST && !is_scan) {
         name = map_store_borrow(row->entry->key, row->entry->key_size);

@@ -129,7 +129,8 @@ static int checkpoint_begin_run(struct checkpoint_writer *writer, size_t place, 
     writer->run_end = find_run_end(writer, place, &key);
     return writer->run_end - place < RUN_KEYS_MIN
                ? MDB_SUCCESS
-               : page_tail_set_aside(&writer->tail, writer->data, key, value, writer->store->page_bytes);
+               : page_tail_set_aside(&writer->tail, &writer->guards[MAP_TABLE_DATA], writer->data, key, value,
+                                     writer->store->page_bytes);
 }
 
 /* MDB_NOTFOUND: the key is new. */
@@ -176,7 +177,8 @@ static int checkpoint_write_entry(struct checkpoint_writer *writer, size_t place
     checkpoint_note_sums(writer, entry, present ? &old : NULL);
     compressor_note_old_record(writer->compressor, writer->number, name.mv_size, &old);
     note_expiry_change(writer, entry, old.value.expiry_ms);
-    return entry->deleted ? mdb_cursor_del(writer->data, 0) : checkpoint_put(writer, entry, name);
+    return entry->deleted ? write_guard_delete(&writer->guards[MAP_TABLE_DATA], writer->data)
+                          : checkpoint_put(writer, entry, name);
 }
 
 static int add_dirty_page(const struct checkpoint_writer *writer, size_t more_bytes)

@@ -223,9 +223,10 @@ static int begin_run(struct node_writer *writer, size_t place, MDB_val key, MDB_
     }
     writer->run_end = end;
     writer->fill = (struct page_fill){0};
-    return end - place < RUN_NODES_MIN ? MDB_SUCCESS
-                                       : page_tail_set_aside(&writer->tail, writer->cursor, key, value,
-                                                             writer->checkpoint->page_bytes);
+    return end - place < RUN_NODES_MIN
+               ? MDB_SUCCESS
+               : page_tail_set_aside(&writer->tail, &writer->checkpoint->guard, writer->cursor, key, value,
+                                     writer->checkpoint->page_bytes);
 }
 
 static int maybe_fill_page(struct node_writer *writer, size_t place, size_t value_size)
@@ -271,7 +272,7 @@ static int write_node(struct node_writer *writer, size_t place)
                              is_there ? compressor_note_old_node(checkpoint->compressor, &key, &old) : 0,
                              entry->deleted ? 0 : entry->content_hash, checkpoint->changed);
     if (entry->deleted) {
-        return is_there ? mdb_cursor_del(writer->cursor, 0) : MDB_SUCCESS;
+        return is_there ? write_guard_delete(&checkpoint->guard, writer->cursor) : MDB_SUCCESS;
     }
     const struct prepared_node node = compressor_prepare_node(
         checkpoint->compressor, node_store_borrow(entry->key), write_buffer_node(entry));
@@ -361,7 +362,7 @@ static int sweep_trees(struct node_checkpoint *checkpoint, MDB_cursor *nodes, co
         result = result != 0 ? result : write_guard_check_old_value(&checkpoint->guard, &key, &value);
         if (result == 0) {
             (void)compressor_note_old_node(checkpoint->compressor, &key, &value);
-            result = mdb_cursor_del(nodes, 0);
+            result = write_guard_delete(&checkpoint->guard, nodes);
         }
         result = result != 0 ? result : node_store_seek(nodes, trees->first.bytes, &key, &value);
     }

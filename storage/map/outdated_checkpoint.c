@@ -50,7 +50,9 @@ int outdated_checkpoint_forget(struct outdated_checkpoint *outdated, struct expi
     }
     MDB_val key = outdated_rows_make_key(room, run, row);
     const int result = prepare_change(outdated, &key);
-    return result != 0 ? result : mdb_del(outdated->transaction, outdated->table, &key, NULL);
+    return result != 0
+               ? result
+               : write_guard_delete_row(&outdated->guard, outdated->transaction, outdated->table, key, NULL);
 }
 
 /* ---- removing rows ---- */
@@ -78,7 +80,9 @@ static int remove_row(struct outdated_checkpoint *outdated, struct expiry_row ro
         return MDB_SUCCESS;
     }
     result = result != 0 ? result : write_guard_check(outdated->index, &key, &row.name);
-    result = result != 0 ? result : mdb_del(outdated->transaction, index, &key, &row.name);
+    result = result != 0
+                 ? result
+                 : write_guard_delete_row(outdated->index, outdated->transaction, index, key, &row.name);
     return result == MDB_NOTFOUND ? MDB_CORRUPTED : result;
 }
 

@@ -29,15 +29,15 @@ static struct map *open_deep_map(const char *directory)
     return map;
 }
 
-/* The one above the leaf of this key. */
-static const uint8_t *find_low_branch(const struct map *map, uint64_t number)
+/* On the way to this key. A leaf has height 1. */
+static const uint8_t *find_page(const struct map *map, uint64_t number, unsigned height)
 {
     const struct lmdb_tree *tree = &map->store->reading.data[0];
     char name[1 + NAME_BYTES] = {MAP_NAME_OF_SHORT_KEY};
     const uint8_t *page = tree->root;
 
     memcpy(name + 1, name_key(number), NAME_BYTES);
-    for (unsigned level = 2; level < tree->levels; level++) {
+    for (unsigned level = height; level < tree->levels; level++) {
         page = lmdb_tree_step(tree, page, &(MDB_val){sizeof name, name});
     }
     return page;
@@ -48,7 +48,7 @@ static void a_checkpoint_reads_no_low_branch_that_it_does_not_pass(void **state)
     struct map *map = open_deep_map(*state);
 
     for (uint64_t i = KEYS / 2; i < KEYS; i++) {
-        assert_int_equal(mprotect((void *)(uintptr_t)find_low_branch(map, i), PAGE, PROT_NONE), 0);
+        assert_int_equal(mprotect((void *)(uintptr_t)find_page(map, i, 2), PAGE, PROT_NONE), 0);
     }
     for (uint64_t i = 0; i < 5; i++) {
         testing_put_text(map, name_key(i * 50), "new", 0);
@@ -120,7 +120,7 @@ static void the_guard_refuses_each_flipped_bit_that_a_whole_walk_refuses(void **
 {
     struct map *map = open_deep_map(*state);
     const struct lmdb_tree *tree = &map->store->reading.data[0];
-    const uint8_t *branch = find_low_branch(map, KEYS / 2);
+    const uint8_t *branch = find_page(map, KEYS / 2, 2);
     const uint64_t number = (uint64_t)(branch - tree->file) / PAGE;
     int refused = 0;
 
@@ -143,7 +143,7 @@ static void the_guard_refuses_each_flipped_bit_that_a_whole_walk_refuses(void **
 /* The branch names a wrong leaf, but not for the key that is written. */
 static void assert_refused_after_damage(struct map *map)
 {
-    const uint8_t *branch = find_low_branch(map, 0);
+    const uint8_t *branch = find_page(map, 0, 2);
     const uint64_t transaction = page_owners_transaction(map->store->owners);
     struct storage_error error;
     MDB_envinfo information;
@@ -171,6 +171,38 @@ static void nor_is_one_that_drops_its_table(void **state)
     assert_refused_after_damage(map);
 }
 
+/* The leaves before and after the deleted keys say that their lists of records are longer than a page. */
+static void no_deletion_merges_a_page_with_a_damaged_one(void **state)
+{
+    for (uint64_t first = 100; first < 200; first += 7) {
+        char *path = temp_directory_join(*state, name_key(first) + NAME_BYTES - 3);
+        struct map *map = open_deep_map(path);
+        const uint64_t transaction = page_owners_transaction(map->store->owners);
+        const uint8_t *leaf = NULL;
+        struct storage_error error;
+        MDB_envinfo information;
+
+        for (uint64_t i = first; i < first + 30; i++) {
+            assert_true(testing_delete(map, name_key(i)));
+        }
+        for (uint64_t i = first, side = 0; side < 2; side++, i = first + 29) {
+            const uint8_t *own = find_page(map, i, 1);
+
+            while ((leaf = find_page(map, i, 1)) == own) {
+                i += side == 0 ? UINT64_MAX : 1;
+            }
+            flip(map, leaf + offsetof(struct page_head, places_end) + 1, 5);
+        }
+        const enum storage_status status = map_checkpoint_write(map_freeze(map), &error);
+
+        assert_int_equal(mdb_env_info(map->store->environment, &information), 0);
+        assert_true(status == STORAGE_OK ||
+                    (status == STORAGE_CORRUPT && information.me_last_txnid == transaction));
+        map_close(map);
+        free(path);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -179,6 +211,7 @@ int main(void)
         testing_in_directory(the_guard_refuses_each_flipped_bit_that_a_whole_walk_refuses),
         testing_in_directory(a_checkpoint_that_passes_a_damaged_branch_is_not_committed),
         testing_in_directory(nor_is_one_that_drops_its_table),
+        testing_in_directory(no_deletion_merges_a_page_with_a_damaged_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
