@@ -53,7 +53,7 @@ struct page_owners {
     struct low_branch *low_branches; /* after the walk: in the order of their pages */
     uint32_t low_branches_count, low_branches_capacity;
     struct known_pages known; /* during the walk */
-    bool reads_ahead, has_undone_commit;
+    bool has_undone_commit;
 };
 
 /* ---- the first two pages ---- */
@@ -228,9 +228,10 @@ static bool claim_children(struct page_owners *owners, const struct lmdb_tree *t
     const size_t count = page_check_records(page, tree->page_bytes, LMDB_BRANCH, tree->has_integer_keys);
     bool is_sound = count > 0 && page_read_head(page).number == number;
 
-    for (size_t i = 0; i < count && levels > 2 && owners->reads_ahead; i++) {
+    for (size_t i = 0; i < count && levels > 2; i++) {
         if (page_read_record(page, tree->page_bytes, i, &record) &&
-            page_record_child(&record) < tree->pages_count) {
+            page_record_child(&record) < tree->pages_count &&
+            find_known_branch(owners->known.owners, page_record_child(&record)) == NULL) {
             read_ahead_ask(lmdb_tree_page(tree, page_record_child(&record)), tree->page_bytes);
         }
     }
@@ -309,8 +310,12 @@ static bool claim_free_pages(struct page_owners *owners, const MDB_val *key, con
     const uint8_t *words = value->mv_data;
     bool is_sound = key->mv_size == 8 && value->mv_size >= 8 && storage_get_u64(words) < value->mv_size / 8;
     const uint64_t count = is_sound ? storage_get_u64(words) : 0;
+    const size_t in_page = (uintptr_t)words % owners->empty.page_bytes;
     uint64_t before = UINT64_MAX;
 
+    if (value->mv_size > owners->empty.page_bytes) {
+        read_ahead_ask(words - in_page, in_page + value->mv_size);
+    }
     for (uint64_t i = 1; i <= count && is_sound; i++) {
         const uint64_t number = storage_get_u64(words + 8 * i);
 
@@ -370,7 +375,6 @@ static bool claim_file(struct page_owners *owners, const struct meta_page metas[
     const bool is_known =
         earlier != NULL && owners->transaction - earlier->transaction <= COMMITS_WITHOUT_REUSE;
 
-    owners->reads_ahead = !is_known;
     if (!claim_all(owners, &metas[0].free, claim_free_pages)) {
         return false;
     }

@@ -15,6 +15,7 @@ static struct {
     long reads;
     bool pages[PAGES_MAX]; /* but for branches, which the checks of a checkpoint ask for */
     size_t count;
+    bool any_pages[PAGES_MAX];
 } asked;
 
 int madvise(void *address, size_t size, int advice)
@@ -22,6 +23,7 @@ int madvise(void *address, size_t size, int advice)
     for (size_t at = 0; at < size && advice == MADV_WILLNEED && asked.tree != NULL; at += PAGE) {
         const size_t page = ((size_t)((uint8_t *)address - asked.tree->file) + at) / PAGE;
 
+        asked.any_pages[page] = true;
         if (page < asked.tree->pages_count && asked.tree->owners[page] != LMDB_PAGE_BRANCH &&
             asked.tree->owners[page] != LMDB_PAGE_FREE) {
             asked.count += !asked.pages[page];
@@ -97,6 +99,22 @@ static void a_checkpoint_of_cached_pages_stops_asking(void **state)
     map_close(map);
 }
 
+/* What a large checkpoint has written may have left memory by its end. */
+static void the_check_after_a_commit_asks_for_the_new_branches_only(void **state)
+{
+    struct map *map = open_map(*state, false);
+    size_t branches = 0;
+
+    testing_put_text(map, "key:03000", "new", 0);
+    testing_checkpoint(map);
+    assert_int_equal(asked.tree->levels, 3);
+    for (size_t i = 0; i < asked.tree->pages_count; i++) {
+        branches += asked.any_pages[i] && asked.tree->owners[i] == LMDB_PAGE_BRANCH;
+    }
+    assert_int_equal(branches, 1);
+    map_close(map);
+}
+
 static void a_snapshot_asks_for_nearly_all_its_pages(void **state)
 {
     struct map *map = open_map(*state, true);
@@ -129,6 +147,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         testing_in_directory(a_cold_checkpoint_asks_for_its_own_pages_and_no_others),
         testing_in_directory(a_checkpoint_of_cached_pages_stops_asking),
+        testing_in_directory(the_check_after_a_commit_asks_for_the_new_branches_only),
         testing_in_directory(a_snapshot_asks_for_nearly_all_its_pages),
         testing_in_directory(an_altered_page_number_does_not_move_the_file),
     };
