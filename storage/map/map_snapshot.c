@@ -16,8 +16,8 @@
 struct map_snapshot {
     struct map_store *store;
     MDB_txn *transaction;
-    uint64_t file_bytes; /* when it began */
-    MDB_cursor *cursor;  /* of `part`; NULL: at its beginning */
+    uint64_t file_bytes, room_bytes; /* when it began */
+    MDB_cursor *cursor;              /* of `part`; NULL: at its beginning */
     struct read_ahead_walk ahead;
     struct codec codec;
     unsigned part;
@@ -49,15 +49,29 @@ static enum storage_status map_snapshot_fail(const struct map_snapshot *snapshot
     return storage_fail_lmdb(error, result, snapshot->store->directory, "reading a snapshot of the map");
 }
 
+/* For checkpoints: the file can grow, and has these free pages. */
+static uint64_t count_room(const struct map_store *store, uint64_t free_bytes)
+{
+    struct storage_space space;
+    uint64_t file_bytes = 0, map_bytes = 0;
+
+    lmdb_environment_get_usage(store->environment, &file_bytes, &map_bytes);
+    space_reserve_get(&store->space, &space);
+    return min_u64(space.disk_free_bytes, map_bytes - file_bytes) + free_bytes;
+}
+
 static enum storage_status map_snapshot_begin(struct map_snapshot *snapshot, struct storage_error *error)
 {
     struct map_store *store = snapshot->store;
     const unsigned stored_rows = atomic_load(&store->stored_rows); /* before the transaction begins */
     bool found = false;
-    const int result = mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &snapshot->transaction);
+    uint64_t free_bytes = 0;
+    int result = mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &snapshot->transaction);
+    result = result != 0 ? result : free_pages_bytes(snapshot->transaction, 0, &free_bytes);
     if (result != 0) {
         return map_snapshot_fail(snapshot, result, error);
     }
+    snapshot->room_bytes = count_room(store, free_bytes);
     enum storage_status status =
         map_store_read_meta(store, snapshot->transaction, &snapshot->meta, &found, error);
     if (status == STORAGE_OK && !found) {
@@ -161,22 +175,20 @@ enum storage_status map_snapshot_get_pinned_bytes(const struct map_snapshot *sna
  * reserve. */
 bool map_snapshot_fills_disk(const struct map_snapshot *snapshot)
 {
-    enum { LEFT_PART = 8 }; /* of the pinned pages */
-    const uint64_t reserve_bytes = snapshot->store->space.reserve_bytes;
-    struct storage_space space;
-    uint64_t file_bytes = 0, map_bytes = 0, pinned = 0, freed = 0;
+    enum { LEFT_PART = 8 }; /* of the room that it has taken */
+    const struct map_store *store = snapshot->store;
+    uint64_t file_bytes = 0, pinned = 0, freed = 0;
 
     if (get_freed_bytes(snapshot, mdb_txn_id(snapshot->transaction) + 1, &pinned) != 0 ||
         get_freed_bytes(snapshot, 0, &freed) != 0) {
         return false; /* the next checkpoint meets the damage */
     }
-    lmdb_environment_get_usage(snapshot->store->environment, &file_bytes, &map_bytes);
-    space_reserve_get(&snapshot->store->space, &space);
-    const uint64_t room =
-        min_u64(space.disk_free_bytes, map_bytes - file_bytes) + freed - min_u64(freed, pinned);
+    lmdb_environment_get_usage(store->environment, &file_bytes, &(uint64_t){0});
+    const uint64_t room = count_room(store, freed - min_u64(freed, pinned));
+    const uint64_t taken = min_u64(pinned, snapshot->room_bytes - min_u64(snapshot->room_bytes, room));
 
-    return (pinned > reserve_bytes && room < pinned / LEFT_PART) ||
-           (space.low && file_bytes > snapshot->file_bytes + reserve_bytes);
+    return (taken > store->space.reserve_bytes && room < taken / LEFT_PART) ||
+           (atomic_load(&store->space.low) && file_bytes > snapshot->file_bytes + store->space.reserve_bytes);
 }
 
 /* ---- records ---- */
