@@ -245,7 +245,8 @@ enum storage_status space_reserve_ensure(struct space_reserve *reserve, const st
         return status;
     }
     room = room_at_end(reserve, &account);
-    reserve->has_ample_room = room >= needed_at_end(&account, free.usable, ample);
+    reserve->has_ample_room =
+        end_for(&account, room) - account.end_bytes >= needed_at_end(&account, free.usable, ample);
     /* Free pages that cannot be used yet are room too: later transactions can have them. */
     atomic_store(&reserve->low, !is_whole && room < needed_at_end(&account, free.later, whole));
     atomic_store(&reserve->room_bytes, room + free.later);

@@ -474,12 +474,15 @@ static uint64_t count_expiry_changes(const struct map_store_part *part, const st
 /* Of one part: LMDB copies the pages that it changes: for each key a leaf of `data` and one of `scan`, at
  * most all leaves, and the pages above them. A page_tail changes some leaves more, but has at least 64 keys
  * for each. New data comes on top. */
-static uint64_t copied_pages(const struct map_store_part *part, const struct write_buffer *table)
+static uint64_t copied_pages(const struct map_store *store, unsigned number, const struct write_buffer *table)
 {
-    const uint64_t keys = table->entries_count;
+    const struct map_store_part *part = &store->parts[number];
+    const uint64_t keys = table->entries_count, changes = count_expiry_changes(part, table);
+    const uint64_t urgent =
+        min_u64(outdated_rows_count_urgent(changes), store->reading.outdated[number].records_count);
 
     return min_u64(keys, part->data_leaves) + min_u64(keys, part->scan_leaves) +
-           count_expiry_changes(part, table) * PAGES_PER_EXPIRY + part->branch_pages;
+           (changes + urgent) * PAGES_PER_EXPIRY + part->branch_pages;
 }
 
 /* To remove outdated rows: one for each change in `expiry`, and all at its front. */
@@ -508,7 +511,7 @@ struct space_need map_store_need(const struct map_store *store, const struct wri
     uint64_t optional = 0;
     for (unsigned i = 0, end = tables_end(tables); i < end; i++) {
         if (tables[i] != NULL && !tables[i]->cleared) {
-            copied += copied_pages(&store->parts[i], tables[i]);
+            copied += copied_pages(store, i, tables[i]);
             optional += outdated_pages(store, i, tables[i]);
         }
         for (const struct write_buffer *table = tables[i]; table != NULL; table = table->nodes) {

@@ -86,8 +86,7 @@ static int remove_row(struct outdated_checkpoint *outdated, struct expiry_row ro
     return result == MDB_NOTFOUND ? MDB_CORRUPTED : result;
 }
 
-/* Those before the first row that counts. The loop would have to skip them again after each checkpoint. */
-static int remove_first_rows(struct outdated_checkpoint *outdated, uint64_t from_ms)
+static int remove_rows_from(struct outdated_checkpoint *outdated, uint64_t from_ms, size_t *left)
 {
     uint8_t room[sizeof(uint64_t)];
     const MDB_val from = make_index_key(from_ms, room);
@@ -97,12 +96,21 @@ static int remove_first_rows(struct outdated_checkpoint *outdated, uint64_t from
     if (result == 0 && map_name_compare(cursor.key.mv_data, cursor.key.mv_size, room, sizeof room) < 0) {
         result = lmdb_cursor_next(&cursor);
     }
-    while (result == 0 && outdated_rows_have(&outdated->guard.tree, &cursor.key, &cursor.value)) {
+    for (; result == 0 && *left > 0 && outdated_rows_have(&outdated->guard.tree, &cursor.key, &cursor.value);
+         --*left) {
         result =
             remove_row(outdated, (struct expiry_row){storage_get_u64_big(cursor.key.mv_data), cursor.value});
         result = result != 0 ? result : lmdb_cursor_next(&cursor);
     }
     return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
+}
+
+/* Those before the first row that counts. The loop would have to skip them again after each checkpoint. */
+static int remove_first_rows(struct outdated_checkpoint *outdated, size_t count_max)
+{
+    const int result = remove_rows_from(outdated, 0, &count_max);
+
+    return result != 0 ? result : remove_rows_from(outdated, MAP_EXPIRY_IS_WALL_CLOCK, &count_max);
 }
 
 /* Goes on where the last call has stopped. If that leaves *wanted above 0, the next one begins at the
@@ -138,9 +146,8 @@ static int remove_some_rows(struct outdated_checkpoint *outdated, size_t count_m
     const uint64_t count = outdated->guard.tree.records_count;
     const uint64_t kept = min_u64(count, outdated->index->tree.records_count / ROWS_PER_OUTDATED);
     size_t wanted = min_u64(count - kept, count_max);
-    int result = remove_first_rows(outdated, 0);
+    int result = remove_first_rows(outdated, SIZE_MAX);
 
-    result = result != 0 ? result : remove_first_rows(outdated, MAP_EXPIRY_IS_WALL_CLOCK);
     for (int pass = 0; pass < 2 && wanted > 0 && result == 0; pass++) {
         result = remove_next_rows(outdated, &wanted);
     }
@@ -239,11 +246,12 @@ int outdated_checkpoint_write(struct outdated_checkpoint *outdated, struct write
     struct outdated_progress *progress = &outdated->store->outdated[outdated->part];
     int result =
         map_structure_open_guard(outdated->store, MAP_TABLE_OUTDATED, outdated->part, &outdated->guard);
+    const bool has_rows = result == 0 && outdated->guard.tree.records_count > 0;
 
-    if (result != 0 || !outdated->store->space.has_ample_room) {
-        return result;
+    if (!outdated->store->space.has_ample_room) {
+        return has_rows ? remove_first_rows(outdated, outdated_rows_count_urgent(*count)) : result;
     }
-    if (outdated->guard.tree.records_count > 0) {
+    if (has_rows) {
         result = remove_some_rows(outdated, *count);
     }
     progress->run = (progress->run + 1) % OUTDATED_RUNS;

@@ -20,7 +20,7 @@ int outdated_checkpoint_clear(struct outdated_checkpoint *outdated);
 
 /* Otherwise this comes first. `changes` are those of `expiry`, as in index_checkpoint.h. It removes some rows
  * that earlier checkpoints have left. Then it takes the scattered removals out of `changes`, and leaves their
- * rows as outdated. Both take room, so on a nearly full disk it does neither. */
+ * rows as outdated. Both take room, so on a nearly full disk it only removes a few at the front. */
 int outdated_checkpoint_write(struct outdated_checkpoint *outdated, struct write_buffer_sorted *changes,
                               uint32_t *count);
 

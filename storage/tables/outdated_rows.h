@@ -38,6 +38,12 @@ struct outdated_progress {
     uint8_t name[OUTDATED_NAME_BYTES_MAX];
 };
 
+/* How many at the front even a checkpoint with little room removes. Fewer come there, on average. */
+static inline uint64_t outdated_rows_count_urgent(uint64_t expiry_changes)
+{
+    return (expiry_changes + 3) / 4;
+}
+
 MDB_val outdated_rows_make_key(uint8_t room[MAP_NAME_BYTES_MAX], unsigned run, struct expiry_row row);
 uint64_t outdated_rows_checksum(MDB_val key);
 

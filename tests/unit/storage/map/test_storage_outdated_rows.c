@@ -142,6 +142,23 @@ static void without_room_no_row_is_left_but_an_old_one_can_count_again(void **st
     map_close(map);
 }
 
+static void rows_do_not_pile_up_at_the_front_without_room(void **state)
+{
+    struct map *map = fill(open_map(*state, "map-1", OUTDATED_RULES_VERSION), 2000);
+
+    for (uint64_t i = 1; i <= 50; i++) {
+        put(map, i * 16, 5000);
+        testing_checkpoint(map);
+    }
+    assert_int_equal(count_outdated(map), 50);
+    map->store->space.reserve_bytes = TESTING_MAP_BYTES;
+    while (testing_purge(map, 1000, 20) > 0) {
+        testing_checkpoint(map);
+    }
+    assert_int_equal(count_outdated(map), 0);
+    map_close(map);
+}
+
 /* ---- beside a twin ---- */
 
 /* One entry. A key has one of three times, so it often gets an earlier one back. Many keys share theirs. */
@@ -352,6 +369,7 @@ int main(void)
         testing_in_directory(rows_do_not_stay_if_they_are_dense_or_at_the_front),
         testing_in_directory(rows_of_one_expiry_can_be_scattered_too),
         testing_in_directory(without_room_no_row_is_left_but_an_old_one_can_count_again),
+        testing_in_directory(rows_do_not_pile_up_at_the_front_without_room),
         testing_in_directory(purges_scrubs_compactions_and_restarts_pass_over_them),
         testing_in_directory(no_damage_changes_which_keys_are_purged),
         testing_in_directory(a_record_with_a_wrong_checksum_hides_no_row),
