@@ -37,6 +37,11 @@ enum storage_status lmdb_insides_check_format(struct storage_error *error)
                               major, minor, patch);
 }
 
+bool lmdb_insides_are_known(void)
+{
+    return find_release() <= RELEASE_KNOWN;
+}
+
 /* No function leads to the list, so this knows where it is. Without the list LMDB takes those pages for
  * unchanged ones, and would copy one that it changes again. */
 void lmdb_insides_end_transaction(MDB_txn *transaction)
@@ -71,7 +76,7 @@ struct lmdb_way lmdb_insides_get_way(MDB_cursor *cursor, bool of_values)
 {
     const struct cursor_insides *insides = (const struct cursor_insides *)cursor;
 
-    if (find_release() > RELEASE_KNOWN || insides->transaction != mdb_cursor_txn(cursor) ||
+    if (!lmdb_insides_are_known() || insides->transaction != mdb_cursor_txn(cursor) ||
         insides->table != mdb_cursor_dbi(cursor)) {
         return (struct lmdb_way){0};
     }
@@ -123,7 +128,7 @@ bool lmdb_insides_free_spare_pages(MDB_env *environment, MDB_dbi table)
     struct large_head *heads[SPARE_PAGES_AT_ONCE];
     size_t count = 0;
     MDB_txn *transaction = NULL;
-    if (find_release() > RELEASE_KNOWN || mdb_txn_begin(environment, NULL, 0, &transaction) != 0) {
+    if (!lmdb_insides_are_known() || mdb_txn_begin(environment, NULL, 0, &transaction) != 0) {
         return false;
     }
     while (count < SPARE_PAGES_AT_ONCE &&

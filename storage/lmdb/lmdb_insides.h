@@ -17,6 +17,9 @@
 /* STORAGE_INCOMPATIBLE: the library has another file format, so it must not touch a data directory. */
 enum storage_status lmdb_insides_check_format(struct storage_error *error) STORAGE_MUST_CHECK;
 
+/* This release was tried. */
+bool lmdb_insides_are_known(void);
+
 /* Right before a write transaction is committed or aborted. LMDB 0.9.24, which Debian 12 has, never frees
  * its list of the pages that it has written out early: a mebibyte for each such transaction (ITS#9155). */
 void lmdb_insides_end_transaction(MDB_txn *transaction);

@@ -68,13 +68,39 @@ int write_guard_check_old_value(const struct write_guard *guard, const MDB_val *
                : MDB_CORRUPTED;
 }
 
-/* ---- deleting: LMDB fills a page that becomes nearly empty from its neighbour, or merges the two ---- */
+/* ---- the pages of a cursor ---- */
 
 /* The transaction has not written it. */
 static bool is_old(const struct lmdb_tree *tree, uint64_t number)
 {
     return number < tree->pages_count && tree->owners[number] != LMDB_PAGE_FREE;
 }
+
+static struct lmdb_way get_way(const struct write_guard *guard, MDB_cursor *cursor)
+{
+    return guard->tree.levels == 0 ? (struct lmdb_way){0} : lmdb_insides_get_way(cursor, false);
+}
+
+static bool check_way(const struct write_guard *guard, struct lmdb_way way)
+{
+    const struct lmdb_tree *tree = &guard->tree;
+
+    for (unsigned level = 0; level < way.levels; level++) {
+        const uint64_t number = ((uintptr_t)way.pages[level] - (uintptr_t)tree->file) / tree->page_bytes;
+
+        if (is_old(tree, number) && !check_page_once(guard, number)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+int write_guard_check_cursor(const struct write_guard *guard, MDB_cursor *cursor)
+{
+    return check_way(guard, get_way(guard, cursor)) ? MDB_SUCCESS : MDB_CORRUPTED;
+}
+
+/* ---- deleting: LMDB fills a page that becomes nearly empty from its neighbour, or merges the two ---- */
 
 /* The page below this record of a branch. LMDB may also read the first key below that one. */
 static bool check_child(const struct write_guard *guard, const uint8_t *branch, size_t place)
@@ -108,17 +134,13 @@ static bool gets_too_empty(const uint8_t *page, size_t page_bytes, const struct 
                : free_bytes + page_record_bytes(record, false) > (page_bytes - sizeof head) / 4 * 3;
 }
 
-static bool check_way(const struct write_guard *guard, struct lmdb_way way)
+static bool check_merges(const struct write_guard *guard, struct lmdb_way way)
 {
     const struct lmdb_tree *tree = &guard->tree;
     struct page_record record;
 
-    for (unsigned level = 0; level < way.levels; level++) {
-        const uint64_t number = ((uintptr_t)way.pages[level] - (uintptr_t)tree->file) / tree->page_bytes;
-
-        if (is_old(tree, number) && !check_page_once(guard, number)) {
-            return false;
-        }
+    if (!check_way(guard, way)) {
+        return false;
     }
     for (unsigned level = way.levels;
          level-- > 1 && page_read_record(way.pages[level], tree->page_bytes, way.records[level], &record) &&
@@ -135,15 +157,14 @@ static bool check_way(const struct write_guard *guard, struct lmdb_way way)
 
 int write_guard_delete(const struct write_guard *guard, MDB_cursor *cursor)
 {
-    const struct lmdb_way way =
-        guard->tree.levels == 0 ? (struct lmdb_way){0} : lmdb_insides_get_way(cursor, false);
+    const struct lmdb_way way = get_way(guard, cursor);
     struct page_record record;
 
-    if (!check_way(guard, way) || (way.levels > 0 &&
-                                   page_read_record(way.pages[way.levels - 1], guard->tree.page_bytes,
-                                                    way.records[way.levels - 1], &record) &&
-                                   (record.head.flags & VALUE_IS_TABLE) != 0 &&
-                                   !check_way(guard, lmdb_insides_get_way(cursor, true)))) {
+    if (!check_merges(guard, way) || (way.levels > 0 &&
+                                      page_read_record(way.pages[way.levels - 1], guard->tree.page_bytes,
+                                                       way.records[way.levels - 1], &record) &&
+                                      (record.head.flags & VALUE_IS_TABLE) != 0 &&
+                                      !check_merges(guard, lmdb_insides_get_way(cursor, true)))) {
         return MDB_CORRUPTED;
     }
     return mdb_cursor_del(cursor, 0);

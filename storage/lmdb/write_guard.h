@@ -22,6 +22,9 @@ int write_guard_check(struct write_guard *guard, const MDB_val *key, const MDB_v
 /* The same for a value that the transaction has found, and is about to free. */
 int write_guard_check_old_value(const struct write_guard *guard, const MDB_val *key, const MDB_val *value);
 
+/* After MDB_SET_RANGE, which may have gone on to the next leaf. */
+int write_guard_check_cursor(const struct write_guard *guard, MDB_cursor *cursor);
+
 /* mdb_cursor_del(), after a check of the neighbouring pages that LMDB will use for it. */
 int write_guard_delete(const struct write_guard *guard, MDB_cursor *cursor);
 

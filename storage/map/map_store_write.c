@@ -122,6 +122,7 @@ static int checkpoint_begin_run(struct checkpoint_writer *writer, size_t place, 
 {
     MDB_val value;
     int result = mdb_cursor_get(writer->data, &key, &value, MDB_SET_RANGE);
+    result = result != 0 ? result : write_guard_check_cursor(&writer->guards[MAP_TABLE_DATA], writer->data);
     if (result != 0) {
         writer->run_end = writer->sorted_count; /* nothing follows */
         return result == MDB_NOTFOUND ? MDB_SUCCESS : result;

@@ -2,6 +2,7 @@
 #include "map_structure.h"
 
 #include "allocate.h"
+#include "lmdb_insides.h"
 #include "storage_bytes.h"
 #include "storage_record.h"
 
@@ -193,7 +194,7 @@ int map_structure_check(struct map_store *store)
     return find_owners(store, true);
 }
 
-/* To drop a table, LMDB reads all its branches. */
+/* To drop a table, LMDB reads all its branches. And the guards need to see LMDB's cursors. */
 int map_structure_prepare(struct map_store *store, const struct write_buffer *const *tables)
 {
     bool drops = false;
@@ -201,7 +202,7 @@ int map_structure_prepare(struct map_store *store, const struct write_buffer *co
     for (unsigned i = 0; i < MAP_DATABASES; i++) {
         drops = drops || (tables[i] != NULL && tables[i]->cleared);
     }
-    return find_owners(store, drops);
+    return find_owners(store, drops || !lmdb_insides_are_known());
 }
 
 int map_structure_follow(struct map_store *store)

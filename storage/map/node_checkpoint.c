@@ -200,12 +200,20 @@ struct node_writer {
     struct page_fill fill;
 };
 
+static int seek(const struct node_checkpoint *checkpoint, MDB_cursor *cursor, const uint8_t *from,
+                MDB_val *key, MDB_val *value)
+{
+    const int result = node_store_seek(cursor, from, key, value);
+
+    return result != 0 ? result : write_guard_check_cursor(&checkpoint->guard, cursor);
+}
+
 /* A tree that has never come to the disk needs no row. */
 static int kill_tree(const struct node_writer *writer, const uint8_t *mark)
 {
     const struct dead_trees trees = node_store_name_dead(mark, mark);
     MDB_val key, value;
-    const int result = node_store_seek(writer->cursor, mark, &key, &value);
+    const int result = seek(writer->checkpoint, writer->cursor, mark, &key, &value);
     if (result != 0 || !map_node_is_same_tree(mark, key.mv_data)) {
         return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
     }
@@ -252,7 +260,7 @@ static int write_node(struct node_writer *writer, size_t place)
         return MDB_CORRUPTED;
     }
     int result =
-        place < writer->run_end ? MDB_NOTFOUND : node_store_seek(writer->cursor, entry->key, &key, &old);
+        place < writer->run_end ? MDB_NOTFOUND : seek(checkpoint, writer->cursor, entry->key, &key, &old);
     const bool is_there = result == 0 && memcmp(key.mv_data, entry->key, MAP_NODE_KEY_BYTES) == 0;
     if (is_there && old.mv_size < MAP_NODE_HEAD_BYTES) {
         return MDB_CORRUPTED;
@@ -345,7 +353,7 @@ static int sweep_trees(struct node_checkpoint *checkpoint, MDB_cursor *nodes, co
 {
     struct read_ahead_walk ahead = {.tree = checkpoint->guard.tree, .skips_values = true};
     MDB_val key, value;
-    int result = node_store_seek(nodes, trees->first.bytes, &key, &value);
+    int result = seek(checkpoint, nodes, trees->first.bytes, &key, &value);
     while (result == 0) {
         if (key.mv_size != MAP_NODE_KEY_BYTES) {
             return MDB_CORRUPTED;
@@ -364,7 +372,7 @@ static int sweep_trees(struct node_checkpoint *checkpoint, MDB_cursor *nodes, co
             (void)compressor_note_old_node(checkpoint->compressor, &key, &value);
             result = write_guard_delete(&checkpoint->guard, nodes);
         }
-        result = result != 0 ? result : node_store_seek(nodes, trees->first.bytes, &key, &value);
+        result = result != 0 ? result : seek(checkpoint, nodes, trees->first.bytes, &key, &value);
     }
     return result;
 }

@@ -140,10 +140,10 @@ static void the_guard_refuses_each_flipped_bit_that_a_whole_walk_refuses(void **
     map_close(map);
 }
 
-/* The branch names a wrong leaf, but not for the key that is written. */
-static void assert_refused_after_damage(struct map *map)
+/* The branch above this key names a wrong second leaf. */
+static void assert_refused_after_damage(struct map *map, uint64_t number)
 {
-    const uint8_t *branch = find_page(map, 0, 2);
+    const uint8_t *branch = find_page(map, number, 2);
     const uint64_t transaction = page_owners_transaction(map->store->owners);
     struct storage_error error;
     MDB_envinfo information;
@@ -160,7 +160,7 @@ static void a_checkpoint_that_passes_a_damaged_branch_is_not_committed(void **st
     struct map *map = open_deep_map(*state);
 
     testing_put_text(map, name_key(0), "new", 0);
-    assert_refused_after_damage(map);
+    assert_refused_after_damage(map, 0);
 }
 
 static void nor_is_one_that_drops_its_table(void **state)
@@ -168,7 +168,23 @@ static void nor_is_one_that_drops_its_table(void **state)
     struct map *map = open_deep_map(*state);
 
     testing_clear(map);
-    assert_refused_after_damage(map);
+    assert_refused_after_damage(map, 0);
+}
+
+/* The new key follows the last one of a branch, so LMDB steps to the next branch. */
+static void nor_is_one_that_looks_behind_a_new_key(void **state)
+{
+    struct map *map = open_deep_map(*state);
+    char name[NAME_BYTES + 2] = {0};
+    uint64_t next = 0;
+
+    while (find_page(map, next, 2) == find_page(map, 0, 2)) {
+        next++;
+    }
+    memcpy(name, name_key(next - 1), NAME_BYTES);
+    name[NAME_BYTES] = '+';
+    testing_put_text(map, name, "new", 0);
+    assert_refused_after_damage(map, next);
 }
 
 /* The leaves before and after the deleted keys say that their lists of records are longer than a page. */
@@ -211,6 +227,7 @@ int main(void)
         testing_in_directory(the_guard_refuses_each_flipped_bit_that_a_whole_walk_refuses),
         testing_in_directory(a_checkpoint_that_passes_a_damaged_branch_is_not_committed),
         testing_in_directory(nor_is_one_that_drops_its_table),
+        testing_in_directory(nor_is_one_that_looks_behind_a_new_key),
         testing_in_directory(no_deletion_merges_a_page_with_a_damaged_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
