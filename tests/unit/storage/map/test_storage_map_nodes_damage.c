@@ -7,6 +7,8 @@
 #include "storage_snapshots.h"
 #include "storage_trees.h"
 
+#include <unistd.h>
+
 enum {
     NODES = 5,
     NODE_BYTES = 100,
@@ -37,6 +39,34 @@ static void harm_node(const char *directory, const struct testing_tree *tree, ui
     stored[sizeof stored - 1] ^= harm == HARM_ALTERED ? 1 : 0;
     testing_damage(directory, "nodes", 0, node_store_borrow(key.bytes),
                    harm == HARM_MISSING ? NULL : &(MDB_val){sizeof stored, stored});
+}
+
+/* The last node of a leaf seems to belong to a much later tree. All that is written before that tree then
+ * seems new. */
+static void an_altered_key_does_not_make_a_checkpoint_undo_changes(void **state)
+{
+    enum { COUNT = 200, ENTRY_AT = 5 };
+    struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
+    struct testing_tree first = testing_put_tree(map, 0, "first", COUNT, NODE_BYTES),
+                        second = testing_put_tree(map, 0, "second", COUNT, NODE_BYTES);
+    struct storage_error error;
+    struct lmdb_cursor cursor;
+
+    testing_checkpoint(map);
+    assert_int_equal(lmdb_cursor_seek(&cursor, &map->store->reading.nodes, NULL, NULL), 0);
+    while (!lmdb_cursor_ends_leaf(&cursor)) {
+        assert_int_equal(lmdb_cursor_next(&cursor), 0);
+    }
+    const uint8_t *key = cursor.key.mv_data;
+
+    testing_change_tree(map, &first, map_node_get_number(key), NODE_BYTES + 1);
+    for (uint64_t number = 1; number <= COUNT; number++) {
+        testing_change_tree(map, &second, number, NODE_BYTES + 1);
+    }
+    assert_int_equal(
+        pwrite(map->store->checks.cache.file, "\x01", 1, key + ENTRY_AT - map->store->reading.nodes.file), 1);
+    assert_int_equal(map_checkpoint_write(map_freeze(map), &error), STORAGE_CORRUPT);
+    map_close(map);
 }
 
 /* One pass. `error` also gets damage that does not end it. */
@@ -297,6 +327,7 @@ int main(void)
 {
     temp_directory_prefer_memory();
     const struct CMUnitTest tests[] = {
+        testing_in_directory(an_altered_key_does_not_make_a_checkpoint_undo_changes),
         testing_in_directory(subtrees_are_scrubbed_and_die_with_their_owner),
         testing_in_directory(an_altered_node_is_reported_and_never_served),
         testing_in_directory(a_node_that_is_missing_old_or_too_many_stops_the_scrub_and_snapshots),
