@@ -5,7 +5,6 @@
 #include "lmdb_page.h"
 #include "minimum.h"
 #include "page_cache.h"
-#include "page_owners.h"
 
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -120,10 +119,11 @@ void read_ahead_in_list(struct read_ahead_list *ahead, size_t place)
 
 /* ---- a walk ---- */
 
-struct read_ahead_walk read_ahead_open_walk(MDB_txn *transaction, MDB_dbi tables, const char *name)
+struct read_ahead_walk read_ahead_open_walk(const uint8_t *file, MDB_txn *transaction, MDB_dbi tables,
+                                            const char *name)
 {
     MDB_env *environment = mdb_txn_env(transaction);
-    struct lmdb_tree tree = {.file = page_owners_get_file(environment)};
+    struct lmdb_tree tree = {.file = file};
     MDB_envinfo information;
     MDB_stat statistics = {0};
     MDB_val key = {strlen(name), (void *)(uintptr_t)name}, value;

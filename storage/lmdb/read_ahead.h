@@ -37,8 +37,9 @@ struct read_ahead_walk {
     size_t passed_count, asked_count; /* of leaves */
 };
 
-/* For a table of a read transaction whose pages have no known owners. `tables` is the table of all others. */
-struct read_ahead_walk read_ahead_open_walk(MDB_txn *transaction, MDB_dbi tables, const char *name);
+/* For a table of a read transaction whose pages have no known owners. `file`: where it lies in memory. `tables` is the table of all others. */
+struct read_ahead_walk read_ahead_open_walk(const uint8_t *file, MDB_txn *transaction, MDB_dbi tables,
+                                            const char *name);
 
 /* The walk has come to this record. */
 void read_ahead_in_walk(struct read_ahead_walk *ahead, const MDB_val *key, const MDB_val *value);

@@ -227,7 +227,8 @@ static int map_snapshot_open_table(struct map_snapshot *snapshot, MDB_dbi table,
     if (*cursor != NULL) {
         return MDB_SUCCESS;
     }
-    snapshot->ahead = read_ahead_open_walk(snapshot->transaction, snapshot->store->tables, name);
+    snapshot->ahead = read_ahead_open_walk(page_owners_get_file(snapshot->store->environment),
+                                           snapshot->transaction, snapshot->store->tables, name);
     return mdb_cursor_open(snapshot->transaction, table, cursor);
 }
 
