@@ -2,7 +2,7 @@
 """What a very small and a very large data set cost, with the default settings.
 
 small  memory and disk of three nodes with 5 MB, under 220 commands a second, for an hour
-large  20 GB on nodes of 2 GiB: the load, random overwrites, a backup, a new node, a kill. It needs root and 80 GB of disk
+large  20 GB on nodes of 2 GiB: the load, random overwrites, a backup, a new node, a kill. It needs root and 100 GB of disk
 """
 import argparse
 import contextlib
