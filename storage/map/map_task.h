@@ -36,9 +36,10 @@ struct map_task {
     uint64_t work_begin;   /* map_work_bytes() when the map got the task, or its last pause ended */
     uint64_t earlier_work; /* since the map got it, up to its last pause */
 
-    struct page_list missing; /* the owner takes them out */
-    uint64_t bytes_max;       /* lookups add no more pages when `missing` has so many bytes */
-    bool checks_all;          /* pages are checked also while data is not cold */
+    struct page_list missing;   /* the owner takes them out */
+    uint64_t bytes_max;         /* lookups add no more pages when `missing` has so many bytes */
+    uint32_t late_checks_count; /* since it stopped for a missed page */
+    bool checks_all;            /* pages are checked also while data is not cold */
 };
 
 #endif

@@ -15,6 +15,7 @@ enum {
     KNOWN_MS_MIN = 100,
     KNOWN_MS_MAX = 10 * 1000,
     KNOWN_MISSES_MAX = 1024,
+    LATE_CHECKS_MAX = 16384, /* a command may miss the same page a million times, and it cannot pause */
     CHECK_WORK = 2 * PACE_LOOKUP,
     SIMULATED_COLD_LOOKUPS = 8,
     PAUSE_WORK_PER_TEST_BYTE = 24,
@@ -110,7 +111,8 @@ bool page_checks_begin(struct page_checks *checks)
 
 static bool is_full(const struct map_task *task)
 {
-    return task->missing.bytes >= task->bytes_max;
+    return task->missing.bytes >= task->bytes_max ||
+           (task->stop == TASK_MISSED_PAGE && task->late_checks_count >= LATE_CHECKS_MAX);
 }
 
 bool page_checks_may_ask(const struct page_checks *checks)
@@ -134,6 +136,7 @@ static bool has_bytes(struct page_checks *checks, const void *bytes, size_t size
 
 bool page_checks_ask_bytes(struct page_checks *checks, const void *bytes, size_t size)
 {
+    checks->task->late_checks_count++;
     return has_bytes(checks, bytes, size, is_full(checks->task) ? NULL : &checks->task->missing);
 }
 
@@ -183,6 +186,7 @@ bool page_checks_wait(struct page_checks *checks)
         page_checks_pause(checks, true);
     } else if (task->stop == TASK_GOES_ON) {
         task->stop = TASK_MISSED_PAGE;
+        task->late_checks_count = 0;
     }
     if (has_missing) {
         turn_cold(checks); /* however long the disk took */

@@ -353,6 +353,25 @@ static void the_more_pages_were_missing_the_longer_all_lookups_are_checked(void 
     map_close(map);
 }
 
+/* Each time costs a system call, and it cannot pause. */
+static void a_task_does_not_ask_for_the_same_page_without_end(void **state)
+{
+    enum { LOOKUPS = 100000 };
+    struct map_value value;
+    struct disk disk;
+
+    begin(&disk, *state, false);
+    for (int try = 0; try < 2; try++) {
+        for (int i = 0; i < LOOKUPS; i++) {
+            assert_false(map_get(disk.map, 0, (const uint8_t *)"none", 4, &value));
+        }
+        assert_true(disk.task.missing.count > 0 && !page_checks_may_ask(&disk.map->store->checks));
+        read_pages(&disk.task, true);
+        disk.task.stop = TASK_GOES_ON;
+    }
+    end(&disk);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -361,6 +380,7 @@ int main(void)
         testing_in_directory(bytes_that_have_left_memory_are_read_again),
         testing_in_directory(a_node_that_was_found_before_is_checked_again),
         testing_in_directory(the_more_pages_were_missing_the_longer_all_lookups_are_checked),
+        testing_in_directory(a_task_does_not_ask_for_the_same_page_without_end),
         testing_in_directory(a_purge_waits_for_its_pages),
         testing_in_directory(the_next_expiry_is_found_behind_many_keys_that_have_changed),
         testing_in_directory(no_key_is_found_after_one_was_missed),
