@@ -23,16 +23,21 @@ PATIENCE_S = 1800
 
 @dataclasses.dataclass
 class Usage:
-    written: float  # bytes
+    dirtied: float  # bytes; a whole large folio counts for each page of it that is written
+    handed_over: float  # bytes; sockets may count too
     pages: float  # read from the disk
     microseconds: float
 
     @staticmethod
     def of(pid: int) -> "Usage":
         io = dict(line.split(": ") for line in Path(f"/proc/{pid}/io").read_text().splitlines())
-        # write_bytes counts a whole large folio for each page of it that is written, and wchar counts sockets too.
-        return Usage(min(int(io["write_bytes"]), int(io["wchar"])), int(io["read_bytes"]) / 4096,
+        return Usage(int(io["write_bytes"]), int(io["wchar"]), int(io["read_bytes"]) / 4096,
                      sum(int(path.read_text().split()[0]) for path in Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1000)
+
+    @property
+    def written(self) -> float:
+        """Bytes for the disk. Both counts are upper limits."""
+        return min(self.dirtied, self.handed_over)
 
     def each_since(self, before: "Usage", count: int) -> "Usage":
         return Usage(*((now - then) / count for now, then in zip(dataclasses.astuple(self), dataclasses.astuple(before))))
