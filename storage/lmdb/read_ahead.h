@@ -37,7 +37,8 @@ struct read_ahead_walk {
     size_t passed_count, asked_count; /* of leaves */
 };
 
-/* For a table of a read transaction whose pages have no known owners. `file`: where it lies in memory. `tables` is the table of all others. */
+/* For a table of a read transaction whose pages have no known owners. `file`: where it lies in memory.
+ * `tables` is the table of all others. */
 struct read_ahead_walk read_ahead_open_walk(const uint8_t *file, MDB_txn *transaction, MDB_dbi tables,
                                             const char *name);
 
