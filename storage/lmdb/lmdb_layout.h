@@ -143,7 +143,7 @@ static inline bool page_find_record(const uint8_t *page, size_t page_bytes, size
     return true;
 }
 
-/* That it takes on its page, without its place in the list. */
+/* The bytes that a record takes on its page, without its place in the list. */
 size_t page_record_bytes(const struct page_record *record, bool is_branch);
 
 /* The number of records on a page of this kind. 0: the page is damaged. LMDB leaves no gap between records.

@@ -123,7 +123,7 @@ static bool check_child(const struct write_guard *guard, const uint8_t *branch, 
     return false;
 }
 
-/* Without this record. LMDB wants two records in a branch, and a quarter of a leaf filled. */
+/* If this record is deleted. LMDB wants two records in a branch, and a quarter of a leaf filled. */
 static bool gets_too_empty(const uint8_t *page, size_t page_bytes, const struct page_record *record)
 {
     const struct page_head head = page_read_head(page);

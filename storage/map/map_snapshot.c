@@ -49,7 +49,7 @@ static enum storage_status map_snapshot_fail(const struct map_snapshot *snapshot
     return storage_fail_lmdb(error, result, snapshot->store->directory, "reading a snapshot of the map");
 }
 
-/* For checkpoints: the file can grow, and has these free pages. */
+/* The room for checkpoints: what the file can still grow by, plus `free_bytes` inside it. */
 static uint64_t count_room(const struct map_store *store, uint64_t free_bytes)
 {
     struct storage_space space;
@@ -151,7 +151,7 @@ uint64_t map_snapshot_keys_count(const struct map_snapshot *snapshot)
     return snapshot->keys_count + snapshot->part_keys;
 }
 
-/* Of the pages that this transaction and later ones have freed. An LMDB result. */
+/* The size of the pages that transaction `since` and later ones have freed. An LMDB result. */
 static int get_freed_bytes(const struct map_snapshot *snapshot, size_t since, uint64_t *bytes)
 {
     MDB_txn *present = NULL; /* the snapshot's transaction does not see what was freed since */

@@ -194,7 +194,7 @@ int map_structure_check(struct map_store *store)
     return find_owners(store, true);
 }
 
-/* To drop a table, LMDB reads all its branches. And the guards need to see LMDB's cursors. */
+/* All branches are checked where the guards cannot help: before a drop, or with an untried LMDB. */
 int map_structure_prepare(struct map_store *store, const struct write_buffer *const *tables)
 {
     bool drops = false;

@@ -38,7 +38,7 @@ struct outdated_progress {
     uint8_t name[OUTDATED_NAME_BYTES_MAX];
 };
 
-/* How many at the front even a checkpoint with little room removes. Fewer come there, on average. */
+/* Even with little room, a checkpoint removes so many rows at the front. Then they do not pile up. */
 static inline uint64_t outdated_rows_count_urgent(uint64_t expiry_changes)
 {
     return (expiry_changes + 3) / 4;
