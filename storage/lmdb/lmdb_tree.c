@@ -119,6 +119,33 @@ const uint8_t *lmdb_tree_step(const struct lmdb_tree *tree, const uint8_t *page,
                                                                        : NULL;
 }
 
+/* NULL: a branch is not as expected, or the tree is empty. */
+static inline const uint8_t *find_leaf(const struct lmdb_tree *tree, const MDB_val *key)
+{
+    const uint8_t *page = tree->root;
+
+    for (unsigned level = 1; level < tree->levels && page != NULL; level++) {
+        page = lmdb_tree_step(tree, page, key);
+    }
+    return page;
+}
+
+static bool leads_to_record(const struct lmdb_tree *tree, const uint8_t *leaf, size_t number)
+{
+    struct page_record record;
+
+    return read_record(tree, leaf, number, &record) &&
+           find_leaf(tree, &(MDB_val){record.head.key_size, (void *)(uintptr_t)record.key}) == leaf;
+}
+
+bool lmdb_tree_check_leaf_range(const struct lmdb_tree *tree, uint64_t number)
+{
+    const uint8_t *leaf = lmdb_tree_page(tree, number);
+
+    return leads_to_record(tree, leaf, 0) &&
+           leads_to_record(tree, leaf, count_records(tree, leaf, LMDB_LEAF) - 1);
+}
+
 static void prefetch_record(const uint8_t *page, size_t number)
 {
     const uint8_t *record =
@@ -167,14 +194,11 @@ static int get_on_leaf(const struct lmdb_tree *tree, const uint8_t *leaf, const 
 
 int lmdb_tree_get(const struct lmdb_tree *tree, const MDB_val *key, MDB_val *value, const uint8_t **leaf)
 {
-    const uint8_t *page = tree->root;
-
     if (*leaf != NULL && get_on_leaf(tree, *leaf, key, value) == MDB_SUCCESS) {
         return MDB_SUCCESS;
     }
-    for (unsigned level = 1; level < tree->levels && page != NULL; level++) {
-        page = lmdb_tree_step(tree, page, key);
-    }
+    const uint8_t *page = find_leaf(tree, key);
+
     *leaf = page;
     if (page == NULL) {
         return tree->levels == 0 ? MDB_NOTFOUND : MDB_CORRUPTED;

@@ -46,6 +46,10 @@ bool lmdb_tree_has_leaf(const struct lmdb_tree *tree, const uint8_t *place, cons
 /* The page is a leaf of this tree, and lists each of its records once. */
 bool lmdb_tree_check_leaf(const struct lmdb_tree *tree, uint64_t number);
 
+/* After that check: the branches lead its first and its last key to this leaf. A cursor of LMDB stays on its
+ * leaf for any key between these two, so one that is altered would draw other keys there. */
+bool lmdb_tree_check_leaf_range(const struct lmdb_tree *tree, uint64_t number);
+
 /* The page is a sound branch of this tree. It names branches, or leaves that follow each other. */
 bool lmdb_tree_check_branch(const struct lmdb_tree *tree, uint64_t number);
 

@@ -16,8 +16,9 @@ static bool check_page_once(const struct write_guard *guard, uint64_t number)
     }
     guard->checked[number / 8] |= bit;
     if (owner != LMDB_PAGE_OF_VALUES) {
-        return owner == LMDB_PAGE_BRANCH ? lmdb_tree_check_branch(tree, number)
-                                         : lmdb_tree_check_leaf(tree, number);
+        return owner == LMDB_PAGE_BRANCH
+                   ? lmdb_tree_check_branch(tree, number)
+                   : lmdb_tree_check_leaf(tree, number) && lmdb_tree_check_leaf_range(tree, number);
     }
     const uint8_t *page = lmdb_tree_page(tree, number);
     const struct page_head head = page_read_head(page);

@@ -229,12 +229,6 @@ static int begin_run(struct node_writer *writer, size_t place, MDB_val key, MDB_
            !map_node_is_same_tree(writer->sorted[end].entry->key, key.mv_data)) {
         end++;
     }
-    /* If the old node's key is damaged, some nodes of the run may not be new. */
-    if (end > place + 1 && (write_guard_check_old_value(&writer->checkpoint->guard, &key, &value) != 0 ||
-                            map_node_check(key.mv_data, key.mv_size, value.mv_data, value.mv_size,
-                                           &(struct map_node){0}) == MAP_NODE_DAMAGED)) {
-        return MDB_CORRUPTED;
-    }
     writer->run_end = end;
     writer->fill = (struct page_fill){0};
     return end - place < RUN_NODES_MIN

@@ -11,7 +11,9 @@
 
 enum {
     NODES = 5,
+    MANY_NODES = 200,
     NODE_BYTES = 100,
+    TREE_AT = 5, /* a high byte of the tree's id in a node's key */
     STREAMED_BYTES = 6 + MAP_NODE_KEY_BYTES + MAP_NODE_HEAD_BYTES + NODE_BYTES
 };
 
@@ -41,14 +43,13 @@ static void harm_node(const char *directory, const struct testing_tree *tree, ui
                    harm == HARM_MISSING ? NULL : &(MDB_val){sizeof stored, stored});
 }
 
-/* The last node of a leaf seems to belong to a much later tree. All that is written before that tree then
- * seems new. */
-static void an_altered_key_does_not_make_a_checkpoint_undo_changes(void **state)
+/* The last node of a leaf seems to belong to a much later tree, or database. LMDB then looks for the nodes
+ * of the second tree on that leaf, and they seem new. */
+static void write_behind_altered_key(const char *directory, size_t altered_at, uint64_t changed_count)
 {
-    enum { COUNT = 200, ENTRY_AT = 5 };
-    struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
-    struct testing_tree first = testing_put_tree(map, 0, "first", COUNT, NODE_BYTES),
-                        second = testing_put_tree(map, 0, "second", COUNT, NODE_BYTES);
+    struct map *map = testing_open_map(directory, TESTING_MAP_BYTES);
+    struct testing_tree first = testing_put_tree(map, 0, "first", MANY_NODES, NODE_BYTES),
+                        second = testing_put_tree(map, 0, "second", MANY_NODES, NODE_BYTES);
     struct storage_error error;
     struct lmdb_cursor cursor;
 
@@ -58,15 +59,30 @@ static void an_altered_key_does_not_make_a_checkpoint_undo_changes(void **state)
         assert_int_equal(lmdb_cursor_next(&cursor), 0);
     }
     const uint8_t *key = cursor.key.mv_data;
+    const off_t at = key + altered_at - map->store->reading.nodes.file;
 
-    testing_change_tree(map, &first, map_node_get_number(key), NODE_BYTES + 1);
-    for (uint64_t number = 1; number <= COUNT; number++) {
+    testing_change_tree(map, &first, map_node_get_number(key) - 1, NODE_BYTES);
+    for (uint64_t number = 1; number <= changed_count; number++) {
         testing_change_tree(map, &second, number, NODE_BYTES + 1);
     }
-    assert_int_equal(
-        pwrite(map->store->checks.cache.file, "\x01", 1, key + ENTRY_AT - map->store->reading.nodes.file), 1);
+    assert_int_equal(pwrite(map->store->checks.cache.file, "\x01", 1, at), 1);
     assert_int_equal(map_checkpoint_write(map_freeze(map), &error), STORAGE_CORRUPT);
     map_close(map);
+}
+
+static void an_altered_tree_in_a_key_does_not_make_a_checkpoint_undo_changes(void **state)
+{
+    write_behind_altered_key(*state, TREE_AT, MANY_NODES);
+}
+
+static void nor_does_an_altered_database(void **state)
+{
+    write_behind_altered_key(*state, 0, MANY_NODES);
+}
+
+static void a_single_node_does_not_go_to_the_leaf_of_an_altered_key(void **state)
+{
+    write_behind_altered_key(*state, TREE_AT, 1);
 }
 
 /* One pass. `error` also gets damage that does not end it. */
@@ -327,7 +343,9 @@ int main(void)
 {
     temp_directory_prefer_memory();
     const struct CMUnitTest tests[] = {
-        testing_in_directory(an_altered_key_does_not_make_a_checkpoint_undo_changes),
+        testing_in_directory(an_altered_tree_in_a_key_does_not_make_a_checkpoint_undo_changes),
+        testing_in_directory(nor_does_an_altered_database),
+        testing_in_directory(a_single_node_does_not_go_to_the_leaf_of_an_altered_key),
         testing_in_directory(subtrees_are_scrubbed_and_die_with_their_owner),
         testing_in_directory(an_altered_node_is_reported_and_never_served),
         testing_in_directory(a_node_that_is_missing_old_or_too_many_stops_the_scrub_and_snapshots),
