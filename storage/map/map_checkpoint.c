@@ -270,6 +270,7 @@ enum storage_status map_checkpoint_write(struct map_checkpoint *checkpoint, stru
     }
     paced_sync_end();
     atomic_store(&checkpoint->writer_clock, 0);
+    atomic_store(&checkpoint->store->lacks_room, status == STORAGE_FULL);
     checkpoint->written = status == STORAGE_OK;
     return status;
 }

@@ -188,6 +188,7 @@ bool map_snapshot_fills_disk(const struct map_snapshot *snapshot)
     const uint64_t taken = min_u64(pinned, snapshot->room_bytes - min_u64(snapshot->room_bytes, room));
 
     return (taken > store->space.reserve_bytes && room < taken / LEFT_PART) ||
+           (pinned > store->space.reserve_bytes && atomic_load(&store->lacks_room)) ||
            (atomic_load(&store->space.low) && file_bytes > snapshot->file_bytes + store->space.reserve_bytes);
 }
 

@@ -441,7 +441,7 @@ static void a_snapshot_may_use_most_of_the_room_but_further_tries_do_not_take_th
     map_close(map);
 }
 
-static void a_snapshot_goes_on_if_all_keys_are_removed_and_little_room_is_left(void **state)
+static void on_a_full_disk_a_snapshot_goes_on_until_a_checkpoint_needs_its_pages(void **state)
 {
     static const uint8_t value[40000];
     struct storage_error error = {{0}};
@@ -456,6 +456,11 @@ static void a_snapshot_goes_on_if_all_keys_are_removed_and_little_room_is_left(v
     testing_clear(map);
     testing_checkpoint(map);
     assert_false(map_snapshot_fills_disk(snapshot));
+    for (uint32_t i = 0; i < 100; i++) {
+        testing_put(map, &i, sizeof i, value, sizeof value, 0);
+    }
+    assert_int_equal(map_checkpoint_write(map_freeze(map), &error), STORAGE_FULL);
+    assert_true(map_snapshot_fills_disk(snapshot));
     map_snapshot_close(snapshot);
     map_close(map);
 }
@@ -691,7 +696,7 @@ int main(void)
         testing_in_directory(another_membership_may_take_the_place_of_the_streamed_one),
         testing_in_directory(a_map_that_does_not_fit_is_refused_and_removed),
         testing_in_directory(a_snapshot_shows_what_was_durable_when_it_was_opened),
-        testing_in_directory(a_snapshot_goes_on_if_all_keys_are_removed_and_little_room_is_left),
+        testing_in_directory(on_a_full_disk_a_snapshot_goes_on_until_a_checkpoint_needs_its_pages),
         testing_in_directory(a_snapshot_may_use_most_of_the_room_but_further_tries_do_not_take_the_rest),
         testing_in_directory(pitfall_21_pinned_pages_are_counted_and_used_again_when_it_is_closed),
         testing_in_directory(snapshots_are_streamed_on_one_thread_while_another_writes_checkpoints),
