@@ -30,7 +30,6 @@ enum {
     BACKUP_STALL_MS = 60 * 1000, /* after which a node ends a stream that does not move */
     BACKUP_ASK_AGAIN_MS = 200,
     BACKUP_REASON_BYTES_MAX = 700,
-    BACKUP_NICE = 10,
 };
 
 struct backup_run {
@@ -395,7 +394,6 @@ int backup_command_run(const struct options *options, int cancel_fd, FILE *out, 
         run.path = "standard output";
         out = errors;
     }
-    (void)!nice(BACKUP_NICE); /* perhaps a node is on this machine */
     node_connection_init(&run.connection);
     progress_begin(&run.progress, out, json);
     run.check = backup_check_create(run.path);

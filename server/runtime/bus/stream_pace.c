@@ -5,30 +5,16 @@
 #include "map_chunk.h"
 
 #include <inttypes.h>
-#include <sys/resource.h>
-#include <unistd.h>
 
-enum {
-    LOOK_AT_PINNED_MS = 500,
-    STREAM_NICE = 10, /* the loop, which wakes for each request, should never wait for it */
-};
+enum { LOOK_AT_PINNED_MS = 500 };
 
 /* Who takes the lowest snapshot-rate that can be set is far from too slow: the time for a chunk is more than
  * four times what it takes then. */
 _Static_assert((uint64_t)MAP_CHUNK_BYTES_MAX * 1000 / STREAM_RATE_BYTES_MIN * 4 <= STREAM_SEND_MS_MAX,
                "the least rate is too near to the lowest snapshot-rate");
 
-/* Of this thread alone: on Linux a priority belongs to a thread. That it cannot be lowered is no harm. */
-static void lower_priority(void)
-{
-    id_t thread = (id_t)gettid();
-
-    (void)setpriority(PRIO_PROCESS, thread, getpriority(PRIO_PROCESS, thread) + STREAM_NICE);
-}
-
 void stream_pace_begin(struct stream_pace *pace, struct stream *stream, const struct map_snapshot *snapshot)
 {
-    lower_priority();
     *pace = (struct stream_pace){
         .stream = stream, .snapshot = snapshot, .begun_ms = clock_read_ms(CLOCK_MONOTONIC)};
     atomic_store(&stream->keys_total, map_snapshot_get_meta(snapshot)->key_count);

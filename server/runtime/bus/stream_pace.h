@@ -1,6 +1,5 @@
-/* stream_pace.h: what every stream of a map keeps to: no faster than the setting snapshot-rate, no more pages
- * kept from being used again than snapshot-pinned-bytes, and behind the loop and the disk threads when there
- * are not enough processors. By the stream's own thread.
+/* stream_pace.h: keeps a stream of a map within snapshot-rate and snapshot-pinned-bytes. For the stream's own
+ * thread. That has the normal priority: the longer a stream takes, the more of the disk its old pages fill.
  *
  * The pinned pages are looked at between pieces; that they are looked at again in bounded time is the wire's
  * affair, which gives up who does not take a piece in time (stream_wire.h). */
