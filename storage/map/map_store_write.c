@@ -305,8 +305,10 @@ static int checkpoint_write_nodes(const struct checkpoint_writer *writer,
         .scrub = &writer->store->scrub,
         .changed = writer->changed,
     };
-    const int result = map_structure_open_guard(writer->store, MAP_TABLE_NODES, 0, &nodes.guard);
+    int result = map_structure_open_guard(writer->store, MAP_TABLE_NODES, 0, &nodes.guard);
 
+    result =
+        result != 0 ? result : map_structure_open_guard(writer->store, MAP_TABLE_DEAD, 0, &nodes.dead_guard);
     return result != 0 ? result : node_checkpoint_write(&nodes);
 }
 

@@ -15,17 +15,22 @@ enum { COUNT_FORM = 1, COUNT_BODY_BYTES = 16, RECORD_NAME_BYTES_MAX = 31, TABLE_
 static const struct {
     const char *name;
     unsigned flags;
-} TABLES[] = {{"data", 0},
-              {"scan", MDB_DUPSORT | MDB_INTEGERKEY},
-              {"expiry", MDB_DUPSORT},
-              {"nodes", 0},
-              {"outdated", 0}};
+    bool is_shared; /* by all parts */
+    bool may_be_missing;
+} TABLES[] = {
+    [MAP_TABLE_DATA] = {.name = "data"},
+    [MAP_TABLE_SCAN] = {.name = "scan", .flags = MDB_DUPSORT | MDB_INTEGERKEY},
+    [MAP_TABLE_EXPIRY] = {.name = "expiry", .flags = MDB_DUPSORT},
+    [MAP_TABLE_NODES] = {.name = "nodes", .is_shared = true},
+    [MAP_TABLE_OUTDATED] = {.name = "outdated", .may_be_missing = true},
+    [MAP_TABLE_DEAD] = {.name = "dead", .is_shared = true, .may_be_missing = true},
+};
 
 static const char *name_table(const struct map_store *store, enum map_table table, unsigned part,
                               char name[TABLE_NAME_BYTES])
 {
     strcpy(stpcpy(name, TABLES[table].name),
-           table == MAP_TABLE_NODES ? "" : store->parts[part].data_name + strlen("data"));
+           TABLES[table].is_shared ? "" : store->parts[part].data_name + strlen("data"));
     return name;
 }
 
@@ -37,8 +42,8 @@ int map_structure_open_tree(const struct map_store *store, enum map_table table,
     const int result =
         page_owners_open_tree(store->owners, name_table(store, table, part, name), TABLES[table].flags, tree);
 
-    return result == 0 || (result == MDB_NOTFOUND && table == MAP_TABLE_OUTDATED) ? MDB_SUCCESS
-                                                                                  : MDB_CORRUPTED;
+    return result == 0 || (result == MDB_NOTFOUND && TABLES[table].may_be_missing) ? MDB_SUCCESS
+                                                                                   : MDB_CORRUPTED;
 }
 
 int map_structure_open_outdated(const struct map_store *store, MDB_txn *transaction, unsigned part,
@@ -163,7 +168,7 @@ static int check_meta_table(struct map_store *store)
             meta = strcmp(name, MAP_META_NAME) == 0 ? body : meta;
         }
     }
-    return result == MDB_NOTFOUND && page_owners_open_tree(store->owners, "dead", 0, &dead) != MDB_CORRUPTED
+    return result == MDB_NOTFOUND && map_structure_open_tree(store, MAP_TABLE_DEAD, 0, &dead) == 0
                ? check_count(store, count, meta)
                : MDB_CORRUPTED;
 }

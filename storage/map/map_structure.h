@@ -6,7 +6,14 @@
 #include "map_store.h"
 #include "write_guard.h"
 
-enum map_table { MAP_TABLE_DATA, MAP_TABLE_SCAN, MAP_TABLE_EXPIRY, MAP_TABLE_NODES, MAP_TABLE_OUTDATED };
+enum map_table {
+    MAP_TABLE_DATA,
+    MAP_TABLE_SCAN,
+    MAP_TABLE_EXPIRY,
+    MAP_TABLE_NODES,
+    MAP_TABLE_OUTDATED,
+    MAP_TABLE_DEAD
+};
 
 /* Finds store->owners anew, and checks all records of the table `meta`. */
 int map_structure_check(struct map_store *store);

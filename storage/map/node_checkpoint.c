@@ -125,6 +125,16 @@ void node_checkpoint_note_room(struct node_store *store, bool was_enough)
                                                                  : 0;
 }
 
+static int put_dead(const struct node_checkpoint *checkpoint, const uint8_t *first_key,
+                    const uint8_t *last_key)
+{
+    struct dead_trees trees = node_store_name_dead(first_key, last_key);
+    struct write_guard guard = checkpoint->dead_guard; /* a copy, because these keys do not ascend */
+    const int result = write_guard_check(&guard, &(MDB_val){MAP_TREE_KEY_BYTES, trees.first.bytes}, NULL);
+
+    return result != 0 ? result : node_store_put_dead(checkpoint->store, checkpoint->transaction, &trees);
+}
+
 /* ---- parts that were cleared ---- */
 
 /* The last node of the part that has this one. Then the cursor stands there. */
@@ -157,8 +167,7 @@ static int kill_parts(const struct node_checkpoint *checkpoint, MDB_cursor *curs
         if (!is_cleared(checkpoint->tables[part])) {
             *others = true;
         } else if ((result = find_last_of_part(cursor, first.bytes[0], &key)) == 0) {
-            const struct dead_trees trees = node_store_name_dead(first.bytes, key.mv_data);
-            result = node_store_put_dead(checkpoint->store, checkpoint->transaction, &trees);
+            result = put_dead(checkpoint, first.bytes, key.mv_data);
         }
     }
     return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
@@ -211,13 +220,12 @@ static int seek(const struct node_checkpoint *checkpoint, MDB_cursor *cursor, co
 /* A tree that has never come to the disk needs no row. */
 static int kill_tree(const struct node_writer *writer, const uint8_t *mark)
 {
-    const struct dead_trees trees = node_store_name_dead(mark, mark);
     MDB_val key, value;
     const int result = seek(writer->checkpoint, writer->cursor, mark, &key, &value);
     if (result != 0 || !map_node_is_same_tree(mark, key.mv_data)) {
         return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
     }
-    return node_store_put_dead(writer->checkpoint->store, writer->checkpoint->transaction, &trees);
+    return put_dead(writer->checkpoint, mark, mark);
 }
 
 /* For a new node; the cursor is at the next old one, `key`. If many new ones come before that, they are to
@@ -404,13 +412,14 @@ static int sweep(struct node_checkpoint *checkpoint, struct node_work work)
         struct dead_trees trees;
         MDB_val key, value;
         result = mdb_cursor_get(dead, &key, &value, MDB_FIRST);
+        result = result != 0 ? result : write_guard_check_cursor(&checkpoint->dead_guard, dead);
         result = result != 0 ? result : node_store_decode_dead(&key, &value, &trees);
         result = result != 0 ? result : check_edge(&checkpoint->guard.tree, &trees.first);
         result = result != 0 ? result : check_edge(&checkpoint->guard.tree, &trees.last);
         checkpoint->guard.leaf = NULL;
         if (result == 0 &&
             (result = sweep_trees(checkpoint, nodes, &trees, &work.sweep_nodes)) == MDB_NOTFOUND) {
-            result = mdb_cursor_del(dead, 0);
+            result = write_guard_delete(&checkpoint->dead_guard, dead);
         }
     }
     lmdb_close_cursor(&nodes);

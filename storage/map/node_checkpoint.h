@@ -20,7 +20,7 @@ struct node_checkpoint {
     const struct write_buffer *const *tables;
     const struct copy_front *front;
     size_t page_bytes;
-    struct write_guard guard;
+    struct write_guard guard, dead_guard; /* of the tables `nodes` and `dead` */
     struct compressor *compressor;
     struct dirty_pages *dirty;
     const struct scrub_progress *scrub;

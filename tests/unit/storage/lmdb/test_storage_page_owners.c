@@ -1,7 +1,8 @@
 /* test_storage_page_owners.c: a checkpoint reads only the branches that it passes, and checks those. */
 #include "lmdb_layout.h"
 #include "map_internal.h"
-#include "storage_testing.h"
+#include "node_checkpoint.h"
+#include "storage_trees.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -219,6 +220,49 @@ static void no_deletion_merges_a_page_with_a_damaged_one(void **state)
     }
 }
 
+/* The sweep is so small that most rows stay. */
+static void kill_trees(struct map *map, const struct testing_tree *trees, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        testing_delete_tree(map, &trees[i]);
+    }
+    node_checkpoint_note_room(&map->store->nodes, false);
+}
+
+static void no_checkpoint_writes_to_a_damaged_leaf_of_dead_trees(void **state)
+{
+    static const char *const NAMES[] = {"a", "b", "c", "d", "e", "f"};
+    enum { COUNT = sizeof NAMES / sizeof NAMES[0], BITS = 32 };
+
+    for (unsigned bit = 0; bit < BITS; bit++) {
+        char *path = temp_directory_join(*state, name_key(bit) + NAME_BYTES - 3);
+        struct map *map = testing_open_map(path, TESTING_MAP_BYTES);
+        struct testing_tree trees[COUNT];
+        struct storage_error error;
+        struct lmdb_tree dead;
+        MDB_envinfo information;
+
+        for (size_t i = 0; i < COUNT; i++) {
+            trees[i] = testing_put_tree(map, 0, NAMES[i], 3, 100);
+        }
+        testing_checkpoint(map);
+        kill_trees(map, trees, COUNT - 1);
+        testing_checkpoint(map);
+        kill_trees(map, trees + COUNT - 1, 1);
+        const uint64_t transaction = page_owners_transaction(map->store->owners);
+
+        assert_int_equal(page_owners_open_tree(map->store->owners, "dead", 0, &dead), 0);
+        flip(map, dead.root + offsetof(struct page_head, places_end) + bit / 8, bit % 8);
+        const enum storage_status status = map_checkpoint_write(map_freeze(map), &error);
+
+        assert_int_equal(mdb_env_info(map->store->environment, &information), 0);
+        assert_true(status == STORAGE_OK ||
+                    (status == STORAGE_CORRUPT && information.me_last_txnid == transaction));
+        map_close(map);
+        free(path);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -229,6 +273,7 @@ int main(void)
         testing_in_directory(nor_is_one_that_drops_its_table),
         testing_in_directory(nor_is_one_that_looks_behind_a_new_key),
         testing_in_directory(no_deletion_merges_a_page_with_a_damaged_one),
+        testing_in_directory(no_checkpoint_writes_to_a_damaged_leaf_of_dead_trees),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
