@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""What JSON commands cost beside strings: the processor time of one node for each request, and the bytes that it writes.
+"""What JSON commands cost beside strings, and Bloom filters beside sets.
 
+It prints the processor time of one node for each request, the bytes that it writes, and the rate.
 It needs redis-benchmark. Each figure is the median of several rounds, in which the commands take turns."""
 import argparse
 import json
@@ -40,7 +41,7 @@ def counters(node: Node) -> tuple[float, ...]:
     return sum(int(task.read_text().split()[0]) for task in process.glob("task/*/schedstat")) / 1e3, int(written), time.monotonic() * 1e6
 
 
-def measure(node: Node, count: int, depth: int, command: list[str]) -> list[float]:
+def measure(node: Node, count: int, depth: int, command: list[str], names: int = KEYS) -> list[float]:
     before = counters(node)
     if "$[N].count" in command:  # each request changes another piece
         with node.connect() as client:
@@ -48,9 +49,15 @@ def measure(node: Node, count: int, depth: int, command: list[str]) -> list[floa
                 assert isinstance(client.command(*(word.replace("[N]", f"[{n}]") for word in command)), bytes)
     else:
         subprocess.run(["redis-benchmark", "-h", node.host, "-p", str(node.plain_port), "-n", str(count), "-P", str(depth),
-                        "-c", "4" if depth > 1 else "1", "-r", str(KEYS), *command], check=True, capture_output=True)
+                        "-c", "4" if depth > 1 else "1", "-r", str(names), *command], check=True, capture_output=True)
     assert node.command("SAVE") == "OK"
     return [(end - begin) / count for begin, end in zip(before, counters(node))]
+
+
+def print_medians(commands: list[str], rounds: list[list[list[float]]]) -> None:
+    for command, measured in zip(commands, zip(*rounds)):
+        processor, written, elapsed = (statistics.median(figures) for figures in zip(*measured))
+        print(f"  {command:42} {processor:8.2f} us {written:8,.0f} bytes {1e6 / elapsed:10,.0f} a second")
 
 
 def compare(title: str, text: str, count: int, depth: int, commands: list[str], rounds: int) -> None:
@@ -62,9 +69,19 @@ def compare(title: str, text: str, count: int, depth: int, commands: list[str], 
         assert client.command("SAVE") == "OK"
         results = [[measure(cluster.nodes[0], count, depth, [text if word == "TEXT" else word for word in command.split()])
                     for command in commands] for _ in range(rounds)]
-        for command, measured in zip(commands, zip(*results)):
-            processor, written, elapsed = (statistics.median(figures) for figures in zip(*measured))
-            print(f"  {command:42} {processor:8.2f} us {written:8,.0f} bytes {1e6 / elapsed:10,.0f} a second")
+        print_medians(commands, results)
+
+
+def compare_filters(count: int, depth: int, rounds: int) -> None:
+    """Each round begins with empty keys. The second filter begins with room for 100 items, and grows."""
+    print(f"{count:,} new items, pipelines of {depth}")
+    commands = ["SADD set item:__rand_int__", "BF.ADD reserved item:__rand_int__", "BF.ADD growing item:__rand_int__"]
+    results = []
+    for _ in range(rounds):
+        with Cluster(1, plain=True) as cluster:
+            assert cluster.nodes[0].command("BF.RESERVE", "reserved", 0.01, count) == "OK"
+            results.append([measure(cluster.nodes[0], count, depth, command.split(), 2_000_000_000) for command in commands])
+    print_medians(commands, results)
 
 
 def main() -> None:
@@ -76,6 +93,7 @@ def main() -> None:
     compare("A long order", order(96), 1000, 1, whole, rounds)
     compare("An array", compact(items(ELEMENTS)), 100, 1, ["INCR n"] + [f"JSON.NUMINCRBY one $[{n}].count 1" for n in ("N", -1)], rounds)
     compare("A flat object", compact({f"name-{n}": n for n in range(54000)}), 200, 1, ["JSON.NUMINCRBY one name-53999 1"], rounds)
+    compare_filters(640_000, 32, rounds)
 
 
 if __name__ == "__main__":
