@@ -142,6 +142,7 @@ enum command_secrets {
 /* What a command has done with collections: see item_limits.h. */
 struct command_items {
     uint64_t looked_at, bytes, written, removed, large_node_bytes;
+    uint64_t json_work, filter_bits; /* json_work.h and open_filter.c have their limits */
 };
 
 /* What makes the random draws of one log entry differ from each other, and from those of other entries: see

@@ -159,6 +159,31 @@ def test_a_write_that_is_refused_after_long_work_stays_out_of_the_log(nodes, cli
     assert is_logged(b"is_logged") and not is_logged(b"never_logged")
 
 
+def kept(client, token, *reads):
+    return client.pipeline([("MULTI",), ("ONCE", token, 99), ("INCR", "kept"), *reads, ("EXEC",)])[-1][2:]
+
+
+def test_a_kept_read_has_the_shape_of_a_plain_one(client):
+    reads = [*READS, ("BF.INFO", "app:seen"), ("BF.INFO", "app:seen", "EXPANSION"), ("BF.INFO", "app:seen", "none"), ("BF.MEXISTS", "app:seen", "a"),
+             ("JSON.TYPE", "app:doc", "$.n"), ("JSON.RESP", "app:doc"), ("JSON.OBJKEYS", "app:doc", "$")]
+    client.pipeline([CREATE, *WRITES])
+    for protocol in 2, 3:
+        client.command("HELLO", protocol)
+        assert kept(client, "shapes", *reads) == client.pipeline(reads)
+
+
+@pytest.mark.without_tls
+def test_kept_reads_share_the_limits_of_one_command(nodes, client):
+    """Every node runs them while other reads wait."""
+    client.pipeline([("JSON.SET", "d", "$", '["%s"]' % ("x" * 2 ** 20)), ("BF.INSERT", "f", "ERROR", 1e-300, "CAPACITY", 9, "ITEMS", "a")])
+    search, look_up = ("JSON.TYPE", "d", "$[?%s]" % "||".join(["@<$[0]"] * 200)), ("BF.MEXISTS", "f", *["b"] * 40000)
+    replies = kept(client, "searches", *[search] * 9, ("JSON.TYPE", "d"))
+    assert replies[0] == [] and all("1 GiB" in reply for reply in replies[-2:])
+    first, second = kept(client, "look-ups", look_up, look_up)
+    assert first == [0] * 40000 and "too many items" in second
+    nodes.wait_until_equal()
+
+
 def test_a_cache_evicts_both(client):
     client.pipeline([("CONFIG", "SET", "cache-databases", 1), ("SELECT", 1), ("JSON.SET", "doc", "$", str(list(range(5000)))),
                      ("BF.MADD", "seen", *range(2000))])

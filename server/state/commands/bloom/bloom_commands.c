@@ -196,12 +196,25 @@ void command_bf_card(struct command_context *context)
     open_filter_end(&open);
 }
 
+/* A single field is a map in RESP3, and an array without its title in RESP2. */
+static void reply_one_title(struct reply *reply, const char *title)
+{
+    if (reply_only_for(reply, 3)) {
+        reply_map(reply, 1);
+        reply_simple(reply, title);
+    }
+    if (reply_only_for(reply, 2)) {
+        reply_array(reply, 1);
+    }
+    reply_for_all(reply);
+}
+
 /* go-redis fails on any other field. The size is what the filter would take in Redis. */
 static void reply_info(struct command_context *context, const struct bloom_filter *head)
 {
     enum { FIELDS_COUNT = 5, EXPANSION = 4, BYTES_OF_HEAD = 32, BYTES_OF_PART = 64 };
     struct reply *reply = context->reply;
-    const bool wants_all = context->arguments_count == 2, has_titles = wants_all || reply->protocol == 3;
+    const bool wants_all = context->arguments_count == 2;
     uint64_t capacity = 0;
     bool is_known = false;
     for (uint32_t i = 0; i < head->count; i++) {
@@ -218,14 +231,18 @@ static void reply_info(struct command_context *context, const struct bloom_filte
         {"items", "Number of items inserted", head->items},
         {"expansion", "Expansion rate", head->expansion},
     };
-    (has_titles ? reply_map : reply_array)(reply, wants_all ? FIELDS_COUNT : 1);
+    if (wants_all) {
+        reply_map(reply, FIELDS_COUNT);
+    }
     for (size_t i = 0; i < FIELDS_COUNT; i++) {
         if (!wants_all && !command_word_is(&context->arguments[2], fields[i].word)) {
             continue;
         }
         is_known = true;
-        if (has_titles) {
+        if (wants_all) {
             reply_simple(reply, fields[i].title);
+        } else {
+            reply_one_title(reply, fields[i].title);
         }
         if (i == EXPANSION && !bloom_filter_scales(head)) {
             reply_null(reply);

@@ -51,15 +51,17 @@ void open_filter_end(struct open_filter *open)
 
 bool open_filter_may_look_up(const struct open_filter *open, uint32_t items_count)
 {
+    struct command_context *context = open->string.context;
     uint64_t hashes = 0;
     for (uint32_t i = 0; i < open->head.count; i++) {
         hashes += open->head.parts[i].hashes;
     }
-    if (hashes * items_count > COMMAND_BITS_MAX) {
-        open->string.context->refusal =
-            "ERR too many items for a filter with so many hashes: send fewer at a time";
+    if (context->items.filter_bits + hashes * items_count > COMMAND_BITS_MAX) {
+        context->refusal = "ERR too many items for a filter with so many hashes: send fewer at a time";
+    } else if ((context->command->flags & COMMAND_READ) != 0) { /* it may share the limit with later ones */
+        context->items.filter_bits += hashes * items_count;
     }
-    return open->string.context->refusal == NULL;
+    return context->refusal == NULL;
 }
 
 static bool part_has(const struct pieces *bytes, const struct bloom_part *part, struct bloom_hash hash)

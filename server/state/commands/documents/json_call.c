@@ -22,6 +22,10 @@ void json_call_begin(struct json_call *call, struct command_context *context)
     if (context->read.stream != NULL && context->memory != NULL) { /* long reads share the memory */
         call->work.kept_bytes = &context->memory->kept_bytes;
     }
+    if (context->items.json_work > 0) { /* it shares the limit, and others may have used it up */
+        call->work.done = context->items.json_work;
+        (void)json_work_report(&call->work);
+    }
     call->matches = (struct json_matches){0};
     call->edits = (struct json_edits){.work = &call->work};
     call->is_open = call->is_sending = false;
@@ -66,6 +70,7 @@ void json_call_end(struct json_call *call)
                            : error == JSON_ERROR_STOPPED ? ERROR_ABANDONED
                                                          : error;
     }
+    context->items.json_work = call->work.done + call->work.unreported;
     map_add_work(context->map, call->work.unreported);
     json_edits_deinit(&call->edits);
     free(call->matches.values);
