@@ -120,9 +120,10 @@ def test_defaults_options_and_other_types(client):
     assert "Valkey" in client.command("BF.INSERT", "f", "SEED", "x", "ITEMS", "a")
 
 
-def test_an_empty_filter_takes_little_room_and_limits_refuse_without_a_change(client):
+def test_an_empty_filter_takes_little_room_and_limits_refuse_without_a_change(node, client):
     assert client.pipeline([("BF.RESERVE", "wide", 0.01, 380_000_000), ("BF.ADD", "wide", "a")]) == ["OK", 1]
-    assert client.command("MEMORY", "USAGE", "wide") < 200_000
+    assert client.command("SAVE") == "OK" and node.status()["data_used_bytes"] < 1_000_000
+    assert 1 < client.command("MEMORY", "USAGE", "wide") / client.command("BF.INFO", "wide", "SIZE")[0] < 1.001  # it counts for maxmemory
     assert "request-memory" in client.command("BF.MADD", "wide", *range(20000)) and client.command("BF.CARD", "wide") == 1
     for words in "0.01 400000000", "5e-324 1":
         assert client.command("BF.RESERVE", "f", *words.split()).startswith(TOO_LARGE)
