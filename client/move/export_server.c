@@ -1,7 +1,9 @@
 /* export_server.c: kvcli export URL. It makes sure that the target can take a copy, and runs the copier. */
 #include "copier.h"
+#include "key_reader.h"
 #include "keyspace.h"
 #include "move_tasks.h"
+#include "redis_modules.h"
 
 static void check_kvd(struct move *move, struct wire *kvd)
 {
@@ -15,7 +17,37 @@ static void check_kvd(struct move *move, struct wire *kvd)
     }
 }
 
-static void check_target(struct move *move, const struct redis *redis)
+struct lack {
+    struct wire *target;
+    const char *need;
+};
+
+static bool refuse_keys(void *context, const struct key_batch *batch)
+{
+    const struct lack *lack = context;
+    struct move *move = lack->target->move;
+    for (size_t i = 0; i < batch->count; i++) {
+        if (!move_skips(move, batch->names[i].a)) {
+            MOVE_FAIL(move,
+                      "%s cannot take the key %s: %s. Nothing was changed. --skip PATTERN leaves keys out.",
+                      lack->target->name, QUOTED(batch->names[i].a), lack->need);
+        }
+    }
+    move_show(move, "checking", "Looking for keys that %s cannot take", lack->target->name);
+    return true;
+}
+
+/* Otherwise --replace would delete the target's keys for a copy that cannot be finished. */
+static void check_type(struct wire *kvd, enum map_value_type type, struct lack lack)
+{
+    if (!redis_modules_knows(lack.target, value_type(type)->add_command)) {
+        wire_require(lack.target);
+        (void)key_reader_scan_type(kvd, value_type(type)->name, refuse_keys, &lack);
+        wire_require(kvd);
+    }
+}
+
+static void check_target(struct move *move, struct wire *kvd, const struct redis *redis)
 {
     struct wire target;
     shard_connect(&redis->shards[0], &target);
@@ -44,6 +76,11 @@ static void check_target(struct move *move, const struct redis *redis)
     if (problem != NULL) {
         MOVE_FAIL(move, "%s %s", target.name, problem);
     }
+    if (keys_count > 0) {
+        check_type(kvd, MAP_VALUE_JSON, (struct lack){&target, "it needs the module for JSON"});
+        check_type(kvd, MAP_VALUE_BLOOM,
+                   (struct lack){&target, "Bloom filters need Redis 8 or Redis Stack, not Valkey"});
+    }
     wire_deinit(&target);
 }
 
@@ -52,7 +89,7 @@ void export_to_server(struct move *move, struct wire *kvd)
     struct redis redis;
     redis_find(&redis, move);
     check_kvd(move, kvd);
-    check_target(move, &redis);
+    check_target(move, kvd, &redis);
     struct shard_job job = {.shard = &redis.shards[0], .exports = true, .scans = true};
     move->waits_for_kvd = true;
     (void)move_start_thread(move, copier_run, &job);

@@ -4,6 +4,7 @@
 #include "key_pieces.h"
 #include "key_reader.h"
 #include "move_tasks.h"
+#include "rdb_module.h"
 #include "redis_url.h"
 #include "restored_node.h"
 #include "server_error.h"
@@ -60,11 +61,19 @@ static void await_restores(struct pull *pull)
     item_list_deinit(&pull->restored);
 }
 
+static bool is_filter(struct argument payload)
+{
+    struct storage_reader reader = storage_reader_init(payload.bytes + 1, payload.size - 1);
+    return payload.bytes[0] == RDB_FORM_OF_MODULE &&
+           strcmp(rdb_module_read_id(&reader).name, value_type(MAP_VALUE_BLOOM)->name) == 0;
+}
+
+/* A large filter goes in chunks. A document has none, and RESTORE takes a larger one than JSON.SET does. */
 static bool on_payload(void *context, const struct moved_key *key, struct argument payload)
 {
     enum { WAITING_BYTES_MAX = 4 << 20 };
     struct pull *pull = context;
-    if (payload.bytes[0] == RDB_FORM_OF_MODULE && payload.size > WAITING_BYTES_MAX) {
+    if (payload.size > WAITING_BYTES_MAX && is_filter(payload)) {
         return false;
     }
     wire_add(pull->kvd, pull->replaces ? "RESTORE %p %lu %p ABSTTL REPLACE" : "RESTORE %p %lu %p ABSTTL",

@@ -74,15 +74,17 @@ static void find_list(struct write *write)
 /* Returns false. */
 static bool refuse(struct replay *replay, struct argument name, const char *misfit)
 {
-    const struct moved_key key = {.database = replay->database, .name = name};
     if (replay->findings == NULL) {
         steps_finish(replay->steps);
         MOVE_FAIL(replay->kvd.move,
                   "the key %s in database %lu %s. Leave it out with --skip PATTERN, or continue with "
                   "--by-scan, which copies it as it is by then.",
-                  QUOTED(name), key.database, misfit);
+                  QUOTED(name), replay->database, misfit);
     }
-    findings_add_misfit(replay->findings, &key, misfit);
+    findings_add(replay->findings, WILL_FAIL, "writes that kvd cannot repeat",
+                 "Import an RDB file of that server, or the server with --by-scan. Or leave the keys out "
+                 "with --skip PATTERN.",
+                 "%s in database %lu %s", QUOTED(name), replay->database, misfit);
     return false;
 }
 

@@ -43,13 +43,6 @@ void findings_add(struct findings *findings, enum severity severity, const char 
     }
 }
 
-void findings_add_misfit(struct findings *findings, const struct moved_key *key, const char *misfit)
-{
-    findings_add(findings, WILL_FAIL, "keys that kvd cannot hold",
-                 "Change or delete them, or leave them out with --skip PATTERN.", "%s in database %lu %s",
-                 QUOTED(key->name), key->database, misfit);
-}
-
 static void on_begin(void *context, const struct moved_key *key)
 {
     struct findings *findings = context;
@@ -81,7 +74,9 @@ static void on_end(void *context)
     findings->keys_count++;
     findings->bytes += findings->key->name.size;
     if (findings->misfit != NULL) {
-        findings_add_misfit(findings, findings->key, findings->misfit);
+        findings_add(findings, WILL_FAIL, "keys that kvd cannot hold",
+                     "Change or delete them, or leave them out with --skip PATTERN.", "%s in database %lu %s",
+                     QUOTED(findings->key->name), findings->key->database, findings->misfit);
     }
 }
 

@@ -21,7 +21,6 @@ struct findings {
 /* `what` and `advice` are static. An example that is shown already does not count again. */
 void findings_add(struct findings *findings, enum severity severity, const char *what, const char *advice,
                   const char *example_format, ...) MOVE_FORMAT(5);
-void findings_add_misfit(struct findings *findings, const struct moved_key *key, const char *misfit);
 /* Checks keys against kvd's limits. */
 struct key_sink findings_sink(struct findings *findings);
 /* Prints and forgets them. Returns how many will fail. */

@@ -178,7 +178,8 @@ def test_what_kvd_lacks_is_named(move):
         assert ("no search" in move.run("import", "--check", indexes, code=count)) == count
     for head, line, reason in ((b"", 'JSON.DEL k $[?(@=~"a")]', "=~"), (b"", "JSON.SET k $ [1.5] FPHA FP16", "FPHA"), (b"", "BF.LOAD k x", "BF.LOAD"),
                                (written_by(b"valkey", b"8.1.0"), "JSON.SET k $ 1", "Valkey"), (written_by(b"valkey", b"8.1.0"), "BF.ADD k a", "Valkey")):
-        assert reason in move.run("import", move.file(head + aof(line), "commands"), code=1)
+        text = move.run("import", move.file(head + aof(line), "commands"), code=1)
+        assert reason in text and "--by-scan" in text
     assert "kvd has 1 keys" in move.run("import", path, "--skip-unfit")
 
 
@@ -289,4 +290,26 @@ def test_an_export_follows_documents_and_notices_other_writers(move, mock):
     new.command("JSON.SET", "k", "$", 0)
     assert "someone else writes" in started.end()[2]
     run_all(move.kvd, ["BF.ADD filter a"])
-    assert "not Valkey" in move.run("export", new.url, "--replace", code=1)
+    assert "not Valkey" in move.run("export", new.url, "--replace", code=1) and new.command("KEYS", "*") == [b"k"]
+
+
+def test_an_export_leaves_a_server_alone_that_lacks_the_module(move):
+    new = move.redis(program=("redis-server",))
+    new.command("SET", "mine", 1)
+    run_all(move.kvd, ["SET plain 1", "JSON.SET document $ 1"])
+    assert '"document"' in move.run("export", new.url, "--replace", code=1) and new.command("KEYS", "*") == [b"mine"]
+    move.follow("export", new.url, "--replace", "--skip", "document")
+    assert new.command("KEYS", "*") == [b"plain"]
+
+
+def test_a_pull_brings_back_a_document_that_no_command_could_set(move):
+    backup, before = os.path.join(move.directory, "backup"), move.kvd.command("CONFIG", "GET", "request-memory")
+    run_all(move.kvd, ["JSON.SET grown $ []", *[["JSON.ARRAPPEND", "grown", "$", '"%s"' % ("x" * (5 << 20))]] * 2])
+    keys = contents(move.kvd)
+    move.run("backup", backup)
+    move.empty()
+    turn(move, "no")
+    run_all(move.kvd, ["CONFIG SET request-memory 128mb"])
+    move.run("pull", backup)
+    run_all(move.kvd, [["CONFIG", "SET", *before], "CONFIG SET json yes"])
+    assert contents(move.kvd) == keys

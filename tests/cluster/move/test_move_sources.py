@@ -309,7 +309,7 @@ def test_one_database_of_a_file(move):
     move.run("import", move.file(rdb(b"\0\1a\1b\xfe\3\0\1c\1d")), "--database", 3, "--into", 9)
     assert set(contents(move.kvd)) == {(b"0", b"mine"), (b"9", b"c")}
     for line in ("MOVE a 3", "COPY a b DB 3", "SWAPDB 3 4"):
-        assert re.search("cannot hold|may bring keys", move.run("import", move.file(aof("SET a 1", line)), "--database", 3, "--close-all", code=1))
+        assert re.search("cannot repeat|may bring keys", move.run("import", move.file(aof("SET a 1", line)), "--database", 3, "--close-all", code=1))
 
 
 # ---- what servers send ----
