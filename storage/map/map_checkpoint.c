@@ -270,7 +270,8 @@ enum storage_status map_checkpoint_write(struct map_checkpoint *checkpoint, stru
     }
     paced_sync_end();
     atomic_store(&checkpoint->writer_clock, 0);
-    atomic_store(&checkpoint->store->lacks_room, status == STORAGE_FULL);
+    atomic_store(&checkpoint->store->full_count,
+                 status == STORAGE_FULL ? atomic_load(&checkpoint->store->full_count) + 1 : 0);
     checkpoint->written = status == STORAGE_OK;
     return status;
 }

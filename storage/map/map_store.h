@@ -160,7 +160,7 @@ struct map_store {
     atomic_int snapshots_count; /* open ones (map_snapshot.h), and shared readings */
     atomic_uint
         stored_rows; /* a bit for each kind of row that the file is known to have; none is ever removed */
-    atomic_bool lacks_room;   /* the last checkpoint found none */
+    atomic_uint full_count;   /* the last checkpoints that found no room */
     atomic_bool write_failed; /* what is on the disk is in doubt */
     atomic_bool broken;       /* `damage` may be read */
 };

@@ -459,7 +459,12 @@ static void on_a_full_disk_a_snapshot_goes_on_until_a_checkpoint_needs_its_pages
     for (uint32_t i = 0; i < 100; i++) {
         testing_put(map, &i, sizeof i, value, sizeof value, 0);
     }
-    assert_int_equal(map_checkpoint_write(map_freeze(map), &error), STORAGE_FULL);
+    struct map_checkpoint *checkpoint = map_freeze(map);
+    for (int try = 0; try < 3; try++) {
+        assert_false(map_snapshot_fills_disk(snapshot));
+        assert_int_equal(map_checkpoint_write(checkpoint, &error), STORAGE_FULL);
+        map_checkpoint_try_again(map, checkpoint);
+    }
     assert_true(map_snapshot_fills_disk(snapshot));
     map_snapshot_close(snapshot);
     map_close(map);
