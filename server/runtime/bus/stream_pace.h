@@ -1,5 +1,5 @@
 /* stream_pace.h: keeps a stream of a map within snapshot-rate and snapshot-pinned-bytes. For the stream's own
- * thread. That has the normal priority: the longer a stream takes, the more of the disk its old pages fill.
+ * thread, which has normal priority, because a slow stream lets its old pages fill the disk.
  *
  * The pinned pages are looked at between pieces; that they are looked at again in bounded time is the wire's
  * affair, which gives up who does not take a piece in time (stream_wire.h). */
