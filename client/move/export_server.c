@@ -19,6 +19,7 @@ static void check_kvd(struct move *move, struct wire *kvd)
 
 struct lack {
     struct wire *target;
+    const char *probe; /* a read, because a server that refuses writes would seem to lack it */
     const char *need;
 };
 
@@ -40,7 +41,7 @@ static bool refuse_keys(void *context, const struct key_batch *batch)
 /* Otherwise --replace would delete the target's keys for a copy that cannot be finished. */
 static void check_type(struct wire *kvd, enum map_value_type type, struct lack lack)
 {
-    if (!redis_modules_knows(lack.target, value_type(type)->add_command)) {
+    if (!redis_modules_knows(lack.target, lack.probe)) {
         wire_require(lack.target);
         (void)key_reader_scan_type(kvd, value_type(type)->name, refuse_keys, &lack);
         wire_require(kvd);
@@ -77,9 +78,10 @@ static void check_target(struct move *move, struct wire *kvd, const struct redis
         MOVE_FAIL(move, "%s %s", target.name, problem);
     }
     if (keys_count > 0) {
-        check_type(kvd, MAP_VALUE_JSON, (struct lack){&target, "it needs the module for JSON"});
-        check_type(kvd, MAP_VALUE_BLOOM,
-                   (struct lack){&target, "Bloom filters need Redis 8 or Redis Stack, not Valkey"});
+        check_type(kvd, MAP_VALUE_JSON, (struct lack){&target, "JSON.GET", "it needs the module for JSON"});
+        check_type(
+            kvd, MAP_VALUE_BLOOM,
+            (struct lack){&target, "BF.SCANDUMP", "Bloom filters need Redis 8 or Redis Stack, not Valkey"});
     }
     wire_deinit(&target);
 }

@@ -4,7 +4,6 @@
 #include "key_pieces.h"
 #include "key_reader.h"
 #include "move_tasks.h"
-#include "rdb_module.h"
 #include "redis_url.h"
 #include "restored_node.h"
 #include "server_error.h"
@@ -61,19 +60,13 @@ static void await_restores(struct pull *pull)
     item_list_deinit(&pull->restored);
 }
 
-static bool is_filter(struct argument payload)
-{
-    struct storage_reader reader = storage_reader_init(payload.bytes + 1, payload.size - 1);
-    return payload.bytes[0] == RDB_FORM_OF_MODULE &&
-           strcmp(rdb_module_read_id(&reader).name, value_type(MAP_VALUE_BLOOM)->name) == 0;
-}
-
-/* A large filter goes in chunks. A document has none, and RESTORE takes a larger one than JSON.SET does. */
-static bool on_payload(void *context, const struct moved_key *key, struct argument payload)
+/* A large filter goes in chunks. A document cannot, and RESTORE takes a larger one than JSON.SET. */
+static bool on_payload(void *context, const struct moved_key *key, enum map_value_type type,
+                       struct argument payload)
 {
     enum { WAITING_BYTES_MAX = 4 << 20 };
     struct pull *pull = context;
-    if (payload.size > WAITING_BYTES_MAX && is_filter(payload)) {
+    if (type == MAP_VALUE_BLOOM && payload.size > WAITING_BYTES_MAX) {
         return false;
     }
     wire_add(pull->kvd, pull->replaces ? "RESTORE %p %lu %p ABSTTL REPLACE" : "RESTORE %p %lu %p ABSTTL",

@@ -229,10 +229,12 @@ static void on_end(void *context)
 }
 
 /* Only RESTORE can give Redis a pending entry whose entry is deleted. */
-static bool on_payload(void *context, const struct moved_key *key, struct argument payload)
+static bool on_payload(void *context, const struct moved_key *key, enum map_value_type type,
+                       struct argument payload)
 {
     const struct key_pieces *pieces = context;
     const bool restores = !pieces->steps->wire.is_kvd && payload.bytes[0] == RDB_STREAM_WITH_COUNTS;
+    (void)type;
     if (restores) {
         steps_add(pieces->steps, key->database, "RESTORE %p %lu %p ABSTTL REPLACE", &key->name,
                   key->expiry_ms, &payload);

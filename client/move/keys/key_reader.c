@@ -155,7 +155,8 @@ static void take_dump(struct key_reader *reader, struct wanted_key *one, uint64_
             MOVE_FAIL(reader->wire->move, "cannot read %s from %s by DUMP: %s", QUOTED(one->key.name),
                       reader->wire->name, answer_failed(payload) ? payload->text : "its format is unknown");
         }
-    } else if (sink->payload == NULL || !sink->payload(sink->context, &one->key, answer_bytes(payload))) {
+    } else if (sink->payload == NULL ||
+               !sink->payload(sink->context, &one->key, one->type, answer_bytes(payload))) {
         sink->begin(sink->context, &one->key);
         (void)rdb_value_read_payload(answer_bytes(payload), sink->element, sink->context);
         sink->end(sink->context);

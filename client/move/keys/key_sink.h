@@ -19,7 +19,8 @@ struct key_sink {
     void (*end)(void *context);
     void *context;
     /* Is offered what DUMP has answered. True: it has taken that instead of the calls above. May be NULL. */
-    bool (*payload)(void *context, const struct moved_key *key, struct argument payload);
+    bool (*payload)(void *context, const struct moved_key *key, enum map_value_type type,
+                    struct argument payload);
 };
 
 /* Why kvd cannot hold it, as the end of a sentence that begins with the key. NULL: it can. */

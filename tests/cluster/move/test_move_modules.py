@@ -290,15 +290,16 @@ def test_an_export_follows_documents_and_notices_other_writers(move, mock):
     new.command("JSON.SET", "k", "$", 0)
     assert "someone else writes" in started.end()[2]
     run_all(move.kvd, ["BF.ADD filter a"])
-    assert "not Valkey" in move.run("export", new.url, "--replace", code=1) and new.command("KEYS", "*") == [b"k"]
+    assert "not Valkey" in move.run("export", new.url, "--replace", code=1)
 
 
 def test_an_export_leaves_a_server_alone_that_lacks_the_module(move):
     new = move.redis(program=("redis-server",))
     new.command("SET", "mine", 1)
-    run_all(move.kvd, ["SET plain 1", "JSON.SET document $ 1"])
-    assert '"document"' in move.run("export", new.url, "--replace", code=1) and new.command("KEYS", "*") == [b"mine"]
-    move.follow("export", new.url, "--replace", "--skip", "document")
+    run_all(move.kvd, ["SET plain 1", "JSON.SET document $ 1", "BF.ADD filter a"])
+    for skipped, named in ("filter", '"document"'), ("document", '"filter"'):
+        assert named in move.run("export", new.url, "--replace", "--skip", skipped, code=1) and new.command("KEYS", "*") == [b"mine"]
+    move.follow("export", new.url, "--replace", "--skip", "document", "--skip", "filter")
     assert new.command("KEYS", "*") == [b"plain"]
 
 

@@ -18,7 +18,7 @@ static uint64_t bytes_of_nodes(struct command_context *context, const struct arg
     enum { BYTES_BESIDE_LEAF = 48 }; /* its name, its hash, its head, and its place in the node above */
     if (!map_type_is_collection(value->type)) {
         const struct pieces text = pieces_read_root(NULL, value->bytes);
-        /* The empty parts of a filter count for maxmemory, and for this answer in Redis. */
+        /* The empty parts of a filter count for maxmemory, and Redis counts them here too. */
         return (value->type == MAP_VALUE_BLOOM ? text.size : text.stored_bytes) +
                (uint64_t)text.lists_count * PIECES_LIST_BYTES +
                text.stored_bytes / text.piece_bytes * BYTES_BESIDE_LEAF;
