@@ -497,10 +497,9 @@ struct raft_status {
     uint64_t held_by_all;
     uint64_t held_by_voters; /* without the learners, as the leader last knew it; may be less, or 0 */
     /* Leader: compact nothing above it: a follower that gets a snapshot will need it next, or it would need
-     * a snapshot again, and so on for ever (pitfall 14). UINT64_MAX: nobody does. A follower of which
-     * nothing is heard for five election timeouts does not count, so that it does not hold the log for
-     * ever; a log that is about to be full may have to be cut all the same: that costs another snapshot,
-     * never more. */
+     * a snapshot again, and so on for ever (pitfall 14). UINT64_MAX: nobody does. A follower that is
+     * silent for five election timeouts, and the time to install its snapshot, does not count. A log that is
+     * about to be full may have to be cut all the same: that costs another snapshot, never more. */
     uint64_t needed_from;
 
     struct raft_membership membership; /* in effect */

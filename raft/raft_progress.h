@@ -32,7 +32,8 @@ struct raft_stream {
     bool needed;
     uint64_t needed_from;
     uint64_t caught_up_index; /* UINT64_MAX while the stream is under way */
-    uint64_t done_ms;         /* when it ended well */
+    uint64_t asked_ms;
+    uint64_t done_ms; /* when it ended well; 0: it has not */
 };
 
 struct raft_progress {

@@ -12,13 +12,17 @@ enum {
     /* In election timeouts: how long a follower whose stream has ended may take until it has installed what
      * it got; and how long the log is kept for one of which nothing is heard. */
     PATIENCE_TIMEOUTS = 5,
+    /* A large state takes long to install, and the follower is silent meanwhile. So it also gets this part
+     * of the time that its stream took. */
+    INSTALL_PART = 4,
 };
 
 /* ---- leader ---------------------------------------------------------------------------------- */
 
-static uint64_t patience_ms(const struct raft *raft)
+static uint64_t patience_ms(const struct raft *raft, const struct raft_stream *stream)
 {
-    return (uint64_t)PATIENCE_TIMEOUTS * raft->config.election_timeout_ms;
+    return (uint64_t)PATIENCE_TIMEOUTS * raft->config.election_timeout_ms +
+           (stream->done_ms == 0 ? 0 : (stream->done_ms - stream->asked_ms) / INSTALL_PART);
 }
 
 void raft_snapshot_maybe_ask(struct raft *raft, uint32_t slot)
@@ -37,6 +41,7 @@ void raft_snapshot_maybe_ask(struct raft *raft, uint32_t slot)
         .needed = true,
         .needed_from = raft->log.base.index,
         .caught_up_index = UINT64_MAX,
+        .asked_ms = raft->now_ms,
     };
     raft->snapshots = allocate_reserve(raft->snapshots, &raft->snapshots_capacity, raft->snapshots_count + 1,
                                        sizeof *raft->snapshots);
@@ -92,7 +97,7 @@ bool raft_snapshot_is_expected(const struct raft *raft, uint32_t slot)
     const struct raft_progress *progress = &raft->progress[slot];
     const struct raft_stream *stream = &progress->stream;
     return stream->needed && !stream->under_way && progress->match < stream->needed_from &&
-           raft->now_ms - stream->done_ms < patience_ms(raft);
+           raft->now_ms - stream->done_ms < patience_ms(raft, stream);
 }
 
 void raft_snapshot_on_match(struct raft *raft, uint32_t slot)
@@ -114,7 +119,7 @@ uint64_t raft_snapshot_needed_from(const struct raft *raft)
     uint64_t needed_from = UINT64_MAX;
     for (uint32_t i = 1; raft->role == RAFT_LEADER && i < raft->slots_count; i++) {
         const struct raft_progress *progress = &raft->progress[i];
-        bool silent = raft->now_ms - progress->contact_ms >= patience_ms(raft);
+        bool silent = raft->now_ms - progress->contact_ms >= patience_ms(raft, &progress->stream);
         if (progress->stream.needed && !silent && progress->stream.needed_from < needed_from) {
             needed_from = progress->stream.needed_from;
         }

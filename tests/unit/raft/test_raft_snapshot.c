@@ -142,6 +142,28 @@ static void a_silent_receiver_holds_the_log_for_a_while_only(void **state)
     fixture_destroy(&f);
 }
 
+/* It answers nobody while it opens the new map, and a refusal from before that may arrive late. */
+static void the_longer_a_stream_took_the_longer_its_receiver_may_take_to_install_it(void **state)
+{
+    (void)state;
+    struct fixture f = create_leader();
+    const struct raft_entry_id upto = fixture_id(raft_get_term(f.raft), 9);
+    fixture_turn(&f);
+    assert_false(pass(&f, 40 * FIXTURE_ELECTION_MS));
+    raft_snapshot_done(f.raft, 3, upto, true);
+    for (uint64_t ms = 0; ms < 14 * FIXTURE_ELECTION_MS; ms += FIXTURE_HEARTBEAT_MS) {
+        fixture_tick(&f, FIXTURE_HEARTBEAT_MS);
+        fixture_turn(&f);
+        fixture_answer_round(&f, 2, 0);
+        assert_int_equal(fixture_status(&f)->needed_from, 9);
+    }
+    fixture_refuse(&f, 3, upto, fixture_id(upto.term, 1));
+    assert_false(pass(&f, 2 * FIXTURE_ELECTION_MS));
+    fixture_refuse(&f, 3, upto, fixture_id(upto.term, 1)); /* so it has lost the snapshot */
+    assert_true(pass(&f, FIXTURE_HEARTBEAT_MS));
+    fixture_destroy(&f);
+}
+
 /* Who is not heard of is not streamed to. */
 static void nothing_is_streamed_to_a_silent_follower(void **state)
 {
@@ -541,6 +563,7 @@ int main(void)
         cmocka_unit_test(a_stream_that_ended_well_leads_to_the_entries_after_it),
         cmocka_unit_test(pitfall_14_the_log_is_needed_until_the_receiver_has_caught_up),
         cmocka_unit_test(a_silent_receiver_holds_the_log_for_a_while_only),
+        cmocka_unit_test(the_longer_a_stream_took_the_longer_its_receiver_may_take_to_install_it),
         cmocka_unit_test(nothing_is_streamed_to_a_silent_follower),
         cmocka_unit_test(nothing_is_streamed_to_a_node_that_has_left),
         cmocka_unit_test(a_receiver_that_is_installing_is_waited_for),
