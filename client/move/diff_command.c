@@ -193,6 +193,7 @@ static bool on_our_keys(void *context, const struct key_batch *batch)
         if ((diff->redis.shards_count == 0 || shard_has_key(&diff->redis.shards[diff->shard], name)) &&
             (count == 0 || bsearch(&hash, diff->seen.bytes, count, sizeof hash, compare_hashes) == NULL)) {
             add_waiting(diff, batch->database, name);
+            diff->keys_count += !move_skips(diff->move, name);
         }
     }
     move_show(diff->move, "scanning", "Looking for keys that only kvd has");

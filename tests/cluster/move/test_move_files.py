@@ -2,6 +2,7 @@
 
 import gzip
 import os
+import re
 import struct
 import subprocess
 import time
@@ -169,6 +170,7 @@ def test_diff_names_each_difference(move):
     old = move.redis(program=OLD)
     fill(old, (3, 40000))
     move.run("import", old.save())
+    keys_count = int(re.search(r"(\d+) keys compared", move.run("diff", old.url))[1])
     run_all(move.kvd, ["PFCOUNT hll", "SET extra 1", "DEL set", "PERSIST hash", "XACK stream g 1", "SET zset 1", "SELECT 2", "LSET list 7 m8",
                        "LSET list 8 m7", "ZINCRBY zset 0.001 m9", "XGROUP SETID stream g 9", "SELECT 200", "SET far 1"])
     for other in (old.url, old.save()):
@@ -177,3 +179,4 @@ def test_diff_names_each_difference(move):
             '"extra" 0 is only in kvd', '"set" 0 is missing in kvd', '"hash" 0 has another expiry', '"stream" 0 has other consumer groups',
             '"zset" 0 has another type', '"list" 2 has other content', '"zset" 2 has other content', '"stream" 2 has other consumer groups',
             '"far" 200 is only in kvd'}
+        assert f"{keys_count + 2} keys compared: 9 differ" in text
