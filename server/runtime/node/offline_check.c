@@ -138,7 +138,9 @@ static void examine(struct fitness *fitness, struct config *config)
     examine_disk(fitness, config->data);
     own_machine_follow_settings(&fitness->nodes[0].facts, config, startup_clients_possible(config));
     for (uint32_t i = 0; i < config->joins_count; i++) {
-        examine_link(fitness, &config->joins[i], config->cluster[0] == '\0');
+        if (!config_is_own_address(config, &config->joins[i])) {
+            examine_link(fitness, &config->joins[i], config->cluster[0] == '\0');
+        }
     }
     for (uint32_t i = 0; i < config->members_count; i++) {
         if (config->members[i].node_id != config->id) {

@@ -172,6 +172,8 @@ void config_follow_disk(struct config *config, const struct log_identity *identi
 /* Before that, for a node that has given up its log: it never forms a cluster, and its id is as with
  * `auto`. */
 void config_only_rejoin(struct config *config);
+/* Whether others reach this node at that bus address. */
+bool config_is_own_address(const struct config *config, const struct replica_member *member);
 
 /* A node without a bus has nobody to get its data from. */
 static inline bool config_can_repair(const struct config *config)

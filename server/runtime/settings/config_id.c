@@ -64,6 +64,11 @@ void config_note_address(struct config *config)
     }
 }
 
+bool config_is_own_address(const struct config *config, const struct replica_member *member)
+{
+    return has_same_address(member, &config->proposed);
+}
+
 /* It knows the others by `cluster`. False: that does not have its id. */
 static bool take_cluster(struct config *config)
 {
@@ -90,7 +95,7 @@ static void join_others(struct config *config)
         config->joins_count = 0;
     }
     for (uint32_t i = 0; i < config->cluster_count; i++) {
-        if (!has_same_address(&config->cluster_members[i], &config->proposed)) {
+        if (!config_is_own_address(config, &config->cluster_members[i])) {
             config->joins[config->joins_count++] = config->cluster_members[i];
         }
     }

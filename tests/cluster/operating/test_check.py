@@ -140,6 +140,14 @@ def test_what_is_wrong_with_a_machine(slow_disk, tmp_path):
     assert check_machine("--no-such", "setting").returncode == EXIT_USAGE
 
 
+def test_a_machine_with_a_new_disk_does_not_look_for_itself(scratch):
+    ports = free_ports(2)
+    own, other = ("127.0.0.1:%d" % port for port in ports)
+    said = check_machine("--data", scratch, "--join", f"{own},{other}", "--id", "auto", "--bus-listen", own)
+    release_ports(ports)
+    assert f"{other} cannot be reached" in said.stdout and f"{own} cannot" not in said.stdout
+
+
 def test_an_address_of_another_cluster():
     with Cluster(3, STEADY) as one, Cluster(4, STEADY) as other:
         for node in other.nodes[:3]:
