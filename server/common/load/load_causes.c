@@ -118,9 +118,7 @@ static bool find_large_values(const struct search *search, enum load_kind kind, 
         if (amount->large_calls > 0) {
             const struct load_label label = load_names_label(search->view, kind, &top.rows[i]->name);
 
-            tell(search, "large-values",
-                 "Values are very large: a call %s %s moves %.1f MiB, and such calls %" PRIu64
-                 " MiB a second.",
+            tell(search, "large-values", "%s %s moves %.1f MiB, and such calls %" PRIu64 " MiB a second.",
                  words, label.text, (double)amount->large_bytes / (double)amount->large_calls / MIB,
                  rate / MIB);
             return true;
@@ -300,8 +298,8 @@ void load_causes_find(struct load_causes *causes, const struct node_view *view)
         tell(&search, "paused", "Writes are held by CLIENT PAUSE.");
     }
     const bool has_script = find_script(&search);
-    if (!find_large_values(&search, LOAD_KEYS, "on the key")) {
-        (void)find_large_values(&search, LOAD_COMMANDS, "of");
+    if (!find_large_values(&search, LOAD_KEYS, "Values are very large: a call on the key")) {
+        (void)find_large_values(&search, LOAD_COMMANDS, "Requests or replies are very large: a call of");
     }
     find_waiting(&search, STAGE_COLD_READ, "cold-data", "Commands read data that is not in memory");
     find_waiting(&search, STAGE_CHECKPOINT, "checkpoint", "Writes wait for checkpoints");

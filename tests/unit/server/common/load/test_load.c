@@ -51,6 +51,8 @@ static const struct trouble TROUBLES[] = {
      .name = NAME("secret"), .amount = {{300, 1, 1}, .samples = 4}},
     {"Values are very large: a call on the key \"v\" moves 4.0 MiB, and such calls 8 MiB a second.", 1,
      .kind = LOAD_KEYS, .name = NAME("v"), .amount = {{50, 1, 8 << 20}, 4, 2, 8 << 20}},
+    {"Requests or replies are very large: a call of keys moves 4.0 MiB, and such calls 8 MiB a second.", 1,
+     .kind = LOAD_COMMANDS, .name = NAME("keys"), .amount = {{50, 1, 8 << 20}, 4, 2, 8 << 20}},
     {"The client \"job\" of user shop at host sends 90 % of all commands, 2700 a second.", 2,
      .kind = LOAD_CLIENTS, .name = NAME("shop\0host\0job"), .amount = {{2700, 1, 1}, .samples = 4}},
 };
