@@ -1,8 +1,10 @@
 /* commands_generic.c: DEL, EXISTS, TYPE, DBSIZE, FLUSHALL, and kvd's own purge. */
 #include "command_text.h"
 #include "import_row.h"
+#include "item_limits.h"
 #include "key_access.h"
 #include "key_rows.h"
+#include "pace.h"
 #include "purge.h"
 #include "storage_bytes.h"
 #include "upload.h"
@@ -33,6 +35,9 @@ void command_exists(struct command_context *context)
         struct map_value value;
         if (key_find(context, &context->arguments[i], &value)) {
             found++;
+        }
+        if (!items_may_work(context, PACE_LOOKUP)) {
+            return;
         }
     }
     reply_integer(context->reply, found);

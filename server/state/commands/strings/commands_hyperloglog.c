@@ -8,6 +8,7 @@
 #include "command_text.h"
 #include "hyperloglog.h"
 #include "key_access.h"
+#include "map_pace.h"
 #include "number_parse.h"
 #include "string_rows.h"
 
@@ -74,6 +75,9 @@ static const char *collect_keys(struct command_context *context, uint8_t registe
     for (uint32_t i = 1; i < context->arguments_count; i++) {
         struct map_value value;
         map_release(context->map, mark);
+        if (!pace_note(map_pace(context->map), PACE_LOOKUP)) {
+            return ERROR_ABANDONED;
+        }
         if (!key_find_string(context, &context->arguments[i], &value)) {
             continue;
         }

@@ -29,13 +29,14 @@ struct result {
     size_t count;
 };
 
-/* False: one of the keys holds another type. */
+/* False: one of the keys holds another type, or the task has stopped. */
 static bool count_members(struct sets *sets)
 {
     struct open_key open;
     sets->smallest_count = UINT64_MAX;
     for (uint32_t i = 0; i < sets->count; i++) {
-        if (!open_key_begin(&open, sets->context, &sets->keys[i], COLLECTION_SET)) {
+        if (!items_may_work(sets->context, PACE_LOOKUP) ||
+            !open_key_begin(&open, sets->context, &sets->keys[i], COLLECTION_SET)) {
             return false;
         }
         if (open_key_count(&open) < sets->smallest_count) {

@@ -134,7 +134,7 @@ static bool read_arguments(struct algebra *algebra)
     }
     algebra->inputs_count = (uint32_t)count;
     algebra->inputs = allocate(algebra->inputs_count * sizeof *algebra->inputs);
-    for (uint32_t i = 0; i < algebra->inputs_count && context->refusal == NULL; i++) {
+    for (uint32_t i = 0; i < algebra->inputs_count && items_may_work(context, PACE_LOOKUP); i++) {
         algebra->inputs[i] = (struct input){.key = &keys[i], .weight = 1};
         context->refusal = count_members(context, &algebra->inputs[i]);
     }
