@@ -82,7 +82,11 @@ func (r Report) Failures() (rows []Failure) {
 	places := map[Failure][]string{}
 	add := func(title string, all Runs) {
 		for row, checks := range all.failures() {
-			places[row] = append(places[row], title+": "+list(checks))
+			if where := places[row]; title == runs.ValkeyWaitAOF && len(where) == 1 && where[0] == runs.Valkey+": "+list(checks) {
+				where[0] = "Both Valkeys: " + list(checks)
+			} else {
+				places[row] = append(where, title+": "+list(checks))
+			}
 		}
 	}
 	for _, all := range r.Systems()[1:] {

@@ -39,6 +39,12 @@ func TestEachFailedCheckIsExplainedByItsWorstFinding(t *testing.T) {
 	expect(t, r, false, "An acknowledged job")
 }
 
+func TestTheSameFailuresOfBothValkeysAreNamedOnce(t *testing.T) {
+	r := Report{Compared: Runs{result(runs.Kvd), result(runs.Valkey, "appends: a lost write", "jobs: a lost job", "groups: a lost job"),
+		result(runs.ValkeyWaitAOF, "appends: a lost write", "jobs: a lost job"), result(runs.Etcd)}}
+	expect(t, r, true, "| Both Valkeys: appends | An acknowledged write", "| Valkey: groups, jobs. Valkey with WAITAOF: jobs | An acknowledged job")
+}
+
 func TestAnUndecidedHistoryIsNeitherAViolationNorAPass(t *testing.T) {
 	r := Report{Compared: Runs{result(runs.Kvd), result(runs.Valkey), result(runs.ValkeyWaitAOF), result(runs.Etcd)}}
 	expect(t, r, true, "checked all", "**0 violations**")
