@@ -119,8 +119,10 @@ static void reload(struct node *node, const char *name, const char *value)
     assert_int_equal(kill(node->child.pid, SIGHUP), 0);
     for (int tries = 0; strstr(line, " what=settings") == NULL; tries++) {
         assert_true(tries < 100000);
-        clearerr(node->log);
-        if (fgets(line, sizeof line, node->log) == NULL) {
+        const long start = ftell(node->log);
+        if (fgets(line, sizeof line, node->log) == NULL || feof(node->log)) {
+            line[0] = '\0'; /* a line that crosses a page of the file appears in two steps */
+            assert_int_equal(fseek(node->log, start, SEEK_SET), 0);
             (void)usleep(300);
         }
     }
