@@ -64,7 +64,11 @@ def boot(machine: str) -> None:
 def cut_power(machine: str) -> None:
     """Its cable goes first, so that no connection is closed."""
     run(f"ip link delete {machine}")
-    os.kill(int((folder() / machine / "pid").read_text()), signal.SIGKILL)
+    file = folder() / machine / "pid"
+    pid = int(file.read_text())
+    file.unlink()
+    os.kill(pid, signal.SIGKILL)
+    wait_for(f"the end of {machine}", lambda: not Path(f"/proc/{pid}").exists())  # its first process is the last to go
 
 
 def start_control_plane() -> None:
@@ -126,8 +130,8 @@ def main(tools: str, images: str, *command: str) -> int:
             print(run("tail -n 8 *.log m1/*.log m1/log/{containerd,kube*}; kubectl get events -A | tail -n 20"))
             raise
         finally:
-            run("kill -KILL $(cat m?/pid) || true")
-            time.sleep(2)
+            for file in list(folder().glob("m?/pid")):
+                cut_power(file.parent.name)
 
 
 if __name__ == "__main__":
