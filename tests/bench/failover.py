@@ -17,6 +17,7 @@ from systems import running
 from workload import WriterLoad
 
 CLIENTS = 4
+SETTLE_S = 0.4  # a node that has just started may have promised a lease, and a new leader waits for that to end
 
 
 def caught_up(cluster, node):
@@ -34,7 +35,7 @@ def kill_leaders(bench, cluster, load):
     times = []
     for number in range(1, bench.level.faults + 1):
         leader = cluster.wait_for_leader()
-        time.sleep(0.1)
+        time.sleep(SETTLE_S)
         begun = time.monotonic()
         leader.kill9()
         times.append(load.wait_for_success(time.monotonic(), wait_until) - begun)
@@ -65,7 +66,7 @@ def hand_over(bench, cluster, load):
     moments = []
     for number in range(1, bench.level.faults + 1):
         leader = cluster.wait_for_leader()
-        time.sleep(0.2)
+        time.sleep(SETTLE_S)
         moments.append(time.monotonic())
         leader.terminate()
         assert leader.wait_exit() == 0
