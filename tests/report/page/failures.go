@@ -9,9 +9,11 @@ import (
 	"report/runs"
 )
 
-// effects say what an application sees of a finding, the worst one of each check first. A failover that drops writes can cause
-// each of them, and Valkey's manual warns of that.
-var effects = []struct{ finding, sentence string }{
+// effect says what an application sees of a finding.
+type effect struct{ finding, sentence string }
+
+// effects has the worst one of each check first. A failover that drops writes can cause each of them, and Valkey's manual warns of that.
+var effects = []effect{
 	{"appends: a lost write", "An acknowledged write was lost"},
 	{"appends: (incompatible order|lost update|G-single.*|G2.*|G.*-realtime)", "A transaction worked on data that was out of date, or later lost"},
 	{"appends: incompatible order in a read", "A transaction that only read saw a write that was later lost"},
@@ -25,13 +27,28 @@ var effects = []struct{ finding, sentence string }{
 	{".*: not linearizable", "Replies about one key contradicted each other, as when a write is seen and then lost"},
 }
 
+// surprises are not explained by dropped writes. Someone has to read the history, because the fault may be the test's own.
+var surprises = []effect{
+	{"appends: (half a transaction|G1b)|bank: a wrong total", "Only a part of a transaction was seen"},
+	{"appends: (G0|G1c|internal)|bank: an overdraft", "Transactions behaved as if they had not run one at a time"},
+	{"appends: a repeated write", "A write took effect twice"},
+	{"appends: G1a|.*: a refused (job|message)", "A write that was refused took effect"},
+	{".*: a (value|job) from nowhere", "A client got data that nobody had written"},
+	{".*: a stuck job", "A job stayed in its queue while a worker waited"},
+	{".*: a job that its worker was not told of", "A job left its queue, and no worker got it"},
+	{"messages: .*", "A subscriber missed a message, or got it twice, out of order or by mistake"},
+	{".*: an unexpected reply", "A client got a reply that the test does not know"},
+	{"nodes: no recovery|.*: no final read", "The cluster did not serve again in time"},
+	{"clients: no success", "One kind of request never succeeded"},
+}
+
 // Failure is a row of the table that explains the failed checks of other systems.
 type Failure struct{ Where, Seen, IsPromised string }
 
-// effectOf returns a place in effects, or -1.
-func effectOf(name string) int {
-	for place, effect := range effects {
-		if regexp.MustCompile("^(" + effect.finding + ")$").MatchString(name) {
+// placeIn returns the place of a finding's effect, or -1.
+func placeIn(table []effect, finding history.Finding) int {
+	for place, effect := range table {
+		if regexp.MustCompile("^(" + effect.finding + ")$").MatchString(finding.Subject + ": " + finding.Kind) {
 			return place
 		}
 	}
@@ -49,7 +66,15 @@ func isPromised(system, check string) string {
 	return "yes"
 }
 
-// failures has the checks for each row. A finding without a sentence keeps its name, and is never hidden behind another.
+// surprise has a sentence for a finding that is not in effects.
+func surprise(finding history.Finding) string {
+	if place := placeIn(surprises, finding); place >= 0 {
+		return surprises[place].sentence
+	}
+	return "The check reported " + finding.Kind
+}
+
+// failures has the checks for each row. A surprise is never hidden behind another finding.
 func (all Runs) failures() map[Failure]map[string]bool {
 	kinds, worst, rows := map[history.Finding]bool{}, map[string]int{}, map[Failure]map[string]bool{}
 	add := func(check string, row Failure) {
@@ -64,9 +89,9 @@ func (all Runs) failures() map[Failure]map[string]bool {
 		}
 	}
 	for finding := range kinds {
-		place := effectOf(finding.Subject + ": " + finding.Kind)
+		place := placeIn(effects, finding)
 		if place < 0 {
-			add(finding.Subject, Failure{Seen: "The check reported " + finding.Kind, IsPromised: "not known"})
+			add(finding.Subject, Failure{Seen: surprise(finding), IsPromised: "not known"})
 		} else if other, exists := worst[finding.Subject]; !exists || place < other {
 			worst[finding.Subject] = place
 		}
@@ -92,7 +117,7 @@ func (r Report) Failures() (rows []Failure) {
 	for _, all := range r.Systems()[1:] {
 		add(all.System(), all)
 	}
-	add("Clock jumps", r.Clocks)
+	add("Valkey with clock jumps", r.Clocks)
 	for row, where := range places {
 		row.Where = strings.Join(where, ". ")
 		rows = append(rows, row)

@@ -30,12 +30,13 @@ func expect(t *testing.T, r Report, isThere bool, parts ...string) {
 func TestEachFailedCheckIsExplainedByItsWorstFinding(t *testing.T) {
 	r := Report{Clocks: Runs{result(runs.ValkeyWaitAOF, "locks: not linearizable", "locks: two holders")}, Compared: Runs{
 		result(runs.Kvd),
-		result(runs.Valkey, "appends: incompatible order in a read", "appends: a lost write", "appends: G1b"),
+		result(runs.Valkey, "appends: incompatible order in a read", "appends: a lost write", "appends: G1b", "bank: a new kind"),
 		result(runs.ValkeyWaitAOF, "appends: incompatible order in a read", "locks: not linearizable", "jobs: a lost job that was not acknowledged"),
 		result(runs.Etcd, "appends: a lost write")}}
 	expect(t, r, true, "| Valkey: appends | An acknowledged write was lost | no |", "| etcd: appends | An acknowledged write was lost | yes |",
-		"| Valkey: appends | The check reported G1b | not known |", "| Valkey with WAITAOF: appends | A transaction that only read",
-		"| Valkey with WAITAOF: locks | Replies about a lock", "| Valkey with WAITAOF: jobs | A worker got a job", "| Clock jumps: locks | Two clients")
+		"| Valkey: appends | Only a part of a transaction was seen | not known |", "| Valkey: bank | The check reported a new kind | not known |",
+		"| Valkey with WAITAOF: appends | A transaction that only read", "| Valkey with clock jumps: locks | Two clients",
+		"| Valkey with WAITAOF: locks | Replies about a lock", "| Valkey with WAITAOF: jobs | A worker got a job")
 	expect(t, r, false, "An acknowledged job")
 }
 
