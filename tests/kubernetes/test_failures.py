@@ -8,9 +8,15 @@ from machines import boot, cut_power, put_name_servers_on, wait_for
 from release import manual
 
 
+def fill_the_caches(kvd, pod):
+    """A name server that was asked before the pod existed denies its name for 30 s."""
+    lookups = f"for pod in 0 1 2; do kubectl exec kvd-$pod -- getent ahosts {pod}.kvd.{kvd.namespace}.svc; done"
+    wait_for(f"the name of {pod}", lambda: kvd.attempt(lookups).returncode == 0)
+
+
 def delete_and_time(kvd, pod):
     """Seconds from the start of its container until it has served a write. Kubernetes rounds the start down."""
-    kvd.run(f"for pod in 0 1 2; do kubectl exec kvd-$pod -- getent ahosts {pod}.kvd.{kvd.namespace}.svc; done")  # fills the caches
+    fill_the_caches(kvd, pod)
     address = kvd.pods()[pod]["status"]["podIP"]
     kvd.run(f"kubectl delete pod {pod}")
     wait_for("a write", lambda: kvd.ask("SET", "k", "v", pod=pod) == "OK")
@@ -21,6 +27,8 @@ def delete_and_time(kvd, pod):
 
 def test_pods_are_deleted(kvd):
     kvd.install()
+    for pod in kvd.pods():
+        fill_the_caches(kvd, pod)
     application = Application(kvd)
     with application.running("the leader's pod is deleted, three times"):
         seconds = [delete_and_time(kvd, kvd.leader()) for _ in range(3)]
