@@ -132,9 +132,9 @@ def test_an_archive_runs_once_it_is_enabled_and_outlives_the_package(start: Star
     install(node)
     assert "disabled" in node.shell("systemctl is-enabled kvd-archive || true")
     node.run("systemctl", "enable", "--now", "kvd-archive")
-    eventually(lambda: ".kvd\n" in node.shell("ls /var/lib/kvd-archive"), "there is no backup")
+    eventually(lambda: ".kvd\n" in node.shell("ls /var/lib/kvd-archive", check=False), "there is no backup")
     kvcli(node, "flushall")
-    eventually(lambda: "FLUSHALL" in node.shell("kvcli archive /var/lib/kvd-archive --find"), "the log is not followed")
+    eventually(lambda: "FLUSHALL" in node.shell("kvcli archive /var/lib/kvd-archive --find", check=False), "the log is not followed")
     assert "/var/lib/kvd-archive are kept" in node.shell("dpkg --purge kvd")
     assert node.shell("find /var/lib/kvd-archive ! -user root") == ""
 
