@@ -12,7 +12,7 @@ import (
 // effect says what an application sees of a finding.
 type effect struct{ finding, sentence string }
 
-// effects has the worst one of each check first. A failover that drops writes can cause each of them, and Valkey's manual warns of that.
+// effects are those that a failover can cause if it drops writes, as Valkey's manual warns. The worst one of each check comes first.
 var effects = []effect{
 	{"appends: a lost write", "An acknowledged write was lost"},
 	{"appends: (incompatible order|lost update|G-single.*|G2.*|G.*-realtime)", "A transaction worked on data that was out of date, or later lost"},
