@@ -88,7 +88,7 @@ def start_control_plane() -> None:
         --service-account-signing-key-file=key --service-cluster-ip-range=10.3.0.0/16,fd00:3::/112
         --kubelet-preferred-address-types=InternalIP --feature-gates=SizeBasedListCostEstimate=false""")
     wait_for("the API server", lambda: run("kubectl get --raw /readyz || true") == "ok")
-    for program in "kube-scheduler", "kube-controller-manager --flex-volume-plugin-dir=plugins":
+    for program in "kube-scheduler", "kube-controller-manager --flex-volume-plugin-dir=/run/plugins":
         start(folder(), f"{program} --kubeconfig=kubeconfig --secure-port=0 --leader-elect=false")
 
 
