@@ -4,7 +4,7 @@ import re
 import time
 
 from application import Application
-from machines import boot, cut_power, put_name_servers_on, wait_for
+from machines import boot, cut_power, put_name_servers_on, run, wait_for
 from release import manual
 
 
@@ -37,6 +37,24 @@ def test_pods_are_deleted(kvd):
     with application.running("all pods are deleted", keeps_majority=False):
         kvd.run("kubectl delete pod -l app.kubernetes.io/name=kvd")
         kvd.wait_until_whole()
+
+
+def test_two_followers_cannot_reach_each_other(kvd):
+    """The cluster serves, but would not survive the loss of its leader."""
+    kvd.install("spread.machines=required")
+    kvd.run("helm test kvd")
+    leader = kvd.leader()
+    followers = {name: pod["status"]["podIP"] for name, pod in kvd.pods().items() if name != leader}
+    one, other = followers.values()
+    rules = f"rule ACTION from {one} to {other} blackhole\nrule ACTION from {other} to {one} blackhole\n"
+    run("ip -batch -", rules.replace("ACTION", "add"))
+    try:
+        wait_for("a lost connection", lambda: b"connected=no" in kvd.ask("RAFT", "STATUS", pod=min(followers)))
+        assert kvd.attempt("helm test kvd").returncode != 0
+        assert "%s is not connected to %s" % tuple(sorted(followers)) in kvd.run("kubectl logs kvd-test")
+    finally:
+        run("ip -batch -", rules.replace("ACTION", "delete"))
+    kvd.run("helm test kvd")
 
 
 def test_a_machine_is_drained(kvd):
