@@ -9,6 +9,7 @@ import argparse
 import contextlib
 import ctypes
 import json
+import mmap
 import os
 import random
 import re
@@ -17,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 import types
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -36,6 +37,7 @@ MEMORY_MIB = 256
 STORED = {"session": (1_950_000, 1_950_000), "sorted": (600_000, 100), "hash": (1_000_000, 1_000_000), "list": (1_200_000, 60_000)}  # items, keys
 REQUESTS = {"get": "`GET` of a session", "session": "`SET EX` over a session", "sorted": "`ZADD`", "hash": "`HSET`", "list": "`LPUSH`"}
 REQUESTS_COUNT = 100_000
+MAP_LOCKED = 0x2000
 
 
 def items(kind: str, count: int, keys: int) -> Iterator[Command]:
@@ -95,6 +97,16 @@ def requests_of(kind: str, scale: float) -> list[Command]:
     return [(b"GET", b"session:" + token(key)) if kind == "get" else KINDS[kind].write(key, random.getrandbits(40)) for key in keys]
 
 
+@contextlib.contextmanager
+def in_memory(paths: Iterable[Path]) -> Iterator[None]:
+    """To read the files is not enough: some virtual machines drop cached pages although memory is free."""
+    with contextlib.ExitStack() as stack:
+        for path in paths:
+            with path.open("rb") as file:
+                stack.enter_context(mmap.mmap(file.fileno(), 0, mmap.MAP_SHARED | MAP_LOCKED, mmap.PROT_READ))
+        yield
+
+
 def cost_of(pid: int, client: Any, commands: list[Command], node: Any = None) -> Usage:
     before = Usage.of(pid)
     send(client, commands, 50)
@@ -110,8 +122,8 @@ def kvd_costs(kinds: list[str], scale: float) -> Iterator[tuple[Usage, Usage]]:
             with node.connect() as client:
                 send(client, stored(kind, scale))
                 save(node)
-                subprocess.run(["cat", *Path(node.directory).glob("map-*/data.mdb")], stdout=subprocess.DEVNULL, check=True)
-                cached = cost_of(node.process.pid, client, requests_of(kind, scale), node)
+                with in_memory(Path(node.directory).glob("map-*/data.mdb")):
+                    cached = cost_of(node.process.pid, client, requests_of(kind, scale), node)
             with Limits() as limits:
                 limits.reboot(cluster, MEMORY_MIB)
                 with node.connect() as client:
@@ -145,8 +157,8 @@ def rocks_costs(kinds: list[str], scale: float) -> Iterator[tuple[Usage, Usage]]
             rocks = Rocks(directory)
             rocks.run(stored(kind, scale))
             rocks.close()
-            subprocess.run(["cat", *Path(directory).glob("*.sst")], stdout=subprocess.DEVNULL, check=True)
-            cached = rocks_cost(directory, kind, scale)
+            with in_memory(Path(directory).glob("*.sst")):
+                cached = rocks_cost(directory, kind, scale)
             empty_page_cache(child)
             said = subprocess.check_output([*child.prefix, sys.executable, __file__, "requests", f"--rocks={directory}", f"--scale={scale}", "--only", kind])
             yield cached, Usage(**json.loads(said))
