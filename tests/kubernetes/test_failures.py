@@ -39,21 +39,20 @@ def test_pods_are_deleted(kvd):
         kvd.wait_until_whole()
 
 
-def test_two_followers_cannot_reach_each_other(kvd):
+def test_a_follower_cannot_dial_the_other(kvd):
     """The cluster serves, but would not survive the loss of its leader."""
     kvd.install("spread.machines=required")
     kvd.run("helm test kvd")
-    leader = kvd.leader()
-    followers = {name: pod["status"]["podIP"] for name, pod in kvd.pods().items() if name != leader}
-    one, other = followers.values()
-    rules = f"rule ACTION from {one} to {other} blackhole\nrule ACTION from {other} to {one} blackhole\n"
-    run("ip -batch -", rules.replace("ACTION", "add"))
+    leader, pods = kvd.leader(), kvd.pods()
+    one, other = sorted(set(pods) - {leader})
+    rule = f"from {pods[one]['status']['podIP']} to {pods[other]['status']['podIP']} ipproto tcp dport 17000 blackhole"
+    run(f"ip rule add {rule}")
     try:
-        wait_for("a lost connection", lambda: b"connected=no" in kvd.ask("RAFT", "STATUS", pod=min(followers)))
+        wait_for("a lost connection", lambda: b"problem_" in kvd.ask("RAFT", "STATUS", pod=one))
         assert kvd.attempt("helm test kvd").returncode != 0
-        assert "%s is not connected to %s" % tuple(sorted(followers)) in kvd.run("kubectl logs kvd-test")
+        assert f"{one} is not connected to {other}" in kvd.run("kubectl logs kvd-test")
     finally:
-        run("ip -batch -", rules.replace("ACTION", "delete"))
+        run(f"ip rule delete {rule}")
     kvd.run("helm test kvd")
 
 
