@@ -32,6 +32,15 @@ enum storage_status storage_fail_errno(struct storage_error *error, const char *
     return storage_fail(error, STORAGE_FAILED, "%s: cannot %s: %s", path, doing, strerror(errno));
 }
 
+enum storage_status storage_fail_read(struct storage_error *error, int reason, const char *path)
+{
+    const bool is_bad_block =
+        reason == EIO || reason == EBADMSG || reason == EUCLEAN || reason == EILSEQ || reason == EBADE;
+
+    return storage_fail(error, is_bad_block ? STORAGE_UNREADABLE : STORAGE_FAILED,
+                        "%s: cannot read a file: %s", path, strerror(reason));
+}
+
 enum storage_status storage_fail_unfinished(struct storage_error *error, int reason, const char *path,
                                             const char *doing)
 {

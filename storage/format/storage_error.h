@@ -21,6 +21,10 @@ enum storage_status storage_fail(struct storage_error *error, enum storage_statu
 /* A system call failed; reads errno. Always STORAGE_FAILED. */
 enum storage_status storage_fail_errno(struct storage_error *error, const char *path, const char *doing);
 
+/* Bytes of a file could not be read, with this errno. STORAGE_UNREADABLE if that is how a disk or a file
+ * system reports a bad block, else STORAGE_FAILED. */
+enum storage_status storage_fail_read(struct storage_error *error, int reason, const char *path);
+
 /* For a file that is not live yet, by errno: a full disk is STORAGE_FULL. */
 enum storage_status storage_fail_unfinished(struct storage_error *error, int reason, const char *path,
                                             const char *doing);

@@ -238,8 +238,7 @@ enum storage_status storage_read_at(int file, uint8_t *bytes, size_t size, uint6
     if (result == ENODATA) {
         return storage_fail(error, STORAGE_FAILED, "%s: a file ends too early", path);
     }
-    errno = result;
-    return result == 0 ? STORAGE_OK : storage_fail_errno(error, path, "read a file");
+    return result == 0 ? STORAGE_OK : storage_fail_read(error, result, path);
 }
 
 enum storage_status storage_read_text(const char *path, char *text, size_t room, struct storage_error *error)

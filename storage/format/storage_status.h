@@ -11,7 +11,8 @@ enum storage_status {
     STORAGE_OUTDATED,     /* older than what is there already: refused, nothing was changed */
     STORAGE_INCOMPATIBLE, /* a format or an identity that is not ours: refuse, change nothing */
     STORAGE_CORRUPT,      /* a checksum or a structure is wrong: stop, keep the files for inspection */
-    STORAGE_FAILED,       /* the system refused or broke: open failed, EIO, failed commit */
+    STORAGE_UNREADABLE,   /* the disk has failed to give bytes that a file has. That may pass */
+    STORAGE_FAILED,       /* the system refused or broke: open failed, no memory, a failed write or sync */
 };
 
 /* The two that a node stores. */

@@ -78,8 +78,10 @@ void report_send(struct replica *replica, const struct peer *peer)
     fill_report(replica, &message.report);
     if (peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_REPAIRS) {
         const struct report_of_repair *repair = &replica->reports->repair;
+        const bool is_known = repair->state <= BUS_REPAIR_IN_DOUBT ||
+                              peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_TURNS;
 
-        message.report.repair = repair->state;
+        message.report.repair = is_known ? repair->state : BUS_REPAIR_COPYING;
         message.report.wanted_index = repair->source == peer->member.node_id ? repair->wanted_index : 0;
     }
     replica->io.send(replica->io.context, peer->member.node_id, &message);

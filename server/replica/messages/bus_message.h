@@ -15,7 +15,8 @@
 
 enum {
     /* docs/internals/formats.md says what each version adds. */
-    BUS_PROTOCOL_VERSION = 14,
+    BUS_PROTOCOL_VERSION = 15,
+    BUS_PROTOCOL_VERSION_OF_TURNS = 15,      /* nodes give up their logs in turn; more states of a repair */
     BUS_PROTOCOL_VERSION_OF_REPAIRS = 14,    /* in reports and refusals */
     BUS_PROTOCOL_VERSION_OF_SUCCESSORS = 14, /* a refusal names the node that has taken over */
     BUS_PROTOCOL_VERSION_OF_SLOW_LOGS = 14,  /* CLIENTS may carry SLOWLOG */
@@ -138,6 +139,7 @@ struct bus_hello {
     uint8_t proof[BUS_PROOF_BYTES];
     uint64_t membership_index; /* of the entry that set the members that it goes by; 0: those that formed */
     bool joins_as_standby;
+    bool keeps_old_log;                    /* it joins, and gives up its damaged log when it is added */
     bool joining;                          /* it asks to be added, and has never been a member */
     bool snapshot;                         /* this connection brings a snapshot, and nothing else */
     char bus_host[BUS_HOST_BYTES_MAX + 1]; /* where its bus is reached; "" and 0: not known */
@@ -201,15 +203,18 @@ struct bus_formation {
     struct bus_member members[RAFT_NODES_MAX];
 };
 
-/* What a member says of itself, to everybody, again and again. */
 /* What a node does about damage. On-wire numbers. */
 enum bus_repair {
     BUS_REPAIR_NONE,
     BUS_REPAIR_COPYING,  /* it gets the data from another member */
     BUS_REPAIR_NO_COPY,  /* it would, but no healthy one answers */
     BUS_REPAIR_IN_DOUBT, /* about the end of its log */
+    /* Since version 15. Older nodes are told COPYING. */
+    BUS_REPAIR_NO_ROOM,  /* its disk has no room for the copy */
+    BUS_REPAIR_CHECKING, /* it reads its files again, to see whether they are damaged */
 };
 
+/* What a member says of itself, to everybody, again and again. */
 struct bus_report {
     bool low_space;        /* its disk is nearly full: it wants no data that grows */
     uint64_t digest_index; /* an entry that it has applied, 0: none yet ... */

@@ -12,6 +12,7 @@
  *   | since version 12: the replica ports, in the same form
  *   | since version 13: u64 request-memory | the role ports
  *   | since version 14: u8 it joins as a standby
+ *   | since version 15: u8 it keeps an old log
  *
  * A HELLO of a newer protocol version may be longer than ours: what follows is skipped here, and only here,
  * so that an old node can answer a new one with "version" instead of silence.
@@ -99,6 +100,9 @@ void hello_codec_encode(struct byte_buffer *out, const struct bus_hello *hello)
     encode_plain(out, &hello->plain, LIST_OF_ROLE_PORTS);
     if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_JOIN_AS) {
         put_number(out, hello->joins_as_standby, 1);
+    }
+    if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_TURNS) {
+        put_number(out, hello->keeps_old_log, 1);
     }
 }
 
@@ -188,9 +192,12 @@ bool hello_codec_decode(struct cursor *cursor, struct bus_hello *hello)
     }
     const uint64_t role =
         hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_JOIN_AS ? take_number(cursor, 1) : 0;
+    const uint64_t old_log =
+        hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_TURNS ? take_number(cursor, 1) : 0;
 
     hello->joins_as_standby = role == 1;
-    if (hello->rules_version_min > hello->rules_version || role > 1) {
+    hello->keeps_old_log = old_log == 1;
+    if (hello->rules_version_min > hello->rules_version || role > 1 || old_log > 1) {
         return false;
     }
     if (!cursor->failed && hello->protocol_version > BUS_PROTOCOL_VERSION) {

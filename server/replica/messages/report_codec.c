@@ -27,5 +27,5 @@ bool report_codec_decode(struct cursor *cursor, struct bus_report *report)
     report->digest = take_number(cursor, 8);
     report->repair = (enum bus_repair)repair;
     report->wanted_index = repair == BUS_REPAIR_NONE ? 0 : take_number(cursor, 8);
-    return !cursor->failed && repair <= BUS_REPAIR_IN_DOUBT && (flags & ~(uint64_t)FLAG_LOW_SPACE) == 0;
+    return !cursor->failed && repair <= BUS_REPAIR_CHECKING && (flags & ~(uint64_t)FLAG_LOW_SPACE) == 0;
 }

@@ -55,6 +55,7 @@ static enum replica_exit exit_code(enum storage_status status)
     case STORAGE_CORRUPT:
         return REPLICA_EXIT_CORRUPT;
     case STORAGE_FULL:
+    case STORAGE_UNREADABLE:
     case STORAGE_FAILED:
         return REPLICA_EXIT_DISK;
     case STORAGE_LOCKED:
