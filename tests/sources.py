@@ -5,8 +5,8 @@ import re
 import subprocess
 from pathlib import Path
 
-LAST_CHECKED_RELEASE = "eaefe2ce"  # 0.5.0
-LAST_CHECKED_COMMIT = "1b9fdcacbc7c9811bbb9af39370b0b8bdc4cb3a6"  # only a commit that has passed CI may stand here
+LAST_CHECKED_RELEASE = "cc0a0854"  # 0.6.0
+LAST_CHECKED_COMMIT = "cc0a08549dd099fd5757f17baf55cc3ed28f509d"  # only a commit that has passed CI may stand here
 
 
 def tracked(pattern: str) -> list[Path]:
