@@ -292,7 +292,9 @@ $(B)/kvcli: $(B)/objects/client/main.o $(call libraries,$(SEES_client))
 	$(Q)$(link) $(CLIENT_LINK)
 
 # For the tarball (deploy/make-tarball). libbsd has arc4random, which libevent would take from glibc 2.36.
-static = -L$(STATIC_LIBRARIES)/usr/lib/$(shell $(CC) -print-multiarch) -Wl,-Bstatic $(filter-out -lm -lcjson,$(1)) -lbsd -lmd -Wl,-Bdynamic -lm
+static = -L$(STATIC_LIBRARIES)/usr/lib/$(shell $(CC) -print-multiarch) -Wl,-Bstatic $(filter-out -lm -lcjson,$(1)) -lbsd -lmd -Wl,-Bdynamic -lm \
+	$(if $(filter -llmdb,$(1)),-T $(LMDB_SCRIPT))
+LMDB_SCRIPT := server/runtime/system/lmdb_code.ld
 .PHONY: static-programs $(B)/static/kvd $(B)/static/kvcli # the libraries may be newer
 static-programs: $(B)/static/kvd $(B)/static/kvcli
 $(B)/static/kvd: $(B)/objects/server/main.o $(SERVER_LIBRARIES)
@@ -303,6 +305,10 @@ $(B)/static/kvcli: $(B)/objects/client/main.o $(call libraries,$(SEES_client))
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(link) $(STATIC_LIBRARIES)/cjson/cJSON.c $(call static,$(CLIENT_LINK) -ltinfo)
+$(B)/static/test_lmdb_code: $(B)/objects/tests/unit/server/runtime/system/test_lmdb_code.o $(call libraries,server/runtime/system) $(LMDB_SCRIPT)
+	@mkdir -p $(@D)
+	$(call say,LD,$@)
+	$(Q)$(link) -lcmocka $(call static,-llmdb -lxxhash)
 
 # A server that pretends to be the next release, for tests of upgrades (server/replica/members/versions.c).
 PRETEND := '-DKVD_TEST_RULES_VERSION=(COMMAND_RULES_VERSION + 1)' '-DKVD_TEST_BUS_VERSION=(BUS_PROTOCOL_VERSION + 1)' \
