@@ -108,8 +108,9 @@ static bool has_outgrown_data(const struct replica *replica)
 
 static bool is_urgent(const struct replica *replica)
 {
-    return map_durable_index(replica->map) <
-           max_u64(replica->checkpointing->urgent_index, replica->caches->uncounted_index);
+    const uint64_t asked = max_u64(replica->checkpointing->urgent_index, replica->snapshots->wanted_index);
+
+    return map_durable_index(replica->map) < max_u64(asked, replica->caches->uncounted_index);
 }
 
 static bool has_work(const struct replica *replica)

@@ -3,7 +3,7 @@
  *
  * Sending: the Raft core names a follower that needs entries which the log no longer has. The stream shows
  * the map as it is on disk. The map stays open until the stream ends, even if another map becomes the live
- * one.
+ * one. A node that has joined sends no map that lacks the members: it writes a checkpoint first.
  *
  * Receiving:
  * - SNAPSHOT_LOADING: the new map is loaded beside the live one, which goes on serving.
@@ -58,6 +58,14 @@ static const char *begin_sending(struct replica *replica, uint64_t peer_id)
     }
     if (snapshots->outgoing_count == SNAPSHOTS_OUTGOING_MAX) {
         return "enough others are being sent";
+    }
+    const uint64_t members_index = membership_snapshot_index(replica);
+    if (members_index == UINT64_MAX) {
+        return "this node has not applied the entry that added it";
+    }
+    if (map_durable_index(replica->map) < members_index) {
+        snapshots->wanted_index = members_index;
+        return "a checkpoint must put the members on disk first";
     }
     if (map_durable_index(replica->map) == 0 || replica->shutting_down) {
         return "there is nothing to send yet";

@@ -27,6 +27,7 @@ struct outgoing_snapshot {
 struct snapshots {
     struct outgoing_snapshot outgoing[SNAPSHOTS_OUTGOING_MAX];
     uint32_t outgoing_count;
+    uint64_t wanted_index; /* none can be sent until a checkpoint has this entry */
     enum { SNAPSHOT_NONE, SNAPSHOT_LOADING, SNAPSHOT_LOADED, SNAPSHOT_INSTALLING } state; /* incoming */
     uint64_t from;
     struct raft_entry_id upto;

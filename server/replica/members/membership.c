@@ -95,6 +95,17 @@ struct raft_payload *membership_first(const struct replica *replica)
     return membership_encode(&membership, &members);
 }
 
+/* A node that has joined does not know who formed the cluster. But an entry has added it, and from that entry
+ * on the map names the members. */
+uint64_t membership_snapshot_index(const struct replica *replica)
+{
+    if (replica->identity.members_count > 0) {
+        return 0;
+    }
+    return map_get_meta(replica->map)->membership_size > 0 ? replica->membership->first_set_index
+                                                           : UINT64_MAX;
+}
+
 struct raft_payload *membership_of_meta(const struct map_meta *meta, struct raft_entry_id *id)
 {
     struct raft_membership membership;
@@ -213,6 +224,9 @@ bool membership_apply(struct replica *replica, const struct raft_entry *entry)
     /* This counts even if the node was removed again meanwhile: after a restart it would find the same in the
      * log. */
     replica->membership->was_here = replica->membership->was_here || names_this_disk(replica, &members);
+    if (map_get_meta(replica->map)->membership_size == 0) {
+        replica->membership->first_set_index = entry->id.index;
+    }
     map_set_membership(replica->map, meta, META_HEAD_BYTES + payload->size);
     return true;
 }

@@ -18,9 +18,10 @@ struct membership {
     bool known;              /* false until the Raft core has told the first one */
     struct raft_entry_id id; /* of the entry that has set `members`; {0, 0}: the formation */
     uint64_t committed_index;
-    bool was_here;   /* a committed membership had this node with its present disk */
-    bool left;       /* a committed membership has removed this node */
-    bool asked_anew; /* it has asked to be added again; it may have been removed before that */
+    uint64_t first_set_index; /* of the first entry that ever set members; 0: not applied since the start */
+    bool was_here;            /* a committed membership had this node with its present disk */
+    bool left;                /* a committed membership has removed this node */
+    bool asked_anew;          /* it has asked to be added again; it may have been removed before that */
     struct catching_up {
         uint64_t node_id;                                  /* RAFT_NODE_NONE: unused */
         uint64_t term, target_index, heartbeats, begun_ms; /* heartbeats: rounds sent before it began */
@@ -48,6 +49,9 @@ enum storage_status membership_restore(const struct replica *replica, struct mem
 void membership_list_deinit(struct membership_list *list);
 /* True: it is a voter in the membership in effect. While voters change, the new ones count. */
 bool membership_is_voter(const struct replica *replica, uint64_t node_id);
+/* The map on disk must have this entry before it can be sent as a snapshot: the receiver needs to know its
+ * members. 0: any map will do. UINT64_MAX: this node has not applied such an entry yet. */
+uint64_t membership_snapshot_index(const struct replica *replica);
 /* The membership with which the cluster was formed; NULL: unknown. This and the next two return a reference
  * for the caller. */
 struct raft_payload *membership_first(const struct replica *replica);

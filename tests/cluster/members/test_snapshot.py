@@ -108,6 +108,28 @@ def test_a_node_joins_by_a_snapshot_under_load_and_pitfall_14_does_not_loop(caps
         report(capsys, "%d values were written over while it loaded" % written)
 
 
+def test_a_node_joins_while_one_that_has_just_joined_leads():
+    """That leader's data on disk names no members, and it does not know those that formed the cluster."""
+    with Growing(5, 3, {"log-tail-bytes": 1 << 20, "checkpoint-idle": "1h", **STEADY}) as cluster:
+        cluster.start()
+        fill(cluster.leader(), 4000)
+        cluster.wait_until_equal()
+        for node in cluster.running:
+            assert node.command("SAVE") == "OK"
+        wait_until(lambda: fill(cluster.leader(), 1) or cluster.leader().status()["first_index"] > 1, 60, "compaction")
+        first, second = cluster.node(4), cluster.node(5)
+        cluster.join(first, cluster.leader())
+        cluster.wait_for_voters(1, 2, 3, 4)
+        assert cluster.leader().command("RAFT", "TRANSFER", 4).startswith("OK")
+        wait_until(lambda: cluster.find_leader() is first, 20, "the new node to lead")
+        cluster.join(second, first)
+        wait_until(lambda: "event=snapshot-installed" in second.last_log() or "event=snapshot-not-loaded" in second.last_log(),
+                   60, "a snapshot")
+        assert "event=snapshot-loading node=5 from=4" in second.last_log() and "event=snapshot-not-loaded" not in second.last_log()
+        cluster.wait_for_voters(1, 2, 3, 4, 5)
+        cluster.wait_until_equal()
+
+
 def test_a_snapshot_needs_the_secret():
     """The stream's connection proves it as every other does."""
     with Growing(3, 3, dict(SHORT_LOG, **{"cluster-secret": "a secret of some length"})) as cluster:

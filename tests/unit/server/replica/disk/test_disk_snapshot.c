@@ -281,6 +281,77 @@ static void test_a_snapshot_of_the_first_membership_can_be_installed(void **stat
     cluster_destroy(cluster);
 }
 
+static void join(struct cluster *cluster, uint64_t id)
+{
+    struct cluster_node *joining = cluster_node(cluster, id);
+
+    joining->join = id == 4 ? 1 : 4;
+    assert_true(cluster_start_node(joining));
+    cluster_run_until(cluster, is_installed, joining, 20000);
+    cluster_run(cluster, 3000);
+}
+
+/* Node 4 has joined, and leads. Its map on disk is from before the entry that added it, and no checkpoint is
+ * due there. `away` is stopped first, unless it is 0. */
+static struct cluster *let_joined_node_lead(uint64_t away, bool restarts)
+{
+    struct cluster *cluster = make_cluster(5, 3, 2);
+    struct cluster_node *joined = cluster_node(cluster, 4);
+
+    if (away != 0) {
+        cluster_crash(cluster_node(cluster, away));
+    }
+    write_until_compacted(cluster, 5);
+    cluster->defaults.checkpoint_idle_ms = 3600 * 1000;
+    for (uint64_t id = 1; id <= 3; id++) {
+        if (id != away) {
+            cluster_crash(cluster_node(cluster, id));
+            assert_true(cluster_start_node(cluster_node(cluster, id)));
+        }
+    }
+    join(cluster, 4);
+    if (restarts) {
+        cluster_crash(joined);
+        assert_true(cluster_start_node(joined));
+        cluster_run(cluster, 1000);
+    }
+    ask(cluster, "RAFT TRANSFER 4", "+OK");
+    cluster_run(cluster, 500);
+    assert_ptr_equal(cluster_await_leader(cluster), joined);
+    assert_false(cluster_has_event(joined, "checkpoint-written"));
+    return cluster;
+}
+
+static void end_with_one_snapshot(struct cluster_node *node, uint32_t voters_count)
+{
+    assert_true(cluster_has_event(node, "snapshot-loading from=4"));
+    assert_false(cluster_has_event(node, "snapshot-not-loaded"));
+    cluster_assert_equal(node->cluster);
+    assert_int_equal(cluster_status(node).membership.voters_count, voters_count);
+    cluster_destroy(node->cluster);
+}
+
+static void test_a_node_joins_while_one_that_has_joined_leads(void **state)
+{
+    (void)state;
+    for (int restarts = 0; restarts < 2; restarts++) {
+        struct cluster *cluster = let_joined_node_lead(0, restarts);
+
+        join(cluster, 5);
+        end_with_one_snapshot(cluster_node(cluster, 5), 5);
+    }
+}
+
+static void test_a_member_catches_up_while_one_that_has_joined_leads(void **state)
+{
+    (void)state;
+    struct cluster_node *away = cluster_node(let_joined_node_lead(3, false), 3);
+
+    assert_true(cluster_start_node(away));
+    cluster_run_until(away->cluster, is_installed, away, 20000);
+    end_with_one_snapshot(away, 4);
+}
+
 /* A member that is away does not keep the log from being cut, nor for ever. */
 static bool is_loaded(struct cluster *cluster, void *node)
 {
@@ -404,6 +475,8 @@ int main(void)
         cmocka_unit_test(test_pitfall_14_what_it_needs_next_is_kept_while_it_loads),
         cmocka_unit_test(test_a_stream_that_breaks_is_begun_again),
         cmocka_unit_test(test_a_snapshot_of_the_first_membership_can_be_installed),
+        cmocka_unit_test(test_a_node_joins_while_one_that_has_joined_leads),
+        cmocka_unit_test(test_a_member_catches_up_while_one_that_has_joined_leads),
         cmocka_unit_test(test_an_install_without_room_waits_for_it),
         cmocka_unit_test(test_an_install_that_takes_long_lets_the_node_sleep),
         cmocka_unit_test(test_what_was_loaded_in_vain_is_removed),
