@@ -157,8 +157,11 @@ static enum storage_status reset_map(void *context, const char *path, const char
 static enum storage_status reset_uncommitted_files(const struct data_directory *directory,
                                                    struct storage_error *error)
 {
-    bool log_was_used = data_directory_has_map(directory);
-    enum storage_status status = storage_visit_directory(directory->path, reset_map, NULL, error);
+    bool log_was_used = false;
+    enum storage_status status = data_directory_find_map(directory, &log_was_used, error);
+    if (status == STORAGE_OK) {
+        status = storage_visit_directory(directory->path, reset_map, NULL, error);
+    }
     if (status == STORAGE_OK) {
         status = storage_visit_directory(directory->log_path, find_journal, &log_was_used, error);
     }
@@ -262,11 +265,18 @@ static enum storage_status find_map(void *context, const char *path, const char 
     return STORAGE_OK;
 }
 
+enum storage_status data_directory_find_map(const struct data_directory *directory, bool *found,
+                                            struct storage_error *error)
+{
+    *found = false;
+    return storage_visit_directory(directory->path, find_map, found, error);
+}
+
 bool data_directory_has_map(const struct data_directory *directory)
 {
     bool found = false;
     struct storage_error ignored;
-    return storage_visit_directory(directory->path, find_map, &found, &ignored) == STORAGE_OK && found;
+    return data_directory_find_map(directory, &found, &ignored) != STORAGE_OK || found;
 }
 
 static enum storage_status remove_other_map(void *context, const char *path, const char *name,
@@ -307,6 +317,15 @@ enum storage_status data_directory_fence(const struct data_directory *directory,
     const enum storage_status status = file < 0 || close(file) != 0
                                            ? storage_fail_errno(error, path, "create the file")
                                            : storage_sync_directory(directory->path, error);
+    free(path);
+    return status;
+}
+
+enum storage_status data_directory_find_fence(const struct data_directory *directory, bool *found,
+                                              struct storage_error *error)
+{
+    char *path = allocate_format("%s/" DATA_DIRECTORY_FENCE, directory->path);
+    const enum storage_status status = storage_find(path, found, error);
     free(path);
     return status;
 }

@@ -36,6 +36,8 @@ const char *data_directory_log_path(const struct data_directory *directory);
 /* Valid until the next call. */
 const char *data_directory_map_path(struct data_directory *directory, uint64_t generation);
 /* Is there a map, whatever its number? */
+enum storage_status data_directory_find_map(const struct data_directory *directory, bool *found,
+                                            struct storage_error *error) STORAGE_MUST_CHECK;
 bool data_directory_has_map(const struct data_directory *directory);
 /* Removes every map but this one: left-overs of an unfinished snapshot. */
 enum storage_status data_directory_remove_other_maps(struct data_directory *directory, uint64_t generation,
@@ -51,6 +53,8 @@ enum storage_status data_directory_check_places(const struct data_directory *dir
 #define DATA_DIRECTORY_FENCE "FENCED"
 enum storage_status data_directory_fence(const struct data_directory *directory,
                                          struct storage_error *error) STORAGE_MUST_CHECK;
+enum storage_status data_directory_find_fence(const struct data_directory *directory, bool *found,
+                                              struct storage_error *error) STORAGE_MUST_CHECK;
 bool data_directory_is_fenced(const struct data_directory *directory);
 
 /* Such as "ext4", or "unknown". */

@@ -231,7 +231,7 @@ static enum storage_status key_sorter_advance_run(struct key_sorter *sorter, str
         enum storage_status status = storage_read_at(sorter->file, run->buffer + run->filled, size,
                                                      run->offset, sorter->directory, error);
         if (status != STORAGE_OK) {
-            return status;
+            return STORAGE_FAILED; /* a bad block here is none of the map */
         }
         run->offset += size;
         run->filled += size;

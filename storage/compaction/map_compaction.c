@@ -200,7 +200,7 @@ static enum storage_status begin_copy(struct map_compaction *compaction, struct 
         compaction->map->checkpoint.echo_context = compaction;
         status = check_filesystem(compaction, error);
     }
-    return status;
+    return status == STORAGE_UNREADABLE ? STORAGE_FAILED : status; /* that says nothing about the live file */
 }
 
 static enum storage_status commit_step(struct map_compaction *compaction, const struct table_copy *step,

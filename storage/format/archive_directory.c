@@ -295,8 +295,11 @@ enum storage_status archive_directory_set_aside(const char *path, uint64_t time_
 {
     for (bool is_taken = true; is_taken; time_ms += is_taken ? 1000 : 0) {
         char *name = path_with_time(path, "until-", time_ms, "");
-        is_taken = access(name, F_OK) == 0;
+        const enum storage_status looked = storage_find(name, &is_taken, error);
         free(name);
+        if (looked != STORAGE_OK) {
+            return looked;
+        }
     }
     char *unfinished = path_with_time(path, "until-", time_ms, ".part");
     enum storage_status status = storage_create_directory(unfinished, error);

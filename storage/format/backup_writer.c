@@ -32,6 +32,9 @@ static enum storage_status backup_writer_open(struct backup_writer *writer, stru
         return storage_fail(error, STORAGE_FAILED, "%s: there already; a backup never overwrites a file",
                             writer->path);
     }
+    if (errno != ENOENT) {
+        return storage_fail_errno(error, writer->path, "create the file");
+    }
     writer->file = open(writer->part_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     return writer->file >= 0 ? STORAGE_OK : storage_fail_errno(error, writer->part_path, "create the file");
 }

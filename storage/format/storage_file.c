@@ -61,8 +61,10 @@ static enum storage_status storage_sync_parent_again(const char *path, struct st
     struct stat information;
     char *parent = storage_find_parent(path);
     enum storage_status status = STORAGE_OK;
-    if (stat(parent, &above) == 0 && stat(path, &information) == 0 && above.st_dev == information.st_dev &&
-        access(parent, R_OK) == 0) {
+    if (stat(parent, &above) != 0 || stat(path, &information) != 0 || access(parent, R_OK) != 0) {
+        status = errno == EACCES || errno == EPERM ? STORAGE_OK
+                                                   : storage_fail_errno(error, path, "examine the directory");
+    } else if (above.st_dev == information.st_dev) {
         status = storage_sync_directory(parent, error);
     }
     free(parent);
@@ -82,6 +84,8 @@ static enum storage_status storage_create_one_directory(const char *path, struct
             return STORAGE_OK;
         }
         reason = ENOTDIR;
+    } else if (reason == EEXIST && errno != ENOENT) {
+        reason = errno;
     }
     errno = reason;
     return storage_fail_errno(error, path, "create the directory");
@@ -109,6 +113,13 @@ enum storage_status storage_create_directory(const char *path, struct storage_er
     return status;
 }
 
+enum storage_status storage_find(const char *path, bool *is_there, struct storage_error *error)
+{
+    *is_there = access(path, F_OK) == 0;
+    return *is_there || errno == ENOENT || errno == ENOTDIR ? STORAGE_OK
+                                                            : storage_fail_errno(error, path, "look for it");
+}
+
 enum storage_status storage_visit_directory(const char *directory, storage_visit *visit, void *context,
                                             struct storage_error *error)
 {
@@ -117,8 +128,13 @@ enum storage_status storage_visit_directory(const char *directory, storage_visit
         return storage_fail_errno(error, directory, "open the directory");
     }
     enum storage_status status = STORAGE_OK;
-    const struct dirent *entry = NULL;
-    while (status == STORAGE_OK && (entry = readdir(listing)) != NULL) {
+    while (status == STORAGE_OK) {
+        errno = 0;
+        const struct dirent *entry = readdir(listing);
+        if (entry == NULL) {
+            status = errno == 0 ? STORAGE_OK : storage_fail_errno(error, directory, "read the directory");
+            break;
+        }
         if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0) {
             char *path = allocate_format("%s/%s", directory, entry->d_name);
             status = visit(context, path, entry->d_name, error);
@@ -254,7 +270,11 @@ enum storage_status storage_read_text(const char *path, char *text, size_t room,
 enum storage_status storage_replace_text(const char *path, const char *text, struct storage_error *error)
 {
     char target[PATH_MAX];
-    path = realpath(path, target) != NULL ? target : path; /* a symbolic link stays */
+    if (realpath(path, target) != NULL) { /* a symbolic link stays */
+        path = target;
+    } else if (errno != ENOENT) {
+        return storage_fail_errno(error, path, "replace it");
+    }
     char *part = allocate_format("%s.part", path);
     const int file = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     enum storage_status status =

@@ -22,6 +22,10 @@ enum storage_status storage_sync_directory(const char *path, struct storage_erro
 /* Makes the name of a file or folder durable. */
 enum storage_status storage_sync_parent(const char *path, struct storage_error *error) STORAGE_MUST_CHECK;
 
+/* Is there a file or folder of this name? STORAGE_FAILED: nobody can tell. */
+enum storage_status storage_find(const char *path, bool *is_there,
+                                 struct storage_error *error) STORAGE_MUST_CHECK;
+
 /* Calls visit() for each file and folder in a folder, until it does not return STORAGE_OK. `name` is the last
  * part of `path`. */
 typedef enum storage_status storage_visit(void *context, const char *path, const char *name,

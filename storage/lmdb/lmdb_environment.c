@@ -83,6 +83,34 @@ static enum storage_status lmdb_environment_confirm(MDB_env *environment, const 
     return status;
 }
 
+/* If LMDB cannot lock lock.mdb, it believes that another process uses it, and trusts what it holds. That may
+ * be nothing yet, or the number of an old transaction. */
+static bool lmdb_environment_has_stale_lock_file(MDB_env *environment)
+{
+    MDB_envinfo information;
+    MDB_txn *transaction = NULL;
+    if (mdb_env_info(environment, &information) != 0 ||
+        mdb_txn_begin(environment, NULL, 0, &transaction) != 0) {
+        return false; /* the next transaction tells why */
+    }
+    const bool is_stale = mdb_txn_id(transaction) != information.me_last_txnid + 1;
+    mdb_txn_abort(transaction);
+    return is_stale;
+}
+
+/* For a file whose first pages were just found sound. LMDB does not say which of its calls has failed, or for
+ * which file. So those pages are read once more: only that shows damage. `path` is NULL for a new file. */
+static int lmdb_environment_open_checked(MDB_env *environment, const char *directory, const char *path,
+                                         unsigned flags)
+{
+    const int result = mdb_env_open(environment, directory, flags, 0600);
+    if (result == 0) {
+        return lmdb_environment_has_stale_lock_file(environment) ? ENOLCK : MDB_SUCCESS;
+    }
+    const int of_head = path == NULL ? MDB_SUCCESS : page_owners_check_head(path);
+    return of_head != 0 ? of_head : result == MDB_INVALID ? ENOLCK : result;
+}
+
 /* mdb_env_open(). After a failure a new file is emptied: if the disk was full it may have half a header,
  * which would look like damage at the next start. */
 static int lmdb_environment_open_file(MDB_env *environment, const char *directory, unsigned flags)
@@ -92,7 +120,8 @@ static int lmdb_environment_open_file(MDB_env *environment, const char *director
     bool is_new = stat(path, &information) != 0 ? errno == ENOENT : information.st_size == 0;
     int result = page_owners_check_head(path);
 
-    result = result != 0 ? result : mdb_env_open(environment, directory, flags, 0600);
+    result = result != 0 ? result
+                         : lmdb_environment_open_checked(environment, directory, is_new ? NULL : path, flags);
     if (result != 0 && is_new) {
         int truncated = truncate(path, 0);
         (void)truncated; /* the failure is reported in any case */

@@ -88,7 +88,7 @@ static bool write_out(struct paced_sync *sync, int file)
 {
     struct stat status;
     if (fstat(file, &status) != 0) {
-        return false;
+        return true; /* fdatasync() writes it all at once */
     }
     struct progress progress = {.slices = (uint64_t)status.st_size / SLICE_BYTES + 1,
                                 .part_before = part_due(sync)};

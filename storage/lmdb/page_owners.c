@@ -6,6 +6,7 @@
 #include "lmdb_layout.h"
 #include "read_ahead.h"
 #include "storage_file.h"
+#include "storage_lmdb_error.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -86,20 +87,13 @@ static int check_metas(struct meta_page metas[2], uint64_t file_bytes)
     return metas[0].transaction - metas[1].transaction <= 1 ? MDB_SUCCESS : MDB_CORRUPTED;
 }
 
-static int read_from_file(int file, void *bytes, size_t size, uint64_t offset)
-{
-    const int result = storage_read_all(file, bytes, size, offset);
-
-    return result == ENODATA ? MDB_CORRUPTED : result;
-}
-
 static int read_metas(int file, uint64_t file_bytes, struct meta_page metas[2])
 {
-    int result = read_from_file(file, &metas[0], sizeof metas[0], 0);
+    int result = storage_read_for_lmdb(file, &metas[0], sizeof metas[0], 0);
 
     result = result == 0 && metas[0].magic != LMDB_MAGIC ? MDB_INVALID : result;
-    result =
-        result != 0 ? result : read_from_file(file, &metas[1], sizeof metas[1], metas[0].free.page_bytes);
+    result = result != 0 ? result
+                         : storage_read_for_lmdb(file, &metas[1], sizeof metas[1], metas[0].free.page_bytes);
     return result != 0 ? result : check_metas(metas, file_bytes);
 }
 
@@ -108,10 +102,13 @@ int page_owners_check_head(const char *path)
     struct meta_page metas[2];
     struct stat information;
     const int file = open(path, O_RDONLY | O_CLOEXEC);
-    const int result = file >= 0 && fstat(file, &information) == 0 && information.st_size > 0
-                           ? read_metas(file, (uint64_t)information.st_size, metas)
-                           : MDB_SUCCESS;
+    int result = MDB_SUCCESS;
 
+    if (file < 0 || fstat(file, &information) != 0) {
+        result = errno == ENOENT ? MDB_SUCCESS : errno;
+    } else if (information.st_size > 0) {
+        result = read_metas(file, (uint64_t)information.st_size, metas);
+    }
     storage_close_file(file);
     return result;
 }
@@ -129,8 +126,9 @@ static int find_first_name(int file, const struct meta_page *meta, uint64_t *off
     for (unsigned levels = meta->tables.levels; levels > 0 && result == 0; levels--) {
         struct page_record record;
 
-        result = number > meta->last_page ? MDB_CORRUPTED
-                                          : read_from_file(file, page, page_bytes, number * page_bytes);
+        result = number > meta->last_page
+                     ? MDB_CORRUPTED
+                     : storage_read_for_lmdb(file, page, page_bytes, number * page_bytes);
         if (result == 0 &&
             page_check_records(page, page_bytes, levels > 1 ? LMDB_BRANCH : LMDB_LEAF, false) >
                 (levels > 1) &&
@@ -166,6 +164,44 @@ static int find_mapping(MDB_env *environment, int file, const struct meta_page *
 const uint8_t *page_owners_get_file(MDB_env *environment)
 {
     return mdb_env_get_userctx(environment);
+}
+
+/* The first time, which also finds the mapping. */
+static int read_first_metas(MDB_env *environment, int file, struct meta_page metas[2])
+{
+    struct stat information = {0};
+    const int result =
+        fstat(file, &information) == 0 ? read_metas(file, (uint64_t)information.st_size, metas) : errno;
+
+    if (result != 0 || metas[0].transaction == 0) {
+        return result;
+    }
+    return metas[0].tables.levels == 0 ? MDB_CORRUPTED : find_mapping(environment, file, &metas[0]);
+}
+
+/* Later they are taken from the mapping, as LMDB does for each transaction. Every write begins here, and must
+ * not fail because a system call does. */
+static int copy_metas(MDB_env *environment, int file, struct meta_page metas[2])
+{
+    const uint8_t *mapping = page_owners_get_file(environment);
+    struct stat information;
+    MDB_envinfo limits = {0};
+
+    if (fstat(file, &information) != 0) {
+        (void)mdb_env_info(environment, &limits);
+        information.st_size = (off_t)limits.me_mapsize; /* it is not larger */
+    }
+    const uint64_t file_bytes = (uint64_t)information.st_size;
+
+    if (file_bytes < sizeof metas[0]) {
+        return MDB_CORRUPTED;
+    }
+    memcpy(&metas[0], mapping, sizeof metas[0]);
+    if (!is_meta(&metas[0], 0, file_bytes) || file_bytes < metas[0].free.page_bytes + sizeof metas[1]) {
+        return MDB_CORRUPTED;
+    }
+    memcpy(&metas[1], mapping + metas[0].free.page_bytes, sizeof metas[1]);
+    return check_metas(metas, file_bytes);
 }
 
 /* ---- what an earlier walk has found ---- */
@@ -393,16 +429,11 @@ int page_owners_find(MDB_env *environment, const struct page_owners *earlier, st
 {
     const bool is_first = page_owners_get_file(environment) == NULL;
     struct meta_page metas[2] = {0};
-    struct stat information = {0};
     int file = -1;
     int result = mdb_env_get_fd(environment, &file);
 
     if (result == 0) {
-        result =
-            fstat(file, &information) == 0 ? read_metas(file, (uint64_t)information.st_size, metas) : errno;
-    }
-    if (result == 0 && is_first && metas[0].transaction > 0) {
-        result = metas[0].tables.levels == 0 ? MDB_CORRUPTED : find_mapping(environment, file, &metas[0]);
+        result = is_first ? read_first_metas(environment, file, metas) : copy_metas(environment, file, metas);
     }
     if (result != 0) {
         return result;

@@ -2,9 +2,19 @@
 #include "storage_lmdb_error.h"
 
 #include "storage_error.h"
+#include "storage_file.h"
 
 #include <errno.h>
 #include <lmdb.h>
+
+enum { FAILED_READ = 1 << 20 }; /* plus its errno */
+
+int storage_read_for_lmdb(int file, void *bytes, size_t size, uint64_t offset)
+{
+    const int reason = storage_read_all(file, bytes, size, offset);
+
+    return reason == 0 ? MDB_SUCCESS : reason == ENODATA ? MDB_CORRUPTED : FAILED_READ + reason;
+}
 
 bool storage_result_is_full(int lmdb_result)
 {
@@ -14,6 +24,9 @@ bool storage_result_is_full(int lmdb_result)
 enum storage_status storage_fail_lmdb(struct storage_error *error, int lmdb_result, const char *directory,
                                       const char *doing)
 {
+    if (lmdb_result > FAILED_READ) {
+        return storage_fail_read(error, lmdb_result - FAILED_READ, directory);
+    }
     const char *reason = mdb_strerror(lmdb_result);
     switch (lmdb_result) {
     case MDB_MAP_FULL:

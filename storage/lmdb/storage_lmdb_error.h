@@ -10,10 +10,18 @@
 
 #include "storage_error.h"
 
+#include <stddef.h>
+#include <stdint.h>
+
 /* Is this result of an LMDB call "no room", with nothing written once the transaction is aborted? */
 bool storage_result_is_full(int lmdb_result);
 
-/* What went wrong while `doing` something in `directory`: STORAGE_FULL, STORAGE_CORRUPT or STORAGE_FAILED. */
+/* storage_read_all() with an LMDB result. MDB_CORRUPTED: the file ends early. A failed read gets a number of
+ * its own, because LMDB gives a plain EIO for writes and syncs. */
+int storage_read_for_lmdb(int file, void *bytes, size_t size, uint64_t offset);
+
+/* What went wrong while `doing` something in `directory`: STORAGE_FULL, STORAGE_CORRUPT or STORAGE_FAILED.
+ * STORAGE_UNREADABLE only for a result of storage_read_for_lmdb(). */
 enum storage_status storage_fail_lmdb(struct storage_error *error, int lmdb_result, const char *directory,
                                       const char *doing);
 

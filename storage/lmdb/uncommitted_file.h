@@ -11,7 +11,8 @@
 
 #include "storage_status.h"
 
-/* Empties the file if nothing was ever committed in it. Before LMDB opens it. A missing file is fine. */
+/* Empties the file if nothing was ever committed in it. Before LMDB opens it. A missing file is fine. One
+ * with a block that cannot be read stays as it is. */
 enum storage_status uncommitted_file_reset(const char *path, struct storage_error *error) STORAGE_MUST_CHECK;
 
 #endif

@@ -39,7 +39,7 @@ uint8_t *journal_file_make_blocks(size_t bytes, uint8_t **memory)
 static void write_directly(int descriptor, uint8_t *block)
 {
     const int flags = fcntl(descriptor, F_GETFL);
-    if (fcntl(descriptor, F_SETFL, flags | O_DIRECT) == 0 &&
+    if (flags >= 0 && fcntl(descriptor, F_SETFL, flags | O_DIRECT) == 0 &&
         pread(descriptor, block, JOURNAL_BLOCK_BYTES, 0) != JOURNAL_BLOCK_BYTES) {
         (void)fcntl(descriptor, F_SETFL, flags);
     }

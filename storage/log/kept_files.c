@@ -44,7 +44,9 @@ static enum storage_status check_that_all_exist(const struct kept_files *kept, c
     enum storage_status status = STORAGE_OK;
     for (size_t i = 0; i < kept->count && status == STORAGE_OK; i++) {
         char *path = journal_file_path(directory, kept->list[i].number);
-        if (access(path, F_OK) != 0) {
+        bool is_there = false;
+        status = storage_find(path, &is_there, error);
+        if (status == STORAGE_OK && !is_there) {
             status = storage_fail(error, STORAGE_CORRUPT,
                                   "%s is missing, and had part of the log. " STORAGE_DAMAGED_ADVICE, path);
         }
@@ -155,7 +157,7 @@ static int open_file(struct kept_reader *reader, const char *directory, uint32_t
 {
     char *path = journal_file_path(directory, number);
     const int descriptor = open(path, O_RDONLY | O_CLOEXEC);
-    const int result = descriptor >= 0 ? 0 : errno == ENOENT ? ENODATA : errno;
+    const int result = descriptor >= 0 ? 0 : errno == ENOENT ? MDB_CORRUPTED : errno;
     free(path);
     if (reader->file != 0) {
         close(reader->descriptor);
@@ -178,7 +180,7 @@ int kept_reader_read(struct kept_reader *reader, const char *directory, const st
         reader->capacity = place->size;
         reader->bytes = allocate_resized(reader->bytes, reader->capacity, 1);
     }
-    return storage_read_all(reader->descriptor, reader->bytes, place->size, place->offset);
+    return storage_read_for_lmdb(reader->descriptor, reader->bytes, place->size, place->offset);
 }
 
 void kept_reader_deinit(struct kept_reader *reader)

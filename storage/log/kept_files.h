@@ -72,8 +72,8 @@ struct kept_reader {
     size_t capacity;
 };
 
-/* reader->bytes has what is there, until the next call. 0; ENODATA: the file is gone or too short; or another
- * errno. */
+/* reader->bytes has what is there, until the next call. Returns an LMDB result, for storage_fail_lmdb().
+ * MDB_CORRUPTED: the file is gone or too short. */
 int kept_reader_read(struct kept_reader *reader, const char *directory, const struct kept_place *place);
 void kept_reader_deinit(struct kept_reader *reader);
 

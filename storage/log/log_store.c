@@ -14,6 +14,7 @@
 #include "storage_lmdb_error.h"
 #include "storage_record.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 enum { TABLES_MAX = 8 };
@@ -147,13 +148,9 @@ static enum storage_status log_store_open_tables(struct log_store *store, struct
             status = storage_fail(error, STORAGE_CORRUPT,
                                   "%s: a log without its format record. " STORAGE_DAMAGED_ADVICE,
                                   store->directory);
-        } else if (result == 0 && log_store_has_journal_files(store)) { /* they are made after the tables */
-            status = storage_fail(
-                error, STORAGE_CORRUPT,
-                "%s: data.mdb is empty or was lost, but the log has journal files. " STORAGE_DAMAGED_ADVICE,
-                store->directory);
         } else if (result == 0) {
-            result = log_store_create_state(store, transaction);
+            status = log_store_check_no_journal(store, error);
+            result = status == STORAGE_OK ? log_store_create_state(store, transaction) : MDB_SUCCESS;
         }
     } else if (status == STORAGE_OK && number != LOG_FORMAT && number != LOG_FORMAT_WITH_JOURNAL) {
         status = storage_fail(error, STORAGE_INCOMPATIBLE,
@@ -201,7 +198,7 @@ static enum storage_status log_store_check_entry(struct log_store *store, MDB_tx
     const int result = log_store_get_entry(store, transaction, index, &reader, &entry);
     kept_reader_deinit(&reader); /* `entry` is used without its bytes */
     if (result != 0) {
-        return log_store_fail_entry(store, index, error);
+        return log_store_fail_entry(store, index, result, error);
     }
     if (log_terms_find(transaction, store->terms, index, &first_index, term) != 0 || *term != entry.id.term ||
         first_index <= store->published.base.index) {
@@ -225,8 +222,11 @@ static enum storage_status log_store_check_ends(struct log_store *store, MDB_txn
     state->last = state->base;
     uint64_t first = store->left_over != 0 ? store->left_over : state->base.index + 1;
     uint64_t last = first - 1 + statistics.ms_entries;
-    if (first > state->base.index + 1 || last < state->base.index ||
-        (statistics.ms_entries > 0 && log_store_check_keys(store, transaction, first, last) != 0)) {
+    result = statistics.ms_entries > 0 ? log_store_check_keys(store, transaction, first, last) : MDB_SUCCESS;
+    if (result == ENOMEM) {
+        return storage_fail_lmdb(error, result, store->directory, "counting log entries");
+    }
+    if (first > state->base.index + 1 || last < state->base.index || result != 0) {
         return storage_fail(
             error, STORAGE_CORRUPT,
             "%s: the log holds %zu entries after index %llu, but with a gap. " STORAGE_DAMAGED_ADVICE,
@@ -463,8 +463,9 @@ static void log_memberships_visit(void *context, uint64_t index, uint64_t term)
     if (walk->status != STORAGE_OK) {
         return;
     }
-    if (log_store_get_entry(walk->store, walk->transaction, index, &reader, &entry) != 0) {
-        walk->status = log_store_fail_entry(walk->store, index, walk->error);
+    const int result = log_store_get_entry(walk->store, walk->transaction, index, &reader, &entry);
+    if (result != 0) {
+        walk->status = log_store_fail_entry(walk->store, index, result, walk->error);
     } else if (entry.type != LOG_ENTRY_MEMBERSHIP || entry.id.term != term) {
         walk->status = storage_fail(
             walk->error, STORAGE_CORRUPT,

@@ -109,8 +109,9 @@ int log_store_get_entry(const struct log_store *store, MDB_txn *transaction, uin
 int log_store_decode_entry(const struct log_store *store, const MDB_val *record, uint64_t index,
                            struct kept_reader *reader, struct log_entry *entry);
 bool log_store_has_dropped(const struct log_store *store, uint64_t index);
-/* Fails because this entry is damaged. */
-enum storage_status log_store_fail_entry(const struct log_store *store, uint64_t index,
+/* Fails because an entry that must be there was read with this result: STORAGE_CORRUPT, STORAGE_UNREADABLE or
+ * STORAGE_FAILED. */
+enum storage_status log_store_fail_entry(const struct log_store *store, uint64_t index, int result,
                                          struct storage_error *error);
 
 /* Drops up to `entries_max` entries that an install has left over. *left_over becomes the first one that
@@ -141,7 +142,9 @@ enum storage_status log_structure_check(const struct log_store *store, uint64_t 
 
 /* ---- log_store_journal.c ---- */
 
-bool log_store_has_journal_files(const struct log_store *store);
+/* For tables that are new. STORAGE_CORRUPT: there are files of a journal, which are made after the tables. */
+enum storage_status log_store_check_no_journal(const struct log_store *store,
+                                               struct storage_error *error) STORAGE_MUST_CHECK;
 /* The last step of opening. Moves what is left in a journal to the tables, and begins a new one. */
 enum storage_status log_store_open_journal(struct log_store *store, const struct log_store_options *options,
                                            struct storage_error *error) STORAGE_MUST_CHECK;

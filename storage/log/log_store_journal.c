@@ -17,10 +17,10 @@
 #include "log_store_internal.h"
 #include "log_terms.h"
 #include "storage_error.h"
+#include "storage_file.h"
 #include "storage_lmdb_error.h"
 
 #include <assert.h>
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -306,50 +306,61 @@ static bool is_needed(const struct log_store *store, const struct log_journal_ma
            (number == next->files[0] || number == next->files[1] || kept_files_has(&store->kept, number));
 }
 
-/* The path of the next file of a journal, which the caller frees. NULL: there is none. */
-static char *find_next_file(const struct log_store *store, DIR *listing, uint32_t *number)
+/* False: it is not the name of a journal's file. */
+static bool parse_file_name(const char *name, uint32_t *number)
 {
-    const struct dirent *file = NULL;
-    while (listing != NULL && (file = readdir(listing)) != NULL) {
-        const char *digits = strncmp(file->d_name, "journal-", 8) == 0 ? file->d_name + 8 : "0";
-        *number = (uint32_t)strtoul(digits, NULL, 10);
-        char *path = journal_file_path(store->directory, *number);
-        if (strcmp(strrchr(path, '/') + 1, file->d_name) == 0) {
-            return path;
-        }
-        free(path);
-    }
-    return NULL;
-}
-
-bool log_store_has_journal_files(const struct log_store *store)
-{
-    DIR *listing = opendir(store->directory);
-    uint32_t number = 0;
-    char *path = find_next_file(store, listing, &number);
-    const bool has_one = path != NULL;
+    *number = strncmp(name, "journal-", 8) == 0 ? (uint32_t)strtoul(name + 8, NULL, 10) : 0;
+    char *path = journal_file_path("", *number);
+    const bool is_one = strcmp(path + 1, name) == 0;
     free(path);
-    if (listing != NULL) {
-        closedir(listing);
-    }
-    return has_one;
+    return is_one;
 }
 
-/* Those of journals that are in the tables by now, and whatever a killed kvd did not remove. */
+static enum storage_status refuse_file(void *context, const char *path, const char *name,
+                                       struct storage_error *error)
+{
+    const char *directory = context;
+    uint32_t number = 0;
+    (void)path;
+    if (!parse_file_name(name, &number)) {
+        return STORAGE_OK;
+    }
+    return storage_fail(
+        error, STORAGE_CORRUPT,
+        "%s: data.mdb is empty or was lost, but the log has journal files. " STORAGE_DAMAGED_ADVICE,
+        directory);
+}
+
+enum storage_status log_store_check_no_journal(const struct log_store *store, struct storage_error *error)
+{
+    return storage_visit_directory(store->directory, refuse_file, store->directory, error);
+}
+
+struct cleaning {
+    const struct log_store *store;
+    const struct log_journal_mark *next;
+};
+
+static enum storage_status remove_if_unused(void *context, const char *path, const char *name,
+                                            struct storage_error *error)
+{
+    const struct cleaning *cleaning = context;
+    uint32_t number = 0;
+    (void)error;
+    if (parse_file_name(name, &number) && !is_needed(cleaning->store, cleaning->next, number)) {
+        (void)unlink(path);
+    }
+    return STORAGE_OK;
+}
+
+/* Those of journals that are in the tables by now, and whatever a killed kvd did not remove. If that fails,
+ * the next start tries again. */
 static void remove_unused_files(const struct log_store *store, const struct log_journal_mark *next)
 {
-    DIR *listing = opendir(store->directory);
-    uint32_t number = 0;
-    char *path = NULL;
-    while ((path = find_next_file(store, listing, &number)) != NULL) {
-        if (!is_needed(store, next, number)) {
-            (void)unlink(path); /* if it fails, the next start tries again */
-        }
-        free(path);
-    }
-    if (listing != NULL) {
-        closedir(listing);
-    }
+    struct storage_error error;
+    const enum storage_status ignored =
+        storage_visit_directory(store->directory, remove_if_unused, &(struct cleaning){store, next}, &error);
+    (void)ignored;
 }
 
 enum storage_status log_store_open_journal(struct log_store *store, const struct log_store_options *options,

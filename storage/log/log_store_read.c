@@ -7,7 +7,6 @@
 #include "storage_lmdb_error.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <stdlib.h>
 
 int log_store_decode_entry(const struct log_store *store, const MDB_val *record, uint64_t index,
@@ -19,7 +18,7 @@ int log_store_decode_entry(const struct log_store *store, const MDB_val *record,
     }
     const int result = kept_reader_read(reader, store->directory, &place);
     if (result != 0) {
-        return result == ENODATA ? MDB_CORRUPTED : result;
+        return result;
     }
     return log_record_decode_kept(record->mv_data, index, reader->bytes, place.size, entry) ? 0
                                                                                             : MDB_CORRUPTED;
@@ -41,9 +40,13 @@ bool log_store_has_dropped(const struct log_store *store, uint64_t index)
     return index <= state.base.index;
 }
 
-enum storage_status log_store_fail_entry(const struct log_store *store, uint64_t index,
+enum storage_status log_store_fail_entry(const struct log_store *store, uint64_t index, int result,
                                          struct storage_error *error)
 {
+    /* LMDB gives MDB_BAD_TXN if it cannot find the table. */
+    if (result != MDB_CORRUPTED && result != MDB_NOTFOUND && result != MDB_BAD_TXN) {
+        return storage_fail_lmdb(error, result, store->directory, "reading the log");
+    }
     return storage_fail(error, STORAGE_CORRUPT,
                         "%s: log entry %llu is missing or damaged (wrong checksum). " STORAGE_DAMAGED_ADVICE,
                         store->directory, (unsigned long long)index);
@@ -103,19 +106,14 @@ static enum storage_status log_store_read_tables(struct log_store *store, MDB_tx
         }
     }
     kept_reader_deinit(&reader);
-    /* LMDB gives the first of these if it cannot find the table. */
-    if (result == MDB_BAD_TXN || (result == MDB_NOTFOUND && is_lost(store, transaction, read->next, error))) {
-        result = MDB_CORRUPTED;
-    }
-    if (result == 0 || result == MDB_NOTFOUND) {
+    if (result == 0 || (result == MDB_NOTFOUND && !is_lost(store, transaction, read->next, error))) {
         return STORAGE_OK;
     }
     if (log_store_has_dropped(store, read->next)) {
         read->is_done = true;
         return STORAGE_OK;
     }
-    return result == MDB_CORRUPTED ? log_store_fail_entry(store, read->next, error)
-                                   : storage_fail_lmdb(error, result, store->directory, "reading the log");
+    return log_store_fail_entry(store, read->next, result, error);
 }
 
 /* The journal is copied before the transaction begins, so no record can be missed on its way to the tables.

@@ -112,7 +112,7 @@ static enum storage_status log_store_begin_with(struct log_store *store, const s
         status = space_reserve_ensure(&store->space, need, error);
     }
     if (status != STORAGE_OK) {
-        if (status != STORAGE_FULL) {
+        if (status != STORAGE_FULL && status != STORAGE_UNREADABLE) { /* these leave nothing in doubt */
             atomic_store(&store->poisoned, true);
         }
         return status;

@@ -246,7 +246,7 @@ static enum storage_status map_loader_open(struct map_loader *loader, size_t map
                                     0, error);
     }
     if (status != STORAGE_OK) {
-        return status;
+        return status == STORAGE_UNREADABLE ? STORAGE_FAILED : status; /* it is no live file */
     }
     MDB_stat statistics;
     int result = mdb_env_stat(loader->store.environment, &statistics);

@@ -114,7 +114,8 @@ void crash_note_open(struct crash_note *note, const char *data, struct log_store
     struct crash_note_file content = {0};
     (void)snprintf(note->path, sizeof note->path, "%s/RUNNING", data);
     const int file = open(note->path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (file >= 0 && pread(file, &content, sizeof content, 0) == (ssize_t)sizeof content) {
+    const ssize_t size = file < 0 ? -1 : pread(file, &content, sizeof content, 0);
+    if (size == (ssize_t)sizeof content) {
         struct log_store_state state;
         log_store_get_state(store, &state);
         note->watched_index = state.last.index;
@@ -127,7 +128,8 @@ void crash_note_open(struct crash_note *note, const char *data, struct log_store
     if (content.fatal.index != 0) {
         tell(note, &content, store, log);
     }
-    if (file >= 0 && pwrite(file, &content, sizeof content, 0) == (ssize_t)sizeof content) {
+    /* A note that could not be read stays for the next start. */
+    if (size >= 0 && pwrite(file, &content, sizeof content, 0) == (ssize_t)sizeof content) {
         void *mapped = mmap(NULL, sizeof content, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
         note->file = mapped == MAP_FAILED ? NULL : mapped;
     }
