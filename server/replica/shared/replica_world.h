@@ -189,6 +189,8 @@ struct replica_options {
     const struct data_directory *directory; /* stays the caller's; NULL: nobody looks after its lock */
     const char *data_directory;             /* for INFO */
     const char *config_file;
+    char admin_socket[256]; /* for advice: its path, as a word for a shell. "": not known */
+    bool lacks_admin_socket;
 
     const struct encoding_settings *encodings; /* stays the caller's; NULL: the defaults */
     const char *queues;                        /* stays the caller's; queue_names.h */

@@ -378,6 +378,7 @@ static enum storage_status make_replica(struct runtime *runtime, struct storage_
     options.has_old_files =
         runtime->startup.repairs.logs_given_up > 0 && repair_record_has_old_files(config->data);
     runtime_announce_listeners(runtime, announced, &options);
+    runtime_name_admin_socket(runtime, &options);
     startup_random(&options.seed, sizeof options.seed);
     startup_random(options.new_cluster_id, sizeof options.new_cluster_id);
     loop_read_clocks(&runtime->loop);

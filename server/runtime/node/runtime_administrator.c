@@ -1,7 +1,33 @@
 /* runtime_administrator.c: listens at the administrator's socket, and makes it again if it was deleted. */
 #include "runtime_internal.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
 enum { LOOK_INTERVAL_MS = 4000 };
+
+#define PLAIN_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-+@:,="
+
+static bool can_be_quoted(const char *path)
+{
+    while ((unsigned char)*path >= ' ' && (unsigned char)*path <= '~' && *path != '\'') {
+        path++;
+    }
+    return *path == '\0';
+}
+
+/* The path is absolute, because whoever types it is in another directory. */
+void runtime_name_admin_socket(const struct runtime *runtime, struct replica_options *options)
+{
+    options->lacks_admin_socket = runtime->startup.admin.path == NULL;
+    char *path = options->lacks_admin_socket ? NULL : realpath(runtime->startup.admin.path, NULL);
+    if (path != NULL && strlen(path) + sizeof "''" <= sizeof options->admin_socket && can_be_quoted(path)) {
+        const char *quote = path[strspn(path, PLAIN_CHARACTERS)] == '\0' ? "" : "'";
+        (void)snprintf(options->admin_socket, sizeof options->admin_socket, "%s%s%s", quote, path, quote);
+    }
+    free(path);
+}
 
 static void on_accepted(void *context, int file, uint32_t number)
 {

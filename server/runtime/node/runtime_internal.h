@@ -116,6 +116,7 @@ void runtime_open_http(struct runtime *runtime);
 struct bus_http_address runtime_http_address(const struct runtime *runtime);
 
 /* runtime_administrator.c */
+void runtime_name_admin_socket(const struct runtime *runtime, struct replica_options *options);
 /* If the start has made a socket. */
 void runtime_open_to_administrator(struct runtime *runtime);
 /* Each turn. Whoever deletes the data directory takes the socket, too, and needs it most then. */

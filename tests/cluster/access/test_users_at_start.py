@@ -19,7 +19,7 @@ def test_strangers_change_no_settings_before_the_users_are_known():
         other.kill9()
         away.start()
         with away.wait_for_administrator() as administrator, away.connect() as stranger:
-            assert stranger.command("CONFIG", "SET", "log-level", "error") == "CLUSTERDOWN The cluster is down"
+            assert stranger.command("CONFIG", "SET", "log-level", "error").startswith("CLUSTERDOWN The cluster is down. Without a majority")
             assert administrator.command("CONFIG", "SET", "log-level", "debug") == "OK"
             leader.start()
             other.start()

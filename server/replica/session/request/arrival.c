@@ -5,6 +5,7 @@
 
 #include "access.h"
 #include "acl_commands.h"
+#include "admin_advice.h"
 #include "cluster_settings.h"
 #include "command_rows.h"
 #include "command_text.h"
@@ -97,7 +98,7 @@ static const char *judge_rights(struct replica_client *client, const struct comm
     if (users == USERS_OF_NOW && old_rights_may_lack_some(client, client->replica->now_ms)) {
         return COMES_AGAIN;
     }
-    return users == USERS_UNKNOWN ? REPLICA_CLUSTERDOWN_ERROR
+    return users == USERS_UNKNOWN ? admin_advice_explain_down(client, &call, buffer)
                                   : access_refuses(client, &call, RIGHTS_AT_COMMAND);
 }
 
