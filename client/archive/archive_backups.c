@@ -1,7 +1,6 @@
 /* archive_backups.c: see archive_backups.h. */
 #include "archive_backups.h"
 
-#include "backup_command.h"
 #include "clock.h"
 #include "deadline.h"
 #include "minimum.h"
@@ -58,7 +57,8 @@ static void remove_old_files(const struct archive_backups *backups, const struct
 static void *make_backup(void *context)
 {
     struct archive_backups *backups = context;
-    backups->exit_code = backup_command_run(&backups->order, backups->cancel_fd, stdout, stderr);
+    backups->exit_code =
+        backup_command_run_at(&backups->order, &backups->wish, backups->cancel_fd, stdout, stderr);
     (void)fflush(stdout);
     atomic_store(&backups->has_ended, true);
     return NULL;
@@ -79,15 +79,16 @@ static void forget_order(struct archive_backups *backups)
     backups->path = NULL;
 }
 
-static void begin_backup(struct archive_backups *backups, const struct endpoint *node)
+static void begin_backup(struct archive_backups *backups, const struct endpoint *node,
+                         const struct log_source *source)
 {
     backups->begun_ms = clock_read_ms(CLOCK_REALTIME);
     backups->path = archive_backup_path(backups->options->arguments[0], backups->begun_ms);
     backups->serves_count = backups->wanted_count;
     backups->order = *backups->options;
     backups->order.arguments[0] = backups->path;
-    backups->order.from_given = true;
-    backups->order.from = *node;
+    backups->order.nodes = source->nodes;
+    backups->wish = (struct backup_wish){*node, {source->cluster_id[0], source->cluster_id[1]}};
     backups->cancel_fd = eventfd(0, EFD_CLOEXEC);
     backups->retry_ms = deadline_clock_ms() + PAUSE_MS_MIN; /* names differ by seconds */
     atomic_store(&backups->has_ended, false);
@@ -172,13 +173,14 @@ static bool is_due(const struct archive_backups *backups)
             now_ms >= backups->made_ms + (given_ms != 0 ? given_ms : DAY_MS));
 }
 
-int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node)
+int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node,
+                         const struct log_source *source)
 {
     if (backups->path != NULL) {
         return atomic_load(&backups->has_ended) ? end_backup(backups) : EXIT_CODE_OK;
     }
     if (is_due(backups)) {
-        begin_backup(backups, node);
+        begin_backup(backups, node, source);
     }
     return EXIT_CODE_OK;
 }

@@ -4,6 +4,8 @@
 #define ARCHIVE_BACKUPS_H
 
 #include "archive_directory.h"
+#include "backup_command.h"
+#include "log_source.h"
 #include "options.h"
 #include "progress.h"
 
@@ -26,6 +28,7 @@ struct archive_backups {
     char *path; /* NULL: none is */
     uint64_t serves_count;
     struct options order;
+    struct backup_wish wish;
     pthread_t thread;
     int cancel_fd;
     atomic_bool has_ended;
@@ -46,7 +49,8 @@ void archive_backups_note_sound(struct archive_backups *backups);
 bool archive_backups_suffice(const struct archive_backups *backups);
 /* It is the newest one that this archive has made. */
 bool archive_backups_know(const struct archive_backups *backups, const struct archive_backup *backup);
-/* Notices the end of a backup, and begins one at this node if it is due. Returns an exit code. */
-int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node);
+/* Notices the end of a backup, and begins one if it is due, at `node` unless that fails. Returns an exit code. */
+int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node,
+                         const struct log_source *source);
 
 #endif

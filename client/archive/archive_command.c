@@ -407,7 +407,7 @@ static int step(struct archive *archive, int cancel_fd)
     int exit_code = fetch(archive, &has_more);
     if (exit_code == EXIT_CODE_OK && !archive->is_waiting && archive->asked_again == 0 &&
         archive->next != 0) {
-        exit_code = archive_backups_tick(&archive->backups, &archive->node);
+        exit_code = archive_backups_tick(&archive->backups, &archive->node, &archive->source);
         archive_check_tick(&archive->check, &archive->backups, &archive->extent);
     }
     if (exit_code == EXIT_CODE_OK && archive->bucket.is_running) {

@@ -51,6 +51,12 @@ static int fail_connection(struct log_source *source, const struct endpoint *nod
                 source->connection.error);
 }
 
+/* It is about the state of that node, such as damage that it is going to repair. */
+static bool is_passing(const struct answer *answer)
+{
+    return !server_error_begins(answer, "ERR ") || strstr(answer->text, "ask another one") != NULL;
+}
+
 static int fail_answer(struct log_source *source, const struct endpoint *node, const struct answer *answer)
 {
     struct byte_buffer text = {0};
@@ -59,9 +65,9 @@ static int fail_answer(struct log_source *source, const struct endpoint *node, c
         text_append(&text, " This node is too old for an archive: upgrade it");
     }
     const int exit_code = fail(source, node,
-                               node_access_is_refused(answer)        ? EXIT_CODE_DENIED
-                               : server_error_begins(answer, "ERR ") ? EXIT_CODE_SERVER_ERROR
-                                                                     : EXIT_CODE_NOT_EXECUTED,
+                               node_access_is_refused(answer) ? EXIT_CODE_DENIED
+                               : is_passing(answer)           ? EXIT_CODE_NOT_EXECUTED
+                                                              : EXIT_CODE_SERVER_ERROR,
                                text_c_string(&text));
     byte_buffer_deinit(&text);
     return exit_code;
@@ -258,6 +264,7 @@ static int fetch_anywhere(struct log_source *source, uint64_t complete_ms, struc
     const struct endpoint *lacking = NULL;
     int exit_code = EXIT_CODE_NOT_EXECUTED;
     bool may_pass = false;
+    source->meets_restored = false; /* only behind a new DBSIZE: a repair may set a node back for a moment */
     list_nodes(source, &failed, &list);
     (void)snprintf(source->problem, sizeof source->problem, "no kvd answers at the addresses asked");
     for (size_t i = 0; i < list.count; i++) {

@@ -3,44 +3,40 @@
 
 #include "allocate.h"
 #include "backup_check.h"
+#include "backup_nodes.h"
+#include "backup_output.h"
 #include "backup_summary.h"
-#include "backup_writer.h"
-#include "cluster_status.h"
-#include "minimum.h"
 #include "node_connection.h"
 #include "progress.h"
 #include "request.h"
 #include "server_error.h"
-#include "status_command.h"
+#include "storage_error.h"
 #include "text.h"
 
-#include <errno.h>
 #include <inttypes.h>
-#include <limits.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 enum {
     BACKUP_BEGIN_MS_MAX = 10 * 60 * 1000, /* for the node to write down what it has in memory */
     BACKUP_SILENCE_MS_MAX = 2 * 60 * 1000,
     BACKUP_STALL_MS = 60 * 1000, /* after which a node ends a stream that does not move */
     BACKUP_ASK_AGAIN_MS = 200,
-    BACKUP_REASON_BYTES_MAX = 700,
+    BACKUP_REASON_BYTES_MAX = 1000,
 };
 
 struct backup_run {
     const struct options *options;
     int cancel_fd;
     const char *path;
+    struct backup_nodes nodes;
     struct endpoint node;
     char node_name[ENDPOINT_TEXT_BYTES_MAX];
     struct node_connection connection;
     struct progress progress;
-    struct backup_writer *writer; /* NULL: it goes to standard output */
+    struct backup_output output;
+    bool has_output_failed; /* so no other node would help */
     struct backup_check *check;
     uint64_t key_count; /* as announced */
     uint64_t begun_ms;
@@ -69,35 +65,32 @@ static int backup_fail_connection(struct backup_run *run, enum node_connection_r
                        run->node_name, run->connection.error);
 }
 
-/* The server's words, without what could steer a terminal. */
+static int backup_judge_output(struct backup_run *run, int exit_code)
+{
+    run->has_output_failed = exit_code != EXIT_CODE_OK;
+    return run->has_output_failed ? backup_fail(run, exit_code, "%s", run->output.error.text) : exit_code;
+}
+
+static void backup_add_to_reason(struct backup_run *run, const char *words)
+{
+    strncat(run->reason, words, sizeof run->reason - strlen(run->reason) - 1);
+}
+
+/* The server's words, without what could steer a terminal. A node of 0.6.0 advises replacing it when it has met
+ * damage, though it repairs itself. */
 static int backup_fail_answer(struct backup_run *run, const struct answer *answer, int exit_code)
 {
     struct byte_buffer text = {0};
     bool words = answer_has_text(answer);
     text_append_escaped(&text, words ? answer->text : "an answer that makes no sense here",
-                        words ? (answer->size < 400 ? answer->size : 400) : 34, false);
-    (void)backup_fail(run, exit_code, "%s: %s", run->node_name, text_c_string(&text));
+                        words ? (answer->size < 500 ? answer->size : 500) : 34, false);
+    (void)backup_fail(run, exit_code, "%s: %s", run->node_name,
+                      storage_without_advice(text_c_string(&text)).text);
     byte_buffer_deinit(&text);
     return exit_code;
 }
 
 /* ---- which node ------------------------------------------------------------------------------ */
-
-/* One that is well rather than one that is not (it may be of another cluster), a follower rather than the
- * leader, so that that one has the less to do; of several the one that is furthest. */
-static bool backup_is_better(const struct cluster_status_node *node, const struct cluster_status_node *than)
-{
-    if (than == NULL || node->troubled != than->troubled) {
-        return than == NULL || than->troubled;
-    }
-    if (node->is_standby != than->is_standby) { /* it is far away */
-        return than->is_standby;
-    }
-    if (node->is_leader != than->is_leader) {
-        return than->is_leader;
-    }
-    return node->status.applied_index > than->status.applied_index;
-}
 
 static int backup_fail_everywhere(struct backup_run *run, const struct cluster_status *status)
 {
@@ -111,28 +104,18 @@ static int backup_fail_everywhere(struct backup_run *run, const struct cluster_s
     return backup_fail(run, EXIT_CODE_NOT_EXECUTED, "no kvd answers at the addresses asked");
 }
 
-static int backup_choose_node(struct backup_run *run)
+static int backup_choose_node(struct backup_run *run, const struct backup_wish *wish)
 {
-    const struct options *options = run->options;
-    if (options->from_given) {
-        run->node = options->from;
+    if (wish != NULL && !run->options->from_given) {
+        run->node = wish->node;
+        (void)endpoint_list_add(&run->nodes.known, &wish->node);
+        (void)snprintf(run->nodes.cluster_id, sizeof run->nodes.cluster_id, "%016" PRIx64 "%016" PRIx64,
+                       wish->cluster_id[0], wish->cluster_id[1]);
         return EXIT_CODE_OK;
     }
-    struct endpoint_list nodes = options->nodes;
-    struct cluster_status *status = allocate_zeroed(1, sizeof *status);
-    const struct cluster_status_node *best = NULL;
-    cluster_status_collect(status, &nodes, options->access,
-                           options->timeout_given ? options->timeout_ms : STATUS_NODE_TIMEOUT_MS);
-    for (size_t i = 0; i < status->count; i++) {
-        const struct cluster_status_node *node = &status->nodes[i];
-        best = node->reachable && backup_is_better(node, best) ? node : best;
-    }
-    if (best != NULL) {
-        run->node = best->address;
-    }
-    int exit_code = best != NULL ? EXIT_CODE_OK : backup_fail_everywhere(run, status);
-    free(status);
-    return exit_code;
+    return backup_nodes_choose_first(&run->nodes, &run->node)
+               ? EXIT_CODE_OK
+               : backup_fail_everywhere(run, run->nodes.status);
 }
 
 /* ---- asking ---------------------------------------------------------------------------------- */
@@ -150,10 +133,9 @@ static enum node_connection_result backup_send(struct backup_run *run, const cha
 
 static int backup_fail_stale(struct backup_run *run)
 {
-    strncat(
-        run->reason,
-        " (nobody knows what is newest; --stale makes a backup of what the node has, at its admin socket)",
-        sizeof run->reason - strlen(run->reason) - 1);
+    backup_add_to_reason(
+        run,
+        " (nobody knows what is newest; --stale makes a backup of what the node has, at its admin socket)");
     return EXIT_CODE_NOT_EXECUTED;
 }
 
@@ -251,23 +233,6 @@ static void backup_show(struct backup_run *run, uint64_t keys_count)
                   progress_format_size(run->bytes * 1000 / took_ms, rate));
 }
 
-/* In writes that cannot block, so that a signal ends kvcli even while nobody reads. */
-static int backup_write_out(struct backup_run *run, const uint8_t *bytes, size_t size)
-{
-    const struct deadline never = {.at_ms = UINT64_MAX, .cancel_fd = run->cancel_fd};
-    for (size_t done = 0; done < size;) {
-        if (deadline_wait(&never, STDOUT_FILENO, POLLOUT) == DEADLINE_CANCELLED) {
-            return backup_fail(run, EXIT_CODE_INTERRUPTED, "interrupted");
-        }
-        const ssize_t count = write(STDOUT_FILENO, bytes + done, (size_t)min_u64(size - done, PIPE_BUF));
-        if (count < 0 && errno != EINTR && errno != EAGAIN) {
-            return backup_fail(run, EXIT_CODE_SERVER_ERROR, "%s", strerror(errno));
-        }
-        done += count > 0 ? (size_t)count : 0;
-    }
-    return EXIT_CODE_OK;
-}
-
 /* [keys so far, piece] */
 static int backup_take_piece(struct backup_run *run, const struct answer *answer)
 {
@@ -279,16 +244,12 @@ static int backup_take_piece(struct backup_run *run, const struct answer *answer
     }
     const struct answer *piece = &answer->elements[1];
     const uint8_t *bytes = (const uint8_t *)piece->text;
-    enum storage_status status = backup_check_add(run->check, bytes, piece->size, &error);
-    if (status == STORAGE_OK && run->writer != NULL) {
-        status = backup_writer_add(run->writer, bytes, piece->size, &error);
-    }
-    if (status != STORAGE_OK) {
+    if (backup_check_add(run->check, bytes, piece->size, &error) != STORAGE_OK) {
         return backup_fail(run, EXIT_CODE_SERVER_ERROR, "%s", error.text);
     }
     run->bytes += piece->size;
     backup_show(run, (uint64_t)answer->elements[0].integer);
-    return run->writer != NULL ? EXIT_CODE_OK : backup_write_out(run, bytes, piece->size);
+    return backup_judge_output(run, backup_output_add(&run->output, bytes, piece->size));
 }
 
 /* Until the end is said. */
@@ -302,6 +263,7 @@ static int backup_take_all(struct backup_run *run)
         struct deadline deadline = deadline_in(BACKUP_SILENCE_MS_MAX, run->cancel_fd);
         enum node_connection_result result = node_connection_receive(&run->connection, &answer, &deadline);
         if (result != NODE_CONNECTION_OK && result != NODE_CONNECTION_CANCELLED && has_stalled) {
+            run->has_output_failed = true;
             return backup_fail(run, EXIT_CODE_SERVER_ERROR,
                                "the output took nothing for a minute, so %s gave up", run->node_name);
         }
@@ -326,44 +288,14 @@ static int backup_take_all(struct backup_run *run)
     return exit_code;
 }
 
-static int backup_finish(struct backup_run *run)
+/* One try, at run->node. */
+static int backup_take(struct backup_run *run, bool *was_reached)
 {
-    struct storage_error error = {{0}};
-    if (run->writer == NULL) { /* a pipe cannot be synced, but a file behind ">" can */
-        return fsync(STDOUT_FILENO) == 0 || errno == EINVAL || errno == EROFS
-                   ? EXIT_CODE_OK
-                   : backup_fail(run, EXIT_CODE_SERVER_ERROR, "%s", strerror(errno));
-    }
-    progress_show(&run->progress, deadline_clock_ms(), "syncing", "writing the last of it to the disk");
-    return backup_writer_finish(run->writer, &error) == STORAGE_OK
-               ? EXIT_CODE_OK
-               : backup_fail(run, EXIT_CODE_SERVER_ERROR, "%s", error.text);
-}
-
-static int backup_open_output(struct backup_run *run)
-{
-    struct storage_error error = {{0}};
-    if (!backup_path_is_standard(run->options->arguments[0])) {
-        return backup_writer_create(run->path, &run->writer, &error) == STORAGE_OK
-                   ? EXIT_CODE_OK
-                   : backup_fail(run, EXIT_CODE_SERVER_ERROR, "%s", error.text);
-    }
-    if (isatty(STDOUT_FILENO) == 1) {
-        return backup_fail(run, EXIT_CODE_USAGE, "it is a terminal. Pipe it into a program, or name a file");
-    }
-    (void)signal(SIGPIPE, SIG_IGN); /* a reader that has ended is reported */
-    return EXIT_CODE_OK;
-}
-
-static int backup_run(struct backup_run *run)
-{
-    int exit_code = backup_open_output(run);
-    if (exit_code == EXIT_CODE_OK) {
-        exit_code = backup_choose_node(run);
-    }
-    if (exit_code == EXIT_CODE_OK) {
-        exit_code = backup_connect(run);
-    }
+    backup_check_destroy(run->check);
+    run->check = backup_check_create(run->path);
+    run->bytes = 0;
+    int exit_code = backup_connect(run);
+    *was_reached = exit_code == EXIT_CODE_OK;
     if (exit_code == EXIT_CODE_OK && !run->options->stale) {
         exit_code = backup_await_newest(run);
     }
@@ -373,7 +305,55 @@ static int backup_run(struct backup_run *run)
     if (exit_code == EXIT_CODE_OK) {
         exit_code = backup_take_all(run);
     }
-    return exit_code == EXIT_CODE_OK ? backup_finish(run) : exit_code;
+    node_connection_close(&run->connection);
+    return exit_code;
+}
+
+/* After a failure with this exit code. EXIT_CODE_OK: run->node is the node to try now. */
+static int backup_prepare_next(struct backup_run *run, int exit_code, bool was_reached)
+{
+    char name[ENDPOINT_TEXT_BYTES_MAX];
+    if (exit_code == EXIT_CODE_INTERRUPTED || exit_code == EXIT_CODE_DENIED || run->has_output_failed) {
+        return exit_code;
+    }
+    if (backup_output_restart(&run->output) != EXIT_CODE_OK) {
+        backup_add_to_reason(run, "; ");
+        backup_add_to_reason(run, run->output.error.text);
+        return EXIT_CODE_SERVER_ERROR;
+    }
+    switch (backup_nodes_choose_next(&run->nodes, &run->node, was_reached, &run->progress)) {
+    case DEADLINE_CANCELLED:
+        return backup_fail(run, EXIT_CODE_INTERRUPTED, "interrupted");
+    case DEADLINE_PASSED:
+        return exit_code;
+    case DEADLINE_READY:
+        break;
+    }
+    progress_say(&run->progress, "retrying", "%s. Beginning again at %s", run->reason,
+                 endpoint_format(&run->node, name));
+    return EXIT_CODE_OK;
+}
+
+static int backup_run(struct backup_run *run, const struct backup_wish *wish)
+{
+    int exit_code = backup_judge_output(
+        run, backup_output_open(&run->output, run->options->arguments[0], run->cancel_fd));
+    if (exit_code == EXIT_CODE_OK) {
+        exit_code = backup_choose_node(run, wish);
+    }
+    while (exit_code == EXIT_CODE_OK) {
+        bool was_reached;
+        exit_code = backup_take(run, &was_reached);
+        if (exit_code == EXIT_CODE_OK) {
+            if (run->output.writer != NULL) {
+                progress_show(&run->progress, deadline_clock_ms(), "syncing",
+                              "writing the last of it to the disk");
+            }
+            return backup_judge_output(run, backup_output_finish(&run->output));
+        }
+        exit_code = backup_prepare_next(run, exit_code, was_reached);
+    }
+    return exit_code;
 }
 
 static void backup_print_failure(const struct options *options, const char *path, const char *what,
@@ -388,6 +368,12 @@ static void backup_print_failure(const struct options *options, const char *path
 
 int backup_command_run(const struct options *options, int cancel_fd, FILE *out, FILE *errors)
 {
+    return backup_command_run_at(options, NULL, cancel_fd, out, errors);
+}
+
+int backup_command_run_at(const struct options *options, const struct backup_wish *wish, int cancel_fd,
+                          FILE *out, FILE *errors)
+{
     struct backup_run run = {.options = options, .cancel_fd = cancel_fd, .path = options->arguments[0]};
     bool json = options->output == OUTPUT_JSON;
     if (backup_path_is_standard(run.path)) {
@@ -396,8 +382,8 @@ int backup_command_run(const struct options *options, int cancel_fd, FILE *out, 
     }
     node_connection_init(&run.connection);
     progress_begin(&run.progress, out, json);
-    run.check = backup_check_create(run.path);
-    int exit_code = backup_run(&run);
+    backup_nodes_init(&run.nodes, options, cancel_fd);
+    int exit_code = backup_run(&run, wish);
     progress_end(&run.progress);
     if (exit_code == EXIT_CODE_OK) {
         struct backup_summary summary;
@@ -406,7 +392,8 @@ int backup_command_run(const struct options *options, int cancel_fd, FILE *out, 
     } else {
         backup_print_failure(options, run.path, "was not written", run.reason, out, errors);
     }
-    backup_writer_destroy(run.writer);
+    backup_output_deinit(&run.output);
+    backup_nodes_deinit(&run.nodes);
     backup_check_destroy(run.check);
     node_connection_deinit(&run.connection);
     return exit_code;

@@ -1,5 +1,5 @@
 /* cluster_probe.c: asks all nodes for their status. See cluster_status.h. */
-#include "cluster_status.h"
+#include "cluster_probe.h"
 
 #include "allocate.h"
 #include "request.h"
@@ -216,6 +216,14 @@ void cluster_status_collect(struct cluster_status *status, struct endpoint_list 
     }
     qsort(status->nodes, status->count, sizeof status->nodes[0], nodes_compare);
     cluster_status_judge(status);
+}
+
+void cluster_probe_one(struct cluster_status_node *node, const struct endpoint *address,
+                       const struct node_access *access, uint64_t timeout_ms)
+{
+    memset(node, 0, sizeof *node);
+    node->address = *address;
+    (void)probe_thread(&(struct probe){node, access, timeout_ms, false});
 }
 
 /* ERR is what 0.5.0 says, which does not know this form. */

@@ -16,6 +16,7 @@
 #include "allocate.h"
 #include "backup_source.h"
 #include "map_chunk.h"
+#include "storage_error.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -67,6 +68,14 @@ static bool send_piece(struct stream *stream, uint8_t *room, size_t size, uint64
     return true;
 }
 
+/* Without the advice to replace this node: it may repair itself. */
+static bool fail_reading(struct stream *stream, enum storage_status status, const struct storage_error *error)
+{
+    const struct storage_error found = storage_without_advice(error->text);
+
+    return streams_fail_reading(stream, status, &found);
+}
+
 static bool send_pieces(struct stream *stream, struct backup_source *source, uint8_t *room)
 {
     const struct map_snapshot *snapshot = backup_source_get_snapshot(source);
@@ -80,7 +89,7 @@ static bool send_pieces(struct stream *stream, struct backup_source *source, uin
         enum storage_status status = backup_source_read(source, room + PIECE_HEAD_BYTES_MAX, &size, &error);
 
         if (status != STORAGE_OK) {
-            return streams_fail_reading(stream, status, &error);
+            return fail_reading(stream, status, &error);
         }
         if (size == 0) {
             return true;
@@ -157,7 +166,7 @@ void *stream_backup_run(void *context)
         ok = stream_file(stream, source);
         backup_source_close(source);
     } else {
-        (void)streams_fail_reading(stream, status, &error);
+        (void)fail_reading(stream, status, &error);
     }
     ok = say_end(stream, ok);
     struct stream_news *news = streams_make_news(stream, STREAM_BACKED_UP);
