@@ -2,6 +2,7 @@
 #include "lmdb_environment.h"
 
 #include "allocate.h"
+#include "lmdb_layout.h"
 #include "page_owners.h"
 #include "storage_error.h"
 #include "storage_file.h"
@@ -209,6 +210,28 @@ enum storage_status lmdb_environment_open_unsynced(const struct lmdb_environment
 int lmdb_environment_sync(MDB_env *environment)
 {
     return mdb_env_sync(environment, 1);
+}
+
+int lmdb_environment_commit(MDB_txn *transaction)
+{
+    MDB_env *environment = mdb_txn_env(transaction);
+    const uint8_t *mapping = page_owners_get_file(environment);
+    const size_t offset = mdb_txn_id(transaction) % 2 * lmdb_environment_page_bytes(environment);
+    uint8_t before[sizeof(struct meta_page)];
+    int file = -1;
+    if (mapping == NULL) {
+        return mdb_txn_commit(transaction);
+    }
+    memcpy(before, mapping + offset, sizeof before);
+    const int result = mdb_txn_commit(transaction);
+    if (result != 0 && memcmp(before, mapping + offset, sizeof before) != 0 &&
+        mdb_env_get_fd(environment, &file) == 0) {
+        /* LMDB has just changed this page in the cache, so this takes no more room. It is not synced: the
+         * disk has either the old page or the new one, and both are sound. */
+        const ssize_t written = pwrite(file, before, sizeof before, (off_t)offset);
+        (void)written;
+    }
+    return result;
 }
 
 int lmdb_environment_clear_readers(MDB_env *environment)

@@ -37,6 +37,11 @@ enum storage_status lmdb_environment_open_unsynced(const struct lmdb_environment
 /* Makes all commits so far durable. An LMDB result. */
 int lmdb_environment_sync(MDB_env *environment);
 
+/* mdb_txn_commit(). If LMDB cannot write the page that makes a commit count, it takes back only that page's
+ * number. The next start could not tell this from a flipped bit (page_owners_have_undone_commit()). So all of
+ * the page is put back. */
+int lmdb_environment_commit(MDB_txn *transaction);
+
 /* Frees the slots of processes that were killed while they read, such as a backup tool. Until then LMDB
  * reuses no pages, and the file grows. Cheap. Any thread. An LMDB result. */
 int lmdb_environment_clear_readers(MDB_env *environment);

@@ -70,8 +70,10 @@ static enum storage_status fill_up(const struct journal_file *file, size_t from,
 static enum storage_status give_length(const struct journal_file *file, size_t all, struct stat *information,
                                        struct storage_error *error)
 {
-    if (fstat(file->descriptor, information) != 0 ||
-        ((size_t)information->st_size > all && ftruncate(file->descriptor, (off_t)all) != 0)) {
+    if (fstat(file->descriptor, information) != 0) {
+        information->st_size = 0; /* write all of it */
+    }
+    if ((size_t)information->st_size > all && ftruncate(file->descriptor, (off_t)all) != 0) {
         return storage_fail_errno(error, file->path, "make it ready for the journal");
     }
     const int result = storage_allocate_blocks(file->descriptor, FALLOC_FL_KEEP_SIZE, 0, all);

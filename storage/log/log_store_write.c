@@ -153,7 +153,7 @@ enum storage_status log_store_end(struct log_store *store, MDB_txn *transaction,
     if (result != 0) {
         mdb_txn_abort(transaction);
     } else {
-        result = mdb_txn_commit(transaction);
+        result = lmdb_environment_commit(transaction);
     }
     if (result == 0) {
         return STORAGE_OK;

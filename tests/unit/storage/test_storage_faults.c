@@ -184,6 +184,35 @@ static void a_full_disk_that_shows_as_an_error_poisons_the_log(void **state)
     loop_log(*state, FAULT_ERROR, ENOSPC);
 }
 
+/* A member of a cluster looks for a commit that a flipped bit has hidden. A failed one must not look like it.
+ */
+static void a_failed_commit_is_no_damage_at_the_next_start(void **state)
+{
+    const struct log_store_options options = {
+        .directory = *state, .map_bytes = TESTING_MAP_BYTES, .has_other_copies = true};
+    struct storage_error error = {{0}};
+    struct log_store *store = NULL;
+    struct log_hard_state hard_state = {0};
+    const struct log_write write = {.hard_state = &hard_state};
+    bool failed = true;
+    assert_ok(log_store_open(&options, &store, &error), error);
+    for (int k = 0; failed; k++) {
+        assert_true(k < 100);
+        for (int i = 0; i < 10; i++) { /* then pages are used again */
+            hard_state.term++;
+            assert_ok(log_store_write(store, &write, &error), error);
+        }
+        arm(FAULT_ERROR, ENOSPC, k);
+        const enum storage_status status = log_store_write(store, &write, &error);
+        failed = disarm();
+        assert_int_equal(status, failed ? STORAGE_FAILED : STORAGE_OK);
+        log_store_close(store);
+        assert_ok(log_store_open(&options, &store, &error), error);
+        assert_int_equal(testing_log_state(store).hard_state.term, hard_state.term);
+    }
+    log_store_close(store);
+}
+
 static void a_write_that_cannot_even_begin_poisons_the_log(void **state)
 {
     /* Pitfall 18: after a meta page that failed LMDB refuses every transaction. Here it is another writer of
@@ -400,6 +429,7 @@ int main(void)
         testing_in_directory(a_short_write_is_a_failure_too),
         testing_in_directory(a_creation_that_failed_is_begun_anew_at_the_next_start),
         testing_in_directory(a_name_whose_sync_failed_is_synced_at_the_next_start),
+        testing_in_directory(a_failed_commit_is_no_damage_at_the_next_start),
         testing_in_directory(a_write_that_cannot_even_begin_poisons_the_log),
         testing_in_directory(a_log_whose_folder_cannot_be_synced_is_not_opened),
         testing_in_directory(a_data_directory_on_a_network_is_refused),
