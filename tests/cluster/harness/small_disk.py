@@ -1,4 +1,4 @@
-"""small_disk.py: filesystems of a test's own, small enough to be filled: tmpfs, or ext4 on a loop device.
+"""small_disk.py: filesystems of a test's own, small enough to be filled: tmpfs, or ext4 or Btrfs on a loop device.
 
 They are unmounted whatever happens: at the end of the `with` block, by an exit handler, and by the next test run if this
 one was killed (their folders are named after our process).
@@ -60,9 +60,9 @@ class SmallDisk:
             image = os.path.join(self.folder, "image")
             with open(image, "wb") as file:
                 file.truncate(megabytes << 20)
-            made = _run("mkfs.ext4", "-q", "-F", image)
+            made = _run("mkfs." + kind, "-q", "-F" if kind == "ext4" else "-f", image)
             if made.returncode != 0:
-                raise OSError("mkfs.ext4: " + made.stdout)
+                raise OSError("mkfs.%s: %s" % (kind, made.stdout))
             self._mount("-o", "loop", image)
 
     def _mount(self, *arguments):
@@ -103,10 +103,10 @@ def why_not(kind="tmpfs"):
     """None if such filesystems can be made here, else the reason."""
     if os.geteuid() != 0:
         return "not root"
-    if kind != "tmpfs" and shutil.which("mkfs.ext4") is None:
-        return "no mkfs.ext4 (package e2fsprogs)"
+    if kind != "tmpfs" and shutil.which("mkfs." + kind) is None:
+        return "no mkfs.%s (package %s)" % (kind, "btrfs-progs" if kind == "btrfs" else "e2fsprogs")
     try:
-        with SmallDisk(16, kind):
+        with SmallDisk(128 if kind == "btrfs" else 16, kind):
             return None
     except OSError as error:
         return "no small filesystems here: %s" % error

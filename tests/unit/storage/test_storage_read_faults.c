@@ -90,7 +90,7 @@ struct dirent *readdir(DIR *listing)
         void *symbol;
         struct dirent *(*call)(DIR *listing);
     } real = {dlsym(RTLD_NEXT, "readdir")};
-    return fails("readdir") ? NULL : real.call(listing);
+    return fails("readdir") || real.call == NULL ? NULL : real.call(listing);
 }
 
 /* ---- a node's files ---- */
