@@ -140,10 +140,10 @@ def test_a_cluster_is_restored_while_the_store_is_down(store, tmp_path):
     assert [restored(tmp_path / str(i), bucket=folder) for i, folder in enumerate(store.folders())] == [old, new]
 
 
-def test_nodes_of_the_last_release(store, tmp_path):
+def test_nodes_of_0_5_0(store, tmp_path):
     with Growing(3, 3) as cluster:
         for node in cluster.nodes:
-            node.binary = earlier.released(earlier.LAST_RELEASE)
+            node.binary = earlier.released(earlier.FIFTH_RELEASE)
         cluster.start()
         with Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET, "--from", cluster.node(1).address) as archive:
             archive.wait_for(lambda: store.keys("index") and "older than 0.6.0" in archive.text(), "the upload")

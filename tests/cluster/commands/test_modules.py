@@ -39,6 +39,7 @@ def expect_unknown(client):
         assert modules(client) == []
 
 
+@pytest.mark.oldest_releases
 def test_both_stay_unknown_after_an_upgrade_until_they_are_set():
     with Cluster(start=False, plain=True) as cluster:
         def upgrade(node):
@@ -53,7 +54,7 @@ def test_both_stay_unknown_after_an_upgrade_until_they_are_set():
                 return client.command(*request)
 
         for node in cluster.nodes:
-            node.binary = earlier.released(earlier.LAST_RELEASE)
+            node.binary = earlier.released(earlier.FIFTH_RELEASE)
         cluster.start()
         assert ask("SET", "old", 1) == "OK"
         upgrade(cluster.node(1))

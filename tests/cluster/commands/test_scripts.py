@@ -136,8 +136,9 @@ def test_a_script_that_was_sent_is_known_while_its_connection_lives():
             assert behind.pipeline([("SCRIPT", "FLUSH"), ("SCRIPT", "EXISTS", sha1_of(senders[-1].text))]) == ["OK", [0]]
 
 
-def test_members_of_the_last_release_learn_sent_scripts_and_pass_on_calls_for_monitors():
-    released = earlier.released(earlier.LAST_RELEASE)
+@pytest.mark.oldest_releases
+def test_members_of_0_5_0_learn_sent_scripts_and_pass_on_calls_for_monitors():
+    released = earlier.released(earlier.FIFTH_RELEASE)
     with Cluster(3, start=False, plain=True) as cluster:
         for node in cluster.nodes:
             node.binary = released

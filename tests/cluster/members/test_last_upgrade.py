@@ -17,7 +17,7 @@ from job_flow import Jobs
 from kvcli import command, kvcli
 from kvd_cluster import kvd_binary, wait_until
 from resp import Connection, ConnectionLost, encode_command
-from test_upgrade import LAST_RULES, PlainLoad, check_all, finalize_with_a_member_down, roll, start_rolling, tell_gaps, wait_for_rules
+from test_upgrade import LAST_RULES, SERVED_RULES, PlainLoad, check_all, finalize_with_a_member_down, roll, start_rolling, tell_gaps, wait_for_rules
 from upgrades import expect_no_way_back, let_lead, plain, restart_with, rules
 from workload import Workload
 
@@ -182,13 +182,16 @@ def begin_gateway(cluster, binary):
 
 
 @pytest.mark.seconds(400)
-def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgrade_is_finalized(capsys):
-    released = earlier.released(earlier.LAST_RELEASE)
+@pytest.mark.parametrize("release, its_rules", [
+    (earlier.LAST_RELEASE, LAST_RULES), pytest.param(earlier.FIFTH_RELEASE, SERVED_RULES, marks=pytest.mark.oldest_releases)])
+def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgrade_is_finalized(release, its_rules, capsys):
+    """If the release has the same cluster version, there is nothing to finalize, and the way back stays open."""
+    released, rises = earlier.released(release), its_rules < RULES_AFTER
     with Growing(3, 3, {**SETTINGS, "script-timeout": "60s"}, plain=True) as cluster:
         with contextlib.ExitStack() as stack:
             load = stack.enter_context(start_rolling(cluster, released))
             load.wait_for_success(0, wait_until)
-            wait_for_rules(cluster, LAST_RULES)
+            wait_for_rules(cluster, its_rules)
             fill = "for i = 1, 50001 do redis.call('XADD', KEYS[1], i, 'f', 'v') end return redis.call('XGROUP', 'CREATE', KEYS[1], 'g', 0)"
             assert cluster.leader().command("EVAL", fill, 1, "events") == "OK"
             gateways = [stack.enter_context(begin_gateway(cluster, binary)) for binary in (released, kvd_binary())]
@@ -207,8 +210,11 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
             def while_mixed(changed):
                 all_go_on()
                 let_lead(cluster, changed)
-                refused = kvcli(cluster.nodes, "finalize")
-                assert refused.returncode == 1 and re.search("member . does not support .*: upgrade it", refused.stderr), refused
+                done = kvcli(cluster.nodes, "finalize")
+                if rises:
+                    assert done.returncode == 1 and re.search("member . does not support .*: upgrade it", done.stderr), done
+                else:
+                    assert done.returncode == 0 and "already" in done.stdout, done
                 assert try_streams(changed) == (7, 50001)
                 try_old_kvcli(released, cluster)
 
@@ -218,12 +224,15 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
                 all_go_on()
                 assert try_streams(cluster.followers()[0]) == (7, 50001)
                 assert binary == released or try_sharing(cluster, cluster.followers()[0]) == 3
-                assert rules(cluster) == [LAST_RULES] * 3
-            finalize_with_a_member_down(cluster)
+                assert rules(cluster) == [its_rules] * 3
+            if rises:
+                finalize_with_a_member_down(cluster)
             assert cluster.leader().command("FEED", "CREATE", "changes", "PREFIX", "nothing:") == "OK"
             finalized = kvcli(cluster.nodes, "finalize")
-            assert finalized.stdout == "the cluster version is %d now; it was %d\n" % (RULES_AFTER, LAST_RULES)
-            assert "kvcli backup" in finalized.stderr
+            assert finalized.returncode == 0, finalized
+            if rises:
+                assert finalized.stdout == "the cluster version is %d now; it was %d\n" % (RULES_AFTER, its_rules)
+                assert "kvcli backup" in finalized.stderr
             wait_for_rules(cluster, RULES_AFTER)
             assert try_streams(cluster.followers()[0]) == (7, 50001)
             assert try_new_forms(cluster.followers()[0]) == [[0, 0], "OK"]
@@ -241,13 +250,33 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
                 expect_a_nil_to_take_nothing(*pair)
         check_all(cluster, load)
         tell_gaps(capsys, "9 restarts", load, moments)
-        expect_no_way_back(cluster, cluster.followers()[0], released, LAST_RULES)
+        if rises:
+            expect_no_way_back(cluster, cluster.followers()[0], released, its_rules)
+        else:
+            restart_with(cluster, cluster.leader(), released)
+            check_all(cluster, load)
 
 
-def test_status_top_and_the_slow_log_during_an_upgrade():
+def test_the_status_shows_mixed_releases_and_then_asks_for_nothing():
     with Growing(3, 3, SETTINGS) as cluster:
         for node in cluster.nodes:
             node.binary = earlier.released(earlier.LAST_RELEASE)
+        cluster.start()
+        cluster.wait_for_leader().command("SET", "k", "v")
+        new, *old = cluster.nodes
+        restart_with(cluster, new, None)
+        wait_until(lambda: "and node 2 runs 0.6.0" in kvcli(cluster.nodes, "status").stdout, 20, "mixed releases", 0.2)
+        for node in old:
+            restart_with(cluster, node, None)
+        wait_until(lambda: (done := kvcli(cluster.nodes, "status")).returncode == 0 and not re.search("finalize|runs 0", done.stdout),
+                   20, "a status without advice", 0.2)
+
+
+@pytest.mark.oldest_releases
+def test_status_top_and_the_slow_log_during_an_upgrade_from_0_5_0():
+    with Growing(3, 3, SETTINGS) as cluster:
+        for node in cluster.nodes:
+            node.binary = earlier.released(earlier.FIFTH_RELEASE)
         cluster.start()
         cluster.wait_for_leader().command("SET", "k", "v")
 

@@ -34,9 +34,10 @@ def test_the_advice_of_status_works_at_the_same_address(wanted):
 
 
 @pytest.mark.seconds(900)
-def test_a_leader_of_the_last_release_gives_no_vote_to_one_that_joins_as_a_standby():
+@pytest.mark.oldest_releases
+def test_a_leader_of_0_5_0_gives_no_vote_to_one_that_joins_as_a_standby():
     with Growing(2, 1) as cluster:
-        cluster.node(1).binary = earlier.released(earlier.LAST_RELEASE)
+        cluster.node(1).binary = earlier.released(earlier.FIFTH_RELEASE)
         cluster.node(2).settings["join-as"] = "standby"
         cluster.start().join(cluster.node(2), cluster.node(1))
         assert cluster.node(2).wait_exit() == EXIT_REFUSED and cluster.kinds() == {1: "voter"}

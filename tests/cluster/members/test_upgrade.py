@@ -25,8 +25,8 @@ from resp import ConnectionLost, ReplyTimeout
 from upgrades import end_cleanly, let_lead, plain, pretender, restart_with, rules
 from workload import WriterLoad, Workload, describe_times
 
-LAST_RULES = 10  # of the last release
-SERVED_RULES = LAST_RULES  # older ones rise to these unasked
+LAST_RULES = 11  # of the last release
+SERVED_RULES = 10  # of 0.5.0: older ones rise to these unasked
 
 
 # ---- rolling ----------------------------------------------------------------------------------------
@@ -271,7 +271,7 @@ class DrawingLoad(PlainLoad):
 @pytest.mark.parametrize("first", ["leads", "follows"])
 def test_an_older_release_is_upgraded_by_way_of_0_5_0_which_was_never_finalized(first, capsys):
     """Under load, at all kinds of listeners. The first new node has the rules raised, and the way back stays open."""
-    last = earlier.released(earlier.LAST_RELEASE)
+    last = earlier.released(earlier.FIFTH_RELEASE)
     with Growing(3, 3, {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "64KiB"}, plain=True) as cluster:
         with start_rolling(cluster, earlier.released(earlier.FOURTH_RELEASE)) as load:
             load.wait_for_success(0, wait_until)
@@ -320,7 +320,7 @@ def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_0_5_0_al
         cluster.start()
         wait_until(lambda: cluster.leader().command("SADD", "set", 1) in (0, 1) and rules(cluster) == [9] * 5, 40, "rules 9")
         for node in cluster.nodes:
-            restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
+            restart_with(cluster, node, earlier.released(earlier.FIFTH_RELEASE))
         leader, (away, new, *_) = cluster.leader(), cluster.followers()
         term = leader.status()["term"]
         end_cleanly(away)

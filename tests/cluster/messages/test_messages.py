@@ -118,8 +118,9 @@ def test_a_client_that_ends_its_side_gets_the_confirmation(shared_cluster):
         assert connection.read_until_closed() == b"*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n"
 
 
+@pytest.mark.oldest_releases
 def test_messages_of_scripts_arrive_once_through_an_upgrade_and_its_end():
-    released = earlier.released(earlier.LAST_RELEASE)
+    released = earlier.released(earlier.FIFTH_RELEASE)
     script = "return redis.call('PUBLISH', 'c', redis.call('INCR', 'n'))"
     is_over, errors = threading.Event(), []
 

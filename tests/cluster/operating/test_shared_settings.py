@@ -206,10 +206,11 @@ def test_after_unset_each_node_goes_by_its_own_file(tmp_path):
 
 @pytest.mark.seconds(900)
 @pytest.mark.without_tls
+@pytest.mark.oldest_releases
 def test_unset_waits_until_all_members_know_it():
     with Cluster(3, STEADY, start=False, plain=True) as cluster:
         old = cluster.node(3)
-        old.binary = earlier.released(earlier.LAST_RELEASE)
+        old.binary = earlier.released(earlier.FIFTH_RELEASE)
         cluster.start()
         with Gateway(cluster) as gateway, Load(gateway.address):
             with standalone(cluster.node(1)) as client:

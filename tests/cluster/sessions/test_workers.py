@@ -14,10 +14,11 @@ from upgrades import let_lead, restart_with
 
 @pytest.mark.seconds(300)
 @pytest.mark.parametrize("in_doubt", ["lose", "put-back"])
-@pytest.mark.parametrize("first, second, rules", [
-    pytest.param(earlier.THIRD_RELEASE, earlier.FOURTH_RELEASE, 8, marks=pytest.mark.oldest_releases),
-    pytest.param(earlier.FOURTH_RELEASE, earlier.LAST_RELEASE, 9, marks=pytest.mark.oldest_releases), (earlier.LAST_RELEASE, None, 10)])
-def test_a_rolling_upgrade_loses_no_job(first, second, rules, in_doubt):
+@pytest.mark.parametrize("first, between, rules", [
+    pytest.param(earlier.THIRD_RELEASE, [earlier.FOURTH_RELEASE, earlier.FIFTH_RELEASE], 9, marks=pytest.mark.oldest_releases),
+    pytest.param(earlier.FOURTH_RELEASE, [earlier.FIFTH_RELEASE], 9, marks=pytest.mark.oldest_releases),
+    pytest.param(earlier.FIFTH_RELEASE, [], 10, marks=pytest.mark.oldest_releases), (earlier.LAST_RELEASE, [], 11)])
+def test_a_rolling_upgrade_loses_no_job(first, between, rules, in_doubt):
     """Also by way of a release that was never finalized. At version 8 blocked clients ask again by themselves, and their pops meet the rise."""
     released = earlier.released(first)
     with Growing(3, 3, {"pops-in-doubt": in_doubt, "command-timeout": "10s"}, plain=True) as cluster:
@@ -25,16 +26,17 @@ def test_a_rolling_upgrade_loses_no_job(first, second, rules, in_doubt):
             node.binary = released
         cluster.start()
         with Jobs(cluster) as jobs:
-            for node in cluster.nodes if second else []:
-                jobs.go_on()
-                restart_with(cluster, node, earlier.released(second))
+            for release in between:
+                for node in cluster.nodes:
+                    jobs.go_on()
+                    restart_with(cluster, node, earlier.released(release))
             wait_until(lambda: cluster.leader().status()["rules_version"] == rules, 20, "the rules of the release")
             for node in cluster.nodes:
                 jobs.go_on()
                 restart_with(cluster, node, kvd_binary())
                 jobs.go_on()
                 let_lead(cluster, node)
-            assert cluster.leader().status()["rules_version"] == max(rules, 9)
+            assert cluster.leader().status()["rules_version"] == max(rules, 10)
             wait_until(lambda: kvcli(cluster.nodes, "finalize").returncode == 0, 20, "the upgrade is finalized")
             jobs.check()
 
