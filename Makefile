@@ -183,7 +183,7 @@ $(call folder,server/replica/shared,raft storage/format storage/lmdb storage/log
 $(call folder,server/replica/members,raft storage/format storage/log storage/map protocol view commands commands/metrics \
 	commands/keys gateways messages shared)
 $(call folder,server/replica/channels,raft storage/format storage/map protocol commands commands/node gateways messages shared members)
-$(call folder,server/replica/disk,raft storage/map view commands gateways shared members channels)
+$(call folder,server/replica/disk,raft storage/map storage view commands gateways shared members channels)
 $(call folder,server/replica/entries,raft storage/map protocol collections commands commands/keys commands/node commands/feeds \
 	commands/cost commands/streams commands/transactions gateways waiters messages shared members channels disk)
 $(call folder,server/replica/session/queue,protocol collections view commands commands/keys commands/transactions commands/table plan messages \
@@ -192,7 +192,7 @@ $(call folder,server/replica/session/pubsub,storage/format protocol commands com
 	commands/table rights shared members channels session/queue)
 $(call folder,server/replica/session/blocking,storage/format storage/map commands commands/streams \
 	commands/table waiters shared members disk entries session/queue session/pubsub)
-$(call folder,server/replica/session/sentinel,view commands commands/table shared members session/queue session/pubsub)
+$(call folder,server/replica/session/sentinel,storage view commands commands/table shared members session/queue session/pubsub)
 $(call folder,server/replica/session/auth,storage/format protocol view commands commands/keys commands/node commands/transactions \
 	commands/table rights waiters messages shared members channels disk entries session/queue session/pubsub session/sentinel)
 $(call folder,server/replica/session/tracking,storage/format protocol commands commands/node commands/streams commands/table waiters shared \
@@ -218,12 +218,12 @@ $(call folder,server/runtime/system,view messages shared)
 $(call folder,server/runtime/bus,storage/format storage/map storage tls view messages shared system)
 $(call folder,server/runtime/clients,storage protocol collections rdb tls commands shared system)
 $(call folder,server/runtime/settings,storage/format storage/log protocol tls view commands shared system bus)
-$(call folder,server/runtime/node,storage/format storage/log storage protocol tls view commands shared members http system bus \
+$(call folder,server/runtime/node,storage/format storage/lmdb storage/log storage protocol tls view commands shared members http system bus \
 	clients settings)
 $(call folder,server/gateway/core,storage/format protocol collections view commands commands/types commands/keys commands/node \
 	commands/transactions waiters plan)
 $(call folder,server/gateway/process,storage/format protocol tls view http system clients settings gateway/core)
-$(call folder,server,system settings node gateway/process)
+$(call folder,server,storage/format system settings node gateway/process)
 $(call folder,client/cluster,protocol tls)
 $(call folder,client/words,protocol tls client/cluster)
 $(call folder,client/commands,storage/format protocol collections view client/cluster client/words)

@@ -373,6 +373,8 @@ bool raft_install_snapshot(struct raft *raft, struct raft_entry_id upto, struct 
  * applied, nothing is handed out and the node does not lead. It goes on voting and taking entries. The caller
  * asks for that snapshot. */
 void raft_lose_state(struct raft *raft);
+/* It can be used after all, and has applied all that was handed out. */
+void raft_regain_state(struct raft *raft);
 
 /* See raft_doubt.h. To end the doubt from outside may lose committed entries. */
 bool raft_is_in_doubt(const struct raft *raft);

@@ -137,6 +137,11 @@ void raft_lose_state(struct raft *raft)
     }
 }
 
+void raft_regain_state(struct raft *raft)
+{
+    raft->lacks_state = false;
+}
+
 bool raft_wants_snapshot(const struct raft *raft, struct raft_entry_id upto)
 {
     if (upto.term == 0 || upto.term > RAFT_NUMBER_MAX || upto.index > RAFT_NUMBER_MAX) {

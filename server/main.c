@@ -8,6 +8,7 @@
 #include "self_repair.h"
 #include "service_manager.h"
 #include "standard_files.h"
+#include "storage_error.h"
 #include "subcommands.h"
 
 #include <event2/event.h>
@@ -33,6 +34,19 @@ static void print_warning(void *context, const char *event, const char *reason)
     (void)fprintf(stderr, "kvd: warning: %s: %s.\n", event, reason);
 }
 
+static void maybe_read_again(const struct startup_problem *problem)
+{
+    const struct self_repair_failure failure = {.part = problem->suspected_part,
+                                                .status = problem->status,
+                                                .is_of_start = true,
+                                                .what = storage_without_advice(problem->text)};
+
+    if (failure.part != STORAGE_PART_NONE) {
+        (void)fprintf(stderr, "kvd: %s. The node reads that again.\n", failure.what.text);
+        self_repair_restart(&failure);
+    }
+}
+
 /* One life of the node. Only one whose id is not fixed has several. */
 static enum replica_exit live(struct config *config, bool asks)
 {
@@ -40,11 +54,12 @@ static enum replica_exit live(struct config *config, bool asks)
     struct runtime *runtime = runtime_create(config, asks, &problem);
 
     if (runtime == NULL) {
+        maybe_read_again(&problem);
         (void)fprintf(stderr, "kvd: %s\n", problem.text);
-        if (problem.is_log_damaged) {
-            self_repair_restart(STORAGE_PART_LOG);
-        }
         return problem.code;
+    }
+    if (self_repair_failure()->is_of_start && self_repair_failure()->cause == RESTART_SUSPECTED) {
+        self_repair_forget();
     }
     const struct config_facts facts = runtime_facts(runtime);
     config_find_warnings(config, &facts, log_warning, config);
@@ -107,8 +122,8 @@ static int run_program(int arguments_count, char **arguments)
         return subcommand->run(arguments_count - 1, arguments + 1, environ);
     }
     if (config_read(&config, arguments_count, arguments, environ, &request, &errors)) {
-        if (config_can_repair(&config)) {
-            self_repair_allow_restarts(arguments, environ);
+        if (request == CONFIG_RUN) {
+            self_repair_start(arguments, environ);
         }
         code = (int)answer(request, &config);
     } else {

@@ -1,5 +1,9 @@
-/* repair_record.c: see repair_record.h. The file has the numbers of the struct, and their checksum, as
- * text. */
+/* repair_record.c: see repair_record.h. The file has one number in each line:
+ *
+ *   the first nine fields | their checksum | since version 2: 2 | two more fields | checksum of all before
+ *
+ * A later version adds its number, fields and checksum at the end. A reader takes the parts that it knows, so
+ * the file can be read after a downgrade. */
 #include "repair_record.h"
 
 #include "allocate.h"
@@ -8,7 +12,9 @@
 #include "storage_file.h"
 #include "storage_hash.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,26 +22,53 @@
 #include <unistd.h>
 
 enum {
-    NUMBERS_COUNT = sizeof(struct repair_record) / sizeof(uint64_t),
-    RECORD_TEXT_BYTES = 256,
+    VERSION = 2,
+    FIRST_FIELDS = offsetof(struct repair_record, damaged_map) / sizeof(uint64_t),
+    LATER_FIELDS = sizeof(struct repair_record) / sizeof(uint64_t) - FIRST_FIELDS,
+    VERSION_AT = FIRST_FIELDS + 1,
+    NUMBERS_COUNT = VERSION_AT + 1 + LATER_FIELDS + 1,
+    RECORD_TEXT_BYTES = 512,
     DAY_S = 24 * 60 * 60
 };
+
+static uint64_t checksum(const uint64_t *numbers, size_t count)
+{
+    return storage_hash_chain(0, numbers, count * sizeof *numbers);
+}
+
+/* False: it is damaged. */
+static bool parse(char *text, struct repair_record *record)
+{
+    uint64_t numbers[NUMBERS_COUNT];
+    bool has_version = false;
+
+    for (size_t i = 0; i < NUMBERS_COUNT; i++) {
+        has_version |= i == VERSION_AT && text[strspn(text, " \r\n")] != '\0';
+        numbers[i] = strtoull(text, &text, 10);
+    }
+    memcpy(record, numbers, FIRST_FIELDS * sizeof *numbers);
+    record->damaged_map = numbers[VERSION_AT + 1];
+    record->forgetful_log = numbers[VERSION_AT + 2];
+    return numbers[FIRST_FIELDS] == checksum(numbers, FIRST_FIELDS) &&
+           (!has_version || numbers[NUMBERS_COUNT - 1] == checksum(numbers, NUMBERS_COUNT - 1));
+}
 
 enum storage_status repair_record_read(const char *directory, struct repair_record *record,
                                        struct storage_error *error)
 {
-    char text[RECORD_TEXT_BYTES], *at = text;
+    char text[RECORD_TEXT_BYTES];
     char *path = allocate_format("%s/" REPAIR_RECORD_FILE, directory);
-    uint64_t numbers[NUMBERS_COUNT + 1];
-    enum storage_status status = storage_read_text(path, text, sizeof text, error);
+    bool is_there = false;
+    enum storage_status status = storage_find(path, &is_there, error);
 
-    for (size_t i = 0; i <= NUMBERS_COUNT; i++) {
-        numbers[i] = strtoull(at, &at, 10);
-    }
-    memcpy(record, numbers, sizeof *record);
-    if (status == STORAGE_OK && access(path, F_OK) == 0 &&
-        numbers[NUMBERS_COUNT] != storage_hash_chain(0, numbers, sizeof *record)) {
+    *record = (struct repair_record){0};
+    status = status != STORAGE_OK || !is_there ? status : storage_read_text(path, text, sizeof text, error);
+    if (status == STORAGE_OK && is_there && !parse(text, record)) {
         status = storage_fail(error, STORAGE_CORRUPT, "%s is damaged. " STORAGE_DAMAGED_ADVICE, path);
+    }
+    if (record->is_put_off) {
+        record->logs_given_up = record->logs_moved;
+        record->is_put_off = 0;
     }
     free(path);
     return status;
@@ -46,11 +79,12 @@ enum storage_status repair_record_store(const char *directory, const struct repa
 {
     char text[RECORD_TEXT_BYTES];
     char *path = allocate_format("%s/" REPAIR_RECORD_FILE, directory);
-    uint64_t numbers[NUMBERS_COUNT + 1];
+    uint64_t numbers[NUMBERS_COUNT] = {[VERSION_AT] = VERSION, record->damaged_map, record->forgetful_log};
 
-    memcpy(numbers, record, sizeof *record);
-    numbers[NUMBERS_COUNT] = storage_hash_chain(0, numbers, sizeof *record);
-    for (size_t i = 0, size = 0; i <= NUMBERS_COUNT; i++) {
+    memcpy(numbers, record, FIRST_FIELDS * sizeof *numbers);
+    numbers[FIRST_FIELDS] = checksum(numbers, FIRST_FIELDS);
+    numbers[NUMBERS_COUNT - 1] = checksum(numbers, NUMBERS_COUNT - 1);
+    for (size_t i = 0, size = 0; i < NUMBERS_COUNT; i++) {
         size += (size_t)snprintf(text + size, sizeof text - size, "%" PRIu64 "\n", numbers[i]);
     }
     const enum storage_status status = storage_replace_text(path, text, error);
@@ -69,20 +103,15 @@ uint64_t repair_record_count_recent(const struct repair_record *record, uint64_t
     return count;
 }
 
-enum storage_status repair_record_begin(const char *directory, struct repair_record *record, uint64_t now_s,
-                                        struct storage_error *error)
+bool repair_record_allows_repair(const struct repair_record *record, uint64_t now_s)
 {
-    record->is_put_off = repair_record_count_recent(record, now_s) == REPAIRS_PER_DAY_MAX;
-    if (record->is_put_off) {
-        (void)!repair_record_store(directory, record, error); /* the node stops in any case */
-        return storage_fail(
-            error, STORAGE_CORRUPT,
-            "%s is damaged again, after %d repairs in 24 hours: its disk is failing. " STORAGE_DAMAGED_ADVICE,
-            directory, REPAIRS_PER_DAY_MAX);
-    }
+    return repair_record_count_recent(record, now_s) < REPAIRS_PER_DAY_MAX;
+}
+
+void repair_record_count(struct repair_record *record, uint64_t now_s)
+{
     memmove(record->begun_s + 1, record->begun_s, sizeof record->begun_s - sizeof record->begun_s[0]);
     record->begun_s[0] = now_s;
-    return repair_record_store(directory, record, error);
 }
 
 /* ---- old files ---- */
@@ -92,11 +121,12 @@ static enum storage_status move_old_folder(void *target, const char *path, const
                                            struct storage_error *error)
 {
     char *moved = allocate_format("%s/%s", (const char *)target, name);
-    const bool moves = (strcmp(name, "log") == 0 || data_directory_parse_map_name(name, &(uint64_t){0})) &&
-                       access(moved, F_OK) != 0;
-    const enum storage_status status =
-        moves && rename(path, moved) != 0 ? storage_fail_errno(error, path, "move it away") : STORAGE_OK;
+    bool is_moved = strcmp(name, "log") != 0 && !data_directory_parse_map_name(name, &(uint64_t){0});
+    enum storage_status status = is_moved ? STORAGE_OK : storage_find(moved, &is_moved, error);
 
+    if (status == STORAGE_OK && !is_moved && rename(path, moved) != 0) {
+        status = storage_fail_errno(error, path, "move it away");
+    }
     free(moved);
     return status;
 }
@@ -104,23 +134,28 @@ static enum storage_status move_old_folder(void *target, const char *path, const
 enum storage_status repair_record_move_files(const char *directory, struct repair_record *record,
                                              struct storage_error *error)
 {
-    if (record->logs_moved == record->logs_given_up || record->is_put_off) {
+    if (record->logs_moved == record->logs_given_up) {
         return STORAGE_OK;
     }
     char *target = allocate_format("%s/" REPAIR_OLD_FILES "/%" PRIu64 "-%" PRIu64, directory,
                                    record->logs_given_up, record->begun_s[0]);
     char *log = allocate_format("%s/log", directory);
+    char *stand_in = allocate_format("%s/" REPAIR_STAND_IN, directory);
     enum storage_status status = storage_create_directory(target, error);
 
     status =
         status != STORAGE_OK ? status : storage_visit_directory(directory, move_old_folder, target, error);
     status = status != STORAGE_OK ? status : storage_sync_directory(target, error);
+    if (status == STORAGE_OK && rename(stand_in, log) != 0 && errno != ENOENT) {
+        status = storage_fail_errno(error, stand_in, "make it the log");
+    }
     status = status != STORAGE_OK ? status : storage_create_directory(log, error);
     status = status != STORAGE_OK ? status : storage_sync_directory(directory, error);
+    free(stand_in);
     free(log);
     free(target);
     record->logs_moved = record->logs_given_up;
-    record->bad_map = 0;
+    record->bad_map = record->damaged_map = record->forgetful_log = 0;
     return status != STORAGE_OK ? status : repair_record_store(directory, record, error);
 }
 

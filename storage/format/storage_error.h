@@ -11,6 +11,14 @@
     "Keep the directory for inspection. The other members go on without this node: put a new one, with an "  \
     "id of its own, in its place (kvcli replace)"
 
+#define STORAGE_FAILING_DISK_ADVICE                                                                          \
+    "That is after three repairs in 24 hours: its disk is failing. " STORAGE_DAMAGED_ADVICE
+
+/* In its place, for the only member of a cluster. */
+#define STORAGE_ALONE_ADVICE                                                                                 \
+    "No other node has this data. Save the sound keys with kvd salvage FILE and this node's settings, or "   \
+    "restore a backup (kvd restore)"
+
 /* What was found, for a node that goes on. */
 struct storage_error storage_without_advice(const char *text);
 

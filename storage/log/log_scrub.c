@@ -1,6 +1,7 @@
 /* log_scrub.c: see log_scrub.h. */
 #include "log_scrub.h"
 
+#include "cached_pages.h"
 #include "log_record.h"
 #include "log_store_internal.h"
 #include "log_terms.h"
@@ -16,19 +17,22 @@ struct walk {
     struct kept_reader reader;
 };
 
-/* Keeps the first sentence only. */
-static void found_in_entries(struct walk *walk, const struct storage_error *damage)
+/* Keeps one sentence only. */
+static void found_in_entries(struct walk *walk, enum storage_status status, const struct storage_error *what)
 {
-    if (!walk->slice->is_damaged) {
-        walk->slice->is_damaged = true;
-        walk->slice->damage = *damage;
+    struct log_scrub_slice *slice = walk->slice;
+
+    if (slice->status == STORAGE_OK || (status == STORAGE_CORRUPT && !slice->is_damaged)) {
+        slice->status = status;
+        slice->is_damaged = status == STORAGE_CORRUPT;
+        slice->damage = *what;
     }
 }
 
-static void found(struct walk *walk, const struct storage_error *damage)
+static void found(struct walk *walk, enum storage_status status, const struct storage_error *what)
 {
-    walk->slice->is_beyond_entries = true;
-    found_in_entries(walk, damage);
+    walk->slice->is_beyond_entries |= status == STORAGE_CORRUPT;
+    found_in_entries(walk, status, what);
 }
 
 static void found_entry(struct walk *walk, uint64_t index, const char *what)
@@ -36,15 +40,13 @@ static void found_entry(struct walk *walk, uint64_t index, const char *what)
     struct storage_error damage;
     (void)storage_fail(&damage, STORAGE_CORRUPT, "%s/data.mdb: log entry %llu %s", walk->store->directory,
                        (unsigned long long)index, what);
-    found_in_entries(walk, &damage);
+    found_in_entries(walk, STORAGE_CORRUPT, &damage);
 }
 
 static void found_failure(struct walk *walk, int result)
 {
     struct storage_error error;
-    walk->slice->is_beyond_entries |=
-        storage_fail_lmdb(&error, result, walk->store->directory, "scrubbing the log") == STORAGE_CORRUPT;
-    found_in_entries(walk, &error);
+    found(walk, storage_fail_lmdb(&error, result, walk->store->directory, "scrubbing the log"), &error);
 }
 
 /* ---- at the end of a pass ------------------------------------------------------------------------ */
@@ -83,7 +85,7 @@ static bool read_number(struct walk *walk, const char *name, size_t size_wanted,
                               walk->store->directory, name);
     }
     if (status != STORAGE_OK) {
-        found(walk, &error);
+        found(walk, status, &error);
         return false;
     }
     *number = storage_get_u64(body + offset);
@@ -161,12 +163,12 @@ static bool check_structure(struct walk *walk)
     struct storage_error error;
 
     pthread_mutex_lock(&walk->store->tables_mutex);
-    const bool is_sound = log_structure_check(walk->store, 0, &error) != STORAGE_CORRUPT;
+    const enum storage_status status = log_structure_check(walk->store, 0, &error);
     pthread_mutex_unlock(&walk->store->tables_mutex);
-    if (!is_sound) {
-        found(walk, &error);
+    if (status != STORAGE_OK) {
+        found(walk, status, &error);
     }
-    return is_sound;
+    return status == STORAGE_OK;
 }
 
 void log_scrub_run(struct log_store *store, uint64_t from_index, uint64_t work_bytes_max,
@@ -188,4 +190,9 @@ void log_scrub_run(struct log_store *store, uint64_t from_index, uint64_t work_b
     }
     kept_reader_deinit(&walk.reader);
     mdb_txn_abort(walk.transaction);
+}
+
+void log_scrub_drop_cached_pages(struct log_store *store)
+{
+    cached_pages_drop(store->environment, store->directory);
 }

@@ -15,8 +15,9 @@
 struct log_scrub_slice {
     uint64_t next_index; /* where the next slice begins; 0: the pass is over */
     uint64_t work_bytes;
-    bool is_damaged;        /* `damage` names the first damage that this slice has found */
-    bool is_beyond_entries; /* it is not only in what entries hold, so a snapshot would not mend it */
+    enum storage_status status; /* of what `damage` names: the first damage, or else the first failure */
+    bool is_damaged;            /* the status is STORAGE_CORRUPT */
+    bool is_beyond_entries;     /* it is not only in what entries hold, so a snapshot would not mend it */
     struct storage_error damage;
 };
 
@@ -24,5 +25,7 @@ struct log_scrub_slice {
  * and one entry at least. Any thread may call it. */
 void log_scrub_run(struct log_store *store, uint64_t from_index, uint64_t work_bytes_max,
                    struct log_scrub_slice *slice);
+/* The next slices read from the disk, and not from the page cache. */
+void log_scrub_drop_cached_pages(struct log_store *store);
 
 #endif

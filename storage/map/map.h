@@ -32,6 +32,7 @@
 #include "compressed.h"
 #include "map_meta.h"
 #include "map_node.h"
+#include "map_suspect.h"
 #include "pace.h"
 #include "paced_sync.h"
 #include "page_cache.h"
@@ -70,6 +71,10 @@ const char *map_error(const struct map *map);
 /* The first damage that was met, also if it has only stopped a task. NULL: none. */
 const char *map_damage(const struct map *map);
 void map_note_damage(struct map *map, const char *damage);
+/* The caller has dealt with it. The map must not be broken. */
+void map_forget_damage(struct map *map);
+
+const struct map_suspect *map_damage_suspect(const struct map *map);
 
 /* As of everything that was applied. Valid until the next call that changes the map. */
 const struct map_meta *map_get_meta(const struct map *map);

@@ -3,6 +3,7 @@
 
 #include "storage_error.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 const char *map_error(const struct map *map)
@@ -20,6 +21,18 @@ void map_note_damage(struct map *map, const char *damage)
     if (map_damage(map) == NULL) {
         (void)snprintf(map->store->damage, sizeof map->store->damage, "%s", damage);
     }
+}
+
+void map_forget_damage(struct map *map)
+{
+    assert(map_error(map) == NULL);
+    map->store->damage[0] = '\0';
+    map->store->suspect.key_size = 0;
+}
+
+const struct map_suspect *map_damage_suspect(const struct map *map)
+{
+    return &map->store->suspect;
 }
 
 void map_break_index(struct map *map, const char *index)

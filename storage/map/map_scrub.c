@@ -2,7 +2,7 @@
 #include "map_scrub.h"
 
 #include "allocate.h"
-
+#include "lmdb_page.h"
 #include "map_internal.h"
 #include "map_structure.h"
 #include "map_subtrees.h"
@@ -426,6 +426,23 @@ static enum storage_status end_table(struct walk *walk, struct storage_error *er
     return status;
 }
 
+/* One altered key may hide its neighbours from a lookup. */
+static bool has_altered_record(struct walk *walk, const struct lmdb_cursor *cursor)
+{
+    struct lmdb_leaf leaf;
+    struct map_record record;
+    MDB_val key = cursor->key, value = cursor->value;
+    bool is_sound = codec_read_record(&walk->codec, &key, &value, &record);
+
+    if (lmdb_leaf_open(&leaf, cursor->key.mv_data, walk->store->page_bytes)) {
+        for (size_t i = 0; i < leaf.records_count && is_sound; i++) {
+            is_sound = !lmdb_leaf_get(&leaf, i, &key, &value) ||
+                       codec_read_record(&walk->codec, &key, &value, &record);
+        }
+    }
+    return !is_sound;
+}
+
 static enum storage_status run(struct walk *walk, struct storage_error *error)
 {
     struct lmdb_cursor cursor;
@@ -437,6 +454,8 @@ static enum storage_status run(struct walk *walk, struct storage_error *error)
     while (result == 0) {
         status = check(walk, &cursor.key, &cursor.value, error);
         if (status != STORAGE_OK) {
+            walk->slice->is_altered_key =
+                walk->progress->table == SCRUB_DATA && has_altered_record(walk, &cursor);
             return status;
         }
         if (!remember(walk->progress, &cursor.key, &cursor.value)) {

@@ -32,6 +32,8 @@ struct map_scrub_slice {
     uint64_t work_bytes; /* of values and nodes, and something for each */
     bool is_pass_over;   /* the next slice begins a new pass */
     bool is_damaged;
+    bool is_altered_key; /* with STORAGE_CORRUPT: a wrong checksum explains it, so it is no old page */
+    bool needs_pass;     /* after a suspect: it is damaged, but only a pass can say that no page is old */
     struct storage_error damage; /* if is_damaged: the first damage that this slice found */
 };
 
@@ -39,5 +41,20 @@ struct map_scrub_slice {
  * map_checkpoint_write(). */
 enum storage_status map_scrub_run(struct map *map, uint64_t work_bytes_max, struct map_scrub_slice *slice,
                                   struct storage_error *error) STORAGE_MUST_CHECK;
+
+/* A slice for a node, which reads again before it believes in damage (suspicion.h). */
+struct map_scrub_order {
+    uint64_t work_bytes_max;
+    bool reads_disk;            /* cached pages are dropped first */
+    bool begins_pass;           /* a new one */
+    bool knows_damage;          /* so it goes on behind damaged records */
+    struct map_suspect suspect; /* with a key: only this record is checked, and the pass stays where it is */
+};
+
+/* As map_scrub_run(), but the next slice repeats one that has failed, or has found new damage. An altered key
+ * counts as a damaged record, and ends the pass. */
+enum storage_status map_scrub_check(struct map *map, const struct map_scrub_order *order,
+                                    struct map_scrub_slice *slice,
+                                    struct storage_error *error) STORAGE_MUST_CHECK;
 
 #endif

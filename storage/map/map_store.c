@@ -40,6 +40,7 @@ void map_store_break(struct map_store *store, const char *format, ...)
         atomic_store(&store->broken, true);
     } else if (task->stop == TASK_GOES_ON) {
         task->stop = task->pause == NULL ? TASK_MISSED_PAGE : TASK_ABANDONED;
+        task->has_met_damage = true;
     }
 }
 

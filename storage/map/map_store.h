@@ -31,6 +31,7 @@
 #include "map_databases.h"
 #include "map_record.h"
 #include "map_row.h"
+#include "map_suspect.h"
 #include "node_store.h"
 #include "outdated_rows.h"
 #include "page_checks.h"
@@ -143,6 +144,7 @@ struct map_store {
     size_t page_bytes;
     uint64_t hash_seed;
     char damage[512]; /* map_damage() */
+    struct map_suspect suspect;
 
     /* For the thread that writes. */
     struct page_owners *owners;     /* see map_structure.h */

@@ -41,6 +41,16 @@ static void break_index(struct map_store *store, const char *index)
                     store->directory, index);
 }
 
+/* After a lookup that has found nothing. `was_sound`: the map knew of no damage before it. */
+static void maybe_note_suspect(struct map_store *store, bool was_sound, bool is_node, unsigned part,
+                               const MDB_val *key)
+{
+    if (was_sound && store->damage[0] != '\0') {
+        store->suspect = (struct map_suspect){.is_node = is_node, .part = part, .key_size = key->mv_size};
+        memcpy(store->suspect.key, key->mv_data, key->mv_size);
+    }
+}
+
 static bool is_broken(const struct map_store *store)
 {
     return atomic_load_explicit(&store->broken, memory_order_relaxed);
@@ -183,15 +193,18 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
         return false;
     }
     const int result = found != NULL ? MDB_SUCCESS : get_in_tree(&store->shown->data[part], &key, &value);
-    if (result == 0) {
-        return need_bytes(store, is_checked, value.mv_data, value.mv_size) &&
-               !page_checks_are_stopped(&store->checks) && decode(store, name, name_size, &value, record);
+    const bool was_sound = store->damage[0] == '\0';
+
+    if (result == 0 && need_bytes(store, is_checked, value.mv_data, value.mv_size) &&
+        !page_checks_are_stopped(&store->checks) && decode(store, name, name_size, &value, record)) {
+        return true;
     }
     if (result == MDB_NOTFOUND) {
         check_missing_key(store, part, &key, hash, is_checked);
-    } else {
+    } else if (result != 0) {
         map_store_break_lmdb(store, result, "reading a key");
     }
+    maybe_note_suspect(store, was_sound, false, part, &key);
     return false;
 }
 
@@ -332,6 +345,7 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
     } else {
         result = get_node(store, &wanted, place, is_checked, &value);
     }
+    const bool was_sound = store->damage[0] == '\0';
     const enum map_node_form form =
         result == 0 ? check_node(store, &wanted, &value, is_checked, node) : MAP_NODE_DAMAGED;
     if (form != MAP_NODE_DAMAGED) {
@@ -340,10 +354,10 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
             (struct map_store_checked_node){store->checked.round, *key, form == MAP_NODE_COMPRESSED, *node};
         return form == MAP_NODE_PLAIN || decompress_node(store, node);
     }
-    result = result == MDB_NOTFOUND ? check_missing_node(store, &wanted, is_checked) : result;
-    if (result == MDB_CORRUPTED) {
-        map_store_break_lmdb(store, result, "reading a node of a collection");
+    if ((result == MDB_NOTFOUND ? check_missing_node(store, &wanted, is_checked) : result) == MDB_CORRUPTED) {
+        map_store_break_lmdb(store, MDB_CORRUPTED, "reading a node of a collection");
     }
+    maybe_note_suspect(store, was_sound && result != MDB_NOTFOUND, true, 0, &wanted);
     return false;
 }
 

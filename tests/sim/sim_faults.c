@@ -4,6 +4,7 @@
 
 #include "application.h"
 #include "replica_state.h"
+#include "scrub.h"
 #include "sim_client.h"
 #include "sim_copy.h"
 #include "sim_network.h"
@@ -122,6 +123,7 @@ static bool note_damage(struct sim_node *node)
         raft_get_membership(replica_raft(node->replica))->voters_count < 3) {
         return false;
     }
+    scrub_note_damage(node->replica, &node->replica->scrub->map, SCRUB_WHOLE, SIM_DAMAGE);
     map_note_damage(replica_map(node->replica), SIM_DAMAGE);
     sim_node_wake(node);
     return true;

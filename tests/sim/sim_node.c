@@ -242,7 +242,13 @@ static void on_clean(void *target, uint64_t incarnation)
     }
 }
 
-static bool give_up_map(void *context)
+static void note_map(void *context, enum map_note note)
+{
+    (void)context;
+    (void)note;
+}
+
+static bool may_repair(void *context)
 {
     (void)context;
     return true;
@@ -282,7 +288,8 @@ void sim_node_start(struct sim_node *node)
         .clock_ns = clock_ns,
         .wall_clock_us = wall_clock_us,
         .send_snapshot = sim->knobs.snapshots != 0 ? send_snapshot : NULL,
-        .give_up_map = give_up_map,
+        .note_map = note_map,
+        .may_repair = may_repair,
         .map_replaced = sim->knobs.snapshots != 0 ? map_replaced : NULL,
     };
     struct storage_error error = {{0}};

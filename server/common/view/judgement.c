@@ -1,6 +1,7 @@
 /* judgement.c: see judgement.h. */
 #include "judgement.h"
 
+#include "repair_words.h"
 #include "setting_warning.h"
 #include "votes.h"
 
@@ -190,38 +191,24 @@ static bool majority_differs(const struct node_view *view)
     return differing * 2 > voters;
 }
 
-static void judge_repair(struct judgement *judgement, const struct node_view_member *member)
+/* "": the member tells only that it is damaged. */
+static const char *damage_of(const struct node_view *view, const struct node_view_member *member)
 {
-    const uint64_t id = member->node_id;
+    const char *found = member->is_self ? view->damage : member->damage;
+    return found != NULL ? found : "";
+}
 
-    switch (member->repair) {
-    case NODE_VIEW_REPAIR_NONE:
-        break;
-    case NODE_VIEW_COPYING:
-        advise(complain(judgement, false, "repairing", id,
-                        "Node %" PRIu64 " has found damage, and gets its data from a healthy node.", id),
-               "Check the disk of node %" PRIu64 ".", id);
-        break;
-    case NODE_VIEW_NO_COPY:
-        advise(complain(judgement, true, "damaged", id,
-                        "Node %" PRIu64 " is damaged, and reaches no node with a healthy copy.", id),
-               "Start the other nodes. If no healthy one is left, restore a backup (kvd restore).");
-        break;
-    case NODE_VIEW_IN_DOUBT:
-        advise(complain(judgement, false, "log-in-doubt", id,
-                        "Node %" PRIu64
-                        " cannot read its last write, so its vote counts only if all voters agree.",
-                        id),
-               "Start all nodes. If one is lost for good, send RAFT TRUST to node %" PRIu64
-               ". That write may be lost then.",
-               id);
-        break;
-    case NODE_VIEW_REJOINING:
-        advise(complain(judgement, false, "repairing", id,
-                        "Node %" PRIu64 " had a damaged log, and comes back as a new member.", id),
-               "That needs a majority without it. If none is left, run kvd force-new-cluster on a healthy "
-               "node, or restore a backup.");
-        break;
+static void judge_repair(struct judgement *judgement, const struct node_view *view,
+                         const struct node_view_member *member)
+{
+    const struct repair_words *words = &REPAIR_WORDS[member->repair];
+    const char *found = words->tells_damage ? damage_of(view, member) : "";
+
+    if (member->repair != NODE_VIEW_REPAIR_NONE) {
+        advise(complain(judgement, words->is_critical, words->code, member->node_id,
+                        "Node %" PRIu64 " %s%s%s.", member->node_id, words->what,
+                        found[0] == '\0' ? "" : ". Found: ", found),
+               "%s", words->advice);
     }
 }
 
@@ -229,12 +216,12 @@ static void judge_damage(struct judgement *judgement, const struct node_view *vi
                          const struct node_view_member *member)
 {
     const uint64_t id = member->node_id;
-    const char *found = member->is_self ? view->damage : member->damage;
+    const char *found = damage_of(view, member);
     struct judgement_problem *problem;
-    if (member->repair == NODE_VIEW_COPYING || member->repair == NODE_VIEW_NO_COPY) {
+    if (REPAIR_WORDS[member->repair].tells_damage) {
         return;
     }
-    if (found != NULL && found[0] != '\0') {
+    if (found[0] != '\0') {
         problem =
             complain(judgement, true, "damaged", id, "Node %" PRIu64 " is damaged. Found: %s.", id, found);
     } else if (member->vitals.is_damaged && !member->is_self) {
@@ -244,7 +231,8 @@ static void judge_damage(struct judgement *judgement, const struct node_view *vi
         return;
     }
     if (view->members_count == 1) {
-        advise(problem, "No other node has the data: make it anew from a backup (kvd restore).");
+        advise(problem, "No other node has the data: stop it, and save the sound keys (kvd salvage), or make "
+                        "it anew from a backup (kvd restore).");
     } else {
         advise_to_replace(problem, view);
     }
@@ -493,7 +481,7 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
     }
     for (uint32_t i = 0; i < view->members_count; i++) {
         judge_presence(judgement, view, &view->members[i]);
-        judge_repair(judgement, &view->members[i]);
+        judge_repair(judgement, view, &view->members[i]);
         judge_damage(judgement, view, &view->members[i]);
         judge_data(judgement, view, &view->members[i]);
         judge_clock(judgement, view, &view->members[i]);
@@ -556,6 +544,9 @@ const char *judgement_obstacle(const struct node_view *view)
     const struct node_view_member *leader = node_view_leader(view);
     if (!view->formed) {
         return "the cluster is not formed yet, or has not taken this node in";
+    }
+    if (view->cannot_answer) {
+        return "this node checks or repairs its data";
     }
     if (view->serves_stale_reads) {
         return NULL;

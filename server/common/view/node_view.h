@@ -21,12 +21,16 @@ enum node_view_repair {
     NODE_VIEW_COPYING,
     NODE_VIEW_NO_COPY,
     NODE_VIEW_IN_DOUBT,
-    NODE_VIEW_REJOINING
+    NODE_VIEW_NO_ROOM,
+    NODE_VIEW_CHECKING,
+    NODE_VIEW_WAITING,  /* with a damaged log, to be added again */
+    NODE_VIEW_REJOINING /* it has given up that log */
 };
 
 static inline const char *node_view_repair_name(enum node_view_repair repair)
 {
-    static const char *const NAMES[] = {"none", "copying", "no-copy", "in-doubt", "rejoining"};
+    static const char *const NAMES[] = {"none",    "copying",  "no-copy", "in-doubt",
+                                        "no-room", "checking", "waiting", "rejoining"};
 
     return NAMES[repair];
 }
@@ -336,6 +340,7 @@ struct node_view {
     uint64_t disk_free_bytes; /* of the filesystem, beyond what this node has reserved */
     const char *damage;       /* what the scrub found on the disk; "": nothing */
     enum node_view_repair repair;
+    bool cannot_answer; /* because of damage */
     uint64_t recent_repairs;
     uint64_t scrubs_total;
     uint64_t log_room_bytes, map_room_bytes; /* reserved: can be written on a full disk */

@@ -30,6 +30,7 @@
 #include "peers.h"
 #include "replica_state.h"
 #include "report.h"
+#include "scrub.h"
 #include "shared_row.h"
 #include "snapshot.h"
 #include "successor.h"
@@ -377,8 +378,11 @@ void disk_space_on_counted(struct replica *replica, const struct disk_job *job)
     space->usage_mark = 0;
     space->count_ms =
         replica->now_ms + (disk_space_is_over_maxmemory(replica) ? 0 : 1 + took_ms * COUNT_PAUSE_FACTOR);
-    if (job->status != STORAGE_OK) {
-        replica_note_map_failure(replica, job->status, job->error.text);
+    if (job->status != STORAGE_OK) { /* it has only read, so it can be tried again */
+        space->count_ms = replica->now_ms + SUSPICION_PAUSE_MS;
+    }
+    if (suspicion_is_raised_by(job->status)) {
+        scrub_check_map(replica, job->error.text, NULL);
     }
 }
 

@@ -1,11 +1,12 @@
 /* repair.c: see repair.h. */
 #include "repair.h"
 
-#include "checkpoint.h"
 #include "compaction.h"
+#include "join.h"
+#include "map_sizes.h"
 #include "membership.h"
 #include "minimum.h"
-#include "peers.h"
+#include "repair_sources.h"
 #include "replica_state.h"
 #include "report.h"
 #include "scrub.h"
@@ -13,85 +14,158 @@
 #include "successor.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 enum {
     REPAIR_LOOK_MS = 50,
     REPAIR_SOURCE_MS = 10 * 1000, /* a member that has sent nothing by then may be unable to */
     REPAIR_NEWS_MS = 2500,        /* until the others have told how they are */
-    REPAIR_FAILED_SNAPSHOTS_MAX = 20,
+    REPAIR_FAILURES_MAX = 3,      /* of copies in a row, before a pause */
+    REPAIR_PAUSE_MS = 60 * 1000,
+    REPAIR_ROOM_PAUSE_MS = 10 * 60 * 1000, /* the copy may be smaller than it seems */
+    REPAIR_MORE_ROOM_PARTS = 8,
 };
 
-/* ---- who has a healthy copy ---- */
+/* ---- how things stand ---- */
 
-static bool is_healthy(const struct replica *replica, const struct peer *peer)
+static bool can_repair(const struct replica *replica)
 {
-    return peer != NULL && !peer->is_self && peer->dialled && !peers_has_failed(replica, peer) &&
-           !peer->differs && !peer->vitals.said.is_damaged && peer->report.repair != BUS_REPAIR_COPYING &&
-           peer->report.repair != BUS_REPAIR_NO_COPY;
+    return replica->options.self_repair && !replica->is_alone;
 }
 
-static bool has_copy(const struct replica *replica, const struct peer *peer, uint64_t index)
+/* A snapshot would mend it. */
+static bool needs_copy(const struct replica *replica)
 {
-    return is_healthy(replica, peer) && peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_REPAIRS &&
-           (peer->member.node_id == raft_leader(replica->raft) || peer->state.index >= index);
+    return replica->scrub->map.damage != SCRUB_SOUND || replica->scrub->log.damage == SCRUB_RECORDS ||
+           replica->differs;
 }
 
-static bool can_send_copy(const struct replica *replica, const struct peer *peer)
+/* What the map has in memory is of no use, whatever its file is like. */
+static bool needs_restart(const struct replica *replica)
 {
-    return has_copy(replica, peer, replica->repair->index_min);
+    return replica->is_stuck || replica->has_lost_checkpoint;
 }
 
-static bool others_are_majority(const struct replica *replica)
+static bool can_serve(const struct replica *replica)
 {
-    uint32_t count = 0;
+    const struct replica_scrub *scrub = replica->scrub;
 
-    for (uint32_t i = 0; i < replica->peers->count; i++) {
-        const struct peer *peer = &replica->peers->list[i];
+    return !needs_restart(replica) && !replica->differs && scrub->map.damage != SCRUB_WHOLE &&
+           !scrub->suspects_old_data && !(replica->repair->was_met && scrub->map.is_checked);
+}
 
-        count += is_healthy(replica, peer) && membership_is_voter(replica, peer->member.node_id);
+static uint64_t free_bytes(const struct replica *replica)
+{
+    struct storage_space space;
+
+    log_store_get_space(replica->options.log, &space);
+    return space.disk_free_bytes;
+}
+
+static bool is_paused(const struct replica *replica)
+{
+    const struct repair *repair = replica->repair;
+
+    return replica->now_ms < repair->retry_ms &&
+           (repair->room_wanted_bytes == 0 || free_bytes(replica) < repair->room_wanted_bytes);
+}
+
+static bool can_get_copy(const struct replica *replica, uint64_t index)
+{
+    return can_repair(replica) && repair_sources_find(replica, index, RAFT_NODE_NONE) != RAFT_NODE_NONE &&
+           !is_paused(replica);
+}
+
+static void note_map(struct replica *replica, enum map_note note)
+{
+    if (replica->repair->noted != note && replica->options.self_repair) {
+        replica->repair->noted = note;
+        replica->io.note_map(replica->io.context, note);
     }
-    return count > raft_get_membership(replica->raft)->voters_count / 2;
 }
 
-/* The leader if possible, and `tried` only if there is no other. RAFT_NODE_NONE: there is none. */
-static uint64_t find_source(const struct replica *replica, uint64_t tried)
+/* ---- copies that fail ---- */
+
+static void pause_for_room(struct replica *replica, uint64_t wanted_bytes)
 {
-    uint64_t source = RAFT_NODE_NONE;
+    struct storage_error *obstacle = &replica->scrub->obstacle;
 
-    for (uint32_t i = 0; i < replica->peers->count; i++) {
-        const uint64_t id = replica->peers->list[i].member.node_id;
+    replica->repair->retry_ms = replica->now_ms + REPAIR_ROOM_PAUSE_MS;
+    replica->repair->room_wanted_bytes = wanted_bytes;
+    (void)snprintf(obstacle->text, sizeof obstacle->text,
+                   "A new copy needs about %" PRIu64 " MiB of free space", (wanted_bytes >> 20) + 1);
+    replica_log(replica, REPLICA_LOG_WARNING, "repair-waits", "reason=\"%s\"", obstacle->text);
+    scrub_show_damage(replica);
+}
 
-        if (can_send_copy(replica, &replica->peers->list[i]) &&
-            (source == RAFT_NODE_NONE || source == tried ||
-             (id == raft_leader(replica->raft) && id != tried))) {
-            source = id;
-        }
+static void follow_failed_loads(struct replica *replica)
+{
+    struct repair *repair = replica->repair;
+    const struct snapshots *snapshots = replica->snapshots;
+    struct storage_error *obstacle = &replica->scrub->obstacle;
+    const bool has_failed = snapshots->failed_loads_total != repair->failed_loads_total;
+
+    repair->failed_loads_total = snapshots->failed_loads_total;
+    if (!has_failed || repair->step != REPAIR_COPYING) {
+        return;
     }
-    return source;
+    repair->source = RAFT_NODE_NONE;
+    if (snapshots->lacked_room) {
+        const uint64_t room = free_bytes(replica);
+
+        pause_for_room(replica,
+                       max_u64(room + room / REPAIR_MORE_ROOM_PARTS + 1, map_used_bytes(replica->map)));
+    } else if (++repair->failures_count >= REPAIR_FAILURES_MAX) {
+        repair->retry_ms = can_serve(replica) ? replica->now_ms + REPAIR_PAUSE_MS : 0;
+        repair->room_wanted_bytes = 0;
+        (void)snprintf(obstacle->text, sizeof obstacle->text, "New copies fail: %.200s",
+                       snapshots->failure.text);
+        scrub_show_damage(replica);
+    }
 }
 
-static void send_copies(struct replica *replica)
+/* A node that can serve does not step aside, and fill its disk, for a copy that will hardly fit. */
+static void check_room(struct replica *replica)
 {
-    for (uint32_t i = 0; i < replica->peers->count; i++) {
-        struct peer *peer = &replica->peers->list[i];
-        const uint64_t index = peer->report.wanted_index;
-
-        if (index == 0 || index > map_get_meta(replica->map)->applied_index || replica->is_damaged ||
-            snapshot_is_taking_over(replica)) {
-            continue;
-        }
-        if (map_durable_index(replica->map) < index) {
-            checkpoint_ask(replica, index);
-        } else {
-            peer->report.wanted_index = 0; /* it asks again if this fails */
-            snapshot_send(replica, peer->member.node_id);
-        }
+    if (replica->repair->retry_ms == 0 && can_serve(replica) &&
+        free_bytes(replica) < map_used_bytes(replica->map)) {
+        pause_for_room(replica, map_used_bytes(replica->map));
     }
 }
 
 /* ---- the steps ---- */
 
-static void begin_copying(struct replica *replica)
+static void step_aside(struct replica *replica)
+{
+    if (replica->repair->step == REPAIR_NONE) {
+        replica->repair->step = REPAIR_DRAINING;
+        replica->repair->begun_ms = replica->now_ms;
+        replica->is_aside = true;
+        replica->serves_sound_keys = false;
+        compaction_cancel(replica);
+        replica_wake(replica);
+    }
+}
+
+/* The node serves again, with the map that it has. */
+static void step_back(struct replica *replica)
+{
+    if (replica->repair->step == REPAIR_COPYING) {
+        raft_regain_state(replica->raft);
+    }
+    if (needs_copy(replica)) {
+        replica_log(replica, REPLICA_LOG_WARNING, "serving-sound-keys",
+                    "reason=\"no new copy can be had now\"");
+    }
+    replica->repair->step = REPAIR_NONE;
+    replica->repair->source = RAFT_NODE_NONE;
+    replica->repair->was_met = replica->is_aside = false;
+    map_forget_damage(replica->map);
+    note_map(replica, MAP_NOTE_USABLE);
+    replica_wake(replica);
+}
+
+static void stop_applying(struct replica *replica)
 {
     struct repair *repair = replica->repair;
     const uint64_t applied = max_u64(map_get_meta(replica->map)->applied_index + replica->is_stuck,
@@ -99,43 +173,34 @@ static void begin_copying(struct replica *replica)
 
     repair->step = REPAIR_COPYING;
     repair->index_min = max_u64(max_u64(repair->index_min, applied), 1);
-    repair->failed_before = replica->snapshots->failed_loads_total;
     repair->source_since_ms = replica->now_ms;
     raft_lose_state(replica->raft);
 }
 
-void repair_begin(struct replica *replica, const char *damage, uint64_t index)
-{
-    struct repair *repair = replica->repair;
-
-    repair->index_min = max_u64(repair->index_min, index);
-    if (repair->step != REPAIR_NONE || replica->stopping) {
-        return;
-    }
-    if (!replica->lacks_map && (!replica->options.self_repair || replica->is_alone ||
-                                !replica->io.give_up_map(replica->io.context))) {
-        replica_stop(replica, REPLICA_EXIT_CORRUPT, damage);
-        return;
-    }
-    map_note_damage(replica->map, damage);
-    scrub_note_damage(replica, map_damage(replica->map));
-    compaction_cancel(replica);
-    repair->step = REPAIR_DRAINING;
-    repair->begun_ms = replica->now_ms;
-    replica_log(replica, REPLICA_LOG_WARNING, "repair-begun", "part=data");
-    replica_wake(replica);
-}
-
-static void drain(struct replica *replica, bool has_writes)
+static void maybe_hand_over(struct replica *replica)
 {
     const uint64_t successor = replica_leads(replica) ? successor_find(replica) : RAFT_NODE_NONE;
-    const bool is_late = replica->now_ms - replica->repair->begun_ms >= replica->options.command_timeout_ms;
 
     if (successor != RAFT_NODE_NONE && replica_transfer_leadership(replica, successor)) {
         replica_log(replica, REPLICA_LOG_WARNING, "handing-over", "reason=damage to=%" PRIu64, successor);
     }
-    if (!replica_is_applying(replica) && (is_late || (!has_writes && !replica_is_leader(replica)))) {
-        begin_copying(replica);
+}
+
+/* While a check may still clear it, the node goes on applying, and leads if nobody else can. */
+static void drain(struct replica *replica, bool has_writes)
+{
+    const bool is_late = replica->now_ms - replica->repair->begun_ms >= replica->options.command_timeout_ms;
+
+    maybe_hand_over(replica);
+    if (needs_restart(replica) && replica_leads(replica)) {
+        replica_hand_over(replica, "damage"); /* to one that is damaged too, but can apply */
+    }
+    const bool is_drained = !(has_writes && !replica->is_stuck) && !replica_is_leader(replica);
+    const bool cannot_hand_over = replica->is_stuck && replica_leads(replica);
+
+    if (!replica_is_applying(replica) && (needs_copy(replica) || needs_restart(replica)) &&
+        (is_late || is_drained || cannot_hand_over)) {
+        stop_applying(replica);
     }
 }
 
@@ -144,36 +209,124 @@ static void drain(struct replica *replica, bool has_writes)
 static void maybe_take_older_copy(struct replica *replica)
 {
     const uint64_t base = max_u64(raft_first_index(replica->raft) - 1, 1);
-    const uint64_t due_ms =
-        replica->repair->source_since_ms + REPAIR_NEWS_MS + replica->options.election_timeout_ms;
 
-    for (uint32_t i = 0; i < replica->peers->count && !replica->lacks_map && replica->now_ms >= due_ms; i++) {
-        if (has_copy(replica, &replica->peers->list[i], base)) {
-            replica_try_restart_without(replica, STORAGE_PART_MAP, "only an older copy of the data is left");
-        }
+    if (!replica->lacks_map && replica->scrub->log.damage == SCRUB_SOUND && can_get_copy(replica, base)) {
+        replica_try_restart(replica, STORAGE_PART_MAP, RESTART_DAMAGED, replica->scrub->damage.text);
     }
+}
+
+/* False: the node stops. One whose vote is needed tries once more. */
+static bool begin_repair(struct replica *replica)
+{
+    if (repair_sources_are_majority(replica) && !replica->io.may_repair(replica->io.context)) {
+        replica_stop(replica, REPLICA_EXIT_CORRUPT, "the data is damaged. " STORAGE_FAILING_DISK_ADVICE);
+        return false;
+    }
+    replica->repair->has_begun = true;
+    replica_log(replica, REPLICA_LOG_WARNING, "repair-begun", "part=data");
+    return true;
 }
 
 static void ask_for_copy(struct replica *replica)
 {
     struct repair *repair = replica->repair;
+    const uint64_t asked_ms = replica->now_ms - repair->source_since_ms;
 
-    if (replica->snapshots->failed_loads_total - repair->failed_before >= REPAIR_FAILED_SNAPSHOTS_MAX) {
-        replica_stop(replica, REPLICA_EXIT_CORRUPT,
-                     "the data is damaged, and no new copy could be stored. " STORAGE_DAMAGED_ADVICE);
-    } else if (replica->snapshots->state != SNAPSHOT_NONE) {
+    if (!can_get_copy(replica, repair->index_min)) {
+        repair->source = RAFT_NODE_NONE;
+        if (asked_ms < REPAIR_NEWS_MS + replica->options.election_timeout_ms) {
+            return;
+        }
+        if (can_serve(replica)) {
+            step_back(replica);
+        } else {
+            maybe_take_older_copy(replica);
+        }
+    } else if ((!repair_sources_include(replica, repair->source, repair->index_min) ||
+                asked_ms >= REPAIR_SOURCE_MS) &&
+               replica->now_ms >= replica->snapshots->retry_ms &&
+               (repair->has_begun || begin_repair(replica))) {
+        repair->source = repair_sources_find(replica, repair->index_min, repair->source);
+        repair->source_since_ms = replica->now_ms;
+    }
+}
+
+/* The check has found nothing, or what it had found has passed. */
+static void end_false_alarm(struct replica *replica)
+{
+    if (needs_restart(replica)) {
+        note_map(replica, MAP_NOTE_USABLE);
+        replica_stop_for_storage(replica, STORAGE_PART_MAP, STORAGE_CORRUPT, replica->scrub->map.met.text);
+    } else {
+        step_back(replica);
+    }
+}
+
+/* Without repairs, a node ends when it cannot go on. A lone one serves what it can, since nobody else will. */
+static bool must_end(const struct replica *replica)
+{
+    const struct replica_scrub *scrub = replica->scrub;
+    const bool is_lost =
+        needs_restart(replica) || scrub->map.damage == SCRUB_WHOLE || replica->repair->blocked_since_ms != 0;
+
+    return !can_repair(replica) && (scrub->map.damage != SCRUB_SOUND || scrub->log.damage != SCRUB_SOUND) &&
+           (is_lost || (replica->repair->was_met && !replica->options.self_repair));
+}
+
+/* A disk that cannot be read may come back, so a supervisor may start the node again. */
+static void end_for_damage(struct replica *replica)
+{
+    const struct replica_scrub *scrub = replica->scrub;
+    const struct scrub_part *part = scrub->map.damage != SCRUB_SOUND ? &scrub->map : &scrub->log;
+
+    replica_stop_for_damage(replica, part->is_unreadable ? REPLICA_EXIT_DISK : REPLICA_EXIT_CORRUPT,
+                            part->found.text);
+}
+
+static void go_on_aside(struct replica *replica, bool has_writes)
+{
+    struct repair *repair = replica->repair;
+
+    if (replica->snapshots->state != SNAPSHOT_NONE && repair->step == REPAIR_COPYING) {
         repair->source = replica->snapshots->from;
         repair->source_since_ms = replica->now_ms;
-    } else if (!can_send_copy(replica, peers_find(replica, repair->source)) ||
-               replica->now_ms - repair->source_since_ms >= REPAIR_SOURCE_MS) {
-        const uint64_t before = repair->source;
+    } else if (!needs_copy(replica) && !scrub_is_checking(replica)) {
+        end_false_alarm(replica);
+    } else if (needs_copy(replica) && can_serve(replica) && !can_get_copy(replica, 0)) {
+        step_back(replica);
+    } else if (repair->step == REPAIR_DRAINING) {
+        drain(replica, has_writes);
+    } else if (needs_copy(replica)) {
+        note_map(replica, replica->differs ? MAP_NOTE_DIFFERS : MAP_NOTE_DAMAGED);
+        ask_for_copy(replica);
+    }
+}
 
-        repair->source = find_source(replica, before);
-        if (repair->source == RAFT_NODE_NONE && before == RAFT_NODE_NONE) {
-            maybe_take_older_copy(replica);
-        } else {
-            repair->source_since_ms = replica->now_ms;
-        }
+/* The copy must be as new as the moment of the verdict, so that it covers damaged entries. */
+static void follow_verdict(struct replica *replica)
+{
+    struct repair *repair = replica->repair;
+    struct replica_scrub *scrub = replica->scrub;
+
+    if (replica->differs) {
+        scrub_note_damage(replica, &scrub->map, SCRUB_RECORDS, "its data differs from that of a majority");
+        note_map(replica, MAP_NOTE_DIFFERS);
+    }
+    if (!needs_copy(replica)) {
+        repair->index_min = repair->step == REPAIR_COPYING ? repair->index_min : 0;
+        repair->retry_ms = repair->room_wanted_bytes = repair->failures_count = 0;
+        repair->has_begun = false;
+        scrub->obstacle.text[0] = '\0';
+        return;
+    }
+    if (repair->index_min == 0 && !replica->lacks_map) {
+        repair->index_min = max_u64(raft_get_commit(replica->raft), 1);
+    }
+    if (scrub->log.damage == SCRUB_RECORDS) {
+        repair->index_min = max_u64(repair->index_min, repair->unread_index);
+    }
+    if (can_repair(replica) && replica->snapshots->state == SNAPSHOT_NONE) {
+        check_room(replica);
     }
 }
 
@@ -181,61 +334,122 @@ void repair_on_map_replaced(struct replica *replica)
 {
     struct repair *repair = replica->repair;
 
-    if (repair->step != REPAIR_NONE) {
+    if (repair->has_begun || replica->lacks_map || replica->differs) {
         replica_log(replica, REPLICA_LOG_WARNING, "repaired", "part=data ms=%" PRIu64,
                     replica->now_ms - repair->begun_ms);
+        note_map(replica, MAP_NOTE_REPLACED);
+    }
+    if (repair->step != REPAIR_NONE) {
         replica->reports->own.index = 0; /* that digest was of the old map */
     }
-    repair->step = REPAIR_NONE;
-    repair->index_min = repair->source = 0;
-    replica->differs = replica->lacks_map = false;
+    *repair = (struct repair){.failed_loads_total = repair->failed_loads_total,
+                              .is_in_doubt = repair->is_in_doubt,
+                              .ends_doubt = repair->ends_doubt};
+    replica->differs = replica->lacks_map = replica->has_lost_checkpoint = false;
+    replica->is_aside = replica->serves_sound_keys = false;
 }
+
+/* ---- what work meets ---- */
 
 bool repair_check_map(struct replica *replica)
 {
+    const char *met = map_damage(replica->map);
+
     if (map_error(replica->map) != NULL) {
         replica_stop_for_storage(replica, STORAGE_PART_MAP, STORAGE_CORRUPT, map_error(replica->map));
-    } else if (map_damage(replica->map) != NULL) {
-        repair_begin(replica, map_damage(replica->map), 0);
+    } else if (met != NULL && replica->serves_sound_keys && !needs_restart(replica)) {
+        replica->scrub->map.pass_found_damage = true;
+        map_forget_damage(replica->map);
+    } else if (met != NULL && !replica->repair->was_met) {
+        replica->repair->was_met = true;
+        scrub_check_map(replica, met, map_damage_suspect(replica->map));
+        step_aside(replica);
     }
-    return map_damage(replica->map) == NULL || !replica->stopping;
+    return met == NULL || !replica->stopping;
 }
 
-/* Every answer is checked anyway. So a node goes on with what the scrub has found, until a member can
- * help. */
-static void maybe_begin(struct replica *replica)
+bool repair_on_unread_entry(struct replica *replica, const struct disk_job *job)
 {
-    const struct replica_scrub *scrub = replica->scrub;
+    struct repair *repair = replica->repair;
 
-    if (!replica->options.self_repair || replica->shutting_down ||
-        (!replica->differs && scrub->found.text[0] == '\0') ||
-        find_source(replica, RAFT_NODE_NONE) == RAFT_NODE_NONE) {
-        return;
+    if (job->read.peer == replica->options.node_id && repair->blocked_since_ms == 0) {
+        repair->blocked_since_ms = replica->now_ms;
     }
-    if (scrub->is_log_unusable) {
-        /* Only a majority can add it again. Another node may have found damage at the same time. */
-        if (replica->now_ms - scrub->found_ms >= REPAIR_NEWS_MS && others_are_majority(replica)) {
-            replica_try_restart_without(replica, STORAGE_PART_LOG, scrub->found.text);
-        }
-    } else {
-        repair_begin(replica,
-                     replica->differs ? "its data differs from that of a majority" : scrub->found.text,
-                     raft_get_commit(replica->raft));
+    repair->unread_ms = replica->now_ms;
+    if (!suspicion_is_raised_by(job->status)) {
+        replica_log(replica, REPLICA_LOG_WARNING, "log-not-read", "reason=\"%s\"", job->error.text);
+        return false;
     }
+    repair->unread_index = max_u64(repair->unread_index, job->read.first_index);
+    scrub_check_log(replica, job->error.text, job->read.first_index);
+    if (replica->scrub->log.damage == SCRUB_SOUND) {
+        return false;
+    }
+    if (!replica->options.self_repair) {
+        end_for_damage(replica);
+    } else if (repair->blocked_since_ms != 0) {
+        replica_hand_over(replica, "damage");
+    }
+    return job->status == STORAGE_CORRUPT && replica->scrub->map.damage == SCRUB_SOUND &&
+           repair->step == REPAIR_NONE && !can_get_copy(replica, repair->unread_index) &&
+           replica->now_ms - replica->scrub->found_ms >= REPAIR_NEWS_MS;
 }
 
 /* ---- the log ---- */
 
+/* The node can still write its log, so it helps the cluster until that can do without it. Another node may
+ * have found damage at the same time. */
+static void maybe_leave_log(struct replica *replica)
+{
+    const struct replica_scrub *scrub = replica->scrub;
+
+    if (scrub->log.damage != SCRUB_WHOLE || !can_repair(replica) ||
+        replica->now_ms - scrub->found_ms < REPAIR_NEWS_MS || !repair_sources_are_majority(replica) ||
+        !membership_is_settled(replica) || members_find_replacement(&replica->membership->members) != NULL) {
+        return;
+    }
+    maybe_hand_over(replica);
+    if (replica_has_fresh_leader(replica)) {
+        replica_try_restart(replica, STORAGE_PART_LOG, RESTART_DAMAGED, scrub->log.found.text);
+    }
+}
+
+void repair_show_wait(struct replica *replica)
+{
+    struct replica_scrub *scrub = replica->scrub;
+    const char *reason = replica->join->wait_reason;
+
+    if (replica->options.damaged_log != NULL) {
+        (void)snprintf(scrub->obstacle.text, sizeof scrub->obstacle.text, "It is not added yet: %s",
+                       reason[0] != '\0' ? reason : "no member has answered");
+        scrub_note_damage(replica, &scrub->log, SCRUB_WHOLE, replica->options.damaged_log);
+        scrub_show_damage(replica);
+    }
+}
+
 void repair_start(struct replica *replica, bool is_in_doubt)
 {
+    const char *met = "this node has met damage before it started";
+
     replica->repair->is_in_doubt = is_in_doubt;
     if (raft_is_in_doubt(replica->raft)) {
         replica_log(replica, REPLICA_LOG_WARNING, "log-in-doubt", "last=%" PRIu64,
                     raft_last_index(replica->raft));
     }
     if (replica->lacks_map) {
-        repair_begin(replica, map_damage(replica->map), 0);
-        begin_copying(replica);
+        scrub_note_damage(replica, &replica->scrub->map, SCRUB_WHOLE, map_damage(replica->map));
+        replica->repair->was_met = true;
+        step_aside(replica);
+        stop_applying(replica);
+    } else if (replica->options.has_damaged_map) {
+        replica->repair->noted = MAP_NOTE_DAMAGED;
+        scrub_check_map(replica, met, NULL);
+        replica->scrub->suspects_old_data = true;
+        step_aside(replica);
+    } else if (replica->options.suspected_part == STORAGE_PART_MAP) {
+        scrub_check_map(replica, met, NULL);
+    } else if (replica->options.suspected_part == STORAGE_PART_LOG) {
+        scrub_check_log(replica, met, 0);
     }
 }
 
@@ -249,14 +463,20 @@ const char *repair_trust_log(struct replica *replica)
     return NULL;
 }
 
-/* Whether the node, under its new id, has the data and has replaced its old member. */
+/* Whether the node, under its new id, has the data. */
+static bool has_data_again(const struct replica *replica)
+{
+    return members_find_const(&replica->membership->members, replica->options.node_id) != NULL &&
+           replica->snapshots->state == SNAPSHOT_NONE &&
+           map_get_meta(replica->map)->applied_index >= membership_index(replica);
+}
+
+/* ... and has replaced its old member. */
 static bool is_back(const struct replica *replica)
 {
-    const struct replica_member *self =
-        members_find_const(&replica->membership->members, replica->options.node_id);
-
-    return self != NULL && self->goal != MEMBER_GOAL_VOTER && membership_is_settled(replica) &&
-           map_get_meta(replica->map)->applied_index >= membership_index(replica);
+    return has_data_again(replica) && membership_is_settled(replica) &&
+           members_find_const(&replica->membership->members, replica->options.node_id)->goal !=
+               MEMBER_GOAL_VOTER;
 }
 
 static void follow_log(struct replica *replica)
@@ -269,48 +489,84 @@ static void follow_log(struct replica *replica)
         replica_log(replica, REPLICA_LOG_INFO, "doubt-ended", "last=%" PRIu64,
                     raft_last_index(replica->raft));
     }
-    if (replica->options.has_old_files && replica->snapshots->state == SNAPSHOT_NONE &&
-        repair->step == REPAIR_NONE && is_back(replica)) {
+    if (replica->options.has_old_files && repair->step == REPAIR_NONE && is_back(replica)) {
         replica->options.has_old_files = false;
         replica->io.remove_old_files(replica->io.context);
         replica_log(replica, REPLICA_LOG_WARNING, "repaired", "part=log");
     }
+    if (replica->now_ms - repair->unread_ms > 2 * (uint64_t)SUSPICION_PAUSE_MS) {
+        repair->blocked_since_ms = 0;
+    }
+    maybe_leave_log(replica);
 }
 
 /* ---- the turn ---- */
 
-static struct report_of_repair describe_repair(const struct replica *replica)
+static enum bus_repair find_state(const struct replica *replica)
 {
     const struct repair *repair = replica->repair;
+    const bool is_needed = replica->scrub->map.damage != SCRUB_SOUND || repair->step != REPAIR_NONE ||
+                           repair->blocked_since_ms != 0;
+    const bool lacks_room = repair->room_wanted_bytes != 0 && is_paused(replica);
 
-    if (repair->step == REPAIR_NONE) {
-        return (struct report_of_repair){.state =
-                                             repair->is_in_doubt ? BUS_REPAIR_IN_DOUBT : BUS_REPAIR_NONE};
+    if (!needs_copy(replica) || !can_repair(replica) || !(is_needed || lacks_room)) {
+        return scrub_is_checking(replica) ? BUS_REPAIR_CHECKING
+               : repair->is_in_doubt      ? BUS_REPAIR_IN_DOUBT
+                                          : BUS_REPAIR_NONE;
     }
-    return (struct report_of_repair){
-        .state = repair->step == REPAIR_COPYING && repair->source == RAFT_NODE_NONE ? BUS_REPAIR_NO_COPY
-                                                                                    : BUS_REPAIR_COPYING,
-        .source = replica->snapshots->state == SNAPSHOT_NONE ? repair->source : RAFT_NODE_NONE,
-        .wanted_index = repair->index_min,
-    };
+    if (lacks_room) {
+        return BUS_REPAIR_NO_ROOM;
+    }
+    return repair->step == REPAIR_DRAINING || replica->snapshots->state != SNAPSHOT_NONE ||
+                   can_get_copy(replica, repair->index_min)
+               ? BUS_REPAIR_COPYING
+               : BUS_REPAIR_NO_COPY;
+}
+
+static void follow_clients(struct replica *replica)
+{
+    const bool cannot_answer = replica->is_aside || replica->repair->blocked_since_ms != 0 ||
+                               (replica->options.has_old_files && !has_data_again(replica));
+
+    if (!cannot_answer) {
+        replica->unanswering_since_ms = 0;
+    } else if (replica->unanswering_since_ms == 0) {
+        replica->unanswering_since_ms = replica->now_ms;
+    }
 }
 
 void repair_tick(struct replica *replica, bool has_writes)
 {
-    const struct repair *repair = replica->repair;
+    struct repair *repair = replica->repair;
 
     follow_log(replica);
+    if (replica->snapshots->state != SNAPSHOT_INSTALLING && !replica->stopping) {
+        follow_failed_loads(replica);
+        follow_verdict(replica);
+        if (must_end(replica)) {
+            end_for_damage(replica);
+            return;
+        }
+        if (!can_serve(replica) ||
+            (needs_copy(replica) && !replica->shutting_down && can_get_copy(replica, repair->index_min))) {
+            step_aside(replica);
+        }
+        if (repair->step != REPAIR_NONE) {
+            go_on_aside(replica, has_writes);
+        }
+    }
     if (repair->step == REPAIR_NONE) {
-        maybe_begin(replica);
-        send_copies(replica);
+        replica->serves_sound_keys =
+            replica->options.self_repair && replica->scrub->map.damage != SCRUB_SOUND;
+        repair_sources_send_copies(replica);
     }
-    if (repair->step == REPAIR_DRAINING && replica->snapshots->state != SNAPSHOT_INSTALLING) {
-        drain(replica, has_writes && !replica->is_stuck);
-    }
-    if (repair->step == REPAIR_COPYING) {
-        ask_for_copy(replica);
-    }
-    report_set_repair(replica, describe_repair(replica));
+    follow_clients(replica);
+    report_set_repair(replica, (struct report_of_repair){
+                                   .state = find_state(replica),
+                                   .cannot_answer = replica->unanswering_since_ms != 0,
+                                   .source = replica->snapshots->state == SNAPSHOT_NONE ? repair->source : 0,
+                                   .wanted_index = repair->index_min,
+                               });
 }
 
 uint64_t repair_deadline_ms(const struct replica *replica)

@@ -53,7 +53,7 @@ static const char *begin_sending(struct replica *replica, uint64_t peer_id)
     if (peer == NULL || !peers_address(peer, &order.address)) {
         return "its address is not known";
     }
-    if (map_damage(replica->map) != NULL) {
+    if (replica_is_repairing(replica)) {
         return "the data of this node is damaged";
     }
     if (snapshots->outgoing_count == SNAPSHOTS_OUTGOING_MAX) {
@@ -163,7 +163,10 @@ bool replica_accept_snapshot(struct replica *replica, uint64_t peer, const struc
     snapshots->state = SNAPSHOT_LOADING;
     snapshots->from = peer;
     snapshots->upto = begin->upto;
-    snapshots->membership = raft_payload_ref(begin->membership);
+    snapshots->membership = begin->membership != NULL && begin->membership->size > 0
+                                ? raft_payload_ref(begin->membership)
+                                : membership_first(replica); /* a sender that has joined cannot tell it */
+    snapshots->lacked_room = false;
     snapshots->generation = log_store_map_generation(replica->options.log) + 1;
     snapshots->begun_ms = replica->now_ms;
     *generation = snapshots->generation;
@@ -196,8 +199,15 @@ void replica_on_snapshot_failed(struct replica *replica, const char *reason)
                 "from=%" PRIu64 " index=%" PRIu64 " reason=\"%s\"", replica->snapshots->from,
                 replica->snapshots->upto.index, reason);
     replica->snapshots->failed_loads_total++;
+    (void)snprintf(replica->snapshots->failure.text, sizeof replica->snapshots->failure.text, "%s", reason);
     put_next_off(replica);
     forget_incoming(replica);
+}
+
+void replica_on_snapshot_too_large(struct replica *replica, const char *reason)
+{
+    replica->snapshots->lacked_room = true;
+    replica_on_snapshot_failed(replica, reason);
 }
 
 /* Finds the membership that belongs to the state at `upto`. It is in the new map. If no entry ever changed

@@ -35,8 +35,10 @@ struct snapshots {
     uint64_t generation;
     uint64_t begun_ms;
     uint64_t failed_loads_total;
-    uint64_t retry_ms;      /* after a failure, none is accepted before this */
-    uint64_t retry_wait_ms; /* grows with each failure in a row */
+    struct storage_error failure; /* of the last of them */
+    bool lacked_room;             /* that was why */
+    uint64_t retry_ms;            /* after a failure, none is accepted before this */
+    uint64_t retry_wait_ms;       /* grows with each failure in a row */
 };
 
 /* The Raft core wants a snapshot to be sent to this peer. */

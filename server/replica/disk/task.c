@@ -46,6 +46,7 @@ bool task_run(struct task *task)
     } else {
         task->fiber = task->fiber != NULL ? task->fiber : fiber_create();
         task->map.stop = TASK_GOES_ON;
+        task->map.has_met_damage = false;
         task->is_paused = !fiber_begin(task->fiber, task->function, task->map.context);
     }
     if (!task->is_paused) {

@@ -308,7 +308,7 @@ void eviction_propose(struct replica *replica)
     (void)map_set_task(replica->map, before);
     if (sample.count > 0) {
         choose(&sample, wanted);
-    } else if (task.stop == TASK_GOES_ON) {
+    } else if (task.stop == TASK_GOES_ON || task.has_met_damage) {
         replica->caches->search_ms = replica->now_ms + FRUITLESS_PAUSE_MS;
     }
     page_wait_begin(replica, &replica->page_reads->of_eviction, &task.missing);

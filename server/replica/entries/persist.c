@@ -148,8 +148,20 @@ static void ask_for_old_entries(struct replica *replica, const struct raft_log_r
     replica_submit(replica, job);
 }
 
+static void release_failed_reads(struct replica *replica)
+{
+    struct persistence *persist = replica->persist;
+    while (persist->failed_reads != NULL && replica->now_ms >= persist->failed_reads_due_ms) {
+        struct disk_job *job = persist->failed_reads;
+        persist->failed_reads = job->next;
+        raft_log_read_done(replica->raft, job->read.read_id, NULL, 0);
+        disk_job_destroy(job);
+    }
+}
+
 void persist_take_ready(struct replica *replica)
 {
+    release_failed_reads(replica);
     while (raft_has_ready(replica->raft) && repair_check_map(replica)) {
         struct raft_ready ready;
         raft_take_ready(replica->raft, &ready);
@@ -419,13 +431,22 @@ void persist_on_read(struct replica *replica, struct disk_job *job)
 {
     assert(replica->persist->reads_out > 0);
     replica->persist->reads_out--;
-    if (job->status == STORAGE_CORRUPT) {
-        repair_begin(replica, job->error.text, job->read.first_index + job->entries_count);
-    } else if (job->status != STORAGE_OK) {
-        replica_stop_for_storage(replica, STORAGE_PART_LOG, job->status, job->error.text);
+    if (job->status == STORAGE_OK || job->entries_count > 0) {
+        raft_log_read_done(replica->raft, job->read.read_id, job->entries, job->entries_count);
+        disk_job_destroy(job);
         return;
     }
-    raft_log_read_done(replica->raft, job->read.read_id, job->entries, job->entries_count);
+    /* The map has this entry. If the log drops it, the member that needs it gets a snapshot. */
+    if (repair_on_unread_entry(replica, job) &&
+        job->read.first_index <= map_get_meta(replica->map)->applied_index) {
+        replica->persist->unwanted_index = max_u64(replica->persist->unwanted_index, job->read.first_index);
+        checkpoint_ask(replica, job->read.first_index);
+    }
+    if (replica->persist->failed_reads == NULL) {
+        replica->persist->failed_reads_due_ms = replica->now_ms + SUSPICION_PAUSE_MS;
+    }
+    job->next = replica->persist->failed_reads;
+    replica->persist->failed_reads = job;
 }
 
 bool persist_is_idle(const struct replica *replica)
@@ -436,18 +457,26 @@ bool persist_is_idle(const struct replica *replica)
 
 uint64_t persist_deadline_ms(const struct replica *replica)
 {
-    return replica->persist->log_job_out ? UINT64_MAX : disk_space_log_check_ms(replica);
+    const struct persistence *persist = replica->persist;
+    return min_u64(persist->log_job_out ? UINT64_MAX : disk_space_log_check_ms(replica),
+                   persist->failed_reads == NULL ? UINT64_MAX : persist->failed_reads_due_ms);
+}
+
+static void destroy_jobs(struct disk_job **first)
+{
+    while (*first != NULL) {
+        struct disk_job *job = *first;
+        *first = job->next;
+        disk_job_destroy(job);
+    }
 }
 
 void persist_destroy(struct replica *replica)
 {
     assert(replica->jobs_out == 0);
     disk_job_destroy(replica->persist->gathering_job);
-    while (replica->persist->log_waiting_first != NULL) {
-        struct disk_job *job = replica->persist->log_waiting_first;
-        replica->persist->log_waiting_first = job->next;
-        disk_job_destroy(job);
-    }
+    destroy_jobs(&replica->persist->log_waiting_first);
+    destroy_jobs(&replica->persist->failed_reads);
     while (replica->persist->held_first != NULL) {
         struct held_message *held = replica->persist->held_first;
         replica->persist->held_first = held->next;

@@ -32,15 +32,16 @@ struct persistence {
     bool log_room_was_tried; /* an empty write has tried to make room since the first of them came back */
     uint64_t persisted_sequence;
     struct held_message *held_first, *held_last;
-    uint64_t unwanted_index; /* entries up to this one are dropped, even if a member lacks them */
-    uint64_t start_bytes;    /* of the log, when this node began; 0: not known yet */
-    uint32_t reads_out;      /* LOG_READ jobs that are running */
+    uint64_t unwanted_index;       /* entries up to this one are dropped, even if a member lacks them */
+    uint64_t start_bytes;          /* of the log, when this node began; 0: not known yet */
+    uint32_t reads_out;            /* LOG_READ jobs that are running */
+    struct disk_job *failed_reads; /* the Raft core would ask again at once, so it hears of them later */
+    uint64_t failed_reads_due_ms;
 };
 
 void persist_take_ready(struct replica *replica);
 void persist_submit(struct replica *replica);
-/* The disk is done with a job. persist_on_written() takes the job over, because it may have to be tried
- * again. */
+/* The disk is done with a job. The first two take the job over, because it may have to be tried again. */
 void persist_on_written(struct replica *replica, struct disk_job *job);
 void persist_on_read(struct replica *replica, struct disk_job *job);
 void persist_on_moved(struct replica *replica, const struct disk_job *job);

@@ -69,6 +69,7 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
     hello->plain = replica->options.plain;
     hello->membership_index = membership_index(replica);
     hello->joining = peer == RAFT_NODE_NONE;
+    hello->keeps_old_log = hello->joining && replica->options.damaged_log != NULL;
     if (hello->joining && replica->options.joins_as_standby != 0) {
         hello->joins_as_standby = true;
         hello->protocol_version_min =
@@ -471,8 +472,8 @@ void replica_on_refused(struct replica *replica, uint64_t node_id, const struct 
         code = BUS_REFUSAL_CLUSTER;
     }
     if (refused->has_lost_writes && peer != NULL) {
-        replica_try_restart_without(replica, STORAGE_PART_LOG,
-                                    "its disk has lost writes that it had confirmed");
+        replica_try_restart(replica, STORAGE_PART_LOG, RESTART_LOST_WRITES,
+                            "its disk has lost writes that it had confirmed");
     }
     if (join_instead_of_forming(replica, code, reason)) {
         return;

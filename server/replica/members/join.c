@@ -90,10 +90,11 @@ void join_start(struct replica *replica)
     }
 }
 
-/* Nobody looks for a stray copy of a node, or for one that was removed. So these do not become members. */
+/* A node that repairs itself cannot rely on its settings: the members that they name may be long gone. Those
+ * of today call it. Nobody calls a stray copy of a node, or one that was removed. */
 void join_note_hello(struct replica *replica, const struct bus_hello *hello)
 {
-    struct replica_member *address = &replica->join->addresses[0];
+    struct replica_member *address = &replica->join->caller;
 
     if (replica->options.joins_callers && hello->formation == BUS_FORMATION_FORMED && !hello->joining &&
         hello->bus_port != 0) {
@@ -108,9 +109,9 @@ bool replica_take_join_target(struct replica *replica, struct replica_member *ta
     if (!join_is_wanted(replica) || replica->stopping || replica->now_ms < join->next_ms) {
         return false;
     }
-    *target = join->sent_to.bus_port != 0
-                  ? join->sent_to
-                  : join->addresses[join->next_address % replica->options.joins_count];
+    *target = join->sent_to.bus_port != 0 ? join->sent_to
+              : join->asks_caller         ? join->caller
+                                  : join->addresses[join->next_address % replica->options.joins_count];
     join->next_ms = replica->now_ms + JOIN_TRY_MS_MAX;
     return true;
 }
@@ -133,7 +134,8 @@ uint64_t join_deadline_ms(const struct replica *replica)
 static void say(struct replica *replica, const char *event, const char *reason)
 {
     struct join *join = replica->join;
-    char *last = join->said[join->next_address % replica->options.joins_count];
+    char *last =
+        join->said[join->asks_caller ? RAFT_NODES_MAX : join->next_address % replica->options.joins_count];
     char said[sizeof join->said[0]];
     (void)snprintf(said, sizeof said, "%s %s", event, reason);
     if (strcmp(said, last) != 0) {
@@ -147,7 +149,8 @@ static void ask_another(struct replica *replica)
     struct join *join = replica->join;
     join->sent_to = (struct replica_member){0};
     join->redirects = 0;
-    join->next_address++;
+    join->next_address += !join->asks_caller;
+    join->asks_caller = !join->asks_caller && join->caller.bus_port != 0;
     join->next_ms = replica->now_ms + JOIN_RETRY_MS;
 }
 
@@ -252,6 +255,7 @@ void replica_on_join_answer(struct replica *replica, const struct bus_join_answe
         return;
     case BUS_JOIN_WAIT:
         say(replica, "join-waits", answer->reason);
+        (void)snprintf(join->wait_reason, sizeof join->wait_reason, "%s", answer->reason);
         ask_another(replica); /* this one may be waiting for a cluster itself */
         note_cluster(replica, answer->cluster_id);
         return;

@@ -15,11 +15,14 @@ struct join {
     struct replica_member addresses[RAFT_NODES_MAX];
     uint32_t next_address;         /* modulo their number */
     struct replica_member sent_to; /* the next one to ask, named by another member; port 0: none */
-    uint32_t redirects;            /* in a row */
-    uint32_t without_cluster;      /* so many in a row said that they have no cluster yet */
-    bool again;                    /* members do not know this node: the entry that added it was undone */
-    uint64_t next_ms;              /* no attempt before this */
-    char said[RAFT_NODES_MAX][BUS_REASON_BYTES_MAX + 64]; /* last, of what came of each address */
+    struct replica_member caller;  /* the last member that has looked for this node; port 0: none */
+    bool asks_caller;              /* in turn with the addresses */
+    char wait_reason[BUS_REASON_BYTES_MAX + 1]; /* in the last answer */
+    uint32_t redirects;                         /* in a row */
+    uint32_t without_cluster;                   /* so many in a row said that they have no cluster yet */
+    bool again;       /* members do not know this node: the entry that added it was undone */
+    uint64_t next_ms; /* no attempt before this */
+    char said[RAFT_NODES_MAX + 1][BUS_REASON_BYTES_MAX + 64]; /* last, of each address and of callers */
 };
 
 void join_note_hello(struct replica *replica, const struct bus_hello *hello);

@@ -455,6 +455,16 @@ static enum member_goal wish_of(const struct bus_hello *hello)
     return hello->joins_as_standby ? MEMBER_GOAL_STANDBY : MEMBER_GOAL_VOTER;
 }
 
+/* Nodes give up their logs one at a time. A replacement at the same address is this node's own earlier try. */
+static bool check_turn(struct plan *plan, const struct bus_hello *hello)
+{
+    const struct replica_member *first = members_find_replacement(&plan->members);
+    return !hello->keeps_old_log || first == NULL ||
+           (first->bus_port == hello->bus_port && strcmp(first->bus_host, hello->bus_host) == 0) ||
+           fail(plan, "TRYAGAIN node %" PRIu64 " must first replace node %" PRIu64 ", or be removed",
+                first->node_id, first->replaces);
+}
+
 /* A node that has no id yet. */
 static bool plan_numberless(const struct replica *replica, struct plan *plan, const struct bus_hello *hello)
 {
@@ -462,6 +472,9 @@ static bool plan_numberless(const struct replica *replica, struct plan *plan, co
     struct replica_member member = {.node_id = members_next_id(members), .goal = wish_of(hello)};
     if (hello->bus_port == 0) {
         return fail(plan, "ERR it does not tell where its bus is reached");
+    }
+    if (!check_turn(plan, hello)) {
+        return false;
     }
     for (uint32_t i = 0; i < members->count; i++) {
         const struct replica_member *other = &members->list[i];

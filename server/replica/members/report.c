@@ -78,10 +78,11 @@ void report_send(struct replica *replica, const struct peer *peer)
     fill_report(replica, &message.report);
     if (peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_REPAIRS) {
         const struct report_of_repair *repair = &replica->reports->repair;
-        const bool is_known = repair->state <= BUS_REPAIR_IN_DOUBT ||
-                              peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_TURNS;
+        const bool knows_all = peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_TURNS;
 
-        message.report.repair = is_known ? repair->state : BUS_REPAIR_COPYING;
+        message.report.repair =
+            knows_all || repair->state <= BUS_REPAIR_IN_DOUBT ? repair->state : BUS_REPAIR_COPYING;
+        message.report.cannot_answer = knows_all && repair->cannot_answer;
         message.report.wanted_index = repair->source == peer->member.node_id ? repair->wanted_index : 0;
     }
     replica->io.send(replica->io.context, peer->member.node_id, &message);
@@ -101,7 +102,8 @@ void report_set_repair(struct replica *replica, struct report_of_repair repair)
     const struct report_of_repair before = replica->reports->repair;
 
     replica->reports->repair = repair;
-    if (repair.state != before.state || repair.source != before.source) {
+    if (repair.state != before.state || repair.source != before.source ||
+        repair.cannot_answer != before.cannot_answer) {
         report_send_to_all(replica);
     }
 }

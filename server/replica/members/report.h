@@ -26,6 +26,7 @@ struct digest_row {
 
 struct report_of_repair {
     enum bus_repair state;
+    bool cannot_answer;
     uint64_t source, wanted_index; /* this member is asked for a snapshot */
 };
 

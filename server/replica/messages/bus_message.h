@@ -214,12 +214,18 @@ enum bus_repair {
     BUS_REPAIR_CHECKING, /* it reads its files again, to see whether they are damaged */
 };
 
+static inline bool bus_repair_is_of_damage(enum bus_repair repair)
+{
+    return repair != BUS_REPAIR_NONE && repair != BUS_REPAIR_IN_DOUBT;
+}
+
 /* What a member says of itself, to everybody, again and again. */
 struct bus_report {
     bool low_space;        /* its disk is nearly full: it wants no data that grows */
     uint64_t digest_index; /* an entry that it has applied, 0: none yet ... */
     uint64_t digest;       /* ... and the digest of its map at that entry */
     enum bus_repair repair;
+    bool cannot_answer;    /* since version 15: because of damage, its clients should go elsewhere */
     uint64_t wanted_index; /* it asks the receiver for a snapshot that has this entry; 0: it does not */
 };
 

@@ -35,6 +35,16 @@ const struct replica_member *members_find_const(const struct members *members, u
     return NULL;
 }
 
+const struct replica_member *members_find_replacement(const struct members *members)
+{
+    for (uint32_t i = 0; i < members->count; i++) {
+        if (members->list[i].replaces != RAFT_NODE_NONE && members->list[i].disk_id != 0) {
+            return &members->list[i];
+        }
+    }
+    return NULL;
+}
+
 const struct replica_member *members_find_disk(const struct members *members, uint64_t disk_id)
 {
     assert(disk_id != 0); /* that of a member which has not come yet */

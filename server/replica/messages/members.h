@@ -83,6 +83,8 @@ const struct replica_member *members_find_const(const struct members *members, u
 bool members_put(struct members *members, const struct replica_member *member);
 /* By its disk, whatever its id is. NULL: not there. */
 const struct replica_member *members_find_disk(const struct members *members, uint64_t disk_id);
+/* A node that has come to replace a voter, and is still catching up. NULL: there is none. */
+const struct replica_member *members_find_replacement(const struct members *members);
 /* An id that nobody has, and nobody had who is remembered. */
 uint64_t members_next_id(const struct members *members);
 /* The book has this node, by this disk. */

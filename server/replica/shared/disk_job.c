@@ -113,6 +113,14 @@ static void collect_entry(void *context, const struct log_entry *read)
     }
 }
 
+static void run_log_scrub(struct disk_job *job)
+{
+    if (job->scrub.reads_disk) {
+        log_scrub_drop_cached_pages(job->log);
+    }
+    log_scrub_run(job->log, job->scrub_from, job->scrub.work_bytes_max, &job->log_slice);
+}
+
 void disk_job_run(struct disk_job *job)
 {
     storage_set_part_in_use(job->queue == DISK_QUEUE_LOG || job->queue == DISK_QUEUE_READ ? STORAGE_PART_LOG
@@ -135,7 +143,7 @@ void disk_job_run(struct disk_job *job)
         map_get_space(job->map, &job->space);
         break;
     case DISK_JOB_LOG_SCRUB:
-        log_scrub_run(job->log, job->scrub_from, job->scrub_bytes_max, &job->log_slice);
+        run_log_scrub(job);
         break;
     case DISK_JOB_LOG_MOVE:
         job->status = log_store_move_journal(job->log, &job->write, &job->error);
@@ -145,7 +153,7 @@ void disk_job_run(struct disk_job *job)
         job->status = log_store_settle(job->log, &job->error);
         break;
     case DISK_JOB_MAP_SCRUB:
-        job->status = map_scrub_run(job->map, job->scrub_bytes_max, &job->map_slice, &job->error);
+        job->status = map_scrub_check(job->map, &job->scrub, &job->map_slice, &job->error);
         break;
     case DISK_JOB_MAP_COUNT:
         job->status = map_count_some(job->map, job->room.pages, &job->error);

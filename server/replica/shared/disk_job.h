@@ -72,7 +72,8 @@ struct disk_job {
     struct raft_log_read read;      /* `entries` get the result */
     struct log_export_read *export; /* NULL: it is for the Raft core */
     /* LOG_SCRUB and MAP_SCRUB: a slice */
-    uint64_t scrub_from, scrub_bytes_max;
+    uint64_t scrub_from;
+    struct map_scrub_order scrub;     /* the log takes its size from it, and whether to read the disk */
     struct log_scrub_slice log_slice; /* result */
     struct map_scrub_slice map_slice; /* result */
     /* CHECKPOINT, MAP_ROOM, MAP_SCRUB, MAP_COUNT, SPARE_MEMORY, PLACES, COMPACTION_* */

@@ -103,6 +103,8 @@ bool replica_wants_snapshot_still(const struct replica *replica);
 /* The snapshot is durable in its own folder. `meta` belongs to the new map, and is borrowed. */
 void replica_on_snapshot_loaded(struct replica *replica, const struct map_meta *meta);
 void replica_on_snapshot_failed(struct replica *replica, const char *reason);
+/* The same, because the disk has no room for it. */
+void replica_on_snapshot_too_large(struct replica *replica, const char *reason);
 
 /* ---- backups ---- */
 
@@ -111,7 +113,7 @@ void replica_on_snapshot_failed(struct replica *replica, const char *reason);
 void replica_on_backup_ended(struct replica *replica, uint64_t id, bool ok, struct raft_entry_id upto,
                              const char *reason);
 
-/* The sender of a snapshot or a backup has found damage in this map. Call it before the stream's end is
+/* The sender of a snapshot or a backup has met what looks like damage in this map. Call it before the stream's end is
  * reported. */
 void replica_on_map_damaged(struct replica *replica, const struct map *map, const char *damage);
 

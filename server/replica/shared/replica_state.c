@@ -1,6 +1,8 @@
 /* replica_state.c: see replica_state.h. */
 #include "replica_state.h"
 
+#include "suspicion.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -34,30 +36,48 @@ void replica_stop(struct replica *replica, enum replica_exit code, const char *r
     }
 }
 
-void replica_try_restart_without(struct replica *replica, enum storage_part part, const char *reason)
+void replica_try_restart(struct replica *replica, enum storage_part part, enum restart_cause cause,
+                         const char *reason)
 {
-    if (replica->options.self_repair && replica->io.restart_without != NULL && !replica->is_alone &&
-        !replica->stopping && !replica->shutting_down) {
-        replica->io.restart_without(replica->io.context, part, reason);
+    const bool can_repair = replica->options.self_repair && !replica->is_alone;
+
+    if ((can_repair || cause == RESTART_SUSPECTED) && replica->io.restart != NULL && !replica->stopping &&
+        !replica->shutting_down) {
+        replica->io.restart(replica->io.context, part, cause, reason);
     }
 }
 
 void replica_note_map_failure(struct replica *replica, enum storage_status status, const char *reason)
 {
-    if (status == STORAGE_CORRUPT) {
+    if (suspicion_is_raised_by(status)) {
+        replica->has_lost_checkpoint = true;
         map_note_damage(replica->map, reason);
     } else {
-        replica_stop_for_storage(replica, STORAGE_PART_MAP, status, reason);
+        replica_stop(replica, REPLICA_EXIT_DISK, reason);
     }
+}
+
+void replica_stop_for_damage(struct replica *replica, enum replica_exit code, const char *found)
+{
+    char reason[sizeof(struct storage_error) + sizeof STORAGE_DAMAGED_ADVICE + sizeof STORAGE_ALONE_ADVICE];
+
+    (void)snprintf(reason, sizeof reason, "%s. %s", storage_without_advice(found).text,
+                   replica->is_alone ? STORAGE_ALONE_ADVICE : STORAGE_DAMAGED_ADVICE);
+    replica_stop(replica, code, reason);
 }
 
 void replica_stop_for_storage(struct replica *replica, enum storage_part part, enum storage_status status,
                               const char *reason)
 {
     if (status == STORAGE_CORRUPT) {
-        replica_try_restart_without(replica, part, reason);
+        replica_try_restart(replica, part, RESTART_SUSPECTED, reason);
+        replica_stop_for_damage(replica, REPLICA_EXIT_CORRUPT, reason);
+    } else {
+        if (status == STORAGE_UNREADABLE) { /* the start reads the same bytes, and judges them */
+            replica_try_restart(replica, STORAGE_PART_NONE, RESTART_SUSPECTED, reason);
+        }
+        replica_stop(replica, REPLICA_EXIT_DISK, reason);
     }
-    replica_stop(replica, status == STORAGE_CORRUPT ? REPLICA_EXIT_CORRUPT : REPLICA_EXIT_DISK, reason);
 }
 
 enum replica_exit replica_exit_at_start(enum storage_status status)

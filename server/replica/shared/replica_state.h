@@ -4,6 +4,7 @@
 #define REPLICA_STATE_H
 
 #include "log_identity.h"
+#include "map_task.h"
 #include "raft.h"
 #include "replica_parts.h"
 #include "replica_world.h"
@@ -20,6 +21,9 @@
 #define REPLICA_UNKNOWN_ERROR                                                                                \
     "UNKNOWN the write may or may not have happened: its outcome was not known in time; do not retry it "    \
     "blindly"
+
+#define REPLICA_DAMAGED_ERROR                                                                                \
+    "ERR the command needs data that is damaged on this node's disk, and was not executed: see kvcli status"
 
 enum { DISK_STALL_ELECTION_TIMEOUTS = 5 }; /* a leader whose disk does not answer for so long hands over */
 
@@ -63,10 +67,14 @@ struct replica {
     bool is_damaged;            /* its disk: see scrub.c, lost_files.c */
     bool differs;               /* its digest, from that of a majority: see report.c */
     bool lacks_map;             /* it has started with an empty one in place of a damaged one: see repair.h */
-    bool log_is_full;           /* the last write of the log found no room */
-    bool is_alone;              /* this node is the only member */
-    uint64_t started_commit;    /* the commit index that its disk had at the start */
-    bool wants_commit_hint;     /* the commit index is written to disk at the end of this turn */
+    bool has_lost_checkpoint;   /* it has met damage, and the map can write no other */
+    bool is_aside;              /* requests that need the map wait, or go elsewhere: see repair.h */
+    bool serves_sound_keys;     /* the map is damaged, and requests that meet that get an error */
+    uint64_t unanswering_since_ms; /* because of damage, clients are better off elsewhere; 0: they are not */
+    bool log_is_full;              /* the last write of the log found no room */
+    bool is_alone;                 /* this node is the only member */
+    uint64_t started_commit;       /* the commit index that its disk had at the start */
+    bool wants_commit_hint;        /* the commit index is written to disk at the end of this turn */
 
     uint64_t standby_complete_ms; /* on a standby: it has all that was acknowledged before; see standby.h */
 
@@ -87,10 +95,23 @@ static inline void replica_wake(struct replica *replica)
     replica->is_woken = true;
 }
 
-/* Its map is damaged: see repair.h. */
+/* Its map must not be served now: see repair.h. */
 static inline bool replica_is_repairing(const struct replica *replica)
 {
-    return replica->map != NULL && map_damage(replica->map) != NULL;
+    return replica->is_aside || replica->is_stuck || replica->has_lost_checkpoint ||
+           (!replica->serves_sound_keys && replica->map != NULL && map_damage(replica->map) != NULL);
+}
+
+/* The task has met damage, and its request cannot wait for a repair: it gets REPLICA_DAMAGED_ERROR. */
+static inline bool replica_fails_task(const struct replica *replica, const struct map_task *task)
+{
+    return task->has_met_damage && !replica_is_repairing(replica);
+}
+
+/* For the request of a task that has stopped, and does not run again. */
+static inline const char *replica_task_error(const struct replica *replica, const struct map_task *task)
+{
+    return replica_fails_task(replica, task) ? REPLICA_DAMAGED_ERROR : REPLICA_CLUSTERDOWN_ERROR;
 }
 
 /* An entry is half applied, and will be finished. */
@@ -127,13 +148,16 @@ static inline uint64_t replica_write_bytes_max(const struct replica *replica)
 /* Gives a job to the disk. */
 void replica_submit(struct replica *replica, struct disk_job *job);
 void replica_stop(struct replica *replica, enum replica_exit code, const char *reason);
-/* The same, with the exit code for an error of log or map. */
+/* The same for damage, with advice. */
+void replica_stop_for_damage(struct replica *replica, enum replica_exit code, const char *found);
+/* The same for an error of log or map. If that may be damage, the node starts again to find out. */
 void replica_stop_for_storage(struct replica *replica, enum storage_part part, enum storage_status status,
                               const char *reason);
-/* A job on the live map has failed. If it has met damage, a repair begins. Otherwise the node stops. */
+/* A write to the live map has failed. If it may have met damage, a check begins. Otherwise the node stops. */
 void replica_note_map_failure(struct replica *replica, enum storage_status status, const char *reason);
-/* Returns only if the node cannot repair itself. */
-void replica_try_restart_without(struct replica *replica, enum storage_part part, const char *reason);
+/* Returns if the node cannot start again, or cannot repair itself. */
+void replica_try_restart(struct replica *replica, enum storage_part part, enum restart_cause cause,
+                         const char *reason);
 /* Hands leadership over if another node can take it. Otherwise this node leads on. */
 void replica_hand_over(struct replica *replica, const char *reason);
 void replica_log(struct replica *replica, enum replica_log_level level, const char *event, const char *format,

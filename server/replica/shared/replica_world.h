@@ -76,6 +76,20 @@ struct large_requests {
     bool lane_waits; /* for room */
 };
 
+enum map_note {
+    MAP_NOTE_USABLE,   /* it may have damaged keys, but it gives no wrong answer */
+    MAP_NOTE_DAMAGED,  /* it must be checked before it is served: see has_damaged_map */
+    MAP_NOTE_DIFFERS,  /* its digest is wrong, which no check would show. It must never be served */
+    MAP_NOTE_REPLACED, /* by a verified copy: that was one repair */
+};
+
+/* Why a node starts again. No file is given up by that. */
+enum restart_cause {
+    RESTART_SUSPECTED,   /* the part has failed. The next start reads it again: see suspected_part */
+    RESTART_DAMAGED,     /* it runs without the part: on an empty map, or with `damaged_log` */
+    RESTART_LOST_WRITES, /* the same for a log that reads well, at all later starts too */
+};
+
 /* The functions that reach the outside. Each gets `context`. */
 struct replica_io {
     void *context;
@@ -137,12 +151,12 @@ struct replica_io {
     bool (*read_credential)(void *context, enum credential what, struct byte_buffer *to);
     /* The node must never start on this data again. May be NULL. */
     void (*fence)(void *context);
-    /* For `self_repair` (repair.h). The live map is damaged, and no later start may use it. False: this disk
- * has failed too often. */
-    bool (*give_up_map)(void *context);
-    /* Starts the node again at once, without this part. It returns only if that is not possible. May be
-     * NULL. */
-    void (*restart_without)(void *context, enum storage_part part, const char *reason);
+    /* For `self_repair` (repair.h): tells later starts what has become of the live map. */
+    void (*note_map)(void *context, enum map_note note);
+    /* False: this disk has failed too often. */
+    bool (*may_repair)(void *context);
+    /* Starts the node again at once. It returns only if that is not possible. May be NULL. */
+    void (*restart)(void *context, enum storage_part part, enum restart_cause cause, const char *reason);
     /* The node has its data again, so the files of the member that it was can go. */
     void (*remove_old_files)(void *context);
 };
@@ -250,8 +264,13 @@ struct replica_options {
     uint64_t scrub_rate;
     uint64_t scrub_pause_ms;
     uint64_t self_repair;
+    bool has_damaged_map;             /* by MAP_NOTE_DAMAGED */
+    enum storage_part suspected_part; /* by RESTART_SUSPECTED: it is checked while the node serves */
+    /* Stays the caller's; NULL: none. What is wrong with the node's own log. `log` is an empty stand-in then.
+     * The caller gives up the damaged one when the cluster has given the node its new id. */
+    const char *damaged_log;
     bool has_old_files; /* it has given up its log, and comes back as a new member */
-    bool joins_callers; /* ... by asking those that look for it at its address, in place of `joins` */
+    bool joins_callers; /* ... and also asks those that look for it at its address */
     /* The newest rules that this node claims to know (rules.c). 0: those that kvd knows. */
     uint32_t rules_version_max;
     uint32_t rules_version_served; /* for tests too; 0: COMMAND_RULES_VERSION_SERVED */

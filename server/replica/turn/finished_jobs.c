@@ -57,12 +57,8 @@ void replica_on_disk_job_done(struct replica *replica, struct disk_job *job)
         checkpoint_on_done(replica, job);
         break;
     case DISK_JOB_LOG_READ:
-        if (job->export != NULL) {
-            log_export_on_read(replica, job);
-            return;
-        }
-        persist_on_read(replica, job);
-        break;
+        (job->export != NULL ? log_export_on_read : persist_on_read)(replica, job);
+        return;
     case DISK_JOB_LOG_SCRUB:
         scrub_on_log_done(replica, job);
         break;

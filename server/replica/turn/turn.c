@@ -193,6 +193,7 @@ static void take_turn(struct replica *replica)
     formation_tick(replica);
     peers_tick(replica, membership_index(replica), membership_is_settled(replica));
     if (replica->raft == NULL) {
+        repair_show_wait(replica);
         sessions_dispatch(replica);
     } else {
         raft_tick(replica->raft, replica->now_ms);

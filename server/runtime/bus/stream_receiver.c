@@ -8,9 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool fail_by(struct stream *stream, const struct storage_error *error)
+/* False: it has failed. */
+static bool check_step(struct stream *stream, enum storage_status status, const struct storage_error *error)
 {
-    return stream_wire_fail(&stream->wire, "%.180s", error->text);
+    stream->lacks_room = status == STORAGE_FULL;
+    return status == STORAGE_OK || stream_wire_fail(&stream->wire, "%.180s", error->text);
 }
 
 /* What it is must be what was announced, before much of it is taken. */
@@ -36,8 +38,8 @@ static bool take_chunk(struct stream *stream, struct map_loader *loader, bool *i
     if (!stream_wire_await(wire, size)) {
         return false;
     }
-    if (map_loader_add(loader, byte_buffer_front(&wire->input), size, &error) != STORAGE_OK) {
-        return fail_by(stream, &error);
+    if (!check_step(stream, map_loader_add(loader, byte_buffer_front(&wire->input), size, &error), &error)) {
+        return false;
     }
     byte_buffer_consume(&wire->input, size);
     atomic_fetch_add(&stream->bytes_count, size);
@@ -66,8 +68,8 @@ static bool load(struct stream *stream, struct map_loader *loader)
         if (atomic_load(&stream->wire.aborted)) {
             return stream_wire_fail(&stream->wire, "it was given up");
         }
-        if (map_loader_finish(loader, &finished, &error) != STORAGE_OK) {
-            return fail_by(stream, &error);
+        if (!check_step(stream, map_loader_finish(loader, &finished, &error), &error)) {
+            return false;
         }
     }
     return true;
@@ -95,13 +97,12 @@ void *stream_receiver_run(void *context)
     struct storage_error error;
     struct stream_news *news = streams_make_news(stream, STREAM_NOT_LOADED);
 
-    if (map_loader_create(&options, &loader, &error) != STORAGE_OK) {
-        (void)fail_by(stream, &error);
-    } else if (load(stream, loader)) {
+    if (check_step(stream, map_loader_create(&options, &loader, &error), &error) && load(stream, loader)) {
         news->kind = STREAM_LOADED;
         news->meta = *map_loader_get_meta(loader);
     }
     map_loader_destroy(loader);
+    news->lacks_room = stream->lacks_room;
     (void)snprintf(news->reason, sizeof news->reason, "%s", stream->wire.problem);
     say_end(stream, news->kind == STREAM_LOADED);
     streams_tell(stream, news);

@@ -2,6 +2,7 @@
 #include "allocate.h"
 #include "repair_record.h"
 #include "streams_internal.h"
+#include "suspicion.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -69,7 +70,7 @@ struct stream_news *streams_make_news(struct stream *stream, enum stream_news_ki
 bool streams_fail_reading(struct stream *stream, enum storage_status status,
                           const struct storage_error *error)
 {
-    stream->met_damage = status == STORAGE_CORRUPT;
+    stream->met_damage = suspicion_is_raised_by(status);
     return stream_wire_fail(&stream->wire, "%.190s", error->text);
 }
 
@@ -140,7 +141,8 @@ static void report(struct stream_news *news, struct replica *replica)
         replica_on_snapshot_loaded(replica, &news->meta);
         break;
     case STREAM_NOT_LOADED:
-        replica_on_snapshot_failed(replica, news->reason);
+        (news->lacks_room ? replica_on_snapshot_too_large : replica_on_snapshot_failed)(replica,
+                                                                                        news->reason);
         break;
     case STREAM_BACKED_UP:
         replica_on_backup_ended(replica, backup, news->ok, news->upto, news->reason);

@@ -24,6 +24,7 @@ struct stream_news {
     struct raft_entry_id upto;
     bool ok;
     bool met_damage; /* in our own map */
+    bool lacks_room; /* NOT_LOADED */
     char reason[200];
     struct map_meta meta; /* LOADED */
 };
@@ -37,6 +38,7 @@ struct stream {
     atomic_ullong keys_count, bytes_count; /* so far */
     atomic_ullong keys_total;              /* sending: of how many; 0: not known yet */
     bool met_damage;                       /* sending, a backup: in our own map */
+    bool lacks_room;                       /* receiving: on our own disk */
     uint64_t said_ms;                      /* loop: when it was last said how far it is */
     /* sending */
     bool sends;

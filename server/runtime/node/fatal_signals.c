@@ -1,17 +1,19 @@
 /* fatal_signals.c: see fatal_signals.h.
  *
- * The handlers call nothing but what may be called in one, and dladdr(), which waits for nobody who would not
- * go on. The main thread has a stack for them, because its own may have overflowed.
+ * The handlers call nothing that takes a lock. The main thread has a stack for them, because its own may have
+ * overflowed.
  */
 #include "fatal_signals.h"
 
 #include "crash_note.h"
+#include "lmdb_code.h"
+#include "mapped_files.h"
 #include "replica.h"
 #include "self_repair.h"
 #include "storage_error.h"
 
-#include <dlfcn.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -19,15 +21,15 @@
 #include <ucontext.h>
 #include <unistd.h>
 
-#define AGAIN "If this comes again, replace this node (kvcli replace).\n"
+static const char PAGE_UNREAD[] = "kvd: a file that is mapped into memory cannot be read (SIGBUS): it was "
+                                  "altered or cut short, or the disk fails.\n";
 
-static const char FILE_LOST[] =
-    "kvd: a file that is mapped into memory cannot be read (SIGBUS): it was altered or cut short, or the "
-    "disk fails. " AGAIN;
+static const char PAGE_UNWRITTEN[] =
+    "kvd: the disk has failed a file that is mapped into memory (SIGBUS). It may "
+    "be full. Start the node again when it works. The file: ";
 
 static const char PAGES_DAMAGED[] = "kvd: LMDB used memory that is not there (SIGSEGV): a file of the data "
-                                    "was altered, or copied while a node "
-                                    "ran on it. " AGAIN;
+                                    "may have been altered, or copied while a node ran on it.\n";
 
 struct explained {
     int number;
@@ -75,18 +77,65 @@ static bool is_in_lmdb(const ucontext_t *context)
     const uintptr_t place = 0;
     (void)context;
 #endif
-    Dl_info found;
-
-    return dladdr((const void *)place, &found) != 0 && strstr(found.dli_fname, "liblmdb") != NULL;
+    return lmdb_code_holds((const void *)place);
 }
 
-static _Noreturn void end_for_damage(void)
+/* One thread tells what has failed. The others wait for the end of the process. */
+static struct self_repair_failure *take_failure(void)
 {
-    self_repair_restart(storage_part_in_use());
+    static struct self_repair_failure failure = {.status = STORAGE_CORRUPT};
+    static atomic_bool is_taken;
+
+    while (atomic_exchange(&is_taken, true)) {
+        (void)pause();
+    }
+    return &failure;
+}
+
+static _Noreturn void end_for_lmdb(void)
+{
+    struct self_repair_failure *failure = take_failure();
+
+    failure->part = storage_part_in_use();
+    failure->what = (struct storage_error){"LMDB crashes over the pages of a file"};
+    self_repair_restart(failure);
     _exit(REPLICA_EXIT_CORRUPT);
 }
 
-/* The action is the default one again: what is raised here ends the process when this returns. But the first
+static enum storage_part part_of(const char *path)
+{
+    const char *name = strrchr(path, '/');
+    const char *folder = name == NULL ? NULL : memrchr(path, '/', (size_t)(name - path));
+
+    if (folder == NULL || strcmp(name, "/data.mdb") != 0) {
+        return STORAGE_PART_NONE;
+    }
+    return strcmp(folder, "/log/data.mdb") == 0 ? STORAGE_PART_LOG : STORAGE_PART_MAP;
+}
+
+/* Log and map are only read through memory. Other files are written so, as lock.mdb is, and a file system
+ * that copies on write needs a new block each time. */
+static _Noreturn void end_for_page(const void *address)
+{
+    struct self_repair_failure *failure = take_failure();
+
+    (void)close(STDIN_FILENO); /* the process may have no other descriptor left */
+    if (mapped_files_find(address, failure->file, sizeof failure->file, &failure->offset)) {
+        failure->part = part_of(failure->file);
+    }
+    if (failure->part == STORAGE_PART_NONE) {
+        say(PAGE_UNWRITTEN);
+        say(failure->file[0] != '\0' ? failure->file : "not known");
+        say("\n");
+        _exit(REPLICA_EXIT_DISK);
+    }
+    say(PAGE_UNREAD);
+    self_repair_restart(failure);
+    _exit(REPLICA_EXIT_CORRUPT);
+}
+
+/* A disk that fails gives several threads their signals at once, so the handler stays in place until it is
+ * known that this is another one. What is raised then ends the process when this returns. But the first
  * process of a container is spared by the default action of a signal that somebody sent. */
 static void on_fatal(int number, siginfo_t *info, void *context)
 {
@@ -96,16 +145,16 @@ static void on_fatal(int number, siginfo_t *info, void *context)
         line = explained[i].number == number ? explained[i].line : line;
     }
     if (number == SIGBUS && info->si_code == BUS_ADRERR) {
-        say(FILE_LOST);
-        end_for_damage();
+        end_for_page(info->si_addr);
     }
     if (number == SIGSEGV && info->si_code > 0 && is_in_lmdb(context)) { /* above 0: nobody has sent it */
         say(PAGES_DAMAGED);
-        end_for_damage();
+        end_for_lmdb();
     }
     if (number == SIGABRT && storage_has_fatal_damage()) {
-        end_for_damage();
+        end_for_lmdb();
     }
+    (void)signal(number, SIG_DFL);
     say(line);
     crash_note_on_signal(say);
     if (info->si_code == SI_USER && getpid() == 1) {
@@ -140,8 +189,7 @@ static void provide_stack(void)
 void fatal_signals_explain(void)
 {
     const struct sigaction ignored = {.sa_handler = SIG_IGN};
-    const struct sigaction fatal = {.sa_sigaction = on_fatal,
-                                    .sa_flags = (int)(SA_SIGINFO | SA_RESETHAND | SA_ONSTACK)};
+    const struct sigaction fatal = {.sa_sigaction = on_fatal, .sa_flags = (int)(SA_SIGINFO | SA_ONSTACK)};
 
     provide_stack();
     handle(SIGUSR1, ignored);

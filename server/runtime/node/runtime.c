@@ -177,7 +177,7 @@ static void turn(struct runtime *runtime)
     replica_end_turn(runtime->loop.replica);
     runtime_follow_plain_clients(runtime);
     runtime_stay_open_to_administrator(runtime);
-    runtime_note_members(runtime);
+    runtime_follow_repairs(runtime);
     runtime_watch_memory(runtime);
     runtime_watch_tls(runtime);
     if (runtime->bus != NULL && runtime->code != REPLICA_EXIT_CORRUPT) {
@@ -373,10 +373,8 @@ static enum storage_status make_replica(struct runtime *runtime, struct storage_
         .gather_idle_turns = GATHER_IDLE_TURNS,
     };
 
-    runtime_offer_repairs(&io);
+    runtime_offer_repairs(runtime, &io, &options);
     runtime_fill_changeable(config, &options);
-    options.has_old_files =
-        runtime->startup.repairs.logs_given_up > 0 && repair_record_has_old_files(config->data);
     runtime_announce_listeners(runtime, announced, &options);
     runtime_name_admin_socket(runtime, &options);
     startup_random(&options.seed, sizeof options.seed);
@@ -457,7 +455,7 @@ static void log_start(const struct runtime *runtime)
     log_event(&runtime->log, REPLICA_LOG_INFO, "started", fields.text);
     if (replica_options(runtime->loop.replica)->has_old_files) {
         log_event(&runtime->log, REPLICA_LOG_WARNING, "repair-begun", "part=log");
-    } else {
+    } else if (replica_options(runtime->loop.replica)->damaged_log == NULL) {
         tell_that_it_only_joins(runtime);
     }
     runtime_warn_of_clients(runtime);
@@ -502,9 +500,8 @@ struct runtime *runtime_create(struct config *config, bool asks, struct startup_
     enum storage_status status = make_replica(runtime, &error);
 
     if (status != STORAGE_OK) {
-        problem->code = replica_exit_at_start(status);
-        problem->is_log_damaged = status == STORAGE_CORRUPT && runtime->has_opened_map;
-        (void)snprintf(problem->text, sizeof problem->text, "%s", error.text);
+        (void)startup_fail_for(problem, runtime->has_opened_map ? STORAGE_PART_LOG : STORAGE_PART_MAP, status,
+                               &error);
         runtime_destroy(runtime);
         return NULL;
     }

@@ -37,6 +37,7 @@ struct runtime {
     struct config *config;
     struct startup startup;
     bool has_opened_map;
+    uint64_t waiting_since_ms; /* without its map or log, for help; 0: it is not */
     /* About the settings, as they were looked for at that time (0: anew), with these facts. */
     char warnings[CONFIG_WARNING_NAMES_BYTES_MAX];
     char certificate_warnings[CONFIG_WARNING_NAMES_BYTES_MAX]; /* as of these files, at that time */
@@ -80,8 +81,9 @@ struct replica_io runtime_io(struct runtime *runtime);
 /* What the replica calls, too: `context` is the runtime. The first reason to stop counts. */
 void runtime_stop(void *context, enum replica_exit code, const char *reason);
 /* runtime_map.c. */
-void runtime_offer_repairs(struct replica_io *io);
-void runtime_note_members(struct runtime *runtime); /* for startup_is_alone() */
+void runtime_offer_repairs(const struct runtime *runtime, struct replica_io *io,
+                           struct replica_options *options);
+void runtime_follow_repairs(struct runtime *runtime); /* each turn */
 enum storage_status runtime_open_map(void *context, uint64_t hash_seed, struct map **map,
                                      struct storage_error *error);
 

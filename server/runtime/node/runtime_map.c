@@ -5,11 +5,25 @@
 #include "minimum.h"
 #include "process_memory.h"
 #include "replica_state.h"
+#include "report.h"
 #include "self_repair.h"
+#include "startup_data.h"
 #include "storage_error.h"
+
+#include <stdio.h>
+#include <time.h>
 
 /* No live map has this generation, so the empty map is removed together with the damaged one. */
 #define EMPTY_MAP_GENERATION ((uint64_t)INT64_MAX)
+
+enum { LOOK_AGAIN_MS = 10 * 1000 };
+
+/* ---- opening ---- */
+
+static uint64_t live_generation(const struct runtime *runtime)
+{
+    return log_store_map_generation(runtime->startup.log);
+}
 
 static enum storage_status open_generation(struct runtime *runtime, uint64_t generation, uint64_t hash_seed,
                                            struct map **map, struct storage_error *error)
@@ -31,60 +45,73 @@ static enum storage_status open_generation(struct runtime *runtime, uint64_t gen
     return map_open(&options, map, error);
 }
 
-/* A file that was cut to nothing opens as a new map. */
+/* A file that was cut to nothing opens as a new map. Other maps are left-overs only if this one is sound: an
+ * old copy of the log may name a map that is long gone. */
 static enum storage_status open_live_map(struct runtime *runtime, uint64_t hash_seed, struct map **map,
                                          struct storage_error *error)
 {
     struct log_store_state log;
-    const enum storage_status status =
-        open_generation(runtime, log_store_map_generation(runtime->startup.log), hash_seed, map, error);
+    enum storage_status status = open_generation(runtime, live_generation(runtime), hash_seed, map, error);
 
-    log_store_get_state(runtime->startup.log, &log);
-    if (status != STORAGE_OK || map_get_meta(*map)->applied_index >= log.base.index) {
+    if (status != STORAGE_OK) {
         return status;
     }
-    map_close(*map);
-    *map = NULL;
-    return storage_fail(error, STORAGE_CORRUPT, "the data file ends before the log begins");
-}
+    const uint64_t applied_index = map_get_meta(*map)->applied_index;
 
-static enum storage_status open_or_give_up(struct runtime *runtime, uint64_t hash_seed, struct map **map,
-                                           struct storage_error *error)
-{
-    struct storage_error damage = {"the data file was found damaged before this start"};
-    enum storage_status status = STORAGE_OK;
-
-    if (runtime->startup.repairs.bad_map != log_store_map_generation(runtime->startup.log)) {
-        status = open_live_map(runtime, hash_seed, map, error);
-        if (status != STORAGE_CORRUPT) {
-            return status;
-        }
-        damage = *error;
-        status = startup_give_up_map(runtime->config, &runtime->startup, error);
+    log_store_get_state(runtime->startup.log, &log);
+    if (applied_index < log.base.index) {
+        status = storage_fail(error, STORAGE_CORRUPT, "the data file ends before the log begins");
+    } else if (applied_index > 0) {
+        status =
+            data_directory_remove_other_maps(runtime->startup.directory, live_generation(runtime), error);
     }
-    if (status == STORAGE_OK) {
-        status = open_generation(runtime, EMPTY_MAP_GENERATION, hash_seed, map, error);
-    }
-    if (status == STORAGE_OK) {
-        map_note_damage(*map, damage.text);
+    if (status != STORAGE_OK) {
+        map_close(*map);
+        *map = NULL;
     }
     return status;
+}
+
+/* NULL: the live map may be opened. */
+static const char *find_damage(const struct runtime *runtime)
+{
+    const struct self_repair_failure *failure = startup_find_damage(STORAGE_PART_MAP);
+
+    if (failure != NULL) {
+        return failure->what.text;
+    }
+    return startup_can_repair(runtime->config, &runtime->startup) &&
+                   runtime->startup.repairs.bad_map == live_generation(runtime)
+               ? "the data file was found damaged before this start"
+               : NULL;
 }
 
 enum storage_status runtime_open_map(void *context, uint64_t hash_seed, struct map **map,
                                      struct storage_error *error)
 {
     struct runtime *runtime = context;
-    const bool may_give_up = !runtime->has_opened_map && config_can_repair(runtime->config) &&
-                             !startup_is_alone(runtime->config, &runtime->startup);
-    const enum storage_status status =
-        may_give_up
-            ? open_or_give_up(runtime, hash_seed, map, error)
-            : open_generation(runtime, log_store_map_generation(runtime->startup.log), hash_seed, map, error);
 
+    if (runtime->has_opened_map) { /* a snapshot has brought it */
+        return open_generation(runtime, live_generation(runtime), hash_seed, map, error);
+    }
+    const char *damage = find_damage(runtime);
+    enum storage_status status = damage == NULL
+                                     ? open_live_map(runtime, hash_seed, map, error)
+                                     : open_generation(runtime, EMPTY_MAP_GENERATION, hash_seed, map, error);
+
+    if (status == STORAGE_OK && damage != NULL) {
+        map_note_damage(*map, damage);
+    } else if (damage != NULL) {
+        const struct storage_error why = *error;
+
+        status = storage_fail(error, STORAGE_FAILED, "%.240s. The node cannot repair itself: %.230s",
+                              storage_without_advice(damage).text, why.text);
+    }
     runtime->has_opened_map = status == STORAGE_OK;
     return status;
 }
+
+/* ---- what the replica asks for ---- */
 
 static void log_trouble(const struct runtime *runtime, const char *event, const char *text)
 {
@@ -95,50 +122,102 @@ static void log_trouble(const struct runtime *runtime, const char *event, const 
     log_event(&runtime->log, REPLICA_LOG_ERROR, event, fields.text);
 }
 
-static bool give_up_map(void *context)
+static void store_repairs(const struct runtime *runtime)
 {
-    struct runtime *runtime = context;
     struct storage_error error;
-    const bool is_noted = startup_give_up_map(runtime->config, &runtime->startup, &error) == STORAGE_OK;
 
-    if (!is_noted) {
-        log_trouble(runtime, "not-repaired", error.text);
+    if (repair_record_store(runtime->config->data, &runtime->startup.repairs, &error) != STORAGE_OK) {
+        log_trouble(runtime, "state-not-stored", error.text);
     }
-    return is_noted;
 }
 
-static void restart_without(void *context, enum storage_part part, const char *reason)
+static void note_map(void *context, enum map_note note)
 {
-    log_trouble(context, "damage-found", reason);
-    self_repair_restart(part);
+    struct runtime *runtime = context;
+    struct repair_record *repairs = &runtime->startup.repairs;
+
+    repairs->damaged_map = note == MAP_NOTE_DAMAGED ? live_generation(runtime) : 0;
+    if (note == MAP_NOTE_DIFFERS) {
+        repairs->bad_map = live_generation(runtime);
+    } else if (note == MAP_NOTE_REPLACED) {
+        repair_record_count(repairs, (uint64_t)time(NULL));
+        self_repair_forget();
+    }
+    store_repairs(runtime);
+}
+
+static bool may_repair(void *context)
+{
+    const struct runtime *runtime = context;
+
+    return repair_record_allows_repair(&runtime->startup.repairs, (uint64_t)time(NULL));
+}
+
+static void restart(void *context, enum storage_part part, enum restart_cause cause, const char *reason)
+{
+    const struct self_repair_failure failure = {
+        .part = part, .cause = cause, .status = STORAGE_CORRUPT, .what = storage_without_advice(reason)};
+
+    log_trouble(context, "starting-again", reason);
+    self_repair_restart(&failure);
 }
 
 static void remove_old_files(void *context)
 {
     struct runtime *runtime = context;
 
-    streams_clean(runtime->streams, log_store_map_generation(runtime->startup.log), runtime->config->data);
+    streams_clean(runtime->streams, live_generation(runtime), runtime->config->data);
 }
 
-void runtime_note_members(struct runtime *runtime)
+void runtime_offer_repairs(const struct runtime *runtime, struct replica_io *io,
+                           struct replica_options *options)
+{
+    const struct startup *startup = &runtime->startup;
+    const struct self_repair_failure *failure = self_repair_failure();
+
+    io->note_map = note_map;
+    io->may_repair = may_repair;
+    io->restart = restart;
+    io->remove_old_files = remove_old_files;
+    options->damaged_log = startup->damaged_log.text[0] != '\0' ? startup->damaged_log.text : NULL;
+    options->has_old_files =
+        startup->repairs.logs_given_up > 0 && repair_record_has_old_files(runtime->config->data);
+    options->has_damaged_map = startup_can_repair(runtime->config, startup) &&
+                               startup->repairs.damaged_map == live_generation(runtime);
+    options->suspected_part =
+        failure->cause == RESTART_SUSPECTED && !failure->is_of_start ? failure->part : STORAGE_PART_NONE;
+}
+
+/* ---- each turn ---- */
+
+static void note_members(struct runtime *runtime)
 {
     const struct replica *replica = runtime->loop.replica;
-    struct startup *startup = &runtime->startup;
-    struct storage_error error;
 
-    if (replica->is_alone == startup_is_alone(runtime->config, startup) || replica->raft == NULL ||
-        replica->lacks_map) {
-        return;
-    }
-    startup->repairs.members = replica->is_alone ? 1 : 2;
-    if (repair_record_store(runtime->config->data, &startup->repairs, &error) != STORAGE_OK) {
-        log_trouble(runtime, "state-not-stored", error.text);
+    if (replica->raft != NULL && !replica->lacks_map &&
+        replica->is_alone != startup_is_alone(runtime->config, &runtime->startup)) {
+        runtime->startup.repairs.members = replica->is_alone ? 1 : 2;
+        store_repairs(runtime);
     }
 }
 
-void runtime_offer_repairs(struct replica_io *io)
+/* The disks of all nodes may have been away at once. Then nobody can help, but the files are sound. */
+static void maybe_look_again(struct runtime *runtime)
 {
-    io->give_up_map = give_up_map;
-    io->restart_without = restart_without;
-    io->remove_old_files = remove_old_files;
+    const struct replica *replica = runtime->loop.replica;
+    const bool waits = replica->options.damaged_log != NULL ||
+                       (replica->lacks_map && replica->reports->repair.state == BUS_REPAIR_NO_COPY);
+
+    if (!waits || runtime->waiting_since_ms == 0) {
+        runtime->waiting_since_ms = waits ? runtime->loop.now_ms : 0;
+    } else if (self_repair_failure()->status == STORAGE_UNREADABLE && !runtime->stopping &&
+               !runtime->shutting_down && runtime->loop.now_ms - runtime->waiting_since_ms >= LOOK_AGAIN_MS) {
+        self_repair_look_again();
+    }
+}
+
+void runtime_follow_repairs(struct runtime *runtime)
+{
+    note_members(runtime);
+    maybe_look_again(runtime);
 }

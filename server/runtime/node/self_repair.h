@@ -1,20 +1,40 @@
-/* self_repair.h: a node starts again without its damaged map or log (server/replica/disk/repair.h).
+/* self_repair.h: a node starts again to find out whether its map or log is damaged, or to run without it
+ * (server/replica/disk/repair.h).
  *
  * LMDB may have crashed, or written over memory. So the process runs its program anew, under the same process
- * id, and needs no supervisor. The new one notes what was given up (repair_record.h).
+ * id, and needs no supervisor. It hands on what has failed, and how often. The new process reads those bytes
+ * from the disk: the one page that was unreadable, or all that a start reads. It goes on as usual if that
+ * works, and without the part if it counts as damaged (storage/suspicion.h).
+ *
+ * Nothing of this is stored. So the next start by an operator tries the files again.
  */
 #ifndef SELF_REPAIR_H
 #define SELF_REPAIR_H
 
-#include "storage_status.h"
+#include "replica_world.h"
+#include "suspicion.h"
 
-/* Once, in main(). Both lists must stay as they are. */
-void self_repair_allow_restarts(char **arguments, char **environment);
+struct self_repair_failure {
+    enum storage_part part; /* STORAGE_PART_NONE: nothing has failed */
+    enum restart_cause cause;
+    enum storage_status status;
+    bool is_of_start; /* so a start that works has read the same bytes */
+    struct storage_error what;
+    char file[1024]; /* whose mapped page has failed; "": it was something else */
+    uint64_t offset;
+};
 
-/* What the process before this one has given up. It tells that only once. */
-enum storage_part self_repair_take_given_up(void);
+/* Once, in main(). Both lists must stay as they are. It waits until the bytes are read again. */
+void self_repair_start(char **arguments, char **environment);
 
-/* Returns only if restarts are not allowed, or the system refuses. A signal's handler may call it. */
-void self_repair_restart(enum storage_part given_up);
+/* What the process before this one has met. RESTART_SUSPECTED: it is not known to be damage. */
+const struct self_repair_failure *self_repair_failure(void);
+/* The part has been read, or was replaced. */
+void self_repair_forget(void);
+
+/* These return only without self_repair_start(), or if the system refuses. A signal's handler may call the
+ * first. The second reads again what counts as damage because it was unreadable. */
+void self_repair_restart(const struct self_repair_failure *failure);
+void self_repair_look_again(void);
 
 #endif

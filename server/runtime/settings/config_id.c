@@ -116,8 +116,8 @@ void config_follow_disk(struct config *config, const struct log_identity *identi
 void config_only_rejoin(struct config *config)
 {
     config->may_form = false;
+    config->joins_callers = true;
     if (config->set_id != 0) {
-        config->joins_callers = true;
         config->joins[0] = config->proposed;
         config->joins_count = 1;
     }

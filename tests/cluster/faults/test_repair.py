@@ -271,7 +271,7 @@ def test_a_healthy_node_that_is_behind_is_enough(cluster):
     assert cluster.wait_for_leader().command("MGET", "k", "key:77") == [b"v", VALUE]
 
 
-@pytest.mark.parametrize("folder, text, state", [("log", b"hard_state", "rejoining"), ("map-1", b"meta\x01\0\0\0", "no-copy")])
+@pytest.mark.parametrize("folder, text, state", [("log", b"hard_state", "waiting"), ("map-1", b"meta\x01\0\0\0", "no-copy")])
 def test_a_node_that_has_lost_its_users_with_its_files_lets_nobody_in(cluster, folder, text, state):
     node = cluster.wait_for_leader()
     assert node.command("ACL", "SETUSER", "default", "resetpass", ">secret") == "OK"

@@ -39,13 +39,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert((int)BUS_REPAIR_IN_DOUBT == (int)NODE_VIEW_IN_DOUBT,
+_Static_assert((int)BUS_REPAIR_CHECKING == (int)NODE_VIEW_CHECKING,
                "a report tells the first states of a repair");
 
 static enum node_view_repair own_repair(const struct replica *replica)
 {
-    return replica->options.has_old_files ? NODE_VIEW_REJOINING
-                                          : (enum node_view_repair)replica->reports->repair.state;
+    return replica->options.damaged_log != NULL ? NODE_VIEW_WAITING
+           : replica->options.has_old_files     ? NODE_VIEW_REJOINING
+                                                : (enum node_view_repair)replica->reports->repair.state;
 }
 
 static void visit_clients(struct replica *replica,
@@ -280,6 +281,8 @@ static uint64_t find_write_obstacles(const struct replica *replica)
 static void fill_storage(const struct replica *replica, struct node_view *view)
 {
     view->repair = own_repair(replica);
+    view->cannot_answer = replica->unanswering_since_ms != 0;
+    view->damage = replica->scrub->damage.text;
     struct log_store_usage log_usage;
     log_store_get_usage(replica->options.log, &log_usage);
     view->log_bytes = log_usage.entries_bytes;
@@ -299,7 +302,6 @@ static void fill_storage(const struct replica *replica, struct node_view *view)
     view->low_space = replica->is_low_on_space;
     view->write_obstacles = find_write_obstacles(replica);
 
-    view->damage = replica->scrub->damage.text;
     view->scrubs_total = replica->scrub->passes_total;
     const struct map_meta *meta = map_get_meta(replica->map);
     view->key_count = map_all_keys(replica->map);

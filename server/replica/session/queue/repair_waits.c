@@ -4,6 +4,7 @@
 #include "command_rows.h"
 #include "command_text.h"
 #include "patience.h"
+#include "plain_clients.h"
 #include "replica_state.h"
 #include "report.h"
 
@@ -16,7 +17,8 @@ struct repair_waits {
 /* The users were in the files that it has given up. */
 static bool knows_no_users(const struct replica *replica)
 {
-    return replica->lacks_map || (replica->options.has_old_files && replica->map == NULL);
+    return replica->lacks_map || replica->options.damaged_log != NULL ||
+           (replica->options.has_old_files && replica->map == NULL);
 }
 
 static bool only_asks_for_state(const struct command_call *call)
@@ -45,7 +47,10 @@ static void renew_waits(struct replica *replica)
     }
     waits->renew_ms = replica->now_ms + RENEW_MS;
 
-    if (replica->reports->repair.state == BUS_REPAIR_COPYING && !replica->shutting_down) {
+    const enum bus_repair state = replica->reports->repair.state;
+
+    if ((state == BUS_REPAIR_CHECKING || state == BUS_REPAIR_COPYING) && plain_clients_are_taken(replica) &&
+        !replica->shutting_down) {
         patience_restart_all(replica);
     }
 }

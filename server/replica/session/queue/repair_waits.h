@@ -1,5 +1,5 @@
 /* repair_waits.h: while a node repairs its data (repair.h), requests that need it wait. Their time does not
- * run as long as a healthy member is there. */
+ * run while the repair gets on, until it takes so long that the node sends its clients away. */
 #ifndef REPAIR_WAITS_H
 #define REPAIR_WAITS_H
 

@@ -101,6 +101,13 @@ static bool try_without_lock(struct replica *replica, struct reader *reader,
     const uint64_t draws = run.draws;
     (void)map_set_task(replica->map, &task);
     statistics_run(replica, &run.context, &reader->client->info);
+    if (replica_fails_task(replica, &task)) {
+        read_run_undo(&run);
+        (void)map_set_task(replica->map, NULL);
+        page_list_deinit(&task.missing);
+        client_answer_error(replica, reader->client, reader->slot, REPLICA_DAMAGED_ERROR);
+        return true;
+    }
     if (task.stop == TASK_MISSED_PAGE) {
         read_run_undo(&run);
         preload_pipeline(replica, reader);

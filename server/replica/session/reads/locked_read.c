@@ -62,7 +62,8 @@ static void end(struct replica *replica, struct locked_read *read)
         client_requeue_slot(replica, client, read->run.reader.slot, NULL);
     } else if (read->task.map.stop == TASK_ABANDONED || !client_takes_replies(client)) {
         read_run_undo(&read->run);
-        client_answer_error(replica, client, read->run.reader.slot, REPLICA_CLUSTERDOWN_ERROR);
+        client_answer_error(replica, client, read->run.reader.slot,
+                            replica_task_error(replica, &read->task.map));
         client_maybe_free(replica, client);
     } else if (read->task.map.stop == TASK_TOO_LONG) {
         long_reads_take_over(replica, &read->run);

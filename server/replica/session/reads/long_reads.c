@@ -438,7 +438,7 @@ void long_reads_go_on(struct replica *replica)
     for (int parts = 0; parts < PARTS_PER_TURN && (read = find_next(replica)) != NULL; parts++) {
         read->turn = ++replica->sessions->long_reads->turns_count;
         if (!read->is_sending && !run_part(replica, read)) {
-            end(replica, read, REPLICA_CLUSTERDOWN_ERROR);
+            end(replica, read, replica_task_error(replica, &read->task.map));
         } else if (!read->is_sending) {
             return; /* it has worked for a whole turn, or waits for the disk */
         } else if (can_go_on(replica, read)) {

@@ -192,6 +192,12 @@ void scripting_run_job(void *context)
     } else {
         run_command(scripting);
     }
+    if (replica_fails_task(scripting->replica, &scripting->task.map)) { /* it has not seen what is there */
+        job->is_exec = false;
+        scripting->was_stopped = true;
+        byte_buffer_consume(&job->answer, byte_buffer_size(&job->answer));
+        reply_error(&job->reply, REPLICA_DAMAGED_ERROR);
+    }
     scripting->round.lacks_pops = !serve_waiters(scripting);
 }
 

@@ -5,6 +5,8 @@
  * one when the connection ends. So it does, after the answers to what they have asked, when this node has
  * known no leader for as long as it takes to call a silent member failed. Failovers are far shorter.
  *
+ * The same holds for a node that has been repairing itself for so long (repair.h).
+ *
  * Subscribers go too, at every listener: they would hear nothing here. Who only asks this node as a Sentinel
  * stays, and is told another member (sentinel.c).
  *

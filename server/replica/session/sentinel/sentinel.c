@@ -16,10 +16,12 @@
 
 #include "client.h"
 #include "membership.h"
+#include "minimum.h"
 #include "peers.h"
 #include "plain_clients.h"
 #include "replica_state.h"
 #include "standby.h"
+#include "suspicion.h"
 
 enum { GUESS_MS = 1000 }; /* for so long one guess is named */
 
@@ -150,6 +152,13 @@ bool sentinel_describe(const struct replica *replica, const struct client_info *
     return true;
 }
 
+/* Not while it repairs itself. */
+static bool answers(const struct replica *replica, const struct peer *peer)
+{
+    return peer->is_self ? replica->unanswering_since_ms == 0
+                         : !peer->report.cannot_answer && peer->report.repair != BUS_REPAIR_COPYING;
+}
+
 /* ---- the master ---------------------------------------------------------------------------------- */
 
 static bool votes(const struct replica *replica, const struct peer *peer)
@@ -167,7 +176,8 @@ static const struct peer *guess(const struct replica *replica)
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
         voters += votes(replica, peer);
-        if (!peer->is_self && votes(replica, peer) && sentinel_can_name(replica, peer)) {
+        if (!peer->is_self && votes(replica, peer) && sentinel_can_name(replica, peer) &&
+            answers(replica, peer)) {
             others[count++] = peer;
         }
     }
@@ -179,9 +189,12 @@ static const struct peer *guess(const struct replica *replica)
 
 uint64_t sentinel_gives_up_ms(const struct replica *replica)
 {
-    return replica->leaderless_since_ms == 0 || standby_serves_stale_reads(replica)
-               ? UINT64_MAX
-               : replica->leaderless_since_ms + PEER_SILENCE_MS + replica->options.election_timeout_ms;
+    const uint64_t patience_ms = PEER_SILENCE_MS + replica->options.election_timeout_ms;
+    const bool needs_leader = replica->leaderless_since_ms != 0 && !standby_serves_stale_reads(replica);
+    return min_u64(needs_leader ? replica->leaderless_since_ms + patience_ms : UINT64_MAX,
+                   replica->unanswering_since_ms != 0
+                       ? replica->unanswering_since_ms + SUSPICION_WRONG_MS + patience_ms
+                       : UINT64_MAX);
 }
 
 bool plain_clients_are_taken(const struct replica *replica)
@@ -196,10 +209,10 @@ bool sentinel_clients_are_taken(const struct replica *replica)
 
 const struct peer *sentinel_master(const struct replica *replica)
 {
-    const struct peer *other = !plain_clients_are_taken(replica) ? guess(replica)
-                               : replica->raft != NULL && replica_has_fresh_leader(replica)
+    const struct peer *other = replica_has_fresh_leader(replica)
                                    ? peers_find(replica, raft_leader(replica->raft))
-                                   : NULL;
+                               : plain_clients_are_taken(replica) ? NULL
+                                                                  : guess(replica);
     return other != NULL && sentinel_can_name(replica, other) ? other
                                                               : peers_find(replica, replica->options.node_id);
 }
@@ -222,7 +235,7 @@ void sentinel_describe_master(const struct replica *replica, const struct client
 bool sentinel_serves_readers(const struct replica *replica, const struct peer *peer)
 {
     return plain_clients_are_taken(replica) && votes(replica, peer) && sentinel_can_name(replica, peer) &&
-           !is_down(replica, peer);
+           !is_down(replica, peer) && answers(replica, peer);
 }
 
 /* If there is no other, the master's node is its own replica: some clients connect to nothing else. */

@@ -318,7 +318,8 @@ static void the_last_copy_is_restored_and_not_replaced(void **state)
     view->damage = "page 7 is damaged";
     struct judgement *judgement = judge(view);
     expect_problem(judgement, 0, "damaged", 1,
-                   "No other node has the data: make it anew from a backup (kvd restore).");
+                   "No other node has the data: stop it, and save the sound keys (kvd salvage), or make it "
+                   "anew from a backup (kvd restore).");
     free(judgement);
 }
 

@@ -86,6 +86,7 @@ static void a_node_waits_until_a_healthy_one_is_back(void **state)
 
     cluster_crash(cluster_node(cluster, node->id % 3 + 1));
     cluster_crash(cluster_node(cluster, (node->id + 1) % 3 + 1));
+    flip(node, "map-1", 'Q', strlen(VALUE));
     map_note_damage(replica_map(node->replica), "a bit has flipped");
     cluster_run(cluster, 10000);
     assert_non_null(strstr(cluster_ask(node, "RAFT STATUS"), "\nrepair:no-copy\n"));

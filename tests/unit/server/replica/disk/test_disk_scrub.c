@@ -204,12 +204,14 @@ static void test_pitfall_27_a_leader_that_cannot_stream_its_map_hands_over(void 
     cluster_run(cluster, 1000);
     assert_ptr_equal(cluster_find_leader(cluster), leader);
     assert_true(is_sound(leader));
+    write_some(cluster, 1);
+    flip(leader, "map-1", 'x', 9000);
     replica_on_map_damaged(follower->replica, replica_map(follower->replica), "seen by a backup");
-    assert_false(is_sound(follower));
     replica_on_map_damaged(leader->replica, replica_map(leader->replica), "seen by a snapshot");
-    assert_false(is_sound(leader));
     assert_true(cluster_has_event(leader, "handing-over reason=damage"));
     cluster_run(cluster, 3000);
+    assert_false(is_sound(leader));
+    assert_true(is_sound(follower) && cluster_has_event(follower, "check-found-nothing"));
     assert_ptr_not_equal(cluster_await_leader(cluster), leader);
     cluster_destroy(cluster);
 }

@@ -2,6 +2,8 @@
  */
 #include "replica_cluster.h"
 #include "replica_cluster_members.h"
+#include "replica_state.h"
+#include "scrub.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -321,7 +323,7 @@ static void test_not_if_it_is_damaged(void **state)
     (void)state;
     struct cluster *cluster = create(3, 3, 9);
     struct cluster_node *high = prefer(cluster_follower(cluster, 0));
-    replica_on_map_damaged(high->replica, replica_map(high->replica), "seen by a backup");
+    scrub_note_damage(high->replica, &high->replica->scrub->map, SCRUB_RECORDS, "a bit has flipped");
     expect_leader_to_stay(cluster, 3 * DELAY_MS);
     cluster_destroy(cluster);
 }

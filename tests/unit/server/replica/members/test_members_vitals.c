@@ -1,5 +1,7 @@
 /* test_members_vitals.c: each member knows how all are, and what they did in the last seconds. */
 #include "replica_cluster.h"
+#include "replica_state.h"
+#include "scrub.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -274,7 +276,7 @@ static void test_all_members_know_who_is_damaged(void **state)
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *node = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
     cluster_run(cluster, 3 * SECOND_MS);
-    replica_on_map_damaged(node->replica, replica_map(node->replica), "seen by a backup");
+    scrub_note_damage(node->replica, &node->replica->scrub->map, SCRUB_RECORDS, "a bit has flipped");
     cluster_run(cluster, 3 * SECOND_MS);
     const struct node_view *view = view_of(other);
     for (uint32_t i = 0; i < view->members_count; i++) {

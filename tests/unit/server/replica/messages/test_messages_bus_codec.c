@@ -516,16 +516,18 @@ static void reports_survive_and_strange_ones_are_refused(void **state)
                                           .digest_index = 4096,
                                           .digest = 0x123456789abcdef0,
                                           .repair = low == 1 ? BUS_REPAIR_COPYING : BUS_REPAIR_NONE,
+                                          .cannot_answer = low == 0,
                                           .wanted_index = 77};
         struct byte_buffer frame = bus_frame_encode(sent);
 
         assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
         assert_int_equal(got.type, BUS_MESSAGE_REPORT);
         assert_int_equal(got.report.low_space, low == 1);
+        assert_int_equal(got.report.cannot_answer, low == 0);
         assert_int_equal(got.report.digest_index, 4096);
         assert_int_equal(got.report.wanted_index, low == 1 ? 77 : 0);
         assert_int_equal(got.report.digest, 0x123456789abcdef0);
-        bus_frame_body(&frame)[0] |= 2; /* a flag that nobody knows */
+        bus_frame_body(&frame)[0] |= 4; /* a flag that nobody knows */
         bus_frame_expect_refused(&frame);
         frame = bus_frame_encode(sent);
         bus_frame_body(&frame)[5] = 1; /* no such repair */

@@ -103,7 +103,13 @@ static void log_event(void *context, enum replica_log_level level, const char *e
     }
 }
 
-static bool give_up_map(void *context)
+static void note_map(void *context, enum map_note note)
+{
+    (void)context;
+    (void)note;
+}
+
+static bool may_repair(void *context)
 {
     (void)context;
     return true;
@@ -270,7 +276,8 @@ bool cluster_start_node(struct cluster_node *node)
         .send_snapshot = cluster_send_snapshot,
         .map_replaced = note_map_replaced,
         .start_backup = start_backup,
-        .give_up_map = give_up_map,
+        .note_map = note_map,
+        .may_repair = may_repair,
     };
     node->stopped = false;
     node->paused = false;

@@ -86,21 +86,31 @@ static void be_sent_one(const char *path)
     (void)raise(SIGSEGV);
 }
 
-static void a_mapped_file_that_was_cut_short_is_damage(void **state)
+static void expect_end_of_cut_file(const char *name, enum replica_exit code, const char *words)
 {
     char said[1000];
     char *directory = temp_directory_create();
-    char *path = temp_directory_join(directory, "file");
-
-    (void)state;
+    char *path = temp_directory_join(directory, name);
     int status = end_of(read_what_is_cut_off, path, said);
 
     assert_true(WIFEXITED(status));
-    assert_int_equal(WEXITSTATUS(status), REPLICA_EXIT_CORRUPT);
-    assert_non_null(strstr(said, "mapped into memory cannot be read (SIGBUS)"));
+    assert_int_equal(WEXITSTATUS(status), code);
+    assert_non_null(strstr(said, words));
     assert_string_equal(strchr(said, '\n'), "\n");
     free(path);
     temp_directory_remove(directory);
+}
+
+static void a_mapped_file_that_was_cut_short_is_damage(void **state)
+{
+    (void)state;
+    expect_end_of_cut_file("data.mdb", REPLICA_EXIT_CORRUPT, "mapped into memory cannot be read (SIGBUS)");
+}
+
+static void a_failed_page_of_the_lock_file_is_no_damage(void **state)
+{
+    (void)state;
+    expect_end_of_cut_file("lock.mdb", REPLICA_EXIT_DISK, "/lock.mdb");
 }
 
 /* The main table is said to begin on a page of the file's header. */
@@ -246,6 +256,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_mapped_file_that_was_cut_short_is_damage),
+        cmocka_unit_test(a_failed_page_of_the_lock_file_is_no_damage),
         cmocka_unit_test(an_assertion_of_lmdb_is_damage),
         cmocka_unit_test(a_fault_ends_the_process_by_its_signal_with_a_word_before),
         cmocka_unit_test(no_signal_ends_a_process_without_a_word),
