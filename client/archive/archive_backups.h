@@ -49,7 +49,8 @@ void archive_backups_note_sound(struct archive_backups *backups);
 bool archive_backups_suffice(const struct archive_backups *backups);
 /* It is the newest one that this archive has made. */
 bool archive_backups_know(const struct archive_backups *backups, const struct archive_backup *backup);
-/* Notices the end of a backup, and begins one if it is due, at `node` unless that fails. Returns an exit code. */
+/* Notices the end of a backup, and begins one if it is due, at `node` unless that fails. Returns an exit
+ * code. */
 int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node,
                          const struct log_source *source);
 

@@ -76,8 +76,8 @@ static void backup_add_to_reason(struct backup_run *run, const char *words)
     strncat(run->reason, words, sizeof run->reason - strlen(run->reason) - 1);
 }
 
-/* The server's words, without what could steer a terminal. A node of 0.6.0 advises replacing it when it has met
- * damage, though it repairs itself. */
+/* The server's words, without what could steer a terminal. A node of 0.6.0 advises replacing it when it
+ * has met damage, though it repairs itself. */
 static int backup_fail_answer(struct backup_run *run, const struct answer *answer, int exit_code)
 {
     struct byte_buffer text = {0};

@@ -1,7 +1,7 @@
 /* backup_nodes.h: which node a backup is taken from, and which is next if that one fails.
  *
- * Each node of the cluster is tried once, the best first. If none is left, a node that repairs itself is waited
- * for, and tried once more. With --from or -s, there is only that node.
+ * Each node of the cluster is tried once, the best first. If none is left, a node that repairs itself is
+ * waited for, and tried once more. With --from or -s, there is only that node.
  */
 #ifndef BACKUP_NODES_H
 #define BACKUP_NODES_H

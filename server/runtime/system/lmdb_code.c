@@ -40,7 +40,8 @@ static struct span span_of(const struct dl_phdr_info *object, uint32_t flag)
     return span;
 }
 
-/* The library is known by one of its texts. The address of a function may be that of a stub in the program. */
+/* The library is known by one of its texts. The address of a function may be that of a stub in the
+ * program. */
 static int look_at(struct dl_phdr_info *object, size_t size, void *text_of_lmdb)
 {
     const struct span whole = span_of(object, PF_R | PF_X);

@@ -1,7 +1,8 @@
 /* admin_advice.h: names the admin socket in the -CLUSTERDOWN of a command that would work there.
  *
- * Without a majority, a node cannot tell whether a login is still good (provisional_logins.h). The admin socket
- * needs none. The error still begins with Redis' text, and the commands of applications get no more than that.
+ * Without a majority, a node cannot tell whether a login is still good (provisional_logins.h). The admin
+ * socket needs none. The error still begins with Redis' text, and the commands of applications get no more
+ * than that.
  */
 #ifndef ADMIN_ADVICE_H
 #define ADMIN_ADVICE_H
