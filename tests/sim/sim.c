@@ -11,6 +11,7 @@
 #include "sim_compactions.h"
 #include "sim_connection.h"
 #include "sim_consumers.h"
+#include "sim_damage.h"
 #include "sim_dial.h"
 #include "sim_dumps.h"
 #include "sim_entries.h"
@@ -29,6 +30,7 @@
 #include "sim_kills.h"
 #include "sim_large.h"
 #include "sim_ledger.h"
+#include "sim_marks.h"
 #include "sim_members.h"
 #include "sim_modules.h"
 #include "sim_monitors.h"
@@ -177,8 +179,7 @@ static const char *failure_name(enum sim_failure kind)
     return "?";
 }
 
-/* The run's directory has another name each time; the story of a seed has not. */
-static void leave_out_directory(const struct sim *sim, char *text)
+void sim_leave_out_directory(const struct sim *sim, char *text)
 {
     size_t size = strlen(sim->directory);
     for (char *at = strstr(text, sim->directory); size > 0 && at != NULL; at = strstr(at, sim->directory)) {
@@ -193,7 +194,7 @@ void sim_fail(struct sim *sim, enum sim_failure kind, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    leave_out_directory(sim, text);
+    sim_leave_out_directory(sim, text);
     sim_trace(sim, NULL, SIM_TRACE_STORY, "FAILED: %s", text);
     if (sim->trace.out != NULL) {
         (void)fflush(sim->trace.out);
@@ -242,6 +243,7 @@ struct sim *sim_create(const struct sim_options *options)
     sim->nodes_count = sim->knobs.sites != 0
                            ? SIM_SITES_NODES
                            : (uint32_t)(sim->knobs.nodes + (has_spares ? sim->knobs.spares : 0));
+    sim->nodes_count += sim->knobs.damage != 0 ? SIM_DAMAGE_NEW_IDS + SIM_DAMAGE_NEWCOMERS : 0;
     sim_keys_create(sim);
     sim_history_create(sim);
     sim_ledger_create(sim);
@@ -340,6 +342,7 @@ static void start_clients(struct sim *sim)
     sim_fan_out_start(sim);
     sim_impatient_start(sim);
     sim_impatient_subscribers_start(sim);
+    sim_marks_start(sim);
 }
 
 void sim_finish(struct sim *sim, bool canary)
@@ -356,6 +359,7 @@ static void play(struct sim *sim, const struct sim_options *options)
     } else {
         sim_faults_begin(sim);
         sim_operator_begin(sim);
+        sim_damage_begin(sim);
         sim_run_until(sim, sim->now_us + sim->knobs.duration_ms * 1000);
     }
     sim_finish(sim, options->checker_is_canary);
@@ -365,6 +369,9 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
              uint64_t *simulated_us)
 {
     struct sim_options own = *options;
+    if (own.knobs.damage != 0) {
+        sim_damage_fit_knobs(&own.knobs);
+    }
     if (own.scenario != NULL) {
         sim_scenario_set_knobs(own.scenario, &own.knobs);
     } else if (own.checker_is_canary) {

@@ -115,10 +115,12 @@ struct sim {
     struct sim_feeds *feeds;               /* the same */
     struct sim_gateways *gateways;
     struct sim_dialer *dialer;
-    struct sim_keyspace *keyspace;   /* NULL: the run has none */
-    struct sim_archive *archive;     /* the same */
-    struct sim_impatient *impatient; /* the same */
-    struct sim_sites *sites;         /* the same */
+    struct sim_keyspace *keyspace;     /* NULL: the run has none */
+    struct sim_archive *archive;       /* the same */
+    struct sim_impatient *impatient;   /* the same */
+    struct sim_sites *sites;           /* the same */
+    struct sim_damage *damage;         /* the same */
+    struct sim_wrong_data *wrong_data; /* NULL: none was made */
     struct sim_kept *kept;
 
     bool clients_may_begin; /* new commands */
@@ -155,6 +157,8 @@ void sim_destroy(struct sim *sim);
 
 void sim_fail(struct sim *sim, enum sim_failure kind, const char *format, ...)
     __attribute__((format(printf, 3, 4), noreturn));
+/* The run's directory has another name each time; the story of a seed has not. */
+void sim_leave_out_directory(const struct sim *sim, char *text);
 /* Into the digest of the run. */
 void sim_note(struct sim *sim, uint64_t what, uint64_t value);
 void sim_after(struct sim *sim, uint64_t in_us, sim_event_function *fire, void *target, uint64_t number);

@@ -7,6 +7,7 @@
 #include "sim_history.h"
 #include "sim_members.h"
 #include "sim_promise.h"
+#include "sim_wrong_data.h"
 
 #include "replica_state.h"
 #include "sessions.h"
@@ -227,7 +228,10 @@ static void check_configuration(struct sim_node *node, struct seen *seen)
     if (node->joins && now != NULL && now->id.index == 0 && core->payload == NULL) {
         now = NULL; /* it came with a snapshot from before any change, and is not kept: it joins still */
     }
-    if (!raft_membership_equals(&core->membership, now == NULL ? &none : &now->membership)) {
+    /* Without its map it may know only older members. It counts nobody then: see check_candidate(). */
+    const bool was_in_map =
+        node->replica->lacks_map && now != NULL && now->id.index < raft_first_index(sim_node_raft(node));
+    if (!was_in_map && !raft_membership_equals(&core->membership, now == NULL ? &none : &now->membership)) {
         sim_fail(sim, SIM_CORRECTNESS,
                  "node %" PRIu64 " goes by the members of entry %" PRIu64
                  ", but the last ones in its log are "
@@ -256,6 +260,9 @@ static void check_candidate(const struct sim_node *node, const struct seen *seen
 {
     if (status->role != RAFT_PRE_CANDIDATE && status->role != RAFT_CANDIDATE) {
         return;
+    }
+    if (node->replica->lacks_map) {
+        sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 " stands for election without its data", node->id);
     }
     bool may_stand = has_vote_in(&seen->configuration, node);
     const struct sim_configuration *other;
@@ -427,8 +434,8 @@ static void check_same_content(struct sim_node *node, const struct map *map)
     const struct map_meta *meta = map_get_meta(map);
     check->contents =
         sim_grow_to(check->contents, meta->applied_index, &check->contents_count, sizeof *check->contents);
-    uint64_t content =
-        meta->digest ^ hash_of_waiters(node->replica->waiters) ^ replicated_tables_digest(node->replica);
+    uint64_t content = sim_wrong_data_right_digest(node) ^ hash_of_waiters(node->replica->waiters) ^
+                       replicated_tables_digest(node->replica);
     for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
         if (kind == MAP_ROW_DATABASES || kind == MAP_ROW_WAITERS ||
             kind == MAP_ROW_GATEWAYS) { /* as of the last checkpoint */
@@ -535,7 +542,10 @@ void sim_check_turn(struct sim_node *node)
     check_candidate(node, seen, &status);
     check_leader(node, seen, &status);
     check_durable(node, &status);
-    check_map(node, seen, &status);
+    if (!node->replica->lacks_map) {
+        check_map(node, seen, &status);
+    }
+    sim_promise_check_kept(node->sim);
     sim_eviction_watch(node);
     seen->term = status.term;
     seen->vote = status.vote;
@@ -558,6 +568,7 @@ void sim_check_start(struct sim_node *node)
     struct seen *seen = &node->sim->check->seen[node->number];
     *seen = (struct seen){.leader_term = seen->leader_term};
     if (sim_node_raft(node) != NULL && !node->is_successor) {
+        sim_promise_check_data(node);
         sim_check_turn(node);
         sim_check_content(node);
     }

@@ -2,6 +2,7 @@
 #include "sim_check.h"
 
 #include "sim_check_trees.h"
+#include "sim_damage.h"
 #include "sim_promise.h"
 
 #include "command_codec.h"
@@ -97,7 +98,7 @@ static void visit(void *context, const uint8_t *key, size_t key_size, const stru
     }
 }
 
-void sim_check_content(struct sim_node *node)
+static void check_content(struct sim_node *node)
 {
     const struct sim *sim = node->sim;
     struct map *map = replica_map(node->replica);
@@ -139,4 +140,9 @@ void sim_check_content(struct sim_node *node)
                  "; the earliest expiry is said to be %" PRIu64 " and is %" PRIu64,
                  node->id, key_count, walk.keys, any ? next_ms : 0, walk.earliest_ms);
     }
+}
+
+void sim_check_content(struct sim_node *node)
+{
+    sim_damage_look_past(node, check_content);
 }

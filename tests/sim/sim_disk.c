@@ -2,8 +2,10 @@
 #include "sim_disk.h"
 
 #include "sim_check.h"
+#include "sim_damage.h"
 #include "sim_node.h"
 #include "sim_promise.h"
+#include "sim_rejoin.h"
 
 #include "map_internal.h"
 #include "map_readers.h"
@@ -112,6 +114,10 @@ static void run(struct sim_node *node, struct disk_job *job)
             sim_trace(node->sim, node, SIM_TRACE_STORY, "a checkpoint finds no room");
             return;
         }
+        if (sim_damage_explains(node, job)) {
+            sim_trace(node->sim, node, SIM_TRACE_STORY, "a %s meets damage", kind_names[job->kind]);
+            return;
+        }
         if (job->status != STORAGE_OK) {
             sim_fail(node->sim, SIM_CORRECTNESS, "a %s of node %" PRIu64 " failed: %s", kind_names[job->kind],
                      node->id, job->error.text);
@@ -125,6 +131,9 @@ static void run(struct sim_node *node, struct disk_job *job)
             sim_promise_compacted(node, &job->log_state);
         } else if (job->kind == DISK_JOB_CHECKPOINT && job->status == STORAGE_OK) {
             sim_check_checkpoint(node, map_checkpoint_index(job->checkpoint));
+            sim_promise_checkpoint(node, map_checkpoint_index(job->checkpoint));
+        } else if (job->kind == DISK_JOB_IDENTITY) {
+            sim_rejoin_on_identity(node, &job->identity);
         }
     }
     if (fails) {
@@ -182,8 +191,8 @@ void sim_disk_report(struct sim_node *node)
     struct sim_disk *disk = &node->disk;
     for (int queue = 0; queue < DISK_QUEUES_COUNT; queue++) {
         for (; disk->due[queue] > 0; disk->due[queue]--) {
-            const struct disk_job *job = disk->jobs.queues[queue]; /* RAFT LOG only tells its client */
-            disk->failure_was_told |= job->status == STORAGE_FAILED && job->export == NULL;
+            const struct disk_job *job = disk->jobs.queues[queue]; /* a read is tried again */
+            disk->failure_was_told |= job->status == STORAGE_FAILED && job->kind != DISK_JOB_LOG_READ;
             world_disk_give_back(&disk->jobs, queue, node->replica);
         }
     }

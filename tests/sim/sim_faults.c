@@ -4,13 +4,13 @@
 
 #include "application.h"
 #include "replica_state.h"
-#include "scrub.h"
 #include "sim_client.h"
 #include "sim_copy.h"
 #include "sim_network.h"
 #include "sim_stream.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 enum { MINUTE_US = 60 * 1000 * 1000, FLAPS_MAX = 12, CALLS_MAX = 12, UNLUCKY_LEADERS_MAX = 6 };
 
@@ -109,22 +109,17 @@ static void pause_node(struct sim *sim)
     }
 }
 
-/* The file stays sound: only the repair is tried here. False: no healthy majority would be left. */
+/* A false alarm: the file is sound, so the node must give up nothing. Each has a text of its own, because what
+ * fails again and again is damage. */
 static bool note_damage(struct sim_node *node)
 {
-    const struct sim *sim = node->sim;
+    char text[64];
 
-    for (uint32_t i = 0; i < sim->nodes_count; i++) {
-        if (sim->nodes[i]->replica != NULL && replica_is_repairing(sim->nodes[i]->replica)) {
-            return false;
-        }
-    }
-    if (!sim_node_listens(node) || replica_raft(node->replica) == NULL ||
-        raft_get_membership(replica_raft(node->replica))->voters_count < 3) {
+    if (!sim_node_listens(node) || replica_raft(node->replica) == NULL) {
         return false;
     }
-    scrub_note_damage(node->replica, &node->replica->scrub->map, SCRUB_WHOLE, SIM_DAMAGE);
-    map_note_damage(replica_map(node->replica), SIM_DAMAGE);
+    (void)snprintf(text, sizeof text, "a false alarm after %" PRIu64 " us", node->sim->now_us);
+    map_note_damage(replica_map(node->replica), text);
     sim_node_wake(node);
     return true;
 }

@@ -172,6 +172,10 @@ SIM_KNOB(clocks_back_s, 0, 600, 7200, 40, "all wall clocks are set back by so ma
 SIM_KNOB(sites, 0, 1, 1, 20, "1: a standby takes over, and the cluster goes back")
 SIM_KNOB(stale_reads, 0, 1, 1, 700, "1: in such a run, followers and the standby serve stale reads")
 
+/* Damage. No seed draws the first row, and the other one does nothing without it: see sim_damage.h. */
+SIM_KNOB(damage, 0, 1, 1, 0, "1: disks alter what was written, and the nodes repair themselves")
+SIM_KNOB(damage_per_minute, 20, 8, 90, 700, "how often, at one node or at several")
+
 /* Snapshots, and members that come and go: in a third of the seeds. The other seeds are as if these rows were
  * not there (sim_knobs_draw). */
 SIM_KNOB(snapshots, 0, 1, 1, 333,
@@ -191,6 +195,6 @@ SIM_KNOB(change_crashes_percent, 0, 5, 60, 500, "of changes that a leader takes,
 SIM_KNOB(old_copies_per_minute, 0, 20, 200, 150, "members whose disk is put back to an older copy")
 SIM_KNOB(twins_per_minute, 0, 3, 60, 100, "copies of a member's disk that are started beside the member")
 SIM_KNOB(two_disks, 0, 1, 1, 200, "1: at the end a learner comes with two disks, one after the other")
-SIM_KNOB(repairs_per_minute, 0, 10, 120, 0, "members that find damage in their map, one at a time")
+SIM_KNOB(repairs_per_minute, 0, 10, 120, 0, "false alarms: a read meets damage that the file does not have")
 SIM_KNOB(status_writers, 0, 1, 5, 0,
          "clients that look at the status while their write waits; nodes wait four times as long")

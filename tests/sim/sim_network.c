@@ -307,15 +307,26 @@ static void connect_now(struct link *link)
     }
 }
 
-static void meet_heir(struct link *link, struct sim_node *from, const struct sim_node *gone)
+/* Who else has the address at which `from` looks for `to`; NULL: nobody has. */
+static struct sim_node *find_heir(const struct sim_node *from, const struct sim_node *to)
+{
+    struct replica_member peer;
+    if (from->sim->knobs.damage == 0 || !world_find_peer(from->replica, to->id, &peer)) {
+        return to->heir;
+    }
+    struct sim_node *there = sim_node_at(from->sim, &peer);
+    return there == to || there == from ? NULL : there;
+}
+
+static void meet_heir(struct link *link, struct sim_node *from, const struct sim_node *gone,
+                      struct sim_node *heir)
 {
     struct bus_hello hello;
     struct bus_message refused;
     sim_node_set_time(from);
-    sim_node_set_time(gone->heir);
-    if (world_say_hello(from->replica, gone->heir->replica, gone->id, &hello, &refused)) {
-        sim_fail(link->sim, SIM_CORRECTNESS, "node %" PRIu64 " passes for node %" PRIu64, gone->heir->id,
-                 gone->id);
+    sim_node_set_time(heir);
+    if (world_say_hello(from->replica, heir->replica, gone->id, &hello, &refused)) {
+        sim_fail(link->sim, SIM_CORRECTNESS, "node %" PRIu64 " passes for node %" PRIu64, heir->id, gone->id);
     }
     refuse(link, from, gone, &refused);
 }
@@ -335,8 +346,9 @@ static void on_dial(void *target, uint64_t number)
         dial_in(link, DIAL_HANGS_US);
         return;
     }
-    if (to->heir != NULL && sim_node_listens(to->heir)) {
-        meet_heir(link, from, to);
+    struct sim_node *heir = find_heir(from, to);
+    if (heir != NULL && sim_node_listens(heir)) {
+        meet_heir(link, from, to, heir);
         return;
     }
     if (to->state == SIM_NODE_DOWN) { /* refused */

@@ -14,10 +14,13 @@
 #include "sim_network.h"
 #include "sim_operator.h"
 #include "sim_promise.h"
+#include "sim_rejoin.h"
+#include "sim_restarts.h"
 #include "sim_settings.h"
 #include "sim_start.h"
 #include "sim_stream.h"
 #include "sim_witness.h"
+#include "sim_wrong_data.h"
 
 #include "membership.h"
 #include "replica_state.h"
@@ -96,6 +99,9 @@ static void send_message(void *context, uint64_t to, const struct bus_message *m
     struct sim_node *node = context;
     if (!sim_node_may_act(node)) {
         return;
+    }
+    if (message->type == BUS_MESSAGE_RAFT && node->rejoin.stands_in) {
+        sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 " takes part in Raft without its log", node->id);
     }
     if (message->type == BUS_MESSAGE_RAFT && !node->is_successor) {
         sim_promise_sent(node, &message->raft);
@@ -178,8 +184,9 @@ static void log_event(void *context, enum replica_log_level level, const char *e
         fields = ""; /* sizes of files */
         node->has_new_file |= strcmp(event, "compaction-done") == 0;
     }
-    if ((strcmp(event, "damage-found") == 0 && strstr(fields, SIM_DAMAGE) == NULL) ||
-        strcmp(event, "digest-differs") == 0) {
+    const bool is_verdict = strcmp(event, "damage-found") == 0 || strcmp(event, "repair-begun") == 0;
+    if ((is_verdict && !node->hits.map_was_hit && !node->hits.log_was_hit) ||
+        (strcmp(event, "digest-differs") == 0 && !sim_wrong_data_was_made(node->sim))) {
         sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 ": %s %s", node->id, event, fields);
     }
     maybe_die_of_change(node, event);
@@ -242,18 +249,6 @@ static void on_clean(void *target, uint64_t incarnation)
     }
 }
 
-static void note_map(void *context, enum map_note note)
-{
-    (void)context;
-    (void)note;
-}
-
-static bool may_repair(void *context)
-{
-    (void)context;
-    return true;
-}
-
 static void map_replaced(void *context)
 {
     struct sim_node *node = context;
@@ -288,11 +283,10 @@ void sim_node_start(struct sim_node *node)
         .clock_ns = clock_ns,
         .wall_clock_us = wall_clock_us,
         .send_snapshot = sim->knobs.snapshots != 0 ? send_snapshot : NULL,
-        .note_map = note_map,
-        .may_repair = may_repair,
         .map_replaced = sim->knobs.snapshots != 0 ? map_replaced : NULL,
     };
     struct storage_error error = {{0}};
+    sim_restarts_fill_io(node, &io);
     node->silent = node->ended = node->asked_to_stop = false;
     node->disk.has_failed = node->disk.failure_was_told = false;
     node->calls_left = 0;
@@ -339,6 +333,7 @@ static void close_process(struct sim_node *node)
     sim_stream_node_ended(node);
     sim_connection_node_ended(node);
     sim_copy_keep_memory(node);
+    sim_restarts_on_end(node);
     if (sim_node_gives_up(node)) {
         node->gave_up_us = node->sim->now_us;
     }
@@ -365,6 +360,7 @@ void sim_node_kill(struct sim_node *node, const char *why)
     sim_note(node->sim, 2, node->id);
     sim_trace(node->sim, node, SIM_TRACE_STORY, "is killed%s%s", why[0] == '\0' ? "" : ": ", why);
     close_process(node);
+    (void)sim_rejoin_maybe_move(node);
 }
 
 bool sim_node_may_be_refused(const struct sim_node *node)
@@ -381,7 +377,8 @@ static void end_by_itself(struct sim_node *node)
     sim_trace(sim, node, SIM_TRACE_STORY, "ends with code %d: %s", (int)node->exit_code, node->exit_reason);
     node->is_wiped |= node->exit_code == REPLICA_EXIT_REFUSED && sim_learner_is_known_by_lost_disk(node);
     bool is_out = node->exit_code == REPLICA_EXIT_REFUSED && sim_node_may_be_refused(node);
-    bool has_reason = is_out || (node->exit_code == REPLICA_EXIT_OK && node->asked_to_stop) ||
+    bool has_reason = is_out || (node->exit_code == REPLICA_AGAIN && node->rejoin.number != 0) ||
+                      (node->exit_code == REPLICA_EXIT_OK && node->asked_to_stop) ||
                       (node->exit_code == REPLICA_EXIT_DISK && node->disk.has_failed);
     if (!has_reason) {
         sim_fail(sim, SIM_CORRECTNESS, "node %" PRIu64 " ends with code %d: %s", node->id,
@@ -395,6 +392,9 @@ static void end_by_itself(struct sim_node *node)
         }
     }
     close_process(node);
+    if (sim_rejoin_maybe_move(node)) {
+        return;
+    }
     if (is_out) {
         sim->counts.sent_away++;
         node->runs = false;
@@ -423,6 +423,7 @@ void sim_node_wipe(struct sim_node *node, bool is_same_member)
         sim_fail(node->sim, SIM_CRASH, "%s cannot be renamed", node->directory);
     }
     node->is_new = true;
+    node->restarts = (struct sim_restarts){0};
     node->copy[0] = '\0'; /* it is of another disk */
     node->is_wiped = is_same_member;
     node->may_be_old = false;
@@ -588,6 +589,7 @@ static void on_turn(void *target, uint64_t number)
     sim_memory_begin_turn(node);
     replica_end_turn(node->replica);
     sim_memory_end_turn(node);
+    sim_wrong_data_watch(node);
     if (!node->silent) {
         sim_connection_node_closes(node);
     }
@@ -626,7 +628,7 @@ struct sim_node *sim_node_create(struct sim *sim, uint32_t number)
     struct sim_node *node = sim_allocate(sizeof *node);
     node->sim = sim;
     node->number = number;
-    node->id = number + 1;
+    node->id = node->address_id = number + 1;
     node->clock_rate_per_mille = 1000;
     node->clock_first_us = 1000000 * (1 + sim_random_below(&sim->random, 100000));
     node->clock_local_us = node->clock_first_us;

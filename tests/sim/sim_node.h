@@ -12,6 +12,8 @@
 #include "sim_disk.h"
 #include "sim_priorities.h"
 
+#include "suspicion.h"
+
 enum sim_node_state {
     SIM_NODE_DOWN,
     SIM_NODE_RUNNING,
@@ -24,7 +26,34 @@ struct sim_entry_memory {
     int64_t bytes, most_bytes;
 };
 
-#define SIM_DAMAGE "simulated damage"
+/* See sim_damage.h. */
+struct sim_hits {
+    bool map_was_hit, log_was_hit; /* ever */
+    bool log_is_unreadable;
+    uint64_t entry_index;        /* the last one with a flipped bit; 0: none */
+    uint64_t index_before_write; /* where its log ended before the last write of entries */
+};
+
+/* See sim_restarts.h. */
+struct sim_restarts {
+    uint64_t damaged_map, bad_map; /* as in REPAIRS */
+    struct sim_restart_failure {   /* that a process hands on to the next one */
+        enum storage_part part;
+        bool is_damage;
+        struct suspicion suspicions[STORAGE_PART_LOG + 1];
+    } failure;
+    bool is_restarting;
+};
+
+/* See sim_rejoin.h. */
+struct sim_rejoin {
+    bool is_newcomer, stands_in;
+    char directory[160];     /* of the stand-in */
+    uint64_t number;         /* that it was given; 0: none */
+    bool has_moved;          /* to the place of that number */
+    struct sim_node *former; /* it was this one, and gave up its log; NULL: it did not */
+    bool has_old_files;
+};
 
 struct sim_node {
     struct sim *sim;
@@ -67,6 +96,11 @@ struct sim_node {
     uint64_t gave_up_us;   /* when it last ended while sim_node_gives_up() was true */
     uint16_t bus_port;     /* that it is told to listen on; the others lead to it as well */
     bool asks_to_join;     /* a try is under way (sim_join) */
+    uint64_t address_id;   /* its bus is at "node<this>" */
+    struct sim_hits hits;
+    struct sim_restarts restarts;
+    struct sim_rejoin rejoin;
+    uint64_t loaded_generation, loaded_index; /* of the last snapshot that was whole and verified */
     /* sim_sites: */
     bool is_successor;     /* of the cluster that has replaced the first one */
     bool is_dismissed;     /* it is to be sent away */

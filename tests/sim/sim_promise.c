@@ -23,6 +23,9 @@ struct vote {
 struct disk {
     uint64_t term, vote;
     struct raft_entry_id base, last;
+    uint64_t data_index; /* the last entry in its map */
+    bool lacks_data;     /* its node runs on an empty map */
+    bool is_given_up;
     uint64_t *terms; /* of entry i at terms[i] */
     size_t terms_capacity;
     struct vote *votes; /* terms ascend */
@@ -218,6 +221,7 @@ static void write_entries(struct sim_node *node, const struct disk_job *job)
            disk->terms[same] == job->entries[same - first].id.term) {
         same++; /* written once more: nothing is lost */
     }
+    node->hits.index_before_write = first - 1;
     check_dropped(node, same, same <= last ? job->entries[same - first].id.term : 0);
     for (uint32_t i = 0; i < job->entries_count; i++) {
         uint64_t index = job->entries[i].id.index;
@@ -253,8 +257,12 @@ static void install(struct sim_node *node, const struct disk_job *job)
                  ", which is not committed",
                  node->id, base.index, base.term);
     }
-    if (base.index <
-        disk->base.index + (node->sim->knobs.repairs_per_minute == 0)) { /* a repair needs no newer one */
+    if (job->install.map_generation != node->loaded_generation || base.index != node->loaded_index) {
+        sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 " gives up its data, and has no verified copy",
+                 node->id);
+    }
+    const bool may_repair = node->sim->knobs.repairs_per_minute != 0 || node->sim->knobs.damage != 0;
+    if (base.index < disk->base.index + !may_repair) { /* a repair needs no newer one */
         sim_fail(node->sim, SIM_CORRECTNESS,
                  "node %" PRIu64 " installs a snapshot up to entry %" PRIu64 ", its log began after %" PRIu64,
                  node->id, base.index, disk->base.index);
@@ -267,6 +275,8 @@ static void install(struct sim_node *node, const struct disk_job *job)
     }
     disk->last = goes_on ? disk->last : base;
     disk->base = base;
+    disk->data_index = base.index;
+    disk->lacks_data = false;
 }
 
 void sim_promise_compacted(struct sim_node *node, const struct log_store_state *state)
@@ -295,6 +305,76 @@ void sim_promise_written(struct sim_node *node, const struct disk_job *job)
     write_entries(node, job);
     check_hint(node, job->write.commit_hint);
     sim_promise_compacted(node, &job->log_state);
+}
+
+/* ---- what is kept -------------------------------------------------------------------------------- */
+
+void sim_promise_checkpoint(struct sim_node *node, uint64_t index)
+{
+    if (node->map_generation == log_store_map_generation(node->log)) {
+        disk_of(node)->data_index = index;
+    }
+}
+
+void sim_promise_use_data(struct sim_node *node, bool is_used)
+{
+    disk_of(node)->lacks_data = !is_used;
+}
+
+void sim_promise_check_data(struct sim_node *node)
+{
+    const uint64_t index = map_durable_index(replica_map(node->replica));
+    if (index < disk_of(node)->data_index && !disk_of(node)->lacks_data) {
+        sim_fail(node->sim, SIM_CORRECTNESS,
+                 "node %" PRIu64 " has given up its data without a copy: it had %" PRIu64
+                 " entries, and has %" PRIu64,
+                 node->id, disk_of(node)->data_index, index);
+    }
+}
+
+void sim_promise_give_up(struct sim_node *node)
+{
+    disk_of(node)->is_given_up = true;
+    sim_promise_check_kept(node->sim);
+}
+
+/* The last entry that is still to be found elsewhere, if this disk is asked for those up to `index`. */
+static uint64_t find_missing(const struct sim *sim, const struct disk *disk, uint64_t index)
+{
+    if (disk->lost != NULL) {
+        index = find_missing(sim, disk->lost, index);
+    }
+    if (disk->is_given_up) {
+        return index;
+    }
+    if (index > disk->base.index &&
+        holds(disk, (struct raft_entry_id){sim_check_committed_term(sim, index), index})) {
+        index = disk->base.index;
+    }
+    return index <= disk->data_index && !disk->lacks_data ? 0 : index;
+}
+
+void sim_promise_check_kept(struct sim *sim)
+{
+    uint64_t missing = sim_check_committed(sim), before = UINT64_MAX;
+    if (sim->nodes[sim->nodes_count - 1]->is_successor) {
+        return; /* a takeover gives up what the standby lacks */
+    }
+    while (missing > 0 && missing < before) {
+        before = missing;
+        for (uint32_t i = 0; i < sim->nodes_count && missing > 0; i++) {
+            missing = find_missing(sim, &sim->promise->disks[i], missing);
+        }
+    }
+    if (missing > 0) {
+        sim_fail(sim, SIM_CORRECTNESS, "entry %" PRIu64 " is committed, but in no node's log or data",
+                 missing);
+    }
+}
+
+bool sim_promise_is_on_majority(const struct sim *sim, const struct sim_configuration *configuration)
+{
+    return sim_members_is_majority(&configuration->membership, holders(sim, configuration->id));
 }
 
 /* ---- opening ------------------------------------------------------------------------------------- */

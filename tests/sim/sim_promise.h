@@ -8,7 +8,9 @@
  * - what a node takes for committed is on the disks of a majority, by the configuration in its log;
  * - terms on disk never go back; a committed entry is never removed from a disk but by compaction;
  * - an entry of one index and term is the same everywhere (log matching);
- * - the commit hint is neither beyond what is committed nor beyond the log.
+ * - the commit hint is neither beyond what is committed nor beyond the log;
+ * - a node gives up its data only for a snapshot that is whole and verified;
+ * - each committed entry is in the log or the data in use of some node, or was on a disk that is lost.
  */
 #ifndef SIM_PROMISE_H
 #define SIM_PROMISE_H
@@ -24,6 +26,18 @@ void sim_promise_compacted(struct sim_node *node, const struct log_store_state *
 
 /* A LOG_WRITE job that was done. */
 void sim_promise_written(struct sim_node *node, const struct disk_job *job);
+/* A checkpoint up to this entry is on its disk. */
+void sim_promise_checkpoint(struct sim_node *node, uint64_t index);
+/* It opens its map, or an empty one in its place. */
+void sim_promise_use_data(struct sim_node *node, bool is_used);
+/* After a start: it has opened the data that it had. */
+void sim_promise_check_data(struct sim_node *node);
+/* Its log and its data are never used again (sim_rejoin.h). */
+void sim_promise_give_up(struct sim_node *node);
+/* No committed entry is gone. */
+void sim_promise_check_kept(struct sim *sim);
+/* The disks of a majority hold its entry. Those of nodes that cannot read them count if they got it before. */
+bool sim_promise_is_on_majority(const struct sim *sim, const struct sim_configuration *configuration);
 /* A message is about to leave. */
 void sim_promise_sent(struct sim_node *node, const struct raft_message *message);
 /* The node is in this term with this vote: not behind what its disk holds. */

@@ -3,9 +3,12 @@
 
 #include "sim_client.h"
 #include "sim_collections.h"
+#include "sim_damage.h"
 #include "sim_eviction.h"
 #include "sim_memory.h"
 #include "sim_promise.h"
+#include "sim_rejoin.h"
+#include "sim_restarts.h"
 #include "sim_workload.h"
 
 #include "command.h"
@@ -40,12 +43,17 @@ static enum storage_status open_map(void *context, uint64_t hash_seed, struct ma
                                     struct storage_error *error)
 {
     struct sim_node *node = context;
-    if (node->replica != NULL && replica_map(node->replica) != NULL) {
+    const bool is_snapshot = node->replica != NULL && replica_map(node->replica) != NULL;
+    if (is_snapshot) {
         node->snapshot_us = node->sim->now_us;
     }
+    if (node->map_generation != log_store_map_generation(node->log)) {
+        sim_damage_forget_map(node);
+    }
     node->map_generation = log_store_map_generation(node->log);
+    const bool is_empty = !is_snapshot && sim_restarts_lacks_map(node);
     struct map_options options = {
-        .directory = data_directory_map_path(node->data, node->map_generation),
+        .directory = data_directory_map_path(node->data, is_empty ? (uint64_t)INT64_MAX : node->map_generation),
         .map_bytes = node->sim->knobs.map_kib << 10,
         .hash_seed = hash_seed,
         .buffer_bytes_max = node->sim->knobs.write_buffer_bytes,
@@ -54,15 +62,33 @@ static enum storage_status open_map(void *context, uint64_t hash_seed, struct ma
         .compression = sim_node_compression(node),
         .node_bytes = (uint32_t)node->sim->knobs.node_bytes,
     };
-    return map_open(&options, map, error);
+    const enum storage_status status = map_open(&options, map, error);
+    if (status == STORAGE_OK && is_empty) {
+        map_note_damage(*map, "the data file was found damaged before this start");
+    }
+    sim_promise_use_data(node, !is_empty);
+    return status;
+}
+
+static enum storage_status open_log(struct sim_node *node, struct replica_options *options,
+                                    struct storage_error *error)
+{
+    return world_disk_open(sim_rejoin_choose_directory(node), LOG_MAP_BYTES,
+                           node->sim->knobs.journal_kib << 10, &node->data, options, error);
 }
 
 static void open_disk(struct sim_node *node, struct replica_options *options)
 {
     struct storage_error error = {{0}};
     struct log_identity *identity = &options->identity;
-    if (world_disk_open(node->directory, LOG_MAP_BYTES, node->sim->knobs.journal_kib << 10, &node->data,
-                        options, &error) != STORAGE_OK) {
+    enum storage_status status = open_log(node, options, &error);
+    if (status == STORAGE_CORRUPT && node->hits.entry_index != 0) {
+        sim_trace(node->sim, node, SIM_TRACE_STORY, "cannot open its log");
+        data_directory_close(node->data);
+        node->hits.log_is_unreadable = true;
+        status = open_log(node, options, &error);
+    }
+    if (status != STORAGE_OK) {
         sim_start_refused(node, &error);
     }
     node->log = options->log;
@@ -148,7 +174,7 @@ static void fill_limits(const struct sim *sim, struct replica_options *options)
     options->unstable_bytes_max = knobs->unstable_bytes;
     options->puts_doubts_back = knobs->workers > 0 && knobs->doubts != 0;
     options->scrub_rate = knobs->scrub_rate;
-    options->self_repair = knobs->repairs_per_minute != 0;
+    options->self_repair = knobs->repairs_per_minute != 0 || knobs->damage != 0;
     options->tracked_keys_max = knobs->tracked_keys;
     options->scrub_pause_ms = knobs->election_timeout_ms;
     sim_eviction_set_options(sim, options);
@@ -160,12 +186,16 @@ struct sim_node *sim_node_at(const struct sim *sim, const struct replica_member 
     if (sscanf(address->bus_host, "node%u", &number) != 1 || number == 0 || number > sim->nodes_count) {
         return NULL;
     }
-    return sim->nodes[number - 1];
+    struct sim_node *node = sim->nodes[number - 1];
+    while (node->rejoin.has_moved) {
+        node = sim->nodes[node->rejoin.number - 1];
+    }
+    return node->address_id == number ? node : NULL;
 }
 
 void sim_node_address(const struct sim_node *node, struct replica_member *address)
 {
-    (void)snprintf(address->bus_host, sizeof address->bus_host, "node%" PRIu64, node->id);
+    (void)snprintf(address->bus_host, sizeof address->bus_host, "node%" PRIu64, node->address_id);
     address->bus_port = node->bus_port;
 }
 
@@ -175,7 +205,7 @@ static void fill_members(struct sim_node *node, struct sim_start *start)
     struct sim *sim = node->sim;
     struct replica_options *options = &start->options;
     options->members = start->members;
-    if (!node->joins) {
+    if (!node->joins && !node->rejoin.stands_in) {
         for (uint32_t i = 0; i < sim->knobs.nodes; i++) {
             sim_node_address(sim->nodes[i], &start->members[i]);
             start->members[i].node_id = i + 1;
@@ -203,7 +233,7 @@ void sim_start_fill(struct sim_node *node, struct sim_start *start)
     memset(start, 0, sizeof *start);
     open_disk(node, options);
     node->disk_id = options->identity.disk_id;
-    if (!node->is_successor) {
+    if (!node->is_successor && !node->rejoin.stands_in) {
         sim_promise_started(node);
     }
     fill_members(node, start);
@@ -222,4 +252,6 @@ void sim_start_fill(struct sim_node *node, struct sim_start *start)
     options->new_cluster_id[1] = sim_random_next(&sim->random);
     options->open_map = open_map;
     options->config_file = "";
+    sim_restarts_fill_options(node, options);
+    sim_rejoin_fill_options(node, start);
 }

@@ -3,7 +3,10 @@
 
 #include "map_loader.h"
 #include "map_snapshot.h"
+#include "replica_state.h"
 #include "sim_network.h"
+#include "sim_wrong_data.h"
+#include "snapshot.h"
 #include "world_messages.h"
 
 #include <inttypes.h>
@@ -37,8 +40,10 @@ struct sim_stream {
     struct raft_entry_id upto;
     struct map_meta *meta; /* of what was loaded */
     uint32_t chunks;
-    bool is_damaged; /* a chunk was: the loader refuses it, or the next one */
+    bool is_damaged;     /* a chunk was: the loader refuses it, or the next one */
+    uint64_t generation; /* of what is loaded */
     /* what is not told yet */
+    struct storage_error damage; /* that the sender has met; "": none */
     bool sender_waits, receiver_waits;
     bool sent, loaded;
     const char *reason;
@@ -86,6 +91,9 @@ static void on_tell_sender(void *target, uint64_t number)
     (void)number;
     if (stream->sender_waits && may_tell(stream->from, stream->from_incarnation, on_tell_sender, stream)) {
         stream->sender_waits = false;
+        if (stream->damage.text[0] != '\0') {
+            replica_on_map_damaged(stream->from->replica, stream->order->map, stream->damage.text);
+        }
         replica_on_snapshot_sent(stream->from->replica, stream->order->peer, stream->upto, stream->sent,
                                  stream->reason);
     }
@@ -101,6 +109,11 @@ static void on_tell_receiver(void *target, uint64_t number)
     stream->receiver_waits = false;
     if (stream->loaded) {
         replica_on_snapshot_loaded(stream->to->replica, stream->meta);
+        if (stream->to->replica->snapshots->state != SNAPSHOT_LOADED) {
+            sim_fail(stream->sim, SIM_CORRECTNESS,
+                     "node %" PRIu64 " has loaded a whole snapshot of node %" PRIu64 ", and rejects it",
+                     stream->to->id, stream->from->id);
+        }
     } else {
         replica_on_snapshot_failed(stream->to->replica, stream->reason);
     }
@@ -212,16 +225,17 @@ static const char *introduce(struct sim_stream *stream)
     struct sim_node *to = stream->to;
     struct sim *sim = stream->sim;
     struct storage_error error = {{0}};
-    uint64_t generation = 0;
     sim_node_set_time(to);
     sim_node_wake(to);
-    const char *reason = world_offer_snapshot(stream->order, stream->snapshot, to->replica, &generation);
+    const char *reason =
+        world_offer_snapshot(stream->order, stream->snapshot, to->replica, &stream->generation);
     if (reason != NULL) {
         return reason;
     }
     stream->receiver_waits = true;
     sim_node_clean(to);
-    (void)snprintf(stream->path, sizeof stream->path, "%s", data_directory_map_path(to->data, generation));
+    (void)snprintf(stream->path, sizeof stream->path, "%s",
+                   data_directory_map_path(to->data, stream->generation));
     struct map_loader_options options = {.directory = stream->path,
                                          .map_bytes = sim->knobs.map_kib << 10,
                                          .compression = sim_node_compression(to),
@@ -267,7 +281,7 @@ static bool load_chunk(struct sim_stream *stream, size_t size)
         end(stream, "there is no room for it");
         return false;
     }
-    if (status != STORAGE_OK && !stream->is_damaged) {
+    if (status != STORAGE_OK && !stream->is_damaged && !stream->from->hits.map_was_hit) {
         fail_by(stream, "load a chunk", &error);
     }
     if (status != STORAGE_OK) {
@@ -327,7 +341,13 @@ static void send_chunk(struct sim_stream *stream)
     size_t size = 0;
     bool is_small = stream->chunks > 0 && stream->chunks <= SMALL_CHUNKS_MAX;
     size_t capacity = is_small ? sim->knobs.chunk_bytes : sizeof chunk;
-    if (map_snapshot_read(stream->snapshot, chunk, capacity, &size, &error) != STORAGE_OK) {
+    const enum storage_status status = map_snapshot_read(stream->snapshot, chunk, capacity, &size, &error);
+    if (status == STORAGE_CORRUPT && stream->from->hits.map_was_hit) {
+        stream->damage = error;
+        end(stream, "the data of its sender is damaged");
+        return;
+    }
+    if (status != STORAGE_OK) {
         fail_by(stream, "read a snapshot", &error);
     }
     if (size == 0) {
@@ -359,6 +379,8 @@ static void finish(struct sim_stream *stream)
         return;
     }
     sim->counts.snapshots++;
+    stream->to->loaded_generation = stream->generation;
+    stream->to->loaded_index = stream->upto.index;
     stream->meta = sim_allocate(sizeof *stream->meta);
     *stream->meta = *map_loader_get_meta(stream->loader);
     stream->loaded = true;
@@ -406,6 +428,10 @@ static void on_step(void *target, uint64_t number)
     sim_note(sim, 40, stream->from->id << 8 | stream->order->peer);
     if (stream->receiver_waits && !replica_wants_snapshot_still(stream->to->replica)) {
         end(stream, "it is not wanted any more");
+        return;
+    }
+    if (stream->phase == OPENS && !sim_wrong_data_may_be_sent(stream->from)) {
+        end(stream, "the connection broke");
         return;
     }
     if (stream->loader != NULL && stream->to->disk.full) {

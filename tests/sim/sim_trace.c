@@ -6,6 +6,8 @@
 #include <inttypes.h>
 #include <stdarg.h>
 
+enum { TEXT_BYTES = 4096 };
+
 bool sim_trace_is_on(const struct sim *sim, enum sim_trace_level level)
 {
     return sim->trace.out != NULL && sim->trace.level >= level;
@@ -37,9 +39,11 @@ void sim_trace(struct sim *sim, const struct sim_node *node, enum sim_trace_leve
     } else {
         (void)fprintf(out, "%-26s", "");
     }
+    char text[TEXT_BYTES];
     va_list arguments;
     va_start(arguments, format);
-    (void)vfprintf(out, format, arguments);
+    (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    (void)fputc('\n', out);
+    sim_leave_out_directory(sim, text);
+    (void)fprintf(out, "%s\n", text);
 }

@@ -12,6 +12,7 @@
 #include "sim_client.h"
 #include "sim_compactions.h"
 #include "sim_consumers.h"
+#include "sim_damage.h"
 #include "sim_eviction.h"
 #include "sim_faults.h"
 #include "sim_feeds.h"
@@ -372,6 +373,16 @@ static void settle_members(struct sim *sim)
     }
 }
 
+/* Several nodes may have to come back, one after the other. As a learner, each may need clients that rest. */
+static void settle_damage(struct sim *sim)
+{
+    if (!comes_true(sim, sim_damage_is_over)) {
+        sim->clients_rest = true;
+        wait_until(sim, sim_damage_is_over, "a repair does not end");
+        sim->clients_rest = false;
+    }
+}
+
 /* Large writes of clients that have left may fill a slow link for seconds. */
 static bool links_are_free(struct sim *sim)
 {
@@ -458,6 +469,7 @@ static void check_histories(struct sim *sim, bool canary)
 void sim_verdict(struct sim *sim, bool canary)
 {
     sim_faults_end(sim);
+    settle_damage(sim);
     wait_until(sim, all_run, "the cluster is not formed, or a node does not run");
     wait_until(sim, is_led, "there is no leader");
     settle_members(sim);

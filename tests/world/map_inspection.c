@@ -56,7 +56,8 @@ static const char *count_record(struct count *count, const struct map *map, cons
     return map_record_is_sound(key.mv_data, key.mv_size, &record) ? NULL : "damaged value";
 }
 
-static void count_store(struct count *count, struct map *map, const struct map_part *part)
+/* Returns what is wrong with the part in LMDB, or NULL. */
+static const char *walk_store(struct count *count, struct map *map, const struct map_part *part)
 {
     MDB_cursor *cursor = NULL;
     MDB_val key, value;
@@ -67,10 +68,26 @@ static void count_store(struct count *count, struct map *map, const struct map_p
         damage = count_record(count, map, part, key, value);
     }
     mdb_cursor_close(cursor);
-    if (damage != NULL || result != MDB_NOTFOUND) {
-        map_store_break(map->store, "failed while walking the map: %s",
-                        damage != NULL ? damage : mdb_strerror(result));
+    return damage != NULL || result == MDB_NOTFOUND ? damage : mdb_strerror(result);
+}
+
+static void count_store(struct count *count, struct map *map, const struct map_part *part)
+{
+    const char *damage = walk_store(count, map, part);
+    if (damage != NULL) {
+        map_store_break(map->store, "failed while walking the map: %s", damage);
     }
+}
+
+bool map_has_damaged_record(struct map *map)
+{
+    struct count count = {0};
+    for (unsigned i = 0; i < MAP_DATABASES; i++) {
+        if (!map_hides_store(map, &map->parts[i]) && walk_store(&count, map, &map->parts[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void map_recount(struct map *map, uint64_t *key_count, uint64_t *digest)

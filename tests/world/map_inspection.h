@@ -8,6 +8,9 @@
  * if it finds damage. */
 void map_recount(struct map *map, uint64_t *key_count, uint64_t *digest);
 
+/* A record in LMDB has a wrong checksum, even one that a later write hides. The map stays as it is. */
+bool map_has_damaged_record(struct map *map);
+
 /* Between entries. Every node belongs to the root of one key or to a dead tree, no key has a dead tree, and
  * each root has the sum of the hashes of its nodes. NULL, or what is wrong. A draft does not count. */
 const char *map_check_trees(struct map *map);

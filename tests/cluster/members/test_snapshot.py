@@ -130,6 +130,24 @@ def test_a_node_joins_while_one_that_has_just_joined_leads():
         cluster.wait_until_equal()
 
 
+def test_the_first_node_of_a_cluster_that_has_grown_gets_its_data_again():
+    """Only its damaged data file knew of the other members."""
+    with Growing(3, 1, dict(SHORT_LOG, **STEADY)) as cluster:
+        cluster.start()
+        first = cluster.node(1)
+        for node in cluster.nodes[1:]:
+            cluster.join(node, first)
+        cluster.wait_for_voters(1, 2, 3)
+        last = first.status()["last_index"]
+        wait_until(lambda: fill(cluster.leader(), 500) or first.status()["first_index"] > last, 60, "compaction", interval=0.2)
+        first.kill9()
+        os.truncate(os.path.join(first.directory, "map-1", "data.mdb"), 100)
+        first.start()
+        wait_until(lambda: "event=repaired " in first.last_log() or first.process.poll() is not None, 60, "the repair")
+        assert "event=repaired " in first.last_log()
+        cluster.wait_until_equal()
+
+
 def test_a_snapshot_needs_the_secret():
     """The stream's connection proves it as every other does."""
     with Growing(3, 3, dict(SHORT_LOG, **{"cluster-secret": "a secret of some length"})) as cluster:
