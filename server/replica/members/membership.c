@@ -236,7 +236,9 @@ bool membership_apply(struct replica *replica, const struct raft_entry *entry)
 static void share_members(struct replica *replica)
 {
     const struct members *members = &replica->membership->members;
-    replica->is_alone = members->count == 1 && members->list[0].node_id == replica->options.node_id;
+    /* A node that lacks its map may know only who formed the cluster. The others will call it. */
+    replica->is_alone =
+        members->count == 1 && members->list[0].node_id == replica->options.node_id && !replica->lacks_map;
     peers_set_members(replica, members);
 }
 
