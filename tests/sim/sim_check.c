@@ -262,7 +262,8 @@ static void check_candidate(const struct sim_node *node, const struct seen *seen
         return;
     }
     if (node->replica->lacks_map) {
-        sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 " stands for election without its data", node->id);
+        sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 " stands for election without its data",
+                 node->id);
     }
     bool may_stand = has_vote_in(&seen->configuration, node);
     const struct sim_configuration *other;

@@ -169,7 +169,8 @@ static void hit_value(struct sim_node *node, unsigned key)
     (void)snprintf(mark, sizeof mark, SIM_MARKS_OF_KEY, key);
     const struct sim_flip flip = sim_flip_of_text(mark);
     if (sim_damage_flip_in_map(node, &flip)) {
-        sim_trace(node->sim, node, SIM_TRACE_STORY, "a bit flips in its data file, in the key target:%u", key);
+        sim_trace(node->sim, node, SIM_TRACE_STORY, "a bit flips in its data file, in the key target:%u",
+                  key);
         node->sim->damage->hit_keys |= 1U << key;
     }
 }
@@ -437,8 +438,9 @@ bool sim_damage_is_over(struct sim *sim)
     sim_wrong_data_end(sim);
     for (uint32_t i = 0; i < sim->nodes_count && sim->damage != NULL; i++) {
         const struct sim_node *node = sim->nodes[i];
-        if (node->runs && (sim_node_raft(node) == NULL || !is_sound(node) || node->replica->is_damaged ||
-                           node->replica->differs || !sim_wrong_data_may_be_sent(node) || sim_rejoin_is_under_way(node))) {
+        if (node->runs &&
+            (sim_node_raft(node) == NULL || !is_sound(node) || node->replica->is_damaged ||
+             node->replica->differs || !sim_wrong_data_may_be_sent(node) || sim_rejoin_is_under_way(node))) {
             return false;
         }
     }

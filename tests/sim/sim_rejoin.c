@@ -38,7 +38,8 @@ void sim_rejoin_fill_options(struct sim_node *node, struct sim_start *start)
     options->has_old_files = rejoin->has_old_files;
     options->damaged_log = rejoin->stands_in ? "the simulated log cannot be opened" : NULL;
     options->joins_callers = rejoin->stands_in || rejoin->former != NULL;
-    if (options->joins_callers && sim_is_slow(node->sim, OWN_ADDRESS_PART + node->address_id)) { /* its settings name nobody else */
+    if (options->joins_callers &&
+        sim_is_slow(node->sim, OWN_ADDRESS_PART + node->address_id)) { /* its settings name nobody else */
         start->joins[0] = start->members[0];
         options->joins_count = 1;
     }

@@ -48,13 +48,13 @@ static void restart(void *context, enum storage_part part, enum restart_cause ca
     }
     sim_trace(node->sim, node, SIM_TRACE_STORY, "starts again by itself: %s", reason);
     if (cause != RESTART_SUSPECTED && (cause == RESTART_LOST_WRITES || !was_hit(node, part))) {
-        sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 " wants to run without its sound %s: %s", node->id,
-                 part == STORAGE_PART_LOG ? "log" : "data", reason);
+        sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 " wants to run without its sound %s: %s",
+                 node->id, part == STORAGE_PART_LOG ? "log" : "data", reason);
     }
     failure->part = part;
     failure->is_damage = cause != RESTART_SUSPECTED ||
-                         (was_hit(node, part) && suspicion_confirm(&failure->suspicions[part], STORAGE_CORRUPT,
-                                                                   sim_node_clock_ms(node)));
+                         (was_hit(node, part) && suspicion_confirm(&failure->suspicions[part],
+                                                                   STORAGE_CORRUPT, sim_node_clock_ms(node)));
     node->hits.log_is_unreadable |= part == STORAGE_PART_LOG && failure->is_damage;
     node->restarts.is_restarting = node->silent = true;
     node->start_again_in_us = failure->is_damage ? RESTART_US : SUSPICION_PAUSE_MS * 1000;

@@ -53,7 +53,8 @@ static enum storage_status open_map(void *context, uint64_t hash_seed, struct ma
     node->map_generation = log_store_map_generation(node->log);
     const bool is_empty = !is_snapshot && sim_restarts_lacks_map(node);
     struct map_options options = {
-        .directory = data_directory_map_path(node->data, is_empty ? (uint64_t)INT64_MAX : node->map_generation),
+        .directory =
+            data_directory_map_path(node->data, is_empty ? (uint64_t)INT64_MAX : node->map_generation),
         .map_bytes = node->sim->knobs.map_kib << 10,
         .hash_seed = hash_seed,
         .buffer_bytes_max = node->sim->knobs.write_buffer_bytes,

@@ -19,8 +19,8 @@ enum { KEY_BYTES = sizeof SIM_MARKS_FIXED_KEY - 1, VALUE_BYTES = sizeof SIM_MARK
 struct sim_wrong_data {
     struct sim_node *node;
     bool is_on_disk;
-    uint64_t surplus;  /* of the wrong value's hash over the right one's */
-    uint64_t known_us; /* 0: the node does not know of it */
+    uint64_t surplus;     /* of the wrong value's hash over the right one's */
+    uint64_t known_us;    /* 0: the node does not know of it */
     uint64_t right_index; /* the value is right again in checkpoints from this entry on; 0: in none */
 };
 
@@ -103,7 +103,9 @@ bool sim_wrong_data_is_in(const struct sim_node *node)
 void sim_wrong_data_watch(struct sim_node *node)
 {
     struct sim_wrong_data *wrong = node->sim->wrong_data;
-    if (wrong != NULL && wrong->node == node && wrong->known_us == 0 && (node->replica->differs || (node->replica->scrub->map.damage == SCRUB_WHOLE && !node->replica->lacks_map))) {
+    if (wrong != NULL && wrong->node == node && wrong->known_us == 0 &&
+        (node->replica->differs ||
+         (node->replica->scrub->map.damage == SCRUB_WHOLE && !node->replica->lacks_map))) {
         wrong->known_us = node->sim->now_us;
     }
 }
@@ -136,7 +138,8 @@ bool sim_wrong_data_may_be_sent(const struct sim_node *node)
 {
     const struct sim_wrong_data *wrong = node->sim->wrong_data;
     return wrong == NULL || wrong->node != node || wrong->is_on_disk ||
-           (!sim_wrong_data_is_in(node) && map_durable_index(replica_map(node->replica)) >= wrong->right_index);
+           (!sim_wrong_data_is_in(node) &&
+            map_durable_index(replica_map(node->replica)) >= wrong->right_index);
 }
 
 void sim_wrong_data_end(struct sim *sim)

@@ -256,7 +256,10 @@ static void end_false_alarm(struct replica *replica)
 {
     if (needs_restart(replica)) {
         note_map(replica, MAP_NOTE_USABLE);
-        replica_stop_for_storage(replica, STORAGE_PART_MAP, STORAGE_CORRUPT, replica->scrub->map.met.text);
+        if (!replica->shutting_down) { /* otherwise it ends as it was asked to */
+            replica_stop_for_storage(replica, STORAGE_PART_MAP, STORAGE_CORRUPT,
+                                     replica->scrub->map.met.text);
+        }
     } else {
         step_back(replica);
     }
