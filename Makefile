@@ -34,7 +34,8 @@
 #   make module-suites  the JSON and Bloom filter tests of go-redis, rueidis and redis-py; needs Go 1.26
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
 #   make disk-faults
-#                   10,000 faults in the files of one node, and 300 with real servers that repair themselves
+#                   10,000 faults in the files of one node, and 300 with real servers that repair themselves; each kind of
+#                   system call fails; as root, full disks with Btrfs
 #   make troubles   planted troubles, which kvcli top and the web UI have to name; 5 minutes, as root
 #   make large      large values, reads and results on nodes of 2 GiB, beside Redis; 40 minutes
 #   make migration  imports at full size, and Sidekiq there and back; 15 minutes, 50 GB. SAMPLES=DIRECTORY adds RDB files

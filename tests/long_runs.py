@@ -18,7 +18,7 @@ PROGRAMS = TREE / "tests" / "applications" / "programs"
 QUEUE_TESTS = [f"tests/applications/test_{name}.py" for name in ("lost_replies", "consumer_groups", "queues", "asynq_suite")]
 STREAM_SUITES, MODULE_SUITES = (f"tests/applications/test_{name}_suites.py" for name in ("stream", "module"))
 OWN_NETWORK = ("unshare", "--net", "--map-root-user", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
-DISK_FAULTS = "tests/proofs/test_disk_faults.py"
+DISK_FAULTS = [f"tests/proofs/test_{name}.py" for name in ("disk_faults", "failing_calls", "full_btrfs")]
 TROUBLES = "tests/proofs/test_troubles.py"
 LARGE, MIGRATION, RANDOM_MOVES = (f"tests/proofs/test_{name}.py" for name in ("large_things", "migration", "random_moves"))
 CHART_TOOLS = os.environ.get("CHART_TOOLS", str(TREE / "build" / "chart-tools"))
@@ -94,16 +94,16 @@ def module_suites() -> None:
 def proofs() -> None:
     """failovers, little memory, cold data"""
     prepare("test", "programs")
-    pytest("-vs", "tests/proofs", f"--ignore={MIGRATION}", f"--ignore={LARGE}", f"--ignore={DISK_FAULTS}", f"--ignore={TROUBLES}")
+    pytest("-vs", "tests/proofs", *(f"--ignore={path}" for path in (MIGRATION, LARGE, *DISK_FAULTS, TROUBLES)))
 
 
 def disk_faults() -> None:
-    """10,000 faults in the files of one node, and 300 with real servers"""
+    """10,000 faults in the files of one node, and 300 with real servers; system calls that fail; full disks with Btrfs"""
     programs = ["build/tests/test_commands_damaged_map", "build/tests/test_storage_damaged_log"]
-    prepare("test", "programs", *programs)
+    prepare("disk-faults", "programs", *programs)
     for program in programs:
         step(program, KVD_TEST_FAULTS="5000", TMPDIR="/dev/shm")
-    pytest("-vs", DISK_FAULTS)
+    pytest("-vs", *DISK_FAULTS)
 
 
 def troubles() -> None:

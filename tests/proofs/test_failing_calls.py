@@ -1,0 +1,66 @@
+"""Each kind of system call on a node's files fails, and mapped pages give SIGBUS. A failure that passes costs no file and no
+write. After one that stays, the node repairs itself or says why it cannot."""
+
+import collections
+import os
+import traceback
+from concurrent.futures import ProcessPoolExecutor
+
+import pytest
+
+from failing_calls import FailingCluster, long_faults, passing_faults
+from failing_disk import library
+from seeds import seeded_random
+
+FAULTS_OF_CLUSTER = 12
+BAD_BLOCKS = [*((place, moment) for place in ("kept file", "log/data.mdb", "map-1/data.mdb", "head of log/data.mdb", "head of map-1/data.mdb")
+                for moment in ("running", "start")),
+              ("journal", "start"), ("head of log/journal-*", "start")]  # only a start reads these
+
+
+def try_in_one_cluster(seed, method, cases):
+    """An outcome for each case. Those after a failure get a new cluster."""
+    outcomes = []
+    try:
+        with FailingCluster(seed) as cluster:
+            cluster.failed = True  # keeps the logs
+            for case in cases:
+                outcomes.append(getattr(cluster, method)(*case))
+            cluster.verify(newest=None)
+            cluster.failed = False
+    except Exception:
+        done = outcomes[:len(cases) - 1]
+        failure = f"failed: {', '.join(map(str, cases[len(done)]))}; logs: {os.path.basename(cluster.directory)}\n{traceback.format_exc(-2)}"
+        rest = cases[len(done) + 1:]
+        return [*done, failure, *(try_in_one_cluster(seed, method, rest) if rest else [])]
+    return outcomes
+
+
+def try_all(method, cases, of_cluster=1):
+    random = seeded_random()
+    random.shuffle(cases)
+    library()
+    with ProcessPoolExecutor(4 * os.cpu_count()) as pool:
+        jobs = [pool.submit(try_in_one_cluster, random.randrange(1 << 32), method, cases[first:first + of_cluster])
+                for first in range(0, len(cases), of_cluster)]
+        outcomes = collections.Counter(outcome for job in jobs for outcome in job.result())
+    print(*(f"{count:4} {outcome}" for outcome, count in outcomes.most_common()), sep="\n")
+    assert not any(outcome.startswith("failed") for outcome in outcomes)
+
+
+@pytest.mark.seconds(1800)
+def test_failures_that_pass():
+    try_all("try_passing", [(fault,) for fault in passing_faults()], FAULTS_OF_CLUSTER)
+
+
+def test_blocks_that_no_node_can_read_for_a_long_time():
+    try_all("try_passing", [(fault,) for fault in long_faults()])
+
+
+def test_a_block_that_stays_unreadable():
+    try_all("try_bad_block", [(place, moment, leads) for place, moment in BAD_BLOCKS for leads in (False, True)])
+
+
+def test_a_disk_that_is_dead():
+    try_all("try_dead_disk", [("open read write fsync fdatasync fallocate stat access mkdir rename unlink opendir readdir page",),
+                              ("write fsync fdatasync fallocate",)])
