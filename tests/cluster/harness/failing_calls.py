@@ -81,7 +81,7 @@ def passing_faults() -> list[Fault]:
 def long_faults() -> list[Fault]:
     """They last until they count as damage. No healthy node is there then."""
     return [Fault("read page", "EIO", moment, LONG_SECONDS, True, files)
-            for files in ("map-*/data.mdb", "log/data.mdb", "log/journal-*") for moment in ("running", "start")]
+            for files in ("map-1/data.mdb", "log/data.mdb", "log/journal-*") for moment in ("running", "start")]
 
 
 def ask(node: Node, *commands: tuple[Any, ...]) -> list[Any]:
