@@ -206,7 +206,7 @@ $(call folder,server/replica/session/scripts,storage/format storage/map protocol
 $(call folder,server/replica/session/local,storage/map protocol streams view commands commands/node commands/table waiters shared \
 	members channels disk entries session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking \
 	session/lanes session/scripts)
-$(call folder,server/replica/session/reads,raft storage/format storage/map protocol commands commands/node commands/transactions \
+$(call folder,server/replica/session/reads,raft storage/format storage/map storage protocol commands commands/node commands/transactions \
 	gateways shared members channels disk entries session/queue session/pubsub session/blocking session/auth session/tracking \
 	session/scripts session/local)
 $(call folder,server/replica/session/request,storage/map protocol rdb commands commands/feeds commands/cost commands/transactions \

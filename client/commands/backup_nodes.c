@@ -147,7 +147,7 @@ static bool is_repairing(const struct cluster_status_node *node)
     const enum node_view_repair repair = node->status.repair;
 
     return node->reachable &&
-           (strcmp(node_view_repair_name(repair), "checking") == 0 ||
+           (repair == NODE_VIEW_CHECKING ||
             (node->status.leader_id != 0 && (repair == NODE_VIEW_COPYING || repair == NODE_VIEW_REJOINING)));
 }
 

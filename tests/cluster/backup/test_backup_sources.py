@@ -18,10 +18,13 @@ from left_behind import fill
 
 SETTINGS = {**STEADY, "scrub-rate": 0, "disk-reserve": "1MiB"}
 KEYS = 1000
+MARK = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ"  # compression leaves it as it is
 
 
 def filled(cluster):
-    fill(cluster.wait_for_leader(), KEYS)
+    leader = cluster.wait_for_leader()
+    fill(leader, KEYS)
+    assert leader.command("SET", "key:777", MARK) == "OK"
     cluster.wait_until_equal()
     assert all(node.command("SAVE") == "OK" for node in cluster.nodes)
     return cluster
@@ -30,7 +33,7 @@ def filled(cluster):
 def damage(*nodes):
     """Nobody has found it yet."""
     for node in nodes:
-        flip(node, max(Path(node.directory).glob("map-*")).name, b"kkey:777\x01\x01")
+        flip(node, max(Path(node.directory).glob("map-*")).name, MARK)
 
 
 def verified(path):
@@ -135,6 +138,5 @@ def test_an_archive_waits_for_its_only_node_while_that_cannot_read_its_log(tmp_p
         flip(node, "log", b"the archive lacks this write")
         with Archive(cluster.nodes, tmp_path / "archive", "--from", node.address) as archive:
             archive.wait_for(lambda: "cannot read its log" in archive.text(), "the refusal")
-            node.kill9()
-            node.start({"scrub-rate": "64MiB", "scrub-pause": "200ms"})
+            wait_until(lambda: "event=repaired " in node.last_log(), 60, "the repair, which no scrub has asked for")
             archive.wait_for_entry(write(cluster, "SET", "k", "v")[0])

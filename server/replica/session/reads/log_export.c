@@ -23,7 +23,9 @@
 #include "long_reads.h"
 #include "minimum.h"
 #include "replica_state.h"
+#include "scrub.h"
 #include "statistics.h"
+#include "suspicion.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -95,6 +97,9 @@ bool log_export_is_ready(struct replica_client *client, uint64_t first)
 
 void log_export_on_read(struct replica *replica, struct disk_job *job)
 {
+    if (suspicion_is_raised_by(job->status) && !replica->stopping) {
+        scrub_check_log(replica, job->error.text, job->read.first_index);
+    }
     job->export->is_done = true;
     if (job->export->is_abandoned) {
         free_read(job->export);
@@ -197,8 +202,7 @@ void log_export_answer(struct replica_client *client, uint64_t number, int64_t b
     struct reply reply = {&bytes, client->info.protocol};
     note_archive(client, behind_ms);
     client->log_export->answered_ms = replica->wall_clock_ms;
-    if (replica->lacks_map ||
-        (read->job != NULL && read->job->status != STORAGE_OK)) { /* the scrub will report the damage */
+    if (replica->lacks_map || (read->job != NULL && read->job->status != STORAGE_OK)) {
         reply_error(&reply, "ERR this node cannot read its log: ask another one");
     } else {
         write_reply(replica, read, &reply);
