@@ -146,6 +146,7 @@ $(call folder,storage/tables,storage/format storage/lmdb)
 $(call folder,storage/map,storage/format storage/buffer storage/lmdb storage/compression storage/tables)
 $(call folder,storage,storage/format storage/lmdb storage/log storage/map)
 $(call folder,storage/compaction,storage/format storage/lmdb storage/map)
+$(call folder,storage/salvage,storage/format storage/buffer storage/lmdb storage/log storage/compression storage/map)
 $(call folder,server/common/protocol,storage/format)
 $(call folder,server/common/collections,storage/format protocol)
 $(call folder,server/common/streams,protocol collections)
@@ -212,19 +213,20 @@ $(call folder,server/replica/session/reads,raft storage/format storage/map stora
 $(call folder,server/replica/session/request,storage/map protocol rdb commands commands/feeds commands/cost commands/transactions \
 	commands/table rights waiters shared members channels disk entries session/queue session/pubsub session/blocking session/sentinel \
 	session/auth session/tracking session/lanes session/scripts session/local session/reads)
-$(call folder,server/replica/turn,storage/format storage/map waiters shared members channels disk entries session/queue session/auth \
-	session/scripts session/local session/reads session/request)
+$(call folder,server/replica/turn,storage/format storage/map storage/salvage commands commands/keys commands/feeds commands/transactions \
+	gateways waiters shared members channels disk entries session/queue session/auth session/scripts session/local session/reads session/request)
 $(call folder,server/runtime/http,protocol view load commands commands/metrics shared members)
 $(call folder,server/runtime/system,view messages shared)
 $(call folder,server/runtime/bus,storage/format storage/map storage tls view messages shared system)
 $(call folder,server/runtime/clients,storage protocol collections rdb tls commands shared system)
 $(call folder,server/runtime/settings,storage/format storage/log protocol tls view commands shared system bus)
-$(call folder,server/runtime/node,storage/format storage/lmdb storage/log storage protocol tls view commands shared members http system bus \
-	clients settings)
+$(call folder,server/runtime/node,storage/format storage/lmdb storage/log storage/map storage storage/salvage protocol tls view commands shared \
+	members http system bus clients settings)
+$(call folder,server/runtime/salvage,storage/format storage storage/salvage turn settings node)
 $(call folder,server/gateway/core,storage/format protocol collections view commands commands/types commands/keys commands/node \
 	commands/transactions waiters plan)
 $(call folder,server/gateway/process,storage/format protocol tls view http system clients settings gateway/core)
-$(call folder,server,storage/format system settings node gateway/process)
+$(call folder,server,storage/format system settings node salvage gateway/process)
 $(call folder,client/cluster,protocol tls)
 $(call folder,client/words,protocol tls client/cluster)
 $(call folder,client/commands,storage/format protocol collections view client/cluster client/words)

@@ -3,14 +3,17 @@
 
 #include "gateway_main.h"
 #include "offline.h"
+#include "offline_salvage.h"
 
 #include <string.h>
 
 static const struct subcommand commands[] = {
     {"restore", "FILE | ARCHIVE [--until TIME | --before ENTRY] --data DIRECTORY [settings]",
      "makes a backup or an archive the data of a new cluster of one node, and ends", offline_restore},
-    {"force-new-cluster", "[--accept-data-loss] [settings]",
+    {"force-new-cluster", "[--from FOLDER] [--accept-data-loss] [settings]",
      "the majority is lost for good: makes this node a cluster of its own", offline_force_new_cluster},
+    {"salvage", "FILE [--from FOLDER] [settings]",
+     "writes a backup of all that is sound in a damaged node, and lists the rest", offline_salvage},
     {"check", "[--json] [settings]", "says whether this machine is fit for a node", offline_check},
     {"new-ca", "CERT-FILE KEY-FILE", "makes a certificate authority for a cluster", offline_new_authority},
     {"gateway", "--nodes HOST:PORT,... [settings]",

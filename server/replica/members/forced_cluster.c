@@ -181,6 +181,7 @@ enum storage_status forced_cluster_examine(struct log_store *log, const struct m
     }
     status = find_membership(log, meta, found, error);
     if (status == STORAGE_OK) {
+        found->is_empty = found->membership.voters_count == 0;
         status = check_membership(found, error);
     }
     return status != STORAGE_OK ? status : check_entries(log, meta, found, error);

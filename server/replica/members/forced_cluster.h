@@ -33,6 +33,7 @@ struct forced_cluster {
     uint64_t commit;                   /* as far as it knows; more may be committed */
     uint64_t applied, key_count;       /* of the map on disk */
     uint64_t complete_ms; /* Unix time: it has every write that was acknowledged before. 0: it has no write */
+    bool is_empty;        /* it was added to a cluster, but nothing has come. Then it is refused */
 };
 
 /* Reads and checks everything that is needed, also each entry that the map has not applied.

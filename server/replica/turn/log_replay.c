@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "apply.h"
 #include "creation.h"
+#include "log_replay_internal.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "replicated_tables.h"
@@ -14,11 +15,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-
-struct log_replay {
-    struct replica *replica;
-    enum replica_exit stopped_with;
-};
 
 static void note_stop(void *context, enum replica_exit code, const char *reason)
 {

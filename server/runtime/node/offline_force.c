@@ -1,141 +1,152 @@
 /* offline_force.c: `kvd force-new-cluster`: shows what a survivor has and what would be lost; with the word
  * that the operator has to add, makes it a cluster of its own (forced_cluster.h).
  *
+ * The survivor may also be a folder of files that the node has given up (old_files.h).
+ *
  * It is given the settings that the node is started with: they say which directory, and whose it must be.
  */
 #include "offline.h"
 
+#include "allocate.h"
 #include "clock.h"
-#include "config.h"
 #include "data_directory.h"
-#include "forced_cluster.h"
-#include "repair_record.h"
+#include "offline_survivor.h"
+#include "old_files.h"
 #include "startup.h"
 #include "storage_error.h"
+#include "storage_file.h"
 #include "time_text.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 
 static const char CONSENT[] = "--accept-data-loss";
 
-/* What is open while it goes on. */
 struct forcing {
+    struct config *config;
+    const char *from; /* the folder that the operator has chosen; NULL: none */
     struct data_directory *directory;
-    struct log_store *log;
-    struct map *map;
+    struct repair_record repairs;
+    struct old_folders folders;
+    struct survivor live;
+    struct survivor old;    /* the best of the old folders; without a folder: there is none */
+    struct survivor failed; /* the last of them that is damaged, or else the last that has failed; the same */
+    struct survivor next;
 };
+
+static bool is_damage(enum storage_status status)
+{
+    return status == STORAGE_CORRUPT || status == STORAGE_UNREADABLE;
+}
 
 /* The usual advice about damage needs a majority, which is gone. */
 static int fail(const char *where, const char *text, enum storage_status status)
 {
     const struct storage_error found = storage_without_advice(text);
-    (void)fprintf(stderr, "kvd: force-new-cluster: %s%s%s. %sNothing was changed.\n", where,
-                  where[0] == '\0' ? "" : ": ", found.text,
-                  status == STORAGE_CORRUPT ? "Use another surviving node, or restore a backup. " : "");
-    return (int)replica_exit_at_start(status);
+    /* A sentence of the storage names the place itself. */
+    const bool has_place = strncmp(text, where, strlen(where)) == 0;
+    (void)fflush(stdout);
+    (void)fprintf(stderr, "kvd: force-new-cluster: %s%s%s. %sNothing was changed.\n", has_place ? "" : where,
+                  has_place ? "" : ": ", found.text,
+                  is_damage(status)
+                      ? "Use another surviving node, restore a backup, or save the sound keys with "
+                        "kvd salvage FILE. "
+                      : "");
+    return is_damage(status) ? REPLICA_EXIT_CORRUPT : REPLICA_EXIT_START;
 }
 
-/* ---- opening ------------------------------------------------------------------------------------- */
+/* ---- what there is ------------------------------------------------------------------------------- */
 
 /* Opening would make a directory, and a log in it, where there is none. */
-static bool is_there(const char *data)
+static enum storage_status open_directory(struct forcing *forcing, struct storage_error *error)
 {
-    char path[4200];
-    (void)snprintf(path, sizeof path, "%s/log/data.mdb", data);
-    return access(path, F_OK) == 0;
+    static const char *const SIGNS[] = {"log/data.mdb", REPAIR_RECORD_FILE, REPAIR_OLD_FILES};
+    const char *data = forcing->config->data;
+    enum storage_status status = STORAGE_OK;
+    bool is_there = false;
+    for (size_t i = 0; i < sizeof SIGNS / sizeof *SIGNS && status == STORAGE_OK && !is_there; i++) {
+        char *path = allocate_format("%s/%s", data, SIGNS[i]);
+        status = storage_find(path, &is_there, error);
+        free(path);
+    }
+    if (status == STORAGE_OK && !is_there) {
+        return storage_fail(error, STORAGE_INCOMPATIBLE,
+                            "there is no data of a node here; see the setting data");
+    }
+    status = status != STORAGE_OK ? status : data_directory_open(data, &forcing->directory, error);
+    status = status != STORAGE_OK ? status : repair_record_read(data, &forcing->repairs, error);
+    /* A move that a crash has interrupted leaves log and map in two places. Any start finishes it, too. */
+    status = status != STORAGE_OK ? status : repair_record_move_files(data, &forcing->repairs, error);
+    return status != STORAGE_OK ? status : old_files_list(data, &forcing->folders, error);
 }
 
-/* `hash_seed` counts if the file has lost all its content. */
-static enum storage_status open_map(const struct config *config, struct forcing *forcing, uint64_t hash_seed,
-                                    struct storage_error *error)
+static bool follows_disk(const struct forcing *forcing)
 {
-    const struct map_options options = {
-        .directory = data_directory_map_path(forcing->directory, log_store_map_generation(forcing->log)),
-        .map_bytes = (size_t)config->data_map_bytes,
-        .hash_seed = hash_seed,
-        .buffer_bytes_max = (size_t)config->write_buffer_bytes,
-    };
-    if (access(options.directory, F_OK) != 0) {
-        (void)snprintf(error->text, sizeof error->text, "%s, which the log names, is not there",
-                       options.directory);
-        return STORAGE_CORRUPT;
-    }
-    return map_open(&options, &forcing->map, error);
+    return forcing->config->set_id == 0 ||
+           repair_record_has_other_id(&forcing->repairs, forcing->config->set_id);
 }
 
-/* A log that has lost its content looks unused, too. Then the map shows that it was used. */
-static enum storage_status refuse_unused_log(const struct config *config, struct forcing *forcing,
-                                             struct storage_error *error)
+static void examine(const struct forcing *forcing, const char *old_folder, struct raft_entry_id wanted_after,
+                    struct survivor *survivor)
 {
-    const char *map = data_directory_map_path(forcing->directory, log_store_map_generation(forcing->log));
-    const enum storage_status status =
-        access(map, F_OK) == 0 ? open_map(config, forcing, 0, error) : STORAGE_OK;
-    if (status != STORAGE_OK) {
-        return status;
+    const struct survivor_order order = {forcing->config, &forcing->repairs, old_folder, wanted_after};
+    offline_survivor_examine(&order, survivor);
+    const uint64_t node_id = survivor->found.identity.node_id;
+    if (node_id != 0 && node_id != forcing->config->id && !follows_disk(forcing)) {
+        survivor->is_empty = false;
+        survivor->status =
+            storage_fail(&survivor->error, STORAGE_INCOMPATIBLE,
+                         "it belongs to node %" PRIu64 ", and by the settings this is node %" PRIu64
+                         ": give the settings with which the node is started",
+                         node_id, forcing->config->id);
     }
-    const uint64_t applied_index = forcing->map == NULL ? 0 : map_get_meta(forcing->map)->applied_index;
-    if (applied_index > 0) {
-        (void)snprintf(error->text, sizeof error->text,
-                       "the map has applied entry %" PRIu64 ", but the log belongs to no cluster",
-                       applied_index);
-        return STORAGE_CORRUPT;
-    }
-    (void)snprintf(error->text, sizeof error->text,
-                   "it belongs to no cluster: nothing was ever written that could be lost");
-    return STORAGE_INCOMPATIBLE;
 }
 
-static enum storage_status open_all(struct config *config, struct forcing *forcing,
-                                    struct forced_cluster *found, struct storage_error *error)
+static void print_folder(const struct survivor *survivor, const char *title)
 {
-    struct repair_record repairs;
-    enum storage_status status = data_directory_open(config->data, &forcing->directory, error);
-    status = status != STORAGE_OK ? status : repair_record_read(config->data, &repairs, error);
-    if (status != STORAGE_OK) {
-        return status;
+    const struct forced_cluster *found = &survivor->found;
+    if (survivor->status == STORAGE_OK) {
+        (void)printf("%s %s: node %" PRIu64 ", ends at entry %" PRIu64 " of term %" PRIu64 "\n", title,
+                     survivor->folder, found->identity.node_id, found->last.index, found->last.term);
+    } else if (survivor->is_empty) {
+        (void)printf("%s %s: no data\n", title, survivor->folder);
+    } else {
+        (void)printf("%s %s: cannot be used: %s\n", title, survivor->folder,
+                     storage_without_advice(survivor->error.text).text);
     }
-    const struct log_store_options options = {
-        .directory = data_directory_log_path(forcing->directory),
-        .map_bytes = (size_t)config->log_map_bytes,
-        .node_id = repair_record_has_other_id(&repairs, config->set_id) ? 0 : config->set_id};
-    bool is_known = false;
-    status = log_store_open(&options, &forcing->log, error);
-    if (status == STORAGE_OK) {
-        status = log_store_read_identity(forcing->log, &found->identity, &is_known, error);
-    }
-    if (status == STORAGE_OK && is_known && options.node_id == 0) {
-        config_follow_disk(config, &found->identity, false);
-    }
-    if (status == STORAGE_OK && is_known && found->identity.node_id != config->id) {
-        (void)snprintf(error->text, sizeof error->text,
-                       "it belongs to node %" PRIu64 ", and by the settings this is node %" PRIu64
-                       ": give the settings with which the node is started",
-                       found->identity.node_id, config->id);
-        status = STORAGE_INCOMPATIBLE;
-    }
-    if (status == STORAGE_OK && config->replica.self_repair &&
-        repairs.bad_map == log_store_map_generation(forcing->log)) {
-        status = storage_fail(error, STORAGE_CORRUPT, "its data was found damaged, and is not repaired yet");
-    }
-    if (status == STORAGE_OK && is_known && found->identity.formation == LOG_FORMATION_FORMED) {
-        status = open_map(config, forcing, found->identity.cluster_id[0], error);
-    } else if (status == STORAGE_OK && !is_known && data_directory_has_map(forcing->directory)) {
-        status = storage_fail(error, STORAGE_CORRUPT, "it has data, but its log is empty");
-    } else if (status == STORAGE_OK) {
-        status = refuse_unused_log(config, forcing, error);
-    }
-    return status != STORAGE_OK ? status : forced_cluster_examine(forcing->log, forcing->map, found, error);
 }
 
-static void close_all(struct forcing *forcing)
+/* Of those that reach further than the files in use, or the one that the operator has named. */
+static void find_best_old(struct forcing *forcing)
 {
-    map_close(forcing->map);
-    log_store_close(forcing->log);
-    data_directory_close(forcing->directory);
+    const struct survivor *live = &forcing->live;
+    struct survivor *next = &forcing->next;
+    const bool beats_live = live->status == STORAGE_OK && forcing->from == NULL;
+    struct raft_entry_id best = beats_live ? live->found.last : (struct raft_entry_id){0};
+    if (forcing->from == NULL) {
+        print_folder(live, "files in use");
+    }
+    for (uint32_t i = forcing->folders.count; i-- > 0;) {
+        const char *folder = forcing->folders.paths[i];
+        if (forcing->from != NULL && !old_files_is_named(forcing->config->data, folder, forcing->from)) {
+            continue;
+        }
+        examine(forcing, folder, best, next);
+        print_folder(next, "old files in");
+        const bool is_foreign =
+            beats_live && memcmp(next->found.identity.cluster_id, live->found.identity.cluster_id,
+                                 sizeof live->found.identity.cluster_id) != 0;
+        if (next->is_checked && next->status == STORAGE_OK && !is_foreign &&
+            offline_survivor_is_after(next->found.last, best)) {
+            forcing->old = *next;
+            best = next->found.last;
+        } else if (next->status != STORAGE_OK && (!next->is_empty || forcing->from != NULL) &&
+                   !is_damage(forcing->failed.status)) {
+            forcing->failed = *next;
+        }
+    }
+    (void)putchar('\n');
 }
 
 /* ---- telling ------------------------------------------------------------------------------------- */
@@ -173,10 +184,11 @@ static void print_others(const struct forced_cluster *found)
     }
 }
 
-static void print_found(const struct config *config, const struct forced_cluster *found)
+static void print_found(const struct survivor *survivor)
 {
+    const struct forced_cluster *found = &survivor->found;
     const struct log_identity *identity = &found->identity;
-    (void)printf("node %" PRIu64 ", data directory %s\n", identity->node_id, config->data);
+    (void)printf("node %" PRIu64 ", data directory %s\n", identity->node_id, survivor->folder);
     (void)printf("  cluster            %016" PRIx64 "%016" PRIx64 "\n", identity->cluster_id[0],
                  identity->cluster_id[1]);
     (void)printf("  this node is       %s\n", part_of(found));
@@ -222,6 +234,37 @@ static void print_what_it_means(const struct forced_cluster *found)
         "and of those\nthe one with the highest entry.\n");
 }
 
+static void print_warnings(const struct forcing *forcing, const struct survivor *survivor)
+{
+    if (survivor == &forcing->old) {
+        (void)printf("\nThe node has given these files up. All their entries, keys and indexes were checked "
+                     "now, and are\n"
+                     "sound. But they may have LOST WRITES that the node had acknowledged, or belong to a "
+                     "member that was\n"
+                     "REPLACED while the cluster went on. They become the node's files again.\n");
+    }
+    if (survivor == &forcing->live && forcing->repairs.forgetful_log != 0) {
+        (void)printf(
+            "\nOther members have told this node that it has LOST WRITES which it had acknowledged.\n");
+    }
+    if (survivor->is_marked && forcing->repairs.bad_map == survivor->map_generation) {
+        (void)printf("\nThe node has found this data damaged. All its entries, keys and indexes were checked "
+                     "now, and are\n"
+                     "sound. But if its log said that its digest differs from the others', it may hold WRONG "
+                     "VALUES, which\n"
+                     "no check of one node can show. Then prefer any other node, or a backup.\n");
+    }
+    if (is_damage(forcing->failed.status)) {
+        (void)printf("\nThe files in %s are damaged, and may reach further:\nkvd salvage FILE --from FOLDER "
+                     "saves their sound keys.\n",
+                     forcing->failed.folder);
+    }
+    if (forcing->folders.count > 0) {
+        (void)printf("\nAll other files are kept in %s/" OLD_FILES_SET_ASIDE ", until you remove them.\n",
+                     forcing->config->data);
+    }
+}
+
 static void print_done(const struct forced_cluster *found, const struct forced_cluster_order *order)
 {
     (void)printf("\nDone: node %" PRIu64 " is cluster %016" PRIx64 "%016" PRIx64
@@ -246,18 +289,71 @@ static const struct replica_member *own_address(const struct config *config)
     abort(); /* config_read() sees to it */
 }
 
-static int make(const struct config *config, struct forcing *forcing, const struct forced_cluster *found)
+/* The next start must neither move these files away, nor remove old ones that nothing has replaced. */
+static enum storage_status keep_live_files(struct forcing *forcing, struct storage_error *error)
+{
+    struct repair_record repairs = forcing->repairs;
+    repairs.logs_given_up = repairs.logs_moved;
+    repairs.is_put_off = 0;
+    if (forcing->live.is_marked) {
+        repairs.bad_map = repairs.damaged_map = 0;
+    }
+    const enum storage_status status = old_files_set_aside(forcing->config->data, error);
+    return status != STORAGE_OK || memcmp(&repairs, &forcing->repairs, sizeof repairs) == 0
+               ? status
+               : repair_record_store(forcing->config->data, &repairs, error);
+}
+
+static enum storage_status write_log(const struct forcing *forcing, const char *path,
+                                     const struct survivor *survivor,
+                                     const struct forced_cluster_order *order, struct storage_error *error)
+{
+    const struct log_store_options options = {.directory = path,
+                                              .map_bytes = (size_t)forcing->config->log_map_bytes};
+    struct log_store *log = NULL;
+    enum storage_status status = log_store_open(&options, &log, error);
+    status = status != STORAGE_OK ? status : forced_cluster_make(log, &survivor->found, order, error);
+    log_store_close(log);
+    return status;
+}
+
+/* The old log never becomes live as it is: a copy of it does, which is the new cluster's already. */
+static enum storage_status take_back(struct forcing *forcing, const struct forced_cluster_order *order,
+                                     struct storage_error *error)
+{
+    const struct config *config = forcing->config;
+    const struct old_files_return files = {.data = config->data,
+                                           .folder = forcing->old.folder,
+                                           .map_generation = forcing->old.map_generation,
+                                           .set_id = config->set_id,
+                                           .now_s = order->time_ms / 1000};
+    char *copy = old_files_copy_path(config->data);
+    enum storage_status status = old_files_copy_log(config->data, files.folder, error);
+    status = status != STORAGE_OK ? status : write_log(forcing, copy, &forcing->old, order, error);
+    status = status != STORAGE_OK ? status : old_files_take_back(&files, &forcing->repairs, error);
+    free(copy);
+    return status;
+}
+
+static int make(struct forcing *forcing, const struct survivor *survivor)
 {
     struct storage_error error = {0};
-    struct forced_cluster_order order = {.address = *own_address(config)};
+    if (follows_disk(forcing)) {
+        config_follow_disk(forcing->config, &survivor->found.identity, false);
+    }
+    struct forced_cluster_order order = {.address = *own_address(forcing->config)};
     startup_random(order.cluster_id, sizeof order.cluster_id);
     order.time_ms = clock_read_ms(CLOCK_REALTIME);
-    enum storage_status status = forced_cluster_make(forcing->log, found, &order, &error);
+    enum storage_status status =
+        survivor == &forcing->old ? take_back(forcing, &order, &error) : keep_live_files(forcing, &error);
+    if (status == STORAGE_OK && survivor == &forcing->live) {
+        status = write_log(forcing, data_directory_log_path(forcing->directory), survivor, &order, &error);
+    }
     if (status == STORAGE_OK) {
-        print_done(found, &order);
+        print_done(&survivor->found, &order);
         return REPLICA_EXIT_OK;
     }
-    if (status == STORAGE_FULL) {
+    if (status == STORAGE_FULL && forcing->folders.count == 0) {
         return fail("", error.text, status);
     }
     (void)fprintf(stderr, "kvd: force-new-cluster: %s. Ask again without %s to see what came of it.\n",
@@ -265,32 +361,73 @@ static int make(const struct config *config, struct forcing *forcing, const stru
     return REPLICA_EXIT_DISK;
 }
 
-static int force(struct config *config, bool consents)
+/* Old files take the place of others that have data only if the operator names them. */
+static int ask_for_choice(const struct forcing *forcing)
 {
-    struct forcing forcing = {0};
-    struct forced_cluster found = {0};
-    struct storage_error error = {0};
-    int code;
-    if (!is_there(config->data)) {
-        return fail(config->data, "there is no data of a node here; see the setting data",
-                    STORAGE_INCOMPATIBLE);
-    }
-    enum storage_status status = open_all(config, &forcing, &found, &error);
-    if (status != STORAGE_OK) {
-        /* A sentence of the storage names the place itself. */
-        bool names_place = strncmp(error.text, config->data, strlen(config->data)) == 0;
-        code = fail(names_place ? "" : config->data, error.text, status);
+    if (forcing->live.status == STORAGE_OK) {
+        (void)printf("The old files reach further than those in use. But the node has given them up: they "
+                     "may have lost\n"
+                     "writes, or belong to a member that was replaced. Choose one:\n  --from %s\n",
+                     forcing->live.folder);
     } else {
-        print_found(config, &found);
-        print_what_it_means(&found);
-        if (consents) {
-            code = make(config, &forcing, &found);
-        } else {
-            (void)printf("\nNothing was changed. To do it, add %s.\n", CONSENT);
-            code = REPLICA_EXIT_USAGE;
-        }
+        (void)printf("The files in use are damaged: kvd salvage FILE saves their sound keys. The old files "
+                     "are sound, but\n"
+                     "may lack much. To take those:\n");
     }
-    close_all(&forcing);
+    (void)printf("  --from %s\n\nNothing was changed.\n", forcing->old.folder);
+    return REPLICA_EXIT_USAGE;
+}
+
+static int decide(struct forcing *forcing, bool consents)
+{
+    const char *data = forcing->config->data;
+    const struct survivor *live = &forcing->live;
+    const bool names_old = forcing->from != NULL && !old_files_is_named(data, data, forcing->from);
+    if (!names_old) {
+        examine(forcing, NULL, (struct raft_entry_id){0}, &forcing->live);
+    }
+    const bool has_choice = live->status == STORAGE_OK || live->is_empty || is_damage(live->status);
+    if (names_old || (forcing->from == NULL && forcing->folders.count > 0 && has_choice)) {
+        find_best_old(forcing);
+    }
+    if (forcing->old.folder != NULL && !names_old && !live->is_empty) {
+        return ask_for_choice(forcing);
+    }
+    const bool blames_old = forcing->failed.folder != NULL && (names_old || live->is_empty);
+    const struct survivor *chosen = forcing->old.folder != NULL ? &forcing->old
+                                    : blames_old                ? &forcing->failed
+                                                                : live;
+    if (names_old && chosen == live) {
+        return fail(forcing->from, "it is no folder of old files of this node", STORAGE_INCOMPATIBLE);
+    }
+    if (chosen->status != STORAGE_OK) {
+        return fail(chosen->folder, chosen->error.text, chosen->status);
+    }
+    print_found(chosen);
+    print_what_it_means(&chosen->found);
+    print_warnings(forcing, chosen);
+    if (consents) {
+        return make(forcing, chosen);
+    }
+    (void)printf("\nNothing was changed. To do it, add %s.\n", CONSENT);
+    return REPLICA_EXIT_USAGE;
+}
+
+static int force(struct config *config, const char *from, bool consents)
+{
+    struct forcing *forcing = allocate_zeroed(1, sizeof *forcing);
+    struct storage_error error = {0};
+    forcing->config = config;
+    forcing->from = from;
+    const enum storage_status status = open_directory(forcing, &error);
+    const int code =
+        status == STORAGE_OK ? decide(forcing, consents) : fail(config->data, error.text, status);
+    if (status == STORAGE_OK) {
+        (void)!old_files_remove_copy(config->data, &error);
+    }
+    old_files_deinit(&forcing->folders);
+    data_directory_close(forcing->directory);
+    free(forcing);
     return fflush(stdout) == 0 ? code : REPLICA_EXIT_START;
 }
 
@@ -312,16 +449,20 @@ static bool take_consent(int *count, char **arguments)
 
 int offline_force_new_cluster(int arguments_count, char **arguments, char *const *environment)
 {
-    static const char help[] = "kvd force-new-cluster [--accept-data-loss] [settings]\n\nFor a node whose "
-                               "cluster has lost its majority for "
-                               "good. Give it the settings that the node is started with:\nit looks into the "
-                               "data directory, tells what "
-                               "would be lost, and changes nothing unless --accept-data-loss is there.\n";
+    static const char help[] = "kvd force-new-cluster [--from FOLDER] [--accept-data-loss] [settings]\n\n"
+                               "For a node whose cluster has lost its majority for good. Give it the "
+                               "settings that the node is started with:\n"
+                               "it looks into the data directory, tells what would be lost, and changes "
+                               "nothing unless --accept-data-loss is\n"
+                               "there. It also offers the files that the node has moved to damaged/. --from "
+                               "chooses a folder of those, or the\n"
+                               "data directory itself.\n";
     struct config config;
     bool consents = take_consent(&arguments_count, arguments);
+    const char *from = offline_take_option("--from", &arguments_count, arguments);
     int code;
     if (offline_read_settings(&config, arguments_count, arguments, environment, help, &code)) {
-        code = force(&config, consents);
+        code = force(&config, from, consents);
         config_deinit(&config);
     }
     return code;

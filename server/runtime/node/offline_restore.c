@@ -176,29 +176,10 @@ static enum replica_exit restore_source(const char *source, struct archive_resto
     return code;
 }
 
-/* Takes `name` and its value out of the arguments. NULL: it is not among them. */
-static const char *take_option(const char *name, int *arguments_count, char **arguments)
-{
-    const size_t size = strlen(name);
-
-    for (int i = 1; i < *arguments_count; i++) {
-        const char *word = arguments[i];
-        if (strncmp(word, name, size) == 0 && (word[size] == '\0' || word[size] == '=')) {
-            const int taken = word[size] == '\0' && i + 1 < *arguments_count ? 2 : 1;
-            const char *value = taken == 2 ? arguments[i + 1] : word + size + (word[size] == '=');
-
-            *arguments_count -= taken;
-            memmove(&arguments[i], &arguments[i + taken], (size_t)(*arguments_count - i) * sizeof *arguments);
-            return value;
-        }
-    }
-    return NULL;
-}
-
 static bool take_moment(int *arguments_count, char **arguments, struct archive_restore *archive)
 {
-    const char *until = take_option("--until", arguments_count, arguments);
-    const char *before = take_option("--before", arguments_count, arguments);
+    const char *until = offline_take_option("--until", arguments_count, arguments);
+    const char *before = offline_take_option("--before", arguments_count, arguments);
     const char *problem = NULL;
     int64_t index = 0;
 
@@ -222,24 +203,6 @@ static bool take_moment(int *arguments_count, char **arguments, struct archive_r
     return problem == NULL;
 }
 
-/* The source comes before the settings, or after them. NULL: there is none. */
-static const char *take_source(int *arguments_count, char **arguments)
-{
-    const int last = *arguments_count - 1;
-    int at = 1;
-    if (last > 1 && strncmp(arguments[1], "--", 2) == 0) {
-        const char *before = arguments[last - 1];
-        at = strncmp(before, "--", 2) != 0 || strchr(before, '=') != NULL ? last : 1;
-    }
-    if (at > last || strncmp(arguments[at], "--", 2) == 0) {
-        return NULL;
-    }
-    const char *source = arguments[at];
-    memmove(&arguments[at], &arguments[at + 1], (size_t)(last - at) * sizeof *arguments);
-    *arguments_count = last;
-    return source;
-}
-
 int offline_restore(int arguments_count, char **arguments, char *const *environment)
 {
     static const char help[] =
@@ -254,7 +217,7 @@ int offline_restore(int arguments_count, char **arguments, char *const *environm
     if (!take_moment(&arguments_count, arguments, &archive)) {
         return REPLICA_EXIT_USAGE;
     }
-    const char *source = take_source(&arguments_count, arguments);
+    const char *source = offline_take_file(&arguments_count, arguments);
     if (!offline_read_settings(&config, arguments_count, arguments, environment, help, &code)) {
         return code;
     }
