@@ -172,6 +172,11 @@ enum storage_status old_files_remove_copy(const char *data, struct storage_error
     return remove_below(data, LOG_COPY, error);
 }
 
+enum storage_status old_files_remove_stand_in(const char *data, struct storage_error *error)
+{
+    return remove_below(data, REPAIR_STAND_IN, error);
+}
+
 enum storage_status old_files_copy_log(const char *data, const char *folder, struct storage_error *error)
 {
     char *copy = old_files_copy_path(data);
@@ -220,10 +225,8 @@ static enum storage_status give_up_live_files(const struct old_files_return *ord
     const uint64_t last_begun_s = repairs->begun_s[0];
     repairs->logs_given_up = repairs->logs_moved + 1;
     repairs->set_id = order->set_id;
-    repairs->is_put_off = 0;
     repairs->begun_s[0] = last_begun_s != 0 ? last_begun_s : order->now_s; /* it names the folder */
-    enum storage_status status =
-        remove_below(order->data, REPAIR_STAND_IN, error); /* or it would be the log */
+    enum storage_status status = old_files_remove_stand_in(order->data, error);
     status = status != STORAGE_OK ? status : repair_record_store(order->data, repairs, error);
     return status != STORAGE_OK ? status : repair_record_move_files(order->data, repairs, error);
 }

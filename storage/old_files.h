@@ -48,6 +48,10 @@ struct old_files_return {
 enum storage_status old_files_take_back(const struct old_files_return *order, struct repair_record *repairs,
                                         struct storage_error *error) STORAGE_MUST_CHECK;
 
+/* If a cluster has added the stand-in log, the next start would give up the live one for it. */
+enum storage_status old_files_remove_stand_in(const char *data,
+                                              struct storage_error *error) STORAGE_MUST_CHECK;
+
 /* Moves all folders of damaged/ to set-aside/. */
 enum storage_status old_files_set_aside(const char *data, struct storage_error *error) STORAGE_MUST_CHECK;
 

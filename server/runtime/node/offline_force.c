@@ -292,16 +292,14 @@ static const struct replica_member *own_address(const struct config *config)
 /* The next start must neither move these files away, nor remove old ones that nothing has replaced. */
 static enum storage_status keep_live_files(struct forcing *forcing, struct storage_error *error)
 {
-    struct repair_record repairs = forcing->repairs;
-    repairs.logs_given_up = repairs.logs_moved;
-    repairs.is_put_off = 0;
-    if (forcing->live.is_marked) {
-        repairs.bad_map = repairs.damaged_map = 0;
+    const char *data = forcing->config->data;
+    enum storage_status status = old_files_remove_stand_in(data, error);
+    status = status != STORAGE_OK ? status : old_files_set_aside(data, error);
+    if (status == STORAGE_OK && forcing->live.is_marked) {
+        forcing->repairs.bad_map = forcing->repairs.damaged_map = 0;
+        status = repair_record_store(data, &forcing->repairs, error);
     }
-    const enum storage_status status = old_files_set_aside(forcing->config->data, error);
-    return status != STORAGE_OK || memcmp(&repairs, &forcing->repairs, sizeof repairs) == 0
-               ? status
-               : repair_record_store(forcing->config->data, &repairs, error);
+    return status;
 }
 
 static enum storage_status write_log(const struct forcing *forcing, const char *path,

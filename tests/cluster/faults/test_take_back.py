@@ -121,6 +121,7 @@ def test_the_operator_chooses_if_old_files_reach_further(cluster, takes_old):
     code, said = force(node, CONSENT)
     assert code == ASKS and "reach further" in said and "--from" in said, said
     assert "not used" in salvage(node).said and salvage(node, "--from", "damaged/1-1").restored() == truth
+    shutil.copytree(Path(other.directory, "log"), Path(node.directory, "rejoin"))  # as a stand-in that a leader has added
     assert force(node, CONSENT, "--from", "elsewhere")[0] == 3
     assert force(node, CONSENT, "--from", "damaged/1-1" if takes_old else node.directory)[0] == EXIT_OK
     serves(node, truth if takes_old else earlier)
