@@ -124,14 +124,30 @@ static struct cluster_status_node *nodes_find_address(struct cluster_status_node
     return NULL;
 }
 
+/* One that waits to rejoin may have no id, or an outdated one. It stands for the member at its address. */
+static uint64_t find_id(const struct cluster_status_node *node, const struct cluster_status_node *authority)
+{
+    for (size_t i = 0; cluster_status_waits_to_rejoin(node) && i < authority->status.members_count; i++) {
+        if (endpoint_equal(&authority->status.members[i].address, &node->address)) {
+            return authority->status.members[i].id;
+        }
+    }
+    return node->id;
+}
+
 /* Copies what answered, once per node, from `asked` to the status. */
 static void status_take_reachable(struct cluster_status *status, const struct cluster_status_node *asked,
                                   size_t count)
 {
+    const struct cluster_status_node *authority = cluster_status_authority(asked, count);
     for (size_t i = 0; i < count; i++) {
-        bool known = cluster_status_find(status, asked[i].id) != NULL;
-        if (asked[i].reachable && !known && status->count < ENDPOINT_LIST_MAX) {
-            status->nodes[status->count++] = asked[i];
+        const uint64_t id = find_id(&asked[i], authority);
+        const struct cluster_status_node *known = cluster_status_find(status, id);
+        const bool is_new = known == NULL || (id == NODE_VIEW_NO_ID &&
+                                              strcmp(known->status.disk_id, asked[i].status.disk_id) != 0);
+        if (asked[i].reachable && is_new && status->count < ENDPOINT_LIST_MAX) {
+            status->nodes[status->count] = asked[i];
+            status->nodes[status->count++].id = id;
         }
     }
 }
@@ -170,7 +186,9 @@ static void status_add_members(struct cluster_status *status, struct cluster_sta
     }
     status_probe(missing, unasked, access, timeout_ms);
     for (size_t i = 0; i < count && status->count < ENDPOINT_LIST_MAX; i++) {
-        if (missing[i].reachable && missing[i].id != ids[i]) {
+        if (cluster_status_waits_to_rejoin(&missing[i])) {
+            missing[i].id = ids[i];
+        } else if (missing[i].reachable && missing[i].id != ids[i]) {
             snprintf(missing[i].error, sizeof missing[i].error, "node %llu answers at its address",
                      (unsigned long long)missing[i].id);
             missing[i].id = ids[i];

@@ -101,7 +101,7 @@ static void status_judge_digests(struct cluster_status *status)
             const struct cluster_status_node *b = &status->nodes[k];
             bool comparable = a->reachable && b->reachable && nodes_same_cluster(a, b) &&
                               a->status.applied_index == b->status.applied_index &&
-                              a->status.digest[0] != '\0';
+                              a->status.digest[0] != '\0' && !cluster_status_waits_to_rejoin(a);
             if (!comparable) {
                 continue;
             }
@@ -116,6 +116,12 @@ static void status_judge_digests(struct cluster_status *status)
             }
         }
     }
+}
+
+bool cluster_status_waits_to_rejoin(const struct cluster_status_node *node)
+{
+    return node != NULL && node->reachable && strcmp(node->status.role, "forming") == 0 &&
+           (node->status.repair == NODE_VIEW_WAITING || node->status.repair == NODE_VIEW_REJOINING);
 }
 
 static void node_set_state(struct cluster_status_node *node, bool troubled, const char *format, ...)
@@ -197,6 +203,8 @@ static void node_judge(struct cluster_status_node *node, const struct cluster_st
         node_set_state(node, false, "ok, as the leader hears");
     } else if (!node->reachable) {
         node_set_state(node, true, node->answered ? "gives no status: %s" : "unreachable: %s", node->error);
+    } else if (cluster_status_waits_to_rejoin(node)) {
+        node_set_state(node, true, "waits to be added again");
     } else if (!nodes_same_cluster(node, authority)) {
         node_set_state(node, true,
                        strcmp(node->status.role, "forming") == 0 ? "is no member"
@@ -276,7 +284,8 @@ static void view_add(struct node_view *view, const struct cluster_status *status
     const struct node_status_member *member = node_status_find_member(&authority->status, node->id);
     struct node_view_member *seen = &view->members[view->members_count++];
     seen->node_id = node->id;
-    seen->connected = node->reachable || node->answered || status_has_heard_of(status, authority, node->id);
+    seen->connected = !cluster_status_waits_to_rejoin(node) &&
+                      (node->reachable || node->answered || status_has_heard_of(status, authority, node->id));
     seen->is_leader = node->id == view->leader_id;
     seen->kind = member_kind(authority, member);
     seen->disk_known = member == NULL || strcmp(member->goal, "join") != 0;
@@ -326,7 +335,8 @@ static void status_fill_view(const struct cluster_status *status, const struct c
     view->wall_clock_ms = authority->status.wall_clock_ms;
     for (size_t i = 0; i < status->count && view->members_count < NODE_VIEW_MEMBERS_MAX; i++) {
         const struct cluster_status_node *node = &status->nodes[i];
-        if (node->id != 0 && (!node->reachable || nodes_same_cluster(node, authority))) {
+        if (node->id != 0 && (!node->reachable || cluster_status_waits_to_rejoin(node) ||
+                              nodes_same_cluster(node, authority))) {
             view_add(view, status, node, authority);
             view_add_lost_gateways(view, node);
         }
@@ -367,7 +377,9 @@ static void status_judge_whole(struct cluster_status *status, const struct clust
     }
     const struct votes votes = votes_count(view);
     status->has_majority = votes_margin(&votes) >= 0;
-    status->quorum = votes.all_voters > 0 ? votes_quorum(&votes) : status->members_count / 2 + 1;
+    status->quorum = votes.all_voters > 0 && !cluster_status_waits_to_rejoin(authority)
+                         ? votes_quorum(&votes)
+                         : status->members_count / 2 + 1;
     free(view);
 }
 
@@ -384,12 +396,14 @@ void cluster_status_judge(struct cluster_status *status)
         node->is_forgetful = authority != NULL && status_names_forgetful(status, authority, node->id);
         node_judge(node, status->leader, authority);
         status->members_up +=
-            node->is_behind_firewall || (node->reachable && nodes_same_cluster(node, authority));
+            node->is_behind_firewall ||
+            (node->reachable && nodes_same_cluster(node, authority) && !cluster_status_waits_to_rejoin(node));
         trouble = trouble || node->troubled;
     }
-    status->members_count = authority != NULL && authority->status.members_count > 0
-                                ? authority->status.members_count
-                                : status->count;
+    status->members_count =
+        authority != NULL && authority->status.members_count > 0 && !cluster_status_waits_to_rejoin(authority)
+            ? authority->status.members_count
+            : status->count;
     status_judge_whole(status, authority);
     status_judge_digests(status);
     if (authority == NULL) {

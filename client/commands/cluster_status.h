@@ -79,6 +79,8 @@ void cluster_status_try_read(struct cluster_status *status, const struct node_ac
  * answered. */
 const struct cluster_status_node *cluster_status_authority(const struct cluster_status_node *nodes,
                                                            size_t count);
+/* It had a damaged log. Until the cluster has added it again, it knows no cluster, and does not vote. */
+bool cluster_status_waits_to_rejoin(const struct cluster_status_node *node);
 /* NULL: no node has this id. */
 const struct cluster_status_node *cluster_status_find(const struct cluster_status *status, uint64_t id);
 /* It leads, as others say, but we are not let in, or do not trust it; NULL: there is no such node. */

@@ -61,16 +61,13 @@ static void cell_set_uptime(char *cell, uint64_t uptime_ms)
     }
 }
 
-/* With `id auto`, until the cluster has given the node one. */
-#define NO_ID_YET ((uint64_t)INT64_MAX)
-
 static void row_fill(struct row *row, const struct cluster_status_node *node, bool has_leader)
 {
     char name[ENDPOINT_TEXT_BYTES_MAX];
     for (size_t i = 0; i < COLUMNS_COUNT; i++) {
         snprintf(row->cells[i], CELL_BYTES_MAX, "-");
     }
-    if (node->id != 0 && node->id != NO_ID_YET) {
+    if (node->id != 0 && node->id != NODE_VIEW_NO_ID) {
         snprintf(row->cells[COLUMN_NODE], CELL_BYTES_MAX, "%" PRIu64, node->id);
     }
     if (node->address.port != 0) {
@@ -159,7 +156,8 @@ static void summary_append_denied(struct byte_buffer *line, const struct cluster
 static bool is_forming(const struct cluster_status *status)
 {
     for (size_t i = 0; i < status->count; i++) {
-        if (status->nodes[i].reachable && strcmp(status->nodes[i].status.role, "forming") == 0) {
+        if (status->nodes[i].reachable && strcmp(status->nodes[i].status.role, "forming") == 0 &&
+            !cluster_status_waits_to_rejoin(&status->nodes[i])) {
             return true;
         }
     }

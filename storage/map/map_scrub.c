@@ -426,48 +426,60 @@ static enum storage_status end_table(struct walk *walk, struct storage_error *er
     return status;
 }
 
-/* One altered key may hide its neighbours from a lookup. */
+/* A leaf that is out of order may be an old page. But one altered key has the same effect. */
 static bool has_altered_record(struct walk *walk, const struct lmdb_cursor *cursor)
 {
-    struct lmdb_leaf leaf;
+    const struct lmdb_path *path = &cursor->keys;
+    const uint8_t *page = path->tree.levels == 0 ? NULL : path->levels[path->tree.levels - 1].page;
+    struct lmdb_leaf leaf = {0};
     struct map_record record;
-    MDB_val key = cursor->key, value = cursor->value;
-    bool is_sound = codec_read_record(&walk->codec, &key, &value, &record);
+    MDB_val key, value;
 
-    if (lmdb_leaf_open(&leaf, cursor->key.mv_data, walk->store->page_bytes)) {
-        for (size_t i = 0; i < leaf.records_count && is_sound; i++) {
-            is_sound = !lmdb_leaf_get(&leaf, i, &key, &value) ||
-                       codec_read_record(&walk->codec, &key, &value, &record);
+    if (page != NULL && lmdb_leaf_open(&leaf, page + walk->store->page_bytes - 1, walk->store->page_bytes)) {
+        for (size_t i = 0; i < leaf.records_count; i++) {
+            if (lmdb_leaf_get(&leaf, i, &key, &value) &&
+                !codec_read_record(&walk->codec, &key, &value, &record)) {
+                return true;
+            }
         }
     }
-    return !is_sound;
+    return false;
 }
 
-static enum storage_status run(struct walk *walk, struct storage_error *error)
+static enum storage_status walk_table(struct walk *walk, struct lmdb_cursor *cursor,
+                                      struct storage_error *error)
 {
-    struct lmdb_cursor cursor;
     enum storage_status status = check_tree(walk, error);
     if (status != STORAGE_OK || (walk->slice->work_bytes > 0 && is_slice_over(walk))) {
         return status;
     }
-    int result = seek(walk, &cursor);
+    int result = seek(walk, cursor);
     while (result == 0) {
-        status = check(walk, &cursor.key, &cursor.value, error);
+        status = check(walk, &cursor->key, &cursor->value, error);
         if (status != STORAGE_OK) {
-            walk->slice->is_altered_key =
-                walk->progress->table == SCRUB_DATA && has_altered_record(walk, &cursor);
             return status;
         }
-        if (!remember(walk->progress, &cursor.key, &cursor.value)) {
+        if (!remember(walk->progress, &cursor->key, &cursor->value)) {
             return end_table(walk, error); /* the damage is reported, but there is no place to go on from */
         }
         status = check_tree(walk, error);
         if (status != STORAGE_OK || is_slice_over(walk)) {
             return status;
         }
-        result = lmdb_cursor_next(&cursor);
+        result = lmdb_cursor_next(cursor);
     }
     return result == MDB_NOTFOUND ? end_table(walk, error) : fail_lmdb(walk, result, error);
+}
+
+static enum storage_status run(struct walk *walk, struct storage_error *error)
+{
+    const bool is_in_data = walk->progress->table == SCRUB_DATA;
+    struct lmdb_cursor cursor = {0};
+    const enum storage_status status = walk_table(walk, &cursor, error);
+
+    walk->slice->is_altered_key =
+        status == STORAGE_CORRUPT && is_in_data && has_altered_record(walk, &cursor);
+    return status;
 }
 
 /* Each pass begins with the branches and the free pages. */

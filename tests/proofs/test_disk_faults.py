@@ -8,7 +8,7 @@ from pathlib import Path
 from control_groups import Limits
 from data_damage import flip
 from disk_faults import try_one_fault
-from kvd_cluster import Cluster, rounds, standalone
+from kvd_cluster import Cluster, rounds, standalone, wait_until
 
 
 def outcome_of(seed):
@@ -35,6 +35,7 @@ def test_a_node_of_256_mib_repairs_twice_as_much_data():
         assert node.command("SAVE", timeout=120) == "OK"
         flip(node, next(Path(node.directory).glob("map-*")).name, b"kkey:77\x01\x01")
         with standalone(node) as client:
-            assert client.command("GET", "key:77", timeout=300) == b"%01000d" % 77
-        assert node.status()["recent_repairs"] == 1
+            client.send("GET", "key:77")  # a long repair sends this client away
+            wait_until(lambda: node.status()["recent_repairs"] == 1, 300, "the repair")
+        assert node.read("GET", "key:77") == b"%01000d" % 77
         cluster.wait_until_equal()

@@ -144,7 +144,8 @@ static void judge_presence(struct judgement *judgement, const struct node_view *
     const uint64_t id = member->node_id;
     const char *reason = member->bus_problem != NULL ? member->bus_problem : "";
     const char *colon = reason[0] != '\0' ? ": " : "";
-    if (votes_reaches(member) || (view->formed && is_kind(member, "none"))) {
+    if (votes_reaches(member) || (view->formed && is_kind(member, "none")) ||
+        member->repair == NODE_VIEW_WAITING || member->repair == NODE_VIEW_REJOINING) {
         return;
     }
     if (!view->formed && strstr(reason, JUDGEMENT_NO_MEMBER) != NULL) {
@@ -203,13 +204,17 @@ static void judge_repair(struct judgement *judgement, const struct node_view *vi
 {
     const struct repair_words *words = &REPAIR_WORDS[member->repair];
     const char *found = words->tells_damage ? damage_of(view, member) : "";
+    char name[32] = "A node";
 
-    if (member->repair != NODE_VIEW_REPAIR_NONE) {
-        advise(complain(judgement, words->is_critical, words->code, member->node_id,
-                        "Node %" PRIu64 " %s%s%s.", member->node_id, words->what,
-                        found[0] == '\0' ? "" : ". Found: ", found),
-               "%s", words->advice);
+    if (member->repair == NODE_VIEW_REPAIR_NONE) {
+        return;
     }
+    if (member->node_id != NODE_VIEW_NO_ID) {
+        (void)snprintf(name, sizeof name, "Node %" PRIu64, member->node_id);
+    }
+    advise(complain(judgement, words->is_critical, words->code, member->node_id, "%s %s%s%s.", name,
+                    words->what, found[0] == '\0' ? "" : ". Found: ", found),
+           "%s", words->advice);
 }
 
 static void judge_damage(struct judgement *judgement, const struct node_view *view,

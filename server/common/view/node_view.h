@@ -15,6 +15,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* With `id auto`, until the cluster has given the node one. */
+#define NODE_VIEW_NO_ID ((uint64_t)INT64_MAX)
+
 /* What a node does about damage. */
 enum node_view_repair {
     NODE_VIEW_REPAIR_NONE,

@@ -300,7 +300,9 @@ static void go_on_aside(struct replica *replica, bool has_writes)
     } else if (repair->step == REPAIR_DRAINING) {
         drain(replica, has_writes);
     } else if (needs_copy(replica)) {
-        note_map(replica, replica->differs ? MAP_NOTE_DIFFERS : MAP_NOTE_DAMAGED);
+        if (replica->scrub->map.damage != SCRUB_SOUND && !replica->differs) {
+            note_map(replica, MAP_NOTE_DAMAGED);
+        }
         ask_for_copy(replica);
     }
 }

@@ -10,9 +10,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Shown for a node that has no id yet, and that no setting names. */
-#define STAND_IN_ID ((uint64_t)INT64_MAX)
-
 static bool has_same_address(const struct replica_member *a, const struct replica_member *b)
 {
     return a->bus_port == b->bus_port && strcmp(a->bus_host, b->bus_host) == 0;
@@ -33,7 +30,7 @@ void config_choose_id(struct config *config, struct config_errors *errors)
 {
     struct replica_member own = {0};
 
-    config->id = STAND_IN_ID;
+    config->id = NODE_VIEW_NO_ID;
     config->cluster_count = config->members_count;
     memcpy(config->cluster_members, config->members, sizeof config->members);
     if (!read_own_address(config, &own)) {
