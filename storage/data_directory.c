@@ -272,13 +272,6 @@ enum storage_status data_directory_find_map(const struct data_directory *directo
     return storage_visit_directory(directory->path, find_map, found, error);
 }
 
-bool data_directory_has_map(const struct data_directory *directory)
-{
-    bool found = false;
-    struct storage_error ignored;
-    return data_directory_find_map(directory, &found, &ignored) != STORAGE_OK || found;
-}
-
 static enum storage_status remove_other_map(void *context, const char *path, const char *name,
                                             struct storage_error *error)
 {
@@ -328,12 +321,4 @@ enum storage_status data_directory_find_fence(const struct data_directory *direc
     const enum storage_status status = storage_find(path, found, error);
     free(path);
     return status;
-}
-
-bool data_directory_is_fenced(const struct data_directory *directory)
-{
-    char *path = allocate_format("%s/" DATA_DIRECTORY_FENCE, directory->path);
-    const bool is_there = access(path, F_OK) == 0;
-    free(path);
-    return is_there;
 }

@@ -38,7 +38,6 @@ const char *data_directory_map_path(struct data_directory *directory, uint64_t g
 /* Is there a map, whatever its number? */
 enum storage_status data_directory_find_map(const struct data_directory *directory, bool *found,
                                             struct storage_error *error) STORAGE_MUST_CHECK;
-bool data_directory_has_map(const struct data_directory *directory);
 /* Removes every map but this one: left-overs of an unfinished snapshot. */
 enum storage_status data_directory_remove_other_maps(struct data_directory *directory, uint64_t generation,
                                                      struct storage_error *error) STORAGE_MUST_CHECK;
@@ -55,7 +54,6 @@ enum storage_status data_directory_fence(const struct data_directory *directory,
                                          struct storage_error *error) STORAGE_MUST_CHECK;
 enum storage_status data_directory_find_fence(const struct data_directory *directory, bool *found,
                                               struct storage_error *error) STORAGE_MUST_CHECK;
-bool data_directory_is_fenced(const struct data_directory *directory);
 
 /* Such as "ext4", or "unknown". */
 const char *data_directory_name_filesystem(const char *path);

@@ -25,4 +25,4 @@ def test_a_failure_that_passes_costs_no_file_and_no_write(fault):
 
 def test_a_node_with_a_block_that_stays_unreadable_repairs_itself():
     with FailingCluster() as cluster:
-        assert cluster.try_bad_block("kept file", "running", leads=True) == "new member"
+        assert cluster.try_bad_block("kept file", "running", leads=True) == "new copy"

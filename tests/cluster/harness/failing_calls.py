@@ -67,8 +67,9 @@ class Fault:
                 f"{'all nodes' if self.everywhere else 'one node'}")
 
     def may_end_node(self) -> bool:
+        """To open the map that a snapshot has brought counts as a start."""
         is_read = set(self.calls.split()) <= {*READS, "page"} and ("page" not in self.calls or self.files.endswith("data.mdb"))
-        return self.moment == "start" or not is_read
+        return self.moment != "running" or not is_read
 
 
 def passing_faults() -> list[Fault]:

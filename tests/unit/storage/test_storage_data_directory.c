@@ -264,19 +264,27 @@ static void a_path_may_be_relative_and_end_with_a_slash(void **state)
     assert_ok(storage_create_directory("/", &error), error);
 }
 
+static bool is_fenced(const struct data_directory *directory)
+{
+    struct storage_error error = {{0}};
+    bool found = false;
+    assert_ok(data_directory_find_fence(directory, &found, &error), error);
+    return found;
+}
+
 static void a_fence_stays_until_its_file_is_removed(void **state)
 {
     char *fence = temp_directory_join(*state, DATA_DIRECTORY_FENCE);
     struct data_directory *directory = NULL;
     struct storage_error error = {{0}};
     assert_ok(data_directory_open(*state, &directory, &error), error);
-    assert_false(data_directory_is_fenced(directory));
+    assert_false(is_fenced(directory));
     assert_ok(data_directory_fence(directory, &error), error);
     data_directory_close(directory);
     assert_ok(data_directory_open(*state, &directory, &error), error);
-    assert_true(data_directory_is_fenced(directory));
+    assert_true(is_fenced(directory));
     assert_int_equal(unlink(fence), 0);
-    assert_false(data_directory_is_fenced(directory));
+    assert_false(is_fenced(directory));
     assert_int_equal(mkdir(fence, 0700), 0); /* now it cannot be created */
     assert_int_equal(data_directory_fence(directory, &error), STORAGE_FAILED);
     assert_non_null(strstr(error.text, fence));
