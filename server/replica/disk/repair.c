@@ -73,7 +73,7 @@ static bool is_paused(const struct replica *replica)
 static bool can_get_copy(const struct replica *replica, uint64_t index)
 {
     return can_repair(replica) && repair_sources_find(replica, index, RAFT_NODE_NONE) != RAFT_NODE_NONE &&
-           !is_paused(replica);
+           !is_paused(replica) && !replica->repair->awaits_reading;
 }
 
 static void note_map(struct replica *replica, enum map_note note)
@@ -307,6 +307,20 @@ static void go_on_aside(struct replica *replica, bool has_writes)
     }
 }
 
+/* When the disks of all nodes come back, the first one that notices looks like a healthy source. So a block
+ * must still be unreadable after help has appeared. */
+static void follow_unreadable(struct replica *replica)
+{
+    struct repair *repair = replica->repair;
+    const struct scrub_part *part = replica->scrub->map.is_held ? &replica->scrub->map : &replica->scrub->log;
+
+    if (part->is_held && repair_sources_find(replica, 0, RAFT_NODE_NONE) == RAFT_NODE_NONE) {
+        repair->helpless_ms = replica->now_ms;
+    }
+    repair->awaits_reading =
+        part->is_held && part->is_unreadable && part->suspicion.last_ms <= repair->helpless_ms;
+}
+
 /* The copy must be as new as the moment of the verdict, so that it covers damaged entries. */
 static void follow_verdict(struct replica *replica)
 {
@@ -317,6 +331,7 @@ static void follow_verdict(struct replica *replica)
         scrub_note_damage(replica, &scrub->map, SCRUB_RECORDS, "its data differs from that of a majority");
         note_map(replica, MAP_NOTE_DIFFERS);
     }
+    follow_unreadable(replica);
     if (!needs_copy(replica)) {
         repair->index_min = repair->step == REPAIR_COPYING ? repair->index_min : 0;
         repair->retry_ms = repair->room_wanted_bytes = repair->failures_count = 0;
@@ -408,7 +423,7 @@ static void maybe_leave_log(struct replica *replica)
 {
     const struct replica_scrub *scrub = replica->scrub;
 
-    if (scrub->log.damage != SCRUB_WHOLE || !can_repair(replica) ||
+    if (scrub->log.damage != SCRUB_WHOLE || !can_repair(replica) || replica->repair->awaits_reading ||
         replica->now_ms - scrub->found_ms < REPAIR_NEWS_MS || !repair_sources_are_majority(replica) ||
         !membership_is_settled(replica) || members_find_replacement(&replica->membership->members) != NULL) {
         return;

@@ -38,12 +38,14 @@ struct repair {
     uint64_t unread_index, unread_ms; /* the last entry that could not be read, and when */
     uint64_t blocked_since_ms;        /* it is the next one to be applied; 0: it is not */
     uint64_t source, source_since_ms; /* the member that is asked */
-    uint64_t failed_loads_total;      /* as last seen */
-    uint32_t failures_count;          /* of copies, in a row */
-    uint64_t retry_ms;                /* no copy is tried before this, ... */
-    uint64_t room_wanted_bytes;       /* ... unless the disk has so much room; 0: it does not lack any */
-    bool is_in_doubt;                 /* as the log on disk says: see raft_doubt.h */
-    bool ends_doubt;                  /* the next write of the log says that it is over */
+    uint64_t helpless_ms; /* the last time that a block was unreadable, and no healthy member was there */
+    bool awaits_reading;  /* that block has not been read since */
+    uint64_t failed_loads_total; /* as last seen */
+    uint32_t failures_count;     /* of copies, in a row */
+    uint64_t retry_ms;           /* no copy is tried before this, ... */
+    uint64_t room_wanted_bytes;  /* ... unless the disk has so much room; 0: it does not lack any */
+    bool is_in_doubt;            /* as the log on disk says: see raft_doubt.h */
+    bool ends_doubt;             /* the next write of the log says that it is over */
 };
 
 /* In each turn without Raft. A node that keeps a damaged log shows why it is not added yet. */

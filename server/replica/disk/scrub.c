@@ -61,7 +61,7 @@ void scrub_note_damage(struct replica *replica, struct scrub_part *part, enum sc
     part->pass_found_damage = true;
     if (damage > part->damage) {
         say(replica, REPLICA_LOG_ERROR, "damage-found", found,
-            " advice=\"this node's disk altered what was written: check it, or replace the node\"");
+            " advice=\"this node's disk has failed: check it, and see kvcli status\"");
         part->damage = damage;
         part->found = storage_without_advice(found);
         replica->scrub->found_ms = replica->now_ms;

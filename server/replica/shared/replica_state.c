@@ -69,14 +69,14 @@ void replica_stop_for_damage(struct replica *replica, enum replica_exit code, co
 void replica_stop_for_storage(struct replica *replica, enum storage_part part, enum storage_status status,
                               const char *reason)
 {
-    if (status == STORAGE_CORRUPT) {
-        replica_try_restart(replica, part, RESTART_SUSPECTED, reason);
+    if (suspicion_is_raised_by(status)) { /* the start itself counts the blocks that it cannot read */
+        replica_try_restart(replica, status == STORAGE_CORRUPT ? part : STORAGE_PART_NONE, RESTART_SUSPECTED,
+                            reason);
+    }
+    if (status == STORAGE_CORRUPT && !replica->shutting_down) {
         replica_stop_for_damage(replica, REPLICA_EXIT_CORRUPT, reason);
     } else {
-        if (status == STORAGE_UNREADABLE) { /* the start reads the same bytes, and judges them */
-            replica_try_restart(replica, STORAGE_PART_NONE, RESTART_SUSPECTED, reason);
-        }
-        replica_stop(replica, REPLICA_EXIT_DISK, reason);
+        replica_stop(replica, REPLICA_EXIT_DISK, storage_without_advice(reason).text);
     }
 }
 

@@ -92,14 +92,20 @@ static struct self_repair_failure *take_failure(void)
     return &failure;
 }
 
+static _Noreturn void restart_or_end(const struct self_repair_failure *failure)
+{
+    self_repair_restart(failure);
+    say("kvd: if the files of a node are damaged, kvd salvage FILE saves their sound keys.\n");
+    _exit(REPLICA_EXIT_CORRUPT);
+}
+
 static _Noreturn void end_for_lmdb(void)
 {
     struct self_repair_failure *failure = take_failure();
 
     failure->part = storage_part_in_use();
     failure->what = (struct storage_error){"LMDB crashes over the pages of a file"};
-    self_repair_restart(failure);
-    _exit(REPLICA_EXIT_CORRUPT);
+    restart_or_end(failure);
 }
 
 static enum storage_part part_of(const char *path)
@@ -130,8 +136,7 @@ static _Noreturn void end_for_page(const void *address)
         _exit(REPLICA_EXIT_DISK);
     }
     say(PAGE_UNREAD);
-    self_repair_restart(failure);
-    _exit(REPLICA_EXIT_CORRUPT);
+    restart_or_end(failure);
 }
 
 /* A disk that fails gives several threads their signals at once, so the handler stays in place until it is

@@ -37,7 +37,7 @@ struct runtime {
     struct config *config;
     struct startup startup;
     bool has_opened_map;
-    uint64_t waiting_since_ms; /* without its map or log, for help; 0: it is not */
+    uint64_t look_again_ms; /* at a map or log that was unreadable; 0: the node does not wait for help */
     /* About the settings, as they were looked for at that time (0: anew), with these facts. */
     char warnings[CONFIG_WARNING_NAMES_BYTES_MAX];
     char certificate_warnings[CONFIG_WARNING_NAMES_BYTES_MAX]; /* as of these files, at that time */

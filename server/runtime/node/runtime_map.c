@@ -2,6 +2,7 @@
  * needs. */
 #include "runtime_internal.h"
 
+#include "clock.h"
 #include "minimum.h"
 #include "process_memory.h"
 #include "replica_state.h"
@@ -16,7 +17,7 @@
 /* No live map has this generation, so the empty map is removed together with the damaged one. */
 #define EMPTY_MAP_GENERATION ((uint64_t)INT64_MAX)
 
-enum { LOOK_AGAIN_MS = 10 * 1000 };
+enum { LOOK_AGAIN_MS = 500, LOOK_AGAIN_FACTOR = 10 };
 
 /* ---- opening ---- */
 
@@ -201,19 +202,48 @@ static void note_members(struct runtime *runtime)
     }
 }
 
-/* The disks of all nodes may have been away at once. Then nobody can help, but the files are sound. */
+static enum storage_status read_again(struct runtime *runtime)
+{
+    struct storage_error error;
+    struct map *map = NULL;
+
+    if (self_repair_failure()->file[0] != '\0') {
+        return self_repair_read_page();
+    }
+    if (self_repair_failure()->part == STORAGE_PART_LOG) {
+        return startup_try_own_log(runtime->config, &runtime->startup);
+    }
+    const enum storage_status status = open_generation(runtime, live_generation(runtime),
+                                                       runtime->startup.identity.cluster_id[0], &map, &error);
+
+    map_close(map);
+    return status;
+}
+
+/* The disks of all nodes may have been away at once. Then nobody can help, but the files are sound. So a node
+ * reads again while it waits, and once more when help is there. A failing disk can take long for that. */
 static void maybe_look_again(struct runtime *runtime)
 {
     const struct replica *replica = runtime->loop.replica;
+    const struct self_repair_failure *failure = self_repair_failure();
     const bool waits = replica->options.damaged_log != NULL ||
                        (replica->lacks_map && replica->reports->repair.state == BUS_REPAIR_NO_COPY);
+    const bool is_due = waits ? runtime->loop.now_ms >= runtime->look_again_ms : runtime->look_again_ms != 0;
 
-    if (!waits || runtime->waiting_since_ms == 0) {
-        runtime->waiting_since_ms = waits ? runtime->loop.now_ms : 0;
-    } else if (self_repair_failure()->status == STORAGE_UNREADABLE && !runtime->stopping &&
-               !runtime->shutting_down && runtime->loop.now_ms - runtime->waiting_since_ms >= LOOK_AGAIN_MS) {
-        self_repair_look_again();
+    if (!is_due || failure->cause != RESTART_DAMAGED || failure->status != STORAGE_UNREADABLE ||
+        runtime->stopping || runtime->shutting_down) {
+        return;
     }
+    const uint64_t begun_ms = clock_read_ms(CLOCK_MONOTONIC);
+
+    if (read_again(runtime) == STORAGE_OK) {
+        log_trouble(runtime, "starting-again", "its files can be read again");
+        self_repair_forget();
+        self_repair_restart(self_repair_failure());
+    }
+    const uint64_t took_ms = clock_read_ms(CLOCK_MONOTONIC) - begun_ms;
+
+    runtime->look_again_ms = waits ? runtime->loop.now_ms + LOOK_AGAIN_MS + took_ms * LOOK_AGAIN_FACTOR : 0;
 }
 
 void runtime_follow_repairs(struct runtime *runtime)

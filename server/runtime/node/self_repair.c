@@ -87,6 +87,13 @@ static enum storage_status read_page(struct self_repair_failure *failure)
     return result == 0 ? STORAGE_OK : storage_fail_read(&failure->what, result, failure->file);
 }
 
+enum storage_status self_repair_read_page(void)
+{
+    struct self_repair_failure failure = restart.note.failure;
+
+    return read_page(&failure);
+}
+
 static bool is_confirmed(struct note *note)
 {
     const struct self_repair_failure *failure = &note->failure;
@@ -185,12 +192,4 @@ void self_repair_restart(const struct self_repair_failure *failure)
     (void)execve("/proc/self/exe", restart.arguments, restart.environment);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     atomic_store(&restart.has_begun, false);
-}
-
-void self_repair_look_again(void)
-{
-    struct self_repair_failure failure = restart.note.failure;
-
-    failure.cause = RESTART_SUSPECTED;
-    self_repair_restart(&failure);
 }

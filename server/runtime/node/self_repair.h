@@ -32,9 +32,10 @@ const struct self_repair_failure *self_repair_failure(void);
 /* The part has been read, or was replaced. */
 void self_repair_forget(void);
 
-/* These return only without self_repair_start(), or if the system refuses. A signal's handler may call the
- * first. The second reads again what counts as damage because it was unreadable. */
+/* The page of a failure that names a file, once more. */
+enum storage_status self_repair_read_page(void);
+
+/* Returns only without self_repair_start(), or if the system refuses. A signal's handler may call it. */
 void self_repair_restart(const struct self_repair_failure *failure);
-void self_repair_look_again(void);
 
 #endif

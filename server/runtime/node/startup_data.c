@@ -137,6 +137,17 @@ static void close_log(struct startup *startup)
     startup->log = NULL;
 }
 
+enum storage_status startup_try_own_log(const struct config *config, const struct startup *startup)
+{
+    struct startup trial = {.repairs = startup->repairs};
+    struct storage_error error;
+    const enum storage_status status =
+        open_log(config, &trial, data_directory_log_path(startup->directory), 0, &error);
+
+    close_log(&trial);
+    return status;
+}
+
 /* A stand-in has promised nothing, so a damaged one is simply made anew. */
 static enum storage_status open_stand_in(const struct config *config, struct startup *startup,
                                          const char *path, struct storage_error *error)

@@ -19,6 +19,8 @@ bool startup_data_open(struct config *config, bool asks, struct startup *startup
 bool startup_is_alone(const struct config *config, const struct startup *startup);
 /* The settings allow it, and there are other members. */
 bool startup_can_repair(const struct config *config, const struct startup *startup);
+/* While the node runs on a stand-in: opens its own log, and closes it again. */
+enum storage_status startup_try_own_log(const struct config *config, const struct startup *startup);
 /* NULL: this part is not known to be damaged. */
 const struct self_repair_failure *startup_find_damage(enum storage_part part);
 

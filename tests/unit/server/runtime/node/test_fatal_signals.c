@@ -96,7 +96,7 @@ static void expect_end_of_cut_file(const char *name, enum replica_exit code, con
     assert_true(WIFEXITED(status));
     assert_int_equal(WEXITSTATUS(status), code);
     assert_non_null(strstr(said, words));
-    assert_string_equal(strchr(said, '\n'), "\n");
+    assert_int_equal(strstr(said, "kvd salvage") != NULL, code == REPLICA_EXIT_CORRUPT);
     free(path);
     temp_directory_remove(directory);
 }
