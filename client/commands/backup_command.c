@@ -73,7 +73,10 @@ static int backup_judge_output(struct backup_run *run, int exit_code)
 
 static void backup_add_to_reason(struct backup_run *run, const char *words)
 {
-    strncat(run->reason, words, sizeof run->reason - strlen(run->reason) - 1);
+    const size_t used = strlen(run->reason), size = strnlen(words, sizeof run->reason - used - 1);
+
+    memmove(run->reason + used, words, size);
+    run->reason[used + size] = '\0';
 }
 
 /* The server's words, without what could steer a terminal. A node of 0.6.0 advises replacing it when it
