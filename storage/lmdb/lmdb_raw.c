@@ -292,6 +292,21 @@ static void walk_with(struct lmdb_raw *file, const struct lmdb_raw_table *table,
     }
 }
 
+void lmdb_raw_visit_any_leaves(struct lmdb_raw *file,
+                               void (*visit)(void *context, const struct lmdb_raw_leaf *leaf), void *context)
+{
+    uint8_t *page = allocate(file->page_bytes);
+    for (uint64_t number = 0; number < file->pages_count; number++) {
+        if (read_pages(file, number, page, file->page_bytes) &&
+            page_count_records(page, file->page_bytes, LMDB_LEAF) > 0) {
+            const struct lmdb_raw_leaf leaf =
+                open_leaf(&(struct descent){.file = file}, page, (MDB_val){0}, (MDB_val){0});
+            visit(context, &leaf);
+        }
+    }
+    free(page);
+}
+
 /* ---- leaves that have lost their branch ---- */
 
 /* `context`: set if a list of free pages is lost. */

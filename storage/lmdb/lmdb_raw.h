@@ -58,6 +58,10 @@ struct lmdb_raw_walk {
 /* In the order of the keys. */
 void lmdb_raw_walk(struct lmdb_raw *file, const struct lmdb_raw_table *table, struct lmdb_raw_walk *walk);
 
+/* Each page of the file that is a leaf: of any table, in use or not. */
+void lmdb_raw_visit_any_leaves(struct lmdb_raw *file,
+                               void (*visit)(void *context, const struct lmdb_raw_leaf *leaf), void *context);
+
 /* False: the record is damaged. The key lives as long as the leaf. */
 bool lmdb_raw_get_key(const struct lmdb_raw_leaf *leaf, size_t number, MDB_val *key);
 /* The same for its value, which lives until the next call, too. */

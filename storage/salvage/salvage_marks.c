@@ -26,18 +26,26 @@ void salvage_marks_deinit(struct salvage_marks *marks)
     marks->map = NULL;
 }
 
+enum storage_status salvage_marks_save_map(struct map *map, struct storage_error *error)
+{
+    if (map_error(map) != NULL) {
+        return storage_fail(error, STORAGE_FAILED, "%s", map_error(map));
+    }
+    struct map_checkpoint *checkpoint = map_freeze(map);
+    const enum storage_status status = map_checkpoint_write(checkpoint, error);
+    if (status == STORAGE_OK) {
+        map_checkpoint_finish(map, checkpoint);
+    }
+    while (map_has_retired_memory(map)) {
+        map_free_retired_memory(map);
+    }
+    return status;
+}
+
 static void save(struct salvage_marks *marks)
 {
-    if (marks->status == STORAGE_OK && map_error(marks->map) != NULL) {
-        marks->status = storage_fail(&marks->error, STORAGE_FAILED, "%s", map_error(marks->map));
-    }
-    if (marks->status != STORAGE_OK || map_is_clean(marks->map)) {
-        return;
-    }
-    struct map_checkpoint *checkpoint = map_freeze(marks->map);
-    marks->status = map_checkpoint_write(checkpoint, &marks->error);
-    if (marks->status == STORAGE_OK) {
-        map_checkpoint_finish(marks->map, checkpoint);
+    if (marks->status == STORAGE_OK && !map_is_clean(marks->map)) {
+        marks->status = salvage_marks_save_map(marks->map, &marks->error);
     }
 }
 
@@ -46,9 +54,6 @@ static bool begin_change(struct salvage_marks *marks)
 {
     if (map_is_freeze_due(marks->map)) {
         save(marks);
-    }
-    while (map_has_retired_memory(marks->map)) {
-        map_free_retired_memory(marks->map);
     }
     if (marks->status == STORAGE_OK) {
         map_begin_entry(marks->map, map_get_meta(marks->map)->applied_index + 1, 1, 0);

@@ -37,6 +37,9 @@ enum storage_status salvage_marks_init(struct salvage_marks *marks, const char *
                                        struct storage_error *error) STORAGE_MUST_CHECK;
 void salvage_marks_deinit(struct salvage_marks *marks);
 
+/* Writes a checkpoint of any map of a salvage, between two entries. */
+enum storage_status salvage_marks_save_map(struct map *map, struct storage_error *error) STORAGE_MUST_CHECK;
+
 enum salvage_mark salvage_marks_get(struct salvage_marks *marks, unsigned database, struct map_key key);
 void salvage_marks_set(struct salvage_marks *marks, unsigned database, struct map_key key,
                        enum salvage_mark mark);

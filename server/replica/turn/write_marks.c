@@ -51,7 +51,7 @@ static bool next_key(const struct command_call *call, struct named_key *named)
     return true;
 }
 
-#define FOR_EACH_KEY(named, call) for (struct named_key named = {0}; next_key(call, &named);)
+#define FOR_EACH_KEY(named, call) for (struct named_key named = {0}; next_key(call, &(named));)
 
 static bool is_named(const struct command_call *call, const char *name)
 {

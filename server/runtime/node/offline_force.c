@@ -295,8 +295,8 @@ static enum storage_status keep_live_files(struct forcing *forcing, struct stora
     const char *data = forcing->config->data;
     enum storage_status status = old_files_remove_stand_in(data, error);
     status = status != STORAGE_OK ? status : old_files_set_aside(data, error);
-    if (status == STORAGE_OK && forcing->live.is_marked) {
-        forcing->repairs.bad_map = forcing->repairs.damaged_map = 0;
+    if (status == STORAGE_OK && (forcing->live.is_marked || forcing->repairs.forgetful_log != 0)) {
+        forcing->repairs.bad_map = forcing->repairs.damaged_map = forcing->repairs.forgetful_log = 0;
         status = repair_record_store(data, &forcing->repairs, error);
     }
     return status;

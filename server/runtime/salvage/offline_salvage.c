@@ -11,6 +11,8 @@
 #include "clock.h"
 #include "config.h"
 #include "salvage_report.h"
+#include "scattered_keys.h"
+#include "startup.h"
 #include "storage_error.h"
 #include "storage_file.h"
 
@@ -63,6 +65,14 @@ static enum storage_status make_map(struct salvage *salvage, struct storage_erro
     if (salvage->source.map != NULL) {
         salvage->log.lost_rows = salvaged_map_lost_rows(salvage->source.map);
         return salvaged_map_copy(salvage->source.map, &copy, &salvage->log.map, error);
+    }
+    if (salvage->source.is_scattered) {
+        salvage->log.log = NULL;
+        salvage->log.lost_rows =
+            1U << MAP_ROW_SCRIPTS | 1U << MAP_ROW_USERS | 1U << MAP_ROW_SETTINGS | 1U << MAP_ROW_FEEDS;
+        startup_random(&copy.map.hash_seed, sizeof copy.map.hash_seed);
+        return scattered_keys_copy(salvage->source.map_path, COMMAND_RULES_VERSION, &copy, &salvage->log.map,
+                                   error);
     }
     copy.map.hash_seed = salvaged_log_get_facts(salvage->source.log)->cluster_id[0];
     salvage->marks.has_damage = true;
@@ -125,7 +135,7 @@ static enum storage_status save(struct salvage *salvage, struct storage_error *e
     status = status != STORAGE_OK ? status : write_backup(salvage, error);
     status = status != STORAGE_OK ? status : backup_writer_finish(salvage->writer, error);
     if (status == STORAGE_OK) {
-        salvage_report_end(&salvage->report, &salvage->log, salvage->file);
+        salvage_report_end(&salvage->report, &salvage->source, &salvage->log, salvage->file);
     }
     log_salvage_deinit(&salvage->log);
     salvage_marks_deinit(&salvage->marks);

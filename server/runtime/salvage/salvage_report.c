@@ -56,7 +56,8 @@ void salvage_report_source(const struct salvage_source *source)
         (void)printf("\ndata      had %" PRIu64 " keys at entry %" PRIu64 "\n", meta->key_count,
                      meta->applied_index);
     } else {
-        (void)printf("\ndata      %s. The log has all writes\n", source->map_problem.text);
+        (void)printf("\ndata      %s%s\n", source->map_problem.text,
+                     source->is_scattered ? "" : ". The log has all writes");
     }
     if (facts != NULL) {
         (void)printf("log       ends at entry %" PRIu64 " of term %" PRIu64 "\n", facts->last.index,
@@ -143,7 +144,12 @@ static void warn_of_log(struct salvage_report *report, const struct salvage_sour
 {
     const struct salvaged_log_facts *facts = source->log == NULL ? NULL : salvaged_log_get_facts(source->log);
     const uint64_t last = salvage->applied.index;
-    if (facts == NULL) {
+    if (source->is_scattered) {
+        warn(report, "the data file has lost its tables, so its pages were searched for keys. Any number of "
+                     "keys and writes "
+                     "may be missing, and THE KEYS OF ALL DATABASES ARE IN DATABASE 0. Prefer any other "
+                     "node, or a backup");
+    } else if (facts == NULL) {
         warn(report, "the log cannot be read (%s): all writes after entry %" PRIu64 " are missing",
              source->log_problem.text, last);
     } else if (salvage->obstacle != NULL) {
@@ -167,6 +173,16 @@ void salvage_report_losses(struct salvage_report *report, const struct salvage_s
     warn_of_databases(report, salvage->marks);
     warn_of_rows(report, salvage->lost_rows);
     warn_of_log(report, source, salvage);
+    if (source->may_differ) {
+        warn(report, "the node has marked this data as unfit to serve. If its digest differed from the "
+                     "others', any value may be wrong");
+    }
+    if (source->has_lost_writes) {
+        warn(report, "other members have told this node that it has lost writes which it had acknowledged");
+    }
+    if (source->is_old) {
+        (void)puts("note      the node has given these files up: the cluster may have had later writes");
+    }
 }
 
 bool salvage_report_is_complete(const struct salvage_report *report)
@@ -174,11 +190,16 @@ bool salvage_report_is_complete(const struct salvage_report *report)
     return report->lost_keys + report->doubted_keys + report->lost_writes + report->warnings == 0;
 }
 
-void salvage_report_end(const struct salvage_report *report, const struct log_salvage *salvage,
-                        const char *file)
+void salvage_report_end(const struct salvage_report *report, const struct salvage_source *source,
+                        const struct log_salvage *salvage, const char *file)
 {
-    (void)printf("saved     %" PRIu64 " keys in %s\nposition  entry %" PRIu64 " of term %" PRIu64 "\n",
-                 map_all_keys(salvage->map), file, salvage->applied.index, salvage->applied.term);
+    (void)printf("saved     %" PRIu64 " keys in %s\n", map_all_keys(salvage->map), file);
+    if (source->is_scattered) {
+        (void)puts("position  unknown");
+    } else {
+        (void)printf("position  entry %" PRIu64 " of term %" PRIu64 "\n", salvage->applied.index,
+                     salvage->applied.term);
+    }
     if (salvage_report_is_complete(report)) {
         (void)puts("result    nothing is left out");
     } else {

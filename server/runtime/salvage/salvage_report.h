@@ -22,8 +22,8 @@ void salvage_report_source(const struct salvage_source *source);
 void salvage_report_losses(struct salvage_report *report, const struct salvage_source *source,
                            const struct log_salvage *salvage);
 /* When the backup is written. */
-void salvage_report_end(const struct salvage_report *report, const struct log_salvage *salvage,
-                        const char *file);
+void salvage_report_end(const struct salvage_report *report, const struct salvage_source *source,
+                        const struct log_salvage *salvage, const char *file);
 
 bool salvage_report_is_complete(const struct salvage_report *report);
 

@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum storage_status salvage_source_lock(const char *data, int *lock, struct storage_error *error)
 {
@@ -30,10 +31,9 @@ enum storage_status salvage_source_lock(const char *data, int *lock, struct stor
 
 static enum storage_status open_generation(struct salvage_source *source, uint64_t generation)
 {
-    char *path = allocate_format("%s/map-%" PRIu64, source->folder, generation);
-    const enum storage_status status = salvaged_map_open(path, &source->map, &source->map_problem);
-    free(path);
-    return status;
+    free(source->map_path);
+    source->map_path = allocate_format("%s/map-%" PRIu64, source->folder, generation);
+    return salvaged_map_open(source->map_path, &source->map, &source->map_problem);
 }
 
 /* The log names the map. Without it, the newest whole one counts. */
@@ -86,15 +86,19 @@ static enum storage_status open_source(const char *folder, struct salvage_source
         return storage_fail(error, STORAGE_INCOMPATIBLE, "%s has no data of a node; see the setting data",
                             folder);
     }
-    return storage_fail(error, STORAGE_CORRUPT,
-                        "%s, and the log does not have all writes. Salvage another node, or restore a backup",
-                        source->map == NULL ? source->map_problem.text : "the data file has no keys");
+    source->is_scattered = source->map == NULL;
+    return source->is_scattered ? STORAGE_OK
+                                : storage_fail(error, STORAGE_CORRUPT,
+                                               "the data file of %s has no keys, and its log cannot be read. "
+                                               "Salvage another node, or restore a backup",
+                                               folder);
 }
 
 void salvage_source_close(struct salvage_source *source)
 {
     salvaged_map_close(source->map);
     salvaged_log_close(source->log);
+    free(source->map_path);
     free(source->folder);
     *source = (struct salvage_source){0};
 }
@@ -109,6 +113,8 @@ static void pass_over(struct salvage_source *source)
     if (source->end.index > 0) {
         (void)printf("not used  %s, which ends at entry %" PRIu64 " of term %" PRIu64 ": --from chooses it\n",
                      source->folder, source->end.index, source->end.term);
+    } else if (source->is_scattered) {
+        (void)printf("not used  %s, which has lost its tables: --from chooses it\n", source->folder);
     }
     salvage_source_close(source);
 }
@@ -117,12 +123,13 @@ static enum storage_status choose_among(const char *data, const struct old_folde
                                         struct salvage_source *source, struct storage_error *error)
 {
     enum storage_status status = open_source(data, source, error);
-    const bool takes_live = status == STORAGE_OK;
+    const bool takes_live = status == STORAGE_OK && !source->is_scattered;
     for (uint32_t i = 0; i < folders->count && status != STORAGE_FAILED; i++) {
         struct salvage_source other;
         struct storage_error problem;
         const enum storage_status of_other = open_source(folders->paths[i], &other, &problem);
-        if (of_other == STORAGE_OK && !takes_live && is_further(other.end, source->end)) {
+        if (of_other == STORAGE_OK && !takes_live &&
+            (status != STORAGE_OK || is_further(other.end, source->end))) {
             pass_over(source);
             *source = other;
             status = STORAGE_OK;
@@ -136,6 +143,20 @@ static enum storage_status choose_among(const char *data, const struct old_folde
         pass_over(&other);
     }
     return status;
+}
+
+/* What the node has learnt from the others, and no checksum shows. A damaged record says nothing. */
+static void read_repairs(const char *data, struct salvage_source *source)
+{
+    struct repair_record repairs;
+    struct storage_error ignored;
+    source->is_old = strcmp(source->folder, data) != 0;
+    if (!source->is_old && repair_record_read(data, &repairs, &ignored) == STORAGE_OK) {
+        const uint64_t generation =
+            source->log == NULL ? 0 : salvaged_log_get_facts(source->log)->map_generation;
+        source->may_differ = repairs.bad_map != 0 && (generation == 0 || repairs.bad_map == generation);
+        source->has_lost_writes = repairs.forgetful_log != 0;
+    }
 }
 
 enum storage_status salvage_source_choose(const char *data, const char *from, struct salvage_source *source,
@@ -155,6 +176,9 @@ enum storage_status salvage_source_choose(const char *data, const char *from, st
                      ? open_source(named, source, error)
                      : storage_fail(error, STORAGE_INCOMPATIBLE,
                                     "--from %s names neither %s nor a folder of its old files", from, data);
+    }
+    if (status == STORAGE_OK) {
+        read_repairs(data, source);
     }
     old_files_deinit(&folders);
     return status;

@@ -9,6 +9,11 @@ struct salvage_source {
     char *folder;
     struct salvaged_log *log; /* NULL: it cannot be read */
     struct salvaged_map *map; /* the same */
+    char *map_path;           /* NULL: there is none */
+    bool is_scattered;        /* only a search through all pages can find keys (scattered_keys.h) */
+    bool is_old;              /* the node has given these files up */
+    bool may_differ;          /* REPAIRS says that the map must never be served, as after a wrong digest */
+    bool has_lost_writes;     /* REPAIRS says so of the log */
     struct storage_error log_problem, map_problem;
     struct log_entry_id end; /* of what it has; 0: nothing */
 };

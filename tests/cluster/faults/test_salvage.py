@@ -13,6 +13,7 @@ from backups import Restored
 from data_damage import flip, stored_part_of, value_of
 from disk_faults import PAGE, damage
 from failing_disk import FailingDisk
+from gateways import Gateway
 from kvcli import OK, kvcli
 from kvd_cluster import EXIT_CORRUPT, Cluster, rounds, runs_under_sanitizer, wait_until
 from salvaging import COMPLETE, DATABASES, INCOMPLETE, SETTINGS, content_of, run_offline, salvage
@@ -185,6 +186,31 @@ def test_a_file_that_is_cut_off_is_made_up_for_by_a_whole_log(node):
     shutil.rmtree(Path(node.directory, "log"))
     result = salvage(node)
     assert result.code == EXIT_CORRUPT and "restore a backup" in result.said
+
+
+def test_the_pages_of_a_file_without_its_tables_are_searched(node):
+    node.command("SET", "key:1", "newer")
+    node.command("SAVE")
+    truth = stop_after(node)
+    shutil.rmtree(Path(node.directory, "log"))
+    sound = data_file(node).read_bytes()
+    flip(node, "map-1", b"meta\x01\0\0\0")
+    result = salvage(node)
+    assert result.code == INCOMPLETE and "ALL DATABASES ARE IN DATABASE 0" in result.said and result.keys("left out") == {(0, b"list")}
+    assert result.restored() == {(0, key): value for (_, key), value in truth.items() if key != b"list"}
+    data_file(node).write_bytes(sound[:(page_with(node, stored_part_of(77)) + 1) * PAGE])
+    assert salvage(node).restored()[LOST] == truth[LOST]
+
+
+def test_large_writes_and_those_of_a_gateway_replace_lost_keys(node):
+    with Gateway(node.cluster) as gateway, gateway.connect() as client:
+        assert client.command("SET", "key:77", "new") == "OK"
+    truth = stop_after(node, ("SET", "key:78", b"large" * 3_500_000), ("RPUSH", "list", b"large" * 3_500_000))
+    for text in (stored_part_of(77), stored_part_of(78), b"item-001000-"):
+        flip(node, "map-1", text)
+    result = salvage(node)
+    assert result.keys("left out") == {(0, b"list")} and result.writes("left out") == ['RPUSH "list"'], result.said
+    result.check(truth)
 
 
 def test_damaged_users_are_left_out_with_a_warning(node):

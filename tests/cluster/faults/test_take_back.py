@@ -172,6 +172,7 @@ def test_data_that_is_marked_as_damaged_is_checked(cluster):
     code, said = force(node, CONSENT)
     assert code == EXIT_CORRUPT and "kvd salvage FILE" in said, said
     data.write_bytes(sound)
+    assert "any value may be wrong" in salvage(node).said
     code, said = force(node, CONSENT)
     assert code == EXIT_OK and "WRONG VALUES" in said, said
     serves(node, truth)
