@@ -2,13 +2,14 @@
 write. After one that stays, the node repairs itself or says why it cannot."""
 
 import collections
+import errno
 import os
 import traceback
 from concurrent.futures import ProcessPoolExecutor
 
 import pytest
 
-from failing_calls import FailingCluster, long_faults, passing_faults
+from failing_calls import CALLS, FailingCluster, long_faults, passing_faults
 from failing_disk import library
 from seeds import seeded_random
 
@@ -53,6 +54,11 @@ def test_failures_that_pass():
     try_all("try_passing", [(fault,) for fault in passing_faults()], FAULTS_OF_CLUSTER)
 
 
+@pytest.mark.seconds(900)
+def test_each_call_of_a_start():
+    try_all("try_whole_start", [(call,) for call, (_, moments) in CALLS.items() if "start" in moments])
+
+
 def test_blocks_that_no_node_can_read_for_a_long_time():
     try_all("try_passing", [(fault,) for fault in long_faults()])
 
@@ -61,6 +67,7 @@ def test_a_block_that_stays_unreadable():
     try_all("try_bad_block", [(place, moment, leads) for place, moment in BAD_BLOCKS for leads in (False, True)])
 
 
-def test_a_disk_that_is_dead():
-    try_all("try_dead_disk", [("open read write fsync fdatasync fallocate stat access mkdir rename unlink opendir readdir page",),
-                              ("write fsync fdatasync fallocate",)])
+def test_a_disk_on_which_no_repair_works():
+    eio = os.strerror(errno.EIO)
+    try_all("try_dead_disk", [(" ".join([*CALLS, "page"]), "*", eio), ("write fsync fdatasync fallocate", "*", eio), ("read", "*", eio),
+                              ("page", "log/lock.mdb", "log/lock.mdb")])

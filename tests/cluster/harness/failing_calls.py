@@ -3,6 +3,7 @@
 import contextlib
 import errno
 import os
+import re
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -11,7 +12,7 @@ from random import Random
 from typing import Any
 
 from failing_disk import ALWAYS, FailingDisk
-from kvd_cluster import EXIT_CORRUPT, EXIT_DISK, EXIT_START, Cluster, Node, wait_until
+from kvd_cluster import EXIT_DISK, EXIT_START, Cluster, Node, wait_until
 from resp import Connection, ConnectionLost, ReplyTimeout
 
 # With this reserve a file of the journal has 128 KiB, so it is soon moved or kept.
@@ -61,10 +62,11 @@ class Fault:
     seconds: float = 0  # 0: it comes once
     everywhere: bool = False
     files: str = "*"
+    spared: int | None = None  # so many calls of that kind work first; None: it is left to chance
 
     def __str__(self) -> str:
         return (f"{self.calls} of {self.files}, {self.error}, {self.moment}, {f'{self.seconds} s' if self.seconds else 'once'}, "
-                f"{'all nodes' if self.everywhere else 'one node'}")
+                f"{'all nodes' if self.everywhere else 'one node'}{'' if self.spared is None else f', after {self.spared} calls'}")
 
     def may_end_node(self) -> bool:
         """To open the map that a snapshot has brought counts as a start."""
@@ -201,9 +203,8 @@ class FailingCluster(Cluster):
         return f"map-{min(maps) + 1}*"
 
     def begin(self, fault: Fault, nodes: list[Node]) -> None:
-        """Which call of that kind is the first to fail is left to chance."""
         files, calls_count = fault.files, 1
-        is_drawn = fault.files == "*"
+        is_drawn = fault.files == "*" and fault.spared is None
         if fault.moment == "start":
             calls_count = self.count_calls_of_start(nodes[0], fault.calls) if is_drawn else 1
             assert calls_count > 0, "a start makes no such call"
@@ -214,7 +215,7 @@ class FailingCluster(Cluster):
             calls_count = 30 if fault.calls in ("open", "close", "read", "write", "stat") else 3
         for node in nodes:
             self.disks[node].fail(fault.calls, getattr(errno, fault.error), times=ALWAYS if fault.seconds else 1, files=files,
-                                  spared=self.random.randrange(calls_count))
+                                  spared=fault.spared or self.random.randrange(calls_count))
             if not node.running:
                 node.start()
 
@@ -239,6 +240,13 @@ class FailingCluster(Cluster):
         for node, size in zip(self.nodes, logged):
             assert fault.seconds >= LONG_SECONDS or "damage-found" not in node.log_text()[size:], f"node {node.id} has found damage"
         return "exit " + " or ".join(sorted({str(code) for _, code in self.ends})) if self.ends else "went on"
+
+    def try_whole_start(self, call: str) -> str:
+        """Each of these calls fails once."""
+        self.write(self.nodes[0], [30_000] * 12)
+        for spared in range(self.count_calls_of_start(self.nodes[0], call)):
+            self.try_passing(Fault(call, CALLS[call][0].split()[-1], "start", spared=spared))
+        return "whole start"
 
     # ---- faults that stay ----
 
@@ -279,17 +287,22 @@ class FailingCluster(Cluster):
         assert [one for one, other in zip(self.nodes, zip(before, after)) if other[0] != other[1]] == [node]
         return "new member" if after[node.id - 1][0] != node.id else "new copy"
 
-    def try_dead_disk(self, calls: str) -> str:
+    def try_dead_disk(self, calls: str, files: str, reason: str) -> str:
         """The node says why it cannot repair itself, and the others go on. It is back when its disk is."""
         self.verify()
         node, before = self.wait_for_leader(), self.identities()
         others = [other for other in self.nodes if other is not node]
-        self.disks[node].fail(calls)
-        wait_until(lambda: self.write(others[0], [30_000] * 9) and not node.running, 60, "the node to end", interval=0.2)
-        assert node.wait_exit() in (EXIT_DISK, EXIT_START, EXIT_CORRUPT)
+        self.write(node, [30_000] * 12)
+        self.disks[node].fail(calls, files=files)
+        self.write(others[0], [10])
+        wait_until(lambda: not node.running or re.search(f"copies fail.*{reason}", (node.status() or {}).get("damage", "")), 60, "a reason")
+        if node.running:
+            node.kill9()
+        else:
+            assert node.wait_exit() in (EXIT_DISK, EXIT_START)
         node.start()
         assert node.wait_exit(60) in (EXIT_DISK, EXIT_START)
-        assert os.strerror(errno.EIO) in node.last_log() and node.directory in node.last_log()
+        assert reason in node.last_log() and node.directory in node.last_log()
         wait_until(lambda: self.write(others[0], [10]), 30, "a write")
         self.disks[node].heal()
         self.verify()
