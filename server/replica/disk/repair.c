@@ -186,7 +186,8 @@ static void maybe_hand_over(struct replica *replica)
     }
 }
 
-/* While a check may still clear it, the node goes on applying, and leads if nobody else can. */
+/* Until a copy is wanted, the node goes on applying, and leads if nobody else can. So it is up to date if the
+ * check finds nothing, or its digest is right again. */
 static void drain(struct replica *replica, bool has_writes)
 {
     const bool is_late = replica->now_ms - replica->repair->begun_ms >= replica->options.command_timeout_ms;
@@ -198,7 +199,8 @@ static void drain(struct replica *replica, bool has_writes)
     const bool is_drained = !(has_writes && !replica->is_stuck) && !replica_is_leader(replica);
     const bool cannot_hand_over = replica->is_stuck && replica_leads(replica);
 
-    if (!replica_is_applying(replica) && (needs_copy(replica) || needs_restart(replica)) &&
+    if (!replica_is_applying(replica) &&
+        ((needs_copy(replica) && can_repair(replica)) || needs_restart(replica)) &&
         (is_late || is_drained || cannot_hand_over)) {
         stop_applying(replica);
     }
@@ -327,7 +329,7 @@ static void follow_verdict(struct replica *replica)
     struct repair *repair = replica->repair;
     struct replica_scrub *scrub = replica->scrub;
 
-    if (replica->differs) {
+    if (replica->differs && can_repair(replica)) {
         scrub_note_damage(replica, &scrub->map, SCRUB_RECORDS, "its data differs from that of a majority");
         note_map(replica, MAP_NOTE_DIFFERS);
     }

@@ -77,10 +77,12 @@ static void test_pitfall_27_the_leader_names_a_follower_that_differs(void **stat
     assert_true(status_has(leader, text));
     assert_true(status_has(wrong, "\ndigest_differs:\n")); /* the leader speaks */
     assert_false(cluster_has_event(cluster_follower(cluster, 1), "digest-differs"));
+    assert_true(replica_is_repairing(wrong->replica));
     /* It comes to itself: so does what is said. */
     alter(wrong);
     write_entries(cluster, INTERVAL);
     assert_true(cluster_has_event(leader, "digest-agrees"));
+    assert_false(replica_is_repairing(wrong->replica));
     assert_true(status_has(leader, "\ndigest_differs:\n"));
     cluster_destroy(cluster);
 }
