@@ -100,7 +100,7 @@ void salvage_source_close(struct salvage_source *source)
     salvaged_log_close(source->log);
     free(source->map_path);
     free(source->folder);
-    *source = (struct salvage_source){0};
+    memset(source, 0, sizeof *source);
 }
 
 static bool is_further(struct log_entry_id one, struct log_entry_id other)
@@ -150,7 +150,7 @@ static void read_repairs(const char *data, struct salvage_source *source)
 {
     struct repair_record repairs;
     struct storage_error ignored;
-    source->is_old = strcmp(source->folder, data) != 0;
+    source->is_old = !old_files_is_named(data, data, source->folder);
     if (!source->is_old && repair_record_read(data, &repairs, &ignored) == STORAGE_OK) {
         const uint64_t generation =
             source->log == NULL ? 0 : salvaged_log_get_facts(source->log)->map_generation;

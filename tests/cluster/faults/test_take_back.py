@@ -35,7 +35,7 @@ def stop(cluster):
         node.kill9()
 
 
-def give_up_sound_files(node):
+def give_up_sound_files(node, is_added=False):
     """0.6.0 gives up a log that it cannot read. The damage is then undone, as if it had passed."""
     tables = Path(node.directory, "log", "data.mdb")
     sound = tables.read_bytes()
@@ -43,6 +43,7 @@ def give_up_sound_files(node):
     node.binary = released(LAST_RELEASE)
     node.start()
     wait_until(lambda: (node.status() or {}).get("repair") == "rejoining", 30, "the node to give up its log")
+    wait_until(lambda: not is_added or (node.status() or {}).get("node_id") == 4, 30, "its new id")
     node.kill9()
     node.binary = None
     folder, = Path(node.directory, "damaged").iterdir()
@@ -91,6 +92,25 @@ def test_sound_files_are_offered_and_taken_back(is_auto):
         wait_until(lambda: (newcomer.status() or {}).get("applied_index", 0) >= node.status()["commit_index"], 60, "a new member")
         assert newcomer.read("GET", "later") == b"v"
         assert Path(node.directory, "set-aside", other.name, "map-1", "data.mdb").exists()
+
+
+def test_a_node_that_was_added_but_has_got_nothing_offers_its_old_files():
+    with Cluster(3, {**SETTINGS, "snapshot-rate": "64KiB", "log-tail-bytes": "1MiB", "checkpoint-log-bytes": "64KiB"}) as cluster:
+        leader = cluster.wait_for_leader()
+        for _ in range(12):
+            assert leader.command("SET", "ballast", "x" * 1_000_000) == "OK"
+        _, truth = fill(cluster)
+        node = cluster.followers()[0]
+        cluster.wait_until_equal()
+        node.wait_until_durable()
+        wait_until(lambda: leader.status()["first_index"] > 2, 30, "a shorter log")
+        node.kill9()
+        give_up_sound_files(node, is_added=True)
+        stop(cluster)
+        code, said = force(node, CONSENT)
+        assert code == EXIT_OK and f"files in use {node.directory}: no data" in said, said
+        serves(node, truth)
+        assert node.status()["node_id"] == node.id
 
 
 def test_damaged_files_are_refused_and_salvaged(cluster):
