@@ -67,6 +67,12 @@ def test_a_block_that_stays_unreadable():
     try_all("try_bad_block", [(place, moment, leads) for place, moment in BAD_BLOCKS for leads in (False, True)])
 
 
+def test_calls_that_fail_during_a_repair():
+    calls = [("rename", "*", 5), ("mkdir", "damaged*", 2), ("fsync", "damaged*", 2), ("access", "damaged*", 3), ("write", "REPAIRS*", 2),
+             ("fdatasync", "rejoin*", 2)]
+    try_all("try_during_repair", [(call, files, spared) for call, files, count in calls for spared in range(count)])
+
+
 def test_a_disk_on_which_no_repair_works():
     eio = os.strerror(errno.EIO)
     try_all("try_dead_disk", [(" ".join([*CALLS, "page"]), "*", eio), ("write fsync fdatasync fallocate", "*", eio), ("read", "*", eio),

@@ -287,6 +287,26 @@ class FailingCluster(Cluster):
         assert [one for one, other in zip(self.nodes, zip(before, after)) if other[0] != other[1]] == [node]
         return "new member" if after[node.id - 1][0] != node.id else "new copy"
 
+    def try_during_repair(self, call: str, files: str, spared: int) -> str:
+        """A call fails once while a node gives up its damaged log. It is still repaired, and only once."""
+        self.verify()
+        node = self.followers()[0]
+        node.kill9()
+        with Path(node.directory, "log/data.mdb").open("r+b") as file:
+            file.write(bytes(BLOCK))
+        self.disks[node].fail(call, times=1, files=files, spared=spared)
+        node.start()
+
+        def is_repaired() -> bool:
+            self.restart_ended()
+            return "event=repaired " in node.log_text()
+
+        wait_until(is_repaired, 60, "the repair", interval=0.2)
+        self.verify()
+        assert self.disks[node].failures()
+        assert [(one[0], one[2]) for one in self.identities()] == [(4, 1) if other is node else (other.id, 0) for other in self.nodes]
+        return "repaired"
+
     def try_dead_disk(self, calls: str, files: str, reason: str) -> str:
         """The node says why it cannot repair itself, and the others go on. It is back when its disk is."""
         self.verify()
