@@ -322,7 +322,8 @@ def test_after_random_faults_each_key_is_right_or_listed(seed):
             write_at_random(node, random, 500)
             assert node.command("SAVE") == "OK"
         write_at_random(node, random, 300)
-        truth = stop_after(node)
+        # The journal's last record looks as if it was never written once its first block is gone. So it changes nothing here.
+        truth = stop_after(node, ("MULTI",), ("SET", "last", "v"), ("DEL", "last"), ("EXEC",))
         assert salvage(node).restored() == truth
         for kind in ("values", "values", "bit", "zeros", "misplaced", "cut", "log"):
             path = random.choice(sorted(Path(node.directory, "log").glob("[dj]*"))) if kind == "log" else data_file(node)
