@@ -45,7 +45,7 @@ static void remove_work(const struct salvage *salvage)
     (void)rmdir(salvage->work);
 }
 
-/* Without a data file it begins empty, as the node did. Its hash seed is a guess then, and draws may differ. */
+/* Without a data file it begins empty, as the node did. Its hash seed is a guess, so draws may differ. */
 static enum storage_status make_map(struct salvage *salvage, struct storage_error *error)
 {
     const struct config *config = salvage->config;

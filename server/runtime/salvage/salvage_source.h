@@ -1,4 +1,4 @@
-/* salvage_source.h: the files that `kvd salvage` reads: those in use, or a folder of old ones (old_files.h). */
+/* salvage_source.h: the files that `kvd salvage` reads: those in use, or old ones (old_files.h). */
 #ifndef SALVAGE_SOURCE_H
 #define SALVAGE_SOURCE_H
 
