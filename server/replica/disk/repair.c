@@ -332,6 +332,8 @@ static void follow_verdict(struct replica *replica)
     if (replica->differs && can_repair(replica)) {
         scrub_note_damage(replica, &scrub->map, SCRUB_RECORDS, "its data differs from that of a majority");
         note_map(replica, MAP_NOTE_DIFFERS);
+    } else if (scrub->map.damage == SCRUB_WHOLE && can_repair(replica)) {
+        note_map(replica, MAP_NOTE_DAMAGED); /* at once: after a crash it would give old values again */
     }
     follow_unreadable(replica);
     if (!needs_copy(replica)) {
