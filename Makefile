@@ -17,7 +17,7 @@
 #   make demo       one counter and one partition, on Valkey and on kvd; as root
 #   make sim        build/kvsim, the simulator (tests/sim)
 #   make soak       the simulator with new seeds for MINUTES (30); seeds that fail stay in build/failed-seeds;
-#                   SOAK="--set snapshots=1": each with members that come and go
+#                   SOAK="--set snapshots=1": each with members that come and go. A fifth of the time has damage
 #   make soak-redis random requests with new seeds, to kvd and to Redis, for MINUTES or until they differ;
 #                   V=asan: nodes and gateways run under the sanitizer, and a report is a failure
 #   make mutants    proves that the simulator finds known bugs; rewrites tests/sim/mutants/results.md
@@ -481,8 +481,10 @@ sim:
 	@$(MAKE) --no-print-directory -j2 $(B)/kvsim
 
 MINUTES ?= 30
+SOAK_RUN = $(B)/kvsim --seeds $$(date +%s)000:100000000 --run-seconds 600 --keep-failures $(B)/failed-seeds
 soak: sim
-	@$(B)/kvsim $(SOAK) --seeds $$(date +%s)000:100000000 --seconds $$(($(MINUTES) * 60)) --run-seconds 600 --keep-failures $(B)/failed-seeds
+	@$(SOAK_RUN) --seconds $$(($(MINUTES) * 48)) $(SOAK); drawn=$$?; \
+	$(SOAK_RUN) --seconds $$(($(MINUTES) * 12)) --set snapshots=1 --set damage=1 $(SOAK) && exit $$drawn
 
 mutants: sim
 	@tests/sim/mutants/run --table tests/sim/mutants/results.md

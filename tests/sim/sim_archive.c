@@ -5,6 +5,7 @@
 #include "sim_entries.h"
 #include "sim_routine.h"
 #include "sim_workload.h"
+#include "sim_wrong_data.h"
 
 #include "command_codec.h"
 #include "entry_codec.h"
@@ -98,6 +99,11 @@ static void take_digest(const struct reader *reader, uint64_t index, const char 
 {
     const uint64_t digest = strtoull(text, NULL, 16);
     struct told *told = told_of(reader->routine.caller.sim->archive, index);
+    const struct sim_connection *connection = reader->routine.caller.connection;
+    if (connection->gateway != NULL ? sim_wrong_data_was_made(connection->sim)
+                                    : sim_wrong_data_was_in_memory(connection->node)) {
+        return;
+    }
     if (told->digest != 0 && told->digest != digest) {
         sim_routine_fail(&reader->routine, "RAFT LOG names two digests for entry %" PRIu64, index);
     }

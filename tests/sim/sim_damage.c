@@ -270,6 +270,28 @@ static void plan(struct sim_damage *damage, sim_event_function *fire, uint64_t m
     sim_after(damage->sim, mean_us / 4 + draw(damage, mean_us * 3 / 2 + 1), fire, damage, 0);
 }
 
+/* SPOP draws by the digest, so one wrong value in memory would soon be many. */
+static void on_wrong_data(void *target, uint64_t is_on_disk)
+{
+    struct sim_node *node = target;
+    if (node->sim->faults_may_begin) {
+        sim_wrong_data_make(node, is_on_disk != 0 || node->sim->knobs.collections_percent > 0);
+    }
+}
+
+/* In half of the cases all nodes have found a damaged key by then, so that the node gets no copy. */
+static void plan_wrong_data(struct sim_damage *damage, struct sim_node *node)
+{
+    struct sim *sim = damage->sim;
+    const bool lacks_copy = !sim_wrong_data_was_made(sim) && damage->hopeless_us == 0 && draw(damage, 2) == 0;
+    for (uint32_t i = 0; i < sim->nodes_count && lacks_copy; i++) {
+        if (has_files(sim->nodes[i])) {
+            hit_value(sim->nodes[i], (unsigned)draw(damage, SIM_MARKS_KEYS) | 1);
+        }
+    }
+    sim_after(sim, lacks_copy ? HOPELESS_US / 2 : 1, on_wrong_data, node, draw(damage, 2));
+}
+
 static void on_damage(void *target, uint64_t number)
 {
     static const uint64_t OTHERS_PERCENTS[] = {0, 0, 0, 35, 35, 100};
@@ -281,8 +303,8 @@ static void on_damage(void *target, uint64_t number)
         return;
     }
     sim_note(sim, 42, 0);
-    if (node != NULL && draw(damage, 5) == 0) {
-        sim_wrong_data_make(node, draw(damage, 2) == 0);
+    if (node != NULL && draw(damage, 100) < sim->knobs.wrong_data_percent) {
+        plan_wrong_data(damage, node);
     } else if (node != NULL && damage->hopeless_us == 0) {
         hit_nodes(damage, node, OTHERS_PERCENTS[draw(damage, sizeof OTHERS_PERCENTS / sizeof(uint64_t))]);
     }
@@ -317,6 +339,19 @@ static bool is_sound(const struct sim_node *node)
            (sim_node_raft(node) == NULL || !replica_is_repairing(node->replica));
 }
 
+/* Otherwise it needs a snapshot itself, and is no copy for the others. */
+static bool can_catch_up(const struct sim_node *node)
+{
+    const struct sim *sim = node->sim;
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        const uint64_t base = has_sound_log(sim->nodes[i]) ? sim_promise_base_index(sim->nodes[i]) : 0;
+        if (!sim_promise_holds(node, (struct raft_entry_id){sim_check_committed_term(sim, base), base})) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* By each configuration that may count. */
 static bool can_repairs_end(const struct sim *sim)
 {
@@ -325,7 +360,7 @@ static bool can_repairs_end(const struct sim *sim)
     uint64_t logs = 0, sound = 0;
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         logs |= (uint64_t)has_sound_log(sim->nodes[i]) << i;
-        sound |= (uint64_t)is_sound(sim->nodes[i]) << i;
+        sound |= (uint64_t)(is_sound(sim->nodes[i]) && can_catch_up(sim->nodes[i])) << i;
     }
     for (size_t i = 0; (other = sim_members_at(sim, i)) != NULL; i++) {
         if (other->id.index >= committed && (!sim_members_is_majority(&other->membership, logs) ||

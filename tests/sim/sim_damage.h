@@ -4,7 +4,7 @@
  * (sim_rejoin.h). A value is wrong though its checksum is right (sim_wrong_data.h). That happens at one node,
  * at several, or at all of them at once. A node joins, and nodes that have joined are asked to lead.
  *
- * While a majority has its logs, and one voter has no damage at all, all repairs must end. Otherwise nothing
+ * While a majority has its logs, and one voter has no damage and needs no snapshot, all repairs must end. Otherwise nothing
  * has to go on, and after some seconds all disks read right again. Then everything must be there: so nothing
  * was given up.
  *

@@ -172,9 +172,10 @@ SIM_KNOB(clocks_back_s, 0, 600, 7200, 40, "all wall clocks are set back by so ma
 SIM_KNOB(sites, 0, 1, 1, 20, "1: a standby takes over, and the cluster goes back")
 SIM_KNOB(stale_reads, 0, 1, 1, 700, "1: in such a run, followers and the standby serve stale reads")
 
-/* Damage. No seed draws the first row, and the other one does nothing without it: see sim_damage.h. */
+/* Damage. No seed draws the first row, and the others do nothing without it: see sim_damage.h. */
 SIM_KNOB(damage, 0, 1, 1, 0, "1: disks alter what was written, and the nodes repair themselves")
 SIM_KNOB(damage_per_minute, 20, 8, 90, 700, "how often, at one node or at several")
+SIM_KNOB(wrong_data_percent, 20, 5, 100, 500, "of these, a value is wrong under a right checksum; once in a run")
 
 /* Snapshots, and members that come and go: in a third of the seeds. The other seeds are as if these rows were
  * not there (sim_knobs_draw). */

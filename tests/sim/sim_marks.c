@@ -17,10 +17,10 @@ struct client {
     struct sim_routine routine;
     struct sim_random random;
     unsigned number, sets_count, key;
+    unsigned written_keys; /* a bit for each */
     uint64_t sent_us;
 };
 
-/* Half of the keys are seldom written, so that their damage stays. */
 static void step(void *owner)
 {
     struct client *client = owner;
@@ -29,12 +29,19 @@ static void step(void *owner)
     client->key = (unsigned)sim_routine_draw(&client->routine, SIM_MARKS_KEYS);
     client->sent_us = caller->sim->now_us;
     const bool is_hot = client->key % 2 == 0;
-    if (drawn < 30) {
+    struct sim_node *wrong = client->number == 0 ? sim_wrong_data_find(caller->sim) : NULL;
+    if (wrong != NULL) { /* one client stays with that node */
+        if (caller->connection->node != wrong) {
+            sim_caller_hang_up(caller);
+            sim_caller_connect_to(caller, wrong, true);
+        }
+        sim_caller_send(caller, READ_FIXED, "GET " SIM_MARKS_FIXED_KEY);
+    } else if (drawn < 30) {
         if (client->routine.is_new) {
             sim_caller_send(caller, SIM_CALLER_IGNORED, "SETNX " SIM_MARKS_FIXED_KEY " " SIM_MARKS_RIGHT);
         }
         sim_caller_send(caller, READ_FIXED, "GET " SIM_MARKS_FIXED_KEY);
-    } else if (drawn < 55) {
+    } else if (drawn < 55 || (!is_hot && (client->written_keys >> client->key & 1) != 0)) {
         sim_caller_send(caller, READ, "GET target:%u", client->key);
     } else if (drawn < 70 && is_hot) {
         sim_caller_send(caller, WRITE, "APPEND target:%u +", client->key);
@@ -60,6 +67,7 @@ static void on_answer(void *owner, uint32_t request, const struct answer *answer
     if (request == SIM_CALLER_IGNORED || sim_workload_told(answer) != SIM_TOLD_DONE) {
         return;
     }
+    client->written_keys |= request == WRITE ? 1U << client->key : 0;
     if (answer->type == ANSWER_ERROR) {
         if (request == READ_FIXED ? !sim_wrong_data_was_made(sim)
                                   : !sim_damage_has_hit_key(sim, client->key)) {

@@ -9,6 +9,7 @@
 
 #include "sim.h"
 
+/* Keys with odd numbers are only read after a while, so that their damage stays and stops no node. */
 enum { SIM_MARKS_KEYS = 6, SIM_MARKS_TEXT_BYTES = 24 };
 
 /* A value of the key `target:N` begins with this, and then has the number of its SET. */

@@ -16,6 +16,8 @@
 
 enum { KEY_BYTES = sizeof SIM_MARKS_FIXED_KEY - 1, VALUE_BYTES = sizeof SIM_MARKS_RIGHT - 1 };
 
+enum { KILLED_PER_MILLE = 400 }; /* as soon as it knows, and before it has a copy */
+
 struct sim_wrong_data {
     struct sim_node *node;
     bool is_on_disk;
@@ -100,13 +102,23 @@ bool sim_wrong_data_is_in(const struct sim_node *node)
            memcmp(value.bytes, SIM_MARKS_WRONG, VALUE_BYTES) == 0;
 }
 
+struct sim_node *sim_wrong_data_find(const struct sim *sim)
+{
+    return sim->wrong_data != NULL && sim_wrong_data_is_in(sim->wrong_data->node) ? sim->wrong_data->node
+                                                                                  : NULL;
+}
+
 void sim_wrong_data_watch(struct sim_node *node)
 {
     struct sim_wrong_data *wrong = node->sim->wrong_data;
-    if (wrong != NULL && wrong->node == node && wrong->known_us == 0 &&
+    if (wrong != NULL && wrong->node == node && !node->silent && wrong->known_us == 0 &&
         (node->replica->differs ||
          (node->replica->scrub->map.damage == SCRUB_WHOLE && !node->replica->lacks_map))) {
         wrong->known_us = node->sim->now_us;
+        if (sim_random_chance(&node->sim->random, KILLED_PER_MILLE)) {
+            node->silent = true;
+            node->start_again_in_us = 1;
+        }
     }
 }
 

@@ -18,6 +18,8 @@ bool sim_wrong_data_was_in_memory(const struct sim_node *node);
 void sim_wrong_data_watch(struct sim_node *node);
 /* Its map has the wrong value now. */
 bool sim_wrong_data_is_in(const struct sim_node *node);
+/* The node for which that is true; NULL: none. */
+struct sim_node *sim_wrong_data_find(const struct sim *sim);
 bool sim_wrong_data_may_be_served(const struct sim *sim, uint64_t asked_us);
 /* The digest that its map would have with the right value. */
 uint64_t sim_wrong_data_right_digest(const struct sim_node *node);
