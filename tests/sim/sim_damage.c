@@ -9,11 +9,9 @@
 #include "sim_situation.h"
 #include "sim_wrong_data.h"
 
-#include "log_scrub.h"
 #include "map_inspection.h"
 #include "minimum.h"
 #include "replica_state.h"
-#include "scrub.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -313,10 +311,26 @@ static void on_damage(void *target, uint64_t number)
 
 /* ---- what is left of it -------------------------------------------------------------------------- */
 
+static void ignore_entry(void *context, const struct log_entry *entry)
+{
+    (void)context;
+    (void)entry;
+}
+
+/* A bit in the journal matters only to a start after a crash, and not at all once LMDB has the entry. */
+static bool has_harmless_flips(const struct sim_node *node)
+{
+    struct storage_error error;
+    return !node->sim->faults_may_begin && node->log != NULL &&
+           log_store_read(node->log, sim_promise_base_index(node) + 1, node->hits.entry_index, SIZE_MAX,
+                          ignore_entry, NULL, &error) == STORAGE_OK;
+}
+
 /* Later writes take the place of damaged values, and the log drops old entries. */
 static void forget_what_is_gone(struct sim_node *node)
 {
-    if (node->hits.entry_index != 0 && node->hits.entry_index <= sim_promise_base_index(node)) {
+    if (node->hits.entry_index != 0 &&
+        (node->hits.entry_index <= sim_promise_base_index(node) || has_harmless_flips(node))) {
         mend_entries(node);
     }
     if (node->sim->damage->flips_count[node->number] > 0 && sim_node_raft(node) != NULL &&
