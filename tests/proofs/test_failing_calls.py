@@ -19,11 +19,11 @@ BAD_BLOCKS = [*((place, moment) for place in ("kept file", "log/data.mdb", "map-
               ("journal", "start"), ("head of log/journal-*", "start")]  # only a start reads these
 
 
-def try_in_one_cluster(seed, method, cases):
+def try_in_one_cluster(seed, settings, method, cases):
     """An outcome for each case. Those after a failure get a new cluster."""
     outcomes = []
     try:
-        with FailingCluster(seed) as cluster:
+        with FailingCluster(seed, settings) as cluster:
             cluster.failed = True  # keeps the logs
             for case in cases:
                 outcomes.append(getattr(cluster, method)(*case))
@@ -33,16 +33,16 @@ def try_in_one_cluster(seed, method, cases):
         done = outcomes[:len(cases) - 1]
         failure = f"failed: {', '.join(map(str, cases[len(done)]))}; logs: {os.path.basename(cluster.directory)}\n{traceback.format_exc(-2)}"
         rest = cases[len(done) + 1:]
-        return [*done, failure, *(try_in_one_cluster(seed, method, rest) if rest else [])]
+        return [*done, failure, *(try_in_one_cluster(seed, settings, method, rest) if rest else [])]
     return outcomes
 
 
-def try_all(method, cases, of_cluster=1):
+def try_all(method, cases, of_cluster=1, settings=None):
     random = seeded_random()
     random.shuffle(cases)
     library()
     with ProcessPoolExecutor(4 * os.cpu_count()) as pool:
-        jobs = [pool.submit(try_in_one_cluster, random.randrange(1 << 32), method, cases[first:first + of_cluster])
+        jobs = [pool.submit(try_in_one_cluster, random.randrange(1 << 32), settings, method, cases[first:first + of_cluster])
                 for first in range(0, len(cases), of_cluster)]
         outcomes = collections.Counter(outcome for job in jobs for outcome in job.result())
     print(*(f"{count:4} {outcome}" for outcome, count in outcomes.most_common()), sep="\n")
@@ -60,7 +60,8 @@ def test_each_call_of_a_start():
 
 
 def test_blocks_that_no_node_can_read_for_a_long_time():
-    try_all("try_passing", [(fault,) for fault in long_faults()])
+    """The log stays whole. A node that dropped its unreadable entries would be healthy, and rightly send the others a copy."""
+    try_all("try_passing", [(fault,) for fault in long_faults()], settings={"log-tail-bytes": "1GiB"})
 
 
 def test_a_block_that_stays_unreadable():

@@ -320,7 +320,6 @@ FAILING(int, statfs, (const char *path, struct statfs *to), path_fails("statfs",
 FAILING(int, fstatfs, (int file, struct statfs *to), file_fails("statfs", file), file, to)
 FAILING(int, fstatvfs, (int file, struct statvfs *to), file_fails("statfs", file), file, to)
 FAILING(int, mkdir, (const char *path, mode_t mode), path_fails("mkdir", path), path, mode)
-FAILING(int, rename, (const char *from, const char *to), path_fails("rename", from), from, to)
 FAILING(int, link, (const char *from, const char *to), path_fails("link", to), from, to)
 FAILING(int, unlink, (const char *path), path_fails("unlink", path), path)
 FAILING(int, rmdir, (const char *path), path_fails("rmdir", path), path)
@@ -335,6 +334,23 @@ int open(const char *path, int flags, ...)
     const mode_t mode = (flags & O_CREAT) != 0 ? va_arg(arguments, mode_t) : 0;
     va_end(arguments);
     return path_fails("open", path) ? -1 : REAL(open)(path, flags, mode);
+}
+
+/* A compaction renames files that are mapped. */
+int rename(const char *from, const char *to)
+{
+    if (path_fails("rename", from) || REAL(rename)(from, to) != 0) {
+        return -1;
+    }
+    const char *before = name_of_path(from), *after = name_of_path(to);
+    pthread_mutex_lock(&mutex);
+    for (int i = 0; i < MAPPINGS_MAX && before != NULL && after != NULL; i++) {
+        if (strcmp(mappings[i].name, before) == 0) {
+            (void)snprintf(mappings[i].name, sizeof mappings[i].name, "%.127s", after);
+        }
+    }
+    pthread_mutex_unlock(&mutex);
+    return 0;
 }
 
 /* The file is closed all the same, as on Linux. */
