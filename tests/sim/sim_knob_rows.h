@@ -175,7 +175,8 @@ SIM_KNOB(stale_reads, 0, 1, 1, 700, "1: in such a run, followers and the standby
 /* Damage. No seed draws the first row, and the others do nothing without it: see sim_damage.h. */
 SIM_KNOB(damage, 0, 1, 1, 0, "1: disks alter what was written, and the nodes repair themselves")
 SIM_KNOB(damage_per_minute, 20, 8, 90, 700, "how often, at one node or at several")
-SIM_KNOB(wrong_data_percent, 20, 5, 100, 500, "of these, a value is wrong under a right checksum; once in a run")
+SIM_KNOB(wrong_data_percent, 20, 5, 100, 500,
+         "of these, a value is wrong under a right checksum; once in a run")
 
 /* Snapshots, and members that come and go: in a third of the seeds. The other seeds are as if these rows were
  * not there (sim_knobs_draw). */

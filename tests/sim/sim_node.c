@@ -515,7 +515,7 @@ static void take_input(struct sim_node *node, uint32_t source)
 static bool take_inputs(struct sim_node *node)
 {
     struct sim *sim = node->sim;
-    uint32_t sources[SIM_NODES_MAX + 2];
+    uint32_t sources[SIM_NODES_MAX + 2] = {0};
     uint32_t count = sim->nodes_count + 2;
     bool left = false;
     for (uint32_t i = 0; i < count; i++) {
