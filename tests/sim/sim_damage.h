@@ -1,12 +1,12 @@
 /* sim_damage.h: a run in which the disks of nodes alter what was written, and the nodes repair themselves.
  *
- * Bits flip in values of the data file and in entries of the log (sim_marks.h). Logs cannot be opened any more
- * (sim_rejoin.h). A value is wrong though its checksum is right (sim_wrong_data.h). That happens at one node,
- * at several, or at all of them at once. A node joins, and nodes that have joined are asked to lead.
+ * Bits flip in values of the data file and in entries of the log (sim_marks.h). Logs cannot be opened any
+ * more (sim_rejoin.h). A value is wrong though its checksum is right (sim_wrong_data.h). That happens at one
+ * node, at several, or at all of them at once. A node joins, and nodes that have joined are asked to lead.
  *
- * While a majority has its logs, and one voter has no damage and needs no snapshot, all repairs must end. Otherwise nothing
- * has to go on, and after some seconds all disks read right again. Then everything must be there: so nothing
- * was given up.
+ * While a majority has its logs, and one voter has no damage and needs no snapshot, all repairs must end.
+ * Otherwise nothing has to go on, and after some seconds all disks read right again. Then everything must be
+ * there: so nothing was given up.
  *
  * All other checks stay as they are. Those that read a whole map see it with its flipped bits put right, so
  * damage excuses nothing but itself.

@@ -36,7 +36,7 @@ void sim_promise_check_data(struct sim_node *node);
 void sim_promise_give_up(struct sim_node *node);
 /* No committed entry is gone. */
 void sim_promise_check_kept(struct sim *sim);
-/* The disks of a majority hold its entry. Those of nodes that cannot read them count if they got it before. */
+/* The disks of a majority hold its entry. A damaged one counts if it got the entry before. */
 bool sim_promise_is_on_majority(const struct sim *sim, const struct sim_configuration *configuration);
 /* A message is about to leave. */
 void sim_promise_sent(struct sim_node *node, const struct raft_message *message);

@@ -1,8 +1,8 @@
 /* sim_rejoin.h: nodes that get their id from the leader: one whose log cannot be opened, and one that joins.
  *
- * As in the runtime, the first kind starts on an empty stand-in log. Its old files stay where they are until it
- * has its number. A node's id is its place in sim->nodes. So with its number it moves to another place, and
- * takes its address along.
+ * As in the runtime, the first kind starts on an empty stand-in log. Its old files stay where they are until
+ * it has its number. A node's id is its place in sim->nodes. So with its number it moves to another place,
+ * and takes its address along.
  *
  * What must hold:
  * - a node on a stand-in log neither votes nor acknowledges;
@@ -28,7 +28,7 @@ bool sim_rejoin_maybe_move(struct sim_node *node);
 
 /* It has no number yet, or has not taken the place of its former self. */
 bool sim_rejoin_is_under_way(const struct sim_node *node);
-/* A node that can read its log again has left a learner behind, which never comes. The operator removes it. */
+/* A node that can read its log again may leave a learner behind. The operator removes that. */
 void sim_rejoin_remove_abandoned(struct sim *sim);
 
 #endif

@@ -1,8 +1,8 @@
 /* sim_restarts.h: what the runtime does for a node that repairs itself. It starts the process again, with or
  * without its map or log, and keeps the file REPAIRS.
  *
- * What must hold: a node runs without a part only if damage has hit that part. It stops using its data for good
- * only if a value in it was wrong, and no check of its file would show that.
+ * What must hold: a node runs without a part only if damage has hit that part. It stops using its data for
+ * good only if a value in it was wrong, and no check of its file would show that.
  */
 #ifndef SIM_RESTARTS_H
 #define SIM_RESTARTS_H

@@ -1,9 +1,9 @@
-/* sim_wrong_data.h: one node holds a wrong value whose checksum is right, so that only a digest shows it. This
- * happens once in a run with damage, at most.
+/* sim_wrong_data.h: one node holds a wrong value whose checksum is right, so that only a digest shows it.
+ * This happens once in a run with damage, at most.
  *
  * Either the value changes in memory, and the node's digest differs from that of the others. Or it changes on
- * the disk, as if a write had been lost, and the scrub finds a wrong sum. Until the node knows of it, it serves
- * the value: nothing could prevent that. From then on it must not, not even after a restart.
+ * the disk, as if a write had been lost, and the scrub finds a wrong sum. Until the node knows of it, it
+ * serves the value: nothing could prevent that. From then on it must not, not even after a restart.
  */
 #ifndef SIM_WRONG_DATA_H
 #define SIM_WRONG_DATA_H
