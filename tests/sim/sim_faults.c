@@ -109,8 +109,8 @@ static void pause_node(struct sim *sim)
     }
 }
 
-/* A false alarm: the file is sound, so the node must give up nothing. Each has a text of its own, because what
- * fails again and again is damage. */
+/* A false alarm: the file is sound, so the node must give up nothing. Each has a text of its own, because
+ * what fails again and again is damage. */
 static bool note_damage(struct sim_node *node)
 {
     char text[64];
