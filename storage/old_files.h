@@ -1,8 +1,9 @@
 /* old_files.h: the folders in which a data directory keeps a log and maps that it does not use, and the way
  * back for one of them.
  *
- * A node moves its files to damaged/N-TIME (repair_record.h), and removes them when it has a new copy. When
- * an operator takes one folder back, all others go to set-aside/, which kvd never removes.
+ * A node moves its files to damaged/N-TIME (repair_record.h), and removes them when it has a new copy
+ * (superseded_files.h). When an operator takes one folder back, all others go to set-aside/, which kvd never
+ * removes.
  *
  * The caller holds the directory's lock.
  */

@@ -328,6 +328,9 @@ static int backup_prepare_next(struct backup_run *run, int exit_code, bool was_r
     case DEADLINE_CANCELLED:
         return backup_fail(run, EXIT_CODE_INTERRUPTED, "interrupted");
     case DEADLINE_PASSED:
+        if (run->nodes.one->reachable && run->nodes.one->status.damage[0] != '\0') {
+            backup_add_to_reason(run, "; if no node is healthy, stop one and run kvd salvage on it");
+        }
         return exit_code;
     case DEADLINE_READY:
         break;

@@ -29,6 +29,7 @@ struct map_task {
     bool has_met_damage; /* that is why it has stopped */
     bool is_final;       /* nobody can repeat it, or replace the map: damage breaks the map */
     bool is_quick;       /* it stops at a report after PACE_TURN of work, with or without pauses */
+    bool blocks;         /* it waits for the disk in place, like work without a task: only damage stops it */
     /* Returns when the missing pages are read, or `stop` is set. NULL: the task cannot pause. */
     void (*pause)(struct map_task *task, bool holds_bytes);
     bool (*is_turn_over)(void *context); /* NULL: map_yield() never pauses */

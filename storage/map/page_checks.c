@@ -92,9 +92,14 @@ static bool take_sample(struct page_checks *checks)
     return true;
 }
 
+static bool blocks(const struct page_checks *checks)
+{
+    return checks->task == NULL || checks->task->blocks || checks->mode == PAGE_CHECKS_NEVER;
+}
+
 bool page_checks_begin(struct page_checks *checks)
 {
-    if (checks->task == NULL || checks->mode == PAGE_CHECKS_NEVER) {
+    if (blocks(checks)) {
         return false;
     }
     if (checks->mode == PAGE_CHECKS_SIMULATED) {
@@ -118,8 +123,7 @@ static bool is_full(const struct map_task *task)
 bool page_checks_may_ask(const struct page_checks *checks)
 {
     const struct map_task *task = checks->task;
-    return task != NULL && checks->mode != PAGE_CHECKS_NEVER && !is_full(task) &&
-           (task->pause == NULL || task->stop == TASK_GOES_ON) &&
+    return !blocks(checks) && !is_full(task) && (task->pause == NULL || task->stop == TASK_GOES_ON) &&
            (task->checks_all || task->stop != TASK_GOES_ON || page_checks_are_cold(checks));
 }
 
@@ -205,7 +209,7 @@ static bool may_go_on(struct page_checks *checks)
 
 bool page_checks_need_bytes(struct page_checks *checks, const void *bytes, size_t size)
 {
-    return checks->task == NULL || checks->mode == PAGE_CHECKS_NEVER ||
+    return blocks(checks) ||
            (may_go_on(checks) && (page_checks_ask_bytes(checks, bytes, size) || page_checks_wait(checks)));
 }
 

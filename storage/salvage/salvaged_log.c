@@ -249,6 +249,21 @@ enum storage_status salvaged_log_open(const char *directory, struct salvaged_log
     return STORAGE_OK;
 }
 
+bool salvaged_log_find_cluster(const char *directory, uint64_t cluster_id[2])
+{
+    struct state_search identity = {0};
+    for (int is_older = 0; is_older < 2 && !identity.is_found; is_older++) {
+        struct salvaged_log log = {0};
+        struct storage_error ignored;
+        if (lmdb_raw_open(directory, is_older, &log.file, &ignored) == STORAGE_OK) {
+            identity = read_state(&log, LOG_STATE_IDENTITY);
+            lmdb_raw_close(log.file);
+        }
+    }
+    memcpy(cluster_id, &identity.numbers[3], 2 * sizeof *cluster_id);
+    return (cluster_id[0] | cluster_id[1]) != 0;
+}
+
 void salvaged_log_close(struct salvaged_log *log)
 {
     if (log != NULL) {

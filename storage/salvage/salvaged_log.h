@@ -25,6 +25,9 @@ enum storage_status salvaged_log_open(const char *directory, struct salvaged_log
                                       struct storage_error *error) STORAGE_MUST_CHECK;
 void salvaged_log_close(struct salvaged_log *log); /* NULL is allowed */
 
+/* Reads only the cluster's id. False, and zeros: it is lost. */
+bool salvaged_log_find_cluster(const char *directory, uint64_t cluster_id[2]);
+
 const struct salvaged_log_facts *salvaged_log_get_facts(const struct salvaged_log *log);
 
 /* Visits the sound entries from `first` on, in their order. The caller sees by their indexes which are

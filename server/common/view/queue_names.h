@@ -25,8 +25,10 @@ struct queue_group {
     uint64_t idle_ms; /* of the pending entry that was delivered longest ago */
 };
 
+#define QUEUE_TYPE_DAMAGED "damaged" /* its length is not known */
+
 struct queue_state {
-    const char *type; /* as TYPE answers */
+    const char *type; /* as TYPE answers, or QUEUE_TYPE_DAMAGED */
     uint64_t length;  /* of a list or sorted set; of a stream, the largest lag of `groups`; else 0 */
     size_t groups_count;
     struct queue_group groups[QUEUE_GROUPS_MAX]; /* the first ones, without those whose names are too long */

@@ -19,7 +19,6 @@
 #include "snapshot.h"
 #include "successor.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
 enum {
@@ -47,14 +46,6 @@ void lost_files_tick(struct replica *replica)
     job->directory = replica->options.directory;
     replica->lost_files->is_out = true;
     replica_submit(replica, job);
-}
-
-static void maybe_hand_over(struct replica *replica)
-{
-    const uint64_t successor = replica_leads(replica) ? successor_find(replica) : RAFT_NODE_NONE;
-    if (successor != RAFT_NODE_NONE && replica_transfer_leadership(replica, successor)) {
-        replica_log(replica, REPLICA_LOG_WARNING, "handing-over", "reason=files-lost to=%" PRIu64, successor);
-    }
 }
 
 /* Where nothing is lost any more, `which` is NULL. */
@@ -96,7 +87,7 @@ void lost_files_on_looked(struct replica *replica, const struct disk_job *job)
         replica_log(replica, REPLICA_LOG_ERROR, "files-lost", "what=\"%s\"", lost);
     }
     if (were_lost) {
-        maybe_hand_over(replica);
+        successor_hand_over(replica, "files-lost");
     } else {
         files->next_ms += NEWS_MS;
     }

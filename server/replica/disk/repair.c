@@ -177,22 +177,13 @@ static void stop_applying(struct replica *replica)
     raft_lose_state(replica->raft);
 }
 
-static void maybe_hand_over(struct replica *replica)
-{
-    const uint64_t successor = replica_leads(replica) ? successor_find(replica) : RAFT_NODE_NONE;
-
-    if (successor != RAFT_NODE_NONE && replica_transfer_leadership(replica, successor)) {
-        replica_log(replica, REPLICA_LOG_WARNING, "handing-over", "reason=damage to=%" PRIu64, successor);
-    }
-}
-
 /* Until a copy is wanted, the node goes on applying, and leads if nobody else can. So it is up to date if the
  * check finds nothing, or its digest is right again. */
 static void drain(struct replica *replica, bool has_writes)
 {
     const bool is_late = replica->now_ms - replica->repair->begun_ms >= replica->options.command_timeout_ms;
 
-    maybe_hand_over(replica);
+    successor_hand_over(replica, "damage");
     if (needs_restart(replica) && replica_leads(replica)) {
         replica_hand_over(replica, "damage"); /* to one that is damaged too, but can apply */
     }
@@ -267,7 +258,7 @@ static void end_false_alarm(struct replica *replica)
     }
 }
 
-/* Without repairs, a node ends when it cannot go on. A lone one serves what it can, since nobody else will. */
+/* Without repairs, a node ends when it cannot go on. A lone one serves what it can, as nobody else will. */
 static bool must_end(const struct replica *replica)
 {
     const struct replica_scrub *scrub = replica->scrub;
@@ -432,7 +423,7 @@ static void maybe_leave_log(struct replica *replica)
         !membership_is_settled(replica) || members_find_replacement(&replica->membership->members) != NULL) {
         return;
     }
-    maybe_hand_over(replica);
+    successor_hand_over(replica, "damage");
     if (replica_has_fresh_leader(replica)) {
         replica_try_restart(replica, STORAGE_PART_LOG, RESTART_DAMAGED, scrub->log.found.text);
     }

@@ -17,6 +17,7 @@
 #include "replica.h"
 #include "replica_state.h"
 #include "snapshot.h"
+#include "successor.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -148,7 +149,7 @@ void replica_on_map_damaged(struct replica *replica, const struct map *map, cons
 {
     if (map == replica->map && !replica->stopping) {
         scrub_check_map(replica, damage, NULL);
-        replica_hand_over(replica, "damage");
+        successor_hand_over(replica, "damage");
     }
 }
 

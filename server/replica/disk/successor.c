@@ -7,6 +7,8 @@
 #include "priorities.h"
 #include "replica_state.h"
 
+#include <inttypes.h>
+
 static uint64_t match_of(const struct raft_status *status, uint64_t node_id)
 {
     for (uint32_t i = 0; i < status->peers_count; i++) {
@@ -42,4 +44,13 @@ uint64_t successor_find(const struct replica *replica)
         }
     }
     return best;
+}
+
+void successor_hand_over(struct replica *replica, const char *reason)
+{
+    const uint64_t successor =
+        replica->raft != NULL && replica_leads(replica) ? successor_find(replica) : RAFT_NODE_NONE;
+    if (successor != RAFT_NODE_NONE && replica_transfer_leadership(replica, successor)) {
+        replica_log(replica, REPLICA_LOG_WARNING, "handing-over", "reason=%s to=%" PRIu64, reason, successor);
+    }
 }

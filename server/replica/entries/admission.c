@@ -5,6 +5,7 @@
 
 #include "disk_space.h"
 #include "feeds.h"
+#include "map_pace.h"
 #include "once.h"
 #include "replica_state.h"
 #include "transaction_walk.h"
@@ -33,11 +34,16 @@ static const char *refuse_for_maxmemory(const struct replica *replica, const str
     struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
     struct once once = {0};
     struct map_value kept;
+    struct map_task task = {.blocks = true}, *before = map_set_task(replica->map, &task);
     const bool is_repeated =
         transaction_walk_next(&walk) && once_is(walk.call.command) &&
         once_read(&once, walk.call.arguments, walk.call.count) == NULL &&
         map_look(replica->map, walk.call.database, once.token.bytes, once.token.size, &kept);
+    (void)map_set_task(replica->map, before);
     transaction_end_walk(&walk);
+    if (task.has_met_damage) {
+        return replica_task_error(replica, &task);
+    }
     const bool is_alone = once.is_alone || call->command->opcode == COMMAND_OPCODE_POP; /* without MULTI */
     return is_repeated ? NULL : is_alone ? ERROR_MAXMEMORY : ERROR_EXEC_MAXMEMORY;
 }

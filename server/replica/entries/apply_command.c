@@ -61,6 +61,22 @@ static inline void run_counted(struct replica *replica, struct command_context *
     }
 }
 
+/* A read has changed nothing, so damage ends only the read. If it can, it runs again like a long one, which
+ * may wait for a repair. */
+static void fail_read(struct replica *replica, struct command_context *context)
+{
+    struct application *application = replica->application;
+    struct map_task *task = &application->task.map;
+    replica->is_within_command = replica->is_stuck = false;
+    if (!task->is_quick) {
+        byte_buffer_consume(&application->reply, byte_buffer_size(&application->reply));
+        reply_error(context->reply, replica_task_error(replica, task));
+        context->outcome = COMMAND_DONE;
+    }
+    task->stop = task->is_quick ? TASK_TOO_LONG : TASK_GOES_ON;
+    task->has_met_damage = false;
+}
+
 static void run_on_map(struct replica *replica, struct command_context *context,
                        const struct client_info *info, bool is_counted, struct applied_pop *pop)
 {
@@ -186,6 +202,9 @@ bool apply_command(struct replica *replica, const struct command_call *call, str
     struct applied_pop pop;
     run_on_map(replica, &context, answer.info, is_counted_here(application, call, &answer),
                is_pop ? &pop : NULL);
+    if (is_read && application->task.map.has_met_damage) {
+        fail_read(replica, &context);
+    }
     /* A script brings its reply. */
     const bool has_reply = !replica->is_stuck || call->command->opcode == COMMAND_OPCODE_EFFECTS;
     const bool has_paused = application->task.map.pauses_count != pauses_count;

@@ -115,7 +115,7 @@ uint64_t leader_commands_deadline_ms(const struct replica *replica)
         return UINT64_MAX;
     }
     if (!find_next_expiry(replica, &nobody, &expiry_ms, &is_by_wall_clock)) {
-        return nobody.stop != TASK_GOES_ON ? replica->now_ms + 1 : UINT64_MAX;
+        return nobody.stop != TASK_GOES_ON && !nobody.has_met_damage ? replica->now_ms + 1 : UINT64_MAX;
     }
     const uint64_t clock_ms = clocks_stamp_ms(replica);
     uint64_t wait_ms = expiry_ms > clock_ms ? expiry_ms - clock_ms : 0;

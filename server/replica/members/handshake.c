@@ -70,6 +70,9 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
     hello->membership_index = membership_index(replica);
     hello->joining = peer == RAFT_NODE_NONE;
     hello->keeps_old_log = hello->joining && replica->options.damaged_log != NULL;
+    if (hello->keeps_old_log && hello->formation == BUS_FORMATION_NONE) {
+        memcpy(hello->cluster_id, replica->options.old_cluster_id, sizeof hello->cluster_id);
+    }
     if (hello->joining && replica->options.joins_as_standby != 0) {
         hello->joins_as_standby = true;
         hello->protocol_version_min =

@@ -33,6 +33,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define OTHER_CLUSTER "the node that answers belongs to another cluster"
+
 enum {
     JOIN_RETRY_MS = 200,
     JOIN_TRY_MS_MAX = 15000, /* the runtime gives up before this */
@@ -203,6 +205,12 @@ bool join_instead_of_forming(struct replica *replica, enum bus_refusal code, con
     return true;
 }
 
+/* A node with a damaged log may have the last copy of its cluster's data. Zeros: not known. */
+static bool are_other_clusters(const uint64_t one[2], const uint64_t other[2])
+{
+    return (one[0] | one[1]) != 0 && (other[0] | other[1]) != 0 && !bus_same_cluster(one, other);
+}
+
 /* Counts those that have no cluster. All of them, one after the other: there is none to join. */
 static void note_cluster(struct replica *replica, const uint64_t cluster_id[2])
 {
@@ -235,10 +243,22 @@ static void take_number(struct replica *replica, const struct bus_join_answer *a
     formation_store(replica, &identity);
 }
 
+static void wait_for(struct replica *replica, const char *reason, const uint64_t cluster_id[2])
+{
+    say(replica, "join-waits", reason);
+    (void)snprintf(replica->join->wait_reason, sizeof replica->join->wait_reason, "%s", reason);
+    ask_another(replica); /* this one may be waiting for a cluster itself */
+    note_cluster(replica, cluster_id);
+}
+
 void replica_on_join_answer(struct replica *replica, const struct bus_join_answer *answer)
 {
     struct join *join = replica->join;
     if (!join_is_wanted(replica)) {
+        return;
+    }
+    if (are_other_clusters(replica->options.old_cluster_id, answer->cluster_id)) {
+        wait_for(replica, OTHER_CLUSTER, answer->cluster_id); /* a leader of 0.6.0 does not see that */
         return;
     }
     replica->membership->asked_anew =
@@ -254,10 +274,7 @@ void replica_on_join_answer(struct replica *replica, const struct bus_join_answe
         }
         return;
     case BUS_JOIN_WAIT:
-        say(replica, "join-waits", answer->reason);
-        (void)snprintf(join->wait_reason, sizeof join->wait_reason, "%s", answer->reason);
-        ask_another(replica); /* this one may be waiting for a cluster itself */
-        note_cluster(replica, answer->cluster_id);
+        wait_for(replica, answer->reason, answer->cluster_id);
         return;
     case BUS_JOIN_NUMBER:
         take_number(replica, answer);
@@ -328,6 +345,8 @@ void replica_on_join_request(struct replica *replica, const struct bus_hello *he
     }
     if (replica->raft == NULL || replica->membership->members.count == 0) {
         wait_because(answer, "the node that was asked is not a member of a cluster yet");
+    } else if (hello->keeps_old_log && are_other_clusters(hello->cluster_id, answer->cluster_id)) {
+        wait_because(answer, OTHER_CLUSTER);
     } else if (member != NULL) {
         answer_known_disk(replica, member, answer);
     } else if (members_name_disk(&replica->membership->members, hello->from, hello->disk_id)) {

@@ -455,7 +455,7 @@ static enum member_goal wish_of(const struct bus_hello *hello)
     return hello->joins_as_standby ? MEMBER_GOAL_STANDBY : MEMBER_GOAL_VOTER;
 }
 
-/* Nodes give up their logs one at a time. A replacement at the same address is this node's own earlier try. */
+/* Nodes give up their logs one at a time. A replacement at the same address is this node's earlier try. */
 static bool check_turn(struct plan *plan, const struct bus_hello *hello)
 {
     const struct replica_member *first = members_find_replacement(&plan->members);
@@ -463,6 +463,14 @@ static bool check_turn(struct plan *plan, const struct bus_hello *hello)
            (first->bus_port == hello->bus_port && strcmp(first->bus_host, hello->bus_host) == 0) ||
            fail(plan, "TRYAGAIN node %" PRIu64 " must first replace node %" PRIu64 ", or be removed",
                 first->node_id, first->replaces);
+}
+
+/* The node's own data file may be the last sound one. */
+static bool check_copy(const struct replica *replica, struct plan *plan, const struct bus_hello *hello)
+{
+    return !hello->keeps_old_log || raft_first_index(replica->raft) == 1 ||
+           !(replica->serves_sound_keys || replica->is_aside) ||
+           fail(plan, "TRYAGAIN the leader's data is damaged, so it cannot send a copy");
 }
 
 /* A node that has no id yet. */
@@ -473,7 +481,7 @@ static bool plan_numberless(const struct replica *replica, struct plan *plan, co
     if (hello->bus_port == 0) {
         return fail(plan, "ERR it does not tell where its bus is reached");
     }
-    if (!check_turn(plan, hello)) {
+    if (!check_turn(plan, hello) || !check_copy(replica, plan, hello)) {
         return false;
     }
     for (uint32_t i = 0; i < members->count; i++) {

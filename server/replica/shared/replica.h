@@ -113,8 +113,8 @@ void replica_on_snapshot_too_large(struct replica *replica, const char *reason);
 void replica_on_backup_ended(struct replica *replica, uint64_t id, bool ok, struct raft_entry_id upto,
                              const char *reason);
 
-/* The sender of a snapshot or a backup has met what looks like damage in this map. Call it before the stream's end is
- * reported. */
+/* The sender of a snapshot or a backup has met what looks like damage in this map. Call it before the
+ * stream's end is reported. */
 void replica_on_map_damaged(struct replica *replica, const struct map *map, const char *damage);
 
 /* ---- disk ---- */

@@ -269,8 +269,9 @@ struct replica_options {
     /* Stays the caller's; NULL: none. What is wrong with the node's own log. `log` is an empty stand-in then.
      * The caller gives up the damaged one when the cluster has given the node its new id. */
     const char *damaged_log;
-    bool has_old_files; /* it has given up its log, and comes back as a new member */
-    bool joins_callers; /* ... and also asks those that look for it at its address */
+    uint64_t old_cluster_id[2]; /* of the damaged log: it joins no other. Zeros: that is lost */
+    bool has_old_files;         /* it has given up its log, and comes back as a new member */
+    bool joins_callers;         /* ... and also asks those that look for it at its address */
     /* The newest rules that this node claims to know (rules.c). 0: those that kvd knows. */
     uint32_t rules_version_max;
     uint32_t rules_version_served; /* for tests too; 0: COMMAND_RULES_VERSION_SERVED */

@@ -8,8 +8,8 @@
 #ifndef FATAL_SIGNALS_H
 #define FATAL_SIGNALS_H
 
-/* A SIGBUS for a page of the log or the map, and a SIGSEGV or a failed assertion in LMDB's own code: a line on
- * standard error. Then a node starts again to look at its files (self_repair.h), and another command exits
+/* A SIGBUS for a page of the log or the map, and a SIGSEGV or a failed assertion in LMDB's own code: a line
+ * on standard error. Then a node starts again to look at its files (self_repair.h), and another command exits
  * with 6 (REPLICA_EXIT_CORRUPT). A SIGBUS for any other file: a line, and exit code 5. All others that
  * end a process by default: a line; then the process ends by the signal, and leaves a core where it would
  * have left one. But these are ignored: SIGUSR1 and SIGUSR2, which programs that make logs turn over send to

@@ -4,12 +4,15 @@
 
 #include "clock.h"
 #include "minimum.h"
+#include "old_files.h"
 #include "process_memory.h"
 #include "replica_state.h"
 #include "report.h"
+#include "salvaged_log.h"
 #include "self_repair.h"
 #include "startup_data.h"
 #include "storage_error.h"
+#include "superseded_files.h"
 
 #include <stdio.h>
 #include <time.h>
@@ -166,8 +169,21 @@ static void restart(void *context, enum storage_part part, enum restart_cause ca
 static void remove_old_files(void *context)
 {
     struct runtime *runtime = context;
+    const struct replica *replica = runtime->loop.replica;
+    const char *data = runtime->config->data;
+    struct storage_error error;
 
-    streams_clean(runtime->streams, live_generation(runtime), runtime->config->data);
+    if (superseded_files_are_all(data, replica->identity.cluster_id,
+                                 map_get_meta(replica->map)->applied_index)) {
+        streams_clean(runtime->streams, live_generation(runtime), data);
+    } else {
+        log_trouble(
+            runtime, "old-files-kept",
+            old_files_set_aside(data, &error) != STORAGE_OK
+                ? error.text
+                : "the node's old files may be of another cluster, so they are in " OLD_FILES_SET_ASIDE
+                  "/ now");
+    }
 }
 
 void runtime_offer_repairs(const struct runtime *runtime, struct replica_io *io,
@@ -181,6 +197,9 @@ void runtime_offer_repairs(const struct runtime *runtime, struct replica_io *io,
     io->restart = restart;
     io->remove_old_files = remove_old_files;
     options->damaged_log = startup->damaged_log.text[0] != '\0' ? startup->damaged_log.text : NULL;
+    if (options->damaged_log != NULL) {
+        (void)salvaged_log_find_cluster(data_directory_log_path(startup->directory), options->old_cluster_id);
+    }
     options->has_old_files =
         startup->repairs.logs_given_up > 0 && repair_record_has_old_files(runtime->config->data);
     options->has_damaged_map = startup_can_repair(runtime->config, startup) &&
@@ -191,12 +210,15 @@ void runtime_offer_repairs(const struct runtime *runtime, struct replica_io *io,
 
 /* ---- each turn ---- */
 
+/* A node that has joined may later be started without `join`. */
 static void note_members(struct runtime *runtime)
 {
     const struct replica *replica = runtime->loop.replica;
+    const bool has_joined = runtime->config->cluster_count == 0 && runtime->config->members_count <= 1 &&
+                            !replica->is_alone && runtime->startup.repairs.members == 0;
 
     if (replica->raft != NULL && !replica->lacks_map &&
-        replica->is_alone != startup_is_alone(runtime->config, &runtime->startup)) {
+        (has_joined || replica->is_alone != startup_is_alone(runtime->config, &runtime->startup))) {
         runtime->startup.repairs.members = replica->is_alone ? 1 : 2;
         store_repairs(runtime);
     }

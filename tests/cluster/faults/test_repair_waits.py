@@ -206,3 +206,129 @@ def test_a_node_without_room_for_a_copy_serves_and_says_so_until_there_is_room()
         disk.give_back()
         wait_until(lambda: "event=repaired" in node.log_text(), 60, "the repair")
         assert node.read("GET", "key:77") == value_of(77).encode()
+
+
+def grow_with_automatic_ids(cluster):
+    first, *others = cluster.nodes
+    cluster.start()
+    for count, node in enumerate(others, 2):
+        node.settings.update({"id": "auto", "join": f"{first.bus_host}:{first.bus_port}"})
+        node.start()
+        cluster.wait_for_voters(*range(1, count + 1))
+    fill(cluster)
+    for node in cluster.nodes:
+        node.kill9()
+    shutil.rmtree(first.directory)
+    return first, others
+
+
+def test_a_waiting_node_joins_no_other_cluster():
+    with Growing(3, 1, NO_SCRUB) as cluster:
+        first, others = grow_with_automatic_ids(cluster)
+        before = [files_of(node) for node in others]
+        for node in others:
+            damage_log(node)
+        first.start()  # with an empty disk, it forms a new cluster
+        wait_until(lambda: all("another cluster" in (node.status() or {}).get("damage", "") for node in others), 60, "the refusal")
+        assert [files_of(node) for node in others] == before and first.log_text().count("joining-node-added") == 2
+
+
+def test_a_node_that_no_longer_knows_its_cluster_never_deletes_its_files_for_another_one():
+    with Growing(3, 1, NO_SCRUB) as cluster:
+        first, (node, _) = grow_with_automatic_ids(cluster)
+        log = Path(node.directory, "log", "data.mdb")
+        log.write_bytes(log.read_bytes()[:8192].ljust(log.stat().st_size, b"\0"))
+        node.start()
+        first.start()
+        wait_until(lambda: "old-files-kept" in node.log_text(), 60, "the end of its repair")
+        node.kill9()
+        (folder,) = Path(node.directory, "set-aside").iterdir()
+        assert stored_part_of(77) in (folder / "map-1" / "data.mdb").read_bytes()
+
+
+def damage_running(cluster, text):
+    for node in cluster.nodes:
+        node.pause()
+    for node in cluster.nodes:
+        flip(node, "map-1", text)
+    for node in cluster.nodes:
+        node.resume()
+    wait_until(lambda: all(node.status()["damage"] for node in cluster.nodes), 60, "the verdict")
+    if len(cluster.nodes) > 1:
+        wait_for_state(cluster.nodes, "no-copy")
+    wait_until(lambda: all(node.command("GET", "key:7") == value_of(7).encode() for node in cluster.nodes if node is cluster.find_leader()), 60, "service")
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_read_of_a_damaged_key_behind_a_write_fails_alone(count):
+    with Cluster(count, {**SETTINGS, "disk-reserve": "1MiB"}, plain=True) as cluster:
+        fill(cluster)
+        damage_running(cluster, stored_part_of(77))
+        reads = [[("GET", "key:77")], [("XREAD", "BLOCK", 10, "STREAMS", "key:77", 0)], [("MULTI",), ("GET", "key:77"), ("EXEC",)]]
+        with Gateway(cluster) as gateway:
+            for connect in [gateway.connect] + [lambda node=node: standalone(node) for node in cluster.nodes]:
+                for read in reads:
+                    with connect() as client:
+                        replies = client.pipeline([("SET", "k", 1), *read, ("INCR", "k"), ("GET", "key:7")])
+                    assert "is damaged on this node's disk" in replies[-3], replies
+                    assert [replies[0], *replies[-2:]] == ["OK", 2, value_of(7).encode()]
+        assert not any("starting-again" in node.log_text() for node in cluster.nodes)
+
+
+def test_a_damaged_queue_is_shown_as_such_and_ends_no_node():
+    with Cluster(1, {**SETTINGS, "queues": "q, sound", "compression": "none"}, plain=True, configure=open_http_ports) as cluster:
+        node = cluster.wait_for_leader()
+        assert node.command("RPUSH", "q", "queue-item-1") == node.command("RPUSH", "sound", "x") == 1
+        fill(cluster)
+        damage_running(cluster, b"queue-item-1")
+        for _ in range(4):
+            assert re.findall(rb"key=(\w+),length=(\d)", node.command("INFO", "queues")) == [(b"sound", b"1")]
+            metrics = ask(node, "/metrics").text
+            assert 'key="sound"' in metrics and 'key="q"' not in metrics
+        assert [queue["type"] for queue in ask(node, "/status.json").json()["queues"]] == ["damaged", "list"]
+        assert "starting-again" not in node.log_text()
+
+
+def test_other_keys_expire_beside_a_damaged_key_with_a_time_to_live():
+    with Cluster(1, SETTINGS, plain=True) as cluster:
+        fill(cluster)
+        node = cluster.node(1)
+        assert node.command("EXPIRE", "key:77", 86400) == 1 and node.command("SAVE") == "OK"
+        node.kill9()
+        flip(node, "map-1", stored_part_of(77))
+        node.start()
+        wait_until(lambda: (node.status() or {}).get("damage") and node.command("SET", "other", 1, "PX", 100) == "OK", 60, "service")
+        wait_until(lambda: node.status()["key_count"] == 200, 60, "the purge")
+        assert node.command("GET", "key:78") == value_of(78).encode() and node.command("DBSIZE") == 200
+
+
+def test_the_last_sound_data_file_is_not_given_up_to_leaders_that_cannot_send_a_copy():
+    with Cluster(3, {**SETTINGS, "log-tail-bytes": "1MiB", "disk-reserve": "1MiB"}, plain=True) as cluster:
+        fill(cluster, 3_000_000)
+        leader = cluster.wait_for_leader()
+        wait_until(lambda: leader.command("INCR", "n") and all(node.status()["first_index"] > 1 for node in cluster.nodes), 60, "shorter logs")
+        *damaged, sound = cluster.nodes
+        sound.kill9()
+        for node in damaged:
+            node.pause()
+        for node in damaged:
+            flip(node, "map-1", stored_part_of(50 * node.id))
+        for node in damaged:
+            node.resume()
+        wait_for_state(damaged, "no-copy")
+        before = files_of(sound)
+        damage_log(sound)
+        wait_until(lambda: "cannot send a copy" in (sound.status() or {}).get("damage", ""), 60, "the leader's answer")
+        moves = sum(node.log_text().count("handing-over") for node in damaged)
+        backup = kvcli(damaged, "backup", f"{cluster.directory}/backup.kvd")
+        assert backup.returncode != 0 and "kvd salvage" in backup.stderr, backup.stderr
+        assert files_of(sound) == before and sum(node.log_text().count("handing-over") for node in damaged) == moves
+
+
+def test_a_node_that_has_joined_knows_that_it_is_not_alone_without_the_setting_join():
+    with Growing(3, 1, NO_SCRUB) as cluster:
+        _, (node, _) = grow_with_automatic_ids(cluster)
+        del node.settings["join"]
+        node.settings["id"] = 2
+        damage_log(node)
+        wait_for_state([node], "waiting")

@@ -298,18 +298,24 @@ __attribute__((constructor)) static void begin_watching(void)
 
 /* clang-format off */
 FAILING(ssize_t, read, (int file, void *to, size_t size), read_fails(file, 0, size), file, to, size)
-FAILING(ssize_t, pread, (int file, void *to, size_t size, off_t at), read_fails(file, at, size), file, to, size, at)
+FAILING(ssize_t, pread, (int file, void *to, size_t size, off_t at),
+        read_fails(file, at, size), file, to, size, at)
 FAILING(ssize_t, preadv2, (int file, const struct iovec *to, int count, off_t at, int flags),
         read_fails(file, at, to->iov_len), file, to, count, at, flags)
 FAILING(ssize_t, write, (int file, const void *from, size_t size), write_fails(file), file, from, size)
-FAILING(ssize_t, pwrite, (int file, const void *from, size_t size, off_t at), write_fails(file), file, from, size, at)
-FAILING(ssize_t, writev, (int file, const struct iovec *from, int count), write_fails(file), file, from, count)
-FAILING(ssize_t, pwritev, (int file, const struct iovec *from, int count, off_t at), write_fails(file), file, from, count, at)
+FAILING(ssize_t, pwrite, (int file, const void *from, size_t size, off_t at),
+        write_fails(file), file, from, size, at)
+FAILING(ssize_t, writev, (int file, const struct iovec *from, int count),
+        write_fails(file), file, from, count)
+FAILING(ssize_t, pwritev, (int file, const struct iovec *from, int count, off_t at),
+        write_fails(file), file, from, count, at)
 FAILING(int, fsync, (int file), sync_fails("fsync", file), file)
 /* One that does not wait is only a hint. */
 FAILING(int, sync_file_range, (int file, off_t at, off_t size, unsigned flags),
-        (flags & SYNC_FILE_RANGE_WAIT_AFTER) != 0 && sync_fails("sync_file_range", file), file, at, size, flags)
-FAILING(int, fallocate, (int file, int mode, off_t at, off_t size), file_fails("fallocate", file), file, mode, at, size)
+        (flags & SYNC_FILE_RANGE_WAIT_AFTER) != 0 && sync_fails("sync_file_range", file),
+        file, at, size, flags)
+FAILING(int, fallocate, (int file, int mode, off_t at, off_t size),
+        file_fails("fallocate", file), file, mode, at, size)
 FAILING(int, ftruncate, (int file, off_t size), file_fails("truncate", file), file, size)
 FAILING(int, truncate, (const char *path, off_t size), path_fails("truncate", path), path, size)
 FAILING(int, stat, (const char *path, struct stat *to), path_fails("stat", path), path, to)
@@ -324,7 +330,8 @@ FAILING(int, link, (const char *from, const char *to), path_fails("link", to), f
 FAILING(int, unlink, (const char *path), path_fails("unlink", path), path)
 FAILING(int, rmdir, (const char *path), path_fails("rmdir", path), path)
 FAILING(int, bind, (int file, __CONST_SOCKADDR_ARG to, socklen_t size),
-        to.__sockaddr__->sa_family == AF_UNIX && path_fails("bind", to.__sockaddr_un__->sun_path), file, to, size)
+        to.__sockaddr__->sa_family == AF_UNIX && path_fails("bind", to.__sockaddr_un__->sun_path),
+        file, to, size)
 /* clang-format on */
 
 int open(const char *path, int flags, ...)

@@ -70,8 +70,13 @@ void view_queues_read(struct replica *replica, const struct queue_name *name, st
     state->type = "none";
     state->length = state->groups_count = 0;
     if (replica->map != NULL) {
-        struct map_task *task = map_set_task(replica->map, NULL); /* the view cannot last over a pause */
+        struct map_task task = {.blocks = true}; /* the view cannot last over a pause */
+        struct map_task *before = map_set_task(replica->map, &task);
         read_key(replica, name, state);
-        (void)map_set_task(replica->map, task);
+        (void)map_set_task(replica->map, before);
+        if (task.has_met_damage) {
+            state->type = QUEUE_TYPE_DAMAGED;
+            state->length = state->groups_count = 0;
+        }
     }
 }

@@ -233,14 +233,23 @@ void long_reads_take_reply(struct replica_client *client, uint64_t number, struc
     }
 }
 
+/* True also if damage hides the answer. */
+static bool has_key_due(struct map *map, uint64_t clock_ms)
+{
+    struct map_task task = {.blocks = true}, *before = map_set_task(map, &task);
+    uint64_t due_ms;
+    const bool is_due = map_next_expiry(map, &due_ms) && due_ms <= clock_ms;
+    (void)map_set_task(map, before);
+    return is_due || task.has_met_damage;
+}
+
 /* A reply that has begun cannot wait for log time. So if any key is due, the read takes a place in the
  * log. */
 void long_reads_take_over(struct replica *replica, struct read_run *run)
 {
     struct command_context *quick = &run->context;
-    uint64_t due_ms;
     const bool has_due_key = quick->mode == COMMAND_AS_READ && quick->clock_ms > quick->log_time_ms &&
-                             map_next_expiry(replica->map, &due_ms) && due_ms <= quick->clock_ms;
+                             has_key_due(replica->map, quick->clock_ms);
     if (has_due_key || (quick->command->flags & (COMMAND_WRITE | COMMAND_MAY_STORE)) == COMMAND_WRITE) {
         command_end_as(quick, has_due_key ? COMMAND_MET_DUE_KEY : COMMAND_WOULD_CHANGE);
         read_run_end(replica, run);

@@ -12,7 +12,7 @@ function tellQueue({ database, key, type, length, groups }) {
     const place = database === 0 ? "" : `, database ${database}`;
     if (groups.length === 0) {
         const kind = type === "zset" ? "sorted set" : type === "stream" ? "stream without groups" : type === "none" ? "empty" : type;
-        return [{ key, kind: kind + place, waiting: sayCount(length), pending: "", idle: "" }];
+        return [{ key, kind: kind + place, waiting: type === "damaged" ? "" : sayCount(length), pending: "", idle: "" }];
     }
     return groups.map(({ name, lag, pending, idle_ms: idle }) => ({
         key, kind: `group ${name}${place}`, waiting: sayCount(lag), pending: sayCount(pending),

@@ -215,6 +215,9 @@ static void write_queues(struct byte_buffer *text, const char *name, const struc
     struct queue_state state;
     for (const char *names = node->queues; queue_names_next(&names, &queue);) {
         node->read_queue(node->replica, &queue, &state);
+        if (strcmp(state.type, QUEUE_TYPE_DAMAGED) == 0) {
+            continue;
+        }
         if (wanted == QUEUE_LENGTH || wanted == QUEUE_IS_SORTED) {
             write_queue(text, name, &queue, NULL,
                         wanted == QUEUE_LENGTH ? state.length : strcmp(state.type, "zset") == 0);

@@ -442,6 +442,9 @@ static void write_queues(struct byte_buffer *text, const struct node_view *node)
             continue;
         }
         node->read_queue(node->replica, &queue, &state);
+        if (strcmp(state.type, QUEUE_TYPE_DAMAGED) == 0) {
+            continue;
+        }
         command_text_append(text, "queue%u:db=%u,key=", number, queue.database);
         append_escaped(text, queue.key, strlen(queue.key));
         command_text_append(text, ",length=%llu\r\n", (ull)state.length);
