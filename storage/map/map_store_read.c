@@ -462,32 +462,15 @@ static bool need_outdated_runs(struct map_store *store, const struct lmdb_tree *
     return has_all;
 }
 
-/* A damaged key cannot confirm its row. The row stands, so work stops only if it needs that key, and other
- * keys go on expiring. The damage is on record. */
-static bool confirms_expiry(struct map_store *store, unsigned part, const struct map_store_place *place,
-                            uint64_t hash)
-{
-    struct map_task *task = store->checks.task;
-    const bool went_on = task != NULL && task->stop == TASK_GOES_ON;
-    struct map_record record;
-
-    if (map_store_find(store, part, place->name, place->name_size, hash, &record)) {
-        return record.value.expiry_ms == place->number;
-    }
-    if (!went_on || !task->has_met_damage) {
-        return false;
-    }
-    task->stop = TASK_GOES_ON;
-    task->has_met_damage = false;
-    return true;
-}
-
-/* Skips an outdated row. False: a page is missed, or the row is damaged. */
+/* Skips an outdated row. False: a page is missed, or the row is damaged. The row of a damaged key stands, so
+ * that other keys go on expiring. */
 static bool check_expiry_row(struct map_store *store, unsigned part, struct map_store_cursor *cursor)
 {
     const struct map_store_place place = cursor->place;
     const struct expiry_row row = {place.number, map_store_borrow(place.name, place.name_size)};
     const uint64_t hash = map_name_hash(store->hash_seed, place.name, place.name_size);
+    const bool went_on = !page_checks_are_stopped(&store->checks);
+    struct map_record record;
 
     if (!need_outdated_runs(store, &store->shown->outdated[part], row)) {
         return false;
@@ -495,7 +478,9 @@ static bool check_expiry_row(struct map_store *store, unsigned part, struct map_
     if (outdated_rows_find(&store->shown->outdated[part], row) < OUTDATED_RUNS) {
         return cursor->place.name != place.name || move_expiry(store, part, cursor, place.number);
     }
-    if (confirms_expiry(store, part, &place, hash)) {
+    if (map_store_find(store, part, place.name, place.name_size, hash, &record)
+            ? record.value.expiry_ms == place.number
+            : went_on && map_task_pass_damage(store->checks.task)) {
         cursor->checked_hash = hash;
         cursor->is_checked =
             cursor->place.name == place.name; /* another caller may have moved it meanwhile */

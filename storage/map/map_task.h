@@ -44,4 +44,17 @@ struct map_task {
     bool checks_all;            /* pages are checked also while data is not cold */
 };
 
+/* For work that can do without what it has found damaged. The map remembers the damage. True: the task had
+ * stopped for damage, and goes on. NULL is allowed. */
+static inline bool map_task_pass_damage(struct map_task *task)
+{
+    const bool has_met_damage = task != NULL && task->has_met_damage;
+
+    if (has_met_damage) {
+        task->stop = TASK_GOES_ON;
+        task->has_met_damage = false;
+    }
+    return has_met_damage;
+}
+
 #endif

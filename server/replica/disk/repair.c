@@ -2,7 +2,6 @@
 #include "repair.h"
 
 #include "compaction.h"
-#include "join.h"
 #include "map_sizes.h"
 #include "membership.h"
 #include "minimum.h"
@@ -19,7 +18,6 @@
 enum {
     REPAIR_LOOK_MS = 50,
     REPAIR_SOURCE_MS = 10 * 1000, /* a member that has sent nothing by then may be unable to */
-    REPAIR_NEWS_MS = 2500,        /* until the others have told how they are */
     REPAIR_FAILURES_MAX = 3,      /* of copies in a row, before a pause */
     REPAIR_PAUSE_MS = 60 * 1000,
     REPAIR_ROOM_PAUSE_MS = 10 * 60 * 1000, /* the copy may be smaller than it seems */
@@ -410,37 +408,7 @@ bool repair_on_unread_entry(struct replica *replica, const struct disk_job *job)
            replica->now_ms - replica->scrub->found_ms >= REPAIR_NEWS_MS;
 }
 
-/* ---- the log ---- */
-
-/* The node can still write its log, so it helps the cluster until that can do without it. Another node may
- * have found damage at the same time. */
-static void maybe_leave_log(struct replica *replica)
-{
-    const struct replica_scrub *scrub = replica->scrub;
-
-    if (scrub->log.damage != SCRUB_WHOLE || !can_repair(replica) || replica->repair->awaits_reading ||
-        replica->now_ms - scrub->found_ms < REPAIR_NEWS_MS || !repair_sources_are_majority(replica) ||
-        !membership_is_settled(replica) || members_find_replacement(&replica->membership->members) != NULL) {
-        return;
-    }
-    successor_hand_over(replica, "damage");
-    if (replica_has_fresh_leader(replica)) {
-        replica_try_restart(replica, STORAGE_PART_LOG, RESTART_DAMAGED, scrub->log.found.text);
-    }
-}
-
-void repair_show_wait(struct replica *replica)
-{
-    struct replica_scrub *scrub = replica->scrub;
-    const char *reason = replica->join->wait_reason;
-
-    if (replica->options.damaged_log != NULL) {
-        (void)snprintf(scrub->obstacle.text, sizeof scrub->obstacle.text, "It is not added yet: %s",
-                       reason[0] != '\0' ? reason : "no member has answered");
-        scrub_note_damage(replica, &scrub->log, SCRUB_WHOLE, replica->options.damaged_log);
-        scrub_show_damage(replica);
-    }
-}
+/* ---- the start, and each turn ---- */
 
 void repair_start(struct replica *replica, bool is_in_doubt)
 {
@@ -468,55 +436,6 @@ void repair_start(struct replica *replica, bool is_in_doubt)
     }
 }
 
-const char *repair_trust_log(struct replica *replica)
-{
-    if (replica->raft == NULL || !raft_is_in_doubt(replica->raft)) {
-        return "this node has no doubt about its log";
-    }
-    replica_log(replica, REPLICA_LOG_WARNING, "log-trusted", "last=%" PRIu64, raft_last_index(replica->raft));
-    raft_end_doubt(replica->raft);
-    return NULL;
-}
-
-/* Whether the node, under its new id, has the data. */
-static bool has_data_again(const struct replica *replica)
-{
-    return members_find_const(&replica->membership->members, replica->options.node_id) != NULL &&
-           replica->snapshots->state == SNAPSHOT_NONE &&
-           map_get_meta(replica->map)->applied_index >= membership_index(replica);
-}
-
-/* ... and has replaced its old member. */
-static bool is_back(const struct replica *replica)
-{
-    return has_data_again(replica) && membership_is_settled(replica) &&
-           members_find_const(&replica->membership->members, replica->options.node_id)->goal !=
-               MEMBER_GOAL_VOTER;
-}
-
-static void follow_log(struct replica *replica)
-{
-    struct repair *repair = replica->repair;
-
-    if (repair->is_in_doubt && !raft_is_in_doubt(replica->raft)) {
-        repair->is_in_doubt = false;
-        repair->ends_doubt = true;
-        replica_log(replica, REPLICA_LOG_INFO, "doubt-ended", "last=%" PRIu64,
-                    raft_last_index(replica->raft));
-    }
-    if (replica->options.has_old_files && repair->step == REPAIR_NONE && is_back(replica)) {
-        replica->options.has_old_files = false;
-        replica->io.remove_old_files(replica->io.context);
-        replica_log(replica, REPLICA_LOG_WARNING, "repaired", "part=log");
-    }
-    if (replica->now_ms - repair->unread_ms > 2 * (uint64_t)SUSPICION_PAUSE_MS) {
-        repair->blocked_since_ms = 0;
-    }
-    maybe_leave_log(replica);
-}
-
-/* ---- the turn ---- */
-
 static enum bus_repair find_state(const struct replica *replica)
 {
     const struct repair *repair = replica->repair;
@@ -538,10 +457,17 @@ static enum bus_repair find_state(const struct replica *replica)
                : BUS_REPAIR_NO_COPY;
 }
 
+bool repair_has_data_again(const struct replica *replica)
+{
+    return members_find_const(&replica->membership->members, replica->options.node_id) != NULL &&
+           replica->snapshots->state == SNAPSHOT_NONE &&
+           map_get_meta(replica->map)->applied_index >= membership_index(replica);
+}
+
 static void follow_clients(struct replica *replica)
 {
     const bool cannot_answer = replica->is_aside || replica->repair->blocked_since_ms != 0 ||
-                               (replica->options.has_old_files && !has_data_again(replica));
+                               (replica->options.has_old_files && !repair_has_data_again(replica));
 
     if (!cannot_answer) {
         replica->unanswering_since_ms = 0;
@@ -554,7 +480,6 @@ void repair_tick(struct replica *replica, bool has_writes)
 {
     struct repair *repair = replica->repair;
 
-    follow_log(replica);
     if (replica->snapshots->state != SNAPSHOT_INSTALLING && !replica->stopping) {
         follow_failed_loads(replica);
         follow_verdict(replica);

@@ -28,6 +28,8 @@
 
 struct replica;
 
+enum { REPAIR_NEWS_MS = 2500 }; /* until the others have told how they are */
+
 struct repair {
     enum { REPAIR_NONE, REPAIR_DRAINING, REPAIR_COPYING } step;
     uint64_t begun_ms;
@@ -48,9 +50,6 @@ struct repair {
     bool ends_doubt;             /* the next write of the log says that it is over */
 };
 
-/* In each turn without Raft. A node that keeps a damaged log shows why it is not added yet. */
-void repair_show_wait(struct replica *replica);
-
 /* When Raft has started. */
 void repair_start(struct replica *replica, bool is_in_doubt);
 
@@ -64,7 +63,7 @@ void repair_tick(struct replica *replica, bool has_writes);
 void repair_on_map_replaced(struct replica *replica);
 uint64_t repair_deadline_ms(const struct replica *replica);
 
-/* RAFT TRUST. NULL, or why not. */
-const char *repair_trust_log(struct replica *replica);
+/* The node has given up its log, and now has the data under its new id. */
+bool repair_has_data_again(const struct replica *replica);
 
 #endif

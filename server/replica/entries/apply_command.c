@@ -63,10 +63,13 @@ static inline void run_counted(struct replica *replica, struct command_context *
 
 /* A read has changed nothing, so damage ends only the read. If it can, it runs again like a long one, which
  * may wait for a repair. */
-static void fail_read(struct replica *replica, struct command_context *context)
+static void maybe_fail_read(struct replica *replica, struct command_context *context, bool is_read)
 {
     struct application *application = replica->application;
     struct map_task *task = &application->task.map;
+    if (!is_read || !task->has_met_damage) {
+        return;
+    }
     replica->is_within_command = replica->is_stuck = false;
     if (!task->is_quick) {
         byte_buffer_consume(&application->reply, byte_buffer_size(&application->reply));
@@ -202,9 +205,7 @@ bool apply_command(struct replica *replica, const struct command_call *call, str
     struct applied_pop pop;
     run_on_map(replica, &context, answer.info, is_counted_here(application, call, &answer),
                is_pop ? &pop : NULL);
-    if (is_read && application->task.map.has_met_damage) {
-        fail_read(replica, &context);
-    }
+    maybe_fail_read(replica, &context, is_read);
     /* A script brings its reply. */
     const bool has_reply = !replica->is_stuck || call->command->opcode == COMMAND_OPCODE_EFFECTS;
     const bool has_paused = application->task.map.pauses_count != pauses_count;

@@ -36,6 +36,7 @@
 #include "reads.h"
 #include "remote_scripts.h"
 #include "repair.h"
+#include "repair_log.h"
 #include "replica_state.h"
 #include "report.h"
 #include "returning_clients.h"
@@ -209,6 +210,7 @@ static void take_turn(struct replica *replica)
         if (!repair_check_map(replica)) {
             return; /* no answer leaves */
         }
+        repair_log_tick(replica);
         repair_tick(replica, has_open_writes(replica));
         leader_story_follow(replica);
         member_story_follow(replica);

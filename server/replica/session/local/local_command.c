@@ -15,7 +15,7 @@
 #include "minimum.h"
 #include "peers.h"
 #include "pubsub.h"
-#include "repair.h"
+#include "repair_log.h"
 #include "replica_state.h"
 #include "script_reads.h"
 #include "sentinel.h"
