@@ -74,6 +74,11 @@ static bool can_get_copy(const struct replica *replica, uint64_t index)
            !is_paused(replica) && !replica->repair->awaits_reading;
 }
 
+bool repair_is_in_sight(const struct replica *replica)
+{
+    return can_get_copy(replica, 0);
+}
+
 static void note_map(struct replica *replica, enum map_note note)
 {
     if (replica->repair->noted != note && replica->options.self_repair) {
@@ -230,6 +235,8 @@ static void ask_for_copy(struct replica *replica)
         }
         if (can_serve(replica)) {
             step_back(replica);
+        } else if (repair->is_stuck_at_read && !repair_is_in_sight(replica)) {
+            replica_try_restart(replica, STORAGE_PART_MAP, RESTART_SUSPECTED, replica->scrub->damage.text);
         } else {
             maybe_take_older_copy(replica);
         }

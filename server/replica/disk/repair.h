@@ -34,6 +34,7 @@ struct repair {
     enum { REPAIR_NONE, REPAIR_DRAINING, REPAIR_COPYING } step;
     uint64_t begun_ms;
     bool was_met;                     /* work has failed for the damage; else only the scrub has seen it */
+    bool is_stuck_at_read;            /* so after a start, the node can serve its sound keys */
     bool has_begun;                   /* a copy was asked for */
     enum map_note noted;              /* what the next start will know */
     uint64_t index_min;               /* the snapshot must have this entry */
@@ -52,6 +53,9 @@ struct repair {
 
 /* When Raft has started. */
 void repair_start(struct replica *replica, bool is_in_doubt);
+
+/* A healthy member could send a copy now. */
+bool repair_is_in_sight(const struct replica *replica);
 
 /* False: the map is broken, and the node stops. Nothing that was worked out since the last call may leave. */
 bool repair_check_map(struct replica *replica);

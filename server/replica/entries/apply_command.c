@@ -5,6 +5,7 @@
 #include "apply_waiters.h"
 #include "batch.h"
 #include "modules.h"
+#include "repair.h"
 #include "replica_state.h"
 #include "request_memory.h"
 #include "skips.h"
@@ -61,13 +62,17 @@ static inline void run_counted(struct replica *replica, struct command_context *
     }
 }
 
-/* A read has changed nothing, so damage ends only the read. If it can, it runs again like a long one, which
- * may wait for a repair. */
+/* A read that meets damage waits for a repair, with all that follows it. If no repair is in sight, only the
+ * read fails: it has changed nothing. If it can, it first runs again like a long one. */
 static void maybe_fail_read(struct replica *replica, struct command_context *context, bool is_read)
 {
     struct application *application = replica->application;
     struct map_task *task = &application->task.map;
     if (!is_read || !task->has_met_damage) {
+        return;
+    }
+    if (repair_is_in_sight(replica)) {
+        replica->repair->is_stuck_at_read = true;
         return;
     }
     replica->is_within_command = replica->is_stuck = false;

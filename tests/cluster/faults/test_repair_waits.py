@@ -1,8 +1,10 @@
 """A damaged node keeps its files until they can be replaced, says what it waits for, and draws no clients meanwhile."""
 
+import contextlib
 import os
 import re
 import shutil
+import time
 from pathlib import Path
 
 import pytest
@@ -45,6 +47,15 @@ def files_of(node):
     return {path: path.stat().st_ino for path in Path(node.directory).glob("[lm]*/data.mdb")}
 
 
+def flip_at_once(nodes, text_of):
+    for node in nodes:
+        node.pause()
+    for node in nodes:
+        flip(node, "map-1", text_of(node))
+    for node in nodes:
+        node.resume()
+
+
 def damage_log(node):
     node.kill9()
     flip(node, "log", b"hard_state")
@@ -56,12 +67,7 @@ def test_three_nodes_with_different_damaged_keys_keep_their_files_and_serve_the_
     with Cluster(3, {**SETTINGS, "disk-reserve": "1MiB"}, plain=True) as cluster:
         fill(cluster)
         before = [files_of(node) for node in cluster.nodes]
-        for node in cluster.nodes:
-            node.pause()
-        for node in cluster.nodes:
-            flip(node, "map-1", text(50 * node.id))
-        for node in cluster.nodes:
-            node.resume()
+        flip_at_once(cluster.nodes, lambda node: text(50 * node.id))
         for _ in range(2):
             wait_for_state(cluster.nodes, "no-copy")
             for node in cluster.nodes:
@@ -247,12 +253,7 @@ def test_a_node_that_no_longer_knows_its_cluster_never_deletes_its_files_for_ano
 
 
 def damage_running(cluster, text):
-    for node in cluster.nodes:
-        node.pause()
-    for node in cluster.nodes:
-        flip(node, "map-1", text)
-    for node in cluster.nodes:
-        node.resume()
+    flip_at_once(cluster.nodes, lambda node: text)
     wait_until(lambda: all(node.status()["damage"] for node in cluster.nodes), 60, "the verdict")
     if len(cluster.nodes) > 1:
         wait_for_state(cluster.nodes, "no-copy")
@@ -273,6 +274,24 @@ def test_a_read_of_a_damaged_key_behind_a_write_fails_alone(count):
                     assert "is damaged on this node's disk" in replies[-3], replies
                     assert [replies[0], *replies[-2:]] == ["OK", 2, value_of(7).encode()]
         assert not any("starting-again" in node.log_text() for node in cluster.nodes)
+
+
+def test_a_node_that_stopped_for_a_read_serves_again_when_the_others_prove_damaged_too():
+    with Cluster(3, NO_SCRUB, plain=True) as cluster:
+        fill(cluster)
+        leader = cluster.wait_for_leader()
+        for node in cluster.nodes:
+            flip(node, "map-1", stored_part_of(77))
+        time.sleep(0.5)  # right after a page fault, reads take no place in the log
+        with standalone(leader) as client:
+            client.send_raw(b"SET k 1\r\nGET key:77\r\n")
+            wait_for_state(cluster.nodes, "no-copy")
+
+        def serves(node):
+            with contextlib.suppress(OSError, ConnectionLost), standalone(node) as client:
+                return client.command("GET", "k") == b"1"
+
+        wait_until(lambda: all(map(serves, cluster.nodes)), 60, "the sound keys at all nodes")
 
 
 def test_a_damaged_queue_is_shown_as_such_and_ends_no_node():
@@ -309,12 +328,7 @@ def test_the_last_sound_data_file_is_not_given_up_to_leaders_that_cannot_send_a_
         wait_until(lambda: leader.command("INCR", "n") and all(node.status()["first_index"] > 1 for node in cluster.nodes), 60, "shorter logs")
         *damaged, sound = cluster.nodes
         sound.kill9()
-        for node in damaged:
-            node.pause()
-        for node in damaged:
-            flip(node, "map-1", stored_part_of(50 * node.id))
-        for node in damaged:
-            node.resume()
+        flip_at_once(damaged, lambda node: stored_part_of(50 * node.id))
         wait_for_state(damaged, "no-copy")
         before = files_of(sound)
         damage_log(sound)
