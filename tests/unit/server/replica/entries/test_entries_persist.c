@@ -3,6 +3,7 @@
 #include "temp_directory.h"
 
 #include "bus_codec.h"
+#include "storage_error.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -283,7 +284,9 @@ static void test_pitfall_17_a_failed_write_stops_the_node_and_answers_nobody(voi
         assert_true(leader->stopped);
         assert_int_equal(leader->stop_code,
                          status == STORAGE_CORRUPT ? REPLICA_EXIT_CORRUPT : REPLICA_EXIT_DISK);
-        assert_string_equal(leader->stop_reason, "made to fail");
+        assert_string_equal(leader->stop_reason, status == STORAGE_CORRUPT
+                                                     ? "made to fail. " STORAGE_DAMAGED_ADVICE
+                                                     : "made to fail");
         assert_string_equal(cluster_received(client), "");
         hold_all_disks(cluster, false);
         (void)cluster_await_leader(cluster); /* the others go on, and it may be started again */
