@@ -71,6 +71,7 @@ def rest() -> list[Job]:
         simulate("writes that meet false alarms", "4:6", "snapshots=1 sites=0 repairs_per_minute=100 cold_data=1"),
         simulate("damage", "1:40", "damage=1 damage_per_minute=60", "--neutral"),
         simulate("damage beside other faults", "1:14", "snapshots=1 damage=1"),
+        simulate("damage that a compaction copies", "260:1", "snapshots=1 damage=1"),
         simulate("the status while writes wait", "1:12", "status_writers=4 duration_ms=20000 clients=1 think_ms=200", "--neutral"),
         simulate("two sites", "1:20", "sites=1 snapshots=1"),
         check("mutants apply and compile", "mutants/run --check"),

@@ -83,6 +83,15 @@ static struct folder map_folder(const struct sim_node *node)
     return folder;
 }
 
+/* A compaction copies a damaged record as it is, and the map goes over to the copy before that is renamed. */
+static struct folder compacted_folder(const struct sim_node *node)
+{
+    struct folder folder;
+    (void)snprintf(folder.path, sizeof folder.path, "%s/map-%" PRIu64 ".new", node->directory,
+                   node->map_generation);
+    return folder;
+}
+
 static struct folder log_folder(const struct sim_node *node)
 {
     struct folder folder;
@@ -95,6 +104,7 @@ static void for_each_flip(struct sim_node *node, size_t (*change)(const struct s
     const struct sim_damage *damage = node->sim->damage;
     for (uint32_t i = 0; damage != NULL && i < damage->flips_count[node->number]; i++) {
         (void)change(&damage->flips[node->number][i], map_folder(node).path);
+        (void)change(&damage->flips[node->number][i], compacted_folder(node).path);
     }
 }
 
@@ -123,6 +133,7 @@ void sim_damage_look_past(struct sim_node *node, void (*check)(struct sim_node *
     struct sim_flip_places places = {0};
     for (uint32_t i = 0; damage != NULL && i < damage->flips_count[node->number]; i++) {
         sim_flip_hide(&damage->flips[node->number][i], map_folder(node).path, &places);
+        sim_flip_hide(&damage->flips[node->number][i], compacted_folder(node).path, &places);
     }
     check(node);
     sim_flip_show(&places);
