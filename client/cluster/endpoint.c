@@ -94,12 +94,18 @@ bool endpoint_equal(const struct endpoint *a, const struct endpoint *b)
     return a->port == b->port && strcasecmp(a->host, b->host) == 0;
 }
 
-size_t endpoint_list_add(struct endpoint_list *list, const struct endpoint *endpoint)
+size_t endpoint_list_find(const struct endpoint_list *list, const struct endpoint *endpoint)
 {
     size_t i = 0;
     while (i < list->count && !endpoint_equal(&list->items[i], endpoint)) {
         i++;
     }
+    return i;
+}
+
+size_t endpoint_list_add(struct endpoint_list *list, const struct endpoint *endpoint)
+{
+    const size_t i = endpoint_list_find(list, endpoint);
     if (i == list->count && list->count < ENDPOINT_LIST_MAX) {
         list->items[list->count++] = *endpoint;
     }

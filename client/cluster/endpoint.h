@@ -42,6 +42,8 @@ bool endpoint_equal(const struct endpoint *a, const struct endpoint *b);
 
 /* Adds it unless it is there or the list is full. Returns its place; the list's count when it was full. */
 size_t endpoint_list_add(struct endpoint_list *list, const struct endpoint *endpoint);
+/* Its place in the list; list->count: it is not there. */
+size_t endpoint_list_find(const struct endpoint_list *list, const struct endpoint *endpoint);
 /* "host:port,host:port"; at least one, every host given. False: *list is undefined and, when `wrong` is not
  * NULL, it points at the part that is wrong, of *wrong_size bytes. */
 bool endpoint_list_parse(struct endpoint_list *list, const char *text, const char **wrong,

@@ -30,12 +30,7 @@ void backup_nodes_deinit(struct backup_nodes *nodes)
 
 static bool has(const struct endpoint_list *list, const struct endpoint *node)
 {
-    for (size_t i = 0; i < list->count; i++) {
-        if (endpoint_equal(&list->items[i], node)) {
-            return true;
-        }
-    }
-    return false;
+    return endpoint_list_find(list, node) < list->count;
 }
 
 static uint64_t status_timeout_ms(const struct options *options)

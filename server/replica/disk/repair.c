@@ -293,7 +293,7 @@ static void go_on_aside(struct replica *replica, bool has_writes)
         repair->source_since_ms = replica->now_ms;
     } else if (!needs_copy(replica) && !scrub_is_checking(replica)) {
         end_false_alarm(replica);
-    } else if (needs_copy(replica) && can_serve(replica) && !can_get_copy(replica, 0)) {
+    } else if (needs_copy(replica) && can_serve(replica) && !repair_is_in_sight(replica)) {
         step_back(replica);
     } else if (repair->step == REPAIR_DRAINING) {
         drain(replica, has_writes);

@@ -15,6 +15,7 @@
 #include "startup.h"
 #include "storage_error.h"
 #include "storage_file.h"
+#include "suspicion.h"
 #include "time_text.h"
 
 #include <inttypes.h>
@@ -35,11 +36,6 @@ struct forcing {
     struct survivor next;
 };
 
-static bool is_damage(enum storage_status status)
-{
-    return status == STORAGE_CORRUPT || status == STORAGE_UNREADABLE;
-}
-
 /* The usual advice about damage needs a majority, which is gone. */
 static int fail(const char *where, const char *text, enum storage_status status)
 {
@@ -49,11 +45,11 @@ static int fail(const char *where, const char *text, enum storage_status status)
     (void)fflush(stdout);
     (void)fprintf(stderr, "kvd: force-new-cluster: %s%s%s. %sNothing was changed.\n", has_place ? "" : where,
                   has_place ? "" : ": ", found.text,
-                  is_damage(status)
+                  suspicion_is_raised_by(status)
                       ? "Use another surviving node, restore a backup, or save the sound keys with "
                         "kvd salvage FILE. "
                       : "");
-    return is_damage(status) ? REPLICA_EXIT_CORRUPT : REPLICA_EXIT_START;
+    return suspicion_is_raised_by(status) ? REPLICA_EXIT_CORRUPT : REPLICA_EXIT_START;
 }
 
 /* ---- what there is ------------------------------------------------------------------------------- */
@@ -142,7 +138,7 @@ static void find_best_old(struct forcing *forcing)
             forcing->old = *next;
             best = next->found.last;
         } else if (next->status != STORAGE_OK && (!next->is_empty || forcing->from != NULL) &&
-                   !is_damage(forcing->failed.status)) {
+                   !suspicion_is_raised_by(forcing->failed.status)) {
             forcing->failed = *next;
         }
     }
@@ -254,7 +250,7 @@ static void print_warnings(const struct forcing *forcing, const struct survivor 
                      "VALUES, which\n"
                      "no check of one node can show. Then prefer any other node, or a backup.\n");
     }
-    if (is_damage(forcing->failed.status)) {
+    if (suspicion_is_raised_by(forcing->failed.status)) {
         (void)printf("\nThe files in %s are damaged, and may reach further:\nkvd salvage FILE --from FOLDER "
                      "saves their sound keys.\n",
                      forcing->failed.folder);
@@ -384,7 +380,8 @@ static int decide(struct forcing *forcing, bool consents)
     if (!names_old) {
         examine(forcing, NULL, (struct raft_entry_id){0}, &forcing->live);
     }
-    const bool has_choice = live->status == STORAGE_OK || live->is_empty || is_damage(live->status);
+    const bool has_choice =
+        live->status == STORAGE_OK || live->is_empty || suspicion_is_raised_by(live->status);
     if (names_old || (forcing->from == NULL && forcing->folders.count > 0 && has_choice)) {
         find_best_old(forcing);
     }
