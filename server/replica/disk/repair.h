@@ -34,7 +34,7 @@ struct repair {
     enum { REPAIR_NONE, REPAIR_DRAINING, REPAIR_COPYING } step;
     uint64_t begun_ms;
     bool was_met;                     /* work has failed for the damage; else only the scrub has seen it */
-    bool is_stuck_at_read;            /* so after a start, the node can serve its sound keys */
+    bool is_stuck_at_read;            /* only a read has stopped it, so a restart lets it serve again */
     bool has_begun;                   /* a copy was asked for */
     enum map_note noted;              /* what the next start will know */
     uint64_t index_min;               /* the snapshot must have this entry */

@@ -63,7 +63,7 @@ static inline void run_counted(struct replica *replica, struct command_context *
 }
 
 /* A read that meets damage waits for a repair, with all that follows it. If no repair is in sight, only the
- * read fails: it has changed nothing. If it can, it first runs again like a long one. */
+ * read fails: it has changed nothing. A quick read first runs again as a long read. */
 static void maybe_fail_read(struct replica *replica, struct command_context *context, bool is_read)
 {
     struct application *application = replica->application;
