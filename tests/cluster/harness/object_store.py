@@ -1,6 +1,12 @@
 """object_store.py: an S3 server on loopback, behind a link that can be cut or slowed. rclone knows of no other store.
 
 It is the gofakes3 that KVD_TEST_GOFAKES3 names. Without that, a small stand-in serves, which needs no build.
+Either way, rclone's requests pass a gate, which a test controls through the store. `Store.ask` goes around it.
+
+    store.locked = True                                         # refuses every overwrite and deletion
+    store.refuses = lambda request: request.method == "HEAD"    # answers 403, and does nothing
+    store.loses_answer = lambda request: "log-" in request.key  # does it, and answers 403 all the same
+    store.count("PUT"), store.requests, store.overwritten       # what rclone has asked
 """
 
 import contextlib
@@ -14,6 +20,7 @@ import sys
 import threading
 import urllib.parse
 from pathlib import Path
+from typing import NamedTuple
 
 import pytest
 
@@ -23,14 +30,31 @@ from kvd_cluster import free_ports, release_ports, spawn, wait_until
 
 BUCKET = "store:bucket/shop"
 SECRET = "a-secret-of-the-test"
+REFUSAL = b"<Error><Code>AccessDenied</Code><Message>The test refuses this request.</Message></Error>"
 
 
-class StandIn(http.server.BaseHTTPRequestHandler):
+class Request(NamedTuple):
+    method: str  # a listing is a "LIST"
+    key: str  # of a listing: its prefix
+
+
+class Server(http.server.ThreadingHTTPServer):
+    request_queue_size = 128
+
+    def handle_error(self, request, client_address):
+        if not isinstance(sys.exception(), ConnectionError):  # tests kill clients
+            super().handle_error(request, client_address)
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
 
     def log_message(self, *_):
         pass
 
+
+class StandIn(Handler):
     def listing(self, query):
         prefix, found = query.get("prefix", ""), {}
         for key, content in sorted(self.server.objects.copy().items()):
@@ -60,6 +84,46 @@ class StandIn(http.server.BaseHTTPRequestHandler):
     do_GET = do_HEAD = do_PUT = do_DELETE = serve
 
 
+class Gate(Handler):
+    def pass_on(self, method, path, body=None, headers=None):
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.server.store.port, timeout=120)) as connection:
+            connection.request(method, path, body, headers or {})
+            answer = connection.getresponse()
+            return answer.status, dict(answer.getheaders()), answer.read()
+
+    def decide(self, request, path, body):
+        """The answer, or None for a refusal."""
+        store = self.server.store
+        store.requests.append(request)
+        if store.refuses(request):
+            return None
+        overwrites = request.method in ("PUT", "POST") and self.pass_on("HEAD", path)[0] == 200
+        if overwrites:
+            store.overwritten.append(request.key)
+        if store.locked and (overwrites or request.method == "DELETE"):
+            return None
+        answer = self.pass_on(self.command, self.path, body, {name: value for name, value in self.headers.items() if name != "Expect"})
+        return None if store.loses_answer(request) else answer
+
+    def serve(self):
+        url, size = urllib.parse.urlsplit(self.path), int(self.headers.get("Content-Length", 0))
+        key, body = urllib.parse.unquote(url.path)[len("/bucket/"):], self.rfile.read(size)
+        if len(body) < size:
+            raise ConnectionResetError
+        is_listing = self.command == "GET" and not key
+        request = Request("LIST", dict(urllib.parse.parse_qsl(url.query)).get("prefix", "")) if is_listing else Request(self.command, key)
+        with self.server.store.turn:
+            status, headers, content = self.decide(request, url.path, body) or (403, {}, REFUSAL)
+        self.send_response_only(status)
+        for name, value in {"Content-Length": len(content), **headers}.items():
+            if name != "Transfer-Encoding":
+                self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(b"" if self.command == "HEAD" else content)
+
+    do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = serve
+
+
 def listens(port):
     with socket.socket() as probe:
         return probe.connect_ex(("127.0.0.1", port)) == 0
@@ -69,21 +133,33 @@ class Store(contextlib.ExitStack):
     def __init__(self, directory):
         super().__init__()
         self.directory, self.link = directory, None
-        self.port, self.link_port = ports = free_ports(2)
+        self.locked = False
+        self.refuses = self.loses_answer = lambda request: False
+        self.requests = []
+        self.overwritten = []  # keys, also if the lock has refused it
+        self.turn = threading.RLock()  # one request at a time; a test that holds it sees the store stand still
+        self.port, self.gate_port, self.link_port = ports = free_ports(3)
         self.callback(release_ports, ports)
         if program := os.environ.get("KVD_TEST_GOFAKES3"):
             process = spawn([program, "-backend=memory", "-initialbucket=bucket", "-quiet", f"-host=127.0.0.1:{self.port}"], directory / "store.log")
             self.callback(lambda: (process.kill(), process.wait()))
         else:
-            server = self.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", self.port), StandIn))
-            server.objects = {}
-            threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-            self.callback(server.shutdown)
+            self.serve(self.port, StandIn).objects = {}
+        self.serve(self.gate_port, Gate).store = self
         self.callback(self.go_down)
         self.come_up()
         self.config = directory / "rclone.conf"
         self.config.write_text(f"[store]\ntype = s3\nprovider = Other\nendpoint = http://127.0.0.1:{self.link_port}\nenv_auth = false\n"
                                f"access_key_id = test\nsecret_access_key = {SECRET}\nno_check_bucket = true\n")
+
+    def serve(self, port, handler):
+        server = self.enter_context(Server(("127.0.0.1", port), handler))
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        self.callback(server.shutdown)
+        return server
+
+    def count(self, method):
+        return sum(request.method == method for request in self.requests)
 
     def go_down(self):
         if self.link:
@@ -92,7 +168,7 @@ class Store(contextlib.ExitStack):
 
     def come_up(self, bytes_per_second=1e12):
         self.go_down()
-        self.link = spawn([sys.executable, Path(__file__).with_name("slow_links.py"), str(bytes_per_second), f"{self.link_port}:{self.port}"],
+        self.link = spawn([sys.executable, Path(__file__).with_name("slow_links.py"), str(bytes_per_second), f"{self.link_port}:{self.gate_port}"],
                           self.directory / "store.log")
         wait_until(lambda: listens(self.port) and listens(self.link_port), 30, "the store")
 
@@ -110,7 +186,7 @@ class Store(contextlib.ExitStack):
         return {key: self.ask("GET", key) for key in self.keys()}
 
     def folders(self):
-        return sorted({"store:bucket/" + os.path.dirname(key) for key in self.keys()})
+        return sorted({"store:bucket/" + re.sub("(/indexes/[^/]*)?/[^/]*$", "", key) for key in self.keys()})
 
 
 @pytest.fixture(name="store")
