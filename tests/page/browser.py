@@ -9,6 +9,9 @@ from selenium import webdriver
 from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.chrome.service import Service
 
+NETWORK_CHANGED = "ERR_NETWORK_CHANGED"  # Chromium cuts its connections whenever another test adds a network to the machine
+LOADS_MAX = 5
+
 
 def is_there() -> bool:
     return all(map(shutil.which, ("chromium", "chromedriver")))
@@ -29,6 +32,14 @@ class Browser(webdriver.Chrome):
     def __exit__(self, *_: Any) -> None:
         self.quit()
         shutil.rmtree(self.directory, ignore_errors=True)
+
+    def get(self, url: str) -> None:
+        """Loads the page again if the browser itself has cut the request."""
+        for _ in range(LOADS_MAX):
+            super().get(url)
+            if NETWORK_CHANGED not in self.execute_script("return window.loadTimeDataRaw?.errorCode ?? ''"):
+                return
+        raise AssertionError(f"{url}: {NETWORK_CHANGED}, {LOADS_MAX} times")
 
     def set_screen(self, width: int, height: int = 900, is_dark: bool = False, moves: bool = True) -> None:
         self.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
@@ -57,8 +68,8 @@ class Browser(webdriver.Chrome):
         self.save_screenshot(str(path))
 
     def messages(self) -> list[str]:
-        """Of the console, since the last call. Chromium cuts its connections whenever another test adds a network to the machine."""
-        return [entry["message"] for entry in self.get_log("browser") if "net::ERR_NETWORK_CHANGED" not in entry["message"]]
+        """Of the console, since the last call."""
+        return [entry["message"] for entry in self.get_log("browser") if NETWORK_CHANGED not in entry["message"]]
 
     def requested(self) -> set[str]:
         """The addresses that were asked for anything, since the last call."""

@@ -23,6 +23,7 @@ Status = dict[str, Any]
 TREE = Path(__file__).resolve().parent.parent.parent
 GIB = 1 << 30
 HISTORY_SECONDS = 300
+LATE_SECONDS = 2  # more than the page waits
 
 
 def page() -> bytes:
@@ -198,6 +199,10 @@ class MadeUpServer:
         self.scene = SCENES[scene]
         self.views: dict[int, Callable[[int], Status]] = {}  # of nodes that see something else
         self.hanging: set[int] = set()
+        self.losses: list[str] = []  # what becomes of the next requests for the status: "cut" or "late"
+        self.drops_page = False
+        self.needs_cookie = False  # like a proxy that has its own login
+        self.cookies: list[str | None] = []  # of each request for the status
         self.password = password
         self.ports = ports
         self.page = page()
@@ -242,23 +247,38 @@ class MadeUpServer:
     def answer(self, request: BaseHTTPRequestHandler, number: int) -> None:
         while number in self.hanging:
             time.sleep(0.1)
+        if request.path == "/" and self.drops_page:
+            return
+        loss = ""
+        if request.path.startswith("/status.json"):
+            self.cookies.append(request.headers.get("Cookie"))
+            with contextlib.suppress(IndexError):
+                loss = self.losses.pop(0)
+        if loss == "late":
+            time.sleep(LATE_SECONDS)
         name_and_password = base64.b64encode(f"ops:{self.password}".encode()).decode()
         if request.path == "/":
             code, kind, body = 200, "text/html; charset=utf-8", self.page
         elif request.path.split("?")[0] != "/status.json":
             code, kind, body = 404, "text/plain", b"There is no such page.\n"
+        elif self.needs_cookie and not request.headers.get("Cookie"):
+            code, kind, body = 200, "text/html", b"Log in at the proxy.\n"
         elif self.password and request.headers.get("Authorization") != f"Basic {name_and_password}":
             code, kind, body = 401, "text/plain", b"Name and password of a user of kvd who may run INFO are needed.\n"
         else:
             code, kind, body = 200, "application/json", json.dumps(self.status(number)).encode()
+        if loss == "cut":  # after the head: else the browser may ask again by itself
+            code = 200
         request.send_response(code)
+        if request.path == "/":
+            request.send_header("Set-Cookie", "proxy=yes")
         if code == 401:
             request.send_header("WWW-Authenticate", 'Basic realm="kvd", charset="UTF-8"')
         request.send_header("Content-Type", kind)
         request.send_header("Content-Length", str(len(body)))
         request.send_header("Access-Control-Allow-Origin", "*")
         request.end_headers()
-        request.wfile.write(body)
+        request.wfile.write(b"" if loss == "cut" else body)
 
 
 def main(arguments: list[str]) -> int:

@@ -1,7 +1,7 @@
 """The page with made-up clusters: whatever the state, it can be read, by everybody, and says what to do."""
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import pytest
 from browser import Browser
@@ -54,6 +54,15 @@ for (const element of document.querySelectorAll("svg[role=img], progress, sectio
 return problems;
 """
 
+# Notes each sentence that stands at the top, however briefly.
+NOTE_HEADLINES = """
+window.headlines = [];
+new MutationObserver(() => {
+    const text = document.querySelector("h1")?.textContent;
+    if (text && !text.startsWith("Asking") && text !== headlines.at(-1)) headlines.push(text);
+}).observe(document, { subtree: true, childList: true, characterData: true });
+"""
+
 
 @pytest.fixture
 def server() -> Iterator[MadeUpServer]:
@@ -65,9 +74,17 @@ def server() -> Iterator[MadeUpServer]:
     release_ports(ports)
 
 
+@pytest.fixture
+def headlines(browser: Browser) -> Iterator[Callable[[], list[str]]]:
+    script = browser.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": NOTE_HEADLINES})
+    yield lambda: list(browser.execute_script("return headlines"))
+    browser.execute_cdp_cmd("Page.removeScriptToEvaluateOnNewDocument", script)
+
+
 def open_page(browser: Browser, server: MadeUpServer) -> None:
+    """Until it shows what a node has said. On a busy machine, several requests in a row can be late."""
     browser.get(f"http://127.0.0.1:{server.ports[0]}/")
-    wait_until(lambda: not browser.text("h1").startswith("Asking"), 30, "an answer")
+    wait_until(lambda: not browser.text("h1").startswith(("Asking", "No node answers.")), 30, "an answer")
 
 
 @pytest.mark.parametrize("scene", SCENES)
@@ -128,6 +145,7 @@ def test_texts_of_a_server_stay_texts(browser: Browser, server: MadeUpServer) ->
 
 def test_one_logs_in_with_the_keyboard_and_stays_logged_in_at_the_next_node(browser: Browser, server: MadeUpServer) -> None:
     server.password = "pässword"
+    server.stop(3)  # else a lost request would take the page there
     open_page(browser, server)
     assert browser.text("h1") == "Log in to see the cluster."
     for password, outcome in (("wrong", "No user has this name and password."), (server.password, "All 3 nodes are well.")):
@@ -150,7 +168,52 @@ def test_without_any_node_it_says_so_and_goes_on_by_itself(browser: Browser, ser
     wait_until(lambda: "Live from node 3" in browser.text("header"), 30, "the third node")
 
 
+@pytest.mark.parametrize("loss", ["cut", "late"])
+def test_a_lost_first_request_raises_no_alarm(browser: Browser, server: MadeUpServer, headlines: Callable[[], list[str]], loss: str) -> None:
+    server.losses = [loss]
+    open_page(browser, server)
+    assert server.losses == [] and headlines() == ["All 3 nodes are well."]
+
+
+def test_losing_one_request_to_each_node_raises_no_alarm(browser: Browser, server: MadeUpServer, headlines: Callable[[], list[str]]) -> None:
+    """That happens when the device changes its network."""
+    open_page(browser, server)
+    server.losses = ["cut"] * 3
+    wait_until(lambda: server.losses == [], 30, "the losses")
+    server.scene = SCENES["five"]
+    wait_until(lambda: browser.text("h1") == "All 5 nodes are well.", 30, "the next answer")
+    assert headlines() == ["All 3 nodes are well.", "All 5 nodes are well."]
+
+
+def test_it_says_so_if_no_node_has_ever_answered(browser: Browser, server: MadeUpServer, headlines: Callable[[], list[str]]) -> None:
+    server.losses = ["cut"] * 10
+    open_page(browser, server)
+    assert headlines() == ["No node answers.", "All 3 nodes are well."]
+
+
+def test_a_lost_request_does_not_make_the_browser_ask_for_the_password(browser: Browser, server: MadeUpServer) -> None:
+    """It would open a dialog of its own if a request with its credentials, such as cookies, were refused."""
+    server.password, server.losses = "a password", ["cut"]
+    open_page(browser, server)
+    assert browser.text("h1") == "Log in to see the cluster."
+    assert server.cookies[:2] == [None, None]
+
+
+def test_the_tests_load_the_page_again_if_the_browser_cuts_it(browser: Browser, server: MadeUpServer, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("browser.NETWORK_CHANGED", "ERR_EMPTY_RESPONSE")  # an error that a server can cause
+    server.drops_page = True
+    with pytest.raises(AssertionError, match="ERR_EMPTY_RESPONSE, 5 times"):
+        open_page(browser, server)
+
+
+def test_a_proxy_gets_its_cookie(browser: Browser, server: MadeUpServer) -> None:
+    server.needs_cookie = True
+    open_page(browser, server)
+    assert browser.text("h1") == "All 3 nodes are well."
+
+
 def test_a_node_that_hangs_is_left(browser: Browser, server: MadeUpServer) -> None:
+    server.stop(3)  # else a lost request would take the page there
     open_page(browser, server)
     server.hanging = {1}
     wait_until(lambda: "Live from node 2" in browser.text("header"), 30, "the second node")
@@ -158,6 +221,7 @@ def test_a_node_that_hangs_is_left(browser: Browser, server: MadeUpServer) -> No
 
 
 def test_a_node_that_knows_no_leader_is_not_believed_when_another_one_does(browser: Browser, server: MadeUpServer) -> None:
+    server.stop(3)  # else a lost request would take the page there
     open_page(browser, server)
     server.views = {1: SCENES["no-majority"]}
     wait_until(lambda: "Live from node 2" in browser.text("header"), 30, "the second node")

@@ -211,21 +211,28 @@ function choosePause(answer) {
     return isElecting ? PAUSE_LEADERLESS_MS : PAUSE_MS;
 }
 
+/** @param {Answer} answer */
+function showAnswer(answer) {
+    const isStatus = answer !== null && "status" in answer;
+    try {
+        if (isStatus) {
+            showStatus(answer.status);
+        } else {
+            showTrouble(answer);
+        }
+    } catch (error) { /* nodes of a later version, perhaps */
+        console.error(error);
+        showState("unknown", "This page does not understand the nodes.", "Load it again: they may have another version.");
+    }
+    document.body.classList.toggle("is-old", !isStatus);
+}
+
 async function run() {
     for (;;) {
         const answer = await source.look();
-        const isStatus = answer !== null && "status" in answer;
-        try {
-            if (isStatus) {
-                showStatus(answer.status);
-            } else {
-                showTrouble(answer);
-            }
-        } catch (error) { /* nodes of a later version, perhaps */
-            console.error(error);
-            showState("unknown", "This page does not understand the nodes.", "Load it again: they may have another version.");
+        if (answer !== null || source.isSilent()) {
+            showAnswer(answer);
         }
-        document.body.classList.toggle("is-old", !isStatus);
         await pause(choosePause(answer));
     }
 }

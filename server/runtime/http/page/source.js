@@ -1,11 +1,14 @@
 /* source.js: which node is asked for the state of the cluster.
  *
  * At first the one that served the page ("home"), then the leader. When one does not answer, the next of those that the last
- * answer named, in the same look. One request is under way at a time.
+ * answer named, in the same look. One request is under way at a time. A lost request is no news: browsers cut them when
+ * the device changes its network.
  */
 "use strict";
 
 const TIME_LIMIT_MS = 1500;
+const SILENCE_MS = 2000, SILENCE_REQUESTS = 2; /* both must pass without an answer before the page says that there is none */
+const PROXY_REQUESTS = 3; /* if so many fail from the start, a proxy may be in the way */
 const LEADERLESS_MS = 2000; /* from then on, others may know more than the node that answers */
 const TRIED_PAUSE_MS = 20000;
 
@@ -59,6 +62,8 @@ class Source {
          */
         this.credentials = "omit";
         this.hasAnswered = false;
+        /** How many requests in a row have got no answer, and when the first of them began. */
+        this.missed = { count: 0, since: 0 };
         /** Names the cluster: so another node knows that its answer may be read here. */
         this.query = "";
     }
@@ -114,8 +119,10 @@ class Source {
      */
     async look() {
         for (const place of [this.place, ...this.others]) {
+            const began = performance.now();
             const answer = await this.ask(place);
             if (answer) {
+                this.missed.count = 0;
                 this.hasAnswered = true;
                 this.place = place;
                 if ("status" in answer) {
@@ -124,11 +131,19 @@ class Source {
                 this.authorization = ""; /* a wrong password is not tried again */
                 return answer;
             }
+            if (this.missed.count++ === 0) {
+                this.missed.since = began;
+            }
         }
-        if (!this.hasAnswered) {
+        if (!this.hasAnswered && this.missed.count >= PROXY_REQUESTS) {
             this.credentials = this.credentials === "omit" ? "same-origin" : "omit";
         }
         return null;
+    }
+
+    /** Whether answers have been missing for so long that it is no accident. */
+    isSilent() {
+        return this.missed.count >= SILENCE_REQUESTS && performance.now() - this.missed.since >= SILENCE_MS;
     }
 
     /**
