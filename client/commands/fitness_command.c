@@ -55,7 +55,8 @@ static void judge(struct fitness *fitness, const struct cluster_status *status)
     fitness_judge_cluster(fitness, voters_count,
                           told->offsite_backup_ms == 0
                               ? UINT64_MAX
-                              : archive_age_ms(told->offsite_backup_ms, told->wall_clock_ms));
+                              : archive_age_ms(told->offsite_backup_ms, told->wall_clock_ms),
+                          told->offsite_unconfirmed != 0);
 }
 
 int fitness_command_run(const struct options *options, FILE *out)

@@ -228,6 +228,7 @@ static void status_parse_plain(struct node_status *status, struct span key, stru
         {"archive_heard_ms", .number = &status->archive.heard_ms},
         {"archive_complete_ms", .number = &status->archive.complete_ms},
         {"offsite_backup_ms", .number = &status->offsite_backup_ms},
+        {"offsite_unconfirmed", .number = &status->offsite_unconfirmed},
         {"rules_version", .number = &status->rules_version},
         {"term", .number = &status->term},
         {"leader_id", .number = &status->leader_id},

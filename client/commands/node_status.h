@@ -63,6 +63,7 @@ struct node_status {
     struct archive_state archive;
     uint64_t offsite_backup_ms; /* 0: none is known */
     uint64_t wall_clock_ms;     /* told only with one of these */
+    uint64_t offsite_unconfirmed;
     uint64_t membership_index;
     char membership[NODE_STATUS_WORD_BYTES_MAX]; /* "stable", "changing", "joint" */
     char cluster_id[NODE_STATUS_WORD_BYTES_MAX];

@@ -349,6 +349,10 @@ void status_print_table(struct byte_buffer *text, const struct cluster_status *s
     if (status->leader != NULL && status->leader->status.offsite_backup_ms != 0) {
         table_append_offsite(&table, &status->leader->status);
     }
+    if (status->leader != NULL && status->leader->status.offsite_unconfirmed != 0) {
+        table_append_advice(&table, "object storage: no backup is known to have arrived");
+        table_append_advice(&table, OFFSITE_UNCONFIRMED_ADVICE);
+    }
     if (status->leader != NULL && status->leader->status.preferred_id != 0) {
         table_append_preferred(&table, status);
     }
@@ -462,6 +466,8 @@ void status_print_json(struct byte_buffer *text, const struct cluster_status *st
         root, "offsite_behind_ms",
         has_offsite ? archive_age_ms(leader->status.offsite_backup_ms, leader->status.wall_clock_ms) : 0,
         has_offsite);
+    json_add(root, "offsite_unconfirmed",
+             cJSON_CreateBool(leader != NULL && leader->status.offsite_unconfirmed != 0));
     char *line = json_take_line(root);
     text_append(text, line);
     text_append(text, "\n");

@@ -133,6 +133,18 @@ def test_it_shows_the_archive(browser: Browser) -> None:
         wait_until(lambda: "Object storage is" in browser.text("#archive"), 20, "the bucket")
 
 
+def test_it_shows_a_bucket_that_has_never_worked(browser: Browser, cluster: Cluster) -> None:
+    follower = cluster.followers()[0]
+    browser.get(f"http://127.0.0.1:{follower.http_port}/")
+    wait_until(lambda: browser.text("h1") == "All 3 nodes are well.", 30, "the page")
+    assert "Archive and backups" not in browser.text("main")
+    assert follower.command("RAFT", "OFFSITE", "BACKUP", 0) == "OK"
+    wait_until(lambda: "No backup is known to have reached object storage. Look at the output of" in browser.text("main"), 20, "the news")
+    assert follower.command("RAFT", "OFFSITE", "BACKUP", 5000) == "OK"
+    wait_until(lambda: "Object storage is" in browser.text("main"), 20, "the upload")
+    assert "No backup" not in browser.text("main")
+
+
 def test_it_tells_of_a_repair(browser: Browser) -> None:
     with Cluster(3, {"snapshot-rate": "64KiB", "scrub-pause": "100ms"}, configure=open_http_ports) as cluster:
         leader, node = cluster.wait_for_leader(), cluster.followers()[0]

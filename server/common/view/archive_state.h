@@ -65,4 +65,13 @@ static inline uint64_t offsite_moment_ms(struct offsite_state offsite)
     return offsite.newest_ms > ARCHIVE_LOST_MS ? offsite.newest_ms : 0;
 }
 
+/* A bucket is in use, but no member knows of a backup in it. It may still hold some: the first upload may be
+ * under way, or all nodes have restarted and forgotten the earlier ones. */
+static inline bool offsite_is_unconfirmed(struct offsite_state offsite)
+{
+    return offsite.newest_ms == ARCHIVE_LOST_MS;
+}
+
+#define OFFSITE_UNCONFIRMED_ADVICE "Look at the output of kvcli archive, kvcli upload or kvd-backup."
+
 #endif

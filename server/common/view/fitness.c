@@ -147,7 +147,8 @@ static void compare_with_others(struct fitness *fitness, const struct fitness_no
     }
 }
 
-void fitness_judge_cluster(struct fitness *fitness, uint32_t voters_count, uint64_t backup_age_ms)
+void fitness_judge_cluster(struct fitness *fitness, uint32_t voters_count, uint64_t backup_age_ms,
+                           bool has_bucket)
 {
     struct judgement *findings = &fitness->findings;
 
@@ -160,7 +161,8 @@ void fitness_judge_cluster(struct fitness *fitness, uint32_t voters_count, uint6
     }
     if (backup_age_ms == UINT64_MAX) {
         judgement_note(findings, "no-backup", 0,
-                       "Send backups or the archive to object storage: man kvd-backup.",
+                       has_bucket ? OFFSITE_UNCONFIRMED_ADVICE
+                                  : "Send backups or the archive to object storage: man kvd-backup.",
                        "No backup is known to have left its machine.");
     } else if (backup_age_ms > (uint64_t)BACKUP_HOURS_MAX * HOUR_MS) {
         judgement_note(findings, "old-backup", 0, "Look at the output of kvd-backup or kvcli archive.",

@@ -20,8 +20,10 @@ struct fitness {
 };
 
 void fitness_judge_machines(struct fitness *fitness);
-/* `backup_age_ms`: of the last one that has left its machine; UINT64_MAX: there is none. */
-void fitness_judge_cluster(struct fitness *fitness, uint32_t voters_count, uint64_t backup_age_ms);
+/* `backup_age_ms`: of the last one that has left its machine; UINT64_MAX: there is none. Then `has_bucket`
+ * says whether uploads are being tried. */
+void fitness_judge_cluster(struct fitness *fitness, uint32_t voters_count, uint64_t backup_age_ms,
+                           bool has_bucket);
 
 /* The figures, the findings and the verdict: for people, or as one line of JSON (docs/status.md). */
 void fitness_write(const struct fitness *fitness, bool as_json, struct byte_buffer *to);

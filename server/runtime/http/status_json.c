@@ -303,6 +303,7 @@ void status_json_write(struct byte_buffer *text, const struct node_view *view,
     write_archive(&json, view);
     json_text_add_known(&json, "offsite_behind_ms", offsite_moment_ms(view->offsite) != 0,
                         archive_age_ms(view->offsite.newest_ms, view->wall_clock_ms));
+    json_text_add_bool(&json, "offsite_unconfirmed", offsite_is_unconfirmed(view->offsite));
     write_history(&json, view);
     write_story(&json, view->story);
     if (view->load != NULL) {

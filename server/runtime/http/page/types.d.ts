@@ -101,6 +101,7 @@ interface Status {
     gateways?: { name: string; node: number }[];
     archive?: { state: string; behind_ms: number | null } | null;
     offsite_behind_ms?: number | null;
+    offsite_unconfirmed?: boolean;
     history?: LoadHistory;
     story?: Happening[];
     outages?: Outage[]; /* memory.js adds them */

@@ -58,8 +58,9 @@
  *                      connected
  *   write_obstacles    if any, a sum: 1 above maxmemory, 2 there is no room, 4 CLIENT PAUSE; not in INFO
  *   offsite_backup_ms  the newest moment that object storage has; 0: none is known; not in INFO
+ *   offsite_unconfirmed  1, only if a bucket is in use and no backup is known to be in it; not in INFO
  *   archive_heard_ms, archive_complete_ms   if an archive is known; not in INFO
- *   wall_clock_ms      if either is known; not in INFO
+ *   wall_clock_ms      if an archive or offsite_backup_ms is known; not in INFO
  *   lost_gateway_<n>   its name; not in INFO
  *   machine_<name>     see machine_facts.h; not in INFO
  *   setting_<name>     each one that can be set for all nodes; not in INFO
@@ -337,6 +338,9 @@ static void write_settings(struct byte_buffer *text, const struct node_view_sett
 static void write_archive(const struct status_writer *writer, const struct node_view *node)
 {
     write_number(writer, "offsite_backup_ms", offsite_moment_ms(node->offsite));
+    if (offsite_is_unconfirmed(node->offsite)) {
+        write_number(writer, "offsite_unconfirmed", 1);
+    }
     if (archive_is_known(node->archive, node->wall_clock_ms) || offsite_moment_ms(node->offsite) != 0) {
         write_number(writer, "wall_clock_ms", node->wall_clock_ms);
     }

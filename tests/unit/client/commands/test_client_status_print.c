@@ -226,6 +226,26 @@ static void json_is_one_line_with_exact_numbers(void **state)
     free(status);
 }
 
+static void a_bucket_without_a_known_backup_is_shown(void **state)
+{
+    struct cluster_status *status = make_status();
+    struct byte_buffer text = {0};
+    (void)state;
+    status_print_json(&text, status);
+    assert_non_null(strstr(text_c_string(&text), "\"offsite_behind_ms\":null,\"offsite_unconfirmed\":false"));
+    byte_buffer_consume(&text, byte_buffer_size(&text));
+    status->nodes[1].status.offsite_unconfirmed = 1;
+    status_print_json(&text, status);
+    assert_non_null(strstr(text_c_string(&text), "\"offsite_behind_ms\":null,\"offsite_unconfirmed\":true"));
+    byte_buffer_consume(&text, byte_buffer_size(&text));
+    status_print_table(&text, status, false, 80);
+    assert_non_null(strstr(text_c_string(&text),
+                           "\nobject storage: no backup is known to have arrived\n"
+                           "Look at the output of kvcli archive, kvcli upload or kvd-backup.\n"));
+    byte_buffer_deinit(&text);
+    free(status);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -238,6 +258,7 @@ int main(void)
         cmocka_unit_test(colours_are_there_when_asked_for),
         cmocka_unit_test(summaries_say_how_it_stands),
         cmocka_unit_test(json_is_one_line_with_exact_numbers),
+        cmocka_unit_test(a_bucket_without_a_known_backup_is_shown),
     };
     return cmocka_run_group_tests_name("client/status_print", tests, NULL, NULL);
 }

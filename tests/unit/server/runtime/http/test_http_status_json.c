@@ -140,6 +140,7 @@ static void the_whole_form(void **state)
         "\"reads_per_second\":null,\"writes_per_second\":null,\"low_space\":false,\"differs\":false,"
         "\"snapshot\":{\"keys\":10,\"keys_total\":100,\"bytes\":1000}}],"
         "\"queues\":[],\"gateways_count\":0,\"gateways\":[],\"archive\":null,\"offsite_behind_ms\":null,"
+        "\"offsite_unconfirmed\":false,"
         "\"history\":{\"end_ms\":1798000000000,\"step_ms\":1000,\"reads_per_second\":[],"
         "\"writes_per_second\":[],\"read_p99_us\":[],\"write_p99_us\":[]},\"story\":[]}\n");
     free(text);
@@ -270,6 +271,21 @@ static void problems_say_whom_they_are_about(void **state)
     free(view);
 }
 
+static void a_bucket_is_unconfirmed_until_a_backup_is_known(void **state)
+{
+    (void)state;
+    struct node_view *view = make_view();
+    view->offsite.newest_ms = ARCHIVE_LOST_MS;
+    char *text = write_status(view);
+    expect_part(text, "\"offsite_behind_ms\":null,\"offsite_unconfirmed\":true,");
+    free(text);
+    view->offsite.newest_ms = view->wall_clock_ms - 7;
+    text = write_status(view);
+    expect_part(text, "\"offsite_behind_ms\":7,\"offsite_unconfirmed\":false,");
+    free(text);
+    free(view);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -280,6 +296,7 @@ int main(void)
         cmocka_unit_test(numbers_of_a_node_that_says_nothing_are_not_known),
         cmocka_unit_test(nobody_leaves_a_cluster_that_is_being_formed),
         cmocka_unit_test(problems_say_whom_they_are_about),
+        cmocka_unit_test(a_bucket_is_unconfirmed_until_a_backup_is_known),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -134,6 +134,16 @@ static void members_that_are_in_trouble_are_named(void **state)
                                   "warnings:bus-unprotected,secret-is-odd\n"));
 }
 
+static void a_bucket_without_a_known_backup_has_a_line(void **state)
+{
+    struct commands_testing *testing = *state;
+    testing->node.offsite.newest_ms = ARCHIVE_LOST_MS;
+    assert_non_null(
+        strstr(commands_run(testing, "RAFT STATUS"), "\noffsite_backup_ms:0\noffsite_unconfirmed:1\n"));
+    testing->node.offsite.newest_ms = 5000;
+    assert_null(strstr(commands_run(testing, "RAFT STATUS"), "offsite_unconfirmed"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -143,6 +153,7 @@ int main(void)
         commands_test(every_majority_that_was_given_up_has_a_line),
         commands_test(an_unknown_leader_has_no_address),
         commands_test(members_that_are_in_trouble_are_named),
+        commands_test(a_bucket_without_a_known_backup_has_a_line),
         commands_test(info_has_the_same_lines_with_a_prefix),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
