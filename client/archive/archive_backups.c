@@ -88,7 +88,7 @@ static void begin_backup(struct archive_backups *backups, const struct endpoint 
     backups->order = *backups->options;
     backups->order.arguments[0] = backups->path;
     backups->order.nodes = source->nodes;
-    backups->wish = (struct backup_wish){*node, {source->cluster_id[0], source->cluster_id[1]}};
+    backups->wish = (struct backup_wish){*node, {source->cluster_id[0], source->cluster_id[1]}, false};
     backups->cancel_fd = eventfd(0, EFD_CLOEXEC);
     backups->retry_ms = deadline_clock_ms() + PAUSE_MS_MIN; /* names differ by seconds */
     atomic_store(&backups->has_ended, false);

@@ -21,16 +21,15 @@ static enum storage_status find_earlier(void *context, const char *path, const c
 {
     struct archive_bucket *bucket = context;
     (void)error; /* it is that of the work */
-    if (bucket->earlier.work != NULL || fnmatch(ARCHIVE_EARLIER_NAMES, name, FNM_EXTMATCH) != 0) {
+    if (bucket->earlier.directory != NULL || fnmatch(ARCHIVE_EARLIER_NAMES, name, FNM_EXTMATCH) != 0) {
         return STORAGE_OK;
     }
     char *mark = allocate_format("%s/" ARCHIVE_BUCKET_MARK, path);
     enum storage_status status = STORAGE_OK;
     if (access(mark, F_OK) == 0) {
-        bucket->earlier = (struct bucket_upload){.work = &bucket->work,
-                                                 .bucket = bucket->upload.bucket,
-                                                 .is_archive = true,
-                                                 .written_index = UINT64_MAX};
+        bucket->earlier = (struct bucket_upload){
+            .writer = {.work = &bucket->work, .bucket = bucket->upload.writer.bucket, .is_archive = true},
+            .written_index = UINT64_MAX};
         status = bucket_upload_init(&bucket->earlier, path);
     }
     free(mark);
@@ -43,14 +42,14 @@ static enum storage_status upload_earlier(struct archive_bucket *bucket)
     struct bucket_upload *earlier = &bucket->earlier;
     enum storage_status status =
         storage_visit_directory(bucket->upload.directory, find_earlier, bucket, &bucket->work.error);
-    if (status == STORAGE_OK && earlier->work == NULL) {
+    if (status == STORAGE_OK && earlier->directory == NULL) {
         bucket->has_earlier = false;
         return status;
     }
     status = status == STORAGE_OK ? bucket_upload_round(earlier) : status;
     const bool is_done = status == STORAGE_OK && !earlier->has_more && earlier->sender == NULL;
-    if (is_done && unlink(earlier->mark_path) != 0) {
-        status = storage_fail_errno(&bucket->work.error, earlier->mark_path, "remove the file");
+    if (is_done && unlink(earlier->writer.mark_path) != 0) {
+        status = storage_fail_errno(&bucket->work.error, earlier->writer.mark_path, "remove the file");
     }
     if (is_done || status != STORAGE_OK) {
         bucket_upload_deinit(earlier);
@@ -63,6 +62,8 @@ static enum storage_status upload_present(struct archive_bucket *bucket)
     struct bucket_upload *upload = &bucket->upload;
     pthread_mutex_lock(&bucket->lock);
     const struct archive_reach local = bucket->local;
+    upload->is_closing = atomic_load(&bucket->hurries);
+    upload->needs_room = atomic_load(&bucket->room) == ARCHIVE_ROOM_WANTED;
     pthread_mutex_unlock(&bucket->lock);
     upload->written_index = local.index;
     upload->until_ms = local.complete_ms == 0
@@ -75,6 +76,9 @@ static enum storage_status upload_present(struct archive_bucket *bucket)
         bucket->copied.complete_ms = local.complete_ms;
     }
     pthread_mutex_unlock(&bucket->lock);
+    if (status == STORAGE_OK && upload->needs_room && (upload->has_made_room || !upload->has_waiting_files)) {
+        atomic_store(&bucket->room, upload->has_made_room ? ARCHIVE_ROOM_MADE : ARCHIVE_ROOM_NONE);
+    }
     return status;
 }
 
@@ -92,6 +96,12 @@ static void say_outcome(struct archive_bucket *bucket, enum storage_status statu
     }
 }
 
+static bool is_due(const struct archive_bucket *bucket)
+{
+    return bucket_upload_is_due(&bucket->upload) ||
+           (atomic_load(&bucket->room) == ARCHIVE_ROOM_WANTED && !bucket->upload.has_waiting_files);
+}
+
 static void *run(void *context)
 {
     struct archive_bucket *bucket = context;
@@ -101,7 +111,7 @@ static void *run(void *context)
         say_outcome(bucket, status);
         const struct deadline pause = deadline_in(bucket->interval_ms, bucket->work.cancel_fd);
         while (deadline_sleep(&pause, LOOK_MS) == DEADLINE_READY && !atomic_load(&bucket->hurries) &&
-               (status != STORAGE_OK || !bucket_upload_is_due(&bucket->upload))) {
+               (status != STORAGE_OK || !is_due(bucket))) {
         }
     }
     return NULL;
@@ -113,15 +123,13 @@ int archive_bucket_start(struct archive_bucket *bucket, const struct options *op
     if (options->archive.bucket == NULL) {
         return EXIT_CODE_OK;
     }
-    *bucket =
-        (struct archive_bucket){.interval_ms = min_u64(max_u64(interval_ms, PAUSE_MS_MIN), PAUSE_MS_MAX),
-                                .lock = PTHREAD_MUTEX_INITIALIZER,
-                                .work.cancel_fd = eventfd(0, EFD_CLOEXEC),
-                                .upload = {.work = work,
-                                           .bucket = options->archive.bucket,
-                                           .is_archive = true,
-                                           .keep_ms = archive_backups_keep_ms(options)},
-                                .has_earlier = true};
+    *bucket = (struct archive_bucket){
+        .interval_ms = min_u64(max_u64(interval_ms, PAUSE_MS_MIN), PAUSE_MS_MAX),
+        .lock = PTHREAD_MUTEX_INITIALIZER,
+        .work.cancel_fd = eventfd(0, EFD_CLOEXEC),
+        .upload = {.writer = {.work = work, .bucket = options->archive.bucket, .is_archive = true},
+                   .retention.keep_ms = archive_backups_keep_ms(options)},
+        .has_earlier = true};
     progress_begin(&work->progress, stdout, options->output == OUTPUT_JSON);
     enum storage_status status = rclone_check(work, options->archive.bucket);
     status = status == STORAGE_OK ? bucket_upload_init(&bucket->upload, options->arguments[0]) : status;
@@ -159,15 +167,35 @@ struct archive_reach archive_bucket_exchange(struct archive_bucket *bucket, stru
     return copied;
 }
 
+void archive_bucket_want_room(struct archive_bucket *bucket, bool is_wanted)
+{
+    atomic_store(&bucket->room, is_wanted ? ARCHIVE_ROOM_WANTED : ARCHIVE_ROOM_ENOUGH);
+}
+
+/* It returns now and then, because somebody else may make room too. */
+bool archive_bucket_await_room(struct archive_bucket *bucket, int cancel_fd)
+{
+    const struct deadline deadline = deadline_in(PAUSE_MS_MIN, cancel_fd);
+    enum deadline_result result = DEADLINE_READY;
+    if (atomic_load(&bucket->room) == ARCHIVE_ROOM_NONE) {
+        return false;
+    }
+    archive_bucket_want_room(bucket, true);
+    while (result == DEADLINE_READY && atomic_load(&bucket->room) == ARCHIVE_ROOM_WANTED) {
+        result = deadline_sleep(&deadline, LOOK_MS);
+    }
+    return result != DEADLINE_CANCELLED;
+}
+
 bool archive_bucket_try_finish(struct archive_bucket *bucket, struct archive_reach local)
 {
     const struct deadline deadline = deadline_in(FINISH_MS, -1);
+    atomic_store(&bucket->hurries, true);
     for (;;) {
         const struct archive_reach copied = archive_bucket_exchange(bucket, local);
         if (local.complete_ms != 0 ? copied.complete_ms >= local.complete_ms : copied.index >= local.index) {
             return true;
         }
-        atomic_store(&bucket->hurries, true);
         if (deadline_sleep(&deadline, LOOK_MS) != DEADLINE_READY) {
             return false;
         }

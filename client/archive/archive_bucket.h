@@ -1,6 +1,6 @@
 /* archive_bucket.h: --bucket. A thread uploads the archive's files, so a store that is slow or down never
- * holds
- * up the archive. It also finishes the upload of files that were set aside after a restore. */
+ * holds up the archive. It also finishes the upload of files that were set aside after a restore, and makes
+ * room on a full disk. */
 #ifndef ARCHIVE_BUCKET_H
 #define ARCHIVE_BUCKET_H
 
@@ -15,11 +15,14 @@ struct archive_reach {
     uint64_t complete_ms; /* monotonic: they have all writes until then; 0: they cannot be restored */
 };
 
+enum archive_room { ARCHIVE_ROOM_ENOUGH, ARCHIVE_ROOM_WANTED, ARCHIVE_ROOM_MADE, ARCHIVE_ROOM_NONE };
+
 struct archive_bucket {
     bool is_running;
     uint64_t interval_ms;
     pthread_t thread;
     atomic_bool hurries;
+    _Atomic enum archive_room room;
     pthread_mutex_t lock; /* of the next two */
     struct archive_reach local, copied;
     /* The thread's own. */
@@ -34,6 +37,10 @@ int archive_bucket_start(struct archive_bucket *bucket, const struct options *op
 void archive_bucket_stop(struct archive_bucket *bucket);
 /* Tells how far the directory is, and returns how far the bucket is. */
 struct archive_reach archive_bucket_exchange(struct archive_bucket *bucket, struct archive_reach local);
+/* Asks for room on the local disk, or takes that back. It does not wait. */
+void archive_bucket_want_room(struct archive_bucket *bucket, bool is_wanted);
+/* Waits a little for room. False: the bucket has all files and none can go, or the wait was cancelled. */
+bool archive_bucket_await_room(struct archive_bucket *bucket, int cancel_fd);
 /* Waits a little for the bucket to get that far. */
 bool archive_bucket_try_finish(struct archive_bucket *bucket, struct archive_reach local);
 

@@ -14,6 +14,7 @@
 #include "archive_find.h"
 #include "archive_history.h"
 #include "deletions.h"
+#include "download_note.h"
 #include "log_source.h"
 #include "minimum.h"
 #include "node_access.h"
@@ -52,6 +53,7 @@ struct archive {
     struct archive_history again; /* the same entries, as the present connection gives them */
     uint64_t asked_again;         /* the next one of these; 0: none is missing */
     uint64_t connections_count;   /* of the source, when the present one began */
+    uint64_t seen_tries_count;    /* of backups, when the bucket was last told whether one had room */
     /* Monotonic times. */
     uint64_t log_due_ms, written_ms;
     uint64_t caught_up_ms; /* files and memory have all writes until then */
@@ -87,6 +89,9 @@ static enum storage_status lock_directory(struct archive *archive, struct storag
     if (flock(archive->lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
         return storage_fail(error, STORAGE_LOCKED, "another kvcli writes to %s", archive->directory);
     }
+    char *note = allocate_format("%s/" DOWNLOAD_NOTE_NAME, archive->directory);
+    (void)unlink(note); /* a download that goes on as an archive has no last moment */
+    free(note);
     return archive_directory_clean(archive->directory, error);
 }
 
@@ -99,7 +104,7 @@ static enum storage_status find_end(struct archive *archive, const struct archiv
     archive->next = archive->backups.has_one ? backup->applied_index + 1 : 0;
     archive->times = (struct entry_times){0};
     archive->history = archive_history_load(files, &archive->times);
-    archive->extent.written_index = files->logs_count == 0 ? 0 : files->logs[files->logs_count - 1].last;
+    archive->extent.written_index = archive_directory_last_entry(files);
     if (files->logs_count == 0) {
         return STORAGE_OK;
     }
@@ -161,13 +166,38 @@ static int begin(struct archive *archive)
 
 /* ---- following ----------------------------------------------------------------------------------- */
 
+static struct archive_reach reach_of_files(const struct archive *archive)
+{
+    const bool is_restorable =
+        archive_backups_suffice(&archive->backups) && archive->check.verdict == ARCHIVE_SOUND;
+    return (struct archive_reach){archive->extent.written_index, is_restorable ? archive->complete_ms : 0};
+}
+
+/* With a bucket, a full disk is no end: the files go there, and can then be removed here. */
+static enum storage_status write_log_file(struct archive *archive, struct storage_error *error)
+{
+    enum storage_status status = archive_log_write(&archive->log, archive->directory, error);
+    if (status != STORAGE_FULL || !archive->bucket.is_running) {
+        return status;
+    }
+    progress_say(&archive->progress, "warning",
+                 "the disk is full: the archive waits for the bucket to take its files");
+    (void)archive_bucket_exchange(&archive->bucket, reach_of_files(archive));
+    archive_bucket_want_room(&archive->bucket, true);
+    while (status == STORAGE_FULL && archive_bucket_await_room(&archive->bucket, archive->source.cancel_fd)) {
+        status = archive_log_write(&archive->log, archive->directory, error);
+    }
+    archive_bucket_want_room(&archive->bucket, false);
+    return status;
+}
+
 static int write_log(struct archive *archive)
 {
     struct storage_error error = {{0}};
     enum storage_status status = STORAGE_OK;
     if (archive->log.first != 0) {
         memcpy(archive->log.cluster_id, archive->source.cluster_id, sizeof archive->log.cluster_id);
-        status = archive_log_write(&archive->log, archive->directory, &error);
+        status = write_log_file(archive, &error);
         archive->extent.written_index = archive->log.last;
         archive->written_ms = deadline_clock_ms();
     }
@@ -351,17 +381,14 @@ static int maybe_keep_replaced(struct archive *archive)
                : fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
 }
 
-static struct archive_reach reach_of_files(const struct archive *archive)
-{
-    const bool is_restorable =
-        archive_backups_suffice(&archive->backups) && archive->check.verdict == ARCHIVE_SOUND;
-    return (struct archive_reach){archive->extent.written_index, is_restorable ? archive->complete_ms : 0};
-}
-
 static void follow_bucket(struct archive *archive)
 {
     const struct archive_reach copied = archive_bucket_exchange(&archive->bucket, reach_of_files(archive));
     archive->backups.copied_index = copied.index;
+    if (archive->seen_tries_count != archive->backups.tried_count) {
+        archive->seen_tries_count = archive->backups.tried_count;
+        archive_bucket_want_room(&archive->bucket, archive->backups.wish.is_disk_full);
+    }
     if (!log_source_tell_offsite(&archive->source, copied.complete_ms)) {
         progress_say(&archive->progress, "warning", "status and alerts will not know of the bucket: %s",
                      archive->source.problem);
@@ -436,9 +463,10 @@ static int stop(struct archive *archive)
         archive->check.due_ms = 0;
         exit_code = step(archive, timer);
     }
+    exit_code = write_log(archive);
     storage_close_file(timer);
-    if (write_log(archive) != EXIT_CODE_OK) {
-        return EXIT_CODE_SERVER_ERROR;
+    if (exit_code != EXIT_CODE_OK) {
+        return exit_code;
     }
     const bool is_uploaded =
         !archive->bucket.is_running || archive_bucket_try_finish(&archive->bucket, reach_of_files(archive));

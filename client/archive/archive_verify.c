@@ -2,6 +2,8 @@
 #include "archive_verify.h"
 
 #include "archive_log.h"
+#include "backup_choice.h"
+#include "backup_ranks.h"
 #include "deadline.h"
 #include "minimum.h"
 #include "progress.h"
@@ -33,7 +35,8 @@ static void show(void *context, uint64_t bytes, uint64_t bytes_total)
     struct verifying *run = context;
     if (deadline_clock_ms() - run->begun_ms >= QUIET_MS) {
         progress_show(&run->progress, deadline_clock_ms(), "verifying", "file %u of %u: %u%%",
-                      run->read_count + 1, run->files.backups_count + run->files.logs_count,
+                      run->read_count + 1,
+                      (unsigned)max_u64(run->files.backups_count + run->files.logs_count, 1),
                       progress_percent(bytes, bytes_total));
     }
 }
@@ -113,6 +116,32 @@ static int verify_files(struct verifying *run, const char *directory, int cancel
     return run->problems_count == 0 ? EXIT_CODE_OK : EXIT_CODE_SERVER_ERROR;
 }
 
+/* Of backups alone, it reads the one that a restore would take. */
+static int verify_newest(struct verifying *run, const char *directory)
+{
+    struct backup_ranks ranks;
+    struct storage_error error = {{0}};
+    const struct archive_backup *newest = NULL;
+    char when[TIME_TEXT_BYTES];
+    enum storage_status status = backup_ranks_read(&ranks, directory, stderr, &error);
+    status =
+        status == STORAGE_OK ? backup_choice_make_alone(&ranks.files, UINT64_MAX, &newest, &error) : status;
+    if (status != STORAGE_OK || newest == NULL) {
+        progress_say(&run->progress, "unsound", "%s cannot be restored: %s", directory,
+                     status == STORAGE_OK ? "it holds no backup" : error.text);
+        run->problems_count++;
+    } else {
+        verify_backup(run, newest);
+        progress_say(&run->progress, run->problems_count == 0 ? "sound" : "unsound",
+                     "the newest backup is %s: %s, of entry %" PRIu64 " (%s)",
+                     run->problems_count == 0 ? "sound" : "not sound", newest->path,
+                     newest->summary.applied_index,
+                     time_text_seconds(backup_moment_ms(&newest->summary), when));
+    }
+    backup_ranks_deinit(&ranks);
+    return run->problems_count == 0 ? EXIT_CODE_OK : EXIT_CODE_SERVER_ERROR;
+}
+
 bool archive_verify_is_meant(const struct options *options)
 {
     struct stat information;
@@ -127,7 +156,9 @@ int archive_verify_run(const struct options *options, int cancel_fd)
     struct storage_error error = {{0}};
     int exit_code = EXIT_CODE_SERVER_ERROR;
     progress_begin(&run.progress, stdout, options->output == OUTPUT_JSON);
-    if (archive_directory_list(&run.files, directory, stderr, &error) != STORAGE_OK) {
+    if (backup_ranks_are_meant(directory)) {
+        exit_code = verify_newest(&run, directory);
+    } else if (archive_directory_list(&run.files, directory, stderr, &error) != STORAGE_OK) {
         (void)fprintf(stderr, "kvcli: %s\n", error.text);
     } else if (run.files.backups_count == 0) {
         progress_say(&run.progress, "unsound", "%s holds no backup of an archive, so nothing can be restored",

@@ -1,5 +1,5 @@
 /* archive_verify.h: `kvcli verify DIRECTORY`: reads all files of an archive, and says which moments it
- * has. */
+ * has. In a directory of backups alone, it reads the newest. */
 #ifndef ARCHIVE_VERIFY_H
 #define ARCHIVE_VERIFY_H
 

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 
+#define SPOOL_PATH "%s/upload-backup.part"
+
 struct backup_sender {
     struct bucket_work work;
     char *path, *spool, *folder;
@@ -24,10 +26,11 @@ static void *run(void *context)
     char size[PROGRESS_SIZE_BYTES_MAX];
     progress_say(&work->progress, "uploading", "uploading %s to %s", sender->path, sender->folder);
     enum storage_status status = backup_file_check(sender->path, &sender->is_cancelled, &work->error);
-    status = status == STORAGE_OK ? bucket_spool_open(work, sender->spool) : status;
-    status =
-        status == STORAGE_OK ? bucket_spool_pack(work, sender->spool, sender->path, &sender->file) : status;
-    status = status == STORAGE_OK ? bucket_spool_send(work, sender->spool, sender->folder) : status;
+    if (status == STORAGE_OK) {
+        status = bucket_spool_try_pack(work, sender->spool, sender->path, &sender->file)
+                     ? bucket_spool_send(work, sender->spool, sender->folder)
+                     : bucket_files_stream(work, sender->path, sender->folder, &sender->file);
+    }
     bucket_spool_remove(sender->spool);
     if (status == STORAGE_OK) {
         progress_say(&work->progress, "uploaded", "uploaded %s: %s compressed", sender->path,
@@ -48,13 +51,20 @@ static void destroy(struct backup_sender *sender)
     free(sender);
 }
 
+void backup_sender_clean(const char *directory)
+{
+    char *spool = allocate_format(SPOOL_PATH, directory);
+    bucket_spool_remove(spool);
+    free(spool);
+}
+
 struct backup_sender *backup_sender_start(struct bucket_work *work, const char *directory, const char *folder,
                                           const struct archive_backup *backup)
 {
     struct backup_sender *sender = allocate_zeroed(1, sizeof *sender);
     sender->work = (struct bucket_work){.cancel_fd = eventfd(0, EFD_CLOEXEC), .progress = work->progress};
     sender->path = allocate_format("%s", backup->path);
-    sender->spool = allocate_format("%s/upload-backup.part", directory);
+    sender->spool = allocate_format(SPOOL_PATH, directory);
     sender->folder = allocate_format("%s", folder);
     sender->file = bucket_file_of_backup(backup->asked_ms);
     if (sender->work.cancel_fd < 0 || pthread_create(&sender->thread, NULL, run, sender) != 0) {

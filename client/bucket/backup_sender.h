@@ -8,6 +8,8 @@
 
 struct backup_sender;
 
+/* Removes what a sender that was killed has left in the directory. */
+void backup_sender_clean(const char *directory);
 /* It copies its arguments. NULL: see work->error. */
 struct backup_sender *backup_sender_start(struct bucket_work *work, const char *directory, const char *folder,
                                           const struct archive_backup *backup);

@@ -1,40 +1,39 @@
 /* bucket_upload.h: keeps a copy of a directory in a bucket, round by round.
  *
- * Each directory has a folder of its own there, and touches no other. Its file ARCHIVE_BUCKET_MARK names that
- * folder, and the last entry that it has sent. A directory that cannot have written what is there gets a new
- * folder. A file leaves the bucket only when it is too old by the rule, and is gone from the directory too.
+ * It never overwrites a whole object, and it goes on if the store refuses to delete. So it works with a store
+ * that is locked against ransomware. It also works if the local disk is full.
  */
 #ifndef BUCKET_UPLOAD_H
 #define BUCKET_UPLOAD_H
 
 #include "backup_sender.h"
-#include "bucket_index.h"
+#include "bucket_removal.h"
+#include "bucket_writer.h"
 
 struct bucket_upload {
-    /* The caller sets these. */
-    struct bucket_work *work;
-    const char *bucket;
-    bool is_archive;     /* otherwise the directory has backups with any names */
-    uint64_t keep_ms;    /* of an archive; 0: for ever */
-    uint64_t kept_count; /* of other backups; 0: all */
+    /* The caller sets these, and the first fields of the writer. */
+    struct bucket_writer writer;
+    struct bucket_retention retention;
+    const struct backup_ranks *backups; /* of a directory that is no archive; borrowed */
     /* Before each round of a running archive: its files up to this entry have all writes until this Unix
      * time. */
     uint64_t written_index, until_ms;
+    bool is_closing; /* the index must say that time, even if no file is new */
+    bool needs_room; /* on the local disk */
 
     /* After a round that has succeeded. */
-    bool has_more;                /* of the log: the next round can follow at once */
+    bool has_more;                /* the next round can follow at once */
     struct backup_sender *sender; /* NULL: no backup is left to send, unless one has failed before */
     bool is_restorable;           /* the directory's latest moment, from the bucket alone */
     uint64_t copied_index;        /* no file up to this entry is left to send */
-    struct bucket_index index;
+    bool has_waiting_files;       /* that the bucket lacks */
+    bool has_made_room;
 
-    char *directory, *spool, *mark_path, *folder;
-    char name[BUCKET_NAME_BYTES]; /* of the folder */
-    uint64_t marked_index;
+    char *directory, *spool;
     uint64_t backup_pause_ms;
-    uint64_t list_due_ms, backup_due_ms; /* monotonic */
-    struct bucket_files held;            /* in the folder */
-    struct bucket_files damaged;         /* in the directory */
+    uint64_t list_due_ms, backup_due_ms, removal_due_ms; /* monotonic */
+    bool has_warned_of_removal;
+    struct bucket_files damaged; /* in the directory */
 };
 
 /* It does not ask the store. bucket_upload_deinit() follows in any case. */

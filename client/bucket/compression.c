@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "backup_writer.h"
 #include "minimum.h"
+#include "rclone.h"
 #include "storage_file.h"
 
 #include <fcntl.h>
@@ -19,7 +20,9 @@ struct conversion {
     const char *from;
     ZSTD_CCtx *packer; /* one of these two */
     ZSTD_DCtx *unpacker;
-    struct backup_writer *writer;
+    struct backup_writer *writer; /* NULL: it goes to the socket */
+    int socket;
+    uint64_t bytes;
     uint8_t *input, *output;
     bool is_whole; /* the frame has ended */
 };
@@ -39,7 +42,10 @@ static enum storage_status convert_block(struct conversion *run, size_t size, bo
         }
         run->is_whole = left == 0;
         has_more = in.pos < in.size || (left != 0 && out.pos > 0);
-        status = backup_writer_add(run->writer, run->output, out.pos, &run->work->error);
+        run->bytes += out.pos;
+        status = run->writer != NULL ? backup_writer_add(run->writer, run->output, out.pos, &run->work->error)
+                 : run->socket >= 0  ? rclone_feed(run->work, run->socket, run->output, out.pos)
+                                     : STORAGE_OK;
     }
     return status;
 }
@@ -72,11 +78,12 @@ static enum storage_status convert(struct conversion *run, const char *to)
     const int file = open(run->from, O_RDONLY | O_CLOEXEC);
     enum storage_status status = file < 0 || fstat(file, &information) != 0
                                      ? storage_fail_errno(error, run->from, "open the file")
-                                     : backup_writer_create(to, &run->writer, error);
+                                 : to != NULL ? backup_writer_create(to, &run->writer, error)
+                                              : STORAGE_OK;
     run->input = allocate(BLOCK_BYTES);
     run->output = allocate(BLOCK_BYTES);
     status = status == STORAGE_OK ? convert_blocks(run, file, (uint64_t)information.st_size) : status;
-    status = status == STORAGE_OK ? backup_writer_finish(run->writer, error) : status;
+    status = status == STORAGE_OK && to != NULL ? backup_writer_finish(run->writer, error) : status;
     free(run->output);
     free(run->input);
     backup_writer_destroy(run->writer);
@@ -86,15 +93,39 @@ static enum storage_status convert(struct conversion *run, const char *to)
     return status;
 }
 
+static enum storage_status pack(struct conversion *run, const char *to)
+{
+    run->packer = ZSTD_createCCtx();
+    if (run->packer == NULL) {
+        return BUCKET_FAIL(run->work, "out of memory");
+    }
+    (void)ZSTD_CCtx_setParameter(run->packer, ZSTD_c_compressionLevel, LEVEL);
+    (void)ZSTD_CCtx_setParameter(run->packer, ZSTD_c_checksumFlag, 1);
+    return convert(run, to);
+}
+
 enum storage_status compression_pack(struct bucket_work *work, const char *from, const char *to)
 {
-    struct conversion run = {.work = work, .from = from, .packer = ZSTD_createCCtx()};
-    if (run.packer == NULL) {
-        return BUCKET_FAIL(work, "out of memory");
-    }
-    (void)ZSTD_CCtx_setParameter(run.packer, ZSTD_c_compressionLevel, LEVEL);
-    (void)ZSTD_CCtx_setParameter(run.packer, ZSTD_c_checksumFlag, 1);
-    return convert(&run, to);
+    return pack(&(struct conversion){.work = work, .from = from}, to);
+}
+
+enum storage_status compression_stream(struct bucket_work *work, const char *from, int socket,
+                                       uint64_t *bytes)
+{
+    struct conversion run = {.work = work, .from = from, .socket = socket};
+    const enum storage_status status = pack(&run, NULL);
+    *bytes = run.bytes;
+    return status;
+}
+
+size_t compression_unpack_beginning(const void *frame, size_t size, void *to, size_t room)
+{
+    ZSTD_DCtx *unpacker = ZSTD_createDCtx();
+    ZSTD_inBuffer in = {frame, size, 0};
+    ZSTD_outBuffer out = {to, room, 0};
+    const bool is_sound = unpacker != NULL && !ZSTD_isError(ZSTD_decompressStream(unpacker, &out, &in));
+    (void)ZSTD_freeDCtx(unpacker);
+    return is_sound ? out.pos : 0;
 }
 
 enum storage_status compression_unpack(struct bucket_work *work, const char *from, const char *to)

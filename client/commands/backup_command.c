@@ -377,8 +377,8 @@ int backup_command_run(const struct options *options, int cancel_fd, FILE *out, 
     return backup_command_run_at(options, NULL, cancel_fd, out, errors);
 }
 
-int backup_command_run_at(const struct options *options, const struct backup_wish *wish, int cancel_fd,
-                          FILE *out, FILE *errors)
+int backup_command_run_at(const struct options *options, struct backup_wish *wish, int cancel_fd, FILE *out,
+                          FILE *errors)
 {
     struct backup_run run = {.options = options, .cancel_fd = cancel_fd, .path = options->arguments[0]};
     bool json = options->output == OUTPUT_JSON;
@@ -397,6 +397,9 @@ int backup_command_run_at(const struct options *options, const struct backup_wis
         backup_summary_print(run.path, run.bytes, &summary, json, out);
     } else {
         backup_print_failure(options, run.path, "was not written", run.reason, out, errors);
+    }
+    if (wish != NULL) {
+        wish->is_disk_full = run.output.is_disk_full;
     }
     backup_output_deinit(&run.output);
     backup_nodes_deinit(&run.nodes);

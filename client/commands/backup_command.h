@@ -20,12 +20,13 @@
 struct backup_wish {
     struct endpoint node;
     uint64_t cluster_id[2];
+    bool is_disk_full; /* afterwards: that is why it has failed */
 };
 
 /* `cancel_fd` as in deadline.h. The exit code. */
 int backup_command_run(const struct options *options, int cancel_fd, FILE *out, FILE *errors);
-int backup_command_run_at(const struct options *options, const struct backup_wish *wish, int cancel_fd,
-                          FILE *out, FILE *errors);
+int backup_command_run_at(const struct options *options, struct backup_wish *wish, int cancel_fd, FILE *out,
+                          FILE *errors);
 int verify_command_run(const struct options *options, FILE *out, FILE *errors);
 
 #endif

@@ -21,8 +21,9 @@ static int fail(struct backup_output *output, int exit_code, const char *why)
     return exit_code;
 }
 
-static int exit_code_of(enum storage_status status)
+static int exit_code_of(struct backup_output *output, enum storage_status status)
 {
+    output->is_disk_full = status == STORAGE_FULL;
     return status == STORAGE_OK ? EXIT_CODE_OK : EXIT_CODE_SERVER_ERROR;
 }
 
@@ -41,7 +42,7 @@ int backup_output_open(struct backup_output *output, const char *path, int cance
 {
     *output = (struct backup_output){.path = path, .cancel_fd = cancel_fd, .start = -1};
     if (!backup_path_is_standard(path)) {
-        return exit_code_of(backup_writer_create(path, &output->writer, &output->error));
+        return exit_code_of(output, backup_writer_create(path, &output->writer, &output->error));
     }
     if (isatty(STDOUT_FILENO) == 1) {
         return fail(output, EXIT_CODE_USAGE, "it is a terminal. Pipe it into a program, or name a file");
@@ -78,7 +79,7 @@ static int send_held(struct backup_output *output, size_t size)
 int backup_output_add(struct backup_output *output, const uint8_t *bytes, size_t size)
 {
     if (output->writer != NULL) {
-        return exit_code_of(backup_writer_add(output->writer, bytes, size, &output->error));
+        return exit_code_of(output, backup_writer_add(output->writer, bytes, size, &output->error));
     }
     byte_buffer_append(&output->held, bytes, size);
     const size_t held = byte_buffer_size(&output->held);
@@ -90,7 +91,7 @@ int backup_output_add(struct backup_output *output, const uint8_t *bytes, size_t
 int backup_output_finish(struct backup_output *output)
 {
     if (output->writer != NULL) {
-        return exit_code_of(backup_writer_finish(output->writer, &output->error));
+        return exit_code_of(output, backup_writer_finish(output->writer, &output->error));
     }
     const int exit_code = send_held(output, byte_buffer_size(&output->held));
 
@@ -113,7 +114,7 @@ int backup_output_restart(struct backup_output *output)
     if (output->writer != NULL) {
         backup_writer_destroy(output->writer);
         output->writer = NULL;
-        return exit_code_of(backup_writer_create(output->path, &output->writer, &output->error));
+        return exit_code_of(output, backup_writer_create(output->path, &output->writer, &output->error));
     }
     if (output->sent_bytes > 0 && !try_cut_file(output)) {
         return fail(output, EXIT_CODE_SERVER_ERROR,

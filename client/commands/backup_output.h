@@ -21,6 +21,7 @@ struct backup_output {
     struct byte_buffer held;
     uint64_t sent_bytes; /* to standard output */
     off_t start;         /* where the backup begins there; -1: that is not the end of a file */
+    bool is_disk_full;
     struct storage_error error;
 };
 

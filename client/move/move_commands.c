@@ -58,6 +58,8 @@ void move_commands_run(const struct options *options)
         upload_backups(&move, &kvd);
     case MOVE_DOWNLOAD:
         download_moment(&move);
+    case MOVE_LIST_BACKUPS:
+        list_backups(&move);
     }
     abort();
 }

@@ -17,5 +17,6 @@ _Noreturn void switch_back(struct move *move, struct wire *kvd);
 _Noreturn void pull_keys(struct move *move, struct wire *kvd);
 _Noreturn void upload_backups(struct move *move, struct wire *kvd);
 _Noreturn void download_moment(struct move *move);
+_Noreturn void list_backups(struct move *move);
 
 #endif

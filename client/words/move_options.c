@@ -21,6 +21,7 @@ static const unsigned TASKS_OF[OPTION_MOVE_END] = {
     [OPTION_UNTIL] = MOVE_PULL | MOVE_DOWNLOAD,
     [OPTION_BEFORE] = MOVE_PULL,
     [OPTION_LAST] = MOVE_UPLOAD,
+    [OPTION_NEWEST] = MOVE_LIST_BACKUPS,
     [OPTION_SKIP] = IMPORTS | EXPORTS | MOVE_CHECK | MOVE_DIFF | MOVE_PULL,
     [OPTION_SKIP_UNFIT] = IMPORTS,
     [OPTION_BY_SCAN] = MOVE_IMPORT_SERVER,
@@ -82,6 +83,7 @@ enum move_task move_options_task(const struct move_options *options, const char 
            : strcmp(word, "pull") == 0     ? MOVE_PULL
            : strcmp(word, "upload") == 0   ? MOVE_UPLOAD
            : strcmp(word, "download") == 0 ? MOVE_DOWNLOAD
+           : strcmp(word, "backups") == 0  ? MOVE_LIST_BACKUPS
            : has(options, OPTION_CHECK)    ? MOVE_CHECK
            : has(options, OPTION_ABORT)    ? MOVE_IMPORT_ABORT
            : has(options, OPTION_USERS)    ? MOVE_IMPORT_USERS

@@ -1,4 +1,4 @@
-/* move_options.h: the options of import, export, diff, switch, pull, upload and download. Pure. */
+/* move_options.h: the options of import, export, diff, switch, pull, upload, download and backups. Pure. */
 #ifndef MOVE_OPTIONS_H
 #define MOVE_OPTIONS_H
 
@@ -30,6 +30,7 @@ enum move_task {
     MOVE_PULL = 1 << 10,
     MOVE_UPLOAD = 1 << 11,
     MOVE_DOWNLOAD = 1 << 12,
+    MOVE_LIST_BACKUPS = 1 << 13,
 };
 
 static inline const char *move_options_get(const struct move_options *options, enum option_code code)

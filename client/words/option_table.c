@@ -80,6 +80,7 @@ const struct option_row OPTION_ROWS[] = {
     {OPTION_BEFORE, "before", "ENTRY", "pull from an archive: the data before this entry"},
     {OPTION_LAST, "last", "NUMBER",
      "upload: keep this many backups in the bucket, and those that the directory has; default: all"},
+    {OPTION_NEWEST, "newest", "FILE", "backups: note that this backup was just made, and so is the newest"},
     {OPTION_SKIP, "skip", "PATTERN",
      "import, export, diff, pull: leave out the keys that match; may be repeated"},
     {OPTION_SKIP_UNFIT, "skip-unfit", NULL,

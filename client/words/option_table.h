@@ -55,6 +55,7 @@ enum option_code {
     OPTION_UNTIL,
     OPTION_BEFORE,
     OPTION_LAST,
+    OPTION_NEWEST,
     OPTION_SKIP,
     OPTION_SKIP_UNFIT,
     OPTION_BY_SCAN,

@@ -11,6 +11,8 @@ const struct own_word OWN_WORDS[] = {
      OWN_WORD_ARCHIVE, 1, 2},
     {"backup", "file [--from host:port] [--stale]", "writes a node's data to a file, online", OWN_WORD_BACKUP,
      1, 1},
+    {"backups", "directory [--newest file]", "lists the backups in a directory, the newest last",
+     OWN_WORD_MOVE, 1, 1},
     {"check", "", "whether the cluster is fit for production", OWN_WORD_CHECK, 0, 0},
     {"clear", "", "clears the screen", OWN_WORD_PROMPT, 0, 0},
     {"compact", "[id]", "shrinks the data files, node by node, online", OWN_WORD_COMPACT, 0, 1},

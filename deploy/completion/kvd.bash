@@ -45,7 +45,7 @@ _kvd() {
         fi
     done
     case $program$said in
-    "kvd restore" | "kvd salvage" | "kvcli archive" | "kvcli backup" | "kvcli verify" | "kvcli import" | "kvcli export" | "kvcli diff" | "kvcli pull" | "kvcli upload") _kvd_complete_value file "$cur" ;;
+    "kvd restore" | "kvd salvage" | "kvcli archive" | "kvcli backup" | "kvcli backups" | "kvcli verify" | "kvcli import" | "kvcli export" | "kvcli diff" | "kvcli pull" | "kvcli upload") _kvd_complete_value file "$cur" ;;
     *) _kvd_complete_value "${_kvd_words[$program$said]-}" "$cur" ;;
     esac
 }

@@ -33,7 +33,7 @@ complete -c kvd -c kvcli -c kvd-setup -f
 @command@ complete -c kvcli -n '__kvd_behind help' -a {name} -d '{help}'
 complete -c kvd -n '__kvd_behind restore' -F
 complete -c kvd -n '__kvd_behind salvage' -F
-complete -c kvcli -n '__kvd_behind archive; or __kvd_behind backup; or __kvd_behind verify; or __kvd_behind import; or __kvd_behind export; or __kvd_behind diff; or __kvd_behind pull; or __kvd_behind upload' -F
+complete -c kvcli -n '__kvd_behind archive; or __kvd_behind backup; or __kvd_behind backups; or __kvd_behind verify; or __kvd_behind import; or __kvd_behind export; or __kvd_behind diff; or __kvd_behind pull; or __kvd_behind upload' -F
 complete -c kvd-setup -n __fish_use_subcommand -a start -d 'run a node on this machine'
 complete -c kvd-setup -n __fish_use_subcommand -a invite -d 'let another machine join the cluster'
 complete -c kvd-setup -n __fish_use_subcommand -a join -d 'join the cluster that has invited this machine'

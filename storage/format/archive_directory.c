@@ -42,16 +42,21 @@ static bool is_named(const char *name, const char *pattern)
     return fnmatch(pattern, name, FNM_EXTMATCH) == 0;
 }
 
+void archive_directory_add_log(struct archive_directory *archive, uint64_t first, uint64_t last)
+{
+    archive->logs = allocate_reserve(archive->logs, &archive->logs_capacity, archive->logs_count + 1,
+                                     sizeof *archive->logs);
+    archive->logs[archive->logs_count++] = (struct archive_log_name){NULL, first, last};
+}
+
 static void add_log(struct archive_directory *archive, const char *path, const char *name)
 {
     char *end = NULL;
     const uint64_t first = strtoull(name + strlen("log-"), &end, 10);
     const uint64_t last = strtoull(end + 1, NULL, 10);
     if (first >= 1 && first <= last && last < INT64_MAX) {
-        archive->logs = allocate_reserve(archive->logs, &archive->logs_capacity, archive->logs_count + 1,
-                                         sizeof *archive->logs);
-        archive->logs[archive->logs_count++] =
-            (struct archive_log_name){allocate_format("%s", path), first, last};
+        archive_directory_add_log(archive, first, last);
+        archive->logs[archive->logs_count - 1].path = allocate_format("%s", path);
     }
 }
 
@@ -64,6 +69,8 @@ static void add_backup(const struct listing *listing, const char *path, const ch
     const enum storage_status status = backup_file_peek(path, &summary, &error);
     if (status != STORAGE_OK) {
         archive->left_out = status;
+        free(archive->left_out_path);
+        archive->left_out_path = allocate_format("%s", path);
         if (listing->warnings != NULL) {
             (void)fprintf(listing->warnings, "warning: %s is left out: %s\n", path, error.text);
         }
@@ -74,7 +81,7 @@ static void add_backup(const struct listing *listing, const char *path, const ch
     archive->backups = allocate_reserve(archive->backups, &archive->backups_capacity,
                                         archive->backups_count + 1, sizeof *archive->backups);
     archive->backups[archive->backups_count++] = (struct archive_backup){
-        allocate_format("%s", path), seconds > 0 ? (uint64_t)seconds * 1000 : 0, summary};
+        allocate_format("%s", path), seconds > 0 ? (uint64_t)seconds * 1000 : 0, summary, 0};
 }
 
 static enum storage_status add_file(void *context, const char *path, const char *name,
@@ -113,7 +120,41 @@ static int compare_backups(const void *a, const void *b)
 {
     const struct archive_backup *left = a, *right = b;
     const int by_position = compare_numbers(left->summary.applied_index, right->summary.applied_index);
-    return by_position != 0 ? by_position : compare_numbers(left->asked_ms, right->asked_ms);
+    return left->rank != right->rank ? compare_numbers(left->rank, right->rank)
+           : by_position != 0        ? by_position
+                                     : compare_numbers(left->asked_ms, right->asked_ms);
+}
+
+void archive_directory_sort_backups(struct archive_directory *archive)
+{
+    if (archive->backups_count > 0) {
+        qsort(archive->backups, archive->backups_count, sizeof *archive->backups, compare_backups);
+    }
+}
+
+/* They mostly come in order. */
+void archive_directory_add_backup(struct archive_directory *archive, const struct archive_backup *backup)
+{
+    archive->backups = allocate_reserve(archive->backups, &archive->backups_capacity,
+                                        archive->backups_count + 1, sizeof *backup);
+    uint32_t at = archive->backups_count++;
+    for (; at > 0 && compare_backups(backup, &archive->backups[at - 1]) < 0; at--) {
+        archive->backups[at] = archive->backups[at - 1];
+    }
+    archive->backups[at] = *backup;
+    archive->backups[at].path = NULL;
+}
+
+const struct archive_backup *archive_directory_find_rival(const struct archive_directory *archive)
+{
+    const struct archive_backup *newest = archive_directory_newest(archive);
+    for (uint32_t i = archive->backups_count; i-- > 0 && archive->backups[i].rank == newest->rank;) {
+        const struct backup_head *head = &archive->backups[i].summary.head;
+        if (memcmp(head->cluster_id, newest->summary.head.cluster_id, sizeof head->cluster_id) != 0) {
+            return &archive->backups[i];
+        }
+    }
+    return NULL;
 }
 
 enum storage_status archive_directory_list(struct archive_directory *archive, const char *path,
@@ -125,9 +166,7 @@ enum storage_status archive_directory_list(struct archive_directory *archive, co
     if (archive->logs_count > 0) {
         qsort(archive->logs, archive->logs_count, sizeof *archive->logs, compare_logs);
     }
-    if (archive->backups_count > 0) {
-        qsort(archive->backups, archive->backups_count, sizeof *archive->backups, compare_backups);
-    }
+    archive_directory_sort_backups(archive);
     return status;
 }
 
@@ -141,24 +180,16 @@ static enum storage_status add_any_backup(void *context, const char *path, const
     return STORAGE_OK;
 }
 
-static int compare_times(const void *a, const void *b)
-{
-    const struct archive_backup *left = a, *right = b;
-    return compare_numbers(left->summary.head.created_ms, right->summary.head.created_ms);
-}
-
 enum storage_status archive_directory_list_backups(struct archive_directory *archive, const char *path,
                                                    FILE *warnings, struct storage_error *error)
 {
     struct listing listing = {archive, warnings};
     *archive = (struct archive_directory){0};
     const enum storage_status status = storage_visit_directory(path, add_any_backup, &listing, error);
-    if (archive->backups_count > 0) {
-        qsort(archive->backups, archive->backups_count, sizeof *archive->backups, compare_times);
-    }
     for (uint32_t i = 0; i < archive->backups_count; i++) {
         archive->backups[i].asked_ms = archive->backups[i].summary.head.created_ms;
     }
+    archive_directory_sort_backups(archive);
     return status;
 }
 
@@ -170,6 +201,7 @@ void archive_directory_deinit(struct archive_directory *archive)
     for (uint32_t i = 0; i < archive->backups_count; i++) {
         free(archive->backups[i].path);
     }
+    free(archive->left_out_path);
     free(archive->earlier);
     free(archive->logs);
     free(archive->backups);

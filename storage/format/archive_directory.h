@@ -3,7 +3,7 @@
  *   backup-20261228T174238Z.kvd              a backup (backup_form.h), named by when it was asked for
  *   log-000000000101-000000000250.kvdlog     the entries from 101 to 250 (archive_log.h)
  *   until-20261228T180000Z/                  the archive of the cluster before it was restored
- *   bucket-folder                            where their copy is (client/bucket/bucket_upload.h)
+ *   bucket-folder                            where their copy is (client/bucket/bucket_mark.h)
  *
  * A file has ".part" behind its name until it is durable, and never changes afterwards. There is no index:
  * the names, and the heads of the backups, say all. Other files in the directory are left alone.
@@ -31,25 +31,47 @@ struct archive_backup {
     char *path;
     uint64_t asked_ms;             /* from its name: by the clock of the archive's machine */
     struct backup_summary summary; /* as of backup_file_peek() */
+    uint64_t rank;                 /* backup_ranks.h; 0 in an archive */
 };
 
 struct archive_directory {
     struct archive_log_name *logs; /* by their first index */
     uint32_t logs_count, logs_capacity;
-    struct archive_backup *backups; /* by their position, then by their time */
+    struct archive_backup *backups; /* by their rank, then by their position, then by their time */
     uint32_t backups_count, backups_capacity;
     char *earlier;                /* the latest of the "until" directories; NULL: there is none */
     enum storage_status left_out; /* why a backup is not among them; STORAGE_OK: all are */
+    char *left_out_path;
 };
+
+/* NULL: it has no backup. */
+static inline const struct archive_backup *archive_directory_newest(const struct archive_directory *archive)
+{
+    return archive->backups_count == 0 ? NULL : &archive->backups[archive->backups_count - 1];
+}
+
+/* The last entry in a log file; 0: it has none. */
+static inline uint64_t archive_directory_last_entry(const struct archive_directory *archive)
+{
+    return archive->logs_count == 0 ? 0 : archive->logs[archive->logs_count - 1].last;
+}
 
 /* A backup whose head cannot be read is left out, and a line on `warnings` (may be NULL) names it. */
 enum storage_status archive_directory_list(struct archive_directory *archive, const char *path,
                                            FILE *warnings, struct storage_error *error) STORAGE_MUST_CHECK;
-/* Of a directory that is no archive: all *.kvd, in the order in which they were made. */
+/* Of a directory that is no archive: all *.kvd, without ranks. backup_ranks_read() adds those. */
 enum storage_status archive_directory_list_backups(struct archive_directory *archive, const char *path,
                                                    FILE *warnings,
                                                    struct storage_error *error) STORAGE_MUST_CHECK;
 void archive_directory_deinit(struct archive_directory *archive);
+
+/* These two describe files that are elsewhere, and keep no path. A log file must come after the others. */
+void archive_directory_add_backup(struct archive_directory *archive, const struct archive_backup *backup);
+void archive_directory_add_log(struct archive_directory *archive, uint64_t first, uint64_t last);
+/* After ranks have changed. */
+void archive_directory_sort_backups(struct archive_directory *archive);
+/* A backup of another cluster that shares the rank of the newest one. NULL: there is none. */
+const struct archive_backup *archive_directory_find_rival(const struct archive_directory *archive);
 
 /* The log files from *begin to before *end hold the entries after `index`, as far as none is missing. Returns
  * the last of those entries; `index` if there is none. */

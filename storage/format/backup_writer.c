@@ -36,7 +36,8 @@ static enum storage_status backup_writer_open(struct backup_writer *writer, stru
         return storage_fail_errno(error, writer->path, "create the file");
     }
     writer->file = open(writer->part_path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    return writer->file >= 0 ? STORAGE_OK : storage_fail_errno(error, writer->part_path, "create the file");
+    return writer->file >= 0 ? STORAGE_OK
+                             : storage_fail_new_file(error, writer->part_path, "create the file");
 }
 
 enum storage_status backup_writer_create(const char *path, struct backup_writer **writer,
@@ -108,7 +109,7 @@ enum storage_status backup_writer_finish(struct backup_writer *writer, struct st
         return storage_fail_unfinished(error, errno, writer->part_path, "making the backup durable");
     }
     if (rename(writer->part_path, writer->path) != 0) {
-        return storage_fail_errno(error, writer->path, "give the backup its name");
+        return storage_fail_new_file(error, writer->path, "give the backup its name");
     }
     writer->finished = true;
     return storage_sync_parent(writer->path, error);

@@ -52,6 +52,12 @@ enum storage_status storage_fail_unfinished(struct storage_error *error, int rea
                         strerror(reason));
 }
 
+enum storage_status storage_fail_new_file(struct storage_error *error, const char *path, const char *doing)
+{
+    return errno == ENOSPC || errno == EDQUOT ? storage_fail_unfinished(error, errno, path, "creating a file")
+                                              : storage_fail_errno(error, path, doing);
+}
+
 static _Thread_local bool has_fatal_damage;
 
 void storage_note_fatal_damage(void)

@@ -29,6 +29,9 @@ enum storage_status storage_fail(struct storage_error *error, enum storage_statu
 /* A system call failed; reads errno. Always STORAGE_FAILED. */
 enum storage_status storage_fail_errno(struct storage_error *error, const char *path, const char *doing);
 
+/* The same for a file that is not in use yet: a full disk is STORAGE_FULL. */
+enum storage_status storage_fail_new_file(struct storage_error *error, const char *path, const char *doing);
+
 /* Bytes of a file could not be read, with this errno. STORAGE_UNREADABLE if that is how a disk or a file
  * system reports a bad block, else STORAGE_FAILED. */
 enum storage_status storage_fail_read(struct storage_error *error, int reason, const char *path);

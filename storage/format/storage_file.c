@@ -278,10 +278,10 @@ enum storage_status storage_replace_text(const char *path, const char *text, str
     char *part = allocate_format("%s.part", path);
     const int file = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     enum storage_status status =
-        file < 0 ? storage_fail_errno(error, part, "create it")
+        file < 0 ? storage_fail_new_file(error, part, "create it")
                  : storage_write_at(file, (const uint8_t *)text, strlen(text), 0, part, error);
     if (status == STORAGE_OK && (fsync(file) != 0 || rename(part, path) != 0)) {
-        status = storage_fail_errno(error, path, "replace it");
+        status = storage_fail_new_file(error, path, "replace it");
     }
     storage_close_file(file);
     free(part);

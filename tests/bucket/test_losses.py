@@ -58,13 +58,13 @@ def test_all_is_lost_and_a_new_cluster_has_a_given_second(store, tmp_path):
 def test_no_harm_to_an_object_goes_unnoticed(store, tmp_path):
     with Cluster(1) as cluster:
         states = archive_writes(cluster, tmp_path / "archive", 1, 2, 3)
-        needed = [*store.keys("backup-"), *store.keys("log-")[-2:], *store.keys("index")]
+        needed = [*store.keys("backup-"), *store.keys("log-")[-2:], store.keys(".index.")[-1]]
         assert len(needed) == 4
         for key in needed:
             whole = store.ask("GET", key)
             flipped = bytearray(whole)
             flipped[len(whole) // 2] ^= 1
-            for content in None, b"", whole[:-1], bytes(flipped):
+            for content in (None, b"", whole[:-1], bytes(flipped))[key == needed[3]:]:  # the files outlast one lost index
                 store.ask("DELETE" if content is None else "PUT", key, content)
                 assert "--salvage" in download(tmp_path / "saved", code=SERVER_ERROR), (key, content)
                 assert files(tmp_path / "saved", "backup") == []
@@ -72,7 +72,9 @@ def test_no_harm_to_an_object_goes_unnoticed(store, tmp_path):
             store.ask("PUT", key, whole)
         store.ask("PUT", needed[2], b"cut")
         download(tmp_path / "saved", code=SERVER_ERROR)
-        store.ask("DELETE", needed[3])
+        for key in store.keys(".index."):
+            store.ask("DELETE", key)
+        assert "the index is missing" in download(tmp_path / "no-index", code=SERVER_ERROR)
         assert "may be missing" in download(tmp_path / "rest", "--salvage")
         assert position(restore(tmp_path / "rest", tmp_path / "salvaged")) == states[1]
         archive_writes(cluster, tmp_path / "archive")  # which mends it
@@ -80,7 +82,7 @@ def test_no_harm_to_an_object_goes_unnoticed(store, tmp_path):
     assert "holds an archive already" in download(tmp_path / "archive", code=SERVER_ERROR)
     assert "ends earlier" in download(tmp_path / "late", "--until", "2100-01-01 00:00", code=SERVER_ERROR)
     assert "begins after" in download(tmp_path / "early", "--until", "2001-01-01 00:00", code=SERVER_ERROR)
-    assert "holds no backup" in download(tmp_path / "none", bucket=BUCKET + "s", code=SERVER_ERROR)
+    assert "Check the name of the bucket" in download(tmp_path / "none", bucket=BUCKET + "s", code=SERVER_ERROR)
     assert "rclone.conf" in download(tmp_path / "none", bucket="unknown:bucket", code=SERVER_ERROR)
 
 
@@ -111,7 +113,7 @@ def test_files_that_are_deleted_by_mistake_stay_in_the_bucket(store, tmp_path):
     directory = tmp_path / "archive"
     with Cluster(1) as cluster:
         archive_writes(cluster, directory, 1, 2)
-        before = set(store.keys())
+        before = set(store.keys(".zst"))
         for path in files(directory, "log")[:-1] + files(directory, "backup"):
             os.remove(path)
         last, = archive_writes(cluster, directory, 3)
@@ -146,7 +148,7 @@ def test_nodes_of_0_5_0(store, tmp_path):
             node.binary = earlier.released(earlier.FIFTH_RELEASE)
         cluster.start()
         with Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET, "--from", cluster.node(1).address) as archive:
-            archive.wait_for(lambda: store.keys("index") and "older than 0.6.0" in archive.text(), "the upload")
+            archive.wait_for(lambda: store.keys("backup-") and "older than 0.6.0" in archive.text(), "the upload")
             for node in cluster.nodes[:2]:
                 restart_with(cluster, node, kvd_binary())
             last = write(cluster, "SET", "k", "v")
@@ -174,7 +176,7 @@ def test_nightly_backups(store, tmp_path):
         begun = time.time()
         earlier_night, between, last = night(OK), "%.3f" % time.time(), night(OK)
         wait_for_upload(cluster.nodes, begun)
-        assert len(list(installed.backups.glob("*.kvd"))) == len(store.keys("backup-")) == len(store.keys("a b;$(id)/")) - 1 == 2
+        assert len(list(installed.backups.glob("*.kvd"))) == len(store.keys("backup-")) == len(store.keys(".index.")) == 2
         assert restored(tmp_path, bucket=bucket) == last
         assert "--until" not in download(tmp_path / "earlier", "--until", between, bucket=bucket)
         assert position(restore(tmp_path / "earlier", tmp_path / "earlier-data")) == earlier_night
@@ -196,7 +198,7 @@ def test_a_damaged_backup_does_not_count(store, tmp_path):
         flip(tmp_path / "nightly.kvd", -1)
         result = kvcli(cluster.nodes, "upload", tmp_path, BUCKET)
         assert result.returncode == SERVER_ERROR and "is not sound" in result.stdout
-        assert store.keys() == [] and cluster.nodes[0].status()["offsite_backup_ms"] == 0
+        assert store.keys("backup-") == [] and cluster.nodes[0].status()["offsite_backup_ms"] == 0
 
 
 def test_a_backup_that_goes_in_several_parts(store, tmp_path):

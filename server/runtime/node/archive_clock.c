@@ -6,6 +6,7 @@
 #include "archive_clock.h"
 
 #include "archive_log.h"
+#include "backup_choice.h"
 #include "minimum.h"
 #include "storage_error.h"
 #include "time_text.h"
@@ -94,7 +95,7 @@ enum storage_status archive_clock_check(const struct archive_directory *files,
     if (walk.behind.index != 0 && walk.stop.index != 0) {
         return refuse(walk.latest_ms, walk.behind, walk.behind.index, walk.stop.index, error);
     }
-    if (walk.stop.time_ms > (uint64_t)time(NULL) * 1000 + 60 * (uint64_t)SKEW_MS) {
+    if (backup_time_is_in_future(walk.stop.time_ms)) {
         char when[TIME_TEXT_BYTES];
         return storage_fail(error, STORAGE_INCOMPATIBLE,
                             "entry %" PRIu64

@@ -5,6 +5,8 @@
 #include "archive_restore.h"
 
 #include "archive_clock.h"
+#include "backup_choice.h"
+#include "backup_ranks.h"
 #include "log_replay.h"
 #include "minimum.h"
 #include "process_memory.h"
@@ -20,21 +22,6 @@ enum { PROGRESS_LINE_SECONDS = 5 };
 
 /* ---- the plan ------------------------------------------------------------------------------------ */
 
-/* The nodes' clock may have been behind. So a backup that the archive has asked for too late is taken only if
- * the log does not lead there. */
-static uint32_t prefer_earlier(const struct archive_restore *restore, uint32_t at)
-{
-    const struct archive_backup *backups = restore->files.backups;
-    uint32_t begin, end;
-    while (at > 0 && backups[at].asked_ms > restore->until_ms &&
-           backup_moment_ms(&backups[at - 1].summary) <= restore->until_ms &&
-           archive_directory_follow(&restore->files, backups[at - 1].summary.applied_index, &begin, &end) >=
-               backups[at].summary.applied_index) {
-        at--;
-    }
-    return at;
-}
-
 static enum storage_status choose_backup(struct archive_restore *restore, struct storage_error *error)
 {
     const struct archive_directory *files = &restore->files;
@@ -45,18 +32,25 @@ static enum storage_status choose_backup(struct archive_restore *restore, struct
     if (files->backups_count == 0) {
         return storage_fail(error, STORAGE_INCOMPATIBLE, "it holds no backup, so it is no archive");
     }
-    for (uint32_t i = files->backups_count; i-- > 0;) {
-        const struct backup_summary *summary = &files->backups[i].summary;
-        if (summary->applied_index < restore->before_index &&
-            backup_moment_ms(summary) <= restore->until_ms) {
-            restore->backup = &files->backups[prefer_earlier(restore, i)];
-            return STORAGE_OK;
-        }
+    struct storage_error doubt = {{0}};
+    const enum storage_status status =
+        restore->has_only_backups
+            ? backup_choice_make_alone(files, restore->until_ms, &restore->backup, &doubt)
+            : backup_choice_make_in_archive(files, restore->until_ms, restore->before_index, &restore->backup,
+                                            &doubt);
+    if (status != STORAGE_OK) {
+        return storage_fail(error, status, "%s. %s", doubt.text,
+                            restore->has_only_backups
+                                ? "You can name a file in place of the directory: kvcli backups lists them"
+                                : "Name an entry with --before");
     }
-    return storage_fail(error, STORAGE_INCOMPATIBLE,
-                        "the archive begins later: its oldest backup is of entry %" PRIu64 ", at %s",
-                        files->backups[0].summary.applied_index,
-                        time_text_milliseconds(backup_moment_ms(&files->backups[0].summary), when));
+    return restore->backup != NULL
+               ? STORAGE_OK
+               : storage_fail(error, STORAGE_INCOMPATIBLE,
+                              "the %s begins later: its oldest backup is of entry %" PRIu64 ", at %s",
+                              restore->has_only_backups ? "directory" : "archive",
+                              files->backups[0].summary.applied_index,
+                              time_text_milliseconds(backup_moment_ms(&files->backups[0].summary), when));
 }
 
 /* The time of the last write in the log files from `begin` to before `end`. UINT64_MAX: a file cannot be
@@ -95,10 +89,16 @@ static enum storage_status check_reach(const struct archive_restore *restore, st
     char when[TIME_TEXT_BYTES];
     const uint64_t last =
         archive_directory_follow(&restore->files, restore->backup->summary.applied_index, &begin, &end);
-    const uint64_t next = find_next_part(&restore->files, last, end);
+    const struct download_note *note = &restore->note;
+    const bool is_noted = note->folder != 0 && !note->is_salvaged;
+    const uint64_t found = find_next_part(&restore->files, last, end);
+    const uint64_t next = found == 0 && is_noted && last < note->last_index ? note->last_index + 1 : found;
     const bool wants_all = restore->until_ms == UINT64_MAX && restore->before_index == UINT64_MAX;
     if (restore->before_index <= last + 1 || (wants_all && next == 0)) {
         return STORAGE_OK;
+    }
+    if (is_noted && next == 0 && note->until_ms != UINT64_MAX && restore->until_ms <= note->until_ms) {
+        return STORAGE_OK; /* the download has seen that nothing more was written until then */
     }
     const uint64_t time_ms = find_last_time(restore, begin, end);
     if (restore->until_ms < time_ms || (restore->until_ms == time_ms && next == 0 && !wants_all)) {
@@ -119,17 +119,67 @@ static enum storage_status check_reach(const struct archive_restore *restore, st
                         last + 1, next - 1, last + 1, last + 1, time);
 }
 
+/* A download names the moment, unless the command does. */
+static enum storage_status follow_note(struct archive_restore *restore, struct storage_error *error)
+{
+    const struct download_note *note = &restore->note;
+    const enum storage_status status = download_note_read(&restore->note, restore->directory, error);
+    char when[TIME_TEXT_BYTES];
+    if (note->is_salvaged) {
+        (void)fputs("warning: these files were downloaded with --salvage, so writes may be missing\n",
+                    stderr);
+    }
+    if (status != STORAGE_OK || note->until_ms == UINT64_MAX || restore->before_index != UINT64_MAX) {
+        return status;
+    }
+    (void)time_text_milliseconds(note->until_ms, when);
+    if (restore->until_ms != UINT64_MAX) {
+        return restore->until_ms <= note->until_ms || !restore->has_only_backups || note->is_salvaged
+                   ? STORAGE_OK
+                   : storage_fail(error, STORAGE_INCOMPATIBLE,
+                                  "it was downloaded for %s. For a later time, download again", when);
+    }
+    if (archive_directory_last_entry(&restore->files) > note->last_index) {
+        return storage_fail(error, STORAGE_INCOMPATIBLE,
+                            "it was downloaded for %s, but has got more files since. Name the moment with "
+                            "--until, or remove " DOWNLOAD_NOTE_NAME " to restore all",
+                            when);
+    }
+    (void)fprintf(stderr, "note: the restore stops at %s, as the download was told\n", when);
+    restore->until_ms = note->until_ms;
+    return STORAGE_OK;
+}
+
+static enum storage_status list_files(struct archive_restore *restore, struct storage_error *error)
+{
+    restore->has_only_backups =
+        restore->before_index == UINT64_MAX && backup_ranks_are_meant(restore->directory);
+    if (restore->has_only_backups) {
+        struct backup_ranks ranks;
+        const enum storage_status status = backup_ranks_read(&ranks, restore->directory, stderr, error);
+        restore->files = ranks.files;
+        archive_directory_deinit(&ranks.noted);
+        return status;
+    }
+    const enum storage_status status =
+        archive_directory_list(&restore->files, restore->directory, stderr, error);
+    archive_directory_tell_of_earlier(&restore->files, stderr);
+    return status == STORAGE_OK ? archive_directory_check_cluster(&restore->files, error) : status;
+}
+
 enum storage_status archive_restore_plan(struct archive_restore *restore, struct storage_error *error)
 {
-    enum storage_status status = archive_directory_list(&restore->files, restore->directory, stderr, error);
-    archive_directory_tell_of_earlier(&restore->files, stderr);
-    if (status == STORAGE_OK) {
-        status = archive_directory_check_cluster(&restore->files, error);
+    enum storage_status status = list_files(restore, error);
+    status = status == STORAGE_OK ? follow_note(restore, error) : status;
+    if (restore->has_only_backups && restore->files.backups_count == 1 && !restore->note.is_salvaged &&
+        restore->until_ms == restore->note.until_ms) {
+        restore->until_ms = UINT64_MAX; /* the download has chosen that backup */
     }
-    if (status == STORAGE_OK) {
-        status = choose_backup(restore, error);
+    status = status == STORAGE_OK ? choose_backup(restore, error) : status;
+    if (status != STORAGE_OK || restore->has_only_backups) {
+        return status;
     }
-    if (status == STORAGE_OK && restore->until_ms != UINT64_MAX) {
+    if (restore->until_ms != UINT64_MAX) {
         status = archive_clock_check(&restore->files, restore->backup, restore->until_ms, error);
     }
     return status == STORAGE_OK ? check_reach(restore, error) : status;

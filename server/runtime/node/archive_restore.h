@@ -1,10 +1,11 @@
-/* archive_restore.h: the part of `kvd restore` that reads an archive: which backup to begin with, and the
- * entries after it. */
+/* archive_restore.h: the part of `kvd restore` that reads a directory: which backup to begin with, and in
+ * an archive the entries after it. */
 #ifndef ARCHIVE_RESTORE_H
 #define ARCHIVE_RESTORE_H
 
 #include "archive_directory.h"
 #include "config.h"
+#include "download_note.h"
 
 struct archive_restore {
     const char *directory;
@@ -13,6 +14,8 @@ struct archive_restore {
     uint64_t before_index; /* the first entry that is not wanted; UINT64_MAX: none */
     /* Results. */
     struct archive_directory files;
+    struct download_note note;
+    bool has_only_backups; /* it is no archive */
     const struct archive_backup *backup;
     bool has_begun;   /* the backup is loaded, and the replay has begun */
     uint64_t time_ms; /* of the last restored write */

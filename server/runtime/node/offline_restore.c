@@ -207,10 +207,12 @@ int offline_restore(int arguments_count, char **arguments, char *const *environm
 {
     static const char help[] =
         "kvd restore FILE --data DIRECTORY [settings]\n"
+        "kvd restore BACKUPS [--until TIME] --data DIRECTORY [settings]\n"
         "kvd restore ARCHIVE [--until TIME | --before ENTRY] --data DIRECTORY [settings]\n\n"
         "Makes a backup, or a moment of an archive, the data of a new cluster of one node: in a directory\n"
         "that is empty or not there, of the node that --id names. Start it with the same settings\n"
-        "afterwards, and let others join it. The file - is standard input.\n";
+        "afterwards, and let others join it. The file - is standard input. From a directory of BACKUPS, it\n"
+        "takes the newest, or the last one before that time.\n";
     struct config config;
     struct archive_restore archive = {.config = &config};
     int code;

@@ -198,7 +198,7 @@ static void test_backups_are_listed_by_position_and_a_damaged_one_is_named(void 
     free(first);
 }
 
-static void test_loose_backups_are_listed_by_time_and_two_clusters_are_noticed(void **state)
+static void test_loose_backups_are_listed_by_position_and_two_clusters_are_noticed(void **state)
 {
     struct archive_directory files;
     struct storage_error error = {{0}};
@@ -345,7 +345,7 @@ int main(void)
         testing_in_directory(test_large_and_small_files_follow_each_other),
         cmocka_unit_test(test_the_log_is_followed_up_to_a_gap),
         testing_in_directory(test_backups_are_listed_by_position_and_a_damaged_one_is_named),
-        testing_in_directory(test_loose_backups_are_listed_by_time_and_two_clusters_are_noticed),
+        testing_in_directory(test_loose_backups_are_listed_by_position_and_two_clusters_are_noticed),
         testing_in_directory(test_the_check_of_a_backup_finds_a_missing_end_and_can_be_cancelled),
         cmocka_unit_test(test_a_backup_is_too_old_only_if_both_clocks_say_so),
         cmocka_unit_test(test_a_backup_is_later_than_a_moment_only_if_both_clocks_say_so),

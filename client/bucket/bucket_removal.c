@@ -1,0 +1,135 @@
+/* bucket_removal.c: see bucket_removal.h. */
+#include "bucket_removal.h"
+
+#include "backup_ranks.h"
+#include "minimum.h"
+
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+/* ---- in the bucket ------------------------------------------------------------------------------- */
+
+static uint32_t count_old_backups(const struct archive_directory *there,
+                                  const struct archive_directory *local, struct bucket_retention retention)
+{
+    const uint64_t too_old = retention.keep_ms != 0
+                                 ? archive_directory_count_too_old(there, retention.keep_ms)
+                             : retention.kept_count != 0 && archive_directory_find_rival(there) == NULL
+                                 ? there->backups_count - min_u64(there->backups_count, retention.kept_count)
+                                 : 0;
+    uint32_t count = 0;
+    while (count < too_old && backup_ranks_find(local, &there->backups[count]) == NULL) {
+        count++;
+    }
+    return count;
+}
+
+/* The log goes first. As long as its backup is there, an interrupted removal is taken up again. */
+enum storage_status bucket_removal_of_old_files(struct bucket_work *work, const struct bucket_folder *folder,
+                                                const struct archive_directory *local,
+                                                struct bucket_retention retention, bool *has_removed)
+{
+    const struct archive_directory *there = &folder->index.files;
+    const uint32_t count = count_old_backups(there, local, retention);
+    const uint64_t first_local = local->logs_count == 0 ? UINT64_MAX : local->logs[0].first;
+    struct bucket_files logs = {0}, backups = {0};
+    for (uint32_t i = 0; count > 0 && i < folder->held.count && logs.count < BUCKET_REMOVALS_MAX; i++) {
+        const struct bucket_file *file = &folder->held.items[i];
+        const struct archive_backup *backup =
+            file->first == 0 ? bucket_index_find(&folder->index, file->name) : NULL;
+        if (backup != NULL && backup < there->backups + count) {
+            bucket_files_add(&backups, *file);
+        } else if (file->first != 0 && file->last <= there->backups[count].summary.applied_index &&
+                   file->last < first_local) {
+            bucket_files_add(&logs, *file);
+        }
+    }
+    const bool is_all = logs.count < BUCKET_REMOVALS_MAX;
+    enum storage_status status = bucket_files_remove(work, folder->path, &logs);
+    status = status == STORAGE_OK && is_all ? bucket_files_remove(work, folder->path, &backups) : status;
+    *has_removed = logs.count + backups.count > 0;
+    if (status == STORAGE_OK && *has_removed) {
+        progress_say(&work->progress, "removed", "removed what came before %s from the bucket: %u files",
+                     bucket_file_of_backup(there->backups[count].asked_ms).name,
+                     logs.count + (is_all ? backups.count : 0));
+    }
+    bucket_files_deinit(&backups);
+    bucket_files_deinit(&logs);
+    return status;
+}
+
+void bucket_removal_update_index(struct bucket_folder *folder)
+{
+    struct archive_directory *there = &folder->index.files;
+    uint32_t count = 0;
+    while (count + 1 < there->backups_count && !bucket_folder_holds(folder, &there->backups[count])) {
+        count++;
+    }
+    if (count > 0) {
+        there->backups_count -= count;
+        memmove(there->backups, there->backups + count, there->backups_count * sizeof *there->backups);
+    }
+}
+
+/* ---- on a full disk ------------------------------------------------------------------------------ */
+
+static uint64_t size_of(const char *path)
+{
+    struct stat information;
+    return stat(path, &information) == 0 ? (uint64_t)information.st_size : 0;
+}
+
+static bool holds_log(const struct bucket_folder *folder, const struct archive_log_name *log)
+{
+    return bucket_files_find(&folder->held, bucket_file_of_log(log->first, log->last)) != NULL;
+}
+
+/* The last log file always stays. It says where the archive goes on, and shows a restore what is missing. */
+static uint32_t remove_logs(const struct bucket_folder *folder, const struct archive_directory *local,
+                            uint64_t last_index)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i + 1 < local->logs_count && local->logs[i].last <= last_index; i++) {
+        count += holds_log(folder, &local->logs[i]) && unlink(local->logs[i].path) == 0;
+    }
+    return count;
+}
+
+static bool would_logs_make_room_for_backup(const struct archive_directory *local)
+{
+    const char *backup = archive_directory_newest(local)->path;
+    struct statvfs disk;
+    uint64_t bytes = statvfs(backup, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : 0;
+    for (uint32_t i = 0; i + 1 < local->logs_count; i++) {
+        bytes += size_of(local->logs[i].path);
+    }
+    return bytes >= size_of(backup);
+}
+
+/* The oldest backup goes first, with the log up to the next one. The newest backup stays. The log after it
+ * goes last: until there is a new backup, only the bucket can then restore the latest moment. */
+bool bucket_removal_make_room(struct bucket_work *work, const struct bucket_folder *folder,
+                              const struct archive_directory *local)
+{
+    const struct archive_backup *newest = archive_directory_newest(local);
+    uint32_t count = 0;
+    if (newest == NULL || !bucket_folder_holds(folder, newest)) {
+        return false;
+    }
+    for (const struct archive_backup *backup = local->backups; count == 0 && backup < newest; backup++) {
+        if (bucket_folder_holds(folder, backup) && unlink(backup->path) == 0) {
+            count = 1 + remove_logs(folder, local, backup[1].summary.applied_index);
+        }
+    }
+    if (count == 0 && would_logs_make_room_for_backup(local)) {
+        count = remove_logs(folder, local, UINT64_MAX);
+    }
+    if (count > 0) {
+        progress_say(&work->progress, "removed",
+                     "the disk is full, so %u of the oldest files were removed from it. The bucket has them",
+                     count);
+    }
+    return count > 0;
+}
