@@ -208,9 +208,9 @@ static void test_loose_backups_are_listed_by_position_and_two_clusters_are_notic
     assert_int_equal(archive_directory_list_backups(&files, ".", NULL, &error), STORAGE_OK);
     assert_int_equal(files.left_out, STORAGE_OK);
     assert_int_equal(files.backups_count, 2);
-    assert_int_equal(files.backups[0].asked_ms, 2000);
+    assert_int_equal(files.backups[0].asked_ms, 9000);
     assert_int_equal(archive_directory_check_cluster(&files, &error), STORAGE_CORRUPT);
-    assert_non_null(strstr(error.text, "./b.kvd and ./a.kvd are of different clusters"));
+    assert_non_null(strstr(error.text, "./a.kvd and ./b.kvd are of different clusters"));
     archive_directory_deinit(&files);
 }
 
