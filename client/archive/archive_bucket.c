@@ -172,19 +172,46 @@ void archive_bucket_want_room(struct archive_bucket *bucket, bool is_wanted)
     atomic_store(&bucket->room, is_wanted ? ARCHIVE_ROOM_WANTED : ARCHIVE_ROOM_ENOUGH);
 }
 
-/* It returns now and then, because somebody else may make room too. */
-bool archive_bucket_await_room(struct archive_bucket *bucket, int cancel_fd)
+/* It tries again now and then, because somebody else may make room too. */
+static enum storage_status write_piece(struct archive_bucket *bucket, struct archive_log *piece,
+                                       int cancel_fd, struct storage_error *error)
 {
-    const struct deadline deadline = deadline_in(PAUSE_MS_MIN, cancel_fd);
+    enum storage_status status;
     enum deadline_result result = DEADLINE_READY;
-    if (atomic_load(&bucket->room) == ARCHIVE_ROOM_NONE) {
-        return false;
+    archive_bucket_want_room(bucket, false);
+    while ((status = archive_log_write(piece, bucket->upload.directory, error)) == STORAGE_FULL &&
+           result != DEADLINE_CANCELLED && atomic_load(&bucket->room) != ARCHIVE_ROOM_NONE) {
+        const struct deadline deadline = deadline_in(PAUSE_MS_MIN, cancel_fd);
+        archive_bucket_want_room(bucket, true);
+        do {
+            result = deadline_sleep(&deadline, LOOK_MS);
+        } while (result == DEADLINE_READY && atomic_load(&bucket->room) == ARCHIVE_ROOM_WANTED);
     }
-    archive_bucket_want_room(bucket, true);
-    while (result == DEADLINE_READY && atomic_load(&bucket->room) == ARCHIVE_ROOM_WANTED) {
-        result = deadline_sleep(&deadline, LOOK_MS);
+    archive_bucket_want_room(bucket, false);
+    return status;
+}
+
+/* The last file always stays on the disk, so a piece leaves room for the next one. */
+enum storage_status archive_bucket_write_log(struct archive_bucket *bucket, struct archive_log *log,
+                                             struct archive_reach local, int cancel_fd,
+                                             struct storage_error *error)
+{
+    enum storage_status status = STORAGE_OK;
+    struct archive_entry entry;
+    archive_log_rewind(log);
+    for (bool has_more = archive_log_next(log, &entry); has_more && status == STORAGE_OK;) {
+        const uint64_t bytes_max = storage_free_bytes(bucket->upload.directory) / 3;
+        struct archive_log piece = {.cluster_id = {log->cluster_id[0], log->cluster_id[1]}};
+        do {
+            archive_log_add(&piece, &entry);
+            has_more = archive_log_next(log, &entry);
+        } while (has_more && piece.size + entry.size <= bytes_max);
+        (void)archive_bucket_exchange(bucket, local);
+        status = write_piece(bucket, &piece, cancel_fd, error);
+        local.index = piece.last;
+        archive_log_deinit(&piece);
     }
-    return result != DEADLINE_CANCELLED;
+    return status;
 }
 
 bool archive_bucket_try_finish(struct archive_bucket *bucket, struct archive_reach local)

@@ -4,6 +4,7 @@
 #ifndef ARCHIVE_BUCKET_H
 #define ARCHIVE_BUCKET_H
 
+#include "archive_log.h"
 #include "bucket_upload.h"
 #include "options.h"
 
@@ -39,8 +40,11 @@ void archive_bucket_stop(struct archive_bucket *bucket);
 struct archive_reach archive_bucket_exchange(struct archive_bucket *bucket, struct archive_reach local);
 /* Asks for room on the local disk, or takes that back. It does not wait. */
 void archive_bucket_want_room(struct archive_bucket *bucket, bool is_wanted);
-/* Waits a little for room. False: the bucket has all files and none can go, or the wait was cancelled. */
-bool archive_bucket_await_room(struct archive_bucket *bucket, int cancel_fd);
+/* Writes a log for which the disk has no room, in pieces, while older files go to the bucket and leave the
+ * disk. STORAGE_FULL: the bucket has all files and none can go, or the wait was cancelled. */
+enum storage_status archive_bucket_write_log(struct archive_bucket *bucket, struct archive_log *log,
+                                             struct archive_reach local, int cancel_fd,
+                                             struct storage_error *error) STORAGE_MUST_CHECK;
 /* Waits a little for the bucket to get that far. */
 bool archive_bucket_try_finish(struct archive_bucket *bucket, struct archive_reach local);
 

@@ -14,7 +14,6 @@
 #include "archive_find.h"
 #include "archive_history.h"
 #include "deletions.h"
-#include "download_note.h"
 #include "log_source.h"
 #include "minimum.h"
 #include "node_access.h"
@@ -89,9 +88,6 @@ static enum storage_status lock_directory(struct archive *archive, struct storag
     if (flock(archive->lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
         return storage_fail(error, STORAGE_LOCKED, "another kvcli writes to %s", archive->directory);
     }
-    char *note = allocate_format("%s/" DOWNLOAD_NOTE_NAME, archive->directory);
-    (void)unlink(note); /* a download that goes on as an archive has no last moment */
-    free(note);
     return archive_directory_clean(archive->directory, error);
 }
 
@@ -173,31 +169,19 @@ static struct archive_reach reach_of_files(const struct archive *archive)
     return (struct archive_reach){archive->extent.written_index, is_restorable ? archive->complete_ms : 0};
 }
 
-/* With a bucket, a full disk is no end: the files go there, and can then be removed here. */
-static enum storage_status write_log_file(struct archive *archive, struct storage_error *error)
-{
-    enum storage_status status = archive_log_write(&archive->log, archive->directory, error);
-    if (status != STORAGE_FULL || !archive->bucket.is_running) {
-        return status;
-    }
-    progress_say(&archive->progress, "warning",
-                 "the disk is full: the archive waits for the bucket to take its files");
-    (void)archive_bucket_exchange(&archive->bucket, reach_of_files(archive));
-    archive_bucket_want_room(&archive->bucket, true);
-    while (status == STORAGE_FULL && archive_bucket_await_room(&archive->bucket, archive->source.cancel_fd)) {
-        status = archive_log_write(&archive->log, archive->directory, error);
-    }
-    archive_bucket_want_room(&archive->bucket, false);
-    return status;
-}
-
 static int write_log(struct archive *archive)
 {
     struct storage_error error = {{0}};
     enum storage_status status = STORAGE_OK;
     if (archive->log.first != 0) {
         memcpy(archive->log.cluster_id, archive->source.cluster_id, sizeof archive->log.cluster_id);
-        status = write_log_file(archive, &error);
+        status = archive_log_write(&archive->log, archive->directory, &error);
+        if (status == STORAGE_FULL && archive->bucket.is_running) {
+            progress_say(&archive->progress, "warning",
+                         "the disk is full: the archive waits for the bucket to take its files");
+            status = archive_bucket_write_log(&archive->bucket, &archive->log, reach_of_files(archive),
+                                              archive->source.cancel_fd, &error);
+        }
         archive->extent.written_index = archive->log.last;
         archive->written_ms = deadline_clock_ms();
     }

@@ -16,7 +16,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -238,12 +237,6 @@ void bucket_spool_remove(const char *spool)
     (void)!storage_remove_directory(spool, &(struct storage_error){{0}});
 }
 
-static uint64_t free_bytes(const char *path)
-{
-    struct statvfs disk;
-    return statvfs(path, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : UINT64_MAX;
-}
-
 /* The spool takes at most half of the room, because others write to that disk too. */
 bool bucket_spool_try_pack(struct bucket_work *work, const char *spool, const char *path,
                            struct bucket_file *file)
@@ -251,7 +244,8 @@ bool bucket_spool_try_pack(struct bucket_work *work, const char *spool, const ch
     struct stat information = {0};
     char *packed = allocate_format("%s/packed", spool);
     (void)mkdir(spool, S_IRWXU);
-    bool is_packed = stat(path, &information) == 0 && (uint64_t)information.st_size < free_bytes(path) / 2 &&
+    bool is_packed = stat(path, &information) == 0 &&
+                     (uint64_t)information.st_size < storage_free_bytes(path) / 2 &&
                      compression_pack(work, path, packed) == STORAGE_OK && stat(packed, &information) == 0;
     file->bytes = (uint64_t)information.st_size;
     char *object = object_path(spool, file);
@@ -294,7 +288,7 @@ static enum storage_status explain_lacking(struct bucket_work *work, const char 
 {
     const struct storage_error cause = work->error;
     struct bucket_files held = {0};
-    if (free_bytes(spool) < lacking->bytes) {
+    if (storage_free_bytes(spool) < lacking->bytes) {
         return storage_fail(&work->error, STORAGE_FULL, "%s: the disk is full", spool);
     }
     const enum storage_status status = bucket_files_list(work, folder, &held);

@@ -105,8 +105,9 @@ static enum storage_status read_index(struct bucket_work *work, char *path, uint
     enum storage_status status = STORAGE_OK;
     if (size != 0 && rclone_read(work, path, size, &text) != STORAGE_OK) {
         const struct storage_error cause = work->error;
-        status = storage_fail(&work->error, STORAGE_UNREADABLE, "the index %s cannot be read: %s", path,
-                              cause.text);
+        status = storage_fail(
+            &work->error, STORAGE_UNREADABLE, "the index %s cannot be read: %s%s", path, cause.text,
+            strstr(cause.text, "unexpected EOF") == NULL ? "" : ". With crypt, a wrong password causes that");
     } else if ((status = size == 0 ? STORAGE_CORRUPT : bucket_index_parse(text, index)) != STORAGE_OK) {
         (void)storage_fail(&work->error, status, "the index %s is %s", path,
                            status == STORAGE_CORRUPT ? "damaged" : "of a later release: upgrade kvcli");

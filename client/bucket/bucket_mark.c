@@ -27,6 +27,7 @@ enum storage_status bucket_mark_read(struct bucket_work *work, const char *path,
         mark->last_index = strtoull(at, &at, 10);
         mark->turn.number = strtoull(at, &at, 10);
         mark->turn.token = strtoull(at, &at, 16);
+        mark->is_won = strtoull(at, &at, 10) != 0;
     }
     return status;
 }
@@ -44,8 +45,8 @@ static void overwrite(const char *path, const char *text)
 enum storage_status bucket_mark_write(struct bucket_work *work, const char *path,
                                       const struct bucket_mark *mark)
 {
-    char *text = allocate_format("%s %" PRIu64 " %" PRIu64 " %016" PRIx64 "\n", mark->folder,
-                                 mark->last_index, mark->turn.number, mark->turn.token);
+    char *text = allocate_format("%s %" PRIu64 " %" PRIu64 " %016" PRIx64 " %d\n", mark->folder,
+                                 mark->last_index, mark->turn.number, mark->turn.token, mark->is_won);
     const enum storage_status status = storage_replace_text(path, text, &work->error);
     if (status == STORAGE_FULL) {
         overwrite(path, text);

@@ -1,7 +1,7 @@
 /* bucket_mark.h: what a directory remembers of its folder in the bucket. It is one line in the file
  * ARCHIVE_BUCKET_MARK, of which 0.6.0 reads and writes the first two words:
  *
- *   FOLDER LAST-ENTRY TURN TOKEN
+ *   FOLDER LAST-ENTRY TURN TOKEN IS-WON
  *
  * The mark is written before the bucket is. So a folder that has more than the mark says was written by
  * somebody else.
@@ -18,6 +18,7 @@ struct bucket_mark {
     char folder[BUCKET_NAME_BYTES]; /* "": there is none yet */
     uint64_t last_index;            /* that may have been sent */
     struct bucket_turn turn;        /* the last one that was claimed; 0: none */
+    bool is_won;                    /* no rival can have that turn */
 };
 
 enum storage_status bucket_mark_read(struct bucket_work *work, const char *path,

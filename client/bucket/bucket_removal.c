@@ -3,10 +3,10 @@
 
 #include "backup_ranks.h"
 #include "minimum.h"
+#include "storage_file.h"
 
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 /* ---- in the bucket ------------------------------------------------------------------------------- */
@@ -100,8 +100,7 @@ static uint32_t remove_logs(const struct bucket_folder *folder, const struct arc
 static bool would_logs_make_room_for_backup(const struct archive_directory *local)
 {
     const char *backup = archive_directory_newest(local)->path;
-    struct statvfs disk;
-    uint64_t bytes = statvfs(backup, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : 0;
+    uint64_t bytes = min_u64(storage_free_bytes(backup), INT64_MAX);
     for (uint32_t i = 0; i + 1 < local->logs_count; i++) {
         bytes += size_of(local->logs[i].path);
     }

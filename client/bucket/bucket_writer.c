@@ -22,7 +22,6 @@ static enum storage_status begin_folder(struct bucket_writer *writer, bool is_si
         bucket_folder_deinit(&writer->folder);
         writer->mark = mark;
         writer->folder.path = rclone_join(writer->bucket, mark.folder);
-        writer->has_won = false;
         writer->written_hash = 0;
     }
     return status;
@@ -70,12 +69,12 @@ static bool has_rival_turn(struct bucket_writer *writer)
     struct bucket_turn *own = &writer->mark.turn;
     if (own->number == 0 && writer->folder.held.has_old_index && turns->count > 0) {
         *own = turns->items[turns->count - 1].turn;
-        writer->has_won = true;
+        writer->mark.is_won = true;
     }
-    if (bucket_turns_have_rival(turns, own->number + writer->has_won, *own)) {
+    if (bucket_turns_have_rival(turns, own->number + writer->mark.is_won, *own)) {
         return true;
     }
-    writer->has_won |= bucket_turns_have(turns, *own);
+    writer->mark.is_won |= bucket_turns_have(turns, *own);
     return false;
 }
 
@@ -186,8 +185,8 @@ static enum storage_status claim_turn(struct bucket_writer *writer)
 {
     struct bucket_work *work = writer->work;
     struct bucket_turn *turn = &writer->mark.turn;
-    turn->number += writer->has_won || turn->number == 0;
-    writer->has_won = false;
+    turn->number += writer->mark.is_won || turn->number == 0;
+    writer->mark.is_won = false;
     enum storage_status status = bucket_work_draw(work, &turn->token);
     status = status == STORAGE_OK ? bucket_mark_write(work, writer->mark_path, &writer->mark) : status;
     status = status == STORAGE_OK
@@ -196,8 +195,8 @@ static enum storage_status claim_turn(struct bucket_writer *writer)
     if (status == STORAGE_OK && bucket_turns_have_rival(&writer->folder.turns, turn->number, *turn)) {
         return leave_to_rival(writer);
     }
-    writer->has_won = status == STORAGE_OK;
-    return status;
+    writer->mark.is_won = status == STORAGE_OK;
+    return status == STORAGE_OK ? bucket_mark_write(work, writer->mark_path, &writer->mark) : status;
 }
 
 /* After a downgrade, 0.6.0 would believe its index, and give old data. rclone's exit code does not say

@@ -20,7 +20,6 @@ struct bucket_writer {
     struct bucket_mark mark;
     struct bucket_folder folder;
     bool is_read;          /* the index of the folder is in memory */
-    bool has_won;          /* no rival can have the turn of the mark */
     uint64_t written_hash; /* of the folder's last index; 0: it needs a new one */
 };
 

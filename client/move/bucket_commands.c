@@ -169,7 +169,8 @@ static void note_newest(struct move *move, struct bucket_work *work, struct back
         MOVE_FAIL(move, "%s is not among the backups in %s", path, move->argument);
     }
     backup_ranks_note_newest(ranks, newest);
-    if (was_noted || archive_directory_newest(&ranks->noted)->rank > 1) { /* otherwise positions say all */
+    /* While all have one rank, their positions say all. */
+    if (was_noted || archive_directory_newest(&ranks->noted)->rank != ranks->noted.backups[0].rank) {
         write_ranks(move, work, ranks);
     }
 }

@@ -2,6 +2,7 @@
 #include "archive_directory.h"
 
 #include "allocate.h"
+#include "download_note.h"
 #include "storage_error.h"
 #include "storage_file.h"
 
@@ -291,7 +292,7 @@ static enum storage_status move_file(void *context, const char *path, const char
                                      struct storage_error *error)
 {
     if (!is_named(name, ARCHIVE_LOG_NAMES) && !is_named(name, ARCHIVE_BACKUP_NAMES) &&
-        !is_named(name, ARCHIVE_BUCKET_MARK)) {
+        !is_named(name, ARCHIVE_BUCKET_MARK) && !is_named(name, DOWNLOAD_NOTE_NAME)) {
         return STORAGE_OK;
     }
     char *target = allocate_format("%s/%s", (const char *)context, name);

@@ -142,7 +142,7 @@ static enum storage_status load(struct archive_log *log, const char *path, struc
     return status;
 }
 
-static void rewind_entries(struct archive_log *log)
+void archive_log_rewind(struct archive_log *log)
 {
     log->offset = ENTRIES_AT;
     log->last_read = log->first - 1;
@@ -168,14 +168,14 @@ enum storage_status archive_log_read(struct archive_log *log, const struct archi
     log->cluster_id[0] = storage_get_u64(body);
     log->cluster_id[1] = storage_get_u64(body + 8);
     log->first = storage_get_u64(body + 16);
-    rewind_entries(log);
+    archive_log_rewind(log);
     for (struct archive_entry entry; archive_log_next(log, &entry);) {
         log->last = entry.index;
     }
     if (log->offset != log->size || log->first != name->first || log->last != name->last) {
         return fail_as_damaged(name->path, "it does not hold the entries that its name says", error);
     }
-    rewind_entries(log);
+    archive_log_rewind(log);
     return STORAGE_OK;
 }
 

@@ -52,6 +52,8 @@ enum storage_status archive_log_read(struct archive_log *log, const struct archi
 enum storage_status archive_log_read_of(struct archive_log *log, const struct archive_log_name *name,
                                         const uint64_t cluster_id[2],
                                         struct storage_error *error) STORAGE_MUST_CHECK;
+/* The first entry is read next. It also works for a log that is being filled. */
+void archive_log_rewind(struct archive_log *log);
 /* False: all were read. */
 bool archive_log_next(struct archive_log *log, struct archive_entry *entry);
 

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 #include <time.h>
 
-enum { NODES_SKEW_MS = 1000, MACHINES_SKEW_MS = 60000 }; /* by which right clocks may differ */
+enum { NODES_SKEW_MS = 1000 }; /* by which the clocks of two nodes may differ */
 
 typedef uint64_t backup_date(const struct archive_backup *backup);
 
@@ -24,7 +24,7 @@ static uint64_t made_ms(const struct archive_backup *backup)
 
 bool backup_time_is_in_future(uint64_t time_ms)
 {
-    return time_ms > (uint64_t)time(NULL) * 1000 + MACHINES_SKEW_MS;
+    return time_ms > (uint64_t)time(NULL) * 1000 + BACKUP_MACHINES_SKEW_MS;
 }
 
 /* An older backup with a later date. A date in the future is wrong itself, and casts no doubt. */

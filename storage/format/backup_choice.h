@@ -11,6 +11,8 @@
 
 #include "archive_directory.h"
 
+enum { BACKUP_MACHINES_SKEW_MS = 60000 }; /* by which the right clocks of two machines may differ */
+
 /* No right clock has shown this time yet. */
 bool backup_time_is_in_future(uint64_t time_ms);
 

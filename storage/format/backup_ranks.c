@@ -144,7 +144,8 @@ void backup_ranks_note_upload(struct backup_ranks *ranks, const struct running_c
 void backup_ranks_note_newest(struct backup_ranks *ranks, const struct archive_backup *newest)
 {
     const struct archive_backup made = *newest;
-    note_files(ranks);
+    const uint64_t *id = made.summary.head.cluster_id;
+    backup_ranks_note_upload(ranks, &(struct running_cluster){{id[0], id[1]}, made.summary.applied_index});
     if (archive_directory_find_rival(&ranks->noted) == NULL &&
         backup_ranks_find(&ranks->noted, &made) == archive_directory_newest(&ranks->noted)) {
         return;

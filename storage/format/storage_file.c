@@ -8,11 +8,13 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 enum storage_status storage_sync_directory(const char *path, struct storage_error *error)
@@ -162,6 +164,12 @@ enum storage_status storage_remove_directory(const char *path, struct storage_er
     return status == STORAGE_OK ? storage_sync_parent(path, error) : status;
 }
 
+uint64_t storage_free_bytes(const char *path)
+{
+    struct statvfs disk;
+    return statvfs(path, &disk) == 0 ? (uint64_t)disk.f_bavail * disk.f_frsize : UINT64_MAX;
+}
+
 enum storage_status storage_open_nameless(const char *directory, int *file, struct storage_error *error)
 {
     char *path = allocate_format("%s/nameless.tmp", directory);
@@ -267,6 +275,17 @@ enum storage_status storage_read_text(const char *path, char *text, size_t room,
     return status;
 }
 
+/* Root may work in a service's directory once, and the service must be able to go on. */
+static void keep_owner(int file, const char *path)
+{
+    struct stat old;
+    char *copy = allocate_format("%s", path);
+    if (geteuid() == 0 && (stat(path, &old) == 0 || stat(dirname(copy), &old) == 0)) {
+        (void)!fchown(file, old.st_uid, old.st_gid);
+    }
+    free(copy);
+}
+
 enum storage_status storage_replace_text(const char *path, const char *text, struct storage_error *error)
 {
     char target[PATH_MAX];
@@ -276,7 +295,11 @@ enum storage_status storage_replace_text(const char *path, const char *text, str
         return storage_fail_errno(error, path, "replace it");
     }
     char *part = allocate_format("%s.part", path);
-    const int file = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+    (void)unlink(part);
+    const int file = open(part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (file >= 0) {
+        keep_owner(file, path);
+    }
     enum storage_status status =
         file < 0 ? storage_fail_new_file(error, part, "create it")
                  : storage_write_at(file, (const uint8_t *)text, strlen(text), 0, part, error);

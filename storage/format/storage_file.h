@@ -37,6 +37,9 @@ enum storage_status storage_visit_directory(const char *directory, storage_visit
 enum storage_status storage_remove_directory(const char *path,
                                              struct storage_error *error) STORAGE_MUST_CHECK;
 
+/* The room on the disk of this file or folder, for users other than root. UINT64_MAX: nobody can tell. */
+uint64_t storage_free_bytes(const char *path);
+
 /* A new file in this folder that has no name, and is gone with its descriptor. */
 enum storage_status storage_open_nameless(const char *directory, int *file,
                                           struct storage_error *error) STORAGE_MUST_CHECK;
@@ -69,7 +72,7 @@ int storage_read_all(int file, uint8_t *bytes, size_t size, uint64_t offset);
  * `room`. */
 enum storage_status storage_read_text(const char *path, char *text, size_t room,
                                       struct storage_error *error) STORAGE_MUST_CHECK;
-/* Atomic and durable. */
+/* Atomic and durable. The file keeps its owner. If root makes a new one, it gets its directory's. */
 enum storage_status storage_replace_text(const char *path, const char *text,
                                          struct storage_error *error) STORAGE_MUST_CHECK;
 

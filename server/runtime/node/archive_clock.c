@@ -71,6 +71,28 @@ static enum storage_status refuse(uint64_t from_ms, struct write back, uint64_t 
                         one, other);
 }
 
+/* A clock that was behind all along never goes back. But a backup has a date from the archive's clock too. If
+ * that clock is right, the last write that seems early enough may have come later. */
+static enum storage_status compare_clocks(const struct archive_directory *files,
+                                          const struct clock_walk *walk, struct storage_error *error)
+{
+    char own[TIME_TEXT_BYTES], of_nodes[TIME_TEXT_BYTES];
+    for (uint32_t i = 0; i < files->backups_count; i++) {
+        const uint64_t asked_ms = files->backups[i].asked_ms,
+                       created_ms = files->backups[i].summary.head.created_ms;
+        if (asked_ms > created_ms + BACKUP_MACHINES_SKEW_MS && !backup_time_is_in_future(asked_ms) &&
+            created_ms <= walk->until_ms && walk->latest_ms < asked_ms &&
+            walk->latest_ms + (asked_ms - created_ms) > walk->until_ms) {
+            return storage_fail(
+                error, STORAGE_INCOMPATIBLE,
+                "the cluster's clock said %s when the archive's said %s, so it is not clear which "
+                "writes came before that time. Name an entry with --before",
+                time_text_seconds(created_ms, of_nodes), time_text_seconds(asked_ms, own));
+        }
+    }
+    return STORAGE_OK;
+}
+
 enum storage_status archive_clock_check(const struct archive_directory *files,
                                         const struct archive_backup *backup, uint64_t until_ms,
                                         struct storage_error *error)
@@ -92,8 +114,9 @@ enum storage_status archive_clock_check(const struct archive_directory *files,
         return refuse(walk.stop.time_ms, walk.earlier, walk.stop.index,
                       max_u64(walk.earlier.index, walk.last_wanted + 1), error);
     }
-    if (walk.behind.index != 0 && walk.stop.index != 0) {
-        return refuse(walk.latest_ms, walk.behind, walk.behind.index, walk.stop.index, error);
+    if (walk.behind.index != 0) {
+        return refuse(walk.latest_ms, walk.behind, walk.behind.index,
+                      walk.stop.index != 0 ? walk.stop.index : walk.last_wanted + 1, error);
     }
     if (backup_time_is_in_future(walk.stop.time_ms)) {
         char when[TIME_TEXT_BYTES];
@@ -103,5 +126,5 @@ enum storage_status archive_clock_check(const struct archive_directory *files,
                             " leaves it out",
                             walk.stop.index, time_text_seconds(walk.stop.time_ms, when), walk.stop.index);
     }
-    return STORAGE_OK;
+    return compare_clocks(files, &walk, error);
 }

@@ -1,0 +1,193 @@
+"""A store that fails, is locked, or gives too little. A download then has the right data, or names the cause."""
+
+import os
+import subprocess
+import time
+
+import pytest
+
+from archive_damage import flip
+from archives import Archive, files, position, restore, write
+from false_clock import Clock
+from kvcli import SERVER_ERROR
+from kvd_cluster import Cluster, runs_under_sanitizer
+from nightly import Nightly, wrap_rclone
+from object_store import BUCKET, FIXTURES, download, restored, wait_for_upload
+
+globals().update(FIXTURES)
+
+
+@pytest.fixture(scope="module", name="cluster")
+def one_node():
+    with Cluster(1) as cluster:
+        yield cluster
+
+
+@pytest.fixture(name="nightly")
+def own_directory(cluster, tmp_path):
+    return Nightly(cluster, tmp_path / "backups")
+
+
+def now():
+    time.sleep(0.05)
+    return "%.3f" % time.time()
+
+
+def test_a_restore_stops_at_the_moment_of_its_download(store, cluster, tmp_path):
+    with Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET) as archive:
+        archive.wait_for_backups()
+        wanted, moment = write(cluster, "SET", "k", "v"), now()
+        time.sleep(0.05)
+        flushed, idle = write(cluster, "FLUSHALL"), now()
+        time.sleep(0.05)
+        archive.stop()
+    for name, until, state in ("before", moment, wanted), ("idle", idle, flushed):
+        download(tmp_path / name, "--until", until)
+        assert position(restore(tmp_path / name, tmp_path / f"{name}-data")) == state
+        assert position(restore(tmp_path / name, tmp_path / f"{name}-again", "--until", until)) == state
+    assert position(restore(tmp_path / "before", tmp_path / "named", "--before", flushed[0] + 1)) == flushed
+    download(tmp_path / "all")
+    os.remove(files(tmp_path / "all", "log")[-1])
+    assert "are missing" in restore(tmp_path / "all", tmp_path / "none").stderr
+    with Archive(cluster.nodes, tmp_path / "before") as archive:  # a download can go on as an archive
+        last = write(cluster, "SET", "k", "later")
+        archive.stop()
+    assert "has got more files since" in restore(tmp_path / "before", tmp_path / "continued").stderr
+    os.remove(tmp_path / "before/download-note")
+    assert position(restore(tmp_path / "before", tmp_path / "continued")) == last
+
+
+def test_a_download_of_one_backup_is_not_taken_for_a_later_moment(store, nightly, tmp_path):
+    first, between, _, after = nightly.night("first"), now(), nightly.night("second"), now()
+    download(tmp_path / "saved", "--until", between)
+    assert position(restore(tmp_path / "saved", tmp_path / "data"))[1] == first[1]
+    assert "download again" in restore(tmp_path / "saved", tmp_path / "later", "--until", after).stderr
+
+
+@pytest.mark.parametrize("method", ["HEAD", "GET"])
+def test_an_index_that_cannot_be_read_is_an_error(store, nightly, tmp_path, method):
+    first, moment = nightly.night("first"), now()
+    os.remove(nightly.directory / "first.kvd")
+    nightly.night("second")
+    last = store.keys(".index.")[-1]
+    store.refuses = lambda request: request == (method, last)
+    third = nightly.make("third")
+    assert "cannot be read" in nightly.upload("--last", 14, code=SERVER_ERROR)
+    assert "cannot be read" in download(tmp_path / "saved", code=SERVER_ERROR)
+    store.refuses = lambda request: False
+    nightly.upload("--last", 14)
+    assert (nightly.from_bucket("--until", moment), nightly.from_bucket()) == (first[1], third[1])
+
+
+def test_a_damaged_index_is_replaced_without_losing_a_backup(store, nightly, tmp_path):
+    first, moment = nightly.night("first"), now()
+    os.remove(nightly.directory / "first.kvd")
+    nightly.night("second")
+    last = store.keys(".index.")[-1]
+    store.ask("PUT", last, store.ask("GET", last)[:-1])
+    assert "is damaged" in download(tmp_path / "saved", code=SERVER_ERROR)
+    assert "A new one is written" in nightly.upload()
+    assert nightly.from_bucket("--until", moment) == first[1]
+
+
+def test_a_backup_counts_even_if_its_index_was_never_written(store, nightly, tmp_path):
+    nightly.night("first")
+    second = nightly.make("second")
+    store.refuses = lambda request: request.method == "PUT" and ".index." in request.key
+    nightly.upload(code=SERVER_ERROR)
+    assert nightly.from_bucket() == second[1]
+    newest = store.keys("backup-")[-1]
+    store.refuses = lambda request: request == ("GET", newest)
+    assert "is in no index, and cannot be read" in download(tmp_path / "saved", code=SERVER_ERROR)
+
+
+def test_a_listing_that_is_cut_short_is_an_error(store, nightly, tmp_path, monkeypatch):
+    nightly.night("first")
+    wrap_rclone(tmp_path, monkeypatch, 'case $* in *lsf*indexes) "$real" "$@" | head -c -20; exit ;; esac')
+    assert "is cut short" in download(tmp_path / "saved", code=SERVER_ERROR)
+
+
+def test_a_locked_store_works_and_an_idle_archive_writes_nothing(store, cluster, nightly, tmp_path):
+    store.locked = True
+    for name in "first", "second", "third":
+        for old in nightly.directory.glob("*.kvd"):
+            old.unlink()
+        last, said = nightly.make(name), nightly.upload("--last", 1)
+    assert "old files stay in the bucket" in said and len(store.keys("backup-")) == 3 and nightly.from_bucket() == last[1]
+    with Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET) as archive:
+        archive.wait_for_backups()
+        last = write(cluster, "SET", "k", "v")
+        wait_for_upload(cluster.nodes, time.time())
+        count = store.count("PUT")
+        wait_for_upload(cluster.nodes, time.time() + 3)
+        assert store.count("PUT") == count
+        archive.stop()
+    assert restored(tmp_path) == last and store.overwritten == []
+
+
+def test_salvage_leaves_out_what_the_store_does_not_give(store, nightly, tmp_path):
+    nightly.make("first")
+    second, _ = nightly.make("second"), nightly.night("third")
+    newest = store.keys("backup-")[-1]
+    store.refuses = lambda request: request == ("GET", newest)
+    assert "cannot be fetched" in download(tmp_path / "saved", code=SERVER_ERROR)
+    assert "It is left out" in download(tmp_path / "saved", "--salvage")
+    result = restore(tmp_path / "saved", tmp_path / "data")
+    assert position(result)[1] == second[1] and "writes may be missing" in result.stderr
+    store.refuses = lambda request: request.method == "GET"
+    assert "has no sound backup" in download(tmp_path / "nothing", "--salvage", code=SERVER_ERROR)
+
+
+@pytest.mark.parametrize("names", ["standard", "off"])
+def test_crypt(store, cluster, tmp_path, names):
+    plain = store.config.read_text()
+
+    def use(password):
+        hidden = subprocess.run(["rclone", "obscure", password], capture_output=True, text=True, check=True).stdout
+        store.config.write_text(f"{plain}[secret]\ntype = crypt\nremote = store:bucket/shop\nfilename_encryption = {names}\npassword = {hidden}")
+    use("right")
+    nightly = Nightly(cluster, tmp_path / "backups", "secret:")
+    first = nightly.night("first")
+    write(cluster, "SET", "large", os.urandom(5000))
+    nightly.night("second")
+    write(cluster, "DEL", "large")
+    key, content = max(store.contents().items(), key=lambda item: len(item[1]))
+    (tmp_path / "object").write_bytes(content)
+    flip(tmp_path / "object", 100)
+    store.ask("PUT", key, (tmp_path / "object").read_bytes())
+    download(tmp_path / "saved", "--salvage", bucket="secret:")
+    assert position(restore(tmp_path / "saved", tmp_path / "data"))[1] == first[1]
+    use("wrong")
+    assert "password" in download(tmp_path / "none", bucket="secret:", code=SERVER_ERROR)
+
+
+def test_a_failed_upload_to_a_wrong_place_does_not_cost_the_folder(store, nightly):
+    nightly.night("first")
+    store.refuses = lambda request: request.method == "PUT"
+    Nightly(nightly.cluster, nightly.directory, BUCKET + "s").upload(code=SERVER_ERROR)
+    store.refuses = lambda request: False
+    assert nightly.night("second")[1] == nightly.from_bucket()
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="not root")
+def test_an_upload_by_root_leaves_files_that_the_service_can_read(store, nightly):
+    os.chown(nightly.directory, 7000, 7000)
+    nightly.night("first")
+    assert [(nightly.directory / name).stat().st_uid for name in ("backup-ranks", "bucket-folder")] == [7000, 7000]
+
+
+@pytest.mark.skipif(runs_under_sanitizer(), reason="libfaketime and sanitizers both want to be loaded first")
+@pytest.mark.parametrize("since", ["the start", "the backup"])
+def test_writes_of_a_clock_that_is_behind_are_not_taken_for_early_ones(store, tmp_path, since):
+    clock = Clock(-86400 if since == "the start" else 0)
+    with Cluster(1, configure=clock.configure) as cluster, Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET) as archive:
+        write(cluster, "SET", "k", "v")
+        archive.wait_for_backups()
+        clock.set(-86400)
+        time.sleep(1.3)  # the leader follows its clock once a second
+        moment = now()
+        time.sleep(1)
+        write(cluster, "FLUSHALL")
+        archive.stop()
+    download(tmp_path / "saved", "--until", moment)
+    assert "the cluster's clock" in restore(tmp_path / "saved", tmp_path / "data").stderr
