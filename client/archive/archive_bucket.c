@@ -57,6 +57,13 @@ static enum storage_status upload_earlier(struct archive_bucket *bucket)
     return status;
 }
 
+/* As a Unix time. Either clock may be ahead, and the bucket must not vouch for writes yet to come. */
+static uint64_t complete_until_ms(struct archive_reach local)
+{
+    const uint64_t own_ms = clock_read_ms(CLOCK_REALTIME) - (deadline_clock_ms() - local.complete_ms);
+    return local.node_offset_ms == 0 ? own_ms : min_u64(own_ms, local.complete_ms + local.node_offset_ms);
+}
+
 static enum storage_status upload_present(struct archive_bucket *bucket)
 {
     struct bucket_upload *upload = &bucket->upload;
@@ -66,9 +73,7 @@ static enum storage_status upload_present(struct archive_bucket *bucket)
     upload->needs_room = atomic_load(&bucket->room) == ARCHIVE_ROOM_WANTED;
     pthread_mutex_unlock(&bucket->lock);
     upload->written_index = local.index;
-    upload->until_ms = local.complete_ms == 0
-                           ? 0
-                           : clock_read_ms(CLOCK_REALTIME) - (deadline_clock_ms() - local.complete_ms);
+    upload->until_ms = local.complete_ms == 0 ? 0 : complete_until_ms(local);
     const enum storage_status status = bucket_upload_round(upload);
     pthread_mutex_lock(&bucket->lock);
     bucket->copied.index = status == STORAGE_OK ? upload->copied_index : 0;

@@ -12,8 +12,9 @@
 
 /* How far some files are. */
 struct archive_reach {
-    uint64_t index;       /* none up to this entry is still to come */
-    uint64_t complete_ms; /* monotonic: they have all writes until then; 0: they cannot be restored */
+    uint64_t index;          /* none up to this entry is still to come */
+    uint64_t complete_ms;    /* monotonic: they have all writes until then; 0: they cannot be restored */
+    uint64_t node_offset_ms; /* see log_source.h */
 };
 
 enum archive_room { ARCHIVE_ROOM_ENOUGH, ARCHIVE_ROOM_WANTED, ARCHIVE_ROOM_MADE, ARCHIVE_ROOM_NONE };

@@ -166,7 +166,8 @@ static struct archive_reach reach_of_files(const struct archive *archive)
 {
     const bool is_restorable =
         archive_backups_suffice(&archive->backups) && archive->check.verdict == ARCHIVE_SOUND;
-    return (struct archive_reach){archive->extent.written_index, is_restorable ? archive->complete_ms : 0};
+    return (struct archive_reach){archive->extent.written_index, is_restorable ? archive->complete_ms : 0,
+                                  archive->source.node_offset_ms};
 }
 
 static int write_log(struct archive *archive)

@@ -292,6 +292,22 @@ static bool shows_change(const struct log_part *part)
     return false;
 }
 
+/* A node tells its clock once it knows of an archive. */
+static void read_node_clock(struct log_source *source, const struct deadline *deadline)
+{
+    static const char field[] = "\nwall_clock_ms:";
+    const char *const words[] = {"RAFT", "STATUS"};
+    struct answer answer = {0};
+    if (request_ask(&source->connection, words, 2, &answer, deadline) != NODE_CONNECTION_OK) {
+        node_connection_close(&source->connection);
+    }
+    const char *line = answer.text == NULL ? NULL : strstr(answer.text, field);
+    if (line != NULL) {
+        source->node_offset_ms = strtoull(line + strlen(field), NULL, 10) - deadline_clock_ms();
+    }
+    answer_deinit(&answer);
+}
+
 bool log_source_tell_offsite(struct log_source *source, uint64_t complete_ms)
 {
     if (source->connection.fd < 0 || source->answered_ms < source->offsite_told_ms + OFFSITE_MS) {
@@ -307,6 +323,8 @@ bool log_source_tell_offsite(struct log_source *source, uint64_t complete_ms)
     source->offsite_told_ms = source->answered_ms;
     if (request_ask(&source->connection, words, 4, &answer, &deadline) != NODE_CONNECTION_OK) {
         node_connection_close(&source->connection);
+    } else {
+        read_node_clock(source, &deadline);
     }
     source->is_offsite_refused =
         node_access_is_refused(&answer) || server_error_begins(&answer, "ERR unknown subcommand");

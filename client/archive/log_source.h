@@ -25,6 +25,7 @@ struct log_source {
     bool looks_again;                  /* at the members, before the next part */
     uint64_t offsite_told_ms;
     bool is_offsite_refused;
+    uint64_t node_offset_ms; /* that node's Unix time, less this machine's monotonic time; 0: not known */
     char problem[LOG_SOURCE_PROBLEM_BYTES];
 };
 
@@ -48,7 +49,7 @@ void log_source_deinit(struct log_source *source);
  * Returns an exit code. EXIT_CODE_NOT_EXECUTED: no node serves now. `problem` explains each failure. */
 int log_source_fetch(struct log_source *source, uint64_t from, uint64_t complete_ms, struct log_part *part);
 /* After a fetch: the same time for the copy in the bucket. False, once: the node refuses it, as `problem`
- * explains. */
+ * explains. It also reads the node's clock. */
 bool log_source_tell_offsite(struct log_source *source, uint64_t complete_ms);
 /* For the last fetches: the next one has all that is acknowledged now, and ends with this descriptor. */
 void log_source_hurry(struct log_source *source, int cancel_fd);

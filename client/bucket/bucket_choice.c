@@ -17,8 +17,9 @@
 struct reach {
     char *folder;
     bool is_known, is_archive;
-    uint64_t cluster_id[2];
+    uint64_t cluster_id[2], origin;
     uint64_t from_ms, until_ms, last_index;
+    uint64_t begun_ms; /* when its oldest backup was asked for. The last write in that may be much earlier */
     uint64_t written_ms; /* the last write in its newest backup */
 };
 
@@ -36,6 +37,8 @@ static enum storage_status describe(struct bucket_work *work, struct reach *reac
         reach->is_archive = index->is_archive;
         memcpy(reach->cluster_id, newest->summary.head.cluster_id, sizeof reach->cluster_id);
         reach->from_ms = backup_moment_ms(&index->files.backups[0].summary);
+        reach->origin = newest->summary.origin;
+        reach->begun_ms = index->files.backups[0].asked_ms;
         reach->written_ms = backup_moment_ms(&newest->summary);
         reach->until_ms = index->is_archive && index->until_ms != 0 ? index->until_ms : newest->asked_ms;
         reach->last_index = max_u64(index->last_index, newest->summary.applied_index);
@@ -52,10 +55,24 @@ static enum storage_status describe(struct bucket_work *work, struct reach *reac
     return status == STORAGE_FAILED ? status : STORAGE_OK;
 }
 
+/* An idle archive may have gone on for a while after its last index. */
 static bool may_have_moment(const struct reach *reach, uint64_t until_ms)
 {
-    return !reach->is_known ||
-           (reach->is_archive && reach->from_ms <= until_ms && until_ms <= reach->until_ms);
+    return reach->from_ms <= until_ms &&
+           (!reach->is_archive || until_ms <= reach->until_ms + BUCKET_IDLE_INDEX_MS);
+}
+
+/* It is exact, so backups of the same data are no alternative. */
+static bool is_only_archive_of_moment(const struct reach *one, const struct reach *all, uint32_t count,
+                                      uint64_t until_ms)
+{
+    for (const struct reach *other = all; other < all + count; other++) {
+        if (other != one && (!other->is_known || (may_have_moment(other, until_ms) &&
+                                                  (other->is_archive || other->origin != one->origin)))) {
+            return false;
+        }
+    }
+    return one->is_known && one->is_archive && one->begun_ms <= until_ms && may_have_moment(one, until_ms);
 }
 
 /* A cluster whose disks were put back has lower positions, but later writes. */
@@ -86,16 +103,13 @@ static bool has_siblings(const struct reach *all, uint32_t count)
 /* NULL: the user must say it. */
 static const char *choose(const struct reach *all, uint32_t count, uint64_t until_ms)
 {
-    const char *chosen = NULL;
-    uint32_t fitting_count = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        if (until_ms == UINT64_MAX ? is_archive_past_all_backups(&all[i], all, count)
-                                   : may_have_moment(&all[i], until_ms)) {
-            chosen = all[i].folder;
-            fitting_count++;
+    for (const struct reach *one = all; one < all + count; one++) {
+        if (until_ms == UINT64_MAX ? is_archive_past_all_backups(one, all, count)
+                                   : is_only_archive_of_moment(one, all, count, until_ms)) {
+            return has_siblings(all, count) ? NULL : one->folder;
         }
     }
-    return fitting_count == 1 && !has_siblings(all, count) ? chosen : NULL;
+    return NULL;
 }
 
 enum storage_status bucket_choice_make(struct bucket_work *work, const char *bucket, uint64_t until_ms,

@@ -20,6 +20,8 @@
 #include <string.h>
 #include <unistd.h>
 
+enum { EARLIER_ENTRIES = 16 };
+
 struct run {
     struct bucket_download *order;
     struct bucket_work *work;
@@ -123,6 +125,9 @@ static enum storage_status plan_moment(struct run *run)
         if (held->items[i].last > run->reached_index) {
             run->reached_index = held->items[i].last;
             bucket_files_add(&run->logs, held->items[i]);
+        } else if (held->items[i].last + EARLIER_ENTRIES > backup->summary.applied_index &&
+                   held->items[i].first != 0 && run->order->until_ms < backup->summary.head.created_ms) {
+            bucket_files_add(&run->logs, held->items[i]); /* `kvd restore` looks for the last write there */
         }
     }
     return STORAGE_OK;
@@ -146,8 +151,10 @@ static enum storage_status plan(struct run *run)
     }
     if (run->order->salvages) {
         for (uint32_t i = 0; i < folder->held.count; i++) {
-            bucket_files_add(folder->held.items[i].first == 0 ? &run->backups : &run->logs,
-                             folder->held.items[i]);
+            const struct bucket_file *file = &folder->held.items[i];
+            if (file->first != 0 || run->named[0] == '\0' || strcmp(file->name, run->named) == 0) {
+                bucket_files_add(file->first == 0 ? &run->backups : &run->logs, *file);
+            }
         }
         run->reached_index = bucket_files_last_entry(&folder->held);
         return STORAGE_OK;
@@ -194,18 +201,26 @@ static enum storage_status check_reach(const struct run *run)
 /* ---- the files ----------------------------------------------------------------------------------- */
 
 /* It may hold what an earlier try has left. A clone's files have the same names, so the folder must match. */
-static bool is_unused(const struct run *run, const struct archive_directory *local, uint64_t folder)
+static bool is_unused(const struct run *run, const struct archive_directory *local, uint32_t backups_count,
+                      uint64_t folder)
 {
     struct download_note earlier;
-    bool is_ours = local->backups_count == 0 && local->left_out == STORAGE_OK &&
-                   (local->logs_count == 0 ||
-                    (download_note_read(&earlier, run->order->directory, &run->work->error) == STORAGE_OK &&
-                     earlier.folder == folder));
-    for (uint32_t i = 0; is_ours && i < local->logs_count; i++) {
-        is_ours = bucket_files_find(&run->logs,
-                                    bucket_file_of_log(local->logs[i].first, local->logs[i].last)) != NULL;
+    const bool is_ours =
+        download_note_read(&earlier, run->order->directory, &run->work->error) == STORAGE_OK &&
+        earlier.folder == folder;
+    return local->left_out == STORAGE_OK && (is_ours || local->logs_count == 0) &&
+           (backups_count == 0 || (is_ours && earlier.is_salvaged && run->order->salvages));
+}
+
+/* An earlier try may have begun with another backup. */
+static void remove_unwanted_logs(const struct run *run, const struct archive_directory *local)
+{
+    for (uint32_t i = 0; !run->order->salvages && i < local->logs_count; i++) {
+        if (bucket_files_find(&run->logs, bucket_file_of_log(local->logs[i].first, local->logs[i].last)) ==
+            NULL) {
+            (void)unlink(local->logs[i].path);
+        }
     }
-    return is_ours;
 }
 
 /* `kvd restore` needs the order of backups without a log. */
@@ -228,9 +243,12 @@ static enum storage_status open_directory(struct run *run)
     enum storage_status status = storage_create_directory(directory, error);
     status = status == STORAGE_OK ? archive_directory_list(&local, directory, NULL, error) : status;
     status = status == STORAGE_OK ? archive_directory_list_backups(&loose, directory, NULL, error) : status;
-    if (status == STORAGE_OK && (!is_unused(run, &local, note.folder) || loose.backups_count > 0)) {
+    if (status == STORAGE_OK && !is_unused(run, &local, loose.backups_count, note.folder)) {
         status = BUCKET_FAIL(run->work, "%s holds an archive already, or backups. Name a new directory",
                              directory);
+    }
+    if (status == STORAGE_OK) {
+        remove_unwanted_logs(run, &local);
     }
     archive_directory_deinit(&loose);
     archive_directory_deinit(&local);

@@ -12,6 +12,9 @@
 
 #include "archive_directory.h"
 
+/* So often an idle archive writes an index, to say that it still has all writes. That costs two PUTs. */
+enum { BUCKET_IDLE_INDEX_MS = 600000 };
+
 /* {0} is empty. */
 struct bucket_index {
     bool is_archive;                /* otherwise the folder has backups alone */

@@ -5,25 +5,19 @@
 #include "minimum.h"
 #include "storage_file.h"
 
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 /* ---- in the bucket ------------------------------------------------------------------------------- */
 
-static uint32_t count_old_backups(const struct archive_directory *there,
-                                  const struct archive_directory *local, struct bucket_retention retention)
+static uint32_t count_too_old(const struct archive_directory *there, struct bucket_retention retention)
 {
-    const uint64_t too_old = retention.keep_ms != 0
-                                 ? archive_directory_count_too_old(there, retention.keep_ms)
-                             : retention.kept_count != 0 && archive_directory_find_rival(there) == NULL
-                                 ? there->backups_count - min_u64(there->backups_count, retention.kept_count)
-                                 : 0;
-    uint32_t count = 0;
-    while (count < too_old && backup_ranks_find(local, &there->backups[count]) == NULL) {
-        count++;
+    if (retention.keep_ms != 0) {
+        return archive_directory_count_too_old(there, retention.keep_ms);
     }
-    return count;
+    return retention.kept_count != 0 && archive_directory_find_rival(there) == NULL
+               ? there->backups_count - (uint32_t)min_u64(there->backups_count, retention.kept_count)
+               : 0;
 }
 
 /* The log goes first. As long as its backup is there, an interrupted removal is taken up again. */
@@ -32,14 +26,14 @@ enum storage_status bucket_removal_of_old_files(struct bucket_work *work, const 
                                                 struct bucket_retention retention, bool *has_removed)
 {
     const struct archive_directory *there = &folder->index.files;
-    const uint32_t count = count_old_backups(there, local, retention);
+    const uint32_t count = count_too_old(there, retention);
     const uint64_t first_local = local->logs_count == 0 ? UINT64_MAX : local->logs[0].first;
     struct bucket_files logs = {0}, backups = {0};
     for (uint32_t i = 0; count > 0 && i < folder->held.count && logs.count < BUCKET_REMOVALS_MAX; i++) {
         const struct bucket_file *file = &folder->held.items[i];
         const struct archive_backup *backup =
             file->first == 0 ? bucket_index_find(&folder->index, file->name) : NULL;
-        if (backup != NULL && backup < there->backups + count) {
+        if (backup != NULL && backup < there->backups + count && backup_ranks_find(local, backup) == NULL) {
             bucket_files_add(&backups, *file);
         } else if (file->first != 0 && file->last <= there->backups[count].summary.applied_index &&
                    file->last < first_local) {
@@ -60,17 +54,18 @@ enum storage_status bucket_removal_of_old_files(struct bucket_work *work, const 
     return status;
 }
 
-void bucket_removal_update_index(struct bucket_folder *folder)
+void bucket_removal_update_index(struct bucket_folder *folder, struct bucket_retention retention)
 {
     struct archive_directory *there = &folder->index.files;
-    uint32_t count = 0;
-    while (count + 1 < there->backups_count && !bucket_folder_holds(folder, &there->backups[count])) {
-        count++;
+    const uint32_t old_count = count_too_old(there, retention);
+    uint32_t kept_count = 0;
+    for (uint32_t i = 0; i < there->backups_count; i++) {
+        const bool may_be_gone = i < old_count || (kept_count == 0 && i + 1 < there->backups_count);
+        if (!may_be_gone || bucket_folder_holds(folder, &there->backups[i])) {
+            there->backups[kept_count++] = there->backups[i];
+        }
     }
-    if (count > 0) {
-        there->backups_count -= count;
-        memmove(there->backups, there->backups + count, there->backups_count * sizeof *there->backups);
-    }
+    there->backups_count = kept_count;
 }
 
 /* ---- on a full disk ------------------------------------------------------------------------------ */

@@ -16,9 +16,8 @@ enum storage_status bucket_removal_of_old_files(struct bucket_work *work, const 
                                                 const struct archive_directory *local,
                                                 struct bucket_retention retention,
                                                 bool *has_removed) STORAGE_MUST_CHECK;
-/* The index stops naming its oldest backups when they are gone, whether kvcli or the store has removed them.
- */
-void bucket_removal_update_index(struct bucket_folder *folder);
+/* The index stops naming old backups that are gone, whether kvcli or the store has removed them. */
+void bucket_removal_update_index(struct bucket_folder *folder, struct bucket_retention retention);
 
 /* Removes the oldest files of an archive, and only such as the folder holds. False: none can go. */
 bool bucket_removal_make_room(struct bucket_work *work, const struct bucket_folder *folder,

@@ -13,9 +13,7 @@
 enum { LIST_MS_MIN = 60000, LIST_MS_PER_FILE = 50, LIST_MS_MAX = 3600000 };
 /* Each try reads and compresses the whole backup again. */
 enum { BACKUP_PAUSE_MS = 10000, BACKUP_PAUSE_MS_MAX = 3600000 };
-/* So often an idle archive says that it still has all writes. Each time costs two PUTs. */
-enum { IDLE_INDEX_MS = 600000, CLOCK_SET_BACK_MS = 2000 };
-enum { REFUSED_REMOVAL_PAUSE_MS = 3600000, STREAMED_FILES_MAX = 20 };
+enum { REFUSED_REMOVAL_PAUSE_MS = 3600000, STREAMED_FILES_MAX = 20, CLOCK_SET_BACK_MS = 2000 };
 
 /* What a round sends. */
 struct round {
@@ -187,8 +185,9 @@ static bool update_index(struct bucket_upload *upload, const struct backup_ranks
     struct bucket_writer *writer = &upload->writer;
     const uint64_t said_ms = writer->folder.index.until_ms;
     bucket_writer_update_index(writer, local);
+    bucket_removal_update_index(&writer->folder, upload->retention);
     upload->is_restorable = is_restorable(upload, &local->files);
-    const bool is_time_due = upload->until_ms >= said_ms + (upload->is_closing ? 1 : IDLE_INDEX_MS) ||
+    const bool is_time_due = upload->until_ms >= said_ms + (upload->is_closing ? 1 : BUCKET_IDLE_INDEX_MS) ||
                              upload->until_ms + CLOCK_SET_BACK_MS < said_ms;
     return bucket_index_hash(&writer->folder.index) != writer->written_hash ||
            (upload->is_restorable && upload->until_ms != 0 && is_time_due);

@@ -2,7 +2,6 @@
 #include "bucket_writer.h"
 
 #include "allocate.h"
-#include "bucket_removal.h"
 #include "minimum.h"
 #include "rclone.h"
 
@@ -78,7 +77,7 @@ static bool has_rival_turn(struct bucket_writer *writer)
     return false;
 }
 
-/* The folder has a backup that the directory has never had, and that would hide the directory's newest. */
+/* The folder has a backup that the directory has never had, and that is newer than all of its own. */
 static bool has_rival_backup(const struct bucket_writer *writer, const struct backup_ranks *local)
 {
     const struct archive_backup *here = archive_directory_newest(&local->files);
@@ -87,10 +86,28 @@ static bool has_rival_backup(const struct bucket_writer *writer, const struct ba
         return false;
     }
     const struct archive_backup *last = backup_ranks_find_last(there, here);
-    return (last != NULL && backup_ranks_find(&local->noted, last) == NULL &&
-            last->summary.applied_index > here->summary.applied_index) ||
-           (backup_ranks_find_last(&local->noted, archive_directory_newest(there)) == NULL &&
-            bucket_folder_holds(&writer->folder, here));
+    const bool is_further = last != NULL && backup_ranks_find(&local->noted, last) == NULL &&
+                            last->summary.applied_index > here->summary.applied_index;
+    const bool is_of_later_cluster =
+        backup_ranks_find_last(&local->noted, archive_directory_newest(there)) == NULL &&
+        bucket_folder_holds(&writer->folder, here);
+    return is_further || is_of_later_cluster;
+}
+
+/* 0.6.0 has written here since the last turn. After a downgrade, the directory would know those backups. */
+static bool has_backup_of_old_clone(const struct bucket_writer *writer, const struct backup_ranks *local)
+{
+    const struct archive_directory *there = &writer->folder.index.files, *noted = &local->noted;
+    if (writer->is_archive || !writer->folder.held.has_old_index || writer->mark.turn.number == 0) {
+        return false;
+    }
+    for (uint32_t i = 0; i < there->backups_count; i++) {
+        const struct archive_backup *backup = &there->backups[i];
+        if (backup_ranks_find(noted, backup) == NULL && backup_ranks_have_earlier(noted, backup)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* A damaged index loses nothing, because the backups say themselves what they are. */
@@ -151,7 +168,8 @@ enum storage_status bucket_writer_look(struct bucket_writer *writer, const struc
         return leave_folder(writer, false,
                             "has another past than this directory, which serves another cluster");
     }
-    return folder->index.last_index > writer->mark.last_index || has_rival_backup(writer, local)
+    return folder->index.last_index > writer->mark.last_index || has_rival_backup(writer, local) ||
+                   has_backup_of_old_clone(writer, local)
                ? leave_to_rival(writer)
                : STORAGE_OK;
 }
@@ -166,7 +184,6 @@ void bucket_writer_update_index(struct bucket_writer *writer, const struct backu
         there->backups[i].rank = backup_ranks_in_cluster(&local->noted, &there->backups[i]);
     }
     archive_directory_sort_backups(there);
-    bucket_removal_update_index(&writer->folder);
 }
 
 enum storage_status bucket_writer_write_index(struct bucket_writer *writer)

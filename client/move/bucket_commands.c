@@ -2,6 +2,7 @@
 #include "backup_choice.h"
 #include "bucket_download.h"
 #include "bucket_upload.h"
+#include "interrupt.h"
 #include "minimum.h"
 #include "move_tasks.h"
 #include "number_parse.h"
@@ -84,11 +85,13 @@ static bool find_cluster(struct move *move, struct wire *kvd, const struct archi
     return false;
 }
 
-static void note_backups(struct move *move, struct wire *kvd, struct bucket_work *work,
-                         struct backup_ranks *ranks)
+/* Returns the path of a backup whose rank is in doubt, or NULL. Its rank is then not kept. */
+static const char *note_backups(struct move *move, struct wire *kvd, struct bucket_work *work,
+                                struct backup_ranks *ranks)
 {
     const struct archive_directory *files = &ranks->files;
     struct running_cluster running;
+    const char *doubtful = NULL;
     bool has_new = false;
     refuse_archive(move, work, "kvcli archive --bucket");
     lock_directory(move);
@@ -101,14 +104,19 @@ static void note_backups(struct move *move, struct wire *kvd, struct bucket_work
     }
     if (has_new) {
         const bool runs = find_cluster(move, kvd, files->backups, files->backups_count, &running);
+        const struct archive_backup *found = runs ? NULL : backup_ranks_find_doubtful(ranks);
+        doubtful = found == NULL ? NULL : found->path;
         backup_ranks_note_upload(ranks, runs ? &running : NULL);
-        write_ranks(move, work, ranks);
+        if (doubtful == NULL) {
+            write_ranks(move, work, ranks);
+        }
     }
     if (archive_directory_find_rival(files) != NULL) {
         move_say(move, "warning",
                  "The backups are of several clusters, and nothing says which one is the newest. A download "
                  "will ask, until you upload a new backup");
     }
+    return doubtful;
 }
 
 /* Any node passes it on. A failure is told too, so that the alert fires for a bucket that has never
@@ -121,6 +129,30 @@ static void tell_cluster(struct move *move, struct wire *kvd, const struct archi
         move_say(move, "warning", "Status and alerts will not know of this upload: %s",
                  answer_failed(&kvd->answer) ? kvd->answer.text : "the newest backup is of another cluster");
     }
+}
+
+static enum storage_status upload_all(struct move *move, struct bucket_upload *upload)
+{
+    struct bucket_work *work = upload->writer.work;
+    struct interrupt interrupt;
+    interrupt_begin(&interrupt);
+    work->cancel_fd = interrupt.fd;
+    enum storage_status status = bucket_upload_init(upload, move->argument);
+    while (status == STORAGE_OK && (status = bucket_upload_round(upload)) == STORAGE_OK &&
+           (upload->sender != NULL || upload->has_more)) {
+        while (status == STORAGE_OK && !bucket_upload_is_due(upload)) {
+            status = bucket_work_pause(work, LOOK_MS);
+        }
+    }
+    if (status != STORAGE_OK && bucket_work_go_on(work) != STORAGE_OK) {
+        bucket_upload_deinit(upload);
+        move_end(move, EXIT_CODE_INTERRUPTED, "interrupted");
+    }
+    interrupt_end(&interrupt);
+    work->cancel_fd = -1;
+    return status != STORAGE_OK || upload->is_restorable
+               ? status
+               : BUCKET_FAIL(work, "the newest backup is not in the bucket");
 }
 
 void upload_backups(struct move *move, struct wire *kvd)
@@ -138,16 +170,14 @@ void upload_backups(struct move *move, struct wire *kvd)
         move_end(move, EXIT_CODE_USAGE, "--last takes a number from 1");
     }
     enum storage_status status = check_bucket(move, &work, upload.writer.bucket);
-    note_backups(move, kvd, &work, &ranks);
-    status = status == STORAGE_OK ? bucket_upload_init(&upload, move->argument) : status;
-    while (status == STORAGE_OK && (status = bucket_upload_round(&upload)) == STORAGE_OK &&
-           (upload.sender != NULL || upload.has_more)) {
-        while (!bucket_upload_is_due(&upload)) {
-            move_sleep(LOOK_MS);
-        }
-    }
-    if (status == STORAGE_OK && !upload.is_restorable) {
-        status = BUCKET_FAIL(&work, "the newest backup is not in the bucket");
+    const char *doubtful = note_backups(move, kvd, &work, &ranks);
+    status = status == STORAGE_OK ? upload_all(move, &upload) : status;
+    if (status == STORAGE_OK && doubtful != NULL) {
+        status =
+            BUCKET_FAIL(&work,
+                        "%s is uploaded, but a restore would take another backup, with a higher position and "
+                        "earlier writes. If the cluster was put back, upload again, and name a node with -c",
+                        doubtful);
     }
     tell_cluster(move, kvd, archive_directory_newest(&ranks.files), status == STORAGE_OK);
     require(move, &work, status);
@@ -231,8 +261,14 @@ void download_moment(struct move *move)
         move_end(move, EXIT_CODE_USAGE, "--until needs a time such as 2026-12-28T17:42:38Z");
     }
     require(move, &work, check_bucket(move, &work, download.bucket));
+    struct interrupt interrupt;
+    interrupt_begin(&interrupt);
+    work.cancel_fd = interrupt.fd;
     const enum storage_status status = bucket_download_run(&download);
     progress_end(&work.progress);
+    if (status != STORAGE_OK && bucket_work_go_on(&work) != STORAGE_OK) {
+        move_end(move, EXIT_CODE_INTERRUPTED, "interrupted");
+    }
     if (status == STORAGE_CORRUPT || status == STORAGE_UNREADABLE) {
         MOVE_FAIL(move,
                   "%s. Try again, name an earlier time with --until, or take all that is left with --salvage",

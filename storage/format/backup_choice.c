@@ -56,11 +56,23 @@ static enum storage_status refuse_dates(const struct archive_backup *older,
                             : ", or their clusters came in another order");
 }
 
+static enum storage_status refuse_future(const struct archive_backup *backup, backup_date *date,
+                                         struct storage_error *error)
+{
+    char when[TIME_TEXT_BYTES];
+    return !backup_time_is_in_future(date(backup))
+               ? STORAGE_OK
+               : storage_fail(
+                     error, STORAGE_INCOMPATIBLE,
+                     "cannot tell which backup is the last before that time. The one of entry %" PRIu64
+                     " is dated %s, which is in the future. A clock was wrong",
+                     backup->summary.applied_index, time_text_seconds(date(backup), when));
+}
+
 /* The backups before `count` are taken to be before the wanted time, and the others after it. */
 static enum storage_status check_dates_around(const struct archive_directory *files, uint32_t count,
                                               struct storage_error *error)
 {
-    char when[TIME_TEXT_BYTES];
     const struct archive_backup *older =
         count == 0 ? NULL : find_older_dated_later(files, count - 1, made_ms);
     if (older != NULL) {
@@ -75,13 +87,7 @@ static enum storage_status check_dates_around(const struct archive_directory *fi
             return refuse_dates(next, &files->backups[i], made_ms, error);
         }
     }
-    return !backup_time_is_in_future(made_ms(next))
-               ? STORAGE_OK
-               : storage_fail(
-                     error, STORAGE_INCOMPATIBLE,
-                     "cannot tell which backup is the last before that time. The one of entry %" PRIu64
-                     " is dated %s, which is in the future. A clock was wrong",
-                     next->summary.applied_index, time_text_seconds(made_ms(next), when));
+    return refuse_future(next, made_ms, error);
 }
 
 enum storage_status backup_choice_make_alone(const struct archive_directory *files, uint64_t until_ms,
@@ -92,9 +98,6 @@ enum storage_status backup_choice_make_alone(const struct archive_directory *fil
     uint32_t count = files->backups_count;
     while (count > 0 && made_ms(&files->backups[count - 1]) > until_ms) {
         count--;
-    }
-    if (count == 0 && files->backups_count > 0 && last_write_ms(&files->backups[0]) <= until_ms) {
-        count = 1; /* nothing was written between that time and the first backup */
     }
     *chosen = count == 0 ? NULL : &files->backups[count - 1];
     if (files->left_out != STORAGE_OK) {
@@ -142,5 +145,7 @@ enum storage_status backup_choice_make_in_archive(const struct archive_directory
             return STORAGE_OK;
         }
     }
-    return status;
+    return status != STORAGE_OK || until_ms == UINT64_MAX || files->backups_count == 0
+               ? status
+               : refuse_future(&files->backups[0], last_write_ms, error);
 }

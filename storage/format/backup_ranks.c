@@ -2,6 +2,7 @@
 #include "backup_ranks.h"
 
 #include "allocate.h"
+#include "backup_choice.h"
 #include "storage_error.h"
 #include "storage_file.h"
 
@@ -11,6 +12,8 @@
 #include <string.h>
 
 enum { LINES_MAX = 4000, LINE_BYTES_MAX = 110, TEXT_BYTES_MAX = LINES_MAX * LINE_BYTES_MAX };
+/* How far a new backup goes above the highest rank so far. */
+enum { OF_OTHER_CLUSTER = 1, OF_RUNNING_CLUSTER, AFTER_PUT_BACK };
 
 /* ---- ranks --------------------------------------------------------------------------------------- */
 
@@ -42,6 +45,17 @@ const struct archive_backup *backup_ranks_find_last(const struct archive_directo
         }
     }
     return NULL;
+}
+
+bool backup_ranks_have_earlier(const struct archive_directory *noted, const struct archive_backup *backup)
+{
+    for (uint32_t i = 0; i < noted->backups_count; i++) {
+        if (is_of(&noted->backups[i], backup->summary.head.cluster_id) &&
+            noted->backups[i].summary.applied_index <= backup->summary.applied_index) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* No noted backup of its cluster is known to be newer. */
@@ -95,6 +109,26 @@ static bool follows_put_back(const struct archive_directory *others, const struc
     return false;
 }
 
+const struct archive_backup *backup_ranks_find_doubtful(const struct backup_ranks *ranks)
+{
+    const struct archive_backup *doubtful = NULL;
+    for (uint32_t i = 0; i < ranks->files.backups_count; i++) {
+        const struct archive_backup *backup = &ranks->files.backups[i];
+        const uint64_t written_ms = backup_moment_ms(&backup->summary);
+        if (backup_ranks_find(&ranks->noted, backup) != NULL) {
+            continue;
+        }
+        if (leads_its_cluster(&ranks->noted, backup)) {
+            return NULL;
+        }
+        if (written_ms > backup_ranks_find_last(&ranks->noted, backup)->summary.head.created_ms &&
+            !backup_time_is_in_future(written_ms)) {
+            doubtful = backup;
+        }
+    }
+    return doubtful;
+}
+
 static uint64_t rank_of_upload(const struct backup_ranks *ranks, const struct archive_backup *backup,
                                const struct running_cluster *running)
 {
@@ -103,16 +137,17 @@ static uint64_t rank_of_upload(const struct backup_ranks *ranks, const struct ar
     const bool is_running = running != NULL && is_of(backup, running->id);
     if (is_running && (follows_put_back(&ranks->noted, backup, running) ||
                        follows_put_back(&ranks->files, backup, running))) {
-        return highest + 3;
+        return highest + AFTER_PUT_BACK;
     }
     if (!leads_its_cluster(&ranks->noted, backup)) {
         return backup->rank;
     }
     if (is_running) {
-        return highest + 2;
+        return highest + OF_RUNNING_CLUSTER;
     }
     /* While the cluster of the newest backup still runs, this may be an old file that was copied here. */
-    return running != NULL && newest != NULL && is_of(newest, running->id) ? highest : highest + 1;
+    return running != NULL && newest != NULL && is_of(newest, running->id) ? highest
+                                                                           : highest + OF_OTHER_CLUSTER;
 }
 
 static void note_files(struct backup_ranks *ranks)

@@ -40,11 +40,16 @@ const struct archive_backup *backup_ranks_find(const struct archive_directory *n
 /* The last one of the same cluster. NULL: there is none. */
 const struct archive_backup *backup_ranks_find_last(const struct archive_directory *noted,
                                                     const struct archive_backup *backup);
+/* One of the same cluster has a position that is not higher. */
+bool backup_ranks_have_earlier(const struct archive_directory *noted, const struct archive_backup *backup);
 /* Its rank among the backups of its own cluster. 0: there are none. */
 uint64_t backup_ranks_in_cluster(const struct archive_directory *noted, const struct archive_backup *backup);
 /* Its rank for a reader. One that is not noted, and may be the newest, shares the highest rank. */
 uint64_t backup_ranks_for_reader(const struct archive_directory *noted, const struct archive_backup *backup);
 
+/* A new file that is behind the newest noted backup of its cluster, but has a later write. Only the cluster
+ * can say whether its disks were put back. NULL: there is none, or another new file is ahead. */
+const struct archive_backup *backup_ranks_find_doubtful(const struct backup_ranks *ranks);
 /* Notes all new files as later than those before. `running` decides between clusters, and may be NULL. */
 void backup_ranks_note_upload(struct backup_ranks *ranks, const struct running_cluster *running);
 /* Notes all new files. This one of them has just been made, so it is the newest. */

@@ -1,6 +1,5 @@
 """A store that refuses every overwrite and deletion, and what an idle archive costs."""
 
-import glob
 import os
 import shutil
 import time
@@ -9,6 +8,7 @@ import pytest
 
 from archives import Archive, MixedLoad, state, write
 from backup_script import KEPT, Installed
+from false_clock import Clock
 from kvd_cluster import STEADY, Cluster
 from nightly import folder_of
 from object_store import BUCKET, restored, wait_for_upload
@@ -36,26 +36,23 @@ def test_all_machines_are_lost_and_the_locked_store_has_each_moment(store, tmp_p
     assert restored(tmp_path / "nightly", bucket=backups)[1] == digest
 
 
-@pytest.mark.seconds(900)
+@pytest.mark.seconds(1200)
 def test_an_idle_archive_makes_at_most_300_puts_a_day(store, tmp_path, monkeypatch):
-    """The archive's wall clock runs through a day, by 200 s in each round. It is never behind."""
-    clock = tmp_path / "clock"
-    clock.write_text("+0\n")
-    with Cluster(1) as cluster:
+    """The wall clocks run through a day, by 200 s in each round. The bucket is never behind by more than that."""
+    clock = Clock(0)
+    with Cluster(1, configure=clock.configure) as cluster:
         with monkeypatch.context() as patch:
-            for name, value in {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME_TIMESTAMP_FILE": str(clock),
-                                "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}.items():
-                patch.setenv(name, value)
+            for setting in cluster.nodes[0].prefix[1:]:
+                patch.setenv(*setting.split("=", 1))
             archive = Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET, "--backup-every", "2d")
         with archive:
             last = write(cluster, "SET", "k", "v")
             wait_for_upload(cluster.nodes, time.time())
             before = store.count("PUT")
             for seconds in range(200, 86401, 200):
-                clock.with_suffix(".new").write_text(f"+{seconds}\n")
-                clock.with_suffix(".new").replace(clock)
-                time.sleep(1.2)
-                assert cluster.nodes[0].status()["offsite_backup_ms"] > (time.time() - 10) * 1000
+                clock.set(seconds)
+                wait_for_upload(cluster.nodes, clock.now() - 10, 30)
+                time.sleep(0.3)
             count = store.count("PUT") - before
     print(f"\nan idle day has cost {count} PUTs")
-    assert 200 < count <= 300 and restored(tmp_path) == last
+    assert 200 < count <= 300 and restored(tmp_path)[1] == last[1]

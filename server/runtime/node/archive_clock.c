@@ -93,6 +93,38 @@ static enum storage_status compare_clocks(const struct archive_directory *files,
     return STORAGE_OK;
 }
 
+/* A write before the backup's position shows that the cluster was not restored after its last write. */
+static bool has_own_write(const struct archive_directory *files, const struct archive_backup *backup)
+{
+    const uint64_t position = backup->summary.applied_index;
+    struct clock_walk walk = {.until_ms = 0};
+    for (uint32_t at = files->logs_count; at-- > 0 && (walk.stop.index == 0 || walk.stop.index > position);) {
+        if (files->logs[at].first <= position) {
+            walk = (struct clock_walk){.until_ms = 0};
+            note_file(&walk, &files->logs[at], 1);
+        }
+    }
+    return walk.stop.index != 0 && walk.stop.index <= position;
+}
+
+/* The first backup has the data of each moment since its last write. But a restored cluster has inherited
+ * that write, and the cluster before it had other data then. */
+static enum storage_status check_beginning(const struct archive_directory *files,
+                                           const struct archive_backup *backup, uint64_t until_ms,
+                                           struct storage_error *error)
+{
+    char when[TIME_TEXT_BYTES];
+    const uint64_t made_ms = backup->summary.head.created_ms;
+    return backup != files->backups || until_ms >= made_ms ||
+                   until_ms == backup_moment_ms(&backup->summary) ||
+                   (files->earlier == NULL && has_own_write(files, backup))
+               ? STORAGE_OK
+               : storage_fail(error, STORAGE_INCOMPATIBLE,
+                              "the archive begins later: its oldest backup was made at %s. --before %" PRIu64
+                              " restores that backup",
+                              time_text_milliseconds(made_ms, when), backup->summary.applied_index + 1);
+}
+
 enum storage_status archive_clock_check(const struct archive_directory *files,
                                         const struct archive_backup *backup, uint64_t until_ms,
                                         struct storage_error *error)
@@ -126,5 +158,6 @@ enum storage_status archive_clock_check(const struct archive_directory *files,
                             " leaves it out",
                             walk.stop.index, time_text_seconds(walk.stop.time_ms, when), walk.stop.index);
     }
-    return compare_clocks(files, &walk, error);
+    const enum storage_status status = compare_clocks(files, &walk, error);
+    return status == STORAGE_OK ? check_beginning(files, backup, until_ms, error) : status;
 }

@@ -50,7 +50,10 @@ static enum storage_status choose_backup(struct archive_restore *restore, struct
                               "the %s begins later: its oldest backup is of entry %" PRIu64 ", at %s",
                               restore->has_only_backups ? "directory" : "archive",
                               files->backups[0].summary.applied_index,
-                              time_text_milliseconds(backup_moment_ms(&files->backups[0].summary), when));
+                              time_text_milliseconds(restore->has_only_backups
+                                                         ? files->backups[0].asked_ms
+                                                         : backup_moment_ms(&files->backups[0].summary),
+                                                     when));
 }
 
 /* The time of the last write in the log files from `begin` to before `end`. UINT64_MAX: a file cannot be
@@ -105,6 +108,12 @@ static enum storage_status check_reach(const struct archive_restore *restore, st
         return STORAGE_OK;
     }
     const char *time = time_ms == UINT64_MAX ? "a damaged file" : time_text_milliseconds(time_ms, when);
+    if (next == 0 && note->until_ms != UINT64_MAX && !note->is_salvaged) {
+        return storage_fail(error, STORAGE_INCOMPATIBLE,
+                            "the download ends earlier: its last write is in entry %" PRIu64
+                            " (%s). For a later moment, download again",
+                            last, time);
+    }
     if (next == 0) {
         return storage_fail(error, STORAGE_INCOMPATIBLE,
                             "the archive ends earlier: its last write is in entry %" PRIu64

@@ -1,5 +1,6 @@
 """A store that fails, is locked, or gives too little. A download then has the right data, or names the cause."""
 
+import glob
 import os
 import subprocess
 import time
@@ -7,11 +8,11 @@ import time
 import pytest
 
 from archive_damage import flip
-from archives import Archive, files, position, restore, write
+from archives import Archive, files, position, restore, restore_in_place, write
 from false_clock import Clock
-from kvcli import SERVER_ERROR
-from kvd_cluster import Cluster, runs_under_sanitizer
-from nightly import Nightly, wrap_rclone
+from kvcli import INTERRUPTED, SERVER_ERROR, Started
+from kvd_cluster import Cluster, runs_under_sanitizer, wait_until
+from nightly import Nightly, folder_of, wrap_rclone
 from object_store import BUCKET, FIXTURES, download, restored, wait_for_upload
 
 globals().update(FIXTURES)
@@ -51,6 +52,7 @@ def test_a_restore_stops_at_the_moment_of_its_download(store, cluster, tmp_path)
     assert "are missing" in restore(tmp_path / "all", tmp_path / "none").stderr
     with Archive(cluster.nodes, tmp_path / "before") as archive:  # a download can go on as an archive
         last = write(cluster, "SET", "k", "later")
+        archive.wait_for_entry(last[0])
         archive.stop()
     assert "has got more files since" in restore(tmp_path / "before", tmp_path / "continued").stderr
     os.remove(tmp_path / "before/download-note")
@@ -189,5 +191,85 @@ def test_writes_of_a_clock_that_is_behind_are_not_taken_for_early_ones(store, tm
         time.sleep(1)
         write(cluster, "FLUSHALL")
         archive.stop()
-    download(tmp_path / "saved", "--until", moment)
-    assert "the cluster's clock" in restore(tmp_path / "saved", tmp_path / "data").stderr
+    assert "ends earlier" in download(tmp_path / "saved", "--until", moment, code=SERVER_ERROR)
+    assert "the cluster's clock" in restore(tmp_path / "archive", tmp_path / "data", "--until", moment).stderr
+
+
+@pytest.mark.skipif(runs_under_sanitizer(), reason="libfaketime and sanitizers both want to be loaded first")
+def test_an_archive_whose_clock_is_ahead_does_not_vouch_for_later_writes(store, cluster, tmp_path, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setenv("LD_PRELOAD", glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0])
+        patch.setenv("FAKETIME", "+50")
+        patch.setenv("FAKETIME_DONT_FAKE_MONOTONIC", "1")
+        archive = Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET)
+    with archive:
+        wait_for_upload(cluster.nodes, time.time() + 2)
+        archive.stop()
+    write(cluster, "SET", "k", "not archived")
+    assert "ends earlier" in download(tmp_path / "saved", "--until", now(), code=SERVER_ERROR)
+
+
+def test_a_moment_before_the_first_backup_and_after_the_last_write(store, cluster, tmp_path):
+    wanted, moment = write(cluster, "SET", "k", "v"), now()
+    time.sleep(0.05)
+    with Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET) as archive:
+        archive.wait_for_backups()
+        write(cluster, "FLUSHALL")
+        archive.stop()
+    assert restored(tmp_path, "--until", moment) == position(restore(tmp_path / "archive", tmp_path / "local", "--until", moment)) == wanted
+
+
+def test_a_restored_cluster_does_not_answer_for_the_time_before_it(store, tmp_path):
+    directory = tmp_path / "archive"
+    with Cluster(1) as cluster:
+        with Archive(cluster.nodes, directory, "--bucket", BUCKET) as archive:
+            write(cluster, "SET", "k", "good")
+            archive.wait_for_backups()
+            write(cluster, "SET", "k", "later")
+            wait_for_upload(cluster.nodes, time.time())
+            time.sleep(1.5)
+            idle = now()
+            time.sleep(1.5)
+        restore_in_place(cluster, files(directory, "backup")[0])
+        with Archive(cluster.nodes, directory, "--bucket", BUCKET) as archive:
+            wait_for_upload(cluster.nodes, time.time())
+            archive.stop()
+    assert "has 2 folders" in download(tmp_path / "saved", "--until", idle, code=SERVER_ERROR)
+    download(tmp_path / "named", "--until", idle, bucket=folder_of(directory))
+    for source in directory, tmp_path / "named":
+        assert "begins later" in restore(source, tmp_path / "data", "--until", idle).stderr
+
+
+def test_a_folder_without_a_backup_is_never_chosen(store, cluster, nightly, tmp_path):
+    nightly.night("first")
+    other = Nightly(cluster, tmp_path / "other")
+    other.make("second")
+    store.refuses = lambda request: "/backup-" in request.key
+    other.upload(code=SERVER_ERROR)
+    assert "has 2 folders" in download(tmp_path / "saved", "--until", now(), code=SERVER_ERROR)
+
+
+def test_a_download_goes_on_after_the_archive_has_made_another_backup(store, cluster, tmp_path):
+    with Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET) as archive:
+        archive.wait_for_backups()
+        write(cluster, "SET", "k", "v")
+        archive.stop()
+    store.refuses = lambda request: request.method == "GET" and "/backup-" in request.key
+    download(tmp_path / "saved", code=SERVER_ERROR)
+    store.refuses = lambda request: False
+    with Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET, "--backup-every", "1s") as archive:
+        archive.wait_for_backups(2)
+    with Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET) as archive:
+        last = write(cluster, "SET", "k", "later")
+        archive.wait_for(lambda: len(store.keys("backup-")) >= 2, "the second backup")
+        archive.stop()
+    assert restored(tmp_path) == last
+
+
+def test_an_upload_that_is_stopped_cleans_up(store, nightly, tmp_path, monkeypatch):
+    nightly.make("first")
+    wrap_rclone(tmp_path, monkeypatch, 'case $* in *" copy "*) exec sleep 60 ;; esac')
+    with Started(nightly.cluster.nodes, "upload", nightly.directory, BUCKET) as upload:
+        wait_until(lambda: list(nightly.directory.glob("*.part/*.zst")), 60, "the compressed backup")
+        upload.process.terminate()
+        assert upload.end()[0] == INTERRUPTED and not list(nightly.directory.glob("*.part"))

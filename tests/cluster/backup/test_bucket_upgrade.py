@@ -37,8 +37,10 @@ def test_nightly_backups(store, old, tmp_path):
     with Cluster(1) as cluster:
         nightly, moments = Nightly(cluster, tmp_path / "backups"), {}
         for number, program in enumerate((old, kvcli.KVCLI, old, kvcli.KVCLI)):
-            for path in nightly.directory.glob("*.kvd"):
-                path.unlink()
+            if number:
+                (nightly.directory / "0.kvd").unlink(missing_ok=True)
+            if number > 1:
+                (nightly.directory / "1.kvd").unlink(missing_ok=True)
             digest = nightly.make(str(number))[1]
             moments["%.3f" % time.time()] = digest
             nightly.upload("--last", 14, program=program)
@@ -118,3 +120,17 @@ def test_a_clone_has_written_into_an_old_folder(store, old, tmp_path):
         clone.upload(program=old)
         original.upload()
         assert original.from_bucket(bucket=original.folder()) == own[1]
+
+
+def test_a_clone_that_still_runs_the_old_release_is_noticed(store, old, tmp_path):
+    with Cluster(1) as cluster:
+        original, clone = Nightly(cluster, tmp_path / "original"), Nightly(cluster, tmp_path / "clone")
+        original.make("shared")
+        original.upload(program=old)
+        copy_data(original.directory, clone.directory)
+        own = original.night("own")
+        clone.make("foreign")
+        clone.upload(program=old)
+        moment = "%.3f" % time.time()
+        original.night("later")
+        assert original.from_bucket("--until", moment, bucket=original.folder()) == own[1]

@@ -159,3 +159,27 @@ def test_the_script_sets_an_unreadable_backup_aside_and_never_keeps_none(tmp_pat
         assert installed.backups / "kvd-1Z.kvd.unreadable" in before
         installed.environment["KVD_BACKUPS_KEPT"] = "0"
         assert "must be a number from 1" in installed.run("make").stderr and installed.files() == before
+
+
+def test_an_upload_says_so_if_only_the_cluster_can_tell_the_newest(store, tmp_path):
+    with Cluster(1) as cluster:
+        nightly = Nightly(cluster, tmp_path / "backups")
+        take_snapshot(cluster, tmp_path / "nodes")
+        for _ in range(20):
+            write(cluster, "INCR", "n")
+        nightly.night("old")
+        put_back(cluster, tmp_path / "nodes")
+        new = nightly.make("new")
+        assert "name a node with -c" in nightly.upload(nodes=NOWHERE, code=SERVER_ERROR)
+        nightly.upload()
+        assert nightly.from_bucket() == new[1]
+
+
+def test_a_backup_that_is_kept_by_hand_does_not_keep_the_others(store, tmp_path):
+    with Cluster(1) as cluster:
+        nightly = Nightly(cluster, tmp_path / "backups")
+        by_hand, _ = nightly.night("by-hand"), nightly.night("nightly")
+        moment = pause()
+        os.remove(nightly.directory / "nightly.kvd")
+        nightly.night("next", "--last", 1)
+        assert len(store.keys("backup-")) == 2 and nightly.from_bucket("--until", moment) == by_hand[1]
