@@ -158,14 +158,18 @@ enum storage_status bucket_folder_read(struct bucket_work *work, struct bucket_f
 
 /* ---- files that are newer than the index --------------------------------------------------------- */
 
-enum storage_status bucket_folder_add_backup(struct bucket_work *work, struct bucket_folder *folder,
-                                             const struct bucket_file *file)
+/* The beginning of a backup says what it is. */
+static enum storage_status add_backup(struct bucket_work *work, struct bucket_folder *folder,
+                                      const struct bucket_file *file)
 {
     struct archive_backup backup = {.asked_ms = bucket_file_asked_ms(file->name)};
     progress_show(&work->progress, deadline_clock_ms(), "looking", "looking at %s, which no index names",
                   file->name);
-    if (bucket_files_peek(work, folder->path, file, &backup.summary) != STORAGE_OK &&
-        bucket_files_peek(work, folder->path, file, &backup.summary) != STORAGE_OK) {
+    enum storage_status status = STORAGE_FAILED;
+    for (unsigned tries = 0; status != STORAGE_OK && tries < READ_TRIES; tries++) {
+        status = bucket_files_peek(work, folder->path, file, &backup.summary);
+    }
+    if (status != STORAGE_OK) {
         const struct storage_error cause = work->error;
         return storage_fail(&work->error, STORAGE_UNREADABLE, "%s/%s is in no index, and cannot be read: %s",
                             folder->path, file->name, cause.text);
@@ -182,7 +186,7 @@ enum storage_status bucket_folder_complete_index(struct bucket_work *work, struc
     index->is_archive |= index->last_index != 0;
     for (uint32_t i = 0; i < folder->held.count && folder->held.items[i].first == 0; i++) {
         if (bucket_index_find(index, folder->held.items[i].name) == NULL &&
-            bucket_folder_add_backup(work, folder, &folder->held.items[i]) != STORAGE_OK) {
+            add_backup(work, folder, &folder->held.items[i]) != STORAGE_OK) {
             status = STORAGE_UNREADABLE;
         }
     }

@@ -31,9 +31,6 @@ enum storage_status bucket_folder_read(struct bucket_work *work,
 bool bucket_folder_has_index(const struct bucket_folder *folder);
 bool bucket_folder_holds(const struct bucket_folder *folder, const struct archive_backup *backup);
 
-/* Reads the beginning of a backup that the index does not name, and adds it there. */
-enum storage_status bucket_folder_add_backup(struct bucket_work *work, struct bucket_folder *folder,
-                                             const struct bucket_file *file) STORAGE_MUST_CHECK;
 /* Adds all files to the index that it does not name. It goes on after a failure, and returns the last. */
 enum storage_status bucket_folder_complete_index(struct bucket_work *work,
                                                  struct bucket_folder *folder) STORAGE_MUST_CHECK;

@@ -14,6 +14,8 @@ enum { LIST_MS_MIN = 60000, LIST_MS_PER_FILE = 50, LIST_MS_MAX = 3600000 };
 /* Each try reads and compresses the whole backup again. */
 enum { BACKUP_PAUSE_MS = 10000, BACKUP_PAUSE_MS_MAX = 3600000 };
 enum { REFUSED_REMOVAL_PAUSE_MS = 3600000, STREAMED_FILES_MAX = 20, CLOCK_SET_BACK_MS = 2000 };
+/* Old claims and indexes go in batches, so that a busy archive does not delete in each round. */
+enum { OLD_TURNS_BATCH = 30 };
 
 /* What a round sends. */
 struct round {
@@ -239,7 +241,9 @@ static void remove_old_files(struct bucket_upload *upload, const struct archive_
                      : status;
         upload->has_more |= status == STORAGE_OK;
     }
-    status = status == STORAGE_OK ? bucket_turns_remove_old(work, folder->path, &folder->turns) : status;
+    if (status == STORAGE_OK && (!upload->writer.is_archive || folder->turns.count >= OLD_TURNS_BATCH)) {
+        status = bucket_turns_remove_old(work, folder->path, &folder->turns);
+    }
     if (status != STORAGE_OK && !upload->has_warned_of_removal && bucket_work_go_on(work) == STORAGE_OK) {
         progress_say(&work->progress, "warning", "old files stay in the bucket: %s", work->error.text);
     }

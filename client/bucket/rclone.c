@@ -196,7 +196,7 @@ enum storage_status rclone_run(struct bucket_work *work, const struct rclone_cal
     const char *words[WORDS_MAX] = {NULL};
     struct rclone_call fed = *call;
     struct rclone_config config;
-    int ends[2];
+    int ends[2] = {-1, -1};
     const int output = memfd_create("output", MFD_CLOEXEC), errors = memfd_create("errors", MFD_CLOEXEC);
     enum storage_status status =
         output < 0 || errors < 0 || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0

@@ -179,7 +179,7 @@ void upload_backups(struct move *move, struct wire *kvd)
                         "earlier writes. If the cluster was put back, upload again, and name a node with -c",
                         doubtful);
     }
-    tell_cluster(move, kvd, archive_directory_newest(&ranks.files), status == STORAGE_OK);
+    tell_cluster(move, kvd, &ranks.files.backups[ranks.files.backups_count - 1], status == STORAGE_OK);
     require(move, &work, status);
     move_end(move, EXIT_CODE_OK, "Backups in %s: %u. The newest is of %s.", folder->path,
              folder->index.files.backups_count,

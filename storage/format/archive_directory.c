@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "download_note.h"
+#include "minimum.h"
 #include "storage_error.h"
 #include "storage_file.h"
 
@@ -224,17 +225,28 @@ uint64_t archive_directory_follow(const struct archive_directory *archive, uint6
     return index;
 }
 
-/* Ages count from the newest backup, and not from now: an archive that has stood still keeps what it has. The
- * clocks of its machine and of the nodes must agree on it, so a single wrong one removes nothing. The newest
- * backup that is too old stays, because the moments after it need it. */
+/* Ages count from the newest backup, and not from now: an archive that has stood still keeps what it has. But
+ * after a sudden leap they count from the one before, because one machine may supply both clocks. */
+static const struct archive_backup *find_present(const struct archive_directory *archive, uint64_t keep_ms)
+{
+    const struct archive_backup *newest = archive_directory_newest(archive);
+    if (archive->backups_count < 3 || newest->asked_ms <= newest[-1].asked_ms + keep_ms) {
+        return newest;
+    }
+    const uint64_t usual_ms = newest[-1].asked_ms - min_u64(newest[-2].asked_ms, newest[-1].asked_ms);
+    return newest->asked_ms - newest[-1].asked_ms > 2 * usual_ms ? &newest[-1] : newest;
+}
+
+/* The clocks of the archive's machine and of the nodes must agree on an age, so a single wrong one removes
+ * nothing. The newest backup that is too old stays, because the moments after it need it. */
 uint32_t archive_directory_count_too_old(const struct archive_directory *archive, uint64_t keep_ms)
 {
+    const struct archive_backup *present = find_present(archive, keep_ms);
     uint32_t count = 0;
     for (uint32_t i = 1; i < archive->backups_count; i++) {
-        const struct archive_backup *backup = &archive->backups[i],
-                                    *newest = &archive->backups[archive->backups_count - 1];
-        if (backup->asked_ms + keep_ms <= newest->asked_ms &&
-            backup->summary.head.created_ms + keep_ms <= newest->summary.head.created_ms) {
+        const struct archive_backup *backup = &archive->backups[i];
+        if (backup->asked_ms + keep_ms <= present->asked_ms &&
+            backup->summary.head.created_ms + keep_ms <= present->summary.head.created_ms) {
             count = i;
         }
     }

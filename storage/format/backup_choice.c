@@ -105,7 +105,7 @@ enum storage_status backup_choice_make_alone(const struct archive_directory *fil
                             "%s cannot be read, and may be the backup that you want. Move it away",
                             files->left_out_path);
     }
-    if (rival != NULL && count == files->backups_count) {
+    if (rival != NULL && count > 0 && count == files->backups_count) {
         const uint64_t *one = rival->summary.head.cluster_id, *other = (*chosen)->summary.head.cluster_id;
         return storage_fail(
             error, STORAGE_INCOMPATIBLE,

@@ -273,12 +273,25 @@ static void test_a_backup_is_too_old_only_if_both_clocks_say_so(void **state)
     (void)state;
     assert_int_equal(archive_directory_count_too_old(&files, 100), 1);
     assert_int_equal(archive_directory_count_too_old(&files, 101), 0); /* moment 199 needs the first */
-    backups[2].asked_ms = 9000;
+    backups[2].asked_ms = 400;
     assert_int_equal(archive_directory_count_too_old(&files, 101), 0);
-    backups[2].summary.head.created_ms = 9000;
+    backups[2].summary.head.created_ms = 400;
     assert_int_equal(archive_directory_count_too_old(&files, 101), 1);
     backups[2].asked_ms = 300;
     assert_int_equal(archive_directory_count_too_old(&files, 101), 0);
+}
+
+static void test_one_leap_of_both_clocks_makes_no_backup_too_old(void **state)
+{
+    struct archive_backup backups[] = {backup_at(1, 100), backup_at(2, 200), backup_at(3, 9000),
+                                       backup_at(4, 9100)};
+    struct archive_directory files = {.backups = backups, .backups_count = 3};
+    (void)state;
+    assert_int_equal(archive_directory_count_too_old(&files, 500), 0);
+    files.backups_count = 4;
+    assert_int_equal(archive_directory_count_too_old(&files, 500), 1);
+    backups[3] = backup_at(4, 400); /* the clocks were put right */
+    assert_int_equal(archive_directory_count_too_old(&files, 500), 0);
 }
 
 static void test_a_backup_is_later_than_a_moment_only_if_both_clocks_say_so(void **state)
@@ -348,6 +361,7 @@ int main(void)
         testing_in_directory(test_loose_backups_are_listed_by_position_and_two_clusters_are_noticed),
         testing_in_directory(test_the_check_of_a_backup_finds_a_missing_end_and_can_be_cancelled),
         cmocka_unit_test(test_a_backup_is_too_old_only_if_both_clocks_say_so),
+        cmocka_unit_test(test_one_leap_of_both_clocks_makes_no_backup_too_old),
         cmocka_unit_test(test_a_backup_is_later_than_a_moment_only_if_both_clocks_say_so),
         testing_in_directory(test_archives_that_are_set_aside_in_one_second_stay_apart),
         testing_in_directory(test_what_a_killed_writer_has_left_is_refused_until_it_is_cleaned),
