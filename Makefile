@@ -44,6 +44,9 @@
 #                   migrations from six versions of Redis and Valkey, also with random commands; VERSIONS=valkey-9.1
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
 #   make bucket     backups in an S3 server that is down, slow or damaged; 25 minutes; needs Go 1.26
+#   make restore-model
+#                   random histories of backups, wrong clocks, clones and a failing store: they must find three planted
+#                   faults, and then none with new seeds for MINUTES (30); as root
 #   make redis-suite REDIS_TREE=...
 #                   Redis' own tests, in a checkout of Redis 7.0.15, against tests/redis-suite/results.md; UNITS="expire keyspace"
 #   make newer-redis
@@ -539,8 +542,8 @@ pictures:
 # What CI leaves out: tests/long_runs.py.
 report demo queues stream-suites module-suites proofs disk-faults troubles large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
-.PHONY: bucket figures test-docker
-bucket figures test-docker:
+.PHONY: bucket figures restore-model test-docker
+bucket figures restore-model test-docker:
 	@BUILD=$(B) tests/run $@
 applications:
 	@BUILD=$(B) tests/run applications-all

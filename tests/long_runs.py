@@ -4,9 +4,11 @@ The Makefile's head names their variables, which arrive in the environment. A st
 """
 
 import os
+import re
 import shlex
 import shutil
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -14,6 +16,7 @@ from pathlib import Path
 TREE = Path(__file__).resolve().parent.parent
 BUILD = TREE / os.environ.get("BUILD", "build")
 GO = os.environ.get("GO") or shutil.which("go", path="/usr/local/go/bin") or "go"
+PYTEST = ("/usr/bin/python3", "-B", "-m", "pytest", "-p", "no:cacheprovider", "--tb=short")
 PROGRAMS = TREE / "tests" / "applications" / "programs"
 QUEUE_TESTS = [f"tests/applications/test_{name}.py" for name in ("lost_replies", "consumer_groups", "queues", "asynq_suite")]
 STREAM_SUITES, MODULE_SUITES = (f"tests/applications/test_{name}_suites.py" for name in ("stream", "module"))
@@ -21,6 +24,7 @@ OWN_NETWORK = ("unshare", "--net", "--map-root-user", "sh", "-c", 'ip link set l
 DISK_FAULTS = [f"tests/proofs/test_{name}.py" for name in ("disk_faults", "failing_calls", "full_btrfs")]
 TROUBLES = "tests/proofs/test_troubles.py"
 LARGE, MIGRATION, RANDOM_MOVES = (f"tests/proofs/test_{name}.py" for name in ("large_things", "migration", "random_moves"))
+RESTORE_MODEL = [f"tests/cluster/backup/test_restore_model_{name}.py" for name in ("manual", "script", "archive", "mixed")]
 CHART_TOOLS = os.environ.get("CHART_TOOLS", str(TREE / "build" / "chart-tools"))
 VERSIONS = "redis-6.0 redis-7.0 redis-8.0 redis-8.6 valkey-8.1 valkey-9.1"
 
@@ -36,8 +40,7 @@ def prepare(packages: str, *targets: str) -> None:
 
 
 def pytest(*words: str, inside: tuple[str, ...] = (), **variables: str) -> None:
-    step(*inside, "/usr/bin/python3", "-B", "-m", "pytest", "-p", "no:cacheprovider", "--tb=short", *words,
-         *shlex.split(os.environ.get("PYTEST", "")), folder=TREE, **variables)
+    step(*inside, *PYTEST, *words, *shlex.split(os.environ.get("PYTEST", "")), folder=TREE, **variables)
 
 
 def server(version: str) -> str:
@@ -201,6 +204,35 @@ def bucket() -> None:
     pytest("-vs", "tests/bucket", KVD_TEST_GOFAKES3=f"{BUILD}/bucket/gofakes3")
 
 
+def find_planted_restore_faults() -> None:
+    """Each patch goes into a copy of the tree. The seeds of CI must fail there, and for a broken rule."""
+    with tempfile.TemporaryDirectory() as directory:
+        copy = Path(directory)
+        step("cp", "-a", "Makefile", "client", "deploy", "raft", "server", "storage", "tests", copy)
+        for patch in sorted(TREE.glob("tests/cluster/backup/planted/*.patch")):
+            step("git", "apply", patch, folder=copy)
+            step("make", "-s", "-j2", "programs", "V=release", "say=", "OPTIMISE_release=-O0", "LTO=", "DEBUG=", folder=copy)
+            result = subprocess.run([*PYTEST, "-qx", "--show-capture=no", *RESTORE_MODEL], cwd=copy, capture_output=True, text=True, check=False,
+                                    env={**os.environ, "KVD_BINARY": f"{copy}/build/kvd", "KVD_TEST_SEED": ""})
+            fault = re.search(r"^E +restore_checks\.Fault: (.*)", result.stdout, re.MULTILINE)
+            print(f"{patch.stem}: {fault[1] if fault else 'NOT FOUND'}", flush=True)
+            if not fault:
+                print(result.stdout, result.stderr)
+                raise subprocess.CalledProcessError(1, result.args)
+            step("git", "apply", "--reverse", patch, folder=copy)
+
+
+def restore_model() -> None:
+    """random histories of backups and mishaps: they must find three planted faults, and then none with new seeds"""
+    prepare("test", "programs")
+    os.environ["KVD_BINARY"] = f"{BUILD}/kvd"
+    pytest("-q", *RESTORE_MODEL)
+    find_planted_restore_faults()
+    end = time.monotonic() + 60 * float(os.environ.get("MINUTES", "30"))
+    while time.monotonic() < end:
+        pytest("-q", *RESTORE_MODEL, KVD_TEST_SEED="new")
+
+
 def package() -> None:
     """the Debian package, in fresh systems of Debian 12 and 13"""
     prepare("test-package")
@@ -233,7 +265,7 @@ def kubernetes() -> None:
 LONG_RUNS: dict[str, Callable[[], None]] = {
     "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
     "disk-faults": disk_faults, "troubles": troubles, "upgrades": upgrades, "migration": migration, "report": report, "demo": demo,
-    "module-suites": module_suites,
+    "module-suites": module_suites, "restore-model": restore_model,
     "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis, "bucket": bucket, "figures": figures,
     "monitoring": monitoring, "test-package": package, "test-docker": docker, "test-chart": chart, "test-kubernetes": kubernetes}
 
