@@ -113,7 +113,7 @@ static enum storage_status plan_moment(struct run *run)
     if (!index->is_archive) {
         return STORAGE_OK;
     }
-    const uint64_t later = archive_directory_find_later(&index->files, backup, run->order->until_ms);
+    const uint64_t later = backup_choice_find_later(&index->files, backup, run->order->until_ms);
     run->needed_index =
         later != UINT64_MAX
             ? later

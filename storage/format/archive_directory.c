@@ -253,17 +253,6 @@ uint32_t archive_directory_count_too_old(const struct archive_directory *archive
     return count;
 }
 
-uint64_t archive_directory_find_later(const struct archive_directory *archive,
-                                      const struct archive_backup *backup, uint64_t until_ms)
-{
-    while (++backup < archive->backups + archive->backups_count) {
-        if (backup->asked_ms > until_ms && backup_moment_ms(&backup->summary) > until_ms) {
-            return backup->summary.applied_index;
-        }
-    }
-    return UINT64_MAX;
-}
-
 const struct archive_backup *archive_directory_find_stranger(const struct archive_directory *archive,
                                                              const uint64_t cluster_id[2])
 {

@@ -80,10 +80,6 @@ uint64_t archive_directory_follow(const struct archive_directory *archive, uint6
 
 /* How many of the oldest backups no restore within `keep_ms` needs. */
 uint32_t archive_directory_count_too_old(const struct archive_directory *archive, uint64_t keep_ms);
-/* The position of the first backup after this one that is later than `until_ms`, by the clocks of both the
- * nodes and the archive's machine. UINT64_MAX: there is none. */
-uint64_t archive_directory_find_later(const struct archive_directory *archive,
-                                      const struct archive_backup *backup, uint64_t until_ms);
 
 /* A backup of another cluster than this one. NULL: there is none. */
 const struct archive_backup *archive_directory_find_stranger(const struct archive_directory *archive,

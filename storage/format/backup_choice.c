@@ -149,3 +149,15 @@ enum storage_status backup_choice_make_in_archive(const struct archive_directory
                ? status
                : refuse_future(&files->backups[0], last_write_ms, error);
 }
+
+uint64_t backup_choice_find_later(const struct archive_directory *files, const struct archive_backup *backup,
+                                  uint64_t until_ms)
+{
+    while (++backup < files->backups + files->backups_count) {
+        if (backup->asked_ms > until_ms && last_write_ms(backup) > until_ms &&
+            !backup_time_is_in_future(last_write_ms(backup))) {
+            return backup->summary.applied_index;
+        }
+    }
+    return UINT64_MAX;
+}

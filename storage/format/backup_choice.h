@@ -26,4 +26,9 @@ enum storage_status backup_choice_make_in_archive(const struct archive_directory
                                                   uint64_t before_index, const struct archive_backup **chosen,
                                                   struct storage_error *error) STORAGE_MUST_CHECK;
 
+/* The position of the first backup after this one that is later than `until_ms`, by the clocks of both the
+ * nodes and the archive's machine. A date in the future proves nothing. UINT64_MAX: there is none. */
+uint64_t backup_choice_find_later(const struct archive_directory *files, const struct archive_backup *backup,
+                                  uint64_t until_ms);
+
 #endif

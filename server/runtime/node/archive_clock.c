@@ -130,7 +130,7 @@ enum storage_status archive_clock_check(const struct archive_directory *files,
                                         struct storage_error *error)
 {
     const uint64_t first = backup->summary.applied_index + 1,
-                   end = archive_directory_find_later(files, backup, until_ms);
+                   end = backup_choice_find_later(files, backup, until_ms);
     struct clock_walk walk = {.until_ms = until_ms, .latest_ms = backup->summary.log_time_ms};
     time_t shown = time(NULL);
     for (uint32_t at = 0; at < files->logs_count && files->logs[at].first <= end; at++) {

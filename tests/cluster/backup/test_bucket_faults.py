@@ -8,7 +8,7 @@ import time
 import pytest
 
 from archive_damage import flip
-from archives import Archive, files, position, restore, restore_in_place, write
+from archives import Archive, files, position, restore, restore_in_place, state, write
 from false_clock import Clock
 from kvcli import INTERRUPTED, SERVER_ERROR, Started
 from kvd_cluster import Cluster, runs_under_sanitizer, wait_until
@@ -207,6 +207,33 @@ def test_an_archive_whose_clock_is_ahead_does_not_vouch_for_later_writes(store, 
         archive.stop()
     write(cluster, "SET", "k", "not archived")
     assert "ends earlier" in download(tmp_path / "saved", "--until", now(), code=SERVER_ERROR)
+
+
+@pytest.mark.skipif(runs_under_sanitizer(), reason="libfaketime and sanitizers both want to be loaded first")
+def test_a_backup_that_is_dated_in_the_future_does_not_hide_the_writes_after_it(store, tmp_path, monkeypatch):
+    clock, directory = Clock(0), tmp_path / "archive"
+    with Cluster(1, configure=clock.configure) as cluster:
+        with Archive(cluster.nodes, directory, "--bucket", BUCKET) as archive:
+            archive.wait_for_backups()
+            archive.wait_for_entry(write(cluster, "SET", "k", "old")[0])
+            archive.stop()
+        clock.set(2 * 86400)
+        wait_until(lambda: "clock-set" in cluster.nodes[0].last_log(), 10, "the node to follow its clock")
+        with monkeypatch.context() as patch:
+            patch.setenv("LD_PRELOAD", glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0])
+            patch.setenv("FAKETIME", "+2d")
+            patch.setenv("FAKETIME_DONT_FAKE_MONOTONIC", "1")
+            archive = Archive(cluster.nodes, directory, "--bucket", BUCKET)
+        with archive:
+            archive.wait_for_backups(2)
+            archive.wait_for_entry(state(cluster.nodes[0])[0])
+            time.sleep(1.3)  # for the entry with which the leader follows its clock
+            archive.wait_for_entry(write(cluster, "SET", "k", "wanted")[0])
+            archive.stop()
+    moment = now()
+    download(tmp_path / "saved", "--until", moment)
+    for source in directory, tmp_path / "saved":
+        assert "a clock was wrong" in restore(source, tmp_path / "data", "--until", moment).stderr
 
 
 def test_a_moment_before_the_first_backup_and_after_the_last_write(store, cluster, tmp_path):

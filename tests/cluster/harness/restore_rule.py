@@ -121,9 +121,12 @@ class Place:
 
 
 def taken_for_earlier(writes: list[Write], moment: float) -> set[Write]:
-    """A write after the moment whose clock was behind, if no earlier date gives that away. Nobody can know better."""
+    """A write after the moment whose clock was behind, if no earlier date gives that away. Nobody can know better.
+
+    A date that is still in the future is wrong itself, and says nothing about others."""
     return {write for i, write in enumerate(writes) if write.date <= moment < write.time
-            and all(earlier.date <= write.date for earlier in writes[:i]) and all(later.date > moment for later in writes[i + 1:])}
+            and all(earlier.date <= write.date or earlier.date > earlier.time for earlier in writes[:i])
+            and all(later.date > moment for later in writes[i + 1:])}
 
 
 def of_backups(place: Place, moment: float | None) -> Outcomes:
@@ -156,7 +159,8 @@ def of_archive(place: Place, moment: float | None, past: Past) -> Outcomes:
     right.allow(TOO_EARLY, not made)
     right.allow(TOO_LATE, writes[-1].time <= moment and (is_skewed or moment > place.known_until))
     right.allow(TOO_LATE, writes[-1].date <= moment and is_skewed)  # by the date that a slow clock gave its end
-    right.allow(GAP, any(place.has_gap_after(backup) and place.reach(backup).time <= moment for backup in made[-1:] or backups[:1]))
+    starts = backups if is_skewed else made[-1:] or backups[:1]  # a wrong date makes it begin with an earlier backup
+    right.allow(GAP, any(place.has_gap_after(backup) and place.reach(backup).time <= moment for backup in starts))
     return right
 
 

@@ -1,5 +1,6 @@
 /* test_storage_archive.c: the log files and backups of an archive, and their names. */
 #include "archive_log.h"
+#include "backup_choice.h"
 #include "backup_testing.h"
 
 #include <sys/stat.h>
@@ -299,12 +300,12 @@ static void test_a_backup_is_later_than_a_moment_only_if_both_clocks_say_so(void
     struct archive_backup backups[] = {backup_at(1, 100), backup_at(2, 200), backup_at(3, 300)};
     const struct archive_directory files = {.backups = backups, .backups_count = 3};
     (void)state;
-    assert_int_equal(archive_directory_find_later(&files, backups, 199), 2);
-    assert_int_equal(archive_directory_find_later(&files, backups, 200), 3);
+    assert_int_equal(backup_choice_find_later(&files, backups, 199), 2);
+    assert_int_equal(backup_choice_find_later(&files, backups, 200), 3);
     backups[1].summary.log_time_ms = 150;
-    assert_int_equal(archive_directory_find_later(&files, backups, 199), 3);
+    assert_int_equal(backup_choice_find_later(&files, backups, 199), 3);
     backups[2].asked_ms = 150;
-    assert_int_equal(archive_directory_find_later(&files, backups, 199), UINT64_MAX);
+    assert_int_equal(backup_choice_find_later(&files, backups, 199), UINT64_MAX);
 }
 
 static void test_archives_that_are_set_aside_in_one_second_stay_apart(void **state)
