@@ -43,7 +43,7 @@
 #   make move-versions
 #                   migrations from six versions of Redis and Valkey, also with random commands; VERSIONS=valkey-9.1
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
-#   make bucket     backups in an S3 server that is down, slow or damaged; 25 minutes; needs Go 1.26
+#   make bucket     backups in an S3 server that is down, slow or damaged; 35 minutes; needs Go 1.26
 #   make restore-model
 #                   random histories of backups, wrong clocks, clones and a failing store: they must find three planted
 #                   faults, and then none with new seeds for MINUTES (30); as root
