@@ -140,7 +140,8 @@ enum storage_status backup_choice_make_in_archive(const struct archive_directory
             if (!is_reached) {
                 break;
             }
-        } else if (!is_reached || backup->asked_ms <= until_ms || last_write_ms(&backup[-1]) > until_ms) {
+        } else if (!is_reached || max_u64(backup->asked_ms, made_ms(backup)) <= until_ms ||
+                   last_write_ms(&backup[-1]) > until_ms) {
             *chosen = backup;
             return STORAGE_OK;
         }

@@ -9,6 +9,7 @@ A `time` is the real one. A `date` is what a clock has said, which may be a year
 import dataclasses
 import math
 from collections.abc import Iterator
+from typing import TypeVar
 
 YEAR = 365 * 86400
 
@@ -120,8 +121,11 @@ class Place:
                                            for name, file in sorted(self.files.items()))])
 
 
-def taken_for_earlier(writes: list[Write], moment: float) -> set[Write]:
-    """A write after the moment whose clock was behind, if no earlier date gives that away. Nobody can know better.
+Dated = TypeVar("Dated", Write, File)
+
+
+def taken_for_earlier(writes: list[Dated], moment: float) -> set[Dated]:
+    """A write or backup after the moment whose clock was behind, if no earlier date gives that away. Nobody can know better.
 
     A date that is still in the future is wrong itself, and says nothing about others."""
     return {write for i, write in enumerate(writes) if write.date <= moment < write.time
@@ -137,7 +141,8 @@ def of_backups(place: Place, moment: float | None) -> Outcomes:
         return right
     made = [backup.writes[0] for backup in backups if backup.time <= moment]
     written = [write for write in place.writes() if write.time <= moment]  # its backup may be later, and yet has that very moment
-    right.writes = {*made[-1:], *written[-1:], *taken_for_earlier(place.writes(), moment)}
+    right.writes = {*made[-1:], *written[-1:], *taken_for_earlier(place.writes(), moment),
+                    *(backup.writes[0] for backup in taken_for_earlier(backups, moment))}
     right.allow(TOO_EARLY, not made)
     right.allow(CLOCK, any(backup.date != backup.time or backup.writes[0].date != backup.writes[0].time for backup in backups))
     return right

@@ -75,6 +75,23 @@ static void test_a_date_in_the_future_is_wrong_and_casts_no_doubt_on_others(void
     archive_directory_deinit(&files);
 }
 
+/* A download has only the chosen backup, and a restore refuses one that was made after its moment. */
+static void test_an_idle_archive_begins_with_a_backup_that_was_made_before_the_moment(void **state)
+{
+    struct archive_directory files = {0};
+    struct archive_backup late = backup_of(7, 10, 100);
+    const struct archive_backup *chosen = NULL;
+    struct storage_error error;
+    (void)state;
+    late.asked_ms = 200000;
+    late.summary.head.created_ms = 200300;
+    add(&files, 7, 10, 100);
+    archive_directory_add_backup(&files, &late);
+    assert_int_equal(backup_choice_make_in_archive(&files, 200100, UINT64_MAX, &chosen, &error), STORAGE_OK);
+    assert_ptr_equal(chosen, &files.backups[0]);
+    archive_directory_deinit(&files);
+}
+
 static void test_the_later_upload_wins_between_clusters_but_not_within_one(void **state)
 {
     struct backup_ranks ranks = {0};
@@ -115,6 +132,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_date_that_contradicts_the_order_decides_nothing),
         cmocka_unit_test(test_a_date_in_the_future_is_wrong_and_casts_no_doubt_on_others),
+        cmocka_unit_test(test_an_idle_archive_begins_with_a_backup_that_was_made_before_the_moment),
         cmocka_unit_test(test_the_later_upload_wins_between_clusters_but_not_within_one),
         cmocka_unit_test(test_only_a_cluster_that_is_behind_its_backup_counts_as_put_back),
     };
