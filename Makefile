@@ -10,7 +10,7 @@
 #   make test-all   the rest of what CI runs: sanitizers, linters, a browser, containers. Before a release: CHECK_ALL=1
 #   make test-package
 #                   the Debian package and the tarballs, in fresh systems of Debian 12 and 13; PYTEST="-k trixie" and the like are handed on
-#   make unit       unit tests only          make unit V=asan   under address/leak/UB sanitizers
+#   make unit       unit tests only; TEST=name: one test or program; V=asan: under address/leak/UB sanitizers
 #   make fuzz       the fuzzers, FUZZ_SECONDS (60) each
 #   make coverage   lines of raft/ and storage/ that the tests run
 #   make report     kvd, Valkey and etcd under faults, as root; half an hour. It writes docs/fault-report.md
@@ -312,7 +312,7 @@ $(B)/static/kvcli: $(B)/objects/client/main.o $(call libraries,$(SEES_client))
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(link) $(STATIC_LIBRARIES)/cjson/cJSON.c $(call static,$(CLIENT_LINK) -ltinfo)
-$(B)/static/test_lmdb_code: $(B)/objects/tests/unit/server/runtime/system/test_lmdb_code.o $(call libraries,server/runtime/system) $(LMDB_SCRIPT)
+$(B)/static/test_lmdb_code: $(B)/objects/tests/unit/server/runtime/system/test_lmdb_code.o $(B)/objects/tests/unit/unit_test.o $(call libraries,server/runtime/system) $(LMDB_SCRIPT)
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(link) -lcmocka $(call static,-llmdb -lxxhash)
@@ -560,8 +560,16 @@ redis-suite: programs
 $(B)/redis/redis-server:
 	@tests/get-server redis $(B)
 
+ifeq ($(origin TEST),command line)
+# TEST names a program, or a test. Only the programs that have it are built.
+HAVE_TEST := $(shell grep -lE '^[A-Z_]+\W$(TEST)\W' $(UNIT_MAINS))
+unit: $(addprefix $(B)/tests/,$(basename $(notdir $(or $(HAVE_TEST),$(filter %/$(TEST).c,$(UNIT_MAINS))))))
+	$(if $^,,$(error No unit test or program is named $(TEST)))
+	@for program in $^; do $$program $(if $(HAVE_TEST),$(TEST)) || exit; done
+else
 unit:
 	@tests/run $(if $(filter asan,$(V)),unit-asan,unit)
+endif
 
 CHART_TOOLS ?= $(CURDIR)/build/chart-tools
 HELM ?= $(firstword $(wildcard $(addsuffix /helm,$(subst :, ,$(PATH)))) $(CHART_TOOLS)/helm)

@@ -1,13 +1,9 @@
 /* test_latency_histogram.c: what the benchmark says of latencies is true within two hundredths. */
 #include "latency_histogram.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct latency_histogram histogram;
 
@@ -25,15 +21,15 @@ static int compare(const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
-static void nothing_has_no_quantile(void **state)
+#define CASE(name) TEST_WITH(name, empty, NULL)
+
+CASE(nothing_has_no_quantile)
 {
-    (void)state;
     assert_int_equal(latency_histogram_quantile_us(&histogram, 0.5), 0);
 }
 
-static void short_times_are_exact(void **state)
+CASE(short_times_are_exact)
 {
-    (void)state;
     for (uint64_t us = 1; us <= 100; us++) {
         latency_histogram_add(&histogram, us);
     }
@@ -43,9 +39,8 @@ static void short_times_are_exact(void **state)
     assert_int_equal(latency_histogram_quantile_us(&histogram, 1), 100);
 }
 
-static void quantiles_are_those_of_the_sorted_times_within_two_hundredths(void **state)
+CASE(quantiles_are_those_of_the_sorted_times_within_two_hundredths)
 {
-    (void)state;
     enum { COUNT = 20000 };
     static uint64_t times[COUNT];
     uint64_t x = 1;
@@ -64,9 +59,8 @@ static void quantiles_are_those_of_the_sorted_times_within_two_hundredths(void *
     assert_int_equal(latency_histogram_quantile_us(&histogram, 1), times[COUNT - 1]);
 }
 
-static void each_bucket_ends_where_its_longest_time_says(void **state)
+CASE(each_bucket_ends_where_its_longest_time_says)
 {
-    (void)state;
     for (uint32_t bucket = 0; bucket < LATENCY_BUCKETS; bucket++) {
         uint64_t us = latency_bucket_us(bucket);
         struct latency_histogram one = {0};
@@ -80,17 +74,15 @@ static void each_bucket_ends_where_its_longest_time_says(void **state)
     assert_int_equal(latency_bucket_us(LATENCY_BUCKETS - 1), LATENCY_US_MAX);
 }
 
-static void what_is_too_long_counts_as_the_longest(void **state)
+CASE(what_is_too_long_counts_as_the_longest)
 {
-    (void)state;
     latency_histogram_add(&histogram, UINT64_MAX);
     assert_int_equal(histogram.counts[LATENCY_BUCKETS - 1], 1);
     assert_int_equal(histogram.max_us, LATENCY_US_MAX);
 }
 
-static void two_together_are_as_one(void **state)
+CASE(two_together_are_as_one)
 {
-    (void)state;
     static struct latency_histogram other;
     memset(&other, 0, sizeof other);
     latency_histogram_add(&histogram, 10);
@@ -100,17 +92,4 @@ static void two_together_are_as_one(void **state)
     assert_int_equal(histogram.total, 3);
     assert_int_equal(histogram.max_us, 30);
     assert_int_equal(latency_histogram_quantile_us(&histogram, 0.5), 20);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(nothing_has_no_quantile, empty),
-        cmocka_unit_test_setup(short_times_are_exact, empty),
-        cmocka_unit_test_setup(quantiles_are_those_of_the_sorted_times_within_two_hundredths, empty),
-        cmocka_unit_test_setup(each_bucket_ends_where_its_longest_time_says, empty),
-        cmocka_unit_test_setup(what_is_too_long_counts_as_the_longest, empty),
-        cmocka_unit_test_setup(two_together_are_as_one, empty),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,10 @@
 /* test_load_client.c: requests as Redis wants them, and replies wherever the bytes are cut. */
 #include "load_client.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 struct seen {
     uint32_t count;
@@ -60,9 +56,10 @@ static void expect_sent(const char *expected)
     assert_memory_equal(sent, expected, (size_t)size);
 }
 
-static void requests_are_arrays_of_bulk_strings_with_the_keys_of_redis_benchmark(void **state)
+#define CASE(name) TEST_WITH(name, connect_pair, disconnect)
+
+CASE(requests_are_arrays_of_bulk_strings_with_the_keys_of_redis_benchmark)
 {
-    (void)state;
     load_client_set(&fixture.client, 1, 42, &fixture.value);
     expect_sent("*3\r\n$3\r\nSET\r\n$16\r\nkey:000000000042\r\n$3\r\nabc\r\n");
     load_client_get(&fixture.client, 2, UINT64_C(999999999999));
@@ -72,9 +69,8 @@ static void requests_are_arrays_of_bulk_strings_with_the_keys_of_redis_benchmark
                 "$16\r\nkey:000000000001\r\n$3\r\nabc\r\n");
 }
 
-static void room_is_what_may_be_unanswered(void **state)
+CASE(room_is_what_may_be_unanswered)
 {
-    (void)state;
     struct seen seen = {0};
     for (uint64_t i = 0; i < 4; i++) {
         assert_true(load_client_has_room(&fixture.client));
@@ -85,9 +81,8 @@ static void room_is_what_may_be_unanswered(void **state)
     assert_true(load_client_has_room(&fixture.client));
 }
 
-static void replies_are_counted_wherever_they_are_cut(void **state)
+CASE(replies_are_counted_wherever_they_are_cut)
 {
-    (void)state;
     /* The value holds what would be a reply of its own. */
     const char replies[] = "+OK\r\n$9\r\n+OK\r\n$-1\r\r\n$-1\r\n$0\r\n\r\n";
     const size_t size = sizeof replies - 1;
@@ -112,9 +107,8 @@ static void replies_are_counted_wherever_they_are_cut(void **state)
     }
 }
 
-static void several_commands_are_one_request_with_its_key(void **state)
+CASE(several_commands_are_one_request_with_its_key)
 {
-    (void)state;
     const char replies[] = "+OK\r\n+QUEUED\r\n*2\r\n*1\r\n$3\r\n+OK\r\n:7\r\n+OK\r\n";
     const size_t last = sizeof replies - 1 - 5;
     struct byte_buffer commands = {0};
@@ -135,9 +129,8 @@ static void several_commands_are_one_request_with_its_key(void **state)
     assert_int_equal(seen.due_ns[1], 6);
 }
 
-static void an_integer_below_what_is_wanted_is_refused(void **state)
+CASE(an_integer_below_what_is_wanted_is_refused)
 {
-    (void)state;
     static const struct {
         const char *reply;
         bool is_good;
@@ -173,51 +166,29 @@ static void refuse(enum load_kind kind, const char *reply)
     assert_int_equal(seen.count, 0);
 }
 
-static void an_error_is_told_and_counts_as_no_reply(void **state)
+CASE(an_error_is_told_and_counts_as_no_reply)
 {
-    (void)state;
     refuse(LOAD_WRITE, "-MOVED 7 127.0.0.1:7001\r\n");
     assert_string_equal(fixture.client.line, "-MOVED 7 127.0.0.1:7001");
 }
 
-static void a_reply_of_the_wrong_kind_is_refused(void **state)
+CASE(a_reply_of_the_wrong_kind_is_refused)
 {
-    (void)state;
     refuse(LOAD_READ, "+OK\r\n");
     refuse(LOAD_WRITE, "$3\r\nabc\r\n");
     refuse(LOAD_WRITE, ":1\r\n");
 }
 
-static void a_reply_that_nobody_asked_for_is_refused(void **state)
+CASE(a_reply_that_nobody_asked_for_is_refused)
 {
-    (void)state;
     struct seen seen = {0};
     assert_false(load_client_receive(&fixture.client, "+OK\r\n", 5, on_reply, &seen));
 }
 
-static void a_line_without_end_is_refused(void **state)
+CASE(a_line_without_end_is_refused)
 {
-    (void)state;
     char line[2 * LOAD_LINE_BYTES];
     memset(line, '-', sizeof line);
     line[sizeof line - 1] = '\0';
     refuse(LOAD_READ, line);
-}
-
-#define CASE(function) cmocka_unit_test_setup_teardown(function, connect_pair, disconnect)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        CASE(requests_are_arrays_of_bulk_strings_with_the_keys_of_redis_benchmark),
-        CASE(room_is_what_may_be_unanswered),
-        CASE(replies_are_counted_wherever_they_are_cut),
-        CASE(several_commands_are_one_request_with_its_key),
-        CASE(an_integer_below_what_is_wanted_is_refused),
-        CASE(an_error_is_told_and_counts_as_no_reply),
-        CASE(a_reply_of_the_wrong_kind_is_refused),
-        CASE(a_reply_that_nobody_asked_for_is_refused),
-        CASE(a_line_without_end_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

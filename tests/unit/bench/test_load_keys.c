@@ -1,13 +1,9 @@
 /* test_load_keys.c: the benchmark asks for keys as it says it does. */
 #include "load_keys.h"
+#include "unit_test.h"
 
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { KEYS = 1000, DRAWS = 400000 };
 static uint64_t counts[KEYS + 1];
@@ -26,18 +22,16 @@ static void draw(enum load_distribution distribution, double exponent)
     }
 }
 
-static void uniform_keys_are_asked_for_equally_often(void **state)
+TEST(uniform_keys_are_asked_for_equally_often)
 {
-    (void)state;
     draw(LOAD_UNIFORM, 0.99);
     for (int key = 0; key < KEYS; key++) {
         assert_true(fabs((double)counts[key] - DRAWS / KEYS) < 6 * sqrt(DRAWS / KEYS));
     }
 }
 
-static void sequential_keys_come_one_after_the_other(void **state)
+TEST(sequential_keys_come_one_after_the_other)
 {
-    (void)state;
     draw(LOAD_SEQUENTIAL, 0.99);
     for (int key = 0; key < KEYS; key++) {
         assert_int_equal(counts[key], DRAWS / KEYS);
@@ -45,9 +39,8 @@ static void sequential_keys_come_one_after_the_other(void **state)
 }
 
 /* Each rank's share is 1 / rank^exponent over the sum of all. */
-static void zipfian_ranks_come_as_often_as_the_law_says(void **state)
+TEST(zipfian_ranks_come_as_often_as_the_law_says)
 {
-    (void)state;
     const double exponents[] = {0.5, 0.99, 1.5};
     for (size_t e = 0; e < sizeof exponents / sizeof exponents[0]; e++) {
         struct load_keys keys;
@@ -71,9 +64,8 @@ static void zipfian_ranks_come_as_often_as_the_law_says(void **state)
     }
 }
 
-static void popular_keys_lie_scattered_and_each_rank_has_a_key_of_its_own(void **state)
+TEST(popular_keys_lie_scattered_and_each_rank_has_a_key_of_its_own)
 {
-    (void)state;
     int asked_for = 0;
     int popular_at_the_front = 0;
     draw(LOAD_ZIPFIAN, 0.5);
@@ -85,9 +77,8 @@ static void popular_keys_lie_scattered_and_each_rank_has_a_key_of_its_own(void *
     assert_true(popular_at_the_front < 10);
 }
 
-static void the_first_tenth_of_the_keys_is_hot(void **state)
+TEST(the_first_tenth_of_the_keys_is_hot)
 {
-    (void)state;
     draw(LOAD_HOT, 0.99);
     const double others = DRAWS / 10.0 / KEYS, hot = others + DRAWS * 0.9 / (KEYS / 10.0);
     for (int key = 0; key < KEYS; key++) {
@@ -96,9 +87,8 @@ static void the_first_tenth_of_the_keys_is_hot(void **state)
     }
 }
 
-static void one_key_is_a_space_too(void **state)
+TEST(one_key_is_a_space_too)
 {
-    (void)state;
     struct load_keys keys;
     struct load_random random;
     load_random_init(&random, 0);
@@ -106,17 +96,4 @@ static void one_key_is_a_space_too(void **state)
     assert_int_equal(load_keys_next(&keys, &random), 0);
     load_keys_init(&keys, LOAD_HOT, 1, 0.99);
     assert_int_equal(load_keys_next(&keys, &random), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(uniform_keys_are_asked_for_equally_often),
-        cmocka_unit_test(sequential_keys_come_one_after_the_other),
-        cmocka_unit_test(zipfian_ranks_come_as_often_as_the_law_says),
-        cmocka_unit_test(popular_keys_lie_scattered_and_each_rank_has_a_key_of_its_own),
-        cmocka_unit_test(the_first_tenth_of_the_keys_is_hot),
-        cmocka_unit_test(one_key_is_a_space_too),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

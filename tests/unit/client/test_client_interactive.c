@@ -4,17 +4,12 @@
 #include "client_testing.h"
 #include "interactive.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #include <locale.h>
 #include <sys/stat.h>
@@ -79,7 +74,9 @@ static void end(struct fixture *fixture)
     assert_int_equal(client_terminal_end(&fixture->terminal), EXIT_CODE_OK);
 }
 
-static void a_command_is_completed_hinted_and_executed(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(a_command_is_completed_hinted_and_executed)
 {
     struct fixture *fixture = *state;
     client_terminal_type(&fixture->terminal, "ge");
@@ -93,7 +90,7 @@ static void a_command_is_completed_hinted_and_executed(void **state)
     assert_int_equal(fake_server_count(fixture->server, "GET"), 1);
 }
 
-static void tab_lists_what_is_possible(void **state)
+CASE(tab_lists_what_is_possible)
 {
     struct fixture *fixture = *state;
     client_terminal_type(&fixture->terminal, "i\t");
@@ -104,7 +101,7 @@ static void tab_lists_what_is_possible(void **state)
     end(fixture);
 }
 
-static void control_c_cancels_the_line(void **state)
+CASE(control_c_cancels_the_line)
 {
     struct fixture *fixture = *state;
     client_terminal_type(&fixture->terminal, "incr n");
@@ -119,7 +116,7 @@ static void control_c_cancels_the_line(void **state)
     assert_int_equal(fake_server_count(fixture->server, "INCR"), 0);
 }
 
-static void control_c_stops_waiting_for_a_write(void **state)
+CASE(control_c_stops_waiting_for_a_write)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->server, &(struct fake_rule){.command = "INCR", .action = FAKE_SILENCE});
@@ -134,7 +131,7 @@ static void control_c_stops_waiting_for_a_write(void **state)
     end(fixture);
 }
 
-static void the_prompt_has_the_number_of_the_database(void **state)
+CASE(the_prompt_has_the_number_of_the_database)
 {
     struct fixture *fixture = *state;
     char prompt[40];
@@ -150,7 +147,7 @@ static void the_prompt_has_the_number_of_the_database(void **state)
     end(fixture);
 }
 
-static void words_of_its_own_and_quotes_are_understood(void **state)
+CASE(words_of_its_own_and_quotes_are_understood)
 {
     struct fixture *fixture = *state;
     client_terminal_type(&fixture->terminal, "help get\r");
@@ -171,7 +168,7 @@ static void words_of_its_own_and_quotes_are_understood(void **state)
     assert_int_equal(client_terminal_end(&fixture->terminal), EXIT_CODE_OK);
 }
 
-static void history_is_kept_without_passwords(void **state)
+CASE(history_is_kept_without_passwords)
 {
     struct fixture *fixture = *state;
     char *file = temp_directory_join(fixture->home, ".kvcli_history");
@@ -201,7 +198,7 @@ static void history_is_kept_without_passwords(void **state)
     free(file);
 }
 
-static void a_mistyped_command_is_remembered_as_it_was_meant(void **state)
+CASE(a_mistyped_command_is_remembered_as_it_was_meant)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->server,
@@ -216,7 +213,7 @@ static void a_mistyped_command_is_remembered_as_it_was_meant(void **state)
     end(fixture);
 }
 
-static void what_is_near_to_a_command_that_changes_something_is_not_remembered(void **state)
+CASE(what_is_near_to_a_command_that_changes_something_is_not_remembered)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->server,
@@ -230,22 +227,4 @@ static void what_is_near_to_a_command_that_changes_something_is_not_remembered(v
     client_terminal_expect(&fixture->terminal, "get first");
     client_terminal_type(&fixture->terminal, "\025");
     end(fixture);
-}
-
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        CASE(a_command_is_completed_hinted_and_executed),
-        CASE(tab_lists_what_is_possible),
-        CASE(control_c_cancels_the_line),
-        CASE(control_c_stops_waiting_for_a_write),
-        CASE(the_prompt_has_the_number_of_the_database),
-        CASE(words_of_its_own_and_quotes_are_understood),
-        CASE(history_is_kept_without_passwords),
-        CASE(a_mistyped_command_is_remembered_as_it_was_meant),
-        CASE(what_is_near_to_a_command_that_changes_something_is_not_remembered),
-    };
-    return cmocka_run_group_tests_name("client/interactive", tests, NULL, NULL);
 }

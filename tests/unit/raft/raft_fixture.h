@@ -435,6 +435,4 @@ static inline bool fixture_install(struct fixture *fixture, struct raft_entry_id
     return taken;
 }
 
-#define FIXTURE_MAIN(tests) cmocka_run_group_tests(tests, NULL, NULL)
-
 #endif

@@ -1,9 +1,9 @@
 /* test_raft.c: creation, routing, time, and proposals. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
-static void messages_of_strangers_are_ignored(void **state)
+TEST(messages_of_strangers_are_ignored)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_message message = fixture_message(RAFT_MESSAGE_APPEND_RESPONSE, 9, 5); /* not a member */
     fixture_step(&f, &message);
@@ -34,9 +34,8 @@ static void messages_of_strangers_are_ignored(void **state)
 }
 
 /* Thesis 6.2: also by who does not lead. */
-static void proposals_are_refused_with_a_reason(void **state)
+TEST(proposals_are_refused_with_a_reason)
 {
-    (void)state;
     struct raft_config config = fixture_config();
     config.unstable_bytes_max = 100;
     struct fixture f = fixture_create(3);
@@ -59,9 +58,8 @@ static void proposals_are_refused_with_a_reason(void **state)
     fixture_destroy(&f);
 }
 
-static void a_proposal_gets_consecutive_ids_of_the_term(void **state)
+TEST(a_proposal_gets_consecutive_ids_of_the_term)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     for (uint64_t index = 2; index < 10; index++) {
         struct raft_payload *payload = raft_payload_create(0);
@@ -75,9 +73,8 @@ static void a_proposal_gets_consecutive_ids_of_the_term(void **state)
     fixture_destroy(&f);
 }
 
-static void the_same_inputs_give_the_same_outputs(void **state)
+TEST(the_same_inputs_give_the_same_outputs)
 {
-    (void)state;
     struct fixture a = fixture_create(3);
     struct fixture b = fixture_create(3);
     for (int i = 0; i < 50; i++) {
@@ -92,9 +89,8 @@ static void the_same_inputs_give_the_same_outputs(void **state)
     fixture_destroy(&b);
 }
 
-static void nothing_is_due_before_the_deadline(void **state)
+TEST(nothing_is_due_before_the_deadline)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     for (int i = 0; i < 100; i++) {
         uint64_t deadline = raft_deadline_ms(f.raft);
@@ -113,9 +109,8 @@ static void nothing_is_due_before_the_deadline(void **state)
 }
 
 /* Thesis 3.8: so a server does not vote twice in one term. */
-static void pitfall_09_a_restart_keeps_term_vote_and_log(void **state)
+TEST(pitfall_09_a_restart_keeps_term_vote_and_log)
 {
-    (void)state;
     struct raft_config config = fixture_config();
     struct raft_term_run runs[] = {{4, 2}, {6, 3}};
     struct raft_restore restore = {
@@ -148,9 +143,8 @@ static void pitfall_09_a_restart_keeps_term_vote_and_log(void **state)
     fixture_destroy(&f);
 }
 
-static void unknown_peers_and_nodes_do_no_harm(void **state)
+TEST(unknown_peers_and_nodes_do_no_harm)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     raft_peer_unreachable(f.raft, 1);
     raft_peer_unreachable(f.raft, 77);
@@ -160,18 +154,4 @@ static void unknown_peers_and_nodes_do_no_harm(void **state)
     assert_int_equal(raft_get_role(f.raft), RAFT_LEADER);
     fixture_destroy(&f);
     raft_destroy(NULL);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(messages_of_strangers_are_ignored),
-        cmocka_unit_test(proposals_are_refused_with_a_reason),
-        cmocka_unit_test(a_proposal_gets_consecutive_ids_of_the_term),
-        cmocka_unit_test(the_same_inputs_give_the_same_outputs),
-        cmocka_unit_test(nothing_is_due_before_the_deadline),
-        cmocka_unit_test(pitfall_09_a_restart_keeps_term_vote_and_log),
-        cmocka_unit_test(unknown_peers_and_nodes_do_no_harm),
-    };
-    return FIXTURE_MAIN(tests);
 }

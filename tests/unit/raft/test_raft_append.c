@@ -1,5 +1,6 @@
 /* test_raft_append.c: the follower's side of the log. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 static const struct raft_message *answer_to_append(struct fixture *f, raft_node_id leader)
 {
@@ -8,9 +9,8 @@ static const struct raft_message *answer_to_append(struct fixture *f, raft_node_
     return answer != NULL ? answer : fixture_later(f, RAFT_MESSAGE_APPEND_RESPONSE, leader);
 }
 
-static void an_acknowledgement_names_the_last_matching_entry(void **state)
+TEST(an_acknowledgement_names_the_last_matching_entry)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 2, 2, 5, 0);
     fixture_append(&f, 2, 2, fixture_id(2, 3), 2, 1, 0);
     const struct raft_message *answer = answer_to_append(&f, 2);
@@ -20,9 +20,8 @@ static void an_acknowledgement_names_the_last_matching_entry(void **state)
     fixture_destroy(&f);
 }
 
-static void duplicates_and_old_appends_are_harmless(void **state)
+TEST(duplicates_and_old_appends_are_harmless)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_append(&f, 2, 1, fixture_id(0, 0), 1, 2, 0);
     fixture_append(&f, 2, 1, fixture_id(1, 2), 1, 3, 3);
@@ -34,9 +33,8 @@ static void duplicates_and_old_appends_are_harmless(void **state)
 }
 
 /* Thesis 3.5: one round trip for each term with conflicting entries, not for each entry. */
-static void the_hint_skips_a_whole_term(void **state)
+TEST(the_hint_skips_a_whole_term)
 {
-    (void)state;
     struct raft_term_run runs[] = {{1, 1}, {4, 2}, {7, 5}};
     struct raft_restore restore = {
         .hard_state = {.term = 5}, .last_index = 20, .runs = runs, .runs_count = 3};
@@ -55,9 +53,8 @@ static void the_hint_skips_a_whole_term(void **state)
     fixture_destroy(&f);
 }
 
-static void committed_entries_are_never_truncated(void **state)
+TEST(committed_entries_are_never_truncated)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 2, 2, 5, 4);
     fixture_turn(&f);
     fixture_append(&f, 2, 3, fixture_id(2, 2), 3, 1, 0); /* contradicts entry 3: a broken peer */
@@ -71,9 +68,8 @@ static void committed_entries_are_never_truncated(void **state)
     fixture_destroy(&f);
 }
 
-static void malformed_appends_are_ignored(void **state)
+TEST(malformed_appends_are_ignored)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 2, 2, 5, 0);
     struct raft_entry entry = {.id = {2, 9}, .type = RAFT_ENTRY_NOOP}; /* a gap after log */
     struct raft_message message = fixture_message(RAFT_MESSAGE_APPEND, 2, 2);
@@ -92,9 +88,8 @@ static void malformed_appends_are_ignored(void **state)
     fixture_destroy(&f);
 }
 
-static void an_append_that_reaches_below_the_base_is_used_from_there(void **state)
+TEST(an_append_that_reaches_below_the_base_is_used_from_there)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 2, 2, 8, 6);
     raft_compacted(f.raft, fixture_id(2, 5));
     fixture_append(&f, 2, 3, fixture_id(2, 2), 2, 2, 6); /* all of it compacted */
@@ -108,9 +103,8 @@ static void an_append_that_reaches_below_the_base_is_used_from_there(void **stat
     fixture_destroy(&f);
 }
 
-static void a_heartbeat_commits_what_the_leader_knows_to_match(void **state)
+TEST(a_heartbeat_commits_what_the_leader_knows_to_match)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 2, 2, 5, 0);
     struct raft_message heartbeat = fixture_message(RAFT_MESSAGE_HEARTBEAT, 2, 2);
     heartbeat.commit = 3;
@@ -125,9 +119,8 @@ static void a_heartbeat_commits_what_the_leader_knows_to_match(void **state)
     fixture_destroy(&f);
 }
 
-static void a_round_on_an_append_is_answered_without_the_disk(void **state)
+TEST(a_round_on_an_append_is_answered_without_the_disk)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 1);
     fixture_turn(&f);
@@ -144,9 +137,8 @@ static void a_round_on_an_append_is_answered_without_the_disk(void **state)
     fixture_destroy(&f);
 }
 
-static void a_second_leader_of_one_term_is_ignored(void **state)
+TEST(a_second_leader_of_one_term_is_ignored)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_append(&f, 2, 1, fixture_id(0, 0), 1, 1, 0);
     fixture_append(&f, 3, 1, fixture_id(0, 0), 1, 5, 0);
@@ -161,9 +153,8 @@ static void a_second_leader_of_one_term_is_ignored(void **state)
     fixture_destroy(&f);
 }
 
-static void an_append_that_contradicts_what_was_compacted_gets_no_answer(void **state)
+TEST(an_append_that_contradicts_what_was_compacted_gets_no_answer)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 4, 3, 8, 6);
     raft_compacted(f.raft, fixture_id(3, 5));
     /* It claims an entry 7 of term 2, so an entry 5 of term 2 at most: but 5(t3) is committed. */
@@ -175,9 +166,8 @@ static void an_append_that_contradicts_what_was_compacted_gets_no_answer(void **
     fixture_destroy(&f);
 }
 
-static void a_heartbeat_of_a_second_leader_of_one_term_is_ignored(void **state)
+TEST(a_heartbeat_of_a_second_leader_of_one_term_is_ignored)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 2, 2, 5, 0);
     fixture_heartbeat(&f, 2, 2);
     fixture_turn(&f);
@@ -189,22 +179,4 @@ static void a_heartbeat_of_a_second_leader_of_one_term_is_ignored(void **state)
     assert_int_equal(raft_get_commit(f.raft), 0);
     assert_null(fixture_now(&f, RAFT_MESSAGE_HEARTBEAT_RESPONSE, 3));
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_acknowledgement_names_the_last_matching_entry),
-        cmocka_unit_test(duplicates_and_old_appends_are_harmless),
-        cmocka_unit_test(the_hint_skips_a_whole_term),
-        cmocka_unit_test(committed_entries_are_never_truncated),
-        cmocka_unit_test(malformed_appends_are_ignored),
-        cmocka_unit_test(an_append_that_reaches_below_the_base_is_used_from_there),
-        cmocka_unit_test(a_heartbeat_commits_what_the_leader_knows_to_match),
-        cmocka_unit_test(a_round_on_an_append_is_answered_without_the_disk),
-        cmocka_unit_test(a_second_leader_of_one_term_is_ignored),
-        cmocka_unit_test(an_append_that_contradicts_what_was_compacted_gets_no_answer),
-        cmocka_unit_test(a_heartbeat_of_a_second_leader_of_one_term_is_ignored),
-    };
-    return FIXTURE_MAIN(tests);
 }

@@ -1,5 +1,6 @@
 /* test_raft_apply.c: committed entries on their way to the state machine. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 static void expect_entry(struct fixture *f, uint64_t index)
 {
@@ -14,9 +15,8 @@ static void expect(struct fixture *f, enum raft_next_committed expected)
     assert_int_equal(raft_next_committed(f->raft, &entry), expected);
 }
 
-static void committed_entries_are_handed_out_once_durable_or_not(void **state)
+TEST(committed_entries_are_handed_out_once_durable_or_not)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_append(&f, 2, 1, fixture_id(0, 0), 1, 4, 3);
     assert_int_equal(raft_get_durable(f.raft), 0);
@@ -29,9 +29,8 @@ static void committed_entries_are_handed_out_once_durable_or_not(void **state)
     fixture_destroy(&f);
 }
 
-static void after_a_restart_entries_come_from_disk(void **state)
+TEST(after_a_restart_entries_come_from_disk)
 {
-    (void)state;
     struct raft_term_run run = {1, 1};
     struct raft_restore restore = {
         .hard_state = {.term = 1}, .last_index = 6, .runs = &run, .runs_count = 1, .commit = 5, .applied = 2};
@@ -70,9 +69,8 @@ static void after_a_restart_entries_come_from_disk(void **state)
     fixture_destroy(&f);
 }
 
-static void entries_that_were_evicted_before_they_were_applied_come_from_disk(void **state)
+TEST(entries_that_were_evicted_before_they_were_applied_come_from_disk)
 {
-    (void)state;
     struct raft_config config = fixture_config();
     config.cache_bytes_max = 0;
     struct raft_restore nothing = {0};
@@ -95,14 +93,4 @@ static void entries_that_were_evicted_before_they_were_applied_come_from_disk(vo
         expect_entry(&f, index);
     expect(&f, RAFT_NEXT_NONE);
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(committed_entries_are_handed_out_once_durable_or_not),
-        cmocka_unit_test(after_a_restart_entries_come_from_disk),
-        cmocka_unit_test(entries_that_were_evicted_before_they_were_applied_come_from_disk),
-    };
-    return FIXTURE_MAIN(tests);
 }

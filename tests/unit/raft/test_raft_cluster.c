@@ -3,13 +3,9 @@
  *
  * RAFT_SEED=<n> runs one seed, RAFT_SEEDS=<n> that many.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
 
 #include "raft_network.h"
+#include "unit_test.h"
 
 static void random_fault(struct network *network)
 {
@@ -230,9 +226,8 @@ static void run_seed(uint64_t seed, struct sums *sums)
     network_destroy(network);
 }
 
-static void random_clusters_are_safe_and_recover(void **state)
+TEST(random_clusters_are_safe_and_recover)
 {
-    (void)state;
     const char *one = getenv("RAFT_SEED");
     const char *many = getenv("RAFT_SEEDS");
     uint64_t first = one != NULL ? strtoull(one, NULL, 10) : 1;
@@ -304,9 +299,8 @@ static uint64_t measure_failover_ms(uint64_t seed)
     return took_ms;
 }
 
-static void a_killed_leader_is_replaced_long_before_the_election_timeout(void **state)
+TEST(a_killed_leader_is_replaced_long_before_the_election_timeout)
 {
-    (void)state;
     uint64_t times[200];
     for (uint64_t i = 0; i < 200; i++)
         times[i] = measure_failover_ms(i + 1);
@@ -318,9 +312,8 @@ static void a_killed_leader_is_replaced_long_before_the_election_timeout(void **
 }
 
 /* Pitfall 15: a node that was cut off does not depose the leader when it comes back, and follows again. */
-static void pitfall_15_a_partitioned_node_returns_without_an_election(void **state)
+TEST(pitfall_15_a_partitioned_node_returns_without_an_election)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct raft_config config = realistic_config();
         struct network *network = network_create(3, seed, &config);
@@ -341,9 +334,8 @@ static void pitfall_15_a_partitioned_node_returns_without_an_election(void **sta
 }
 
 /* Pitfall 4: an old leader on the wrong side steps down, and its reads and writes come to an end. */
-static void pitfall_04_a_partitioned_leader_steps_down_and_fails_its_reads(void **state)
+TEST(pitfall_04_a_partitioned_leader_steps_down_and_fails_its_reads)
 {
-    (void)state;
     struct raft_config config = realistic_config();
     struct network *network = network_create(3, 1, &config);
     network_run(network, 6000);
@@ -362,9 +354,8 @@ static void pitfall_04_a_partitioned_leader_steps_down_and_fails_its_reads(void 
 }
 
 /* command-timeout is 1750 ms by default. Messages and disk writes take up to 30 ms each. */
-static void a_silent_leader_is_replaced_before_commands_are_given_up(void **state)
+TEST(a_silent_leader_is_replaced_before_commands_are_given_up)
 {
-    (void)state;
     const struct raft_config config = realistic_config();
     for (uint64_t seed = 1; seed <= 300; seed++) {
         struct network *network = network_create(seed % 2 == 0 ? 3 : 5, seed, &config);
@@ -386,9 +377,8 @@ static void a_silent_leader_is_replaced_before_commands_are_given_up(void **stat
     }
 }
 
-static void leadership_is_handed_over_within_milliseconds(void **state)
+TEST(leadership_is_handed_over_within_milliseconds)
 {
-    (void)state;
     struct raft_config config = realistic_config();
     struct network *network = network_create(3, 5, &config);
     network_run(network, 6000);
@@ -401,17 +391,4 @@ static void leadership_is_handed_over_within_milliseconds(void **state)
     assert_true(leader != UINT32_MAX && leader != old);
     assert_int_equal(raft_get_role(network->nodes[old].raft), RAFT_FOLLOWER);
     network_destroy(network);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(random_clusters_are_safe_and_recover),
-        cmocka_unit_test(a_killed_leader_is_replaced_long_before_the_election_timeout),
-        cmocka_unit_test(pitfall_15_a_partitioned_node_returns_without_an_election),
-        cmocka_unit_test(pitfall_04_a_partitioned_leader_steps_down_and_fails_its_reads),
-        cmocka_unit_test(a_silent_leader_is_replaced_before_commands_are_given_up),
-        cmocka_unit_test(leadership_is_handed_over_within_milliseconds),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* test_raft_configuration.c: whom a configuration means by this node's id; the rest is in
  * test_raft_paper_membership.c. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 enum { MINE = 7, ANOTHERS = 8 };
 
@@ -65,9 +66,8 @@ static bool campaigns(struct fixture *f)
 
 /* Seed 1795667353013: a node that joined with an empty disk under its old id read, entry by entry, of the
  * time when its former self was the only voter, and elected itself. */
-static void pitfall_28_one_with_the_id_of_a_former_voter_does_not_campaign(void **state)
+TEST(pitfall_28_one_with_the_id_of_a_former_voter_does_not_campaign)
 {
-    (void)state;
     struct raft_membership alone = fixture_members(FIXTURE_IDS(1), NULL, NULL);
     struct raft_membership two = fixture_members(FIXTURE_IDS(1, 2), NULL, NULL);
     struct raft_membership without = fixture_members(FIXTURE_IDS(2), NULL, NULL);
@@ -93,9 +93,8 @@ static void pitfall_28_one_with_the_id_of_a_former_voter_does_not_campaign(void 
 
 /* A voter whose removal is not committed may have to lead (4.2.2), but not where its id is another's already:
  * it would count the other's vote as its own. */
-static void pitfall_28_one_whose_id_is_anothers_by_now_does_not_campaign(void **state)
+TEST(pitfall_28_one_whose_id_is_anothers_by_now_does_not_campaign)
 {
-    (void)state;
     struct raft_membership two = fixture_members(FIXTURE_IDS(1, 2), NULL, NULL);
     struct raft_membership leaving = fixture_members(FIXTURE_IDS(2), FIXTURE_IDS(1, 2), NULL);
     struct fixture f = create(&two, "mine");
@@ -111,9 +110,8 @@ static void pitfall_28_one_whose_id_is_anothers_by_now_does_not_campaign(void **
 }
 
 /* What the node that had its id before has acknowledged is nothing that it has. */
-static void pitfall_28_a_leader_begins_anew_with_another_node_by_the_same_id(void **state)
+TEST(pitfall_28_a_leader_begins_anew_with_another_node_by_the_same_id)
 {
-    (void)state;
     struct raft_membership learns = fixture_members(FIXTURE_IDS(1), NULL, FIXTURE_IDS(2));
     struct fixture f = create(&learns, "mine");
     fixture_win(&f);
@@ -136,14 +134,4 @@ static void pitfall_28_a_leader_begins_anew_with_another_node_by_the_same_id(voi
     assert_int_equal(fixture_peer(&f, 2)->state, RAFT_PROGRESS_PROBE);
     raft_destroy(f.raft);
     raft_ready_deinit(&f.ready);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pitfall_28_one_with_the_id_of_a_former_voter_does_not_campaign),
-        cmocka_unit_test(pitfall_28_one_whose_id_is_anothers_by_now_does_not_campaign),
-        cmocka_unit_test(pitfall_28_a_leader_begins_anew_with_another_node_by_the_same_id),
-    };
-    return FIXTURE_MAIN(tests);
 }

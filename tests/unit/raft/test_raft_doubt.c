@@ -1,5 +1,6 @@
 /* test_raft_doubt.c: a node that may have lost the end of its log, or has lost its state machine. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 enum { TERM = 3, LAST = 5 };
 
@@ -40,15 +41,14 @@ static void expect_win_by_all(struct fixture f, bool others_are_in_doubt)
     fixture_destroy(&f);
 }
 
-static void a_vote_in_doubt_counts_only_if_all_voters_agree(void **state)
+TEST(a_vote_in_doubt_counts_only_if_all_voters_agree)
 {
-    (void)state;
     expect_win_by_all(fixture_restart(3, TERM, TERM, LAST, 0), true);
     expect_win_by_all(restart_in_doubt(3), false);
     expect_win_by_all(restart_in_doubt(3), true);
 }
 
-static void only_a_candidate_with_an_entry_of_a_later_term_gets_a_plain_vote(void **state)
+TEST(only_a_candidate_with_an_entry_of_a_later_term_gets_a_plain_vote)
 {
     const struct {
         struct raft_entry_id last;
@@ -56,7 +56,6 @@ static void only_a_candidate_with_an_entry_of_a_later_term_gets_a_plain_vote(voi
     } cases[] = {
         {{TERM, LAST - 1}, true, false}, {{TERM, LAST + 9}, true, true}, {{TERM + 1, LAST}, false, false}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct fixture f = restart_in_doubt(3);
         struct raft_message request = fixture_message(RAFT_MESSAGE_VOTE, 2, TERM + 2);
@@ -82,11 +81,10 @@ static void send_entry(struct fixture *f, uint64_t term, uint64_t after)
     fixture_turn(f);
 }
 
-static void the_leader_of_that_term_ends_the_doubt_unless_it_counts_on_more(void **state)
+TEST(the_leader_of_that_term_ends_the_doubt_unless_it_counts_on_more)
 {
     struct fixture f = restart_in_doubt(3);
 
-    (void)state;
     send_entry(&f, TERM, LAST + 1);
     assert_true(raft_is_in_doubt(f.raft));
     send_entry(&f, TERM, LAST);
@@ -94,11 +92,10 @@ static void the_leader_of_that_term_ends_the_doubt_unless_it_counts_on_more(void
     fixture_destroy(&f);
 }
 
-static void a_later_leader_ends_the_doubt_when_its_entry_is_on_disk(void **state)
+TEST(a_later_leader_ends_the_doubt_when_its_entry_is_on_disk)
 {
     struct fixture f = restart_in_doubt(3);
 
-    (void)state;
     send_entry(&f, TERM + 1, LAST);
     assert_true(raft_is_in_doubt(f.raft));
     fixture_persist(&f);
@@ -106,13 +103,12 @@ static void a_later_leader_ends_the_doubt_when_its_entry_is_on_disk(void **state
     fixture_destroy(&f);
 }
 
-static void a_node_without_its_state_takes_entries_but_neither_applies_nor_campaigns(void **state)
+TEST(a_node_without_its_state_takes_entries_but_neither_applies_nor_campaigns)
 {
     struct fixture f = fixture_restart(3, TERM, TERM, LAST, LAST);
     const struct raft_membership membership = fixture_membership(3);
     const struct raft_entry *entry = NULL;
 
-    (void)state;
     raft_lose_state(f.raft);
     send_entry(&f, TERM, LAST);
     fixture_persist(&f);
@@ -125,16 +121,4 @@ static void a_node_without_its_state_takes_entries_but_neither_applies_nor_campa
     fixture_persist(&f);
     assert_int_equal(raft_next_committed(f.raft, &entry), RAFT_NEXT_ENTRY);
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_vote_in_doubt_counts_only_if_all_voters_agree),
-        cmocka_unit_test(only_a_candidate_with_an_entry_of_a_later_term_gets_a_plain_vote),
-        cmocka_unit_test(the_leader_of_that_term_ends_the_doubt_unless_it_counts_on_more),
-        cmocka_unit_test(a_later_leader_ends_the_doubt_when_its_entry_is_on_disk),
-        cmocka_unit_test(a_node_without_its_state_takes_entries_but_neither_applies_nor_campaigns),
-    };
-    return FIXTURE_MAIN(tests);
 }

@@ -1,10 +1,10 @@
 /* test_raft_election.c: time-outs, pre-votes, votes, and what happens when a connection breaks. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 /* Thesis 9.6: a pre-vote raises nobody's term. */
-static void thesis_9_6_a_pre_vote_changes_no_term(void **state)
+TEST(thesis_9_6_a_pre_vote_changes_no_term)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     for (int i = 0; i < 10; i++)
         fixture_tick_to_deadline(&f);
@@ -24,9 +24,8 @@ static void thesis_9_6_a_pre_vote_changes_no_term(void **state)
 }
 
 /* Thesis 9.6: a majority must grant before the term rises; if a majority refuses, there is no election. */
-static void thesis_9_6_an_election_needs_a_majority_of_pre_votes(void **state)
+TEST(thesis_9_6_an_election_needs_a_majority_of_pre_votes)
 {
-    (void)state;
     struct fixture f = fixture_create(5);
     fixture_tick_to_deadline(&f);
     fixture_answer_vote(&f, RAFT_MESSAGE_PRE_VOTE_RESPONSE, 2, 1, false);
@@ -39,9 +38,8 @@ static void thesis_9_6_an_election_needs_a_majority_of_pre_votes(void **state)
     fixture_destroy(&f);
 }
 
-static void a_single_voter_elects_itself_at_once(void **state)
+TEST(a_single_voter_elects_itself_at_once)
 {
-    (void)state;
     struct fixture f = fixture_create(1);
     assert_true(raft_deadline_ms(f.raft) <= f.now_ms);
     fixture_tick(&f, 0);
@@ -57,9 +55,8 @@ static void a_single_voter_elects_itself_at_once(void **state)
 }
 
 /* Pitfall 9: the own vote counts when it is durable, even if all the others are there. */
-static void pitfall_09_the_own_vote_counts_when_durable(void **state)
+TEST(pitfall_09_the_own_vote_counts_when_durable)
 {
-    (void)state;
     struct fixture f = fixture_create(4); /* majority 3 */
     fixture_tick_to_deadline(&f);
     fixture_answer_vote(&f, RAFT_MESSAGE_PRE_VOTE_RESPONSE, 2, 1, false);
@@ -75,9 +72,8 @@ static void pitfall_09_the_own_vote_counts_when_durable(void **state)
 }
 
 /* Pitfall 15: a pre-candidate that is behind in terms learns that from the refusal... */
-static void pitfall_15_a_refused_pre_vote_carries_the_term(void **state)
+TEST(pitfall_15_a_refused_pre_vote_carries_the_term)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 9, 5, 1, 0);
     struct raft_message pre_vote = fixture_message(RAFT_MESSAGE_PRE_VOTE, 2, 6);
     pre_vote.log = fixture_id(5, 1);
@@ -97,9 +93,8 @@ static void pitfall_15_a_refused_pre_vote_carries_the_term(void **state)
 }
 
 /* ... even from one who hears a live leader. */
-static void who_is_behind_in_terms_is_answered_in_spite_of_stickiness(void **state)
+TEST(who_is_behind_in_terms_is_answered_in_spite_of_stickiness)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 9, 5, 1, 0);
     fixture_heartbeat(&f, 3, 9);
     fixture_turn(&f);
@@ -111,9 +106,8 @@ static void who_is_behind_in_terms_is_answered_in_spite_of_stickiness(void **sta
 }
 
 /* Pitfall 15: a node with a higher term answers the old leader, which steps down, and rejoins. */
-static void pitfall_15_a_stuck_node_of_a_higher_term_tells_the_old_leader(void **state)
+TEST(pitfall_15_a_stuck_node_of_a_higher_term_tells_the_old_leader)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 9, 5, 1, 0);
     fixture_heartbeat(&f, 2, 6);
     fixture_turn(&f);
@@ -134,9 +128,8 @@ static void pitfall_15_a_stuck_node_of_a_higher_term_tells_the_old_leader(void *
     fixture_destroy(&f);
 }
 
-static void a_leader_ignores_who_asks_for_votes(void **state)
+TEST(a_leader_ignores_who_asks_for_votes)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     struct raft_message vote = fixture_message(RAFT_MESSAGE_VOTE, 2, 50);
     vote.log = fixture_id(40, 100);
@@ -148,9 +141,8 @@ static void a_leader_ignores_who_asks_for_votes(void **state)
     fixture_destroy(&f);
 }
 
-static void a_broken_connection_to_the_leader_starts_a_pre_vote_soon(void **state)
+TEST(a_broken_connection_to_the_leader_starts_a_pre_vote_soon)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 1);
     raft_peer_unreachable(f.raft, 3); /* not the leader */
@@ -163,9 +155,8 @@ static void a_broken_connection_to_the_leader_starts_a_pre_vote_soon(void **stat
     fixture_destroy(&f);
 }
 
-static void a_broken_connection_ends_stickiness(void **state)
+TEST(a_broken_connection_ends_stickiness)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 1);
     raft_peer_unreachable(f.raft, 2);
@@ -178,9 +169,8 @@ static void a_broken_connection_ends_stickiness(void **state)
     fixture_destroy(&f);
 }
 
-static void pre_votes_are_repeated_with_fresh_delays_and_keep_their_grants(void **state)
+TEST(pre_votes_are_repeated_with_fresh_delays_and_keep_their_grants)
 {
-    (void)state;
     struct fixture f = fixture_create(5);
     fixture_heartbeat(&f, 2, 1);
     raft_peer_unreachable(f.raft, 2);
@@ -209,9 +199,8 @@ static void pre_votes_are_repeated_with_fresh_delays_and_keep_their_grants(void 
 }
 
 /* Thesis 9.6: who could not win the election must not be led to raise its term. */
-static void a_pre_vote_is_granted_to_logs_that_are_up_to_date_alone(void **state)
+TEST(a_pre_vote_is_granted_to_logs_that_are_up_to_date_alone)
 {
-    (void)state;
     static const struct {
         uint64_t term, index;
         bool granted;
@@ -230,9 +219,8 @@ static void a_pre_vote_is_granted_to_logs_that_are_up_to_date_alone(void **state
     }
 }
 
-static void a_hurried_node_always_lets_time_pass_before_it_asks_again(void **state)
+TEST(a_hurried_node_always_lets_time_pass_before_it_asks_again)
 {
-    (void)state;
     for (uint32_t delay_ms = 1; delay_ms <= 3; delay_ms++) {
         struct raft_config config = fixture_config();
         config.unreachable_delay_ms = delay_ms;
@@ -249,9 +237,8 @@ static void a_hurried_node_always_lets_time_pass_before_it_asks_again(void **sta
     }
 }
 
-static void a_sign_of_life_of_the_leader_ends_the_hurry(void **state)
+TEST(a_sign_of_life_of_the_leader_ends_the_hurry)
 {
-    (void)state;
     for (int kind = 0; kind < 3; kind++) {
         struct fixture f = fixture_create(3);
         fixture_heartbeat(&f, 2, 1);
@@ -273,9 +260,8 @@ static void a_sign_of_life_of_the_leader_ends_the_hurry(void **state)
     }
 }
 
-static void a_leader_that_asks_for_or_grants_votes_leads_no_more(void **state)
+TEST(a_leader_that_asks_for_or_grants_votes_leads_no_more)
 {
-    (void)state;
     for (int kind = 0; kind < 2; kind++) {
         struct fixture f = fixture_create(3);
         fixture_heartbeat(&f, 2, 1);
@@ -301,9 +287,8 @@ static void a_leader_that_asks_for_or_grants_votes_leads_no_more(void **state)
     }
 }
 
-static void a_hurried_candidate_waits_longer_each_time(void **state)
+TEST(a_hurried_candidate_waits_longer_each_time)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 1);
     raft_peer_unreachable(f.raft, 2);
@@ -340,9 +325,8 @@ static struct fixture after_silence(raft_node_id id)
     return f;
 }
 
-static void a_split_vote_after_a_silent_leader_is_repeated_soon(void **state)
+TEST(a_split_vote_after_a_silent_leader_is_repeated_soon)
 {
-    (void)state;
     struct fixture f = after_silence(1);
     assert_in_range(raft_deadline_ms(f.raft) - f.now_ms, 1,
                     FIXTURE_UNREACHABLE_MS); /* 2 may not listen yet */
@@ -355,9 +339,8 @@ static void a_split_vote_after_a_silent_leader_is_repeated_soon(void **state)
     fixture_destroy(&f);
 }
 
-static void of_two_who_ask_at_once_only_one_goes_on(void **state)
+TEST(of_two_who_ask_at_once_only_one_goes_on)
 {
-    (void)state;
     for (raft_node_id id = 1; id <= 2; id++) {
         struct fixture f = after_silence(id);
         struct raft_message request = fixture_message(RAFT_MESSAGE_PRE_VOTE, 3 - id, 2);
@@ -370,9 +353,8 @@ static void of_two_who_ask_at_once_only_one_goes_on(void **state)
     }
 }
 
-static void a_node_that_hears_no_answers_holds_others_back_only_once(void **state)
+TEST(a_node_that_hears_no_answers_holds_others_back_only_once)
 {
-    (void)state;
     struct fixture f = after_silence(1);
     struct raft_message request = fixture_message(RAFT_MESSAGE_PRE_VOTE, 2, 2);
     request.log = fixture_id(1, 5);
@@ -387,9 +369,8 @@ static void a_node_that_hears_no_answers_holds_others_back_only_once(void **stat
 }
 
 /* It may have stepped down, as one whose disk hangs does. */
-static void other_bytes_of_a_leader_that_was_silent_do_not_bring_it_back(void **state)
+TEST(other_bytes_of_a_leader_that_was_silent_do_not_bring_it_back)
 {
-    (void)state;
     struct fixture f = after_silence(1);
     raft_peer_contact(f.raft, 3);
     assert_int_equal(raft_leader(f.raft), RAFT_NODE_NONE);
@@ -398,9 +379,8 @@ static void other_bytes_of_a_leader_that_was_silent_do_not_bring_it_back(void **
     fixture_destroy(&f);
 }
 
-static void a_leader_without_a_majority_tells_those_who_still_hear_it(void **state)
+TEST(a_leader_without_a_majority_tells_those_who_still_hear_it)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     while (raft_get_role(f.raft) == RAFT_LEADER)
         fixture_tick_to_deadline(&f);
@@ -412,9 +392,8 @@ static void a_leader_without_a_majority_tells_those_who_still_hear_it(void **sta
 
 /* Found by the simulator (seed 3388 of its first day): six nodes with slow disks split every vote, for those
  * that did not campaign themselves came back as soon as before. */
-static void a_hurried_node_waits_longer_after_each_term_without_a_leader(void **state)
+TEST(a_hurried_node_waits_longer_after_each_term_without_a_leader)
 {
-    (void)state;
     struct fixture f = fixture_create(5);
     fixture_heartbeat(&f, 2, 1);
     raft_peer_unreachable(f.raft, 2);
@@ -436,9 +415,8 @@ static void a_hurried_node_waits_longer_after_each_term_without_a_leader(void **
     fixture_destroy(&f);
 }
 
-static void contact_of_the_leader_postpones_the_election(void **state)
+TEST(contact_of_the_leader_postpones_the_election)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 1);
     for (int i = 0; i < 50; i++) { /* one large APPEND on a slow link */
@@ -450,9 +428,8 @@ static void contact_of_the_leader_postpones_the_election(void **state)
     fixture_destroy(&f);
 }
 
-static void pitfall_16_a_node_with_a_stalled_disk_does_not_campaign(void **state)
+TEST(pitfall_16_a_node_with_a_stalled_disk_does_not_campaign)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_append(&f, 2, 1, fixture_id(0, 0), 1, 1, 0);
     fixture_turn(&f); /* never persisted */
@@ -500,41 +477,8 @@ static uint64_t wait_before_campaign(bool applies)
 }
 
 /* It could serve nobody. Perhaps another one can do so earlier. But all may have as much to apply. */
-static void who_has_to_apply_its_log_again_gives_way_to_others_for_a_while(void **state)
+TEST(who_has_to_apply_its_log_again_gives_way_to_others_for_a_while)
 {
-    (void)state;
     assert_in_range(wait_before_campaign(true), FIXTURE_ELECTION_MS, 2 * FIXTURE_ELECTION_MS);
     assert_in_range(wait_before_campaign(false), 3 * FIXTURE_ELECTION_MS, 4 * FIXTURE_ELECTION_MS);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(thesis_9_6_a_pre_vote_changes_no_term),
-        cmocka_unit_test(thesis_9_6_an_election_needs_a_majority_of_pre_votes),
-        cmocka_unit_test(a_single_voter_elects_itself_at_once),
-        cmocka_unit_test(pitfall_09_the_own_vote_counts_when_durable),
-        cmocka_unit_test(pitfall_15_a_refused_pre_vote_carries_the_term),
-        cmocka_unit_test(who_is_behind_in_terms_is_answered_in_spite_of_stickiness),
-        cmocka_unit_test(pitfall_15_a_stuck_node_of_a_higher_term_tells_the_old_leader),
-        cmocka_unit_test(a_leader_ignores_who_asks_for_votes),
-        cmocka_unit_test(a_broken_connection_to_the_leader_starts_a_pre_vote_soon),
-        cmocka_unit_test(a_broken_connection_ends_stickiness),
-        cmocka_unit_test(pre_votes_are_repeated_with_fresh_delays_and_keep_their_grants),
-        cmocka_unit_test(a_pre_vote_is_granted_to_logs_that_are_up_to_date_alone),
-        cmocka_unit_test(a_hurried_node_always_lets_time_pass_before_it_asks_again),
-        cmocka_unit_test(a_sign_of_life_of_the_leader_ends_the_hurry),
-        cmocka_unit_test(a_leader_that_asks_for_or_grants_votes_leads_no_more),
-        cmocka_unit_test(a_hurried_candidate_waits_longer_each_time),
-        cmocka_unit_test(a_split_vote_after_a_silent_leader_is_repeated_soon),
-        cmocka_unit_test(of_two_who_ask_at_once_only_one_goes_on),
-        cmocka_unit_test(a_node_that_hears_no_answers_holds_others_back_only_once),
-        cmocka_unit_test(other_bytes_of_a_leader_that_was_silent_do_not_bring_it_back),
-        cmocka_unit_test(a_leader_without_a_majority_tells_those_who_still_hear_it),
-        cmocka_unit_test(a_hurried_node_waits_longer_after_each_term_without_a_leader),
-        cmocka_unit_test(contact_of_the_leader_postpones_the_election),
-        cmocka_unit_test(who_has_to_apply_its_log_again_gives_way_to_others_for_a_while),
-        cmocka_unit_test(pitfall_16_a_node_with_a_stalled_disk_does_not_campaign),
-    };
-    return FIXTURE_MAIN(tests);
 }

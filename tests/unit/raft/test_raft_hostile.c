@@ -6,16 +6,11 @@
  * back from disk, proposals, reads, transfers, changes of the membership and snapshots. After each step its
  * whole state is checked; what it holds to be committed never changes.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "raft.h"
+#include "unit_test.h"
 
 enum { LOG_MAX = 4096, STEPS = 10000, ENTRIES_MAX = 3, READS_MAX = 64 };
 
@@ -355,9 +350,8 @@ static bool run(uint64_t seed, uint64_t *installed, uint64_t *changed)
 }
 
 /* HOSTILE_SEED=n runs that seed alone, HOSTILE_SEEDS=n the first n. */
-static void nothing_that_a_peer_sends_breaks_the_core(void **state)
+TEST(nothing_that_a_peer_sends_breaks_the_core)
 {
-    (void)state;
     const char *one = getenv("HOSTILE_SEED");
     const char *many = getenv("HOSTILE_SEEDS");
     uint64_t first = one == NULL ? 1 : strtoull(one, NULL, 10);
@@ -373,12 +367,4 @@ static void nothing_that_a_peer_sends_breaks_the_core(void **state)
                   (unsigned long long)changed);
     assert_true(one != NULL || (installed > last && changed > last / 4));
     assert_true(one != NULL || led * 4 > last); /* the draws do reach what they should */
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_that_a_peer_sends_breaks_the_core),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

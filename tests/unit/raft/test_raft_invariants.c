@@ -6,6 +6,7 @@
 
 #include "raft_fixture.h"
 #include "raft_internal.h"
+#include "unit_test.h"
 
 static void break_commit(struct raft *raft)
 {
@@ -97,9 +98,8 @@ static bool check_aborts(void (*damage)(struct raft *raft))
     return WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT;
 }
 
-static void a_sound_state_passes_and_a_broken_one_aborts(void **state)
+TEST(a_sound_state_passes_and_a_broken_one_aborts)
 {
-    (void)state;
     assert_false(check_aborts(NULL));
     assert_true(check_aborts(break_commit));
     assert_true(check_aborts(break_durable));
@@ -115,12 +115,4 @@ static void a_sound_state_passes_and_a_broken_one_aborts(void **state)
     assert_true(check_aborts(break_stream));
     assert_true(check_aborts(break_base));
     assert_true(check_aborts(break_install));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_sound_state_passes_and_a_broken_one_aborts),
-    };
-    return FIXTURE_MAIN(tests);
 }

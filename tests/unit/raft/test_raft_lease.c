@@ -1,5 +1,6 @@
 /* test_raft_lease.c: reads under a lease, and the next leader who waits for its end (raft_lease.h). */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 enum { LEASE_MS = 40, LEASE_MS_MAX = 200 };
 
@@ -60,9 +61,8 @@ static uint64_t ask(struct fixture *f)
     return f->ready.messages_now[0].round;
 }
 
-static void a_lease_counts_from_the_start_of_its_round(void **state)
+TEST(a_lease_counts_from_the_start_of_its_round)
 {
-    (void)state;
     struct fixture f = create_leader(0);
     const uint64_t round = ask(&f), until_ms = f.now_ms + LEASE_MS;
     fixture_tick(&f, 10);
@@ -73,9 +73,8 @@ static void a_lease_counts_from_the_start_of_its_round(void **state)
     fixture_destroy(&f);
 }
 
-static void a_round_that_did_not_ask_gives_none(void **state)
+TEST(a_round_that_did_not_ask_gives_none)
 {
-    (void)state;
     struct fixture f = create_leader(0);
     assert_int_not_equal(raft_read_index(f.raft), 0);
     fixture_turn(&f);
@@ -87,9 +86,8 @@ static void a_round_that_did_not_ask_gives_none(void **state)
     fixture_destroy(&f);
 }
 
-static void it_is_renewed_only_while_reads_come(void **state)
+TEST(it_is_renewed_only_while_reads_come)
 {
-    (void)state;
     struct fixture f = create_leader(0);
     fixture_answer_round(&f, 2, ask(&f));
     uint32_t asking = 0;
@@ -118,9 +116,8 @@ static uint32_t left_in_vote(struct fixture *f)
     return vote->lease_ms;
 }
 
-static void a_vote_says_what_is_left_with_a_margin(void **state)
+TEST(a_vote_says_what_is_left_with_a_margin)
 {
-    (void)state;
     struct fixture f = create(3, 0);
     answer(&f, RAFT_MESSAGE_HEARTBEAT, 1, LEASE_MS);
     raft_peer_unreachable(f.raft, 2);
@@ -129,9 +126,8 @@ static void a_vote_says_what_is_left_with_a_margin(void **state)
     fixture_destroy(&f);
 }
 
-static void a_restart_counts_as_the_longest_lease(void **state)
+TEST(a_restart_counts_as_the_longest_lease)
 {
-    (void)state;
     struct fixture f = create(3, 5), fresh = create(3, 0);
     assert_true(left_in_vote(&f) > LEASE_MS_MAX);
     assert_int_equal(left_in_vote(&fresh), 0);
@@ -148,17 +144,15 @@ static void assert_commits_after(struct fixture *f, uint32_t ms)
     assert_int_equal(raft_get_commit(f->raft), 1);
 }
 
-static void the_winner_waits_for_the_leases_of_its_voters(void **state)
+TEST(the_winner_waits_for_the_leases_of_its_voters)
 {
-    (void)state;
     struct fixture f = create_leader(30);
     assert_commits_after(&f, 30);
     fixture_destroy(&f);
 }
 
-static void the_winner_waits_for_its_own(void **state)
+TEST(the_winner_waits_for_its_own)
 {
-    (void)state;
     struct fixture f = create(3, 0);
     answer(&f, RAFT_MESSAGE_HEARTBEAT, 1, LEASE_MS_MAX);
     raft_peer_unreachable(f.raft, 2);
@@ -172,9 +166,8 @@ static void the_winner_waits_for_its_own(void **state)
     fixture_destroy(&f);
 }
 
-static void a_leader_that_hands_over_takes_no_more_leases(void **state)
+TEST(a_leader_that_hands_over_takes_no_more_leases)
 {
-    (void)state;
     struct fixture f = create_leader(0);
     const uint64_t round = ask(&f);
     fixture_answer_round(&f, 2, round);
@@ -190,9 +183,8 @@ static void a_leader_that_hands_over_takes_no_more_leases(void **state)
     fixture_destroy(&f);
 }
 
-static void a_successor_waits_only_for_what_the_leader_waited_for(void **state)
+TEST(a_successor_waits_only_for_what_the_leader_waited_for)
 {
-    (void)state;
     struct fixture old = create_leader(30), f = create(3, 0);
     fixture_tick(&old, 10);
     assert_true(raft_transfer_leadership(old.raft, 2));
@@ -206,9 +198,8 @@ static void a_successor_waits_only_for_what_the_leader_waited_for(void **state)
     fixture_destroy(&f);
 }
 
-static void a_change_of_members_ends_the_lease(void **state)
+TEST(a_change_of_members_ends_the_lease)
 {
-    (void)state;
     struct fixture f = create_leader(0);
     const uint64_t round = ask(&f);
     fixture_answer_round(&f, 2, round);
@@ -219,21 +210,4 @@ static void a_change_of_members_ends_the_lease(void **state)
     fixture_answer_round(&f, 3, round);
     assert_false(holds(&f));
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_lease_counts_from_the_start_of_its_round),
-        cmocka_unit_test(a_round_that_did_not_ask_gives_none),
-        cmocka_unit_test(it_is_renewed_only_while_reads_come),
-        cmocka_unit_test(a_vote_says_what_is_left_with_a_margin),
-        cmocka_unit_test(a_restart_counts_as_the_longest_lease),
-        cmocka_unit_test(the_winner_waits_for_the_leases_of_its_voters),
-        cmocka_unit_test(the_winner_waits_for_its_own),
-        cmocka_unit_test(a_leader_that_hands_over_takes_no_more_leases),
-        cmocka_unit_test(a_successor_waits_only_for_what_the_leader_waited_for),
-        cmocka_unit_test(a_change_of_members_ends_the_lease),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* test_raft_log.c: the log's cache, its terms, and what is durable. */
 #include "raft_fixture.h"
 #include "raft_log.h"
+#include "unit_test.h"
 
 static struct raft_log create_log(uint64_t cache_bytes_max)
 {
@@ -38,9 +39,8 @@ static uint64_t issue(struct raft_log *log, uint64_t expected_first, uint32_t ex
     return sequence;
 }
 
-static void a_completed_write_is_durable(void **state)
+TEST(a_completed_write_is_durable)
 {
-    (void)state;
     struct raft_log log = create_log(1000);
     append(&log, 1, 3, 8);
     uint64_t first = issue(&log, 1, 3);
@@ -57,9 +57,8 @@ static void a_completed_write_is_durable(void **state)
 
 /* Design section 3: A's entries in flight, C's overwrite them, A's again, and then the first
  * completion arrives. */
-static void the_first_of_a_c_a_does_not_make_the_second_a_durable(void **state)
+TEST(the_first_of_a_c_a_does_not_make_the_second_a_durable)
 {
-    (void)state;
     struct raft_log log = create_log(1000);
     append(&log, 1, 4, 8);
     raft_log_commit_to(&log, 4);
@@ -83,9 +82,8 @@ static void the_first_of_a_c_a_does_not_make_the_second_a_durable(void **state)
 }
 
 /* The same, with the overwriting entries not even handed out. */
-static void an_overwrite_that_is_not_issued_yet_counts_too(void **state)
+TEST(an_overwrite_that_is_not_issued_yet_counts_too)
 {
-    (void)state;
     struct raft_log log = create_log(1000);
     append(&log, 1, 5, 8);
     uint64_t first = issue(&log, 1, 5);
@@ -98,9 +96,8 @@ static void an_overwrite_that_is_not_issued_yet_counts_too(void **state)
     raft_log_deinit(&log);
 }
 
-static void truncation_lowers_what_is_durable(void **state)
+TEST(truncation_lowers_what_is_durable)
 {
-    (void)state;
     struct raft_log log = create_log(1000);
     append(&log, 1, 5, 8);
     raft_log_persisted(&log, issue(&log, 1, 5));
@@ -115,9 +112,8 @@ static void truncation_lowers_what_is_durable(void **state)
     raft_log_deinit(&log);
 }
 
-static void only_durable_and_committed_entries_are_evicted(void **state)
+TEST(only_durable_and_committed_entries_are_evicted)
 {
-    (void)state;
     struct raft_log log = create_log(500);
     append(&log, 1, 10, 100);
     raft_log_evict(&log);
@@ -138,9 +134,8 @@ static void only_durable_and_committed_entries_are_evicted(void **state)
     raft_log_deinit(&log);
 }
 
-static void bytes_between_entries_are_counted(void **state)
+TEST(bytes_between_entries_are_counted)
 {
-    (void)state;
     struct raft_log log = create_log(0);
     append(&log, 1, 3, 10);
     append(&log, 2, 2, 100);
@@ -158,9 +153,8 @@ static void bytes_between_entries_are_counted(void **state)
     raft_log_deinit(&log);
 }
 
-static void compaction_moves_the_base(void **state)
+TEST(compaction_moves_the_base)
 {
-    (void)state;
     struct raft_log log = create_log(1000);
     append(&log, 1, 3, 8);
     append(&log, 2, 3, 8);
@@ -183,9 +177,8 @@ static void compaction_moves_the_base(void **state)
     raft_log_deinit(&log);
 }
 
-static void a_restored_log_has_terms_but_no_entries_in_memory(void **state)
+TEST(a_restored_log_has_terms_but_no_entries_in_memory)
 {
-    (void)state;
     struct raft_term_run runs[] = {{5, 2}, {8, 4}};
     struct raft_restore restore = {
         .hard_state = {.term = 4},
@@ -214,9 +207,8 @@ static void a_restored_log_has_terms_but_no_entries_in_memory(void **state)
 
 /* Pitfall 12: the log begins anew after a snapshot, at once in memory, on disk with the write that says
  * so. */
-static void a_snapshot_over_other_entries_drops_them_all(void **state)
+TEST(a_snapshot_over_other_entries_drops_them_all)
 {
-    (void)state;
     struct raft_log log = create_log(1000);
     append(&log, 1, 3, 8);
     raft_log_commit_to(&log, 2);
@@ -249,9 +241,8 @@ static void a_snapshot_over_other_entries_drops_them_all(void **state)
 }
 
 /* Pitfall 13: what follows a matching entry stays, on disk as well, where the entry is on disk. */
-static void a_snapshot_into_the_log_keeps_what_follows(void **state)
+TEST(a_snapshot_into_the_log_keeps_what_follows)
 {
-    (void)state;
     struct raft_log log = create_log(1000);
     append(&log, 1, 6, 8);
     uint64_t first = issue(&log, 1, 6);
@@ -272,9 +263,8 @@ static void a_snapshot_into_the_log_keeps_what_follows(void **state)
 
 /* The entry is in memory only, over others that are on the disk or on their way there: the disk drops all
  * it has. What these writes bring is not durable, though the index is below the new base. */
-static void a_snapshot_at_an_unsaved_entry_does_not_trust_the_disk(void **state)
+TEST(a_snapshot_at_an_unsaved_entry_does_not_trust_the_disk)
 {
-    (void)state;
     struct raft_log log = create_log(1000);
     append(&log, 1, 5, 8);
     raft_log_commit_to(&log, 2);
@@ -295,9 +285,8 @@ static void a_snapshot_at_an_unsaved_entry_does_not_trust_the_disk(void **state)
 }
 
 /* Pitfall 13: two in quick succession; the first is not even written. */
-static void the_second_of_two_snapshots_counts(void **state)
+TEST(the_second_of_two_snapshots_counts)
 {
-    (void)state;
     struct raft_log log = create_log(1000);
     append(&log, 1, 3, 8);
     raft_log_persisted(&log, issue(&log, 1, 3));
@@ -320,23 +309,4 @@ static void the_second_of_two_snapshots_counts(void **state)
     assert_true(raft_log_base_is_durable(&log));
     raft_log_check_invariants(&log);
     raft_log_deinit(&log);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_completed_write_is_durable),
-        cmocka_unit_test(the_first_of_a_c_a_does_not_make_the_second_a_durable),
-        cmocka_unit_test(an_overwrite_that_is_not_issued_yet_counts_too),
-        cmocka_unit_test(truncation_lowers_what_is_durable),
-        cmocka_unit_test(only_durable_and_committed_entries_are_evicted),
-        cmocka_unit_test(bytes_between_entries_are_counted),
-        cmocka_unit_test(compaction_moves_the_base),
-        cmocka_unit_test(a_restored_log_has_terms_but_no_entries_in_memory),
-        cmocka_unit_test(a_snapshot_over_other_entries_drops_them_all),
-        cmocka_unit_test(a_snapshot_into_the_log_keeps_what_follows),
-        cmocka_unit_test(a_snapshot_at_an_unsaved_entry_does_not_trust_the_disk),
-        cmocka_unit_test(the_second_of_two_snapshots_counts),
-    };
-    return FIXTURE_MAIN(tests);
 }

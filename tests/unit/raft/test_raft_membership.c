@@ -1,5 +1,6 @@
 /* test_raft_membership.c: who is in the cluster, as a value and as bytes. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 static struct raft_membership joint_example(void)
 {
@@ -13,9 +14,8 @@ static struct raft_membership joint_example(void)
     };
 }
 
-static void members_are_kept_in_order_whatever_the_order_of_adding(void **state)
+TEST(members_are_kept_in_order_whatever_the_order_of_adding)
 {
-    (void)state;
     struct raft_membership membership = {0};
     const raft_node_id ids[] = {7, 3, UINT64_MAX, 5, 1};
     for (size_t i = 0; i < 5; i++)
@@ -36,9 +36,8 @@ static void members_are_kept_in_order_whatever_the_order_of_adding(void **state)
     assert_int_equal(membership.voters_count, 4);
 }
 
-static void there_is_room_for_so_many_of_all_kinds_together(void **state)
+TEST(there_is_room_for_so_many_of_all_kinds_together)
 {
-    (void)state;
     struct raft_membership membership = {0};
     for (raft_node_id id = 1; id <= RAFT_NODES_MAX; id++)
         assert_true(
@@ -57,9 +56,8 @@ static void there_is_room_for_so_many_of_all_kinds_together(void **state)
     assert_false(raft_membership_is_valid(&membership));
 }
 
-static void a_member_is_listed_once_whatever_its_parts(void **state)
+TEST(a_member_is_listed_once_whatever_its_parts)
 {
-    (void)state;
     struct raft_membership joint = joint_example();
     raft_node_id ids[RAFT_NODES_MAX];
     const raft_node_id expected[] = {1, 2, 3, 4, 9};
@@ -74,9 +72,8 @@ static void a_member_is_listed_once_whatever_its_parts(void **state)
     assert_int_equal(raft_membership_list(&none, ids), 0);
 }
 
-static void what_is_no_configuration_is_invalid(void **state)
+TEST(what_is_no_configuration_is_invalid)
 {
-    (void)state;
     struct raft_membership m = joint_example();
     assert_true(raft_membership_is_valid(&m));
     m.voters_count = 0;
@@ -98,9 +95,8 @@ static void what_is_no_configuration_is_invalid(void **state)
     assert_false(raft_membership_is_valid(&m));
 }
 
-static void the_bytes_are_these(void **state)
+TEST(the_bytes_are_these)
 {
-    (void)state;
     struct raft_membership m = {
         .voters_count = 1, .voters = {0x0102030405060708}, .learners_count = 1, .learners = {9}};
     struct raft_payload *payload = raft_membership_encode(&m, (const uint8_t *)"where", 5);
@@ -116,9 +112,8 @@ static void the_bytes_are_these(void **state)
     raft_payload_unref(payload);
 }
 
-static void bytes_that_are_cut_short_are_refused_wherever_that_is(void **state)
+TEST(bytes_that_are_cut_short_are_refused_wherever_that_is)
 {
-    (void)state;
     struct raft_membership m = joint_example();
     struct raft_membership decoded;
     uint32_t offset;
@@ -139,9 +134,8 @@ static void bytes_that_are_cut_short_are_refused_wherever_that_is(void **state)
     raft_payload_unref(payload);
 }
 
-static void what_is_too_long_is_refused(void **state)
+TEST(what_is_too_long_is_refused)
 {
-    (void)state;
     struct raft_membership m = fixture_membership(3);
     uint32_t most = RAFT_MEMBERSHIP_BYTES_MAX - raft_membership_header_bytes(&m);
     uint8_t *opaque = calloc(1, most + 1);
@@ -158,9 +152,8 @@ static void what_is_too_long_is_refused(void **state)
 }
 
 /* Whatever is accepted is valid and goes back to the same bytes; nearly everything is refused. */
-static void any_bytes_at_all(void **state)
+TEST(any_bytes_at_all)
 {
-    (void)state;
     uint64_t random = 7;
     uint32_t accepted = 0;
     for (int round = 0; round < 200000; round++) {
@@ -188,19 +181,4 @@ static void any_bytes_at_all(void **state)
         raft_payload_unref(again);
     }
     assert_true(accepted > 100);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(members_are_kept_in_order_whatever_the_order_of_adding),
-        cmocka_unit_test(there_is_room_for_so_many_of_all_kinds_together),
-        cmocka_unit_test(a_member_is_listed_once_whatever_its_parts),
-        cmocka_unit_test(what_is_no_configuration_is_invalid),
-        cmocka_unit_test(the_bytes_are_these),
-        cmocka_unit_test(bytes_that_are_cut_short_are_refused_wherever_that_is),
-        cmocka_unit_test(what_is_too_long_is_refused),
-        cmocka_unit_test(any_bytes_at_all),
-    };
-    return FIXTURE_MAIN(tests);
 }

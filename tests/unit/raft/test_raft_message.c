@@ -1,10 +1,10 @@
 /* test_raft_message.c: what a message from the network must look like. */
 #include "raft_fixture.h"
 #include "raft_message.h"
+#include "unit_test.h"
 
-static void an_append_needs_consecutive_entries_and_rising_terms(void **state)
+TEST(an_append_needs_consecutive_entries_and_rising_terms)
 {
-    (void)state;
     struct raft_entry entries[3] = {
         {.id = {2, 5}, .type = RAFT_ENTRY_COMMANDS},
         {.id = {2, 6}, .type = RAFT_ENTRY_NOOP},
@@ -35,9 +35,8 @@ static void an_append_needs_consecutive_entries_and_rising_terms(void **state)
     assert_false(raft_message_is_well_formed(&good));
 }
 
-static void a_configuration_in_an_entry_must_be_valid(void **state)
+TEST(a_configuration_in_an_entry_must_be_valid)
 {
-    (void)state;
     struct raft_membership membership = fixture_membership(3);
     struct raft_entry entry = {.id = {2, 5}, .type = RAFT_ENTRY_MEMBERSHIP};
     struct raft_message message = fixture_message(RAFT_MESSAGE_APPEND, 2, 3);
@@ -55,9 +54,8 @@ static void a_configuration_in_an_entry_must_be_valid(void **state)
     raft_payload_unref(entry.payload);
 }
 
-static void wild_numbers_are_refused(void **state)
+TEST(wild_numbers_are_refused)
 {
-    (void)state;
     struct raft_message message = fixture_message(RAFT_MESSAGE_HEARTBEAT, 2, UINT64_MAX);
     assert_false(raft_message_is_well_formed(&message));
     message.term = 1;
@@ -73,9 +71,8 @@ static void wild_numbers_are_refused(void **state)
     assert_false(raft_message_is_well_formed(&message));
 }
 
-static void nobody_leads_or_campaigns_in_term_zero(void **state)
+TEST(nobody_leads_or_campaigns_in_term_zero)
 {
-    (void)state;
     struct raft_message message = fixture_message(RAFT_MESSAGE_APPEND, 2, 0);
     assert_false(raft_message_is_well_formed(&message));
     message.type = RAFT_MESSAGE_VOTE;
@@ -84,9 +81,8 @@ static void nobody_leads_or_campaigns_in_term_zero(void **state)
     assert_true(raft_message_is_well_formed(&message));
 }
 
-static void only_appends_carry_entries_and_types_are_known(void **state)
+TEST(only_appends_carry_entries_and_types_are_known)
 {
-    (void)state;
     struct raft_entry entry = {.id = {1, 1}, .type = RAFT_ENTRY_NOOP};
     struct raft_message message = fixture_message(RAFT_MESSAGE_HEARTBEAT, 2, 1);
     message.entries = &entry;
@@ -100,25 +96,22 @@ static void only_appends_carry_entries_and_types_are_known(void **state)
     assert_false(raft_message_is_well_formed(&message));
 }
 
-static void a_read_index_answer_needs_no_term(void **state)
+TEST(a_read_index_answer_needs_no_term)
 {
-    (void)state;
     struct raft_message message = fixture_message(RAFT_MESSAGE_READ_INDEX_RESPONSE, 2, 1);
     message.log.index = 12;
     assert_true(raft_message_is_well_formed(&message));
 }
 
-static void ids_compare_by_term_first(void **state)
+TEST(ids_compare_by_term_first)
 {
-    (void)state;
     assert_int_equal(raft_entry_id_compare(fixture_id(2, 1), fixture_id(1, 9)), 1);
     assert_int_equal(raft_entry_id_compare(fixture_id(1, 1), fixture_id(1, 2)), -1);
     assert_int_equal(raft_entry_id_compare(fixture_id(1, 2), fixture_id(1, 2)), 0);
 }
 
-static void freeing_a_message_drops_its_references(void **state)
+TEST(freeing_a_message_drops_its_references)
 {
-    (void)state;
     struct raft_payload *payload = raft_payload_create(1);
     struct raft_message message = {.type = RAFT_MESSAGE_APPEND, .entries_count = 1};
     message.entries = calloc(1, sizeof *message.entries);
@@ -128,19 +121,4 @@ static void freeing_a_message_drops_its_references(void **state)
     assert_int_equal(message.entries_count, 0);
     assert_null(message.entries);
     raft_payload_unref(payload);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_append_needs_consecutive_entries_and_rising_terms),
-        cmocka_unit_test(a_configuration_in_an_entry_must_be_valid),
-        cmocka_unit_test(wild_numbers_are_refused),
-        cmocka_unit_test(nobody_leads_or_campaigns_in_term_zero),
-        cmocka_unit_test(only_appends_carry_entries_and_types_are_known),
-        cmocka_unit_test(a_read_index_answer_needs_no_term),
-        cmocka_unit_test(ids_compare_by_term_first),
-        cmocka_unit_test(freeing_a_message_drops_its_references),
-    };
-    return FIXTURE_MAIN(tests);
 }

@@ -1,10 +1,10 @@
 /* test_raft_outbox.c: what may leave before the disk is done. */
 #include "raft_fixture.h"
 #include "raft_outbox.h"
+#include "unit_test.h"
 
-static void promises_wait_and_the_rest_does_not(void **state)
+TEST(promises_wait_and_the_rest_does_not)
 {
-    (void)state;
     const struct {
         enum raft_message_type type;
         bool reject;
@@ -33,9 +33,8 @@ static void promises_wait_and_the_rest_does_not(void **state)
     }
 }
 
-static void an_acknowledgement_waits_for_its_entries(void **state)
+TEST(an_acknowledgement_waits_for_its_entries)
 {
-    (void)state;
     struct raft_message message = fixture_message(RAFT_MESSAGE_APPEND_RESPONSE, 2, 1);
     message.log = fixture_id(1, 7);
     assert_false(raft_outbox_may_leave(&message, true, 6));
@@ -44,9 +43,8 @@ static void an_acknowledgement_waits_for_its_entries(void **state)
     assert_true(raft_outbox_may_leave(&message, true, 6));
 }
 
-static void splitting_keeps_the_order_and_empties_the_box(void **state)
+TEST(splitting_keeps_the_order_and_empties_the_box)
 {
-    (void)state;
     struct raft_outbox outbox = {0};
     for (uint64_t i = 1; i <= 20; i++) {
         struct raft_message message = {
@@ -68,14 +66,4 @@ static void splitting_keeps_the_order_and_empties_the_box(void **state)
     }
     raft_ready_deinit(&ready);
     raft_outbox_deinit(&outbox);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(promises_wait_and_the_rest_does_not),
-        cmocka_unit_test(an_acknowledgement_waits_for_its_entries),
-        cmocka_unit_test(splitting_keeps_the_order_and_empties_the_box),
-    };
-    return FIXTURE_MAIN(tests);
 }

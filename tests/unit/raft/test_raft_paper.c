@@ -11,11 +11,11 @@
  * - what a whole cluster shows best, such as a split vote (3.4): tests/scenarios
  */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 /* 3.3: if one server's term is smaller than another's, it updates to the larger value. */
-static void thesis_3_3_a_larger_term_is_adopted(void **state)
+TEST(thesis_3_3_a_larger_term_is_adopted)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 7);
     assert_int_equal(raft_get_term(f.raft), 7);
@@ -26,9 +26,8 @@ static void thesis_3_3_a_larger_term_is_adopted(void **state)
 }
 
 /* 3.3: if a candidate or leader discovers that its term is out of date, it reverts to follower. */
-static void thesis_3_3_a_leader_of_an_old_term_steps_down(void **state)
+TEST(thesis_3_3_a_leader_of_an_old_term_steps_down)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     fixture_heartbeat(&f, 2, raft_get_term(f.raft) + 1);
     assert_int_equal(raft_get_role(f.raft), RAFT_FOLLOWER);
@@ -37,9 +36,8 @@ static void thesis_3_3_a_leader_of_an_old_term_steps_down(void **state)
 }
 
 /* 3.3: a request with a stale term is rejected. */
-static void thesis_3_3_an_old_term_is_refused(void **state)
+TEST(thesis_3_3_an_old_term_is_refused)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 5, 5, 3, 0);
     struct raft_message vote = fixture_message(RAFT_MESSAGE_VOTE, 2, 4);
     vote.log = fixture_id(3, 100);
@@ -54,9 +52,8 @@ static void thesis_3_3_an_old_term_is_refused(void **state)
 }
 
 /* 3.4: a follower that hears nothing over the election timeout begins an election. */
-static void thesis_3_4_a_silent_leader_is_replaced(void **state)
+TEST(thesis_3_4_a_silent_leader_is_replaced)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_tick(&f, FIXTURE_ELECTION_MS - 1);
     assert_int_equal(raft_get_role(f.raft), RAFT_FOLLOWER);
@@ -66,9 +63,8 @@ static void thesis_3_4_a_silent_leader_is_replaced(void **state)
 }
 
 /* 3.4: heartbeats keep followers from elections. */
-static void thesis_3_4_heartbeats_prevent_elections(void **state)
+TEST(thesis_3_4_heartbeats_prevent_elections)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     for (int i = 0; i < 100; i++) {
         fixture_heartbeat(&f, 2, 1);
@@ -79,9 +75,8 @@ static void thesis_3_4_heartbeats_prevent_elections(void **state)
 }
 
 /* 3.4: election timeouts are chosen randomly from a fixed interval, anew each time. */
-static void thesis_3_4_election_timeouts_are_random(void **state)
+TEST(thesis_3_4_election_timeouts_are_random)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     uint64_t least = UINT64_MAX;
     uint64_t greatest = 0;
@@ -110,9 +105,8 @@ static void thesis_3_4_election_timeouts_are_random(void **state)
 }
 
 /* 3.4: a candidate wins with votes from a majority of the full cluster. */
-static void thesis_3_4_a_majority_wins(void **state)
+TEST(thesis_3_4_a_majority_wins)
 {
-    (void)state;
     struct fixture f = fixture_create(5);
     fixture_tick_to_deadline(&f);
     fixture_answer_vote(&f, RAFT_MESSAGE_PRE_VOTE_RESPONSE, 2, 1, false);
@@ -132,9 +126,8 @@ static void thesis_3_4_a_majority_wins(void **state)
 }
 
 /* 3.4: each server votes for at most one candidate in a term, first come, first served. */
-static void thesis_3_4_one_vote_in_a_term(void **state)
+TEST(thesis_3_4_one_vote_in_a_term)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_message vote = fixture_message(RAFT_MESSAGE_VOTE, 2, 4);
     fixture_step(&f, &vote);
@@ -147,9 +140,8 @@ static void thesis_3_4_one_vote_in_a_term(void **state)
 }
 
 /* 3.4: a candidate that hears of a leader of its term returns to follower. */
-static void thesis_3_4_a_candidate_follows_the_winner(void **state)
+TEST(thesis_3_4_a_candidate_follows_the_winner)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_tick_to_deadline(&f);
     fixture_answer_vote(&f, RAFT_MESSAGE_PRE_VOTE_RESPONSE, 2, 1, false);
@@ -161,9 +153,8 @@ static void thesis_3_4_a_candidate_follows_the_winner(void **state)
 }
 
 /* 3.4: to begin an election a server raises its term, votes for itself and asks all others. */
-static void thesis_3_4_a_candidate_votes_for_itself_and_asks_all(void **state)
+TEST(thesis_3_4_a_candidate_votes_for_itself_and_asks_all)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_tick_to_deadline(&f);
     fixture_answer_vote(&f, RAFT_MESSAGE_PRE_VOTE_RESPONSE, 2, 1, false);
@@ -176,9 +167,8 @@ static void thesis_3_4_a_candidate_votes_for_itself_and_asks_all(void **state)
 }
 
 /* 3.4: a candidate refuses an APPEND of an older term, and goes on. */
-static void thesis_3_4_a_candidate_refuses_a_leader_of_an_old_term(void **state)
+TEST(thesis_3_4_a_candidate_refuses_a_leader_of_an_old_term)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 5, 5, 3, 0);
     fixture_tick_to_deadline(&f);
     fixture_answer_vote(&f, RAFT_MESSAGE_PRE_VOTE_RESPONSE, 2, 6, false);
@@ -194,9 +184,8 @@ static void thesis_3_4_a_candidate_refuses_a_leader_of_an_old_term(void **state)
 }
 
 /* 3.4: a new leader sends to all others at once, so that nobody else begins an election. */
-static void thesis_3_4_a_new_leader_announces_itself(void **state)
+TEST(thesis_3_4_a_new_leader_announces_itself)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_win(&f);
     assert_non_null(fixture_now(&f, RAFT_MESSAGE_APPEND, 2));
@@ -205,9 +194,8 @@ static void thesis_3_4_a_new_leader_announces_itself(void **state)
 }
 
 /* 3.4: and goes on to do so when it is idle; 3.9: several times in the least election timeout. */
-static void thesis_3_4_an_idle_leader_sends_heartbeats(void **state)
+TEST(thesis_3_4_an_idle_leader_sends_heartbeats)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     for (int i = 0; i < 3; i++) {
         fixture_tick(&f, FIXTURE_HEARTBEAT_MS);
@@ -220,9 +208,8 @@ static void thesis_3_4_an_idle_leader_sends_heartbeats(void **state)
 
 /* Figure 3.1, RequestVote: granted if votedFor is null or the candidate itself: a retry gets the same answer
  * again. */
-static void thesis_3_4_a_vote_is_given_again_to_the_same_candidate(void **state)
+TEST(thesis_3_4_a_vote_is_given_again_to_the_same_candidate)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_message vote = fixture_message(RAFT_MESSAGE_VOTE, 2, 4);
     for (int i = 0; i < 2; i++) {
@@ -238,9 +225,8 @@ static void thesis_3_4_a_vote_is_given_again_to_the_same_candidate(void **state)
 }
 
 /* Figure 3.1, followers: the election timeout starts afresh with a vote that was granted, and only then. */
-static void thesis_3_4_a_granted_vote_restarts_the_timer(void **state)
+TEST(thesis_3_4_a_granted_vote_restarts_the_timer)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     uint64_t deadline = raft_deadline_ms(f.raft);
     fixture_tick(&f, FIXTURE_ELECTION_MS - 1);
@@ -256,9 +242,8 @@ static void thesis_3_4_a_granted_vote_restarts_the_timer(void **state)
 }
 
 /* 3.5: a leader appends a proposal and sends it to the others; in parallel to its disk: 10.2.1. */
-static void thesis_3_5_and_10_2_1_entries_leave_before_the_own_disk_is_done(void **state)
+TEST(thesis_3_5_and_10_2_1_entries_leave_before_the_own_disk_is_done)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_int_equal(fixture_propose(&f, 10), RAFT_PROPOSE_OK);
     fixture_turn(&f);
@@ -273,9 +258,8 @@ static void thesis_3_5_and_10_2_1_entries_leave_before_the_own_disk_is_done(void
 
 /* 3.5: an entry is committed once the leader has replicated it on a majority; 10.2.1: that may be a
  * majority without the leader's own disk. Pitfall 10: and the leader counts only by its disk. */
-static void thesis_3_5_a_majority_commits_and_the_leader_counts_by_its_disk(void **state)
+TEST(thesis_3_5_a_majority_commits_and_the_leader_counts_by_its_disk)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     fixture_turn(&f);
@@ -288,9 +272,8 @@ static void thesis_3_5_a_majority_commits_and_the_leader_counts_by_its_disk(void
 }
 
 /* 3.5: the consistency check: an APPEND whose preceding entry is not there is refused. */
-static void thesis_3_5_the_consistency_check(void **state)
+TEST(thesis_3_5_the_consistency_check)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 2, 2, 3, 0);
     fixture_append(&f, 2, 2, fixture_id(2, 5), 2, 1, 0); /* a gap */
     fixture_turn(&f);
@@ -303,9 +286,8 @@ static void thesis_3_5_the_consistency_check(void **state)
 }
 
 /* 3.5: conflicting entries and all that follow them are removed; others stay. */
-static void thesis_3_5_conflicting_entries_are_replaced(void **state)
+TEST(thesis_3_5_conflicting_entries_are_replaced)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 2, 2, 5, 1);
     fixture_append(&f, 2, 3, fixture_id(2, 2), 2, 1, 0); /* entry 3 is there already: nothing goes */
     assert_int_equal(fixture_status(&f)->last.index, 5);
@@ -317,9 +299,8 @@ static void thesis_3_5_conflicting_entries_are_replaced(void **state)
 }
 
 /* 3.5: followers learn the commit index from the leader, and never beyond the last new entry. */
-static void thesis_3_5_followers_commit_up_to_the_last_new_entry(void **state)
+TEST(thesis_3_5_followers_commit_up_to_the_last_new_entry)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 2, 2, 5, 0);
     fixture_append(&f, 2, 3, fixture_id(2, 2), 2, 1, 5); /* entries 4, 5 may yet conflict */
     assert_int_equal(raft_get_commit(f.raft), 3);
@@ -328,9 +309,8 @@ static void thesis_3_5_followers_commit_up_to_the_last_new_entry(void **state)
 
 /* 3.5: nextIndex begins just after the last entry of a new leader; an acknowledgement moves nextIndex and
  * matchIndex. */
-static void thesis_3_5_an_acknowledgement_moves_next_and_match(void **state)
+TEST(thesis_3_5_an_acknowledgement_moves_next_and_match)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 2, 2, 5, 0);
     fixture_win(&f);
     assert_int_equal(fixture_now(&f, RAFT_MESSAGE_APPEND, 2)->log.index, 5);
@@ -342,9 +322,8 @@ static void thesis_3_5_an_acknowledgement_moves_next_and_match(void **state)
 }
 
 /* 3.5: a refusal moves nextIndex back, and the leader tries again. */
-static void thesis_3_5_a_refusal_moves_next_back(void **state)
+TEST(thesis_3_5_a_refusal_moves_next_back)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 2, 2, 5, 0);
     fixture_win(&f);
     fixture_refuse(&f, 2, fixture_id(2, 5), fixture_id(2, 3)); /* it has three entries */
@@ -355,9 +334,8 @@ static void thesis_3_5_a_refusal_moves_next_back(void **state)
 }
 
 /* 3.5: the leader tells the highest index that it knows to be committed in what it sends next. */
-static void thesis_3_5_followers_are_told_the_commit_index(void **state)
+TEST(thesis_3_5_followers_are_told_the_commit_index)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     fixture_turn(&f);
@@ -375,9 +353,8 @@ static void thesis_3_5_followers_are_told_the_commit_index(void **state)
 }
 
 /* Figure 3.1, all servers: what is committed is applied, in the order of the log, each entry once. */
-static void thesis_3_5_committed_entries_are_applied_in_order(void **state)
+TEST(thesis_3_5_committed_entries_are_applied_in_order)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     const struct raft_entry *entry = NULL;
     fixture_append(&f, 2, 1, fixture_id(0, 0), 1, 3, 2);
@@ -399,9 +376,8 @@ static void thesis_3_5_committed_entries_are_applied_in_order(void **state)
 }
 
 /* 3.6.1: a voter denies its vote if its own log is more up to date: term first, then length. */
-static void thesis_3_6_1_votes_need_an_up_to_date_log(void **state)
+TEST(thesis_3_6_1_votes_need_an_up_to_date_log)
 {
-    (void)state;
     const struct {
         struct raft_entry_id log;
         bool granted;
@@ -421,9 +397,8 @@ static void thesis_3_6_1_votes_need_an_up_to_date_log(void **state)
 
 /* 3.6.2: entries of earlier terms are not committed by counting (figure 3.7). 3.8: so a server that was
  * restarted finds out by an entry of its own term how far the log is committed. */
-static void thesis_3_6_2_old_terms_are_committed_only_through_the_own(void **state)
+TEST(thesis_3_6_2_old_terms_are_committed_only_through_the_own)
 {
-    (void)state;
     struct fixture f = fixture_restart(5, 3, 2, 2, 1);
     fixture_win(&f); /* term 4, no-op at 3 */
     fixture_persist(&f);
@@ -437,9 +412,8 @@ static void thesis_3_6_2_old_terms_are_committed_only_through_the_own(void **sta
 }
 
 /* 3.7: requests are sent again and again to a server that does not answer; to get one twice does no harm. */
-static void thesis_3_7_a_lost_append_is_sent_again(void **state)
+TEST(thesis_3_7_a_lost_append_is_sent_again)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     fixture_turn(&f);             /* the APPEND is lost */
@@ -458,9 +432,8 @@ static void thesis_3_7_a_lost_append_is_sent_again(void **state)
 }
 
 /* 3.7: an APPEND whose entries are there already changes nothing, and is acknowledged again. */
-static void thesis_3_7_an_append_may_come_twice(void **state)
+TEST(thesis_3_7_an_append_may_come_twice)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_append(&f, 2, 1, fixture_id(0, 0), 1, 3, 0);
     fixture_turn(&f);
@@ -474,9 +447,8 @@ static void thesis_3_7_an_append_may_come_twice(void **state)
 }
 
 /* 3.8: term and vote are durable before the vote is answered, or asked for (pitfall 9). */
-static void thesis_3_8_votes_wait_for_the_disk(void **state)
+TEST(thesis_3_8_votes_wait_for_the_disk)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_message vote = fixture_message(RAFT_MESSAGE_VOTE, 2, 4);
     fixture_step(&f, &vote);
@@ -498,9 +470,8 @@ static void thesis_3_8_votes_wait_for_the_disk(void **state)
 }
 
 /* 3.8: what an acknowledgement promises is durable before it leaves. */
-static void thesis_3_8_acknowledgements_wait_for_the_disk(void **state)
+TEST(thesis_3_8_acknowledgements_wait_for_the_disk)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 1);
     fixture_turn(&f);
@@ -514,41 +485,4 @@ static void thesis_3_8_acknowledgements_wait_for_the_disk(void **state)
     fixture_turn(&f);
     assert_int_equal(fixture_now(&f, RAFT_MESSAGE_APPEND_RESPONSE, 2)->log.index, 2);
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(thesis_3_3_a_larger_term_is_adopted),
-        cmocka_unit_test(thesis_3_3_a_leader_of_an_old_term_steps_down),
-        cmocka_unit_test(thesis_3_3_an_old_term_is_refused),
-        cmocka_unit_test(thesis_3_4_a_silent_leader_is_replaced),
-        cmocka_unit_test(thesis_3_4_heartbeats_prevent_elections),
-        cmocka_unit_test(thesis_3_4_election_timeouts_are_random),
-        cmocka_unit_test(thesis_3_4_a_majority_wins),
-        cmocka_unit_test(thesis_3_4_one_vote_in_a_term),
-        cmocka_unit_test(thesis_3_4_a_candidate_follows_the_winner),
-        cmocka_unit_test(thesis_3_4_a_candidate_votes_for_itself_and_asks_all),
-        cmocka_unit_test(thesis_3_4_a_candidate_refuses_a_leader_of_an_old_term),
-        cmocka_unit_test(thesis_3_4_a_new_leader_announces_itself),
-        cmocka_unit_test(thesis_3_4_an_idle_leader_sends_heartbeats),
-        cmocka_unit_test(thesis_3_4_a_vote_is_given_again_to_the_same_candidate),
-        cmocka_unit_test(thesis_3_4_a_granted_vote_restarts_the_timer),
-        cmocka_unit_test(thesis_3_5_and_10_2_1_entries_leave_before_the_own_disk_is_done),
-        cmocka_unit_test(thesis_3_5_a_majority_commits_and_the_leader_counts_by_its_disk),
-        cmocka_unit_test(thesis_3_5_the_consistency_check),
-        cmocka_unit_test(thesis_3_5_conflicting_entries_are_replaced),
-        cmocka_unit_test(thesis_3_5_followers_commit_up_to_the_last_new_entry),
-        cmocka_unit_test(thesis_3_5_an_acknowledgement_moves_next_and_match),
-        cmocka_unit_test(thesis_3_5_a_refusal_moves_next_back),
-        cmocka_unit_test(thesis_3_5_followers_are_told_the_commit_index),
-        cmocka_unit_test(thesis_3_5_committed_entries_are_applied_in_order),
-        cmocka_unit_test(thesis_3_6_1_votes_need_an_up_to_date_log),
-        cmocka_unit_test(thesis_3_6_2_old_terms_are_committed_only_through_the_own),
-        cmocka_unit_test(thesis_3_7_a_lost_append_is_sent_again),
-        cmocka_unit_test(thesis_3_7_an_append_may_come_twice),
-        cmocka_unit_test(thesis_3_8_votes_wait_for_the_disk),
-        cmocka_unit_test(thesis_3_8_acknowledgements_wait_for_the_disk),
-    };
-    return FIXTURE_MAIN(tests);
 }

@@ -1,13 +1,13 @@
 /* test_raft_paper_membership.c: the thesis' chapter 4, rule by rule (see test_raft_paper.c). Those that
  * leave, and those that left, are in test_raft_paper_removal.c. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 /* ---- 4.1: safety ------------------------------------------------------------------------------- */
 
 /* 4.1: the new configuration takes effect as soon as it is added to the server's log. */
-static void thesis_4_1_a_configuration_is_in_effect_when_appended(void **state)
+TEST(thesis_4_1_a_configuration_is_in_effect_when_appended)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 2, 3, 4), NULL), RAFT_MEMBERSHIP_OK);
     const struct raft_configuration *now = raft_get_configuration(f.raft);
@@ -29,9 +29,8 @@ static void thesis_4_1_a_configuration_is_in_effect_when_appended(void **state)
 
 /* 4.1, pitfall 8: a server falls back to the previous configuration when the entry is removed from its
  * log. */
-static void pitfall_08_a_truncated_configuration_is_rolled_back(void **state)
+TEST(pitfall_08_a_truncated_configuration_is_rolled_back)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_membership first = fixture_members(FIXTURE_IDS(1, 2, 3), NULL, FIXTURE_IDS(4));
     struct raft_membership second = fixture_members(FIXTURE_IDS(1, 2, 4), FIXTURE_IDS(1, 2, 3), NULL);
@@ -51,9 +50,8 @@ static void pitfall_08_a_truncated_configuration_is_rolled_back(void **state)
 }
 
 /* 4.1, pitfall 8: no other change while one is not committed, C_new after C_old,new included. */
-static void pitfall_08_one_change_at_a_time(void **state)
+TEST(pitfall_08_one_change_at_a_time)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_and_learners();
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 2, 3, 4), FIXTURE_IDS(5)), RAFT_MEMBERSHIP_OK);
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 2, 3), NULL), RAFT_MEMBERSHIP_PENDING);
@@ -69,9 +67,8 @@ static void pitfall_08_one_change_at_a_time(void **state)
 }
 
 /* Pitfall 7, raft-dev 2015: a leader does not begin a change before an entry of its own term is committed. */
-static void pitfall_07_no_change_before_an_entry_of_the_own_term_is_committed(void **state)
+TEST(pitfall_07_no_change_before_an_entry_of_the_own_term_is_committed)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 2), NULL), RAFT_MEMBERSHIP_NOT_LEADER);
     fixture_win(&f);
@@ -84,9 +81,8 @@ static void pitfall_07_no_change_before_an_entry_of_the_own_term_is_committed(vo
 }
 
 /* What is no change to anything sensible is refused, and leaves no trace. */
-static void a_change_that_makes_no_sense_is_refused(void **state)
+TEST(a_change_that_makes_no_sense_is_refused)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_and_learners();
     struct raft_entry_id id;
     struct raft_membership target = {0};
@@ -109,9 +105,8 @@ static void a_change_that_makes_no_sense_is_refused(void **state)
 
 /* Seed 1795670004087: clients filled all the room that there was for proposals again and again, and kept the
  * removal of a node out for as long as they wrote. */
-static void a_change_finds_room_where_proposals_find_none(void **state)
+TEST(a_change_finds_room_where_proposals_find_none)
 {
-    (void)state;
     struct raft_config config = fixture_config();
     config.unstable_bytes_max = 10;
     struct fixture f = fixture_create_leader(&config, 3);
@@ -122,9 +117,8 @@ static void a_change_finds_room_where_proposals_find_none(void **state)
 }
 
 /* A change that touches learners or the opaque bytes only is one entry: the majorities stay. */
-static void learners_and_opaque_bytes_change_in_one_entry(void **state)
+TEST(learners_and_opaque_bytes_change_in_one_entry)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 2, 3), NULL), RAFT_MEMBERSHIP_OK); /* an address */
     assert_int_equal(raft_get_membership(f.raft)->outgoing_count, 0);
@@ -141,9 +135,8 @@ static void learners_and_opaque_bytes_change_in_one_entry(void **state)
 
 /* 4.2.1: a non-voting server gets the log, and is not counted towards majorities, for voting or for
  * commits. */
-static void thesis_4_2_1_a_learner_counts_in_nothing(void **state)
+TEST(thesis_4_2_1_a_learner_counts_in_nothing)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_and_learners();
     (void)fixture_propose(&f, 8);
     fixture_settle(&f, FIXTURE_IDS(4, 5)); /* with the leader that would be three of five */
@@ -195,9 +188,8 @@ static struct fixture create_member(const struct raft_membership *membership)
 }
 
 /* A learner never campaigns: not after a time-out, not when the leader's connection breaks, not by order. */
-static void a_learner_never_campaigns(void **state)
+TEST(a_learner_never_campaigns)
 {
-    (void)state;
     struct raft_membership membership = fixture_members(FIXTURE_IDS(2, 3), NULL, FIXTURE_IDS(1));
     struct fixture f = create_member(&membership);
     assert_int_equal(fixture_status(&f)->kind, RAFT_MEMBER_LEARNER);
@@ -217,9 +209,8 @@ static void a_learner_never_campaigns(void **state)
 
 /* 4.1: voting does not depend on the voter's own configuration: this one believes to be a learner, and does
  * not even know the candidate. */
-static void thesis_4_1_a_vote_is_given_whatever_the_voters_own_configuration_says(void **state)
+TEST(thesis_4_1_a_vote_is_given_whatever_the_voters_own_configuration_says)
 {
-    (void)state;
     struct raft_membership membership = fixture_members(FIXTURE_IDS(2, 3), NULL, FIXTURE_IDS(1));
     struct fixture f = create_member(&membership);
     struct raft_message vote = fixture_message(RAFT_MESSAGE_PRE_VOTE, 9, 5);
@@ -244,9 +235,8 @@ static void thesis_4_1_a_vote_is_given_whatever_the_voters_own_configuration_say
 
 /* A new server knows of no configuration: it votes and follows, never campaigns, and learns of one from the
  * log. */
-static void a_node_that_waits_to_be_added_only_follows(void **state)
+TEST(a_node_that_waits_to_be_added_only_follows)
 {
-    (void)state;
     struct raft_config config = fixture_config();
     struct raft_restore nothing = {0};
     struct fixture f = fixture_create_with(&config, 0, &nothing);
@@ -271,9 +261,8 @@ static void a_node_that_waits_to_be_added_only_follows(void **state)
 /* ---- 4.3: joint consensus ---------------------------------------------------------------------- */
 
 /* 4.3: elections need a majority of C_old and one of C_new, for the pre-vote as well. */
-static void thesis_4_3_elections_need_both_majorities(void **state)
+TEST(thesis_4_3_elections_need_both_majorities)
 {
-    (void)state;
     struct raft_membership joint = fixture_members(FIXTURE_IDS(1, 4, 5), FIXTURE_IDS(1, 2, 3), NULL);
     const struct {
         raft_node_id first, second, third;
@@ -306,9 +295,8 @@ static void thesis_4_3_elections_need_both_majorities(void **state)
 }
 
 /* 4.3: an election is lost when either majority refuses. */
-static void thesis_4_3_one_majority_that_refuses_is_enough(void **state)
+TEST(thesis_4_3_one_majority_that_refuses_is_enough)
 {
-    (void)state;
     struct raft_membership joint = fixture_members(FIXTURE_IDS(1, 4, 5), FIXTURE_IDS(1, 2, 3), NULL);
     struct fixture f = create_member(&joint);
     fixture_campaign(&f);
@@ -322,9 +310,8 @@ static void thesis_4_3_one_majority_that_refuses_is_enough(void **state)
 
 /* 4.3: entries, C_old,new and all that follow it, are committed by both majorities; then the leader
  * proposes C_new, and that needs C_new's alone. */
-static void thesis_4_3_commits_need_both_majorities_then_the_new_one(void **state)
+TEST(thesis_4_3_commits_need_both_majorities_then_the_new_one)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_and_learners();
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 4, 5), NULL), RAFT_MEMBERSHIP_OK);
     (void)fixture_propose(&f, 8);
@@ -352,9 +339,8 @@ static void thesis_4_3_commits_need_both_majorities_then_the_new_one(void **stat
 }
 
 /* 4.3, 6.4: reads are confirmed, and the leader goes on leading, by both majorities. */
-static void thesis_4_3_reads_and_check_quorum_need_both_majorities(void **state)
+TEST(thesis_4_3_reads_and_check_quorum_need_both_majorities)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_and_learners();
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 4, 5), NULL), RAFT_MEMBERSHIP_OK);
     assert_true(raft_read_index(f.raft) != 0);
@@ -379,9 +365,8 @@ static void thesis_4_3_reads_and_check_quorum_need_both_majorities(void **state)
 }
 
 /* 4.3: a leader that finds C_old,new in its log commits it with its own no-op and goes on to C_new. */
-static void thesis_4_3_a_new_leader_finishes_the_change(void **state)
+TEST(thesis_4_3_a_new_leader_finishes_the_change)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_membership joint = fixture_members(FIXTURE_IDS(1, 4), FIXTURE_IDS(1, 2, 3), NULL);
     fixture_append_membership(&f, 2, 1, fixture_id(0, 0), &joint, 0);
@@ -408,9 +393,8 @@ static void thesis_4_3_a_new_leader_finishes_the_change(void **state)
 }
 
 /* ... also after a restart in which C_old,new was all that its state machine knew. */
-static void a_restarted_leader_finishes_the_change_that_its_state_holds(void **state)
+TEST(a_restarted_leader_finishes_the_change_that_its_state_holds)
 {
-    (void)state;
     struct raft_config config = fixture_config();
     struct raft_membership joint = fixture_members(FIXTURE_IDS(1), FIXTURE_IDS(1, 2), NULL);
     struct raft_membership_entry entry = {.payload =
@@ -438,9 +422,8 @@ static void a_restarted_leader_finishes_the_change_that_its_state_holds(void **s
 
 /* While leadership is handed over the leader does not go on to C_new: the next one would lack it, or do it
  * anyhow. */
-static void no_configuration_comes_in_between_while_leadership_is_handed_over(void **state)
+TEST(no_configuration_comes_in_between_while_leadership_is_handed_over)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_and_learners();
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 2, 4), NULL), RAFT_MEMBERSHIP_OK);
     fixture_turn(&f);
@@ -465,9 +448,8 @@ static void no_configuration_comes_in_between_while_leadership_is_handed_over(vo
 }
 
 /* From one voter and back: it commits alone, then not, then again. */
-static void a_cluster_of_one_grows_and_shrinks(void **state)
+TEST(a_cluster_of_one_grows_and_shrinks)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(1);
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 2), NULL), RAFT_MEMBERSHIP_OK);
     fixture_turn(&f);
@@ -487,30 +469,4 @@ static void a_cluster_of_one_grows_and_shrinks(void **state)
     fixture_persist(&f);
     assert_int_equal(raft_get_commit(f.raft), 5);
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(thesis_4_1_a_configuration_is_in_effect_when_appended),
-        cmocka_unit_test(pitfall_08_a_truncated_configuration_is_rolled_back),
-        cmocka_unit_test(pitfall_08_one_change_at_a_time),
-        cmocka_unit_test(pitfall_07_no_change_before_an_entry_of_the_own_term_is_committed),
-        cmocka_unit_test(a_change_that_makes_no_sense_is_refused),
-        cmocka_unit_test(a_change_finds_room_where_proposals_find_none),
-        cmocka_unit_test(learners_and_opaque_bytes_change_in_one_entry),
-        cmocka_unit_test(thesis_4_2_1_a_learner_counts_in_nothing),
-        cmocka_unit_test(a_learner_never_campaigns),
-        cmocka_unit_test(thesis_4_1_a_vote_is_given_whatever_the_voters_own_configuration_says),
-        cmocka_unit_test(a_node_that_waits_to_be_added_only_follows),
-        cmocka_unit_test(thesis_4_3_elections_need_both_majorities),
-        cmocka_unit_test(thesis_4_3_one_majority_that_refuses_is_enough),
-        cmocka_unit_test(thesis_4_3_commits_need_both_majorities_then_the_new_one),
-        cmocka_unit_test(thesis_4_3_reads_and_check_quorum_need_both_majorities),
-        cmocka_unit_test(thesis_4_3_a_new_leader_finishes_the_change),
-        cmocka_unit_test(a_restarted_leader_finishes_the_change_that_its_state_holds),
-        cmocka_unit_test(no_configuration_comes_in_between_while_leadership_is_handed_over),
-        cmocka_unit_test(a_cluster_of_one_grows_and_shrinks),
-    };
-    return FIXTURE_MAIN(tests);
 }

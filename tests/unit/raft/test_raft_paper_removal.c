@@ -1,13 +1,13 @@
 /* test_raft_paper_removal.c: what the thesis' chapter 4 says of those that leave and those that left (4.2.2
  * and 4.2.3), rule by rule (see test_raft_paper.c). */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 /* ---- 4.2.2: removing the current leader -------------------------------------------------------- */
 
 /* 4.2.2: a leader that is removed manages the cluster until C_new is committed, and does not count itself. */
-static void thesis_4_2_2_a_leader_that_is_out_does_not_count_itself(void **state)
+TEST(thesis_4_2_2_a_leader_that_is_out_does_not_count_itself)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(2, 3), NULL), RAFT_MEMBERSHIP_OK);
     fixture_settle(&f, FIXTURE_IDS(2, 3));
@@ -54,9 +54,8 @@ static void thesis_4_2_2_a_leader_that_is_out_does_not_count_itself(void **state
 }
 
 /* The same, when nobody could take over: it steps down at once. */
-static void thesis_4_2_2_a_leader_that_is_out_and_alone_steps_down(void **state)
+TEST(thesis_4_2_2_a_leader_that_is_out_and_alone_steps_down)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(2), NULL), RAFT_MEMBERSHIP_OK);
     fixture_settle(&f, FIXTURE_IDS(2, 3)); /* C_old,new */
@@ -77,9 +76,8 @@ static void thesis_4_2_2_a_leader_that_is_out_and_alone_steps_down(void **state)
 
 /* 4.2.2: a server that is not part of its own latest configuration still starts elections while that is not
  * committed, and does not count its own vote. */
-static void thesis_4_2_2_a_server_campaigns_in_a_configuration_without_itself(void **state)
+TEST(thesis_4_2_2_a_server_campaigns_in_a_configuration_without_itself)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_membership without = fixture_members(FIXTURE_IDS(2, 3), NULL, NULL);
     fixture_append_membership(&f, 2, 1, fixture_id(0, 0), &without, 0);
@@ -102,9 +100,8 @@ static void thesis_4_2_2_a_server_campaigns_in_a_configuration_without_itself(vo
 }
 
 /* ... and no more, once it is. */
-static void thesis_4_2_2_a_server_that_is_out_campaigns_no_more(void **state)
+TEST(thesis_4_2_2_a_server_that_is_out_campaigns_no_more)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_membership without = fixture_members(FIXTURE_IDS(2, 3), NULL, NULL);
     fixture_append_membership(&f, 2, 1, fixture_id(0, 0), &without, 0);
@@ -123,9 +120,8 @@ static void thesis_4_2_2_a_server_that_is_out_campaigns_no_more(void **state)
 }
 
 /* A member that leaves hears of the commit from the leader; then the leader forgets it. */
-static void who_leaves_is_told(void **state)
+TEST(who_leaves_is_told)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_and_learners();
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 2, 3), FIXTURE_IDS(5)), RAFT_MEMBERSHIP_OK);
     fixture_turn(&f);
@@ -151,9 +147,8 @@ static void who_leaves_is_told(void **state)
 }
 
 /* One that cannot be reached is given up two election timeouts after the commit. */
-static void who_leaves_and_does_not_answer_is_given_up(void **state)
+TEST(who_leaves_and_does_not_answer_is_given_up)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_and_learners();
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 2, 3), FIXTURE_IDS(5)), RAFT_MEMBERSHIP_OK);
     for (int i = 0; i < 40; i++) { /* not committed: it stays */
@@ -177,9 +172,8 @@ static void who_leaves_and_does_not_answer_is_given_up(void **state)
 }
 
 /* One that comes back while it is being told begins anew: its disk may be another one. */
-static void who_comes_back_begins_anew(void **state)
+TEST(who_comes_back_begins_anew)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_and_learners();
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 2, 3), FIXTURE_IDS(5)), RAFT_MEMBERSHIP_OK);
     fixture_settle(&f, FIXTURE_IDS(2, 4));
@@ -192,9 +186,8 @@ static void who_comes_back_begins_anew(void **state)
 }
 
 /* A new leader tells those, too, whom a change takes out that it found in its log. */
-static void a_new_leader_tells_who_leaves(void **state)
+TEST(a_new_leader_tells_who_leaves)
 {
-    (void)state;
     struct fixture f = fixture_create(5);
     struct raft_membership without = fixture_members(FIXTURE_IDS(1, 2, 3), NULL, NULL);
     fixture_append_membership(&f, 2, 1, fixture_id(0, 0), &without, 0);
@@ -211,9 +204,8 @@ static void a_new_leader_tells_who_leaves(void **state)
 }
 
 /* A leader that becomes a learner hands over like one that leaves. */
-static void a_leader_that_becomes_a_learner_hands_over(void **state)
+TEST(a_leader_that_becomes_a_learner_hands_over)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_int_equal(fixture_change(&f, FIXTURE_IDS(2, 3), FIXTURE_IDS(1)), RAFT_MEMBERSHIP_OK);
     assert_int_equal(fixture_status(&f)->kind, RAFT_MEMBER_OUTGOING);
@@ -230,9 +222,8 @@ static void a_leader_that_becomes_a_learner_hands_over(void **state)
 
 /* 4.2.3: who hears from a leader within the least election timeout does not vote. So a removed server that
  * does not know that it is one disturbs nobody, whatever its term. */
-static void thesis_4_2_3_a_removed_server_does_not_disturb(void **state)
+TEST(thesis_4_2_3_a_removed_server_does_not_disturb)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 1);
     fixture_turn(&f);
@@ -259,9 +250,8 @@ static void thesis_4_2_3_a_removed_server_does_not_disturb(void **state)
 
 /* Pitfall 15: pre-vote and stickiness do not lock out a candidate of a newer configuration that the voter
  * does not know, once there is no leader. */
-static void pitfall_15_a_stranger_wins_when_there_is_no_leader(void **state)
+TEST(pitfall_15_a_stranger_wins_when_there_is_no_leader)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 1);
     fixture_tick(&f, FIXTURE_ELECTION_MS);
@@ -271,22 +261,4 @@ static void pitfall_15_a_stranger_wins_when_there_is_no_leader(void **state)
     fixture_turn(&f);
     assert_false(fixture_now(&f, RAFT_MESSAGE_PRE_VOTE_RESPONSE, 9)->reject);
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(thesis_4_2_2_a_leader_that_is_out_does_not_count_itself),
-        cmocka_unit_test(thesis_4_2_2_a_leader_that_is_out_and_alone_steps_down),
-        cmocka_unit_test(thesis_4_2_2_a_server_campaigns_in_a_configuration_without_itself),
-        cmocka_unit_test(thesis_4_2_2_a_server_that_is_out_campaigns_no_more),
-        cmocka_unit_test(who_leaves_is_told),
-        cmocka_unit_test(who_leaves_and_does_not_answer_is_given_up),
-        cmocka_unit_test(who_comes_back_begins_anew),
-        cmocka_unit_test(a_new_leader_tells_who_leaves),
-        cmocka_unit_test(a_leader_that_becomes_a_learner_hands_over),
-        cmocka_unit_test(thesis_4_2_3_a_removed_server_does_not_disturb),
-        cmocka_unit_test(pitfall_15_a_stranger_wins_when_there_is_no_leader),
-    };
-    return FIXTURE_MAIN(tests);
 }

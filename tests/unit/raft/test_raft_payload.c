@@ -1,9 +1,9 @@
 /* test_raft_payload.c: reference-counted bytes. Leaks and early frees show under the sanitizers. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
-static void a_payload_lives_until_its_last_reference(void **state)
+TEST(a_payload_lives_until_its_last_reference)
 {
-    (void)state;
     struct raft_payload *payload = raft_payload_create(4);
     assert_int_equal(payload->references, 1);
     assert_int_equal(payload->size, 0);
@@ -14,9 +14,8 @@ static void a_payload_lives_until_its_last_reference(void **state)
     raft_payload_unref(payload);
 }
 
-static void growing_keeps_the_bytes_and_never_shrinks(void **state)
+TEST(growing_keeps_the_bytes_and_never_shrinks)
 {
-    (void)state;
     struct raft_payload *payload = raft_payload_create(3);
     memcpy(payload->bytes, "abc", 3);
     payload->size = 3;
@@ -29,21 +28,10 @@ static void growing_keeps_the_bytes_and_never_shrinks(void **state)
     raft_payload_unref(payload);
 }
 
-static void null_is_no_payload(void **state)
+TEST(null_is_no_payload)
 {
-    (void)state;
     assert_null(raft_payload_ref(NULL));
     raft_payload_unref(NULL);
     struct raft_entry entry = {0};
     assert_int_equal(raft_entry_bytes(&entry), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_payload_lives_until_its_last_reference),
-        cmocka_unit_test(growing_keeps_the_bytes_and_never_shrinks),
-        cmocka_unit_test(null_is_no_payload),
-    };
-    return FIXTURE_MAIN(tests);
 }

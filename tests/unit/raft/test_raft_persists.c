@@ -1,10 +1,10 @@
 /* test_raft_persists.c: numbered writes and what their completion says. */
 #include "raft_fixture.h"
 #include "raft_persists.h"
+#include "unit_test.h"
 
-static void writes_are_numbered_and_completed_in_order(void **state)
+TEST(writes_are_numbered_and_completed_in_order)
 {
-    (void)state;
     struct raft_persists persists = {0};
     struct raft_entry_id last = {0};
     assert_int_equal(raft_persists_issue(&persists, 1, fixture_id(1, 3), 10), 1);
@@ -22,9 +22,8 @@ static void writes_are_numbered_and_completed_in_order(void **state)
     raft_persists_deinit(&persists);
 }
 
-static void the_least_overwritten_index_covers_all_outstanding_writes(void **state)
+TEST(the_least_overwritten_index_covers_all_outstanding_writes)
 {
-    (void)state;
     struct raft_persists persists = {0};
     struct raft_entry_id last;
     raft_persists_issue(&persists, 10, fixture_id(1, 12), 0);
@@ -40,9 +39,8 @@ static void the_least_overwritten_index_covers_all_outstanding_writes(void **sta
     raft_persists_deinit(&persists);
 }
 
-static void many_writes_may_be_outstanding(void **state)
+TEST(many_writes_may_be_outstanding)
 {
-    (void)state;
     struct raft_persists persists = {0};
     struct raft_entry_id last;
     uint64_t index = 1;
@@ -54,14 +52,4 @@ static void many_writes_may_be_outstanding(void **state)
         assert_int_equal(raft_persists_first_overwritten(&persists), done == i + 1 ? UINT64_MAX : done + 1);
     }
     raft_persists_deinit(&persists);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(writes_are_numbered_and_completed_in_order),
-        cmocka_unit_test(the_least_overwritten_index_covers_all_outstanding_writes),
-        cmocka_unit_test(many_writes_may_be_outstanding),
-    };
-    return FIXTURE_MAIN(tests);
 }

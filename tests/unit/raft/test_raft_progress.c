@@ -1,6 +1,7 @@
 /* test_raft_progress.c: the flow control of one follower. */
 #include "raft_fixture.h"
 #include "raft_progress.h"
+#include "unit_test.h"
 
 static struct raft_progress create_progress(uint64_t next)
 {
@@ -10,9 +11,8 @@ static struct raft_progress create_progress(uint64_t next)
     return progress;
 }
 
-static void a_probe_is_answered_and_the_pipeline_opens(void **state)
+TEST(a_probe_is_answered_and_the_pipeline_opens)
 {
-    (void)state;
     struct raft_progress p = create_progress(10);
     assert_int_equal(p.state, RAFT_PROGRESS_PROBE);
     assert_true(raft_progress_acknowledge(&p, 9, 0));
@@ -23,9 +23,8 @@ static void a_probe_is_answered_and_the_pipeline_opens(void **state)
     raft_progress_deinit(&p);
 }
 
-static void a_refused_probe_goes_down_to_the_hint_and_never_below_match(void **state)
+TEST(a_refused_probe_goes_down_to_the_hint_and_never_below_match)
 {
-    (void)state;
     struct raft_progress p = create_progress(10);
     p.probe_sent = true;
     assert_false(raft_progress_refuse(&p, 5, 2)); /* not what was asked: stale */
@@ -41,9 +40,8 @@ static void a_refused_probe_goes_down_to_the_hint_and_never_below_match(void **s
     raft_progress_deinit(&p);
 }
 
-static void the_window_is_limited_in_messages_and_bytes(void **state)
+TEST(the_window_is_limited_in_messages_and_bytes)
 {
-    (void)state;
     struct raft_progress p = create_progress(1);
     raft_progress_acknowledge(&p, 0, 0);
     raft_progress_become_replicate(&p);
@@ -66,9 +64,8 @@ static void the_window_is_limited_in_messages_and_bytes(void **state)
     raft_progress_deinit(&p);
 }
 
-static void old_acknowledgements_change_nothing(void **state)
+TEST(old_acknowledgements_change_nothing)
 {
-    (void)state;
     struct raft_progress p = create_progress(1);
     raft_progress_acknowledge(&p, 0, 0);
     raft_progress_become_replicate(&p);
@@ -80,9 +77,8 @@ static void old_acknowledgements_change_nothing(void **state)
     raft_progress_deinit(&p);
 }
 
-static void a_refusal_in_the_pipeline_goes_back_to_what_is_known(void **state)
+TEST(a_refusal_in_the_pipeline_goes_back_to_what_is_known)
 {
-    (void)state;
     struct raft_progress p = create_progress(1);
     raft_progress_acknowledge(&p, 2, 0);
     raft_progress_become_replicate(&p);
@@ -96,16 +92,4 @@ static void a_refusal_in_the_pipeline_goes_back_to_what_is_known(void **state)
     assert_false(raft_progress_refuse(&p, 9, 4)); /* the refusals of the rest of the pipeline */
     raft_progress_check_invariants(&p);
     raft_progress_deinit(&p);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_probe_is_answered_and_the_pipeline_opens),
-        cmocka_unit_test(a_refused_probe_goes_down_to_the_hint_and_never_below_match),
-        cmocka_unit_test(the_window_is_limited_in_messages_and_bytes),
-        cmocka_unit_test(old_acknowledgements_change_nothing),
-        cmocka_unit_test(a_refusal_in_the_pipeline_goes_back_to_what_is_known),
-    };
-    return FIXTURE_MAIN(tests);
 }

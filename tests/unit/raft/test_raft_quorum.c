@@ -1,10 +1,10 @@
 /* test_raft_quorum.c: majorities, of one set and of two (thesis 4.3). */
 #include "raft_fixture.h"
 #include "raft_quorum.h"
+#include "unit_test.h"
 
-static void the_value_that_a_majority_reaches(void **state)
+TEST(the_value_that_a_majority_reaches)
 {
-    (void)state;
     const struct {
         uint64_t values[5];
         uint32_t count;
@@ -26,9 +26,8 @@ static void the_value_that_a_majority_reaches(void **state)
 }
 
 /* Against the definition: try each value, count both sets. */
-static void a_joint_majority_is_a_majority_of_both(void **state)
+TEST(a_joint_majority_is_a_majority_of_both)
 {
-    (void)state;
     uint32_t random = 1;
     for (int round = 0; round < 20000; round++) {
         struct raft_quorum quorum;
@@ -66,21 +65,10 @@ static void a_joint_majority_is_a_majority_of_both(void **state)
     }
 }
 
-static void nothing_is_reached_without_voters(void **state)
+TEST(nothing_is_reached_without_voters)
 {
-    (void)state;
     struct raft_quorum none = {0};
     assert_false(raft_quorum_is_reached(&none, UINT32_MAX));
     struct raft_quorum odd = {.outgoing = 1};
     assert_false(raft_quorum_is_reached(&odd, UINT32_MAX));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_value_that_a_majority_reaches),
-        cmocka_unit_test(a_joint_majority_is_a_majority_of_both),
-        cmocka_unit_test(nothing_is_reached_without_voters),
-    };
-    return FIXTURE_MAIN(tests);
 }

@@ -1,10 +1,10 @@
 /* test_raft_random.c: the random sequence of a node. */
 #include "raft_fixture.h"
 #include "raft_random.h"
+#include "unit_test.h"
 
-static void a_seed_determines_the_sequence(void **state)
+TEST(a_seed_determines_the_sequence)
 {
-    (void)state;
     struct raft_random a;
     struct raft_random b;
     struct raft_random c;
@@ -20,9 +20,8 @@ static void a_seed_determines_the_sequence(void **state)
     assert_int_equal(same_as_other_seed, 0);
 }
 
-static void values_stay_below_the_bound_and_spread(void **state)
+TEST(values_stay_below_the_bound_and_spread)
 {
-    (void)state;
     struct raft_random random;
     raft_random_init(&random, 7);
     uint32_t counts[10] = {0};
@@ -34,13 +33,4 @@ static void values_stay_below_the_bound_and_spread(void **state)
     for (int i = 0; i < 10; i++)
         assert_in_range(counts[i], 800, 1200);
     assert_int_equal(raft_random_below(&random, 1), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_seed_determines_the_sequence),
-        cmocka_unit_test(values_stay_below_the_bound_and_spread),
-    };
-    return FIXTURE_MAIN(tests);
 }

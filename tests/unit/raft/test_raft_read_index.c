@@ -1,6 +1,7 @@
 /* test_raft_read_index.c: linearizable reads (thesis 6.4, pitfalls 1 to 4). */
 #include "raft_fixture.h"
 #include "raft_read_index.h"
+#include "unit_test.h"
 
 static uint64_t round_of_turn(struct fixture *f)
 {
@@ -13,9 +14,8 @@ static uint64_t round_of_turn(struct fixture *f)
 }
 
 /* 6.4: one round of heartbeats serves any number of reads. */
-static void one_round_confirms_all_reads_before_it(void **state)
+TEST(one_round_confirms_all_reads_before_it)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     uint64_t a = raft_read_index(f.raft);
     uint64_t b = raft_read_index(f.raft);
@@ -45,9 +45,8 @@ static uint32_t asked_by_turn(struct fixture *f)
     return ids;
 }
 
-static void as_many_are_asked_as_are_needed_and_who_answered_last(void **state)
+TEST(as_many_are_asked_as_are_needed_and_who_answered_last)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(5);
     uint32_t all = 1 << 2 | 1 << 3 | 1 << 4 | 1 << 5;
     fixture_tick(&f, FIXTURE_HEARTBEAT_MS);
@@ -70,9 +69,8 @@ static void as_many_are_asked_as_are_needed_and_who_answered_last(void **state)
     fixture_destroy(&f);
 }
 
-static void a_broken_connection_is_not_asked_when_no_read_was_under_way(void **state)
+TEST(a_broken_connection_is_not_asked_when_no_read_was_under_way)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     fixture_tick(&f, FIXTURE_HEARTBEAT_MS);
     assert_int_equal(asked_by_turn(&f), 1 << 2 | 1 << 3);
@@ -89,9 +87,8 @@ static void a_broken_connection_is_not_asked_when_no_read_was_under_way(void **s
 }
 
 /* 2 is far away, 3 is near: both have answered the last heartbeat, 3 long before 2. */
-static void who_answered_first_is_asked_when_both_answered(void **state)
+TEST(who_answered_first_is_asked_when_both_answered)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     for (int i = 0; i < 3; i++) {
         fixture_tick(&f, FIXTURE_HEARTBEAT_MS);
@@ -108,9 +105,8 @@ static void who_answered_first_is_asked_when_both_answered(void **state)
 }
 
 /* The round that starts while the answer to the one after a broken connection is on its way. */
-static void reads_after_a_broken_connection_do_not_ask_it(void **state)
+TEST(reads_after_a_broken_connection_do_not_ask_it)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     fixture_tick(&f, FIXTURE_HEARTBEAT_MS);
     assert_int_equal(asked_by_turn(&f), 1 << 2 | 1 << 3);
@@ -133,9 +129,8 @@ static void reads_after_a_broken_connection_do_not_ask_it(void **state)
 }
 
 /* A follower asks for a read index after a write: with the answer it must be able to serve it. */
-static void a_follower_that_asks_hears_of_the_commit(void **state)
+TEST(a_follower_that_asks_hears_of_the_commit)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     fixture_tick(&f, FIXTURE_HEARTBEAT_MS);
     fixture_turn(&f);
@@ -166,9 +161,8 @@ static void a_follower_that_asks_hears_of_the_commit(void **state)
     fixture_destroy(&f);
 }
 
-static void who_is_silent_is_not_waited_for_until_the_next_heartbeat(void **state)
+TEST(who_is_silent_is_not_waited_for_until_the_next_heartbeat)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     fixture_tick(&f, FIXTURE_HEARTBEAT_MS);
     assert_int_equal(asked_by_turn(&f), 1 << 2 | 1 << 3);
@@ -185,9 +179,8 @@ static void who_is_silent_is_not_waited_for_until_the_next_heartbeat(void **stat
 }
 
 /* Pitfall 2: an answer to an earlier round, late or repeated, confirms nothing newer. */
-static void pitfall_02_a_read_needs_a_round_that_started_after_it(void **state)
+TEST(pitfall_02_a_read_needs_a_round_that_started_after_it)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_true(raft_read_index(f.raft) != 0);
     uint64_t first = round_of_turn(&f);
@@ -213,9 +206,8 @@ static void pitfall_02_a_read_needs_a_round_that_started_after_it(void **state)
 
 /* 6.4, steps 2 and 3: the read index is the commit index when the round starts, and a majority must answer a
  * round that started after the read arrived. */
-static void thesis_6_4_a_read_needs_a_round_of_its_own(void **state)
+TEST(thesis_6_4_a_read_needs_a_round_of_its_own)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(5);
     fixture_tick(&f, FIXTURE_HEARTBEAT_MS);
     fixture_turn(&f);
@@ -247,9 +239,8 @@ static void thesis_6_4_a_read_needs_a_round_of_its_own(void **state)
     fixture_destroy(&f);
 }
 
-static void a_later_round_confirms_earlier_reads(void **state)
+TEST(a_later_round_confirms_earlier_reads)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_true(raft_read_index(f.raft) != 0);
     (void)round_of_turn(&f); /* lost */
@@ -262,9 +253,8 @@ static void a_later_round_confirms_earlier_reads(void **state)
 }
 
 /* 6.4: a leader begins its term with a no-op. */
-static void thesis_6_4_a_term_begins_with_a_noop(void **state)
+TEST(thesis_6_4_a_term_begins_with_a_noop)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_win(&f);
     assert_int_equal(f.ready.entries_count, 1);
@@ -275,9 +265,8 @@ static void thesis_6_4_a_term_begins_with_a_noop(void **state)
 }
 
 /* 6.4, step 1. */
-static void pitfall_01_no_read_before_the_noop_of_the_term_is_committed(void **state)
+TEST(pitfall_01_no_read_before_the_noop_of_the_term_is_committed)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 4, 4, 7, 3);
     fixture_win(&f); /* no-op at 8; entries 4 to 7 may be committed, nobody knows */
     uint64_t id = raft_read_index(f.raft);
@@ -298,9 +287,8 @@ static void pitfall_01_no_read_before_the_noop_of_the_term_is_committed(void **s
     fixture_destroy(&f);
 }
 
-static void pitfall_03_reads_fail_with_the_role(void **state)
+TEST(pitfall_03_reads_fail_with_the_role)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     uint64_t id = raft_read_index(f.raft);
     uint64_t round = round_of_turn(&f);
@@ -324,9 +312,8 @@ static void pitfall_03_reads_fail_with_the_role(void **state)
 }
 
 /* Pitfall 2: rounds and ids go on rising through several leaderships of one object. */
-static void pitfall_02_rounds_are_never_reused(void **state)
+TEST(pitfall_02_rounds_are_never_reused)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     uint64_t id = raft_read_index(f.raft);
     uint64_t round = round_of_turn(&f);
@@ -346,9 +333,8 @@ static void pitfall_02_rounds_are_never_reused(void **state)
     fixture_destroy(&f);
 }
 
-static void rounds_without_answers_are_limited(void **state)
+TEST(rounds_without_answers_are_limited)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     uint64_t last = 0;
     uint32_t asked = 0;
@@ -369,9 +355,8 @@ static void rounds_without_answers_are_limited(void **state)
     fixture_destroy(&f);
 }
 
-static void a_single_voter_confirms_at_once(void **state)
+TEST(a_single_voter_confirms_at_once)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(1);
     uint64_t id = raft_read_index(f.raft);
     fixture_turn(&f);
@@ -381,9 +366,8 @@ static void a_single_voter_confirms_at_once(void **state)
     fixture_destroy(&f);
 }
 
-static void an_append_of_the_same_turn_carries_the_round(void **state)
+TEST(an_append_of_the_same_turn_carries_the_round)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_true(raft_read_index(f.raft) != 0);
     (void)fixture_propose(&f, 10);
@@ -404,9 +388,8 @@ static struct fixture create_follower(void)
 }
 
 /* 6.4: and serves the read itself. */
-static void a_follower_asks_the_leader(void **state)
+TEST(a_follower_asks_the_leader)
 {
-    (void)state;
     struct fixture f = create_follower();
     uint64_t a = raft_read_index(f.raft);
     uint64_t b = raft_read_index(f.raft);
@@ -430,9 +413,8 @@ static void a_follower_asks_the_leader(void **state)
     fixture_destroy(&f);
 }
 
-static void a_followers_read_fails_when_unanswered_or_the_leader_is_lost(void **state)
+TEST(a_followers_read_fails_when_unanswered_or_the_leader_is_lost)
 {
-    (void)state;
     struct fixture f = create_follower();
     uint64_t id = raft_read_index(f.raft);
     fixture_turn(&f);
@@ -454,9 +436,8 @@ static void a_followers_read_fails_when_unanswered_or_the_leader_is_lost(void **
     fixture_destroy(&f);
 }
 
-static void a_follower_that_makes_a_majority_is_answered_without_a_round(void **state)
+TEST(a_follower_that_makes_a_majority_is_answered_without_a_round)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     struct raft_message request = fixture_message(RAFT_MESSAGE_READ_INDEX, 3, 1);
     request.round = 33;
@@ -470,9 +451,8 @@ static void a_follower_that_makes_a_majority_is_answered_without_a_round(void **
     fixture_destroy(&f);
 }
 
-static void a_question_from_an_older_term_is_refused(void **state)
+TEST(a_question_from_an_older_term_is_refused)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 4, 0, 0, 0);
     fixture_win(&f);
     struct raft_message request = fixture_message(RAFT_MESSAGE_READ_INDEX, 3, 4);
@@ -484,9 +464,8 @@ static void a_question_from_an_older_term_is_refused(void **state)
     fixture_destroy(&f);
 }
 
-static void the_leader_answers_followers(void **state)
+TEST(the_leader_answers_followers)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(5);
     struct raft_message request = fixture_message(RAFT_MESSAGE_READ_INDEX, 3, 1);
     request.round = 33;
@@ -515,9 +494,8 @@ static void the_leader_answers_followers(void **state)
 
 /* Pitfall 2: the leader may still hold a question of this node from before its restart; what it answers says
  * nothing of what was committed since. */
-static void pitfall_02_an_answer_to_a_question_from_before_a_restart_confirms_nothing(void **state)
+TEST(pitfall_02_an_answer_to_a_question_from_before_a_restart_confirms_nothing)
 {
-    (void)state;
     uint64_t rounds[8];
     for (uint64_t life = 0; life < 8; life++) {
         struct raft_config config = fixture_config();
@@ -539,34 +517,4 @@ static void pitfall_02_an_answer_to_a_question_from_before_a_restart_confirms_no
         assert_int_equal(f.ready.reads_count, 0);
         fixture_destroy(&f);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_round_confirms_all_reads_before_it),
-        cmocka_unit_test(as_many_are_asked_as_are_needed_and_who_answered_last),
-        cmocka_unit_test(who_is_silent_is_not_waited_for_until_the_next_heartbeat),
-        cmocka_unit_test(a_broken_connection_is_not_asked_when_no_read_was_under_way),
-        cmocka_unit_test(who_answered_first_is_asked_when_both_answered),
-        cmocka_unit_test(reads_after_a_broken_connection_do_not_ask_it),
-        cmocka_unit_test(a_follower_that_asks_hears_of_the_commit),
-        cmocka_unit_test(pitfall_02_a_read_needs_a_round_that_started_after_it),
-        cmocka_unit_test(thesis_6_4_a_read_needs_a_round_of_its_own),
-        cmocka_unit_test(a_later_round_confirms_earlier_reads),
-        cmocka_unit_test(thesis_6_4_a_term_begins_with_a_noop),
-        cmocka_unit_test(pitfall_01_no_read_before_the_noop_of_the_term_is_committed),
-        cmocka_unit_test(pitfall_03_reads_fail_with_the_role),
-        cmocka_unit_test(pitfall_02_rounds_are_never_reused),
-        cmocka_unit_test(rounds_without_answers_are_limited),
-        cmocka_unit_test(a_single_voter_confirms_at_once),
-        cmocka_unit_test(an_append_of_the_same_turn_carries_the_round),
-        cmocka_unit_test(a_follower_asks_the_leader),
-        cmocka_unit_test(a_followers_read_fails_when_unanswered_or_the_leader_is_lost),
-        cmocka_unit_test(a_follower_that_makes_a_majority_is_answered_without_a_round),
-        cmocka_unit_test(a_question_from_an_older_term_is_refused),
-        cmocka_unit_test(the_leader_answers_followers),
-        cmocka_unit_test(pitfall_02_an_answer_to_a_question_from_before_a_restart_confirms_nothing),
-    };
-    return FIXTURE_MAIN(tests);
 }

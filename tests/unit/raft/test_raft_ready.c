@@ -1,9 +1,9 @@
 /* test_raft_ready.c: what a turn hands out, and in which order things become durable. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
-static void a_quiet_node_has_nothing_to_do(void **state)
+TEST(a_quiet_node_has_nothing_to_do)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     assert_false(raft_has_ready(f.raft));
     fixture_turn(&f);
@@ -12,9 +12,8 @@ static void a_quiet_node_has_nothing_to_do(void **state)
     fixture_destroy(&f);
 }
 
-static void hard_state_is_handed_out_when_it_changed(void **state)
+TEST(hard_state_is_handed_out_when_it_changed)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_append(&f, 2, 3, fixture_id(0, 0), 3, 1, 0);
     fixture_turn(&f);
@@ -29,9 +28,8 @@ static void hard_state_is_handed_out_when_it_changed(void **state)
     fixture_destroy(&f);
 }
 
-static void a_message_may_wait_for_an_earlier_persist(void **state)
+TEST(a_message_may_wait_for_an_earlier_persist)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 3);
     fixture_turn(&f); /* sequence 1: the term */
@@ -47,9 +45,8 @@ static void a_message_may_wait_for_an_earlier_persist(void **state)
     fixture_destroy(&f);
 }
 
-static void heartbeat_answers_do_not_wait_for_entries(void **state)
+TEST(heartbeat_answers_do_not_wait_for_entries)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 1);
     fixture_turn(&f);
@@ -62,9 +59,8 @@ static void heartbeat_answers_do_not_wait_for_entries(void **state)
     fixture_destroy(&f);
 }
 
-static void one_completion_covers_all_before_it(void **state)
+TEST(one_completion_covers_all_before_it)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     for (uint64_t i = 0; i < 5; i++) {
         fixture_append(&f, 2, 1, fixture_id(i == 0 ? 0 : 1, i), 1, 1, 0);
@@ -81,9 +77,8 @@ static void one_completion_covers_all_before_it(void **state)
 }
 
 /* Design section 3: A's entries in flight, C's overwrite them, A's again, then the first completion. */
-static void the_first_completion_of_a_c_a_makes_nothing_durable(void **state)
+TEST(the_first_completion_of_a_c_a_makes_nothing_durable)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_append(&f, 2, 2, fixture_id(0, 0), 2, 3, 0); /* A = node 2 in term 2 */
     fixture_turn(&f);
@@ -106,9 +101,8 @@ static void the_first_completion_of_a_c_a_makes_nothing_durable(void **state)
     fixture_destroy(&f);
 }
 
-static void a_ready_owns_what_it_hands_out(void **state)
+TEST(a_ready_owns_what_it_hands_out)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     struct raft_ready ready;
@@ -120,18 +114,4 @@ static void a_ready_owns_what_it_hands_out(void **state)
     assert_int_equal(ready.messages_now[0].entries[0].payload->size, 10);
     raft_ready_deinit(&ready);
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_quiet_node_has_nothing_to_do),
-        cmocka_unit_test(hard_state_is_handed_out_when_it_changed),
-        cmocka_unit_test(a_message_may_wait_for_an_earlier_persist),
-        cmocka_unit_test(heartbeat_answers_do_not_wait_for_entries),
-        cmocka_unit_test(one_completion_covers_all_before_it),
-        cmocka_unit_test(the_first_completion_of_a_c_a_makes_nothing_durable),
-        cmocka_unit_test(a_ready_owns_what_it_hands_out),
-    };
-    return FIXTURE_MAIN(tests);
 }

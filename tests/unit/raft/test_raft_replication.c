@@ -1,10 +1,10 @@
 /* test_raft_replication.c: the leader's side of the log. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 /* Thesis 10.2.2: batching: what is proposed together travels, and is written, together. */
-static void thesis_10_2_2_proposals_share_a_message(void **state)
+TEST(thesis_10_2_2_proposals_share_a_message)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     for (int i = 0; i < 3; i++) {
         assert_int_equal(fixture_propose(&f, 10), RAFT_PROPOSE_OK);
@@ -17,9 +17,8 @@ static void thesis_10_2_2_proposals_share_a_message(void **state)
 }
 
 /* Thesis 10.2.2: pipelining: the next APPEND leaves before the last one is acknowledged. */
-static void thesis_10_2_2_appends_are_pipelined(void **state)
+TEST(thesis_10_2_2_appends_are_pipelined)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     for (uint64_t i = 0; i < FIXTURE_INFLIGHT_MESSAGES; i++) {
         (void)fixture_propose(&f, 10);
@@ -30,9 +29,8 @@ static void thesis_10_2_2_appends_are_pipelined(void **state)
     fixture_destroy(&f);
 }
 
-static void an_append_is_limited_in_bytes_but_carries_one_entry(void **state)
+TEST(an_append_is_limited_in_bytes_but_carries_one_entry)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3); /* 100 bytes */
     (void)fixture_propose(&f, 500);
     (void)fixture_propose(&f, 60);
@@ -52,9 +50,8 @@ static void an_append_is_limited_in_bytes_but_carries_one_entry(void **state)
     fixture_destroy(&f);
 }
 
-static void the_pipeline_is_limited_and_acknowledgements_open_it(void **state)
+TEST(the_pipeline_is_limited_and_acknowledgements_open_it)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     for (int i = 0; i < 10; i++)
         (void)fixture_propose(&f, 90); /* one entry in each APPEND */
@@ -74,9 +71,8 @@ static void the_pipeline_is_limited_and_acknowledgements_open_it(void **state)
 }
 
 /* Thesis 3.5: whole terms are skipped here, too. */
-static void a_new_leader_probes_until_the_logs_match(void **state)
+TEST(a_new_leader_probes_until_the_logs_match)
 {
-    (void)state;
     struct raft_term_run runs[] = {{1, 1}, {4, 4}, {11, 6}};
     struct raft_restore restore = {
         .hard_state = {.term = 6}, .last_index = 20, .runs = runs, .runs_count = 3};
@@ -101,9 +97,8 @@ static void a_new_leader_probes_until_the_logs_match(void **state)
     fixture_destroy(&f);
 }
 
-static void stale_refusals_are_ignored(void **state)
+TEST(stale_refusals_are_ignored)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     fixture_turn(&f);
@@ -115,9 +110,8 @@ static void stale_refusals_are_ignored(void **state)
 }
 
 /* It came back with an older copy of its disk. */
-static void pitfall_28_a_follower_that_refuses_what_it_acknowledged_is_named(void **state)
+TEST(pitfall_28_a_follower_that_refuses_what_it_acknowledged_is_named)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     for (int i = 0; i < 5; i++)
         (void)fixture_propose(&f, 10);
@@ -142,9 +136,8 @@ static void pitfall_28_a_follower_that_refuses_what_it_acknowledged_is_named(voi
     fixture_destroy(&f);
 }
 
-static void acknowledgements_that_cannot_be_are_ignored(void **state)
+TEST(acknowledgements_that_cannot_be_are_ignored)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     struct raft_message message = fixture_message(RAFT_MESSAGE_APPEND_RESPONSE, 2, 1);
     message.log = fixture_id(1, 50); /* beyond our log */
@@ -157,9 +150,8 @@ static void acknowledgements_that_cannot_be_are_ignored(void **state)
     fixture_destroy(&f);
 }
 
-static void a_lost_append_is_found_by_heartbeats(void **state)
+TEST(a_lost_append_is_found_by_heartbeats)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     for (int i = 0; i < 10; i++)
         (void)fixture_propose(&f, 90);
@@ -182,9 +174,8 @@ static void a_lost_append_is_found_by_heartbeats(void **state)
 }
 
 /* An APPEND that would carry it has to wait for what is sent before, and takes long itself. */
-static void a_round_goes_by_a_heartbeat_when_much_is_on_its_way(void **state)
+TEST(a_round_goes_by_a_heartbeat_when_much_is_on_its_way)
 {
-    (void)state;
     struct raft_config config = fixture_config();
     struct raft_restore nothing = {0};
     config.append_bytes_max = config.inflight_bytes_max = 1 << 20;
@@ -207,9 +198,8 @@ static void a_round_goes_by_a_heartbeat_when_much_is_on_its_way(void **state)
     fixture_destroy(&f);
 }
 
-static void a_lost_probe_is_repeated(void **state)
+TEST(a_lost_probe_is_repeated)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_win(&f); /* the first probe is lost */
     for (int i = 0; i < 3; i++) {
@@ -223,9 +213,8 @@ static void a_lost_probe_is_repeated(void **state)
     fixture_destroy(&f);
 }
 
-static void an_unreachable_follower_is_probed_when_it_answers_again(void **state)
+TEST(an_unreachable_follower_is_probed_when_it_answers_again)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     fixture_turn(&f);
@@ -242,9 +231,8 @@ static void an_unreachable_follower_is_probed_when_it_answers_again(void **state
 }
 
 /* For whoever keeps the log: what all hold is no more needed by anybody. */
-static void heartbeats_tell_what_every_member_holds(void **state)
+TEST(heartbeats_tell_what_every_member_holds)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     (void)fixture_propose(&f, 10);
@@ -262,9 +250,8 @@ static void heartbeats_tell_what_every_member_holds(void **state)
     fixture_destroy(&f);
 }
 
-static void a_follower_remembers_what_every_member_holds(void **state)
+TEST(a_follower_remembers_what_every_member_holds)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_append(&f, 2, 4, fixture_id(0, 0), 4, 3, 0);
     fixture_turn(&f);
@@ -283,9 +270,8 @@ static void a_follower_remembers_what_every_member_holds(void **state)
     fixture_destroy(&f);
 }
 
-static void news_of_a_commit_reach_quiet_followers_soon(void **state)
+TEST(news_of_a_commit_reach_quiet_followers_soon)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     fixture_turn(&f);
@@ -318,9 +304,8 @@ static struct fixture create_leader_with_cold_log(void)
     return f;
 }
 
-static void entries_that_are_not_in_memory_are_read_from_disk(void **state)
+TEST(entries_that_are_not_in_memory_are_read_from_disk)
 {
-    (void)state;
     struct fixture f = create_leader_with_cold_log();
     struct raft_log_read read = f.ready.log_reads[0];
     assert_int_equal(read.peer, 2);
@@ -350,9 +335,8 @@ static void entries_that_are_not_in_memory_are_read_from_disk(void **state)
     fixture_destroy(&f);
 }
 
-static void a_read_that_failed_is_tried_again_after_a_heartbeat(void **state)
+TEST(a_read_that_failed_is_tried_again_after_a_heartbeat)
 {
-    (void)state;
     struct fixture f = create_leader_with_cold_log();
     raft_log_read_done(f.raft, f.ready.log_reads[0].read_id, NULL, 0);
     fixture_turn(&f);
@@ -367,9 +351,8 @@ static void a_read_that_failed_is_tried_again_after_a_heartbeat(void **state)
     fixture_destroy(&f);
 }
 
-static void a_read_is_abandoned_with_the_role(void **state)
+TEST(a_read_is_abandoned_with_the_role)
 {
-    (void)state;
     struct fixture f = create_leader_with_cold_log();
     uint64_t read_id = f.ready.log_reads[0].read_id;
     fixture_heartbeat(&f, 3, 9);
@@ -380,9 +363,8 @@ static void a_read_is_abandoned_with_the_role(void **state)
     fixture_destroy(&f);
 }
 
-static void a_follower_that_needs_compacted_entries_waits(void **state)
+TEST(a_follower_that_needs_compacted_entries_waits)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 1, 1, 10, 10);
     raft_compacted(f.raft, fixture_id(1, 8));
     fixture_win(&f);
@@ -407,9 +389,8 @@ static void a_follower_that_needs_compacted_entries_waits(void **state)
     fixture_destroy(&f);
 }
 
-static void a_follower_without_the_base_is_asked_now_and_then(void **state)
+TEST(a_follower_without_the_base_is_asked_now_and_then)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     fixture_turn(&f);
@@ -439,9 +420,8 @@ static void a_follower_without_the_base_is_asked_now_and_then(void **state)
 
 /* Thesis 6.2: a leader steps down if an election timeout passes without a round of heartbeats to a
  * majority. */
-static void thesis_6_2_a_leader_without_a_majority_steps_down(void **state)
+TEST(thesis_6_2_a_leader_without_a_majority_steps_down)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3); /* pitfall 4 */
     fixture_tick(&f, FIXTURE_ELECTION_MS / 2);
     fixture_answer_round(&f, 2, 0);
@@ -453,9 +433,8 @@ static void thesis_6_2_a_leader_without_a_majority_steps_down(void **state)
     fixture_destroy(&f);
 }
 
-static void pitfall_16_a_leader_with_a_stalled_disk_steps_down(void **state)
+TEST(pitfall_16_a_leader_with_a_stalled_disk_steps_down)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     fixture_turn(&f); /* never persisted */
@@ -472,33 +451,4 @@ static void pitfall_16_a_leader_with_a_stalled_disk_steps_down(void **state)
     assert_int_equal(f.now_ms, end);
     assert_int_equal(raft_get_role(f.raft), RAFT_FOLLOWER);
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(thesis_10_2_2_proposals_share_a_message),
-        cmocka_unit_test(thesis_10_2_2_appends_are_pipelined),
-        cmocka_unit_test(an_append_is_limited_in_bytes_but_carries_one_entry),
-        cmocka_unit_test(the_pipeline_is_limited_and_acknowledgements_open_it),
-        cmocka_unit_test(a_new_leader_probes_until_the_logs_match),
-        cmocka_unit_test(stale_refusals_are_ignored),
-        cmocka_unit_test(pitfall_28_a_follower_that_refuses_what_it_acknowledged_is_named),
-        cmocka_unit_test(acknowledgements_that_cannot_be_are_ignored),
-        cmocka_unit_test(a_lost_append_is_found_by_heartbeats),
-        cmocka_unit_test(a_round_goes_by_a_heartbeat_when_much_is_on_its_way),
-        cmocka_unit_test(a_lost_probe_is_repeated),
-        cmocka_unit_test(an_unreachable_follower_is_probed_when_it_answers_again),
-        cmocka_unit_test(heartbeats_tell_what_every_member_holds),
-        cmocka_unit_test(a_follower_remembers_what_every_member_holds),
-        cmocka_unit_test(news_of_a_commit_reach_quiet_followers_soon),
-        cmocka_unit_test(entries_that_are_not_in_memory_are_read_from_disk),
-        cmocka_unit_test(a_read_that_failed_is_tried_again_after_a_heartbeat),
-        cmocka_unit_test(a_read_is_abandoned_with_the_role),
-        cmocka_unit_test(a_follower_that_needs_compacted_entries_waits),
-        cmocka_unit_test(a_follower_without_the_base_is_asked_now_and_then),
-        cmocka_unit_test(thesis_6_2_a_leader_without_a_majority_steps_down),
-        cmocka_unit_test(pitfall_16_a_leader_with_a_stalled_disk_steps_down),
-    };
-    return FIXTURE_MAIN(tests);
 }

@@ -2,10 +2,10 @@
 #include "raft_fixture.h"
 #include "raft_internal.h"
 #include "raft_role.h"
+#include "unit_test.h"
 
-static void a_new_term_forgets_vote_and_leader(void **state)
+TEST(a_new_term_forgets_vote_and_leader)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 1);
     raft_become_follower(f.raft, 4);
@@ -17,9 +17,8 @@ static void a_new_term_forgets_vote_and_leader(void **state)
     fixture_destroy(&f);
 }
 
-static void following_in_the_same_term_keeps_the_vote(void **state)
+TEST(following_in_the_same_term_keeps_the_vote)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     raft_become_candidate(f.raft);
     raft_become_follower(f.raft, 1);
@@ -28,9 +27,8 @@ static void following_in_the_same_term_keeps_the_vote(void **state)
     fixture_destroy(&f);
 }
 
-static void a_pre_candidate_keeps_its_term_and_a_candidate_raises_it(void **state)
+TEST(a_pre_candidate_keeps_its_term_and_a_candidate_raises_it)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     raft_become_pre_candidate(f.raft);
     raft_check_invariants(f.raft);
@@ -43,9 +41,8 @@ static void a_pre_candidate_keeps_its_term_and_a_candidate_raises_it(void **stat
     fixture_destroy(&f);
 }
 
-static void a_leader_that_steps_down_waits_a_whole_timeout(void **state)
+TEST(a_leader_that_steps_down_waits_a_whole_timeout)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     raft_become_follower(f.raft, raft_get_term(f.raft));
@@ -56,15 +53,4 @@ static void a_leader_that_steps_down_waits_a_whole_timeout(void **state)
     assert_int_equal(f.ready.messages_now_count, 0); /* no APPEND leaves any more */
     assert_int_equal(f.ready.entries_count, 1);      /* but the log is as it was */
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_new_term_forgets_vote_and_leader),
-        cmocka_unit_test(following_in_the_same_term_keeps_the_vote),
-        cmocka_unit_test(a_pre_candidate_keeps_its_term_and_a_candidate_raises_it),
-        cmocka_unit_test(a_leader_that_steps_down_waits_a_whole_timeout),
-    };
-    return FIXTURE_MAIN(tests);
 }

@@ -6,17 +6,12 @@
  * KVD_REWRITE=1 does the same as --rewrite; KVD_SCENARIOS names another folder.
  */
 #include <dirent.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include "raft_scenario.h"
+#include "unit_test.h"
 
 enum {
     FILES_MAX = 64,
@@ -85,9 +80,8 @@ static const char small_scenario[] = "# One node alone.\n"
                                      "  1 does write 3: 2(t1) x\n"
                                      "  1 commits 2(t1) x\n";
 
-static void what_is_expected_is_left_as_it_is(void **state)
+TEST(what_is_expected_is_left_as_it_is)
 {
-    (void)state;
     struct script_text played = {0};
     raft_scenario_play(small_scenario, &played);
     assert_string_equal(played.bytes, small_scenario);
@@ -95,9 +89,8 @@ static void what_is_expected_is_left_as_it_is(void **state)
     script_text_deinit(&played);
 }
 
-static void a_wrong_expectation_is_told(void **state)
+TEST(a_wrong_expectation_is_told)
 {
-    (void)state;
     char *wrong = strdup(small_scenario);
     struct script_text played = {0};
     struct script_text difference = {0};
@@ -117,9 +110,8 @@ static void a_wrong_expectation_is_told(void **state)
     free(wrong);
 }
 
-static void a_command_that_makes_no_sense_is_an_error(void **state)
+TEST(a_command_that_makes_no_sense_is_an_error)
 {
-    (void)state;
     const char *const wrong[] = {
         "> status\n",
         "> nodes 99\n",
@@ -141,9 +133,8 @@ static void a_command_that_makes_no_sense_is_an_error(void **state)
 }
 
 /* Node 2 forgets its vote, as no node of Raft may: the checks of the interpreter see what comes of it. */
-static void two_leaders_of_one_term_are_told(void **state)
+TEST(two_leaders_of_one_term_are_told)
 {
-    (void)state;
     struct script_text played = {0};
     raft_scenario_play("> nodes 3\n"
                        "> campaign 1\n> deliver 1->2\n> deliver 2->1\n> deliver 1->2\n> deliver 2->1\n"
@@ -155,9 +146,8 @@ static void two_leaders_of_one_term_are_told(void **state)
     script_text_deinit(&played);
 }
 
-static void two_entries_committed_at_one_index_are_told(void **state)
+TEST(two_entries_committed_at_one_index_are_told)
 {
-    (void)state;
     struct script_text played = {0};
     raft_scenario_play("> nodes 3\n> elect 1\n> propose 1 x\n> deliver all\n"
                        "> disk 3 term 1 log 1 1\n> tick 1 20\n> deliver all\n",
@@ -177,16 +167,16 @@ static int is_scenario(const struct dirent *item)
 }
 
 /* Adds a case for each file; returns how many there are. */
-static int add_files(const char *folder, struct CMUnitTest *tests)
+static int add_files(const char *folder)
 {
     struct dirent **items = NULL;
     int count = scandir(folder, &items, is_scenario, alphasort);
     for (int i = 0; i < count; i++) {
         if (i < FILES_MAX) {
             (void)snprintf(paths[i], sizeof paths[i], "%s/%s", folder, items[i]->d_name);
-            tests[i] = (struct CMUnitTest){.name = strrchr(paths[i], '/') + 1,
-                                           .test_func = plays_as_expected,
-                                           .initial_state = paths[i]};
+            unit_test_add((struct CMUnitTest){.name = strrchr(paths[i], '/') + 1,
+                                              .test_func = plays_as_expected,
+                                              .initial_state = paths[i]});
         }
         free(items[i]);
     }
@@ -196,26 +186,16 @@ static int add_files(const char *folder, struct CMUnitTest *tests)
 
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest own[] = {
-        cmocka_unit_test(what_is_expected_is_left_as_it_is),
-        cmocka_unit_test(a_wrong_expectation_is_told),
-        cmocka_unit_test(a_command_that_makes_no_sense_is_an_error),
-        cmocka_unit_test(two_leaders_of_one_term_are_told),
-        cmocka_unit_test(two_entries_committed_at_one_index_are_told),
-    };
-    enum { OWN_COUNT = sizeof own / sizeof own[0] };
-    struct CMUnitTest tests[OWN_COUNT + FILES_MAX] = {{0}}; /* cmocka passes over the empty ones */
-    memcpy(tests, own, sizeof own);
-
     const char *wish = getenv("KVD_REWRITE");
     const char *folder = getenv("KVD_SCENARIOS");
+    const bool has_option = argc > 1 && strcmp(argv[1], "--rewrite") == 0;
     folder = folder == NULL ? "tests/scenarios" : folder;
-    rewrite = (argc > 1 && strcmp(argv[1], "--rewrite") == 0) || (wish != NULL && strcmp(wish, "1") == 0);
-    int count = add_files(folder, tests + OWN_COUNT);
+    rewrite = has_option || (wish != NULL && strcmp(wish, "1") == 0);
+    int count = add_files(folder);
     if (count < FILES_MIN || count > FILES_MAX) {
         (void)fprintf(stderr, "%d scenarios in %s; there should be %d to %d\n", count, folder, FILES_MIN,
                       FILES_MAX);
         return 1;
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return unit_test_main(argc - has_option, argv + has_option);
 }

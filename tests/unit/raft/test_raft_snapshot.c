@@ -1,6 +1,7 @@
 /* test_raft_snapshot.c: whom a snapshot is streamed to, and what becomes of a log when one is installed
  * (thesis 5). */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 /* A leader of term 2 with entries 1 to 10 (no-op 1), of which it has compacted 1 to 8. Node 2 has
  * everything; node 3 has 1 only, and has said so. */
@@ -43,9 +44,8 @@ static bool pass(struct fixture *f, uint64_t ms)
     return asked;
 }
 
-static void a_stream_is_asked_for_once(void **state)
+TEST(a_stream_is_asked_for_once)
 {
-    (void)state;
     struct fixture f = create_leader();
     fixture_turn(&f);
     assert_int_equal(f.ready.snapshots_count, 1);
@@ -56,9 +56,8 @@ static void a_stream_is_asked_for_once(void **state)
     fixture_destroy(&f);
 }
 
-static void a_broken_stream_is_asked_for_again_after_an_election_timeout(void **state)
+TEST(a_broken_stream_is_asked_for_again_after_an_election_timeout)
 {
-    (void)state;
     struct fixture f = create_leader();
     fixture_turn(&f);
     assert_false(pass(&f, 3000));
@@ -69,9 +68,8 @@ static void a_broken_stream_is_asked_for_again_after_an_election_timeout(void **
     fixture_destroy(&f);
 }
 
-static void a_stream_that_ended_well_leads_to_the_entries_after_it(void **state)
+TEST(a_stream_that_ended_well_leads_to_the_entries_after_it)
 {
-    (void)state;
     struct fixture f = create_leader();
     fixture_turn(&f);
     uint64_t term = raft_get_term(f.raft);
@@ -89,9 +87,8 @@ static void a_stream_that_ended_well_leads_to_the_entries_after_it(void **state)
 
 /* Pitfall 14: from when a stream is asked for until its receiver has caught up, what it will need next is
  * not to be compacted; otherwise it would need a snapshot again, and so on. */
-static void pitfall_14_the_log_is_needed_until_the_receiver_has_caught_up(void **state)
+TEST(pitfall_14_the_log_is_needed_until_the_receiver_has_caught_up)
 {
-    (void)state;
     struct fixture f = create_leader();
     assert_int_equal(fixture_status(&f)->needed_from, UINT64_MAX);
     fixture_turn(&f);
@@ -125,9 +122,8 @@ static void pitfall_14_the_log_is_needed_until_the_receiver_has_caught_up(void *
 }
 
 /* One that has gone away does not hold the log for ever. */
-static void a_silent_receiver_holds_the_log_for_a_while_only(void **state)
+TEST(a_silent_receiver_holds_the_log_for_a_while_only)
 {
-    (void)state;
     struct fixture f = create_leader();
     fixture_turn(&f);
     for (uint64_t ms = 0; ms < 5 * FIXTURE_ELECTION_MS; ms += FIXTURE_HEARTBEAT_MS) {
@@ -143,9 +139,8 @@ static void a_silent_receiver_holds_the_log_for_a_while_only(void **state)
 }
 
 /* It answers nobody while it opens the new map, and a refusal from before that may arrive late. */
-static void the_longer_a_stream_took_the_longer_its_receiver_may_take_to_install_it(void **state)
+TEST(the_longer_a_stream_took_the_longer_its_receiver_may_take_to_install_it)
 {
-    (void)state;
     struct fixture f = create_leader();
     const struct raft_entry_id upto = fixture_id(raft_get_term(f.raft), 9);
     fixture_turn(&f);
@@ -165,9 +160,8 @@ static void the_longer_a_stream_took_the_longer_its_receiver_may_take_to_install
 }
 
 /* Who is not heard of is not streamed to. */
-static void nothing_is_streamed_to_a_silent_follower(void **state)
+TEST(nothing_is_streamed_to_a_silent_follower)
 {
-    (void)state;
     struct fixture f = create_leader();
     fixture_turn(&f);
     raft_snapshot_done(f.raft, 3, fixture_id(0, 0), false);
@@ -183,9 +177,8 @@ static void nothing_is_streamed_to_a_silent_follower(void **state)
 }
 
 /* To hear that it is out is not worth a snapshot. */
-static void nothing_is_streamed_to_a_node_that_has_left(void **state)
+TEST(nothing_is_streamed_to_a_node_that_has_left)
 {
-    (void)state;
     for (int leaves = 0; leaves < 2; leaves++) {
         struct fixture f = create_leader();
         assert_int_equal(fixture_change(&f, FIXTURE_IDS(1, 2, 3), FIXTURE_IDS(4)), RAFT_MEMBERSHIP_OK);
@@ -203,9 +196,8 @@ static void nothing_is_streamed_to_a_node_that_has_left(void **state)
 
 /* The stream is over, and the receiver is still busy installing: that it lacks the entries is no reason for
  * another. */
-static void a_receiver_that_is_installing_is_waited_for(void **state)
+TEST(a_receiver_that_is_installing_is_waited_for)
 {
-    (void)state;
     struct fixture f = create_leader();
     fixture_turn(&f);
     uint64_t term = raft_get_term(f.raft);
@@ -225,9 +217,8 @@ static void a_receiver_that_is_installing_is_waited_for(void **state)
 }
 
 /* ... but not for ever: it may have crashed before it was done. */
-static void a_receiver_that_never_installs_gets_another_one(void **state)
+TEST(a_receiver_that_never_installs_gets_another_one)
 {
-    (void)state;
     struct fixture f = create_leader();
     fixture_turn(&f);
     uint64_t term = raft_get_term(f.raft);
@@ -242,9 +233,8 @@ static void a_receiver_that_never_installs_gets_another_one(void **state)
 }
 
 /* A log that is cut all the same, since it was about to be full, costs one more stream, in peace. */
-static void a_log_that_is_cut_beyond_the_stream_costs_another(void **state)
+TEST(a_log_that_is_cut_beyond_the_stream_costs_another)
 {
-    (void)state;
     struct fixture f = create_leader();
     fixture_turn(&f);
     uint64_t term = raft_get_term(f.raft);
@@ -257,9 +247,8 @@ static void a_log_that_is_cut_beyond_the_stream_costs_another(void **state)
 }
 
 /* It got on by other means: a snapshot of an earlier leader. The end of the stream is no news. */
-static void a_follower_that_got_on_by_other_means_needs_no_stream(void **state)
+TEST(a_follower_that_got_on_by_other_means_needs_no_stream)
 {
-    (void)state;
     struct fixture f = create_leader();
     fixture_turn(&f);
     uint64_t term = raft_get_term(f.raft);
@@ -289,9 +278,8 @@ static struct raft_membership some_members(void)
 }
 
 /* Pitfalls 12, 13: over entries that contradict it, with writes in flight. */
-static void pitfall_12_a_snapshot_takes_the_place_of_a_log_that_contradicts_it(void **state)
+TEST(pitfall_12_a_snapshot_takes_the_place_of_a_log_that_contradicts_it)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_membership members = some_members();
     fixture_append(&f, 2, 1, fixture_id(0, 0), 1, 5, 2);
@@ -331,9 +319,8 @@ static void pitfall_12_a_snapshot_takes_the_place_of_a_log_that_contradicts_it(v
 }
 
 /* Pitfall 13: what follows the matching entry stays: it may have been acknowledged. */
-static void pitfall_13_a_matching_suffix_is_kept(void **state)
+TEST(pitfall_13_a_matching_suffix_is_kept)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_membership members = some_members();
     struct raft_membership later = fixture_members(FIXTURE_IDS(1, 2, 5), NULL, NULL);
@@ -359,9 +346,8 @@ static void pitfall_13_a_matching_suffix_is_kept(void **state)
 
 /* Pitfall 13: what is older than the state machine's, or not for this node, is refused, and changes
  * nothing. */
-static void pitfall_13_an_old_snapshot_is_refused(void **state)
+TEST(pitfall_13_an_old_snapshot_is_refused)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_membership members = some_members();
     fixture_append(&f, 2, 1, fixture_id(0, 0), 1, 5, 4);
@@ -391,9 +377,8 @@ static void pitfall_13_an_old_snapshot_is_refused(void **state)
 }
 
 /* Pitfall 13: two in quick succession. */
-static void pitfall_13_two_snapshots_in_one_turn(void **state)
+TEST(pitfall_13_two_snapshots_in_one_turn)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_membership members = some_members();
     fixture_append(&f, 2, 1, fixture_id(0, 0), 1, 3, 1);
@@ -416,9 +401,8 @@ static void pitfall_13_two_snapshots_in_one_turn(void **state)
 }
 
 /* What a node says that it has applied is what it answers by. */
-static void applied_is_that_of_the_live_state_until_the_install_is_done(void **state)
+TEST(applied_is_that_of_the_live_state_until_the_install_is_done)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_membership members = some_members();
     const struct raft_entry *entry;
@@ -437,9 +421,8 @@ static void applied_is_that_of_the_live_state_until_the_install_is_done(void **s
 }
 
 /* A node that campaigns follows again; an answer to its old request does not count. */
-static void a_candidate_that_gets_a_snapshot_follows(void **state)
+TEST(a_candidate_that_gets_a_snapshot_follows)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     struct raft_membership members = some_members();
     while (raft_get_role(f.raft) != RAFT_PRE_CANDIDATE)
@@ -453,9 +436,8 @@ static void a_candidate_that_gets_a_snapshot_follows(void **state)
 }
 
 /* Entries that were being read to be applied are of no use any more; the answer comes late. */
-static void a_read_for_applying_is_cancelled(void **state)
+TEST(a_read_for_applying_is_cancelled)
 {
-    (void)state;
     struct fixture f = fixture_restart(3, 1, 1, 5, 2);
     struct raft_membership members = some_members();
     struct raft_message news = fixture_message(RAFT_MESSAGE_HEARTBEAT, 2, 1);
@@ -479,9 +461,8 @@ static void a_read_for_applying_is_cancelled(void **state)
 
 /* A node that waits to be added may get a snapshot first, which names it or not; one that was a member
  * hears from it that it is out. */
-static void a_snapshot_brings_the_membership(void **state)
+TEST(a_snapshot_brings_the_membership)
 {
-    (void)state;
     struct fixture hurried = fixture_create(3);
     struct raft_membership two_and_three = fixture_members(FIXTURE_IDS(2, 3), NULL, NULL);
     fixture_heartbeat(&hurried, 2, 1);
@@ -509,9 +490,8 @@ static void a_snapshot_brings_the_membership(void **state)
 }
 
 /* After a restart the configuration that the state machine holds counts, and those in the log above it. */
-static void a_restart_knows_the_configurations(void **state)
+TEST(a_restart_knows_the_configurations)
 {
-    (void)state;
     struct raft_config config = fixture_config();
     struct raft_membership members = some_members();
     struct raft_membership later = fixture_members(FIXTURE_IDS(1, 2), FIXTURE_IDS(1, 2, 5), NULL);
@@ -553,32 +533,4 @@ static void a_restart_knows_the_configurations(void **state)
     fixture_destroy(&f);
     raft_payload_unref(payloads[0]);
     raft_payload_unref(payloads[1]);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_stream_is_asked_for_once),
-        cmocka_unit_test(a_broken_stream_is_asked_for_again_after_an_election_timeout),
-        cmocka_unit_test(a_stream_that_ended_well_leads_to_the_entries_after_it),
-        cmocka_unit_test(pitfall_14_the_log_is_needed_until_the_receiver_has_caught_up),
-        cmocka_unit_test(a_silent_receiver_holds_the_log_for_a_while_only),
-        cmocka_unit_test(the_longer_a_stream_took_the_longer_its_receiver_may_take_to_install_it),
-        cmocka_unit_test(nothing_is_streamed_to_a_silent_follower),
-        cmocka_unit_test(nothing_is_streamed_to_a_node_that_has_left),
-        cmocka_unit_test(a_receiver_that_is_installing_is_waited_for),
-        cmocka_unit_test(a_receiver_that_never_installs_gets_another_one),
-        cmocka_unit_test(a_log_that_is_cut_beyond_the_stream_costs_another),
-        cmocka_unit_test(a_follower_that_got_on_by_other_means_needs_no_stream),
-        cmocka_unit_test(pitfall_12_a_snapshot_takes_the_place_of_a_log_that_contradicts_it),
-        cmocka_unit_test(pitfall_13_a_matching_suffix_is_kept),
-        cmocka_unit_test(pitfall_13_an_old_snapshot_is_refused),
-        cmocka_unit_test(pitfall_13_two_snapshots_in_one_turn),
-        cmocka_unit_test(applied_is_that_of_the_live_state_until_the_install_is_done),
-        cmocka_unit_test(a_candidate_that_gets_a_snapshot_follows),
-        cmocka_unit_test(a_read_for_applying_is_cancelled),
-        cmocka_unit_test(a_snapshot_brings_the_membership),
-        cmocka_unit_test(a_restart_knows_the_configurations),
-    };
-    return FIXTURE_MAIN(tests);
 }

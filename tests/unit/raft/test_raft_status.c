@@ -1,18 +1,17 @@
 /* test_raft_status.c: what the outside may see. */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
-static void roles_have_names(void **state)
+TEST(roles_have_names)
 {
-    (void)state;
     assert_string_equal(raft_role_name(RAFT_FOLLOWER), "follower");
     assert_string_equal(raft_role_name(RAFT_PRE_CANDIDATE), "pre-candidate");
     assert_string_equal(raft_role_name(RAFT_CANDIDATE), "candidate");
     assert_string_equal(raft_role_name(RAFT_LEADER), "leader");
 }
 
-static void a_leader_tells_of_its_followers(void **state)
+TEST(a_leader_tells_of_its_followers)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_win(&f);
     assert_false(fixture_status(&f)->leader_ready);
@@ -37,9 +36,8 @@ static void a_leader_tells_of_its_followers(void **state)
 }
 
 /* Thesis 6.2: whom a client should ask. */
-static void a_follower_tells_of_its_leader(void **state)
+TEST(a_follower_tells_of_its_leader)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 3, 2);
     uint64_t contact = f.now_ms;
@@ -50,14 +48,4 @@ static void a_follower_tells_of_its_leader(void **state)
     assert_int_equal(f.status.peers_count, 0);
     assert_false(f.status.leader_ready);
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(roles_have_names),
-        cmocka_unit_test(a_leader_tells_of_its_followers),
-        cmocka_unit_test(a_follower_tells_of_its_leader),
-    };
-    return FIXTURE_MAIN(tests);
 }

@@ -2,6 +2,7 @@
 #include "raft_fixture.h"
 #include "raft_random.h"
 #include "raft_term_runs.h"
+#include "unit_test.h"
 
 /* Indices 1 to 9 in terms 1 1 1 3 3 4 7 7 7. */
 static const uint64_t terms[] = {0, 1, 1, 1, 3, 3, 4, 7, 7, 7};
@@ -14,9 +15,8 @@ static struct raft_term_runs create_runs(void)
     return runs;
 }
 
-static void every_index_finds_its_term(void **state)
+TEST(every_index_finds_its_term)
 {
-    (void)state;
     struct raft_term_runs runs = create_runs();
     assert_int_equal(runs.count, 4);
     for (uint64_t index = 1; index <= 9; index++)
@@ -24,9 +24,8 @@ static void every_index_finds_its_term(void **state)
     raft_term_runs_deinit(&runs);
 }
 
-static void the_last_index_with_a_low_enough_term_is_found(void **state)
+TEST(the_last_index_with_a_low_enough_term_is_found)
 {
-    (void)state;
     struct raft_term_runs runs = create_runs();
     for (uint64_t index = 1; index <= 9; index++) {
         for (uint64_t term = 0; term <= 8; term++) {
@@ -39,9 +38,8 @@ static void the_last_index_with_a_low_enough_term_is_found(void **state)
     raft_term_runs_deinit(&runs);
 }
 
-static void truncation_and_compaction_agree_with_a_plain_array(void **state)
+TEST(truncation_and_compaction_agree_with_a_plain_array)
 {
-    (void)state;
     struct raft_random random;
     raft_random_init(&random, 3);
     enum { COUNT = 300 };
@@ -83,14 +81,4 @@ static void truncation_and_compaction_agree_with_a_plain_array(void **state)
         }
         raft_term_runs_deinit(&runs);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_index_finds_its_term),
-        cmocka_unit_test(the_last_index_with_a_low_enough_term_is_found),
-        cmocka_unit_test(truncation_and_compaction_agree_with_a_plain_array),
-    };
-    return FIXTURE_MAIN(tests);
 }

@@ -1,10 +1,10 @@
 /* test_raft_transfer.c: handing leadership over (thesis 3.10). */
 #include "raft_fixture.h"
+#include "unit_test.h"
 
 /* 3.10: leadership transfer: no proposals, TIMEOUT_NOW when the target has everything. */
-static void thesis_3_10_leadership_transfer(void **state)
+TEST(thesis_3_10_leadership_transfer)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10);
     assert_true(raft_transfer_leadership(f.raft, 2));
@@ -17,9 +17,8 @@ static void thesis_3_10_leadership_transfer(void **state)
     fixture_destroy(&f);
 }
 
-static void the_most_up_to_date_reachable_voter_is_chosen(void **state)
+TEST(the_most_up_to_date_reachable_voter_is_chosen)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(5);
     (void)fixture_propose(&f, 10);
     fixture_turn(&f);
@@ -31,9 +30,8 @@ static void the_most_up_to_date_reachable_voter_is_chosen(void **state)
     fixture_destroy(&f);
 }
 
-static void nobody_is_chosen_who_could_not_take_over(void **state)
+TEST(nobody_is_chosen_who_could_not_take_over)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_false(raft_transfer_leadership(f.raft, 1));
     assert_false(raft_transfer_leadership(f.raft, 9));
@@ -52,9 +50,8 @@ static void nobody_is_chosen_who_could_not_take_over(void **state)
 }
 
 /* 3.10: then the leader takes requests again. */
-static void a_transfer_is_given_up_after_an_election_timeout(void **state)
+TEST(a_transfer_is_given_up_after_an_election_timeout)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_true(raft_transfer_leadership(f.raft, 2));
     fixture_turn(&f);
@@ -71,9 +68,8 @@ static void a_transfer_is_given_up_after_an_election_timeout(void **state)
 }
 
 /* 3.10: the target does not wait for a time-out. Pitfall 15: neither pre-vote nor stickiness blocks it. */
-static void pitfall_15_the_target_campaigns_at_once_and_by_force(void **state)
+TEST(pitfall_15_the_target_campaigns_at_once_and_by_force)
 {
-    (void)state;
     struct fixture f = fixture_create(3);
     fixture_heartbeat(&f, 2, 1);
     struct raft_message order = fixture_message(RAFT_MESSAGE_TIMEOUT_NOW, 3, 1);
@@ -91,9 +87,8 @@ static void pitfall_15_the_target_campaigns_at_once_and_by_force(void **state)
 }
 
 /* Thesis 4.2.3: the leader itself wants to be disturbed. */
-static void a_forced_vote_is_heard_by_sticky_nodes_and_the_leader(void **state)
+TEST(a_forced_vote_is_heard_by_sticky_nodes_and_the_leader)
 {
-    (void)state;
     struct raft_message vote = fixture_message(RAFT_MESSAGE_VOTE, 3, 2);
     vote.force = true;
     struct fixture f = fixture_create(3);
@@ -112,9 +107,8 @@ static void a_forced_vote_is_heard_by_sticky_nodes_and_the_leader(void **state)
     fixture_destroy(&f);
 }
 
-static void a_transfer_ends_with_the_role(void **state)
+TEST(a_transfer_ends_with_the_role)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     assert_true(raft_transfer_leadership(f.raft, 2));
     fixture_heartbeat(&f, 2, 5);
@@ -123,9 +117,8 @@ static void a_transfer_ends_with_the_role(void **state)
     fixture_destroy(&f);
 }
 
-static void a_transfer_that_is_under_way_is_not_begun_again(void **state)
+TEST(a_transfer_that_is_under_way_is_not_begun_again)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     (void)fixture_propose(&f, 10); /* so that the target lacks something */
     fixture_turn(&f);
@@ -140,9 +133,8 @@ static void a_transfer_that_is_under_way_is_not_begun_again(void **state)
     fixture_destroy(&f);
 }
 
-static void a_leader_does_not_take_orders(void **state)
+TEST(a_leader_does_not_take_orders)
 {
-    (void)state;
     struct fixture f = fixture_create_leader_of(3);
     struct raft_message order = fixture_message(RAFT_MESSAGE_TIMEOUT_NOW, 2, raft_get_term(f.raft));
     fixture_step(&f, &order);
@@ -150,20 +142,4 @@ static void a_leader_does_not_take_orders(void **state)
     fixture_turn(&f);
     assert_null(fixture_later(&f, RAFT_MESSAGE_VOTE, 3));
     fixture_destroy(&f);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(thesis_3_10_leadership_transfer),
-        cmocka_unit_test(the_most_up_to_date_reachable_voter_is_chosen),
-        cmocka_unit_test(nobody_is_chosen_who_could_not_take_over),
-        cmocka_unit_test(a_transfer_is_given_up_after_an_election_timeout),
-        cmocka_unit_test(pitfall_15_the_target_campaigns_at_once_and_by_force),
-        cmocka_unit_test(a_forced_vote_is_heard_by_sticky_nodes_and_the_leader),
-        cmocka_unit_test(a_transfer_ends_with_the_role),
-        cmocka_unit_test(a_transfer_that_is_under_way_is_not_begun_again),
-        cmocka_unit_test(a_leader_does_not_take_orders),
-    };
-    return FIXTURE_MAIN(tests);
 }

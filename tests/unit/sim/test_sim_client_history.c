@@ -6,14 +6,10 @@
 #include "command.h"
 #include "command_codec.h"
 #include "entry_codec.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* What a client asked, and where its node says that it was carried out. `answer` NULL: there was none; "": it
  * was told that it did not happen. */
@@ -92,18 +88,16 @@ static void check(const struct seen *seen, const char *const *log, const char *e
     client_history_destroy(history);
 }
 
-static void test_what_can_be_is_explained(void **state)
+TEST(test_what_can_be_is_explained)
 {
-    (void)state;
     check(SEEN(WRITE(1, "SET k a", 0, "+OK", 1, 1), READ(1, "GET k", 0, "$a", 2),
                READ(2, "GET k", 0, "nil", 1), UNKNOWN(2, "INCR n", 0), READ(3, "GET n", 1, "nil", 2),
                READ(3, "GET n", 1, "$1", 2), UNKNOWN(4, "INCR n", 0), DENIED(4, "DEL k", 1)),
           LOG("SET k a", "INCR n"), NULL);
 }
 
-static void test_an_acknowledged_write_that_is_lost_is_found(void **state)
+TEST(test_an_acknowledged_write_that_is_lost_is_found)
 {
-    (void)state;
     check(SEEN(WRITE(1, "SET k a", 0, "+OK", 1, 0)), LOG("SET k b"), "it is not in the log");
     check(SEEN(WRITE(1, "SET k a", 0, "+OK", 1, 1), UNKNOWN(2, "SET k b", 0)), LOG("SET k b"),
           "another command in its place");
@@ -113,16 +107,14 @@ static void test_an_acknowledged_write_that_is_lost_is_found(void **state)
           "asked get k");
 }
 
-static void test_a_write_that_is_answered_before_it_is_committed_is_found(void **state)
+TEST(test_a_write_that_is_answered_before_it_is_committed_is_found)
 {
-    (void)state;
     check(SEEN(UNKNOWN(1, "SET k a", 0), WRITE(2, "INCR n", 0, ":1", 1, 2)), LOG("SET k a", "INCR n"),
           "asked incr n");
 }
 
-static void test_a_write_that_happens_twice_is_found(void **state)
+TEST(test_a_write_that_happens_twice_is_found)
 {
-    (void)state;
     check(SEEN(WRITE(1, "INCR n", 0, ":1", 2, 1)), LOG("INCR n", "INCR n"), "nobody asked this");
     check(SEEN(UNKNOWN(1, "INCR n", 0)), LOG("INCR n", "INCR n"), "nobody asked this");
     check(SEEN(WRITE(1, "INCR n", 0, ":2", 1, 1)), LOG("INCR n"), "the answer is 1");
@@ -130,31 +122,27 @@ static void test_a_write_that_happens_twice_is_found(void **state)
           "asked get n");
 }
 
-static void test_a_write_that_was_denied_and_happens_is_found(void **state)
+TEST(test_a_write_that_was_denied_and_happens_is_found)
 {
-    (void)state;
     check(SEEN(DENIED(1, "SET k a", 0)), LOG("SET k a"), "nobody asked this");
 }
 
-static void test_a_stale_read_is_found(void **state)
+TEST(test_a_stale_read_is_found)
 {
-    (void)state;
     check(SEEN(WRITE(1, "SET k a", 0, "+OK", 1, 1), WRITE(1, "SET k b", 1, "+OK", 2, 2),
                READ(2, "GET k", 2, "$a", 2)),
           LOG("SET k a", "SET k b"), "asked get k");
 }
 
-static void test_a_read_of_the_future_is_found(void **state)
+TEST(test_a_read_of_the_future_is_found)
 {
-    (void)state;
     check(SEEN(WRITE(1, "SET k a", 0, "+OK", 1, 1), WRITE(1, "SET k b", 1, "+OK", 2, 2),
                READ(2, "GET k", 0, "$b", 1)),
           LOG("SET k a", "SET k b"), "asked get k");
 }
 
-static void test_keys_are_read_at_one_moment(void **state)
+TEST(test_keys_are_read_at_one_moment)
 {
-    (void)state;
     const char *const *log = LOG("SET a 1", "SET b 2");
     check(SEEN(UNKNOWN(1, "SET a 1", 0), UNKNOWN(1, "SET b 2", 0), READ(2, "MGET a b", 0, "$1,nil", 2)), log,
           NULL);
@@ -162,9 +150,8 @@ static void test_keys_are_read_at_one_moment(void **state)
           "asked mget");
 }
 
-static void test_the_order_of_a_connection_counts(void **state)
+TEST(test_the_order_of_a_connection_counts)
 {
-    (void)state;
     const char *const *log = LOG("SET k a", "SET k b");
     const struct seen a = WRITE(1, "SET k a", 0, "+OK", 2, 1), b = WRITE(1, "SET k b", 0, "+OK", 2, 2);
     check(SEEN(a, b), log, NULL);
@@ -175,17 +162,15 @@ static void test_the_order_of_a_connection_counts(void **state)
 }
 
 /* Its time is over by the first clock, and not by the second one. The numbers are 8 bytes each. */
-static void test_a_key_that_has_expired_stays_away_when_the_clock_is_set_back(void **state)
+TEST(test_a_key_that_has_expired_stays_away_when_the_clock_is_set_back)
 {
-    (void)state;
     check(SEEN(UNKNOWN(1, "SET k a PXAT 1500", 0), WRITE(2, "GETDEL k", 0, "nil", 4, 4)),
           LOG("SET k a PXAT 1500", "CLOCK aaaaaaaa", "CLOCK \xff\xff\xff\xff\xff\xff\xff\xff", "GETDEL k"),
           NULL);
 }
 
-static void test_a_write_that_is_not_in_the_log_must_have_changed_nothing(void **state)
+TEST(test_a_write_that_is_not_in_the_log_must_have_changed_nothing)
 {
-    (void)state;
     const struct seen first = WRITE(1, "HSET h f a", 0, ":1", 1, 1),
                       second = WRITE(1, "HDEL h f", 1, ":1", 2, 2);
     const char *const *log = LOG("HSET h f a", "HDEL h f");
@@ -193,22 +178,4 @@ static void test_a_write_that_is_not_in_the_log_must_have_changed_nothing(void *
     check(SEEN(first, second, READ(2, "HSET h f a", 2, ":0", 2)), log, "asked hset h f a");
     check(SEEN(first, second, READ(2, "HSET h f b", 0, ":0", 2)), log, "asked hset h f b");
     check(SEEN(first, second, READ(2, "HSET h g a", 0, ":1", 2)), log, "asked hset h g a");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_can_be_is_explained),
-        cmocka_unit_test(test_an_acknowledged_write_that_is_lost_is_found),
-        cmocka_unit_test(test_a_write_that_is_answered_before_it_is_committed_is_found),
-        cmocka_unit_test(test_a_write_that_happens_twice_is_found),
-        cmocka_unit_test(test_a_write_that_was_denied_and_happens_is_found),
-        cmocka_unit_test(test_a_stale_read_is_found),
-        cmocka_unit_test(test_a_read_of_the_future_is_found),
-        cmocka_unit_test(test_keys_are_read_at_one_moment),
-        cmocka_unit_test(test_the_order_of_a_connection_counts),
-        cmocka_unit_test(test_a_key_that_has_expired_stays_away_when_the_clock_is_set_back),
-        cmocka_unit_test(test_a_write_that_is_not_in_the_log_must_have_changed_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

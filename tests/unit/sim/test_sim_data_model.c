@@ -2,13 +2,9 @@
 #include "data_model.h"
 
 #include "sim_words.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdint.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 enum { BEGIN_MS = 1000 };
 
@@ -73,7 +69,9 @@ static void check_steps(struct data_model *model, const struct step *steps)
     }
 }
 
-static void test_writes_answer_as_redis_documents(void **state)
+#define CASE(name) TEST_WITH(name, create, destroy)
+
+CASE(test_writes_answer_as_redis_documents)
 {
     static const struct step steps[] = {
         {"SET k a", "+OK"},        {"SET k b NX", "nil"},
@@ -93,7 +91,7 @@ static void test_writes_answer_as_redis_documents(void **state)
     check_steps(*state, steps);
 }
 
-static void test_times_to_live_are_set_kept_and_removed(void **state)
+CASE(test_times_to_live_are_set_kept_and_removed)
 {
     static const struct step steps[] = {
         {"EXPIRE k 5", ":0"},
@@ -123,7 +121,7 @@ static void test_times_to_live_are_set_kept_and_removed(void **state)
     check_steps(*state, steps);
 }
 
-static void test_writes_go_by_log_time(void **state)
+CASE(test_writes_go_by_log_time)
 {
     struct data_model *model = *state;
     check_write(model, "SET k a PX 500", "+OK");
@@ -139,7 +137,7 @@ static void test_writes_go_by_log_time(void **state)
 }
 
 /* The wall clock is ahead for a while. What was purged then is gone for good, and nothing else is. */
-static void test_what_was_purged_does_not_come_back(void **state)
+CASE(test_what_was_purged_does_not_come_back)
 {
     struct data_model *model = *state;
     check_write(model, "SET gone a PXAT 1500", "+OK");
@@ -157,7 +155,7 @@ static void test_what_was_purged_does_not_come_back(void **state)
 }
 
 /* A leader that has just started may take log time for later than it is. */
-static void test_nothing_is_purged_before_its_log_time(void **state)
+CASE(test_nothing_is_purged_before_its_log_time)
 {
     struct data_model *model = *state;
     check_write(model, "SET k a PX 500", "+OK");
@@ -165,7 +163,7 @@ static void test_nothing_is_purged_before_its_log_time(void **state)
     check_write(model, "GETEX k", "$a");
 }
 
-static void test_databases_have_their_own_keys(void **state)
+CASE(test_databases_have_their_own_keys)
 {
     struct data_model *model = *state;
     check_write(model, "SET k zero", "+OK");
@@ -191,7 +189,7 @@ static void test_databases_have_their_own_keys(void **state)
     assert_true(can_read(model, "GET k", "nil"));
 }
 
-static void test_reads_see_what_is_there(void **state)
+CASE(test_reads_see_what_is_there)
 {
     struct data_model *model = *state;
     check_write(model, "MSET k abc n 5", "+OK");
@@ -207,7 +205,7 @@ static void test_reads_see_what_is_there(void **state)
     assert_true(can_read(model, "TTL k", ":5") && !can_read(model, "TTL k", ":-1"));
 }
 
-static void test_a_key_vanishes_for_all_readers_at_once(void **state)
+CASE(test_a_key_vanishes_for_all_readers_at_once)
 {
     struct data_model *model = *state;
     check_write(model, "SET k a PX 500", "+OK");
@@ -220,7 +218,7 @@ static void test_a_key_vanishes_for_all_readers_at_once(void **state)
     check_write(model, "GETDEL k", "nil");
 }
 
-static void test_hashes_and_sets_are_read_in_any_order(void **state)
+CASE(test_hashes_and_sets_are_read_in_any_order)
 {
     struct data_model *model = *state;
     check_write(model, "HSET h a 1 b 2 a 3", ":2");
@@ -233,7 +231,7 @@ static void test_hashes_and_sets_are_read_in_any_order(void **state)
     assert_true(can_read(model, "SCARD h", "-WRONGTYPE no") && !can_read(model, "SCARD h", "-ERR no"));
 }
 
-static void test_lists_and_sorted_sets_are_read_in_their_order(void **state)
+CASE(test_lists_and_sorted_sets_are_read_in_their_order)
 {
     struct data_model *model = *state;
     check_write(model, "RPUSH l a b c", ":3");
@@ -245,7 +243,7 @@ static void test_lists_and_sorted_sets_are_read_in_their_order(void **state)
                 !can_read(model, "ZRANGE z 0 -1", "$c,$b,$a"));
 }
 
-static void test_spop_takes_what_was_told_or_some_member(void **state)
+CASE(test_spop_takes_what_was_told_or_some_member)
 {
     struct data_model *model = *state;
     struct answer told = sim_words_answer("$c");
@@ -262,7 +260,7 @@ static void test_spop_takes_what_was_told_or_some_member(void **state)
     answer_deinit(&told);
 }
 
-static void test_a_collection_may_vanish_around_its_time(void **state)
+CASE(test_a_collection_may_vanish_around_its_time)
 {
     struct data_model *model = *state;
     check_write(model, "SADD s a", ":1");
@@ -273,24 +271,4 @@ static void test_a_collection_may_vanish_around_its_time(void **state)
     assert_true(can_read(model, "SCARD o", ":0") && can_read(model, "SCARD o", ":1"));
     model->log_time_ms = BEGIN_MS + 500;
     assert_false(can_read(model, "SCARD o", ":1"));
-}
-
-int main(void)
-{
-#define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
-    const struct CMUnitTest tests[] = {
-        TEST(test_writes_answer_as_redis_documents),
-        TEST(test_times_to_live_are_set_kept_and_removed),
-        TEST(test_writes_go_by_log_time),
-        TEST(test_what_was_purged_does_not_come_back),
-        TEST(test_nothing_is_purged_before_its_log_time),
-        TEST(test_databases_have_their_own_keys),
-        TEST(test_reads_see_what_is_there),
-        TEST(test_a_key_vanishes_for_all_readers_at_once),
-        TEST(test_hashes_and_sets_are_read_in_any_order),
-        TEST(test_lists_and_sorted_sets_are_read_in_their_order),
-        TEST(test_spop_takes_what_was_told_or_some_member),
-        TEST(test_a_collection_may_vanish_around_its_time),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,11 +2,7 @@
 #include "sim_events.h"
 
 #include "sim_random.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 static void nothing(void *target, uint64_t number)
 {
@@ -21,9 +17,8 @@ static uint64_t take(struct sim_events *events)
     return event.number;
 }
 
-static void an_empty_queue_has_no_event(void **state)
+TEST(an_empty_queue_has_no_event)
 {
-    (void)state;
     struct sim_events events = {0};
     struct sim_event event;
     assert_false(sim_events_take(&events, &event));
@@ -33,9 +28,8 @@ static void an_empty_queue_has_no_event(void **state)
     sim_events_deinit(&events);
 }
 
-static void an_event_comes_with_what_it_was_added_with(void **state)
+TEST(an_event_comes_with_what_it_was_added_with)
 {
-    (void)state;
     struct sim_events events = {0};
     struct sim_event event;
     int target;
@@ -48,9 +42,8 @@ static void an_event_comes_with_what_it_was_added_with(void **state)
     sim_events_deinit(&events);
 }
 
-static void the_earliest_event_comes_first(void **state)
+TEST(the_earliest_event_comes_first)
 {
-    (void)state;
     struct sim_events events = {0};
     const uint64_t times[] = {50, 10, 40, UINT64_MAX, 0, 30, 20};
     const uint64_t sorted[] = {0, 10, 20, 30, 40, 50, UINT64_MAX};
@@ -63,9 +56,8 @@ static void the_earliest_event_comes_first(void **state)
     sim_events_deinit(&events);
 }
 
-static void events_of_one_time_come_in_the_order_in_which_they_were_added(void **state)
+TEST(events_of_one_time_come_in_the_order_in_which_they_were_added)
 {
-    (void)state;
     struct sim_events events = {0};
     for (uint64_t i = 0; i < 1000; i++) {
         sim_events_add(&events, 3, nothing, NULL, i);
@@ -77,9 +69,8 @@ static void events_of_one_time_come_in_the_order_in_which_they_were_added(void *
 }
 
 /* As a run does it: events are added while others are taken. */
-static void order_holds_while_events_come_and_go(void **state)
+TEST(order_holds_while_events_come_and_go)
 {
-    (void)state;
     struct sim_events events = {0};
     struct sim_random random = {7};
     struct sim_event event;
@@ -102,16 +93,4 @@ static void order_holds_while_events_come_and_go(void **state)
     }
     assert_false(sim_events_take(&events, &event));
     sim_events_deinit(&events);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_empty_queue_has_no_event),
-        cmocka_unit_test(an_event_comes_with_what_it_was_added_with),
-        cmocka_unit_test(the_earliest_event_comes_first),
-        cmocka_unit_test(events_of_one_time_come_in_the_order_in_which_they_were_added),
-        cmocka_unit_test(order_holds_while_events_come_and_go),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

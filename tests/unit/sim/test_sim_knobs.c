@@ -1,18 +1,14 @@
 /* test_sim_knobs.c: what a simulated run is like: drawn from its seed, or set by hand. */
 #include "sim_knobs.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 enum { SEEDS = 500 };
 
-static void the_neutral_knobs_are_neutral_and_show_nothing(void **state)
+TEST(the_neutral_knobs_are_neutral_and_show_nothing)
 {
-    (void)state;
     struct sim_knobs knobs;
     char *text = NULL;
     size_t size = 0;
@@ -28,9 +24,8 @@ static void the_neutral_knobs_are_neutral_and_show_nothing(void **state)
     free(text);
 }
 
-static void a_seed_draws_the_same_knobs_each_time_and_others_than_the_next(void **state)
+TEST(a_seed_draws_the_same_knobs_each_time_and_others_than_the_next)
 {
-    (void)state;
     struct sim_knobs first, again, other;
     memset(&first, 1, sizeof first);
     memset(&again, 2, sizeof again); /* nothing of what was there is left */
@@ -42,9 +37,8 @@ static void a_seed_draws_the_same_knobs_each_time_and_others_than_the_next(void 
 }
 
 /* What is printed can be set again: that is how a run is repeated. */
-static void what_is_drawn_can_be_set_by_hand(void **state)
+TEST(what_is_drawn_can_be_set_by_hand)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_knobs drawn, set;
         char *text = NULL;
@@ -65,9 +59,8 @@ static void what_is_drawn_can_be_set_by_hand(void **state)
 }
 
 /* So that the seeds without them stay what they were, whatever is added to them. */
-static void what_belongs_to_snapshots_is_neutral_without_them(void **state)
+TEST(what_belongs_to_snapshots_is_neutral_without_them)
 {
-    (void)state;
     uint64_t with = 0;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct sim_knobs knobs, more;
@@ -101,9 +94,8 @@ static bool is_ever_drawn(size_t knob)
     return chances[knob] > 0;
 }
 
-static void every_knob_is_neutral_in_some_seed_and_drawn_in_another(void **state)
+TEST(every_knob_is_neutral_in_some_seed_and_drawn_in_another)
 {
-    (void)state;
     bool neutral[SIM_KNOBS_COUNT] = {false};
     bool drawn[SIM_KNOBS_COUNT] = {false};
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
@@ -121,9 +113,8 @@ static void every_knob_is_neutral_in_some_seed_and_drawn_in_another(void **state
     }
 }
 
-static void setting_one_knob_leaves_the_others(void **state)
+TEST(setting_one_knob_leaves_the_others)
 {
-    (void)state;
     struct sim_knobs knobs;
     sim_knobs_neutral(&knobs);
     assert_true(sim_knobs_parse(&knobs, "nodes=5"));
@@ -133,18 +124,16 @@ static void setting_one_knob_leaves_the_others(void **state)
     }
 }
 
-static void a_run_may_be_shorter_than_any_that_is_drawn(void **state)
+TEST(a_run_may_be_shorter_than_any_that_is_drawn)
 {
-    (void)state;
     struct sim_knobs knobs;
     sim_knobs_neutral(&knobs);
     assert_true(sim_knobs_parse(&knobs, "duration_ms=19"));
     assert_int_equal(knobs.duration_ms, 19);
 }
 
-static void what_no_knob_can_have_is_refused_and_changes_nothing(void **state)
+TEST(what_no_knob_can_have_is_refused_and_changes_nothing)
 {
-    (void)state;
     static const char *const wrong[] = {
         "",         "nodes",     "nodes=",  "=3",        "node=3",   "nodess=3",
         "nodes=0",  "nodes=8",   "nodes=x", "nodes=3x",  "nodes=-1", "nodes= 3",
@@ -157,19 +146,4 @@ static void what_no_knob_can_have_is_refused_and_changes_nothing(void **state)
         assert_false(sim_knobs_parse(&knobs, wrong[i]));
         assert_memory_equal(&knobs, &before, sizeof knobs);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_neutral_knobs_are_neutral_and_show_nothing),
-        cmocka_unit_test(a_seed_draws_the_same_knobs_each_time_and_others_than_the_next),
-        cmocka_unit_test(what_is_drawn_can_be_set_by_hand),
-        cmocka_unit_test(what_belongs_to_snapshots_is_neutral_without_them),
-        cmocka_unit_test(every_knob_is_neutral_in_some_seed_and_drawn_in_another),
-        cmocka_unit_test(setting_one_knob_leaves_the_others),
-        cmocka_unit_test(a_run_may_be_shorter_than_any_that_is_drawn),
-        cmocka_unit_test(what_no_knob_can_have_is_refused_and_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,12 @@
 /* test_sim_random.c: the numbers that decide a simulated run: the same everywhere, within their bounds. */
 #include "sim_random.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 enum { DRAWS = 20000 };
 
 /* The published vector of splitmix64 for the seed 1234567. */
-static void the_numbers_are_those_of_splitmix64(void **state)
+TEST(the_numbers_are_those_of_splitmix64)
 {
-    (void)state;
     struct sim_random random = {1234567};
     const uint64_t expected[] = {UINT64_C(6457827717110365317), UINT64_C(3203168211198807973),
                                  UINT64_C(9817491932198370423), UINT64_C(4593380528125082431),
@@ -22,9 +16,8 @@ static void the_numbers_are_those_of_splitmix64(void **state)
     }
 }
 
-static void one_seed_gives_the_same_numbers_again_and_another_seed_others(void **state)
+TEST(one_seed_gives_the_same_numbers_again_and_another_seed_others)
 {
-    (void)state;
     struct sim_random a = {9};
     struct sim_random b = {9};
     struct sim_random other = {10};
@@ -37,9 +30,8 @@ static void one_seed_gives_the_same_numbers_again_and_another_seed_others(void *
     assert_true(differs);
 }
 
-static void below_stays_below_its_limit_and_is_0_without_one(void **state)
+TEST(below_stays_below_its_limit_and_is_0_without_one)
 {
-    (void)state;
     struct sim_random random = {1};
     bool seen[3] = {false};
     for (int i = 0; i < DRAWS; i++) {
@@ -51,9 +43,8 @@ static void below_stays_below_its_limit_and_is_0_without_one(void **state)
     assert_int_equal(sim_random_below(&random, 0), 0);
 }
 
-static void between_reaches_both_ends_and_nothing_beyond(void **state)
+TEST(between_reaches_both_ends_and_nothing_beyond)
 {
-    (void)state;
     struct sim_random random = {2};
     bool low = false;
     bool high = false;
@@ -67,9 +58,8 @@ static void between_reaches_both_ends_and_nothing_beyond(void **state)
     assert_int_equal(sim_random_between(&random, 4, 4), 4);
 }
 
-static void a_chance_comes_about_as_often_as_it_says(void **state)
+TEST(a_chance_comes_about_as_often_as_it_says)
 {
-    (void)state;
     struct sim_random random = {3};
     int often = 0;
     for (int i = 0; i < DRAWS; i++) {
@@ -80,9 +70,8 @@ static void a_chance_comes_about_as_often_as_it_says(void **state)
     assert_in_range(often, DRAWS / 5, DRAWS * 3 / 10);
 }
 
-static void a_scale_stays_in_its_range_and_reaches_every_magnitude(void **state)
+TEST(a_scale_stays_in_its_range_and_reaches_every_magnitude)
 {
-    (void)state;
     struct sim_random random = {4};
     int small = 0;
     int large = 0;
@@ -95,17 +84,4 @@ static void a_scale_stays_in_its_range_and_reaches_every_magnitude(void **state)
         assert_in_range(sim_random_scale(&random, 1, 7), 1, 7);
     }
     assert_true(small > DRAWS / 8 && large > DRAWS / 8);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_numbers_are_those_of_splitmix64),
-        cmocka_unit_test(one_seed_gives_the_same_numbers_again_and_another_seed_others),
-        cmocka_unit_test(below_stays_below_its_limit_and_is_0_without_one),
-        cmocka_unit_test(between_reaches_both_ends_and_nothing_beyond),
-        cmocka_unit_test(a_chance_comes_about_as_often_as_it_says),
-        cmocka_unit_test(a_scale_stays_in_its_range_and_reaches_every_magnitude),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

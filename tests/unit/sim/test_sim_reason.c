@@ -1,11 +1,8 @@
 /* test_sim_reason.c: when two failed runs count as the same failure. */
 #include "sim_reason.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
-
-#include <cmocka.h>
 
 static bool is_alike(enum sim_failure kind, const char *one_text, enum sim_failure other_kind,
                      const char *other_text)
@@ -19,9 +16,8 @@ static bool is_alike(enum sim_failure kind, const char *one_text, enum sim_failu
     return alike;
 }
 
-static void numbers_make_no_difference(void **state)
+TEST(numbers_make_no_difference)
 {
-    (void)state;
     assert_true(is_alike(SIM_CORRECTNESS,
                          "FAILED seed=3 kind=correctness at 5.306 s: leader completeness: node 4 leads term "
                          "10 without entry 14",
@@ -36,9 +32,8 @@ static void numbers_make_no_difference(void **state)
                          "address 0xdef at pc 0x22"));
 }
 
-static void another_property_is_another_failure(void **state)
+TEST(another_property_is_another_failure)
 {
-    (void)state;
     assert_false(is_alike(
         SIM_CORRECTNESS,
         "FAILED seed=3 kind=correctness at 5.306 s: leader completeness: node 4 leads term 10 without entry "
@@ -57,29 +52,16 @@ static void another_property_is_another_failure(void **state)
                           "Assertion `b' failed."));
 }
 
-static void another_kind_is_another_failure(void **state)
+TEST(another_kind_is_another_failure)
 {
-    (void)state;
     assert_false(is_alike(SIM_LIVENESS, "FAILED seed=1 kind=liveness why", SIM_CORRECTNESS,
                           "FAILED seed=1 kind=correctness why"));
     assert_false(is_alike(SIM_PASSED, "", SIM_HISTORY, "FAILED seed=1 kind=history why"));
 }
 
-static void of_what_clients_saw_the_kind_is_enough(void **state)
+TEST(of_what_clients_saw_the_kind_is_enough)
 {
-    (void)state;
     assert_true(is_alike(SIM_HISTORY, "FAILED seed=1 kind=history at 1.0 s: GET c0 was sent when",
                          SIM_HISTORY,
                          "FAILED seed=1 kind=history at 2.0 s: the history of c0 is not linearizable"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(numbers_make_no_difference),
-        cmocka_unit_test(another_property_is_another_failure),
-        cmocka_unit_test(another_kind_is_another_failure),
-        cmocka_unit_test(of_what_clients_saw_the_kind_is_enough),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

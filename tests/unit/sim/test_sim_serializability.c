@@ -2,16 +2,12 @@
  * and takes what lies beside it.
  */
 #include "serializability.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { A, B, KEYS };
 
@@ -63,9 +59,8 @@ static uint32_t read_at(struct serial_history *history, uint64_t called_us, uint
     return operation;
 }
 
-static void test_one_order_explains_all(void **state)
+TEST(test_one_order_explains_all)
 {
-    (void)state;
     struct serial_history *history = create();
     (void)write_both(history, 10, 50, SERIAL_DONE);
     (void)write_both(history, 20, 40, SERIAL_DONE);
@@ -81,9 +76,8 @@ static void test_one_order_explains_all(void **state)
     expect(history, NULL);
 }
 
-static void test_keys_that_tell_two_orders_are_refused(void **state)
+TEST(test_keys_that_tell_two_orders_are_refused)
 {
-    (void)state;
     struct serial_history *history = create();
     (void)write_both(history, 10, 50, SERIAL_DONE);
     (void)write_both(history, 20, 40, SERIAL_DONE);
@@ -93,9 +87,8 @@ static void test_keys_that_tell_two_orders_are_refused(void **state)
     expect(history, "no order explains");
 }
 
-static void test_a_key_whose_order_changes_is_refused(void **state)
+TEST(test_a_key_whose_order_changes_is_refused)
 {
-    (void)state;
     struct serial_history *history = create();
     (void)write_both(history, 10, 50, SERIAL_DONE);
     (void)write_both(history, 20, 40, SERIAL_DONE);
@@ -104,9 +97,8 @@ static void test_a_key_whose_order_changes_is_refused(void **state)
     expect(history, "another order");
 }
 
-static void test_a_part_of_an_operation_is_refused(void **state)
+TEST(test_a_part_of_an_operation_is_refused)
 {
-    (void)state;
     const enum serial_outcome outcomes[] = {SERIAL_DONE, SERIAL_UNKNOWN};
     for (int i = 0; i < 2; i++) {
         struct serial_history *history = create();
@@ -116,9 +108,8 @@ static void test_a_part_of_an_operation_is_refused(void **state)
     }
 }
 
-static void test_a_read_that_sees_a_part_is_refused(void **state)
+TEST(test_a_read_that_sees_a_part_is_refused)
 {
-    (void)state;
     struct serial_history *history = create();
     (void)write_both(history, 10, 50, SERIAL_DONE);
     uint32_t reader = read_at(history, 20, 30);
@@ -129,9 +120,8 @@ static void test_a_read_that_sees_a_part_is_refused(void **state)
     expect(history, "no order explains");
 }
 
-static void test_an_order_against_time_is_refused(void **state)
+TEST(test_an_order_against_time_is_refused)
 {
-    (void)state;
     for (uint64_t called_us = 50; called_us <= 51; called_us++) { /* what touches is concurrent */
         struct serial_history *history = create();
         (void)write_both(history, 10, 50, SERIAL_DONE);
@@ -143,9 +133,8 @@ static void test_an_order_against_time_is_refused(void **state)
     }
 }
 
-static void test_an_old_state_and_one_from_the_future_are_refused(void **state)
+TEST(test_an_old_state_and_one_from_the_future_are_refused)
 {
-    (void)state;
     for (int is_future = 0; is_future < 2; is_future++) {
         struct serial_history *history = create();
         (void)write_both(history, 10, 20, SERIAL_DONE);
@@ -158,17 +147,15 @@ static void test_an_old_state_and_one_from_the_future_are_refused(void **state)
     }
 }
 
-static void test_an_acknowledged_write_that_is_lost_is_refused(void **state)
+TEST(test_an_acknowledged_write_that_is_lost_is_refused)
 {
-    (void)state;
     struct serial_history *history = create();
     (void)write_both(history, 10, 20, SERIAL_DONE);
     expect(history, "is lost");
 }
 
-static void test_a_refused_write_that_happened_is_refused(void **state)
+TEST(test_a_refused_write_that_happened_is_refused)
 {
-    (void)state;
     const enum serial_outcome outcomes[] = {SERIAL_NOTHING, SERIAL_CALLED_OFF};
     for (int i = 0; i < 2; i++) {
         struct serial_history *history = create();
@@ -180,9 +167,8 @@ static void test_a_refused_write_that_happened_is_refused(void **state)
     }
 }
 
-static void test_a_write_that_happened_twice_is_refused(void **state)
+TEST(test_a_write_that_happened_twice_is_refused)
 {
-    (void)state;
     struct serial_history *history = create();
     (void)write_both(history, 10, 20, SERIAL_UNKNOWN);
     const uint32_t reader = read_at(history, 100, 110);
@@ -191,17 +177,15 @@ static void test_a_write_that_happened_twice_is_refused(void **state)
     expect(history, "twice");
 }
 
-static void test_what_nobody_wrote_is_refused(void **state)
+TEST(test_what_nobody_wrote_is_refused)
 {
-    (void)state;
     struct serial_history *history = create();
     serial_history_saw(history, read_at(history, 100, 110), A, LIST(7));
     expect(history, "nobody wrote");
 }
 
-static void test_the_answer_to_another_is_refused(void **state)
+TEST(test_the_answer_to_another_is_refused)
 {
-    (void)state;
     struct serial_history *history = create();
     serial_history_was_told(history, write_both(history, 10, 20, SERIAL_DONE), A, 2);
     serial_history_was_told(history, write_both(history, 10, 20, SERIAL_DONE), A, 1);
@@ -211,9 +195,8 @@ static void test_the_answer_to_another_is_refused(void **state)
     expect(history, "was told that it is number 2 in key 0, and is number 1");
 }
 
-static void test_a_connection_keeps_its_order(void **state)
+TEST(test_a_connection_keeps_its_order)
 {
-    (void)state;
     for (int is_known = 0; is_known < 2; is_known++) {
         struct serial_history *history = create();
         for (int i = 0; i < 2; i++) {
@@ -249,17 +232,15 @@ static struct serial_history *watch(enum serial_outcome outcome, uint64_t called
     return history;
 }
 
-static void test_a_watch_that_overlooks_a_change_is_refused(void **state)
+TEST(test_a_watch_that_overlooks_a_change_is_refused)
 {
-    (void)state;
     expect(watch(SERIAL_DONE, 30), "no order explains");
     expect(watch(SERIAL_DONE, 45), NULL);
     expect(watch(SERIAL_DONE, 60), NULL);
 }
 
-static void test_a_watch_that_sees_what_is_not_there_is_refused(void **state)
+TEST(test_a_watch_that_sees_what_is_not_there_is_refused)
 {
-    (void)state;
     expect(watch(SERIAL_CALLED_OFF, 30), NULL);
     expect(watch(SERIAL_CALLED_OFF, 45), NULL);
     expect(watch(SERIAL_CALLED_OFF, 60), "nothing that it watched has changed");
@@ -282,33 +263,9 @@ static struct serial_history *called_off_by_snapshot(bool is_absent, uint64_t sn
     return history;
 }
 
-static void test_a_snapshot_changes_only_watched_keys_that_were_absent(void **state)
+TEST(test_a_snapshot_changes_only_watched_keys_that_were_absent)
 {
-    (void)state;
     expect(called_off_by_snapshot(true, 30), NULL);
     expect(called_off_by_snapshot(true, 5), "nothing that it watched has changed");
     expect(called_off_by_snapshot(false, 30), "nothing that it watched has changed");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_one_order_explains_all),
-        cmocka_unit_test(test_keys_that_tell_two_orders_are_refused),
-        cmocka_unit_test(test_a_key_whose_order_changes_is_refused),
-        cmocka_unit_test(test_a_part_of_an_operation_is_refused),
-        cmocka_unit_test(test_a_read_that_sees_a_part_is_refused),
-        cmocka_unit_test(test_an_order_against_time_is_refused),
-        cmocka_unit_test(test_an_old_state_and_one_from_the_future_are_refused),
-        cmocka_unit_test(test_an_acknowledged_write_that_is_lost_is_refused),
-        cmocka_unit_test(test_a_refused_write_that_happened_is_refused),
-        cmocka_unit_test(test_a_write_that_happened_twice_is_refused),
-        cmocka_unit_test(test_what_nobody_wrote_is_refused),
-        cmocka_unit_test(test_the_answer_to_another_is_refused),
-        cmocka_unit_test(test_a_connection_keeps_its_order),
-        cmocka_unit_test(test_a_watch_that_overlooks_a_change_is_refused),
-        cmocka_unit_test(test_a_watch_that_sees_what_is_not_there_is_refused),
-        cmocka_unit_test(test_a_snapshot_changes_only_watched_keys_that_were_absent),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

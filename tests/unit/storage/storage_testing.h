@@ -7,16 +7,12 @@
 #include "map_inspection.h"
 #include "storage_record.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
 #include <lmdb.h>
 
 /* splitmix64: the same sequence on every machine. */
@@ -247,7 +243,6 @@ static inline int testing_teardown_directory(void **state)
     return 0;
 }
 
-#define testing_in_directory(test)                                                                           \
-    cmocka_unit_test_setup_teardown(test, testing_setup_directory, testing_teardown_directory)
+#define TEST_IN_DIRECTORY(name) TEST_WITH(name, testing_setup_directory, testing_teardown_directory)
 
 #endif

@@ -11,6 +11,7 @@
 #include "storage_bytes.h"
 #include "storage_file.h"
 #include "storage_snapshots.h"
+#include "unit_test.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -108,7 +109,7 @@ static void note_progress(void *context, uint64_t bytes, uint64_t bytes_total)
     told->times++;
 }
 
-static void a_backup_says_what_it_holds(void **state)
+TEST_IN_DIRECTORY(a_backup_says_what_it_holds)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "backup");
@@ -133,10 +134,9 @@ static void a_backup_says_what_it_holds(void **state)
     free(path);
 }
 
-static void the_form_of_a_backup_is_what_it_was(void **state)
+TEST(the_form_of_a_backup_is_what_it_was)
 {
     /* What is written down here in bytes is in users' files. */
-    (void)state;
     uint8_t head[BACKUP_HEAD_BYTES];
     uint8_t trailer[BACKUP_TRAILER_BYTES];
     const struct backup_head fields = {.cluster_id = {1, 2}, .node_id = 3, .created_ms = 4};
@@ -156,7 +156,7 @@ static void the_form_of_a_backup_is_what_it_was(void **state)
     assert_int_equal(storage_get_u64(trailer + 8), UINT64_C(0x412C6D9D4FBD8F33));
 }
 
-static void every_flipped_byte_is_refused(void **state)
+TEST_IN_DIRECTORY(every_flipped_byte_is_refused)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "backup");
@@ -178,7 +178,7 @@ static void every_flipped_byte_is_refused(void **state)
     free(path);
 }
 
-static void a_backup_that_is_cut_or_goes_on_is_refused(void **state)
+TEST_IN_DIRECTORY(a_backup_that_is_cut_or_goes_on_is_refused)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "backup");
@@ -199,7 +199,7 @@ static void a_backup_that_is_cut_or_goes_on_is_refused(void **state)
     free(path);
 }
 
-static void parts_of_two_backups_do_not_make_one(void **state)
+TEST_IN_DIRECTORY(parts_of_two_backups_do_not_make_one)
 {
     /* The same map, backed up twice, at two times: only heads and trailers differ. */
     struct storage_error error = {{0}};
@@ -218,7 +218,7 @@ static void parts_of_two_backups_do_not_make_one(void **state)
     free(path);
 }
 
-static void what_is_no_backup_is_named(void **state)
+TEST_IN_DIRECTORY(what_is_no_backup_is_named)
 {
     struct storage_error error = {{0}};
     struct backup_summary summary;
@@ -246,7 +246,7 @@ static void what_is_no_backup_is_named(void **state)
     free(path);
 }
 
-static void a_backup_never_overwrites_a_file(void **state)
+TEST_IN_DIRECTORY(a_backup_never_overwrites_a_file)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "backup");
@@ -281,7 +281,7 @@ static void a_backup_never_overwrites_a_file(void **state)
     free(path);
 }
 
-static void a_map_that_is_broken_is_not_backed_up(void **state)
+TEST_IN_DIRECTORY(a_map_that_is_broken_is_not_backed_up)
 {
     char key[] = {'k', 'k', 'e', 'y', ':', '1'};
     char garbage[] = "???";
@@ -346,7 +346,7 @@ static void close_data(struct data *data)
     data_directory_close(data->directory);
 }
 
-static void pitfall_28_a_backup_is_restored_as_a_new_cluster_of_one(void **state)
+TEST_IN_DIRECTORY(pitfall_28_a_backup_is_restored_as_a_new_cluster_of_one)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "backup");
@@ -390,7 +390,7 @@ static void pitfall_28_a_backup_is_restored_as_a_new_cluster_of_one(void **state
     free(path);
 }
 
-static void a_backup_of_nothing_is_restored_too(void **state)
+TEST_IN_DIRECTORY(a_backup_of_nothing_is_restored_too)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "backup");
@@ -411,7 +411,7 @@ static void a_backup_of_nothing_is_restored_too(void **state)
     free(path);
 }
 
-static void only_an_empty_directory_is_restored_into(void **state)
+TEST_IN_DIRECTORY(only_an_empty_directory_is_restored_into)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "backup");
@@ -460,7 +460,7 @@ static void only_an_empty_directory_is_restored_into(void **state)
     free(path);
 }
 
-static void a_damaged_backup_leaves_the_directory_as_good_as_empty(void **state)
+TEST_IN_DIRECTORY(a_damaged_backup_leaves_the_directory_as_good_as_empty)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "backup");
@@ -510,7 +510,7 @@ static void a_damaged_backup_leaves_the_directory_as_good_as_empty(void **state)
     free(path);
 }
 
-static void a_backup_that_does_not_fit_is_refused(void **state)
+TEST_IN_DIRECTORY(a_backup_that_does_not_fit_is_refused)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "backup");
@@ -528,24 +528,4 @@ static void a_backup_that_does_not_fit_is_refused(void **state)
     assert_ok(restore_backup(path, data_path, &NEW_CLUSTER, &summary, &error), error);
     free(data_path);
     free(path);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_backup_says_what_it_holds),
-        cmocka_unit_test(the_form_of_a_backup_is_what_it_was),
-        testing_in_directory(every_flipped_byte_is_refused),
-        testing_in_directory(a_backup_that_is_cut_or_goes_on_is_refused),
-        testing_in_directory(parts_of_two_backups_do_not_make_one),
-        testing_in_directory(what_is_no_backup_is_named),
-        testing_in_directory(a_backup_never_overwrites_a_file),
-        testing_in_directory(a_map_that_is_broken_is_not_backed_up),
-        testing_in_directory(pitfall_28_a_backup_is_restored_as_a_new_cluster_of_one),
-        testing_in_directory(a_backup_of_nothing_is_restored_too),
-        testing_in_directory(only_an_empty_directory_is_restored_into),
-        testing_in_directory(a_damaged_backup_leaves_the_directory_as_good_as_empty),
-        testing_in_directory(a_backup_that_does_not_fit_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

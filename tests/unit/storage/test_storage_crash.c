@@ -5,6 +5,7 @@
  */
 #include "data_directory.h"
 #include "storage_trees.h"
+#include "unit_test.h"
 
 #include <signal.h>
 #include <sys/wait.h>
@@ -180,7 +181,7 @@ static void check_stores(const char *path, const struct report *report)
     close_stores(&stores);
 }
 
-static void pitfall_11_what_was_reported_durable_survives_kill_9(void **state)
+TEST_IN_DIRECTORY(pitfall_11_what_was_reported_durable_survives_kill_9)
 {
     /* Pitfalls 10 and 11, as far as storage goes. */
     uint64_t random = 5;
@@ -214,12 +215,4 @@ static void pitfall_11_what_was_reported_durable_survives_kill_9(void **state)
         check_stores(*state, &last);
     }
     assert_true(last.map_index > 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(pitfall_11_what_was_reported_durable_survives_kill_9),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
  * it is damaged, or is in doubt about its last record. */
 #include "disk_faults.h"
 #include "storage_journal_testing.h"
+#include "unit_test.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
@@ -82,7 +83,7 @@ static enum fault_outcome look(void *context, uint64_t seed)
     return after == FAULT_HARMLESS ? before : after;
 }
 
-static void no_fault_takes_a_vote_or_an_entry_unnoticed(void **state)
+TEST_IN_DIRECTORY(no_fault_takes_a_vote_or_an_entry_unnoticed)
 {
     char *sound = temp_directory_join(*state, "sound");
 
@@ -122,7 +123,7 @@ static uint64_t doubt_after_start(const char *directory)
     return term;
 }
 
-static void a_last_record_that_cannot_be_read_leaves_a_doubt_until_it_is_ended(void **state)
+TEST_IN_DIRECTORY(a_last_record_that_cannot_be_read_leaves_a_doubt_until_it_is_ended)
 {
     struct storage_error error = {{0}};
 
@@ -149,7 +150,7 @@ static void a_last_record_that_cannot_be_read_leaves_a_doubt_until_it_is_ended(v
     assert_int_equal(doubt_after_start(*state), 0);
 }
 
-static void the_records_of_an_earlier_journal_are_no_reason_for_doubt(void **state)
+TEST_IN_DIRECTORY(the_records_of_an_earlier_journal_are_no_reason_for_doubt)
 {
     for (uint64_t round = 0, index = 1; round < 4; round++) {
         struct log_store *store = open_log(*state);
@@ -162,14 +163,4 @@ static void the_records_of_an_earlier_journal_are_no_reason_for_doubt(void **sta
         log_store_close(store);
     }
     assert_int_equal(doubt_after_start(*state), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(no_fault_takes_a_vote_or_an_entry_unnoticed),
-        testing_in_directory(a_last_record_that_cannot_be_read_leaves_a_doubt_until_it_is_ended),
-        testing_in_directory(the_records_of_an_earlier_journal_are_no_reason_for_doubt),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

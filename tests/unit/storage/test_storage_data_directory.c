@@ -5,6 +5,7 @@
 #include "map.h"
 #include "storage_file.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -23,7 +24,7 @@ static void make_file(const char *path)
     fclose(file);
 }
 
-static void what_is_missing_is_created_for_the_owner_only(void **state)
+TEST_IN_DIRECTORY(what_is_missing_is_created_for_the_owner_only)
 {
     char *path = temp_directory_join(*state, "a/b//c");
     struct data_directory *directory = NULL;
@@ -40,7 +41,7 @@ static void what_is_missing_is_created_for_the_owner_only(void **state)
     free(path);
 }
 
-static void pitfall_25_a_second_open_is_refused_in_this_process_and_in_another(void **state)
+TEST_IN_DIRECTORY(pitfall_25_a_second_open_is_refused_in_this_process_and_in_another)
 {
     struct data_directory *first = NULL;
     struct data_directory *second = NULL;
@@ -60,7 +61,7 @@ static void pitfall_25_a_second_open_is_refused_in_this_process_and_in_another(v
     data_directory_close(second);
 }
 
-static void the_lock_goes_with_a_killed_process(void **state)
+TEST_IN_DIRECTORY(the_lock_goes_with_a_killed_process)
 {
     int ready[2];
     char byte = 0;
@@ -83,9 +84,8 @@ static void the_lock_goes_with_a_killed_process(void **state)
     close(ready[1]);
 }
 
-static void pitfall_25_network_and_overlay_filesystems_are_refused(void **state)
+TEST_IN_DIRECTORY(pitfall_25_network_and_overlay_filesystems_are_refused)
 {
-    (void)state;
     assert_string_equal(data_directory_refused_filesystem(0x6969), "nfs");
     assert_string_equal(data_directory_refused_filesystem(0xFF534D42U), "cifs");
     assert_string_equal(data_directory_refused_filesystem(0x517B), "smb");
@@ -96,7 +96,7 @@ static void pitfall_25_network_and_overlay_filesystems_are_refused(void **state)
     assert_null(data_directory_refused_filesystem(0x01021994U)); /* tmpfs */
 }
 
-static void what_is_in_the_way_is_named(void **state)
+TEST_IN_DIRECTORY(what_is_in_the_way_is_named)
 {
     struct data_directory *directory = NULL;
     struct storage_error error = {{0}};
@@ -111,7 +111,7 @@ static void what_is_in_the_way_is_named(void **state)
     free(file);
 }
 
-static void a_directory_that_cannot_be_written_is_refused(void **state)
+TEST_IN_DIRECTORY(a_directory_that_cannot_be_written_is_refused)
 {
     if (geteuid() == 0) {
         /* Root may write everywhere but where nobody can. */
@@ -131,7 +131,7 @@ static void a_directory_that_cannot_be_written_is_refused(void **state)
 
 /* Each file of a node: it is missed when it has another name, when another one has its name, and not when it
  * is back. */
-static void files_that_are_not_in_their_places_are_named(void **state)
+TEST_IN_DIRECTORY(files_that_are_not_in_their_places_are_named)
 {
     struct data_directory *directory = NULL;
     struct storage_error error = {{0}};
@@ -163,7 +163,7 @@ static void files_that_are_not_in_their_places_are_named(void **state)
     data_directory_close(directory);
 }
 
-static void only_other_maps_are_removed(void **state)
+TEST_IN_DIRECTORY(only_other_maps_are_removed)
 {
     struct data_directory *directory = NULL;
     struct storage_error error = {{0}};
@@ -195,7 +195,7 @@ static void only_other_maps_are_removed(void **state)
     data_directory_close(directory);
 }
 
-static void a_lock_file_that_cannot_be_opened_is_named(void **state)
+TEST_IN_DIRECTORY(a_lock_file_that_cannot_be_opened_is_named)
 {
     struct data_directory *directory = NULL;
     struct storage_error error = {{0}};
@@ -208,7 +208,7 @@ static void a_lock_file_that_cannot_be_opened_is_named(void **state)
     free(lock);
 }
 
-static void a_map_that_cannot_be_removed_is_named(void **state)
+TEST_IN_DIRECTORY(a_map_that_cannot_be_removed_is_named)
 {
     struct data_directory *directory = NULL;
     struct storage_error error = {{0}};
@@ -228,7 +228,7 @@ static void a_map_that_cannot_be_removed_is_named(void **state)
     free(path);
 }
 
-static void folders_that_cannot_be_synced_or_removed_are_named(void **state)
+TEST_IN_DIRECTORY(folders_that_cannot_be_synced_or_removed_are_named)
 {
     struct storage_error error = {{0}};
     char *missing = temp_directory_join(*state, "missing");
@@ -243,7 +243,7 @@ static void folders_that_cannot_be_synced_or_removed_are_named(void **state)
     free(missing);
 }
 
-static void a_path_may_be_relative_and_end_with_a_slash(void **state)
+TEST_IN_DIRECTORY(a_path_may_be_relative_and_end_with_a_slash)
 {
     struct storage_error error = {{0}};
     char *before = getcwd(NULL, 0);
@@ -272,7 +272,7 @@ static bool is_fenced(const struct data_directory *directory)
     return found;
 }
 
-static void a_fence_stays_until_its_file_is_removed(void **state)
+TEST_IN_DIRECTORY(a_fence_stays_until_its_file_is_removed)
 {
     char *fence = temp_directory_join(*state, DATA_DIRECTORY_FENCE);
     struct data_directory *directory = NULL;
@@ -290,24 +290,4 @@ static void a_fence_stays_until_its_file_is_removed(void **state)
     assert_non_null(strstr(error.text, fence));
     data_directory_close(directory);
     free(fence);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(what_is_missing_is_created_for_the_owner_only),
-        testing_in_directory(pitfall_25_a_second_open_is_refused_in_this_process_and_in_another),
-        testing_in_directory(the_lock_goes_with_a_killed_process),
-        testing_in_directory(pitfall_25_network_and_overlay_filesystems_are_refused),
-        testing_in_directory(what_is_in_the_way_is_named),
-        testing_in_directory(a_directory_that_cannot_be_written_is_refused),
-        testing_in_directory(files_that_are_not_in_their_places_are_named),
-        testing_in_directory(only_other_maps_are_removed),
-        testing_in_directory(a_lock_file_that_cannot_be_opened_is_named),
-        testing_in_directory(a_map_that_cannot_be_removed_is_named),
-        testing_in_directory(folders_that_cannot_be_synced_or_removed_are_named),
-        testing_in_directory(a_path_may_be_relative_and_end_with_a_slash),
-        testing_in_directory(a_fence_stays_until_its_file_is_removed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

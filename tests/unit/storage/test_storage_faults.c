@@ -7,6 +7,7 @@
 #include "data_directory.h"
 #include "log_store_internal.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -174,19 +175,19 @@ static void loop_log(const char *directory, enum fault fault, int error_number)
     assert_true(k > 3); /* data, sync, meta at the least: the faults do reach LMDB */
 }
 
-static void pitfall_18_any_failed_call_of_a_commit_poisons_the_log(void **state)
+TEST_IN_DIRECTORY(pitfall_18_any_failed_call_of_a_commit_poisons_the_log)
 {
     loop_log(*state, FAULT_ERROR, EIO);
 }
 
-static void a_full_disk_that_shows_as_an_error_poisons_the_log(void **state)
+TEST_IN_DIRECTORY(a_full_disk_that_shows_as_an_error_poisons_the_log)
 {
     loop_log(*state, FAULT_ERROR, ENOSPC);
 }
 
 /* A member of a cluster looks for a commit that a flipped bit has hidden. A failed one must not look like it.
  */
-static void a_failed_commit_is_no_damage_at_the_next_start(void **state)
+TEST_IN_DIRECTORY(a_failed_commit_is_no_damage_at_the_next_start)
 {
     const struct log_store_options options = {
         .directory = *state, .map_bytes = TESTING_MAP_BYTES, .has_other_copies = true};
@@ -213,7 +214,7 @@ static void a_failed_commit_is_no_damage_at_the_next_start(void **state)
     log_store_close(store);
 }
 
-static void a_write_that_cannot_even_begin_poisons_the_log(void **state)
+TEST_IN_DIRECTORY(a_write_that_cannot_even_begin_poisons_the_log)
 {
     /* Pitfall 18: after a meta page that failed LMDB refuses every transaction. Here it is another writer of
      * the environment that met the failure, so that the store learns of it by its own next write. */
@@ -289,7 +290,7 @@ static void fail_checkpoint_at(const char *directory, int k, bool *failed)
     map_close(map);
 }
 
-static void pitfall_17_any_failed_call_of_a_checkpoint_poisons_the_map(void **state)
+TEST_IN_DIRECTORY(pitfall_17_any_failed_call_of_a_checkpoint_poisons_the_map)
 {
     bool failed = true;
     int k = 0;
@@ -300,7 +301,7 @@ static void pitfall_17_any_failed_call_of_a_checkpoint_poisons_the_map(void **st
     assert_true(k > 3);
 }
 
-static void a_short_write_is_a_failure_too(void **state)
+TEST_IN_DIRECTORY(a_short_write_is_a_failure_too)
 {
     /* The first call of a commit writes pages (a sync cannot be short). */
     bool failed = false;
@@ -310,7 +311,7 @@ static void a_short_write_is_a_failure_too(void **state)
 
 /* ---- creation ---- */
 
-static void a_creation_that_failed_is_begun_anew_at_the_next_start(void **state)
+TEST_IN_DIRECTORY(a_creation_that_failed_is_begun_anew_at_the_next_start)
 {
     /* The disk was full at the first start: that is no damage once there is room. */
     const enum fault kinds[] = {FAULT_ERROR, FAULT_SHORT};
@@ -347,7 +348,7 @@ static void watch(const char *path, bool fails)
     faults.watched_fails = fails;
 }
 
-static void a_name_whose_sync_failed_is_synced_at_the_next_start(void **state)
+TEST_IN_DIRECTORY(a_name_whose_sync_failed_is_synced_at_the_next_start)
 {
     /* A folder that is there may be that of a kvd that died, or was told of an error, between creating it and
      * making its name durable. */
@@ -372,7 +373,7 @@ static void a_name_whose_sync_failed_is_synced_at_the_next_start(void **state)
     free(path);
 }
 
-static void a_log_whose_folder_cannot_be_synced_is_not_opened(void **state)
+TEST_IN_DIRECTORY(a_log_whose_folder_cannot_be_synced_is_not_opened)
 {
     /* LMDB has just created its files there: a power cut would take their names away. */
     struct log_store *store = NULL;
@@ -388,7 +389,7 @@ static void a_log_whose_folder_cannot_be_synced_is_not_opened(void **state)
     log_store_close(store);
 }
 
-static void a_data_directory_on_a_network_is_refused(void **state)
+TEST_IN_DIRECTORY(a_data_directory_on_a_network_is_refused)
 {
     /* Pitfall 25. */
     struct data_directory *directory = NULL;
@@ -407,7 +408,7 @@ static void a_data_directory_on_a_network_is_refused(void **state)
     assert_null(directory);
 }
 
-static void a_lock_that_cannot_be_had_is_not_taken_for_another_kvd(void **state)
+TEST_IN_DIRECTORY(a_lock_that_cannot_be_had_is_not_taken_for_another_kvd)
 {
     struct data_directory *directory = NULL;
     struct storage_error error = {{0}};
@@ -418,22 +419,4 @@ static void a_lock_that_cannot_be_had_is_not_taken_for_another_kvd(void **state)
     assert_non_null(strstr(error.text, "cannot lock"));
     assert_ok(data_directory_open(*state, &directory, &error), error); /* nothing was left behind */
     data_directory_close(directory);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(pitfall_18_any_failed_call_of_a_commit_poisons_the_log),
-        testing_in_directory(a_full_disk_that_shows_as_an_error_poisons_the_log),
-        testing_in_directory(pitfall_17_any_failed_call_of_a_checkpoint_poisons_the_map),
-        testing_in_directory(a_short_write_is_a_failure_too),
-        testing_in_directory(a_creation_that_failed_is_begun_anew_at_the_next_start),
-        testing_in_directory(a_name_whose_sync_failed_is_synced_at_the_next_start),
-        testing_in_directory(a_failed_commit_is_no_damage_at_the_next_start),
-        testing_in_directory(a_write_that_cannot_even_begin_poisons_the_log),
-        testing_in_directory(a_log_whose_folder_cannot_be_synced_is_not_opened),
-        testing_in_directory(a_data_directory_on_a_network_is_refused),
-        testing_in_directory(a_lock_that_cannot_be_had_is_not_taken_for_another_kvd),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include "backup_testing.h"
 #include "storage_nodes.h"
 #include "storage_syscalls.h"
+#include "unit_test.h"
 
 #include <sys/wait.h>
 
@@ -80,12 +81,12 @@ static void kill_at_every_step(const char *directory, uint64_t applied)
     free(meta);
 }
 
-static void pitfall_12_killed_at_every_step_of_an_install_that_empties_the_log(void **state)
+TEST_IN_DIRECTORY(pitfall_12_killed_at_every_step_of_an_install_that_empties_the_log)
 {
     kill_at_every_step(*state, 200);
 }
 
-static void pitfall_13_killed_at_every_step_of_an_install_that_keeps_entries(void **state)
+TEST_IN_DIRECTORY(pitfall_13_killed_at_every_step_of_an_install_that_keeps_entries)
 {
     kill_at_every_step(*state, 20);
 }
@@ -149,7 +150,7 @@ static bool is_restored(const struct files *files)
     return found;
 }
 
-static void killed_at_every_step_of_a_restore(void **state)
+TEST_IN_DIRECTORY(killed_at_every_step_of_a_restore)
 {
     char *source = temp_directory_join(*state, "source");
     struct files files = {.backup = temp_directory_join(*state, "backup")};
@@ -201,7 +202,7 @@ static void killed_at_every_step_of_a_restore(void **state)
     free(source);
 }
 
-static void killed_at_every_step_of_a_backup(void **state)
+TEST_IN_DIRECTORY(killed_at_every_step_of_a_backup)
 {
     char *source = temp_directory_join(*state, "source");
     struct files files = {.backup = temp_directory_join(*state, "backup")};
@@ -238,14 +239,7 @@ static void killed_at_every_step_of_a_backup(void **state)
     free(source);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(pitfall_12_killed_at_every_step_of_an_install_that_empties_the_log),
-        testing_in_directory(pitfall_13_killed_at_every_step_of_an_install_that_keeps_entries),
-        testing_in_directory(killed_at_every_step_of_a_restore),
-        testing_in_directory(killed_at_every_step_of_a_backup),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

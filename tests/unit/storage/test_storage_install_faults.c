@@ -6,6 +6,7 @@
 #include "backup_testing.h"
 #include "storage_nodes.h"
 #include "storage_syscalls.h"
+#include "unit_test.h"
 
 enum { K_MAX = 1000 };
 
@@ -89,20 +90,20 @@ static struct outcomes fail_every_call(const char *directory, uint64_t applied, 
     return outcomes;
 }
 
-static void pitfall_17_any_failed_call_of_a_load_and_an_install(void **state)
+TEST_IN_DIRECTORY(pitfall_17_any_failed_call_of_a_load_and_an_install)
 {
     struct outcomes outcomes = fail_every_call(*state, 200, EIO);
     assert_int_equal(outcomes.full, 0);
 }
 
-static void a_full_disk_is_said_to_be_full_where_nothing_live_was_written(void **state)
+TEST_IN_DIRECTORY(a_full_disk_is_said_to_be_full_where_nothing_live_was_written)
 {
     struct outcomes outcomes = fail_every_call(*state, 20, ENOSPC);
     assert_true(outcomes.full > 5);
     assert_true(outcomes.full <= outcomes.loads_failed);
 }
 
-static void a_disk_without_room_for_a_load_is_full_before_anything_is_written(void **state)
+TEST_IN_DIRECTORY(a_disk_without_room_for_a_load_is_full_before_anything_is_written)
 {
     struct map_meta *meta = NULL;
     struct testing_chunks *chunks = node_make_chunks(*state, "source", 200, &meta);
@@ -161,7 +162,7 @@ static int last_write(ino_t inode, int to)
     return last;
 }
 
-static void pitfall_24_all_of_a_loaded_map_is_synced_before_the_commit_point(void **state)
+TEST_IN_DIRECTORY(pitfall_24_all_of_a_loaded_map_is_synced_before_the_commit_point)
 {
     /* It is written without syncs; but before the log names it, its data, its names and its folder's name are
      * on the disk, and they do not change after that. */
@@ -216,7 +217,7 @@ static enum storage_status write_backup(struct map *map, const char *path, struc
     return testing_write_backup(map, &head, path, error);
 }
 
-static void any_failed_call_of_a_backup(void **state)
+TEST_IN_DIRECTORY(any_failed_call_of_a_backup)
 {
     char *source = temp_directory_join(*state, "source");
     struct map *map = testing_open_map(source, TESTING_MAP_BYTES);
@@ -267,7 +268,7 @@ static enum storage_status restore_backup(const char *backup, const char *data, 
     return backup_restore(&restore, &summary, error);
 }
 
-static void any_failed_call_of_a_restore(void **state)
+TEST_IN_DIRECTORY(any_failed_call_of_a_restore)
 {
     char *source = temp_directory_join(*state, "source");
     char *backup = temp_directory_join(*state, "backup");
@@ -307,16 +308,7 @@ static void any_failed_call_of_a_restore(void **state)
     free(source);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(pitfall_17_any_failed_call_of_a_load_and_an_install),
-        testing_in_directory(a_full_disk_is_said_to_be_full_where_nothing_live_was_written),
-        testing_in_directory(a_disk_without_room_for_a_load_is_full_before_anything_is_written),
-        testing_in_directory(pitfall_24_all_of_a_loaded_map_is_synced_before_the_commit_point),
-        testing_in_directory(any_failed_call_of_a_backup),
-        testing_in_directory(any_failed_call_of_a_restore),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 #include "map_compaction.h"
 #include "storage_nodes.h"
 #include "torn_disk.h"
+#include "unit_test.h"
 
 enum { CALLS_MAX = 3000 };
 
@@ -44,7 +45,7 @@ static void start(void *context)
     node_close(&stores);
 }
 
-static void a_first_start_that_loses_power_at_every_call_is_made_up_for(void **state)
+TEST_IN_DIRECTORY(a_first_start_that_loses_power_at_every_call_is_made_up_for)
 {
     bool was_cut = true;
     int k = 0;
@@ -94,7 +95,7 @@ static enum storage_status try_start(const char *node, uint64_t *last, uint64_t 
     return status;
 }
 
-static void a_log_of_zeros_was_never_used(void **state)
+TEST_IN_DIRECTORY(a_log_of_zeros_was_never_used)
 {
     uint64_t last = 1;
     uint64_t applied = 1;
@@ -109,7 +110,7 @@ static void a_log_of_zeros_was_never_used(void **state)
     free(path);
 }
 
-static void a_map_of_zeros_has_applied_nothing(void **state)
+TEST_IN_DIRECTORY(a_map_of_zeros_has_applied_nothing)
 {
     uint64_t last = 0;
     uint64_t applied = 1;
@@ -120,7 +121,7 @@ static void a_map_of_zeros_has_applied_nothing(void **state)
     assert_int_equal(applied, 0);
 }
 
-static void pitfall_27_a_log_that_was_used_and_has_only_zeros_is_damaged(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_log_that_was_used_and_has_only_zeros_is_damaged)
 {
     uint64_t last = 0;
     uint64_t applied = 0;
@@ -132,7 +133,7 @@ static void pitfall_27_a_log_that_was_used_and_has_only_zeros_is_damaged(void **
     assert_int_equal(try_start(*state, &last, &applied), STORAGE_CORRUPT);
 }
 
-static void pitfall_27_a_file_that_lost_its_first_pages_is_damaged(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_file_that_lost_its_first_pages_is_damaged)
 {
     static const char *const names[] = {"log/data.mdb", "map-1/data.mdb"};
     static const uint8_t zeros[2 * 4096];
@@ -151,7 +152,7 @@ static void pitfall_27_a_file_that_lost_its_first_pages_is_damaged(void **state)
     }
 }
 
-static void pitfall_27_a_map_that_was_cut_to_its_first_pages_is_damaged(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_map_that_was_cut_to_its_first_pages_is_damaged)
 {
     uint64_t last = 0;
     uint64_t applied = 0;
@@ -192,7 +193,7 @@ static void write_checkpoints(void *context)
 }
 
 /* The map is that of one checkpoint, with whole trees. It goes on from there, and no dead node stays. */
-static void checkpoints_that_lose_power_at_every_call_keep_trees_whole(void **state)
+TEST_IN_DIRECTORY(checkpoints_that_lose_power_at_every_call_keep_trees_whole)
 {
     enum { LAST = NODE_OLD_APPLIED + CHECKPOINTS * CHECKPOINT_ENTRIES };
     char *source = temp_directory_join(*state, "source");
@@ -277,7 +278,7 @@ static ino_t inode_of_map(const char *node)
     return information.st_ino;
 }
 
-static void a_compaction_that_loses_power_at_every_call_loses_no_checkpoint(void **state)
+TEST_IN_DIRECTORY(a_compaction_that_loses_power_at_every_call_loses_no_checkpoint)
 {
     char *source = temp_directory_join(*state, "source");
     struct map *map = testing_open_map(source, TESTING_MAP_BYTES);
@@ -332,7 +333,7 @@ static void install(void *context)
     node_close(&stores);
 }
 
-static void pitfall_12_an_install_that_loses_power_at_every_call_leaves_the_old_or_the_new_state(void **state)
+TEST_IN_DIRECTORY(pitfall_12_an_install_that_loses_power_at_every_call_leaves_the_old_or_the_new_state)
 {
     struct map_meta *meta = NULL;
     struct testing_chunks *chunks = node_make_chunks(*state, "source", 20, &meta);
@@ -385,7 +386,7 @@ static void restore(void *context)
     (void)!try_restore(context, &error);
 }
 
-static void a_restore_that_loses_power_at_every_call_is_done_or_can_be_done_again(void **state)
+TEST_IN_DIRECTORY(a_restore_that_loses_power_at_every_call_is_done_or_can_be_done_again)
 {
     char *source = temp_directory_join(*state, "source");
     struct files files = {.backup = temp_directory_join(*state, "backup"),
@@ -518,7 +519,7 @@ static bool kill_then_cut(const char *path, int kill_at, int cut_after)
     return was_killed;
 }
 
-static void a_node_that_was_killed_and_started_again_loses_nothing_when_the_power_goes(void **state)
+TEST_IN_DIRECTORY(a_node_that_was_killed_and_started_again_loses_nothing_when_the_power_goes)
 {
     uint64_t random = 1;
     bool was_killed = true;
@@ -534,22 +535,7 @@ static void a_node_that_was_killed_and_started_again_loses_nothing_when_the_powe
     assert_true(k > 40);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_first_start_that_loses_power_at_every_call_is_made_up_for),
-        testing_in_directory(a_log_of_zeros_was_never_used),
-        testing_in_directory(a_map_of_zeros_has_applied_nothing),
-        testing_in_directory(pitfall_27_a_log_that_was_used_and_has_only_zeros_is_damaged),
-        testing_in_directory(pitfall_27_a_file_that_lost_its_first_pages_is_damaged),
-        testing_in_directory(pitfall_27_a_map_that_was_cut_to_its_first_pages_is_damaged),
-        testing_in_directory(checkpoints_that_lose_power_at_every_call_keep_trees_whole),
-        testing_in_directory(a_compaction_that_loses_power_at_every_call_loses_no_checkpoint),
-        testing_in_directory(
-            pitfall_12_an_install_that_loses_power_at_every_call_leaves_the_old_or_the_new_state),
-        testing_in_directory(a_restore_that_loses_power_at_every_call_is_done_or_can_be_done_again),
-        testing_in_directory(a_node_that_was_killed_and_started_again_loses_nothing_when_the_power_goes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "data_directory.h"
 #include "storage_file.h"
 #include "storage_journal_testing.h"
+#include "unit_test.h"
 
 #include <dirent.h>
 #include <dlfcn.h>
@@ -161,7 +162,7 @@ static void assert_no_damage(enum storage_status status, int reason, const struc
 
 /* ---- the cases ---- */
 
-static void a_start_that_meets_a_failed_call_finds_no_damage_and_loses_nothing(void **state)
+TEST_IN_DIRECTORY(a_start_that_meets_a_failed_call_finds_no_damage_and_loses_nothing)
 {
     struct storage_error error = {{0}};
     struct node node;
@@ -188,7 +189,7 @@ static void a_start_that_meets_a_failed_call_finds_no_damage_and_loses_nothing(v
     assert_true(unreadable_count >= 4); /* the heads of both data.mdb, and kept files */
 }
 
-static void a_first_start_that_meets_a_failed_call_leaves_no_damage(void **state)
+TEST_IN_DIRECTORY(a_first_start_that_meets_a_failed_call_leaves_no_damage)
 {
     struct storage_error error = {{0}};
     struct node node;
@@ -210,7 +211,7 @@ static void a_first_start_that_meets_a_failed_call_leaves_no_damage(void **state
 }
 
 /* An empty data.mdb would be begun anew if the map and the journal were overlooked. */
-static void a_failed_call_does_not_hide_that_a_log_was_lost(void **state)
+TEST_IN_DIRECTORY(a_failed_call_does_not_hide_that_a_log_was_lost)
 {
     struct storage_error error = {{0}};
     struct node node;
@@ -230,7 +231,7 @@ static void a_failed_call_does_not_hide_that_a_log_was_lost(void **state)
     free(file);
 }
 
-static void a_failed_read_of_a_kept_file_is_unreadable_only_for_a_bad_block(void **state)
+TEST_IN_DIRECTORY(a_failed_read_of_a_kept_file_is_unreadable_only_for_a_bad_block)
 {
     struct storage_error error = {{0}};
     struct node node;
@@ -254,7 +255,7 @@ static void a_failed_read_of_a_kept_file_is_unreadable_only_for_a_bad_block(void
     stop(&node);
 }
 
-static void writes_go_on_while_files_cannot_be_read_or_examined(void **state)
+TEST_IN_DIRECTORY(writes_go_on_while_files_cannot_be_read_or_examined)
 {
     struct storage_error error = {{0}};
     struct node node;
@@ -268,7 +269,7 @@ static void writes_go_on_while_files_cannot_be_read_or_examined(void **state)
     stop(&node);
 }
 
-static void a_failed_call_does_not_hide_a_map_or_a_fence(void **state)
+TEST_IN_DIRECTORY(a_failed_call_does_not_hide_a_map_or_a_fence)
 {
     struct storage_error error = {{0}};
     struct node node;
@@ -284,17 +285,4 @@ static void a_failed_call_does_not_hide_a_map_or_a_fence(void **state)
     assert_int_equal(data_directory_find_fence(node.directory, &found, &error), STORAGE_FAILED);
     assert_true(disarm());
     stop(&node);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_start_that_meets_a_failed_call_finds_no_damage_and_loses_nothing),
-        testing_in_directory(a_first_start_that_meets_a_failed_call_leaves_no_damage),
-        testing_in_directory(a_failed_call_does_not_hide_that_a_log_was_lost),
-        testing_in_directory(a_failed_read_of_a_kept_file_is_unreadable_only_for_a_bad_block),
-        testing_in_directory(writes_go_on_while_files_cannot_be_read_or_examined),
-        testing_in_directory(a_failed_call_does_not_hide_a_map_or_a_fence),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,13 +10,13 @@
 #include "storage_lmdb_error.h"
 #include "storage_record.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <errno.h>
 #include <lmdb.h>
 
-static void numbers_have_their_byte_order(void **state)
+TEST(numbers_have_their_byte_order)
 {
-    (void)state;
     uint8_t bytes[8];
     const uint8_t little[] = {8, 7, 6, 5, 4, 3, 2, 1};
     const uint8_t big[] = {1, 2, 3, 4, 5, 6, 7, 8};
@@ -33,9 +33,8 @@ static void numbers_have_their_byte_order(void **state)
     assert_int_equal(storage_get_u16(bytes), 0x0708);
 }
 
-static void a_reader_never_passes_the_end(void **state)
+TEST(a_reader_never_passes_the_end)
 {
-    (void)state;
     const uint8_t bytes[10] = {1};
     struct storage_reader reader = storage_reader_init(bytes, sizeof bytes);
     assert_int_equal(storage_read_u64(&reader), 1);
@@ -48,10 +47,9 @@ static void a_reader_never_passes_the_end(void **state)
     assert_null(storage_read_bytes(&reader, SIZE_MAX));
 }
 
-static void hashes_are_what_they_were_when_files_were_written(void **state)
+TEST(hashes_are_what_they_were_when_files_were_written)
 {
     /* SCAN cursors, checksums and digests rest on these. */
-    (void)state;
     assert_int_equal(storage_hash_key(0, (const uint8_t *)"", 0), UINT64_C(0x2D06800538D394C2));
     uint64_t once = storage_hash_chain(0, "key", 3);
     assert_int_equal(once, storage_hash_key(0, (const uint8_t *)"key", 3));
@@ -61,9 +59,8 @@ static void hashes_are_what_they_were_when_files_were_written(void **state)
                          storage_hash_key(2, (const uint8_t *)"key", 3));
 }
 
-static void an_envelope_notices_every_flipped_bit(void **state)
+TEST(an_envelope_notices_every_flipped_bit)
 {
-    (void)state;
     uint8_t record[STORAGE_RECORD_HEAD_BYTES + 20];
     const uint8_t *body = NULL;
     size_t body_size = 0;
@@ -92,9 +89,8 @@ static void an_envelope_notices_every_flipped_bit(void **state)
                      STORAGE_INCOMPATIBLE);
 }
 
-static void pitfall_27_a_log_entry_notices_every_flipped_bit_and_a_wrong_place(void **state)
+TEST(pitfall_27_a_log_entry_notices_every_flipped_bit_and_a_wrong_place)
 {
-    (void)state;
     uint8_t record[LOG_RECORD_HEAD_BYTES + 9];
     struct log_entry entry = {
         .id = {.term = 5, .index = 77}, .type = 2, .bytes = (const uint8_t *)"some text", .size = 9};
@@ -116,9 +112,8 @@ static void pitfall_27_a_log_entry_notices_every_flipped_bit_and_a_wrong_place(v
     assert_false(log_record_decode(record, 3, 77, &found));
 }
 
-static void a_map_value_has_its_form(void **state)
+TEST(a_map_value_has_its_form)
 {
-    (void)state;
     uint8_t bytes[MAP_RECORD_HEAD_BYTES + 2];
     const struct map_value value = {.type = MAP_VALUE_STRING,
                                     .version = {.index = 0x1122, .command = 0x33},
@@ -147,9 +142,8 @@ static void a_map_value_has_its_form(void **state)
     assert_false(map_record_decode(bytes, sizeof bytes, &found));
 }
 
-static void a_root_has_its_form(void **state)
+TEST(a_root_has_its_form)
 {
-    (void)state;
     const uint8_t root[MAP_ROOT_BYTES] = {0x22, 0x11, [8] = 0x33, [16] = 0x44, [32] = 0x55};
     const uint8_t *const name = (const uint8_t *)"ka", expected[4] = {6, 1, 1, 0};
     uint8_t bytes[MAP_RECORD_HEAD_BYTES + MAP_ROOT_BYTES];
@@ -176,9 +170,8 @@ static void a_root_has_its_form(void **state)
         name, 2, &(struct map_record){.value = value, .hash = map_record_hash(name + 1, 1, &value)}));
 }
 
-static void a_node_has_its_form(void **state)
+TEST(a_node_has_its_form)
 {
-    (void)state;
     const uint8_t expected[MAP_NODE_KEY_BYTES] = {7, [7] = 0x11, 0x22, [11] = 0x33, 0x44, [19] = 0x55, 0x66};
     const struct map_node_key key = map_node_make_key(7, (struct map_tree){0x1122, 0x3344}, 0x5566);
     uint8_t stored[MAP_NODE_HEAD_BYTES + 2];
@@ -200,9 +193,8 @@ static void a_node_has_its_form(void **state)
     assert_false(map_node_decode(key.bytes, sizeof expected, stored, 7, &node));
 }
 
-static void the_record_of_scripts_has_its_form(void **state)
+TEST(the_record_of_scripts_has_its_form)
 {
-    (void)state;
     uint8_t record[MAP_ROW_HEAD_BYTES + 2];
     struct storage_error error;
     struct map_row found;
@@ -222,9 +214,8 @@ static void the_record_of_scripts_has_its_form(void **state)
         STORAGE_CORRUPT);
 }
 
-static void the_hash_of_a_value_covers_all_of_it(void **state)
+TEST(the_hash_of_a_value_covers_all_of_it)
 {
-    (void)state;
     const struct map_value value = {.type = MAP_VALUE_STRING,
                                     .version = {.index = 1, .command = 2},
                                     .expiry_ms = 3,
@@ -247,9 +238,8 @@ static void the_hash_of_a_value_covers_all_of_it(void **state)
     assert_int_equal(map_record_hash((const uint8_t *)"k", 1, &value), hash);
 }
 
-static void pitfall_18_only_full_is_recoverable(void **state)
+TEST(pitfall_18_only_full_is_recoverable)
 {
-    (void)state;
     struct storage_error error;
     assert_true(storage_result_is_full(MDB_MAP_FULL));
     assert_true(storage_result_is_full(MDB_TXN_FULL));
@@ -263,32 +253,12 @@ static void pitfall_18_only_full_is_recoverable(void **state)
     assert_int_equal(storage_fail_lmdb(&error, MDB_CORRUPTED, "d", "w"), STORAGE_CORRUPT);
 }
 
-static void a_long_sentence_is_cut_not_overrun(void **state)
+TEST(a_long_sentence_is_cut_not_overrun)
 {
-    (void)state;
     struct storage_error error;
     char path[2000];
     memset(path, 'p', sizeof path - 1);
     path[sizeof path - 1] = '\0';
     storage_fail(&error, STORAGE_FAILED, "%s", path);
     assert_int_equal(strlen(error.text), sizeof error.text - 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(numbers_have_their_byte_order),
-        cmocka_unit_test(a_reader_never_passes_the_end),
-        cmocka_unit_test(hashes_are_what_they_were_when_files_were_written),
-        cmocka_unit_test(an_envelope_notices_every_flipped_bit),
-        cmocka_unit_test(pitfall_27_a_log_entry_notices_every_flipped_bit_and_a_wrong_place),
-        cmocka_unit_test(a_map_value_has_its_form),
-        cmocka_unit_test(a_root_has_its_form),
-        cmocka_unit_test(a_node_has_its_form),
-        cmocka_unit_test(the_record_of_scripts_has_its_form),
-        cmocka_unit_test(the_hash_of_a_value_covers_all_of_it),
-        cmocka_unit_test(pitfall_18_only_full_is_recoverable),
-        cmocka_unit_test(a_long_sentence_is_cut_not_overrun),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,13 +2,14 @@
 #include "repair_record.h"
 #include "storage_file.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <string.h>
 #include <unistd.h>
 
 enum { NOW_S = 1800000000, DAY_S = 24 * 60 * 60 };
 
-static void the_fourth_repair_of_a_day_is_refused_also_after_a_restart(void **state)
+TEST_IN_DIRECTORY(the_fourth_repair_of_a_day_is_refused_also_after_a_restart)
 {
     struct repair_record record;
     struct storage_error error = {{0}};
@@ -43,7 +44,7 @@ static void store_as_text(const char *directory, char text[static 512])
     assert_ok(storage_read_text("./" REPAIR_RECORD_FILE, text, 512, &error), error);
 }
 
-static void an_altered_record_is_refused(void **state)
+TEST_IN_DIRECTORY(an_altered_record_is_refused)
 {
     struct repair_record record;
     char text[512];
@@ -58,7 +59,7 @@ static void an_altered_record_is_refused(void **state)
     }
 }
 
-static void records_of_an_earlier_and_of_a_later_version_are_read(void **state)
+TEST_IN_DIRECTORY(records_of_an_earlier_and_of_a_later_version_are_read)
 {
     struct repair_record record;
     char text[512], *end = text;
@@ -75,7 +76,7 @@ static void records_of_an_earlier_and_of_a_later_version_are_read(void **state)
     assert_true(record.bad_map == 1 && record.damaged_map == 0 && record.forgetful_log == 0);
 }
 
-static void old_files_are_kept_also_if_their_move_is_repeated(void **state)
+TEST_IN_DIRECTORY(old_files_are_kept_also_if_their_move_is_repeated)
 {
     struct storage_error error = {{0}};
 
@@ -97,15 +98,4 @@ static void old_files_are_kept_also_if_their_move_is_repeated(void **state)
     assert_ok(repair_record_remove_old_files(".", &error), error);
     assert_false(repair_record_has_old_files("."));
     assert_int_equal(access("log", F_OK), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(the_fourth_repair_of_a_day_is_refused_also_after_a_restart),
-        testing_in_directory(an_altered_record_is_refused),
-        testing_in_directory(records_of_an_earlier_and_of_a_later_version_are_read),
-        testing_in_directory(old_files_are_kept_also_if_their_move_is_repeated),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

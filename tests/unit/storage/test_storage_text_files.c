@@ -2,20 +2,16 @@
 #include "storage_file.h"
 
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
-static void test_a_link_stays_and_its_file_is_replaced(void **state)
+TEST(test_a_link_stays_and_its_file_is_replaced)
 {
     char *folder = temp_directory_create(), text[4];
     char *file = temp_directory_join(folder, "file"), *link = temp_directory_join(folder, "link");
     struct storage_error error;
-    (void)state;
     assert_int_equal(storage_read_text(file, text, sizeof text, &error), STORAGE_OK);
     assert_string_equal(text, "");
     assert_int_equal(storage_replace_text(file, "old", &error), STORAGE_OK);
@@ -27,10 +23,4 @@ static void test_a_link_stays_and_its_file_is_replaced(void **state)
     free(file);
     free(link);
     temp_directory_remove(folder);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_link_stays_and_its_file_is_replaced)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,18 +3,14 @@
 #include "deletions.h"
 #include "entry_codec.h"
 #include "entry_times.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include <cmocka.h>
-
-static void test_the_opcodes_are_those_of_the_server(void **state)
+TEST(test_the_opcodes_are_those_of_the_server)
 {
-    (void)state;
     for (size_t i = 0; i < DELETING_COMMANDS_COUNT; i++) {
         const struct command *command = command_by_opcode(DELETING_COMMANDS[i].opcode);
         assert_non_null(command);
@@ -31,14 +27,13 @@ static void test_the_opcodes_are_those_of_the_server(void **state)
     assert_int_equal(ENTRY_TIMES_OPCODE_CLOCK, COMMAND_OPCODE_CLOCK);
 }
 
-static void test_only_a_whole_command_matches(void **state)
+TEST(test_only_a_whole_command_matches)
 {
     uint8_t inner[64], entry[128];
     const struct argument key = argument_of_text("key");
     const struct deletion_query query = {.database = 0, .key = &key};
     const struct argument outer[] = {argument_of_text(""), {inner, command_codec_size(&key, 1)}};
     const size_t size = ENTRY_HEADER_BYTES + command_codec_size(outer, 2);
-    (void)state;
     command_codec_write(inner, 201, &key, 1);
     entry_codec_write_header(entry, &(struct entry_header){.commands_count = 1});
     command_codec_write(entry + ENTRY_HEADER_BYTES, DELETIONS_OPCODE_MULTI, outer, 2);
@@ -48,13 +43,4 @@ static void test_only_a_whole_command_matches(void **state)
         assert_null(deletions_find(&query, copy, cut).command);
         free(copy);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_opcodes_are_those_of_the_server),
-        cmocka_unit_test(test_only_a_whole_command_matches),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* test_client_answer.c: replies as trees. */
 #include "answer.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct answer text_answer(const char *text)
 {
@@ -26,9 +21,8 @@ static struct answer pairs_answer(enum answer_type type)
     return answer;
 }
 
-static void values_are_found_by_key_in_maps_and_arrays(void **state)
+TEST(values_are_found_by_key_in_maps_and_arrays)
 {
-    (void)state;
     struct answer array = pairs_answer(ANSWER_ARRAY);
     struct answer map = pairs_answer(ANSWER_MAP);
     assert_ptr_equal(answer_map_find(&array, "flags"), &array.elements[1]);
@@ -42,11 +36,10 @@ static void values_are_found_by_key_in_maps_and_arrays(void **state)
     assert_int_equal(array.type, ANSWER_NIL);
 }
 
-static void words_are_compared_whole_and_in_any_case(void **state)
+TEST(words_are_compared_whole_and_in_any_case)
 {
     struct answer answer = text_answer("Write");
     struct answer number = {.type = ANSWER_INTEGER};
-    (void)state;
     assert_true(answer_is(&answer, "wRITE"));
     assert_false(answer_is(&answer, "writ"));
     assert_false(answer_is(&answer, "writes"));
@@ -54,13 +47,4 @@ static void words_are_compared_whole_and_in_any_case(void **state)
     assert_true(answer_has_text(&answer));
     assert_false(answer_has_text(&number));
     answer_deinit(&answer);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(values_are_found_by_key_in_maps_and_arrays),
-        cmocka_unit_test(words_are_compared_whole_and_in_any_case),
-    };
-    return cmocka_run_group_tests_name("client/answer", tests, NULL, NULL);
 }

@@ -2,16 +2,11 @@
 #include "answer_print.h"
 #include "answer_reader.h"
 #include "text.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include <cjson/cJSON.h>
 
@@ -49,9 +44,8 @@ static void assert_prints(const char *reply, enum form form, const char *expecte
 }
 
 /* The expected texts are redis-cli's. */
-static void people_see_what_redis_cli_shows(void **state)
+TEST(people_see_what_redis_cli_shows)
 {
-    (void)state;
     assert_prints("+OK\r\n", HUMAN, "OK\n");
     assert_prints("-ERR no\r\n", HUMAN, "(error) ERR no\n");
     assert_prints(":7\r\n", HUMAN, "(integer) 7\n");
@@ -64,9 +58,8 @@ static void people_see_what_redis_cli_shows(void **state)
     assert_prints_bytes("$9\r\na\"b\\\r\n\t\0\xff\r\n", 15, HUMAN, "\"a\\\"b\\\\\\r\\n\\t\\x00\\xff\"\n");
 }
 
-static void elements_are_numbered_and_indented(void **state)
+TEST(elements_are_numbered_and_indented)
 {
-    (void)state;
     assert_prints("*2\r\n*2\r\n:1\r\n:2\r\n$1\r\na\r\n", HUMAN,
                   "1) 1) (integer) 1\n   2) (integer) 2\n2) \"a\"\n");
     assert_prints("*10\r\n:0\r\n:0\r\n:0\r\n:0\r\n:0\r\n:0\r\n:0\r\n:0\r\n*2\r\n:1\r\n:2\r\n:3\r\n", HUMAN,
@@ -77,9 +70,8 @@ static void elements_are_numbered_and_indented(void **state)
     assert_prints("~1\r\n+k\r\n", HUMAN, "1~ k\n");
 }
 
-static void plain_text_keeps_lines_but_cannot_steer_the_terminal(void **state)
+TEST(plain_text_keeps_lines_but_cannot_steer_the_terminal)
 {
-    (void)state;
     assert_prints("$12\r\n# A\r\nb:1\r\nc:\r\n", PLAIN, "# A\nb:1\nc:\n");
     assert_prints("=8\r\ntxt:a\nb\n\r\n", HUMAN, "a\nb\n");
     assert_prints("$6\r\na\033[2Jb\r\n", PLAIN, "a\\x1b[2Jb\n");
@@ -87,9 +79,8 @@ static void plain_text_keeps_lines_but_cannot_steer_the_terminal(void **state)
     assert_prints("+\033c\r\n", HUMAN, "\\x1bc\n");
 }
 
-static void pipes_get_the_bytes(void **state)
+TEST(pipes_get_the_bytes)
 {
-    (void)state;
     assert_prints("$4\r\na\"\r\n\r\n", RAW, "a\"\r\n\n");
     assert_prints("$-1\r\n", RAW, "\n");
     assert_prints("*3\r\n$1\r\na\r\n$-1\r\n:3\r\n", RAW, "a\n\n3\n");
@@ -97,9 +88,8 @@ static void pipes_get_the_bytes(void **state)
     assert_prints("#f\r\n", RAW, "false\n");
 }
 
-static void json_is_json(void **state)
+TEST(json_is_json)
 {
-    (void)state;
     assert_prints("+OK\r\n", JSON, "\"OK\"");
     assert_prints(":9223372036854775807\r\n", JSON, "9223372036854775807");
     assert_prints("_\r\n", JSON, "null");
@@ -114,9 +104,8 @@ static void json_is_json(void **state)
     assert_prints("(007\r\n", JSON, "\"007\"");
 }
 
-static void doubles_are_numbers_in_json_where_it_has_them(void **state)
+TEST(doubles_are_numbers_in_json_where_it_has_them)
 {
-    (void)state;
     assert_prints(",1.5\r\n", JSON, "1.5");
     assert_prints(",+.5\r\n", JSON, "0.5");
     assert_prints(",0.1\r\n", JSON, "0.1");
@@ -127,9 +116,8 @@ static void doubles_are_numbers_in_json_where_it_has_them(void **state)
     assert_prints(",nan\r\n", JSON, "\"nan\"");
 }
 
-static void bytes_that_are_no_text_are_base64_in_json(void **state)
+TEST(bytes_that_are_no_text_are_base64_in_json)
 {
-    (void)state;
     assert_prints_bytes("$3\r\na\0b\r\n", 9, JSON, "{\"base64\":\"YQBi\"}");
     assert_prints("$1\r\n\xff\r\n", JSON, "{\"base64\":\"/w==\"}");
     assert_prints("$2\r\n\xc0\x80\r\n", JSON, "{\"base64\":\"wIA=\"}");     /* not the shortest form */
@@ -137,18 +125,4 @@ static void bytes_that_are_no_text_are_base64_in_json(void **state)
     assert_prints("$2\r\n\xe2\x82\r\n", JSON, "{\"base64\":\"4oI=\"}");     /* cut short */
     assert_prints("$4\r\n\xf4\x90\x80\x80\r\n", JSON, "{\"base64\":\"9JCAgA==\"}"); /* beyond U+10FFFF */
     assert_prints("%1\r\n$1\r\n\xff\r\n:1\r\n", JSON, "[[{\"base64\":\"/w==\"},1]]");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(people_see_what_redis_cli_shows),
-        cmocka_unit_test(elements_are_numbered_and_indented),
-        cmocka_unit_test(plain_text_keeps_lines_but_cannot_steer_the_terminal),
-        cmocka_unit_test(pipes_get_the_bytes),
-        cmocka_unit_test(json_is_json),
-        cmocka_unit_test(doubles_are_numbers_in_json_where_it_has_them),
-        cmocka_unit_test(bytes_that_are_no_text_are_base64_in_json),
-    };
-    return cmocka_run_group_tests_name("client/answer_print", tests, NULL, NULL);
 }

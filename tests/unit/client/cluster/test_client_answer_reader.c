@@ -1,15 +1,10 @@
 /* test_client_answer_reader.c: replies from bytes, whole, in pieces and broken. */
 #include "answer_reader.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 struct fixture {
     struct answer_reader reader;
@@ -73,7 +68,9 @@ static void assert_all_types(const struct answer *answer)
     assert_int_equal(answer->elements[12].elements[3].type, ANSWER_ERROR);
 }
 
-static void every_type_is_read(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(every_type_is_read)
 {
     struct fixture *fixture = *state;
     assert_int_equal(feed(fixture, all_types, sizeof all_types - 1), ANSWER_READER_ANSWER);
@@ -81,7 +78,7 @@ static void every_type_is_read(void **state)
     assert_int_equal(byte_buffer_size(&fixture->reader.input), 0);
 }
 
-static void an_answer_may_be_split_at_every_byte(void **state)
+CASE(an_answer_may_be_split_at_every_byte)
 {
     struct fixture *fixture = *state;
     for (size_t split = 1; split < sizeof all_types - 1; split++) {
@@ -97,7 +94,7 @@ static void an_answer_may_be_split_at_every_byte(void **state)
     assert_all_types(&fixture->answer);
 }
 
-static void answers_follow_one_another(void **state)
+CASE(answers_follow_one_another)
 {
     struct fixture *fixture = *state;
     assert_int_equal(feed_text(fixture, ":1\r\n*0\r\n:2\r\n"), ANSWER_READER_ANSWER);
@@ -109,7 +106,7 @@ static void answers_follow_one_another(void **state)
     assert_int_equal(feed_text(fixture, ""), ANSWER_READER_NEED_MORE);
 }
 
-static void broken_bytes_are_malformed(void **state)
+CASE(broken_bytes_are_malformed)
 {
     static const char *const broken[] = {"HTTP/1.1 200 OK\r\n",
                                          "\x16\x03\x01",
@@ -158,7 +155,7 @@ static void broken_bytes_are_malformed(void **state)
     }
 }
 
-static void the_ends_of_64_bits_are_read(void **state)
+CASE(the_ends_of_64_bits_are_read)
 {
     struct fixture *fixture = *state;
     assert_int_equal(feed_text(fixture, ":9223372036854775807\r\n"), ANSWER_READER_ANSWER);
@@ -167,7 +164,7 @@ static void the_ends_of_64_bits_are_read(void **state)
     assert_true(fixture->answer.integer == INT64_MIN);
 }
 
-static void what_is_announced_beyond_the_limits_is_refused_at_once(void **state)
+CASE(what_is_announced_beyond_the_limits_is_refused_at_once)
 {
     static const char *const large[] = {"$100001\r\n",
                                         "*1001\r\n",
@@ -193,7 +190,7 @@ static void what_is_announced_beyond_the_limits_is_refused_at_once(void **state)
     assert_int_equal(feed_text(fixture, "*600\r\n"), ANSWER_READER_MALFORMED);
 }
 
-static void an_answer_of_many_small_parts_is_bounded_in_bytes(void **state)
+CASE(an_answer_of_many_small_parts_is_bounded_in_bytes)
 {
     struct fixture *fixture = *state;
     char text[1100];
@@ -211,7 +208,7 @@ static void an_answer_of_many_small_parts_is_bounded_in_bytes(void **state)
     assert_true(parts <= 100);
 }
 
-static void depth_is_bounded(void **state)
+CASE(depth_is_bounded)
 {
     struct fixture *fixture = *state;
     for (int i = 0; i < ANSWER_READER_DEPTH_MAX; i++) {
@@ -224,7 +221,7 @@ static void depth_is_bounded(void **state)
     assert_int_equal(feed_text(fixture, "*1\r\n"), ANSWER_READER_MALFORMED);
 }
 
-static void a_line_without_end_is_refused(void **state)
+CASE(a_line_without_end_is_refused)
 {
     struct fixture *fixture = *state;
     char text[4096];
@@ -236,7 +233,7 @@ static void a_line_without_end_is_refused(void **state)
     assert_int_equal(feed(fixture, text, sizeof text), ANSWER_READER_MALFORMED);
 }
 
-static void random_bytes_do_no_harm(void **state)
+CASE(random_bytes_do_no_harm)
 {
     static const char alphabet[] = "+-:$*_,#!=(%~>|0123456789\r\n\r\n\r\n\r\nabtf.";
     struct fixture *fixture = *state;
@@ -253,23 +250,4 @@ static void random_bytes_do_no_harm(void **state)
             result = feed(fixture, "", 0);
         }
     }
-}
-
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        CASE(every_type_is_read),
-        CASE(an_answer_may_be_split_at_every_byte),
-        CASE(answers_follow_one_another),
-        CASE(broken_bytes_are_malformed),
-        CASE(the_ends_of_64_bits_are_read),
-        CASE(what_is_announced_beyond_the_limits_is_refused_at_once),
-        CASE(an_answer_of_many_small_parts_is_bounded_in_bytes),
-        CASE(depth_is_bounded),
-        CASE(a_line_without_end_is_refused),
-        CASE(random_bytes_do_no_harm),
-    };
-    return cmocka_run_group_tests_name("client/answer_reader", tests, NULL, NULL);
 }

@@ -6,17 +6,14 @@
 #include "client_testing.h"
 #include "cluster_client.h"
 #include "command_line.h"
+#include "unit_test.h"
 
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 enum { PATIENCE_MS = 20000 }; /* only a failure takes that long */
 
@@ -82,7 +79,9 @@ static void assert_text(const struct answer *answer, const char *text)
     assert_string_equal(answer->text, text);
 }
 
-static void redirects_are_followed_to_the_named_address(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(redirects_are_followed_to_the_named_address)
 {
     struct fixture *fixture = *state;
     fake_server_add_format(fixture->a, "SET", 0, "-MOVED 12182 127.0.0.1:%u\r\n",
@@ -99,7 +98,7 @@ static void redirects_are_followed_to_the_named_address(void **state)
     assert_int_equal(fake_server_count(fixture->b, "SET"), 2);
 }
 
-static void a_redirect_without_a_host_means_the_same_host(void **state)
+CASE(a_redirect_without_a_host_means_the_same_host)
 {
     struct fixture *fixture = *state;
     fake_server_add_format(fixture->a, "SET", 0, "-MOVED 1 :%u\r\n", fake_server_port(fixture->b));
@@ -109,7 +108,7 @@ static void a_redirect_without_a_host_means_the_same_host(void **state)
     assert_int_equal(fixture->result.node.port, fake_server_port(fixture->b));
 }
 
-static void two_nodes_that_point_at_each_other_are_given_up(void **state)
+CASE(two_nodes_that_point_at_each_other_are_given_up)
 {
     struct fixture *fixture = *state;
     fake_server_add_format(fixture->a, "SET", 0, "-MOVED 1 127.0.0.1:%u\r\n", fake_server_port(fixture->b));
@@ -122,7 +121,7 @@ static void two_nodes_that_point_at_each_other_are_given_up(void **state)
                      CLUSTER_CLIENT_REDIRECTS_MAX + 1);
 }
 
-static void a_redirect_loop_ends_with_the_time_too(void **state)
+CASE(a_redirect_loop_ends_with_the_time_too)
 {
     struct fixture *fixture = *state;
     /* A read: if the time is over while an answer is waited for, the outcome of a write is unknown. */
@@ -132,7 +131,7 @@ static void a_redirect_loop_ends_with_the_time_too(void **state)
     assert_true(fixture->result.redirects <= CLUSTER_CLIENT_REDIRECTS_MAX);
 }
 
-static void a_redirect_to_a_dead_leader_comes_back_to_the_others(void **state)
+CASE(a_redirect_to_a_dead_leader_comes_back_to_the_others)
 {
     struct fixture *fixture = *state;
     fake_server_add_format(fixture->a, "SET", 2, "-MOVED 1 127.0.0.1:%u\r\n", fake_server_dead_port());
@@ -141,7 +140,7 @@ static void a_redirect_to_a_dead_leader_comes_back_to_the_others(void **state)
     assert_int_equal(fake_server_count(fixture->a, "SET"), 3);
 }
 
-static void the_next_seed_is_asked_when_the_first_is_dead(void **state)
+CASE(the_next_seed_is_asked_when_the_first_is_dead)
 {
     struct fixture *fixture = *state;
     begin_with(fixture, fake_server_dead_port(), fake_server_port(fixture->b), PATIENCE_MS);
@@ -149,7 +148,7 @@ static void the_next_seed_is_asked_when_the_first_is_dead(void **state)
     assert_int_equal(fixture->result.attempts, 1);
 }
 
-static void nodes_are_learnt_from_cluster_slots(void **state)
+CASE(nodes_are_learnt_from_cluster_slots)
 {
     struct fixture *fixture = *state;
     fake_server_add_format(
@@ -167,7 +166,7 @@ static void nodes_are_learnt_from_cluster_slots(void **state)
     assert_int_equal(fixture->result.node.port, fake_server_port(fixture->b));
 }
 
-static void nonsense_in_cluster_slots_is_skipped(void **state)
+CASE(nonsense_in_cluster_slots_is_skipped)
 {
     struct fixture *fixture = *state;
     fake_server_add(
@@ -181,7 +180,7 @@ static void nonsense_in_cluster_slots_is_skipped(void **state)
 }
 
 /* Pitfalls 5 and 29. */
-static void a_write_whose_answer_is_lost_has_an_unknown_outcome(void **state)
+CASE(a_write_whose_answer_is_lost_has_an_unknown_outcome)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){.command = "INCR", .action = FAKE_CLOSE});
@@ -196,7 +195,7 @@ static void a_write_whose_answer_is_lost_has_an_unknown_outcome(void **state)
     assert_int_equal(fake_server_count(fixture->b, "INCR"), 1);
 }
 
-static void a_read_whose_answer_is_lost_is_asked_elsewhere(void **state)
+CASE(a_read_whose_answer_is_lost_is_asked_elsewhere)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){.command = "GET", .action = FAKE_CLOSE});
@@ -206,7 +205,7 @@ static void a_read_whose_answer_is_lost_is_asked_elsewhere(void **state)
     assert_int_equal(fake_server_count(fixture->b, "GET"), 1);
 }
 
-static void a_command_that_the_server_does_not_describe_counts_as_a_write(void **state)
+CASE(a_command_that_the_server_does_not_describe_counts_as_a_write)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){.command = "MYSTERY", .action = FAKE_CLOSE});
@@ -215,7 +214,7 @@ static void a_command_that_the_server_does_not_describe_counts_as_a_write(void *
     assert_int_equal(fake_server_count(fixture->b, "MYSTERY"), 0);
 }
 
-static void flags_are_asked_for_once(void **state)
+CASE(flags_are_asked_for_once)
 {
     struct fixture *fixture = *state;
     begin_with(fixture, fake_server_port(fixture->a), 0, PATIENCE_MS);
@@ -227,7 +226,7 @@ static void flags_are_asked_for_once(void **state)
     assert_int_equal(fake_server_connections(fixture->a), 1);
 }
 
-static void a_write_that_is_not_answered_in_time_has_an_unknown_outcome(void **state)
+CASE(a_write_that_is_not_answered_in_time_has_an_unknown_outcome)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){.command = "SET", .action = FAKE_SILENCE});
@@ -236,7 +235,7 @@ static void a_write_that_is_not_answered_in_time_has_an_unknown_outcome(void **s
     assert_int_equal(fake_server_count(fixture->b, "SET"), 0);
 }
 
-static void a_read_does_not_wait_for_a_stopped_node_until_the_end(void **state)
+CASE(a_read_does_not_wait_for_a_stopped_node_until_the_end)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){.command = "GET", .action = FAKE_SILENCE});
@@ -245,7 +244,7 @@ static void a_read_does_not_wait_for_a_stopped_node_until_the_end(void **state)
     assert_int_equal(fixture->result.node.port, fake_server_port(fixture->b));
 }
 
-static void a_stopped_node_is_found_out_before_a_write_is_sent(void **state)
+CASE(a_stopped_node_is_found_out_before_a_write_is_sent)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){.command = "CLUSTER", .action = FAKE_SILENCE});
@@ -255,7 +254,7 @@ static void a_stopped_node_is_found_out_before_a_write_is_sent(void **state)
     assert_int_equal(fake_server_count(fixture->b, "SET"), 1);
 }
 
-static void not_now_is_waited_out(void **state)
+CASE(not_now_is_waited_out)
 {
     static const char *const errors[] = {"-CLUSTERDOWN The cluster is down\r\n", "-LOADING x\r\n",
                                          "-TRYAGAIN x\r\n", "-MASTERDOWN x\r\n"};
@@ -269,7 +268,7 @@ static void not_now_is_waited_out(void **state)
     assert_int_equal(fixture->result.attempts, 5);
 }
 
-static void not_now_for_the_whole_time_is_not_executed(void **state)
+CASE(not_now_for_the_whole_time_is_not_executed)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){.command = "GET", .reply = "-CLUSTERDOWN no leader\r\n"});
@@ -292,7 +291,7 @@ static void begin_with_leader_and_follower(struct fixture *fixture, uint64_t tim
 
 #define REMOVED "TRYAGAIN node 4 was removed a moment ago: try again soon, or choose another id"
 
-static void a_leader_that_says_try_again_is_asked_again_and_not_fled_from(void **state)
+CASE(a_leader_that_says_try_again_is_asked_again_and_not_fled_from)
 {
     struct fixture *fixture = *state;
     const unsigned refused = CLUSTER_CLIENT_REDIRECTS_MAX + 4;
@@ -313,7 +312,7 @@ static void a_leader_that_says_try_again_is_asked_again_and_not_fled_from(void *
 }
 
 /* A read: if the time is over while an answer is waited for, the outcome of a write is unknown. */
-static void a_leader_that_says_try_again_to_the_end_is_quoted(void **state)
+CASE(a_leader_that_says_try_again_to_the_end_is_quoted)
 {
     struct fixture *fixture = *state;
     char wanted[200];
@@ -328,7 +327,7 @@ static void a_leader_that_says_try_again_to_the_end_is_quoted(void **state)
 }
 
 /* It may be a leader of the past, cut off from the others. */
-static void one_of_whom_nobody_says_that_it_leads_is_left_when_it_says_try_again(void **state)
+CASE(one_of_whom_nobody_says_that_it_leads_is_left_when_it_says_try_again)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){.command = "SET", .reply = "-TRYAGAIN x\r\n"});
@@ -338,7 +337,7 @@ static void one_of_whom_nobody_says_that_it_leads_is_left_when_it_says_try_again
     assert_int_equal(fixture->result.attempts, 2);
 }
 
-static void a_leader_that_says_try_again_and_is_lost_is_not_waited_for(void **state)
+CASE(a_leader_that_says_try_again_and_is_lost_is_not_waited_for)
 {
     struct fixture *fixture = *state;
     fake_server_add_format(fixture->b, "GET", 1, "-MOVED 0 127.0.0.1:%u\r\n", fake_server_port(fixture->a));
@@ -351,7 +350,7 @@ static void a_leader_that_says_try_again_and_is_lost_is_not_waited_for(void **st
     assert_int_equal(fake_server_count(fixture->a, "GET"), 3);
 }
 
-static void a_leader_that_leads_no_more_after_try_again_sends_on(void **state)
+CASE(a_leader_that_leads_no_more_after_try_again_sends_on)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a,
@@ -364,7 +363,7 @@ static void a_leader_that_leads_no_more_after_try_again_sends_on(void **state)
     assert_int_equal(fixture->result.redirects, 2);
 }
 
-static void a_refusal_of_old_does_not_hide_that_nodes_point_at_each_other(void **state)
+CASE(a_refusal_of_old_does_not_hide_that_nodes_point_at_each_other)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){.command = "SET", .reply = "-LOADING x\r\n", .times = 1});
@@ -374,7 +373,7 @@ static void a_refusal_of_old_does_not_hide_that_nodes_point_at_each_other(void *
     assert_non_null(strstr(fixture->result.error, "gave up after 16 redirects"));
 }
 
-static void redirects_that_are_given_up_do_not_hide_what_was_refused(void **state)
+CASE(redirects_that_are_given_up_do_not_hide_what_was_refused)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){.command = "SET", .reply = "-LOADING still\r\n"});
@@ -386,7 +385,7 @@ static void redirects_that_are_given_up_do_not_hide_what_was_refused(void **stat
 }
 
 /* Not while an answer is waited for: then the outcome of a write is unknown. */
-static void a_write_whose_time_is_over_after_not_now_is_not_executed(void **state)
+CASE(a_write_whose_time_is_over_after_not_now_is_not_executed)
 {
     static const char refusal[] = "-CLUSTERDOWN no leader\r\n";
     struct fixture *fixture = *state;
@@ -402,7 +401,7 @@ static void a_write_whose_time_is_over_after_not_now_is_not_executed(void **stat
 }
 
 /* It would be on its way when the time is over. */
-static void a_write_is_not_sent_when_the_refusal_would_come_too_late(void **state)
+CASE(a_write_is_not_sent_when_the_refusal_would_come_too_late)
 {
     struct fixture *fixture = *state;
     fake_server_add(
@@ -415,7 +414,7 @@ static void a_write_is_not_sent_when_the_refusal_would_come_too_late(void **stat
 }
 
 /* Pitfall 29. */
-static void an_unknown_outcome_that_the_server_tells_is_not_retried(void **state)
+CASE(an_unknown_outcome_that_the_server_tells_is_not_retried)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a,
@@ -429,7 +428,7 @@ static void an_unknown_outcome_that_the_server_tells_is_not_retried(void **state
     assert_int_equal(fake_server_connections(fixture->a), 1);
 }
 
-static void garbage_for_a_write_is_an_unknown_outcome(void **state)
+CASE(garbage_for_a_write_is_an_unknown_outcome)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a,
@@ -439,7 +438,7 @@ static void garbage_for_a_write_is_an_unknown_outcome(void **state)
     assert_non_null(strstr(fixture->result.error, "cannot begin with 'H'"));
 }
 
-static void a_server_that_speaks_something_else_is_a_clear_error(void **state)
+CASE(a_server_that_speaks_something_else_is_a_clear_error)
 {
     struct fixture *fixture = *state;
     fake_server_greet(fixture->a, "SSH-2.0-OpenSSH_9.2\r\n", 0);
@@ -449,7 +448,7 @@ static void a_server_that_speaks_something_else_is_a_clear_error(void **state)
     assert_int_equal(fake_server_count(fixture->a, "SET"), 0);
 }
 
-static void a_last_try_that_is_cut_short_does_not_hide_what_was_found_out_before(void **state)
+CASE(a_last_try_that_is_cut_short_does_not_hide_what_was_found_out_before)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){
@@ -461,7 +460,7 @@ static void a_last_try_that_is_cut_short_does_not_hide_what_was_found_out_before
     assert_int_equal(fake_server_count(fixture->a, "CLUSTER"), 2);
 }
 
-static void a_server_that_has_too_many_clients_is_quoted(void **state)
+CASE(a_server_that_has_too_many_clients_is_quoted)
 {
     struct fixture *fixture = *state;
     fake_server_greet(fixture->a, "-ERR max number of clients reached\r\n", 1);
@@ -472,7 +471,7 @@ static void a_server_that_has_too_many_clients_is_quoted(void **state)
                 strstr(fixture->result.error, "lost") != NULL);
 }
 
-static void a_request_refused_half_way_gives_the_servers_words(void **state)
+CASE(a_request_refused_half_way_gives_the_servers_words)
 {
     struct fixture *fixture = *state;
     const size_t size = 32 << 20; /* more than all the buffers between */
@@ -490,7 +489,7 @@ static void a_request_refused_half_way_gives_the_servers_words(void **state)
     test_free(value);
 }
 
-static void an_idle_connection_that_was_closed_is_opened_again(void **state)
+CASE(an_idle_connection_that_was_closed_is_opened_again)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a,
@@ -504,7 +503,7 @@ static void an_idle_connection_that_was_closed_is_opened_again(void **state)
     assert_int_equal(fake_server_count(fixture->a, "INCR"), 1);
 }
 
-static void nobody_there_is_certainly_not_executed(void **state)
+CASE(nobody_there_is_certainly_not_executed)
 {
     struct fixture *fixture = *state;
     begin_with(fixture, fake_server_dead_port(), 0, 200);
@@ -513,7 +512,7 @@ static void nobody_there_is_certainly_not_executed(void **state)
     assert_non_null(strstr(fixture->result.error, "refused"));
 }
 
-static void a_read_can_be_cancelled(void **state)
+CASE(a_read_can_be_cancelled)
 {
     struct fixture *fixture = *state;
     int cancel_fd = eventfd(1, EFD_CLOEXEC);
@@ -540,7 +539,7 @@ static void *cancel_once_sent(void *argument)
     return write(canceller->cancel_fd, &one, sizeof one) == (ssize_t)sizeof one ? NULL : argument;
 }
 
-static void a_write_that_is_cancelled_once_sent_has_an_unknown_outcome(void **state)
+CASE(a_write_that_is_cancelled_once_sent_has_an_unknown_outcome)
 {
     struct fixture *fixture = *state;
     struct canceller canceller = {.server = fixture->a, .cancel_fd = eventfd(0, EFD_CLOEXEC)};
@@ -555,7 +554,7 @@ static void a_write_that_is_cancelled_once_sent_has_an_unknown_outcome(void **st
     close(canceller.cancel_fd);
 }
 
-static void errors_of_the_command_are_answers(void **state)
+CASE(errors_of_the_command_are_answers)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->a, &(struct fake_rule){.command = "INCR", .reply = "-WRONGTYPE no\r\n"});
@@ -567,7 +566,7 @@ static void errors_of_the_command_are_answers(void **state)
     assert_text(&fixture->result.answer, "MOVED nonsense");
 }
 
-static void commands_are_learnt_with_their_documentation(void **state)
+CASE(commands_are_learnt_with_their_documentation)
 {
     struct fixture *fixture = *state;
     fake_server_add(
@@ -585,51 +584,4 @@ static void commands_are_learnt_with_their_documentation(void **state)
     assert_non_null(entry);
     assert_false(entry->may_change);
     assert_string_equal(entry->summary, "Read");
-}
-
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        CASE(redirects_are_followed_to_the_named_address),
-        CASE(a_redirect_without_a_host_means_the_same_host),
-        CASE(two_nodes_that_point_at_each_other_are_given_up),
-        CASE(a_redirect_loop_ends_with_the_time_too),
-        CASE(a_redirect_to_a_dead_leader_comes_back_to_the_others),
-        CASE(the_next_seed_is_asked_when_the_first_is_dead),
-        CASE(nodes_are_learnt_from_cluster_slots),
-        CASE(nonsense_in_cluster_slots_is_skipped),
-        CASE(a_write_whose_answer_is_lost_has_an_unknown_outcome),
-        CASE(a_read_whose_answer_is_lost_is_asked_elsewhere),
-        CASE(a_command_that_the_server_does_not_describe_counts_as_a_write),
-        CASE(flags_are_asked_for_once),
-        CASE(a_write_that_is_not_answered_in_time_has_an_unknown_outcome),
-        CASE(a_read_does_not_wait_for_a_stopped_node_until_the_end),
-        CASE(a_stopped_node_is_found_out_before_a_write_is_sent),
-        CASE(not_now_is_waited_out),
-        CASE(not_now_for_the_whole_time_is_not_executed),
-        CASE(a_leader_that_says_try_again_is_asked_again_and_not_fled_from),
-        CASE(a_leader_that_says_try_again_to_the_end_is_quoted),
-        CASE(one_of_whom_nobody_says_that_it_leads_is_left_when_it_says_try_again),
-        CASE(a_leader_that_says_try_again_and_is_lost_is_not_waited_for),
-        CASE(a_leader_that_leads_no_more_after_try_again_sends_on),
-        CASE(a_refusal_of_old_does_not_hide_that_nodes_point_at_each_other),
-        CASE(redirects_that_are_given_up_do_not_hide_what_was_refused),
-        CASE(a_write_whose_time_is_over_after_not_now_is_not_executed),
-        CASE(a_write_is_not_sent_when_the_refusal_would_come_too_late),
-        CASE(an_unknown_outcome_that_the_server_tells_is_not_retried),
-        CASE(garbage_for_a_write_is_an_unknown_outcome),
-        CASE(a_server_that_speaks_something_else_is_a_clear_error),
-        CASE(a_last_try_that_is_cut_short_does_not_hide_what_was_found_out_before),
-        CASE(a_server_that_has_too_many_clients_is_quoted),
-        CASE(a_request_refused_half_way_gives_the_servers_words),
-        CASE(an_idle_connection_that_was_closed_is_opened_again),
-        CASE(nobody_there_is_certainly_not_executed),
-        CASE(a_read_can_be_cancelled),
-        CASE(a_write_that_is_cancelled_once_sent_has_an_unknown_outcome),
-        CASE(errors_of_the_command_are_answers),
-        CASE(commands_are_learnt_with_their_documentation),
-    };
-    return cmocka_run_group_tests_name("client/cluster_client", tests, NULL, NULL);
 }

@@ -3,13 +3,9 @@
 #include "client_testing.h"
 #include "cluster_client.h"
 #include "command_line.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 struct fixture {
     struct fake_server *server, *other;
@@ -60,7 +56,9 @@ static void assert_answered(struct fixture *fixture, const char *words)
     assert_int_equal(execute(fixture, words, error), CLUSTER_OUTCOME_ANSWERED);
 }
 
-static void it_is_selected_once_on_each_connection(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(it_is_selected_once_on_each_connection)
 {
     struct fixture *fixture = *state;
     fake_server_add_format(fixture->server, "SET", 0, "-MOVED 7 127.0.0.1:%u\r\n",
@@ -73,7 +71,7 @@ static void it_is_selected_once_on_each_connection(void **state)
     assert_int_equal(fake_server_count(fixture->other, "SELECT 5"), 1);
 }
 
-static void nothing_runs_in_another_database(void **state)
+CASE(nothing_runs_in_another_database)
 {
     struct fixture *fixture = *state;
     char error[CLUSTER_CLIENT_ERROR_BYTES_MAX];
@@ -87,7 +85,7 @@ static void nothing_runs_in_another_database(void **state)
     assert_int_equal(fake_server_count(fixture->server, "FLUSHDB"), 1);
 }
 
-static void a_node_that_cannot_select_now_is_asked_again(void **state)
+CASE(a_node_that_cannot_select_now_is_asked_again)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->server,
@@ -98,7 +96,7 @@ static void a_node_that_cannot_select_now_is_asked_again(void **state)
 }
 
 /* What a session does, and which database it has then. */
-static void it_follows_what_the_server_answers(void **state)
+TEST(it_follows_what_the_server_answers)
 {
     static const struct {
         const char *name, *value, *reply;
@@ -115,7 +113,6 @@ static void it_follows_what_the_server_answers(void **state)
         {"EXEC", NULL, "-EXECABORT x\r\n", 9},  {"RESET", NULL, "+RESET\r\n", 0},
     };
     struct database_choice choice = {.wanted = 0};
-    (void)state;
     for (size_t i = 0; i < sizeof STEPS / sizeof STEPS[0]; i++) {
         struct command_line line = {0};
         struct answer answer = client_testing_answer(STEPS[i].reply);
@@ -132,7 +129,7 @@ static void it_follows_what_the_server_answers(void **state)
     }
 }
 
-static void a_lost_connection_takes_its_transaction_along(void **state)
+CASE(a_lost_connection_takes_its_transaction_along)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->server, &(struct fake_rule){.command = "SET", .action = FAKE_CLOSE, .times = 1});
@@ -146,7 +143,7 @@ static void a_lost_connection_takes_its_transaction_along(void **state)
 }
 
 /* They would be carried out by EXEC, and their answers would be among its own. */
-static void a_transaction_contains_no_questions_of_ours(void **state)
+CASE(a_transaction_contains_no_questions_of_ours)
 {
     struct fixture *fixture = *state;
     assert_answered(fixture, "MULTI");
@@ -154,19 +151,4 @@ static void a_transaction_contains_no_questions_of_ours(void **state)
     assert_answered(fixture, "SET a 1");
     assert_answered(fixture, "EXEC");
     assert_int_equal(fake_server_count(fixture->server, "COMMAND INFO"), before);
-}
-
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        CASE(it_is_selected_once_on_each_connection),
-        CASE(nothing_runs_in_another_database),
-        CASE(a_node_that_cannot_select_now_is_asked_again),
-        cmocka_unit_test(it_follows_what_the_server_answers),
-        CASE(a_lost_connection_takes_its_transaction_along),
-        CASE(a_transaction_contains_no_questions_of_ours),
-    };
-    return cmocka_run_group_tests_name("client/database_choice", tests, NULL, NULL);
 }

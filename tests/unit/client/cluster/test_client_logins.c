@@ -2,16 +2,11 @@
 #include "client_fake_server.h"
 #include "cluster_client.h"
 #include "command_line.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static const char wrong_password[] = "-WRONGPASS invalid username-password pair or user is disabled.\r\n";
 static const char no_login[] = "-NOAUTH Authentication required.\r\n";
@@ -70,7 +65,9 @@ static void lead_from_a_to_b(struct fixture *fixture)
     fake_server_add_format(fixture->a, "SET", 0, "-MOVED 1 127.0.0.1:%u\r\n", fake_server_port(fixture->b));
 }
 
-static void every_connection_logs_in(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(every_connection_logs_in)
 {
     struct fixture *fixture = *state;
     node_access_set_user(&fixture->access, "me", "secret");
@@ -83,7 +80,7 @@ static void every_connection_logs_in(void **state)
     assert_int_equal(fake_server_count(fixture->a, "AUTH me"), 2);
 }
 
-static void a_wrong_password_is_tried_once_at_each_node(void **state)
+CASE(a_wrong_password_is_tried_once_at_each_node)
 {
     struct fixture *fixture = *state;
     node_access_set_user(&fixture->access, NULL, "secret");
@@ -97,7 +94,7 @@ static void a_wrong_password_is_tried_once_at_each_node(void **state)
     assert_int_equal(fake_server_count(fixture->a, "SET") + fake_server_count(fixture->b, "SET"), 0);
 }
 
-static void a_node_that_is_behind_may_be_wrong(void **state)
+CASE(a_node_that_is_behind_may_be_wrong)
 {
     struct fixture *fixture = *state;
     node_access_set_user(&fixture->access, NULL, "new");
@@ -106,7 +103,7 @@ static void a_node_that_is_behind_may_be_wrong(void **state)
     assert_int_equal(fake_server_count(fixture->b, "SET"), 1);
 }
 
-static void what_the_leader_refuses_is_asked_of_nobody_else(void **state)
+CASE(what_the_leader_refuses_is_asked_of_nobody_else)
 {
     struct fixture *fixture = *state;
     node_access_set_user(&fixture->access, NULL, "old");
@@ -117,7 +114,7 @@ static void what_the_leader_refuses_is_asked_of_nobody_else(void **state)
     assert_int_equal(fake_server_count(fixture->a, "SET"), 1);
 }
 
-static void nobody_is_told_to_log_in(void **state)
+CASE(nobody_is_told_to_log_in)
 {
     struct fixture *fixture = *state;
     answer(fixture->a, "CLUSTER", no_login, 0);
@@ -127,7 +124,7 @@ static void nobody_is_told_to_log_in(void **state)
     assert_int_equal(fake_server_count(fixture->a, "SET") + fake_server_count(fixture->b, "SET"), 0);
 }
 
-static void a_typed_login_opens_the_door_for_all_that_follows(void **state)
+CASE(a_typed_login_opens_the_door_for_all_that_follows)
 {
     struct fixture *fixture = *state;
     answer(fixture->a, "CLUSTER", no_login, 1);
@@ -139,7 +136,7 @@ static void a_typed_login_opens_the_door_for_all_that_follows(void **state)
     assert_int_equal(fake_server_count(fixture->b, "AUTH me"), 1);
 }
 
-static void a_typed_login_that_fails_changes_nothing(void **state)
+CASE(a_typed_login_that_fails_changes_nothing)
 {
     struct fixture *fixture = *state;
     node_access_set_user(&fixture->access, "me", "secret");
@@ -149,20 +146,4 @@ static void a_typed_login_that_fails_changes_nothing(void **state)
     assert_int_equal(fake_server_count(fixture->a, "AUTH me"), 0);
     assert_int_equal(execute(fixture, "get k"), CLUSTER_OUTCOME_ANSWERED);
     assert_int_equal(fake_server_count(fixture->a, "AUTH me"), 1);
-}
-
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        CASE(every_connection_logs_in),
-        CASE(a_wrong_password_is_tried_once_at_each_node),
-        CASE(a_node_that_is_behind_may_be_wrong),
-        CASE(what_the_leader_refuses_is_asked_of_nobody_else),
-        CASE(nobody_is_told_to_log_in),
-        CASE(a_typed_login_opens_the_door_for_all_that_follows),
-        CASE(a_typed_login_that_fails_changes_nothing),
-    };
-    return cmocka_run_group_tests_name("client/logins", tests, NULL, NULL);
 }

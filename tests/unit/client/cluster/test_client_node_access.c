@@ -2,16 +2,11 @@
 #include "client_fake_server.h"
 #include "command_line.h"
 #include "node_access.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* How a node that answers so to AUTH is found. The text of its denial, if any, is left in `words`. */
 static enum node_connection_result open_at(const char *reply, enum fake_action action, const char *user,
@@ -37,7 +32,7 @@ static enum node_connection_result open_at(const char *reply, enum fake_action a
     return result;
 }
 
-static void each_answer_to_a_login_is_understood(void **state)
+TEST(each_answer_to_a_login_is_understood)
 {
     static const struct {
         const char *reply;
@@ -57,7 +52,6 @@ static void each_answer_to_a_login_is_understood(void **state)
         {NULL, FAKE_CLOSE, NODE_CONNECTION_FAILED},
     };
     char words[256];
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_int_equal(open_at(cases[i].reply, cases[i].action, i % 2 == 0 ? NULL : "me", words),
                          cases[i].result);
@@ -74,10 +68,9 @@ static void remember(struct node_access *access, const char *text)
     command_line_deinit(&line);
 }
 
-static void a_typed_login_counts_from_then_on(void **state)
+TEST(a_typed_login_counts_from_then_on)
 {
     struct node_access access = {0};
-    (void)state;
     remember(&access, "AUTH first");
     assert_null(access.user);
     assert_string_equal(access.password, "first");
@@ -90,25 +83,14 @@ static void a_typed_login_counts_from_then_on(void **state)
     node_access_deinit(&access);
 }
 
-static void other_commands_are_no_logins(void **state)
+TEST(other_commands_are_no_logins)
 {
     static const char *const lines[] = {"GET auth x",      "AUTH",           "AUTH a b c", "HELLO 3",
                                         "HELLO 3 AUTH me", "HELLO AUTH me x"};
-    (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         struct command_line line;
         assert_true(command_line_parse(&line, lines[i], strlen(lines[i])));
         assert_false(node_access_is_login(line.arguments, line.count));
         command_line_deinit(&line);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_answer_to_a_login_is_understood),
-        cmocka_unit_test(a_typed_login_counts_from_then_on),
-        cmocka_unit_test(other_commands_are_no_logins),
-    };
-    return cmocka_run_group_tests_name("client/node_access", tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* test_client_node_connection.c: one connection to one node. */
 #include "client_fake_server.h"
 #include "node_connection.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static const char ping[] = "*1\r\n$4\r\nPING\r\n";
 
@@ -19,14 +14,13 @@ static struct endpoint local(uint16_t port)
     return (struct endpoint){.host = "127.0.0.1", .port = port};
 }
 
-static void a_request_is_answered(void **state)
+TEST(a_request_is_answered)
 {
     struct fake_server *server = fake_server_start();
     struct node_connection connection;
     struct endpoint peer = local(fake_server_port(server));
     struct deadline deadline = deadline_in(20000, -1);
     struct answer answer = {0};
-    (void)state;
     fake_server_add(server, &(struct fake_rule){.command = "PING", .reply = ">1\r\n+news\r\n+PONG\r\n"});
     node_connection_init(&connection);
     assert_int_equal(node_connection_open(&connection, &peer, NULL, &deadline), NODE_CONNECTION_OK);
@@ -40,13 +34,12 @@ static void a_request_is_answered(void **state)
     fake_server_stop(server);
 }
 
-static void a_name_is_resolved(void **state)
+TEST(a_name_is_resolved)
 {
     struct fake_server *server = fake_server_start();
     struct node_connection connection;
     struct endpoint peer = {.host = "localhost", .port = fake_server_port(server)};
     struct deadline deadline = deadline_in(20000, -1);
-    (void)state;
     node_connection_init(&connection);
     /* Perhaps by way of ::1, where nobody listens. */
     assert_int_equal(node_connection_open(&connection, &peer, NULL, &deadline), NODE_CONNECTION_OK);
@@ -54,7 +47,7 @@ static void a_name_is_resolved(void **state)
     fake_server_stop(server);
 }
 
-static void failures_are_told_apart(void **state)
+TEST(failures_are_told_apart)
 {
     struct fake_server *server = fake_server_start();
     struct node_connection connection;
@@ -63,7 +56,6 @@ static void failures_are_told_apart(void **state)
     struct deadline deadline = deadline_in(20000, -1);
     struct deadline soon = deadline_in(50, -1);
     struct answer answer;
-    (void)state;
     fake_server_add(server, &(struct fake_rule){.command = "PING", .action = FAKE_SILENCE, .times = 1});
     fake_server_add(server, &(struct fake_rule){.command = "PING", .action = FAKE_CLOSE, .times = 1});
     node_connection_init(&connection);
@@ -84,14 +76,13 @@ static void failures_are_told_apart(void **state)
     fake_server_stop(server);
 }
 
-static void an_answer_larger_than_allowed_is_an_error(void **state)
+TEST(an_answer_larger_than_allowed_is_an_error)
 {
     struct fake_server *server = fake_server_start();
     struct node_connection connection;
     struct endpoint peer = local(fake_server_port(server));
     struct deadline deadline = deadline_in(20000, -1);
     struct answer answer;
-    (void)state;
     fake_server_add(server, &(struct fake_rule){.command = "PING", .reply = "$999999999999\r\nx"});
     node_connection_init(&connection);
     assert_int_equal(node_connection_open(&connection, &peer, NULL, &deadline), NODE_CONNECTION_OK);
@@ -100,15 +91,4 @@ static void an_answer_larger_than_allowed_is_an_error(void **state)
     assert_non_null(strstr(connection.error, "over the limit"));
     node_connection_deinit(&connection);
     fake_server_stop(server);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_request_is_answered),
-        cmocka_unit_test(a_name_is_resolved),
-        cmocka_unit_test(failures_are_told_apart),
-        cmocka_unit_test(an_answer_larger_than_allowed_is_an_error),
-    };
-    return cmocka_run_group_tests_name("client/node_connection", tests, NULL, NULL);
 }

@@ -2,16 +2,11 @@
 #include "node_tls.h"
 #include "temp_directory.h"
 #include "tls_certificates.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include <openssl/ssl.h>
 #include <signal.h>
@@ -98,7 +93,9 @@ static void assert_denied(struct fixture *fixture, const char *words)
     }
 }
 
-static void much_is_sent_through_a_narrow_socket(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(much_is_sent_through_a_narrow_socket)
 {
     struct fixture *fixture = *state;
     uint8_t *sent = malloc(LARGE_BYTES), *received = malloc(LARGE_BYTES);
@@ -127,7 +124,7 @@ static void much_is_sent_through_a_narrow_socket(void **state)
     free(received);
 }
 
-static void what_has_arrived_never_waits_inside(void **state)
+CASE(what_has_arrived_never_waits_inside)
 {
     struct fixture *fixture = *state;
     static uint8_t bytes[4 * NODE_TLS_READ_BYTES_MIN];
@@ -146,14 +143,14 @@ static void what_has_arrived_never_waits_inside(void **state)
     assert_int_equal(node_tls_read(fixture->client, bytes, sizeof bytes, &done), NODE_TLS_AWAITS_INPUT);
 }
 
-static void a_certificate_is_for_a_name(void **state)
+CASE(a_certificate_is_for_a_name)
 {
     struct fixture *fixture = *state;
     begin(fixture, "127.0.0.1", SSL_VERIFY_NONE);
     assert_denied(fixture, "not for 127.0.0.1");
 }
 
-static void another_name_may_be_expected(void **state)
+CASE(another_name_may_be_expected)
 {
     struct fixture *fixture = *state;
     fixture->settings.server_name = "node";
@@ -162,7 +159,7 @@ static void another_name_may_be_expected(void **state)
     assert_string_equal(SSL_get_servername(fixture->server, TLSEXT_NAMETYPE_host_name), "node");
 }
 
-static void a_stranger_is_not_trusted(void **state)
+CASE(a_stranger_is_not_trusted)
 {
     struct fixture *fixture = *state;
     tls_certificates_make(fixture->folder, &(struct certificate_order){.name = "stranger"});
@@ -172,7 +169,7 @@ static void a_stranger_is_not_trusted(void **state)
     assert_denied(fixture, "its certificate is signed by itself, and not known here");
 }
 
-static void everybody_may_be_trusted(void **state)
+CASE(everybody_may_be_trusted)
 {
     struct fixture *fixture = *state;
     fixture->settings = (struct node_tls_settings){.trusts_everybody = true};
@@ -180,7 +177,7 @@ static void everybody_may_be_trusted(void **state)
     assert_int_equal(shake_hands(fixture), NODE_TLS_DONE);
 }
 
-static void an_old_certificate_is_not_trusted(void **state)
+CASE(an_old_certificate_is_not_trusted)
 {
     struct fixture *fixture = *state;
     tls_certificates_make(
@@ -190,7 +187,7 @@ static void an_old_certificate_is_not_trusted(void **state)
     assert_denied(fixture, "its certificate, or that of its authority, has expired");
 }
 
-static void a_missing_certificate_is_named(void **state)
+CASE(a_missing_certificate_is_named)
 {
     struct fixture *fixture = *state;
     char bytes[NODE_TLS_READ_BYTES_MIN];
@@ -205,7 +202,7 @@ static void a_missing_certificate_is_named(void **state)
     assert_non_null(strstr(node_tls_problem(fixture->client), "--cert and --key"));
 }
 
-static void a_certificate_of_another_authority_is_named(void **state)
+CASE(a_certificate_of_another_authority_is_named)
 {
     struct fixture *fixture = *state;
     char bytes[NODE_TLS_READ_BYTES_MIN];
@@ -225,7 +222,7 @@ static void a_certificate_of_another_authority_is_named(void **state)
                         "it does not know the authority that signed our certificate");
 }
 
-static void a_server_that_dies_before_its_first_word_is_no_denial(void **state)
+CASE(a_server_that_dies_before_its_first_word_is_no_denial)
 {
     struct fixture *fixture = *state;
     char bytes[NODE_TLS_READ_BYTES_MIN];
@@ -237,7 +234,7 @@ static void a_server_that_dies_before_its_first_word_is_no_denial(void **state)
     assert_non_null(strstr(node_tls_problem(fixture->client), "--cert and --key"));
 }
 
-static void a_certificate_is_shown(void **state)
+CASE(a_certificate_is_shown)
 {
     struct fixture *fixture = *state;
     fixture->settings.certificate_file = fixture->certificate;
@@ -247,7 +244,7 @@ static void a_certificate_is_shown(void **state)
     assert_int_equal(SSL_is_init_finished(fixture->server), 1);
 }
 
-static void a_server_without_tls_is_told(void **state)
+CASE(a_server_without_tls_is_told)
 {
     struct fixture *fixture = *state;
     static const char words[] = "-ERR Protocol error: unbalanced quotes in request\r\n";
@@ -258,7 +255,7 @@ static void a_server_without_tls_is_told(void **state)
     assert_non_null(strstr(node_tls_problem(fixture->client), "speaks no TLS"));
 }
 
-static void an_end_is_no_denial(void **state)
+CASE(an_end_is_no_denial)
 {
     struct fixture *fixture = *state;
     char bytes[NODE_TLS_READ_BYTES_MIN];
@@ -273,7 +270,7 @@ static void an_end_is_no_denial(void **state)
     assert_non_null(strstr(node_tls_problem(fixture->client), "closed the connection"));
 }
 
-static void files_that_are_of_no_use_are_named(void **state)
+CASE(files_that_are_of_no_use_are_named)
 {
     struct fixture *fixture = *state;
     const struct {
@@ -297,26 +294,7 @@ static void files_that_are_of_no_use_are_named(void **state)
     }
 }
 
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
+BEFORE_TESTS()
 {
-    const struct CMUnitTest tests[] = {
-        CASE(much_is_sent_through_a_narrow_socket),
-        CASE(what_has_arrived_never_waits_inside),
-        CASE(a_certificate_is_for_a_name),
-        CASE(another_name_may_be_expected),
-        CASE(a_stranger_is_not_trusted),
-        CASE(everybody_may_be_trusted),
-        CASE(an_old_certificate_is_not_trusted),
-        CASE(a_missing_certificate_is_named),
-        CASE(a_certificate_of_another_authority_is_named),
-        CASE(a_server_that_dies_before_its_first_word_is_no_denial),
-        CASE(a_certificate_is_shown),
-        CASE(a_server_without_tls_is_told),
-        CASE(an_end_is_no_denial),
-        CASE(files_that_are_of_no_use_are_named),
-    };
     signal(SIGPIPE, SIG_IGN); /* the server here is OpenSSL's own socket */
-    return cmocka_run_group_tests_name("client/node_tls", tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* test_client_server_error.c: what errors tell a client to do. */
 #include "server_error.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static enum server_error classify(const char *text, struct server_redirect *redirect)
 {
@@ -19,10 +14,9 @@ static enum server_error classify(const char *text, struct server_redirect *redi
     return server_error_classify(&answer, redirect);
 }
 
-static void redirects_are_read(void **state)
+TEST(redirects_are_read)
 {
     struct server_redirect redirect;
-    (void)state;
     assert_int_equal(classify("MOVED 3999 127.0.0.1:6381", &redirect), SERVER_ERROR_MOVED);
     assert_int_equal(redirect.slot, 3999);
     assert_string_equal(redirect.target.host, "127.0.0.1");
@@ -33,24 +27,22 @@ static void redirects_are_read(void **state)
     assert_string_equal(redirect.target.host, "2001:db8::1");
 }
 
-static void broken_redirects_are_shown_not_followed(void **state)
+TEST(broken_redirects_are_shown_not_followed)
 {
     static const char *const broken[] = {"MOVED",        "MOVED ",        "MOVED 1",
                                          "MOVED 1 ",     "MOVED x a:1",   "MOVED 16384 a:1",
                                          "MOVED 1 a",    "MOVED 1 a:0",   "MOVED 1 a:99999",
                                          "MOVED 1  a:1", "MOVED 1 a:1 b", "MOVED 99999999999 a:1",
                                          "MOVED -1 a:1"};
-    (void)state;
     for (size_t i = 0; i < sizeof broken / sizeof broken[0]; i++) {
         struct server_redirect redirect;
         assert_int_equal(classify(broken[i], &redirect), SERVER_ERROR_FINAL);
     }
 }
 
-static void codes_are_whole_first_words(void **state)
+TEST(codes_are_whole_first_words)
 {
     struct server_redirect redirect;
-    (void)state;
     assert_int_equal(classify("CLUSTERDOWN The cluster is down", &redirect), SERVER_ERROR_NOT_NOW);
     assert_int_equal(classify("TRYAGAIN", &redirect), SERVER_ERROR_TRY_AGAIN);
     assert_int_equal(classify("TRYAGAINX x", &redirect), SERVER_ERROR_FINAL);
@@ -63,21 +55,9 @@ static void codes_are_whole_first_words(void **state)
     assert_int_equal(classify("", &redirect), SERVER_ERROR_FINAL);
 }
 
-static void replies_are_no_errors(void **state)
+TEST(replies_are_no_errors)
 {
     struct server_redirect redirect;
     struct answer answer = {.type = ANSWER_NIL};
-    (void)state;
     assert_int_equal(server_error_classify(&answer, &redirect), SERVER_ERROR_NONE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(redirects_are_read),
-        cmocka_unit_test(broken_redirects_are_shown_not_followed),
-        cmocka_unit_test(codes_are_whole_first_words),
-        cmocka_unit_test(replies_are_no_errors),
-    };
-    return cmocka_run_group_tests_name("client/server_error", tests, NULL, NULL);
 }

@@ -2,13 +2,10 @@
 #include "allocate.h"
 #include "stream_print.h"
 #include "text.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct answer make_answer(unsigned *seed, int depth)
 {
@@ -31,9 +28,8 @@ static struct answer make_answer(unsigned *seed, int depth)
     return answer;
 }
 
-static void no_reply_crashes_it_or_steers_the_terminal(void **state)
+TEST(no_reply_crashes_it_or_steers_the_terminal)
 {
-    (void)state;
     static char commands[][2][12] = {{"xrange"},   {"xread"},           {"xautoclaim"},
                                      {"xpending"}, {"xinfo", "stream"}, {"xinfo", "groups"}};
     unsigned seed = 1;
@@ -52,10 +48,4 @@ static void no_reply_crashes_it_or_steers_the_terminal(void **state)
         }
         assert_in_range(printed, 1, 10000);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(no_reply_crashes_it_or_steers_the_terminal)};
-    return cmocka_run_group_tests_name("client/stream_print", tests, NULL, NULL);
 }

@@ -4,18 +4,13 @@
 #include "client_fake_server.h"
 #include "client_testing.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #define ANNOUNCED "$13\r\nkey_count:10\n\r\n"
 #define NOISE     "*2\r\n:0\r\n$56\r\nkvdback\nxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx\r\n"
@@ -64,7 +59,21 @@ static void expect_failure(const char *directory, const char *reply, enum fake_a
     free(path);
 }
 
-static void whatever_a_node_does_wrong_there_is_no_file(void **state)
+static int begin(void **state)
+{
+    *state = temp_directory_create();
+    return 0;
+}
+
+static int end(void **state)
+{
+    temp_directory_remove(*state);
+    return 0;
+}
+
+#define CASE(name) TEST_WITH(name, begin, end)
+
+CASE(whatever_a_node_does_wrong_there_is_no_file)
 {
     const char *directory = *state;
     expect_failure(directory, "-ERR as many as it may\r\n", FAKE_REPLY, "ERR as many as it may");
@@ -80,7 +89,7 @@ static void whatever_a_node_does_wrong_there_is_no_file(void **state)
     expect_failure(directory, ANNOUNCED "garbage\r\n", FAKE_REPLY, "");
 }
 
-static void without_a_leader_the_way_out_is_named(void **state)
+CASE(without_a_leader_the_way_out_is_named)
 {
     char *path = temp_directory_join(*state, "backup");
     struct fake_server *server = fake_server_start();
@@ -99,7 +108,7 @@ static void without_a_leader_the_way_out_is_named(void **state)
     free(path);
 }
 
-static void it_can_be_interrupted_while_it_waits(void **state)
+CASE(it_can_be_interrupted_while_it_waits)
 {
     char *path = temp_directory_join(*state, "backup");
     struct fake_server *server = fake_server_start();
@@ -112,7 +121,7 @@ static void it_can_be_interrupted_while_it_waits(void **state)
     free(path);
 }
 
-static void a_file_that_is_there_is_not_touched_nor_anybody_asked(void **state)
+CASE(a_file_that_is_there_is_not_touched_nor_anybody_asked)
 {
     char *path = temp_directory_join(*state, "backup");
     FILE *file = fopen(path, "w");
@@ -125,27 +134,4 @@ static void a_file_that_is_there_is_not_touched_nor_anybody_asked(void **state)
     assert_int_equal(fake_server_connections(server), 0);
     fake_server_stop(server);
     free(path);
-}
-
-static int begin(void **state)
-{
-    *state = temp_directory_create();
-    return 0;
-}
-
-static int end(void **state)
-{
-    temp_directory_remove(*state);
-    return 0;
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(whatever_a_node_does_wrong_there_is_no_file, begin, end),
-        cmocka_unit_test_setup_teardown(without_a_leader_the_way_out_is_named, begin, end),
-        cmocka_unit_test_setup_teardown(it_can_be_interrupted_while_it_waits, begin, end),
-        cmocka_unit_test_setup_teardown(a_file_that_is_there_is_not_touched_nor_anybody_asked, begin, end),
-    };
-    return cmocka_run_group_tests_name("client/backup_command", tests, NULL, NULL);
 }

@@ -2,16 +2,11 @@
 #include "client_fake_server.h"
 #include "client_testing.h"
 #include "cluster_status.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { NODES = 3 };
 
@@ -71,7 +66,9 @@ static void look(struct fixture *fixture, unsigned seed)
     cluster_status_collect(&fixture->status, &fixture->nodes, client_testing_access(), 20000);
 }
 
-static void all_nodes_are_found_from_one(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(all_nodes_are_found_from_one)
 {
     struct fixture *fixture = *state;
     node_says(fixture, 1, "follower", 2, 95, "aa");
@@ -91,7 +88,7 @@ static void all_nodes_are_found_from_one(void **state)
     assert_int_equal(fixture->nodes.count, 3);
 }
 
-static void a_dead_member_is_shown_with_the_reason(void **state)
+CASE(a_dead_member_is_shown_with_the_reason)
 {
     struct fixture *fixture = *state;
     fixture->ports[0] = fake_server_dead_port();
@@ -106,7 +103,7 @@ static void a_dead_member_is_shown_with_the_reason(void **state)
     assert_non_null(strstr(fixture->status.nodes[0].state, "refused"));
 }
 
-static void a_dead_seed_is_the_member_of_that_address(void **state)
+CASE(a_dead_seed_is_the_member_of_that_address)
 {
     struct fixture *fixture = *state;
     fixture->ports[0] = fake_server_dead_port();
@@ -120,7 +117,7 @@ static void a_dead_seed_is_the_member_of_that_address(void **state)
     assert_non_null(strstr(fixture->status.nodes[0].state, "refused"));
 }
 
-static void without_a_leader_there_is_no_leader(void **state)
+CASE(without_a_leader_there_is_no_leader)
 {
     struct fixture *fixture = *state;
     fixture->ports[0] = fake_server_dead_port();
@@ -132,7 +129,7 @@ static void without_a_leader_there_is_no_leader(void **state)
     assert_string_equal(fixture->status.nodes[1].state, "knows no leader");
 }
 
-static void a_leader_that_lets_nobody_in_is_none_that_is_missing(void **state)
+CASE(a_leader_that_lets_nobody_in_is_none_that_is_missing)
 {
     struct fixture *fixture = *state;
     node_says(fixture, 1, "follower", 2, 100, "bb");
@@ -145,7 +142,7 @@ static void a_leader_that_lets_nobody_in_is_none_that_is_missing(void **state)
     assert_int_equal(cluster_status_closed_leader(&fixture->status)->id, 2);
 }
 
-static void whoever_may_not_ask_is_told_so(void **state)
+CASE(whoever_may_not_ask_is_told_so)
 {
     struct fixture *fixture = *state;
     for (unsigned i = 0; i < NODES; i++) {
@@ -158,7 +155,7 @@ static void whoever_may_not_ask_is_told_so(void **state)
     assert_true(cluster_status_is_denied(&fixture->status));
 }
 
-static void replicas_that_differ_are_trouble(void **state)
+CASE(replicas_that_differ_are_trouble)
 {
     struct fixture *fixture = *state;
     node_says(fixture, 1, "follower", 2, 100, "aa");
@@ -180,7 +177,7 @@ static void look_with(struct fixture *fixture, unsigned id, const char *lines)
     assert_int_equal(fixture->status.members_up, 3);
 }
 
-static void a_node_that_found_damage_is_trouble(void **state)
+CASE(a_node_that_found_damage_is_trouble)
 {
     struct fixture *fixture = *state;
     look_with(fixture, 3, "low_space:no\ndigest_differs:\ndamage:log entry 7: wrong checksum\n");
@@ -190,7 +187,7 @@ static void a_node_that_found_damage_is_trouble(void **state)
     assert_string_equal(fixture->status.nodes[1].state, "ok");
 }
 
-static void a_node_that_is_low_on_space_is_trouble(void **state)
+CASE(a_node_that_is_low_on_space_is_trouble)
 {
     struct fixture *fixture = *state;
     look_with(fixture, 1, "low_space:yes\nlow_space_nodes:1\ndigest_differs:\ndamage:\n");
@@ -200,7 +197,7 @@ static void a_node_that_is_low_on_space_is_trouble(void **state)
     assert_string_equal(fixture->status.nodes[1].state, "ok");
 }
 
-static void a_node_that_the_leader_finds_to_differ_is_trouble(void **state)
+CASE(a_node_that_the_leader_finds_to_differ_is_trouble)
 {
     struct fixture *fixture = *state;
     look_with(fixture, 2, "low_space:no\ndigest_differs:3\ndamage:\n");
@@ -210,7 +207,7 @@ static void a_node_that_the_leader_finds_to_differ_is_trouble(void **state)
     assert_string_equal(fixture->status.nodes[1].state, "ok");
 }
 
-static void a_node_that_another_says_to_have_lost_writes_is_trouble(void **state)
+CASE(a_node_that_another_says_to_have_lost_writes_is_trouble)
 {
     struct fixture *fixture = *state;
     look_with(fixture, 1, "forgetful:3\n");
@@ -220,14 +217,14 @@ static void a_node_that_another_says_to_have_lost_writes_is_trouble(void **state
     assert_string_equal(fixture->status.nodes[1].state, "ok");
 }
 
-static void a_node_that_says_that_it_is_well_is_well(void **state)
+CASE(a_node_that_says_that_it_is_well_is_well)
 {
     struct fixture *fixture = *state;
     look_with(fixture, 2, "low_space:no\nlow_space_nodes:\ndigest_differs:\ndamage:\n");
     assert_int_equal(fixture->status.health, CLUSTER_HEALTHY);
 }
 
-static void nobody_there_is_unreachable(void **state)
+CASE(nobody_there_is_unreachable)
 {
     struct fixture *fixture = *state;
     fixture->ports[0] = fake_server_dead_port();
@@ -239,7 +236,7 @@ static void nobody_there_is_unreachable(void **state)
     assert_int_equal(fixture->status.count, 2);
 }
 
-static void a_server_that_is_no_kvd_gives_no_status(void **state)
+CASE(a_server_that_is_no_kvd_gives_no_status)
 {
     struct fixture *fixture = *state;
     fake_server_add(
@@ -260,7 +257,7 @@ static void a_server_that_is_no_kvd_gives_no_status(void **state)
     assert_int_equal(fixture->status.health, CLUSTER_UNREACHABLE);
 }
 
-static void one_node_by_two_addresses_is_one_row(void **state)
+CASE(one_node_by_two_addresses_is_one_row)
 {
     struct fixture *fixture = *state;
     node_says(fixture, 1, "leader", 1, 10, "a");
@@ -283,7 +280,7 @@ static struct cluster_status_node judged_node(uint64_t id, const char *role, uin
     return node;
 }
 
-static void a_leader_of_an_older_term_does_not_count(void **state)
+CASE(a_leader_of_an_older_term_does_not_count)
 {
     struct fixture *fixture = *state;
     struct cluster_status *status = &fixture->status;
@@ -301,7 +298,7 @@ static void a_leader_of_an_older_term_does_not_count(void **state)
     assert_int_equal(status->health, CLUSTER_NO_LEADER);
 }
 
-static void a_node_of_another_cluster_is_trouble(void **state)
+CASE(a_node_of_another_cluster_is_trouble)
 {
     struct fixture *fixture = *state;
     struct cluster_status *status = &fixture->status;
@@ -316,7 +313,7 @@ static void a_node_of_another_cluster_is_trouble(void **state)
     assert_int_equal(status->digests, CLUSTER_DIGESTS_NOT_COMPARABLE);
 }
 
-static void what_is_wrong_with_a_node_is_told_together(void **state)
+CASE(what_is_wrong_with_a_node_is_told_together)
 {
     struct fixture *fixture = *state;
     struct cluster_status *status = &fixture->status;
@@ -341,7 +338,7 @@ static void what_is_wrong_with_a_node_is_told_together(void **state)
     assert_false(status->nodes[2].damaged);
 }
 
-static void learners_are_no_part_of_the_quorum(void **state)
+CASE(learners_are_no_part_of_the_quorum)
 {
     static const char *const kinds[] = {"voter", "learner", "learner"};
     struct fixture *fixture = *state;
@@ -360,32 +357,4 @@ static void learners_are_no_part_of_the_quorum(void **state)
     snprintf(status->nodes[0].status.members[1].kind, sizeof "voter", "voter");
     cluster_status_judge(status);
     assert_int_equal(status->quorum, 2);
-}
-
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        CASE(all_nodes_are_found_from_one),
-        CASE(a_dead_member_is_shown_with_the_reason),
-        CASE(a_dead_seed_is_the_member_of_that_address),
-        CASE(without_a_leader_there_is_no_leader),
-        CASE(a_leader_that_lets_nobody_in_is_none_that_is_missing),
-        CASE(whoever_may_not_ask_is_told_so),
-        CASE(replicas_that_differ_are_trouble),
-        CASE(a_node_that_found_damage_is_trouble),
-        CASE(a_node_that_is_low_on_space_is_trouble),
-        CASE(a_node_that_the_leader_finds_to_differ_is_trouble),
-        CASE(a_node_that_another_says_to_have_lost_writes_is_trouble),
-        CASE(a_node_that_says_that_it_is_well_is_well),
-        CASE(what_is_wrong_with_a_node_is_told_together),
-        CASE(nobody_there_is_unreachable),
-        CASE(a_server_that_is_no_kvd_gives_no_status),
-        CASE(one_node_by_two_addresses_is_one_row),
-        CASE(a_leader_of_an_older_term_does_not_count),
-        CASE(a_node_of_another_cluster_is_trouble),
-        CASE(learners_are_no_part_of_the_quorum),
-    };
-    return cmocka_run_group_tests_name("client/cluster_status", tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* test_client_member_change.c: what a change wants, and how far it is by what a leader shows. */
 #include "member_change.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define STABLE   "membership:stable\n"
 #define CHANGING "membership:changing\nmembership_index:9\n"
@@ -55,7 +50,7 @@ static void expect(struct member_change change, const char *lines, enum member_c
     }
 }
 
-static void arguments_are_checked_before_anybody_is_asked(void **state)
+TEST(arguments_are_checked_before_anybody_is_asked)
 {
     static const char *const wrong[][4] = {
         {"add", "0", "h:1", NULL},
@@ -69,7 +64,6 @@ static void arguments_are_checked_before_anybody_is_asked(void **state)
         {"replace", "1", "2", "h"},
         {"address", "2", "h:0", NULL},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         const char *const *words = wrong[i];
         struct member_change change;
@@ -88,9 +82,8 @@ static void arguments_are_checked_before_anybody_is_asked(void **state)
     assert_int_equal(parse("transfer", NULL, NULL, NULL).id, 0);
 }
 
-static void a_node_that_is_added_goes_through_its_phases(void **state)
+TEST(a_node_that_is_added_goes_through_its_phases)
 {
-    (void)state;
     struct member_change add = parse("add", "4", "h4:17004", NULL);
     expect(add, STABLE VOTER_1, MEMBER_CHANGE_NOT_BEGUN, "absent", "node 4 is no member");
     expect(add, CHANGING VOTER_1 LEARNER_4("goal=join"), MEMBER_CHANGE_UNDER_WAY, "committing", "entry 9");
@@ -118,9 +111,8 @@ static void a_node_that_is_added_goes_through_its_phases(void **state)
     expect(add, STABLE VOTER_4 VOTER_1, MEMBER_CHANGE_DONE, "done", "node 4 is a voter. Voters: 1, 4");
 }
 
-static void a_learner_that_stays_one_is_done_when_it_has_caught_up(void **state)
+TEST(a_learner_that_stays_one_is_done_when_it_has_caught_up)
 {
-    (void)state;
     struct member_change add = parse("add", "4", "h4:17004", "learner");
     expect(add, STABLE VOTER_1 LEARNER_4("goal=join"), MEMBER_CHANGE_UNDER_WAY, "waiting", "has not come");
     expect(add, STABLE VOTER_1 LEARNER_4("goal=,progress=replicate,active=yes,match=10"),
@@ -129,9 +121,8 @@ static void a_learner_that_stays_one_is_done_when_it_has_caught_up(void **state)
            "done", "is a learner, and has caught up. Voters: 1");
 }
 
-static void a_promotion_shows_in_the_goal(void **state)
+TEST(a_promotion_shows_in_the_goal)
 {
-    (void)state;
     struct member_change promote = parse("promote", "4", NULL, NULL);
     expect(promote, STABLE VOTER_1 LEARNER_4("goal=,active=yes,progress=replicate,match=500"),
            MEMBER_CHANGE_NOT_BEGUN, "learner", "stay a learner");
@@ -140,9 +131,8 @@ static void a_promotion_shows_in_the_goal(void **state)
     expect(promote, STABLE VOTER_1 VOTER_4, MEMBER_CHANGE_DONE, "done", "is a voter");
 }
 
-static void a_removal_is_done_when_the_member_is_gone(void **state)
+TEST(a_removal_is_done_when_the_member_is_gone)
 {
-    (void)state;
     struct member_change removal = parse("remove", "2", NULL, NULL);
     expect(removal, STABLE VOTER_1 VOTER_2, MEMBER_CHANGE_NOT_BEGUN, "member", "node 2 is a member");
     expect(removal, JOINT VOTER_1 OUTGOING_2, MEMBER_CHANGE_UNDER_WAY, "joint", "entry 9");
@@ -150,9 +140,8 @@ static void a_removal_is_done_when_the_member_is_gone(void **state)
     expect(removal, STABLE VOTER_1, MEMBER_CHANGE_DONE, "done", "no member any more. Voters: 1");
 }
 
-static void a_replacement_is_done_when_one_is_there_and_the_other_gone(void **state)
+TEST(a_replacement_is_done_when_one_is_there_and_the_other_gone)
 {
-    (void)state;
     struct member_change replace = parse("replace", "2", "4", "h4:17004");
     expect(replace, STABLE VOTER_1 VOTER_2, MEMBER_CHANGE_NOT_BEGUN, "absent", "node 4 is no member");
     expect(replace, STABLE VOTER_1 VOTER_2 LEARNER_4("goal=voter"), MEMBER_CHANGE_NOT_BEGUN, "learner",
@@ -170,9 +159,8 @@ static void a_replacement_is_done_when_one_is_there_and_the_other_gone(void **st
            "taken the place of node 2. Voters: 1, 4");
 }
 
-static void an_address_is_compared(void **state)
+TEST(an_address_is_compared)
 {
-    (void)state;
     struct member_change address = parse("address", "2", "h2:17002", NULL);
     expect(address, STABLE VOTER_1 VOTER_2, MEMBER_CHANGE_DONE, "done", "node 2 is reached at h2:17002");
     expect(address, CHANGING VOTER_1 VOTER_2, MEMBER_CHANGE_UNDER_WAY, "committing", "entry 9");
@@ -181,9 +169,8 @@ static void an_address_is_compared(void **state)
     expect(address, STABLE VOTER_1 VOTER_2, MEMBER_CHANGE_NOT_BEGUN, "elsewhere", "is reached at h2:17002");
 }
 
-static void a_transfer_is_done_when_another_leads(void **state)
+TEST(a_transfer_is_done_when_another_leads)
 {
-    (void)state;
     struct member_change transfer = parse("transfer", NULL, NULL, NULL);
     transfer.leader_id_before = 1;
     expect(transfer, STABLE, MEMBER_CHANGE_NOT_BEGUN, "leads", "node 1 leads still");
@@ -199,19 +186,4 @@ static void a_transfer_is_done_when_another_leads(void **state)
     to = parse("transfer", "1", NULL, NULL);
     to.leader_id_before = 3;
     expect(to, STABLE, MEMBER_CHANGE_DONE, "done", "node 1 leads");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(arguments_are_checked_before_anybody_is_asked),
-        cmocka_unit_test(a_node_that_is_added_goes_through_its_phases),
-        cmocka_unit_test(a_learner_that_stays_one_is_done_when_it_has_caught_up),
-        cmocka_unit_test(a_promotion_shows_in_the_goal),
-        cmocka_unit_test(a_removal_is_done_when_the_member_is_gone),
-        cmocka_unit_test(a_replacement_is_done_when_one_is_there_and_the_other_gone),
-        cmocka_unit_test(an_address_is_compared),
-        cmocka_unit_test(a_transfer_is_done_when_another_leads),
-    };
-    return cmocka_run_group_tests_name("client/member_change", tests, NULL, NULL);
 }

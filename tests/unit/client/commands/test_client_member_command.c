@@ -3,17 +3,12 @@
 #include "client_fake_server.h"
 #include "client_testing.h"
 #include "member_command.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #define BEFORE  "member_1:kind=voter,active=yes,progress=replicate,match=9\n"
 #define LEARNER "member_4:kind=learner,goal=voter,active=yes,progress=replicate,match=9\n"
@@ -71,9 +66,8 @@ static void answer(struct fake_server *server, const char *command, const char *
                                 .command = command, .action = FAKE_REPLY, .reply = reply, .times = times});
 }
 
-static void a_change_is_followed_until_it_is_done(void **state)
+TEST(a_change_is_followed_until_it_is_done)
 {
-    (void)state;
     struct fake_server *server = fake_server_start();
     answer(server, "RAFT ADD", "+OK node 4 is being added\r\n", 0);
     show(server, 1, 4, BEFORE);
@@ -90,9 +84,8 @@ static void a_change_is_followed_until_it_is_done(void **state)
     fake_server_stop(server);
 }
 
-static void a_refusal_is_told_with_its_reason(void **state)
+TEST(a_refusal_is_told_with_its_reason)
 {
-    (void)state;
     struct fake_server *server = fake_server_start();
     answer(server, "RAFT ADD", "-ERR a cluster has \x1b members\r\n", 0);
     show(server, 0, 4, BEFORE);
@@ -110,9 +103,8 @@ static void a_refusal_is_told_with_its_reason(void **state)
     fake_server_stop(server);
 }
 
-static void an_answer_that_is_lost_is_looked_for_and_not_asked_for_again(void **state)
+TEST(an_answer_that_is_lost_is_looked_for_and_not_asked_for_again)
 {
-    (void)state;
     struct fake_server *server = fake_server_start();
     fake_server_add(server, &(struct fake_rule){.command = "RAFT ADD", .action = FAKE_CLOSE});
     show(server, 3, 4, BEFORE); /* it may still be on its way */
@@ -126,9 +118,8 @@ static void an_answer_that_is_lost_is_looked_for_and_not_asked_for_again(void **
     fake_server_stop(server);
 }
 
-static void what_was_lost_with_a_leader_is_asked_for_again(void **state)
+TEST(what_was_lost_with_a_leader_is_asked_for_again)
 {
-    (void)state;
     struct fake_server *server = fake_server_start();
     answer(server, "RAFT ADD", "+OK node 4 is being added\r\n", 0);
     show(server, 1, 4, BEFORE);
@@ -142,9 +133,8 @@ static void what_was_lost_with_a_leader_is_asked_for_again(void **state)
     fake_server_stop(server);
 }
 
-static void what_somebody_has_undone_is_not(void **state)
+TEST(what_somebody_has_undone_is_not)
 {
-    (void)state;
     struct fake_server *server = fake_server_start();
     answer(server, "RAFT ADD", "+OK node 4 is being added\r\n", 0);
     show(server, 1, 4, BEFORE);
@@ -157,9 +147,8 @@ static void what_somebody_has_undone_is_not(void **state)
     fake_server_stop(server);
 }
 
-static void asked_again_a_refusal_may_mean_that_it_is_done(void **state)
+TEST(asked_again_a_refusal_may_mean_that_it_is_done)
 {
-    (void)state;
     struct fake_server *server = fake_server_start();
     fake_server_add(server, &(struct fake_rule){.command = "RAFT ADD", .action = FAKE_CLOSE, .times = 1});
     answer(server, "RAFT ADD", "-ERR node 4 is a member already\r\n", 0);
@@ -171,9 +160,8 @@ static void asked_again_a_refusal_may_mean_that_it_is_done(void **state)
     fake_server_stop(server);
 }
 
-static void that_it_was_not_executed_again_says_nothing_of_the_first_time(void **state)
+TEST(that_it_was_not_executed_again_says_nothing_of_the_first_time)
 {
-    (void)state;
     struct fake_server *server = fake_server_start();
     fake_server_add(server, &(struct fake_rule){.command = "RAFT ADD", .action = FAKE_CLOSE, .times = 1});
     answer(server, "RAFT ADD", "-TRYAGAIN a change of the members is under way\r\n", 0);
@@ -186,9 +174,8 @@ static void that_it_was_not_executed_again_says_nothing_of_the_first_time(void *
     fake_server_stop(server);
 }
 
-static void it_is_not_asked_for_for_ever(void **state)
+TEST(it_is_not_asked_for_for_ever)
 {
-    (void)state;
     struct fake_server *server = fake_server_start();
     fake_server_add(server, &(struct fake_rule){.command = "RAFT ADD", .action = FAKE_CLOSE, .times = 1});
     answer(server, "RAFT ADD", "-ERR no quorum\r\n", 0);
@@ -200,9 +187,8 @@ static void it_is_not_asked_for_for_ever(void **state)
     fake_server_stop(server);
 }
 
-static void one_may_leave_when_it_is_begun(void **state)
+TEST(one_may_leave_when_it_is_begun)
 {
-    (void)state;
     struct fake_server *server = fake_server_start();
     answer(server, "RAFT REMOVE", "+OK node 4 is being removed\r\n", 0);
     show(server, 0, 4, BEFORE VOTER);
@@ -215,20 +201,4 @@ static void one_may_leave_when_it_is_begun(void **state)
     assert_int_equal(ran.exit_code, EXIT_CODE_USAGE);
     assert_int_equal(fake_server_count(server, "RAFT REMOVE"), 1);
     fake_server_stop(server);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_change_is_followed_until_it_is_done),
-        cmocka_unit_test(a_refusal_is_told_with_its_reason),
-        cmocka_unit_test(an_answer_that_is_lost_is_looked_for_and_not_asked_for_again),
-        cmocka_unit_test(what_was_lost_with_a_leader_is_asked_for_again),
-        cmocka_unit_test(what_somebody_has_undone_is_not),
-        cmocka_unit_test(asked_again_a_refusal_may_mean_that_it_is_done),
-        cmocka_unit_test(that_it_was_not_executed_again_says_nothing_of_the_first_time),
-        cmocka_unit_test(it_is_not_asked_for_for_ever),
-        cmocka_unit_test(one_may_leave_when_it_is_begun),
-    };
-    return cmocka_run_group_tests_name("client/member_command", tests, NULL, NULL);
 }

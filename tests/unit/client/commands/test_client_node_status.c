@@ -1,17 +1,12 @@
 /* test_client_node_status.c: the lines of RAFT STATUS. */
 #include "node_status.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-static void the_lines_are_read(void **state)
+TEST(the_lines_are_read)
 {
     static const char text[] =
         "node_id:2\nrole:leader\nterm:7\nvote:2\nleader_id:2\nleader_address:127.0.0.1:7001\ncommit_index:"
@@ -30,7 +25,6 @@ static void the_lines_are_read(void **state)
         "member_3:host=,port=0,connected=no\n"
         "problem_3:its certificate, or that of its authority, has expired\nproblem_4:x\nproblem_:x\n";
     struct node_status status;
-    (void)state;
     assert_true(node_status_parse(&status, text, sizeof text - 1));
     assert_int_equal(status.node_id, 2);
     assert_string_equal(status.role, "leader");
@@ -78,42 +72,38 @@ static void the_lines_are_read(void **state)
     assert_non_null(strstr(status.warnings, "secret-is-odd"));
 }
 
-static void nothing_found_is_nothing(void **state)
+TEST(nothing_found_is_nothing)
 {
     static const char text[] = "node_id:1\nrole:leader\nlow_space:no\ndigest_differs:\ndamage:\n";
     struct node_status status;
-    (void)state;
     assert_true(node_status_parse(&status, text, sizeof text - 1));
     assert_false(status.low_space);
     assert_string_equal(status.damage, "");
     assert_int_equal(status.differing_count, 0);
 }
 
-static void line_ends_may_be_either(void **state)
+TEST(line_ends_may_be_either)
 {
     static const char text[] = "node_id:1\r\nrole:follower";
     struct node_status status;
-    (void)state;
     assert_true(node_status_parse(&status, text, sizeof text - 1));
     assert_string_equal(status.role, "follower");
 }
 
-static void other_texts_are_refused(void **state)
+TEST(other_texts_are_refused)
 {
     static const char *const wrong[] = {
         "", "\n\n", "OK", "role:leader\n", "node_id:1\n", "node_id:x\nrole:leader\n", ":\n:", "node_id"};
     struct node_status status;
-    (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         assert_false(node_status_parse(&status, wrong[i], strlen(wrong[i])));
     }
 }
 
-static void hostile_values_are_cut_and_cleaned(void **state)
+TEST(hostile_values_are_cut_and_cleaned)
 {
     char text[4000] = "node_id:1\nrole:\033[2Jlead\ncommit_index:99999999999999999999999\nversion:";
     struct node_status status;
-    (void)state;
     memset(text + strlen(text), 'v', 1000);
     strcat(text, "\nmember_9:host=");
     memset(text + strlen(text), 'h', 1000);
@@ -135,11 +125,10 @@ static void hostile_values_are_cut_and_cleaned(void **state)
     assert_int_equal(strlen(status.damage), NODE_STATUS_TEXT_BYTES_MAX - 1);
 }
 
-static void members_are_bounded(void **state)
+TEST(members_are_bounded)
 {
     char text[4000] = "node_id:1\nrole:leader\n";
     struct node_status status;
-    (void)state;
     for (int i = 1; i <= 50; i++) {
         snprintf(text + strlen(text), sizeof text - strlen(text), "member_%d:host=a,port=%d\n", i, i);
     }
@@ -148,26 +137,14 @@ static void members_are_bounded(void **state)
 }
 
 /* They end with what to do. */
-static void long_reasons_are_whole(void **state)
+TEST(long_reasons_are_whole)
 {
     enum { REASON_BYTES = 400 };
     char reason[REASON_BYTES + 1] = "", text[REASON_BYTES + 100];
     struct node_status status;
-    (void)state;
     memset(reason, 'r', REASON_BYTES);
     (void)snprintf(text, sizeof text,
                    "node_id:2\nrole:leader\nmember_1:host=,port=0\nproblem_1:cluster: %s\n", reason);
     assert_true(node_status_parse(&status, text, strlen(text)));
     assert_string_equal(status.members[0].problem + strlen("cluster: "), reason);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_lines_are_read),      cmocka_unit_test(line_ends_may_be_either),
-        cmocka_unit_test(other_texts_are_refused), cmocka_unit_test(hostile_values_are_cut_and_cleaned),
-        cmocka_unit_test(members_are_bounded),     cmocka_unit_test(nothing_found_is_nothing),
-        cmocka_unit_test(long_reasons_are_whole),
-    };
-    return cmocka_run_group_tests_name("client/node_status", tests, NULL, NULL);
 }

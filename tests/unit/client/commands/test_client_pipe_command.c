@@ -2,17 +2,12 @@
 #include "client_fake_server.h"
 #include "client_testing.h"
 #include "pipe_command.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 struct fixture {
     struct fake_server *server, *other;
@@ -60,7 +55,9 @@ static int run(struct fixture *fixture, const char *text)
     return exit_code;
 }
 
-static void lines_and_resp_are_executed_in_one_input(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(lines_and_resp_are_executed_in_one_input)
 {
     struct fixture *fixture = *state;
     assert_int_equal(
@@ -70,7 +67,7 @@ static void lines_and_resp_are_executed_in_one_input(void **state)
     assert_int_equal(fake_server_count(fixture->server, "GET"), 1);
 }
 
-static void errors_are_shown_with_their_place_and_do_not_stop_the_rest(void **state)
+CASE(errors_are_shown_with_their_place_and_do_not_stop_the_rest)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->server, &(struct fake_rule){.command = "INCR", .reply = "-ERR no\x1b\r\n"});
@@ -79,7 +76,7 @@ static void errors_are_shown_with_their_place_and_do_not_stop_the_rest(void **st
     assert_string_equal(fixture->errors, "command 2: ERR no\\x1b\n");
 }
 
-static void what_a_node_refuses_goes_to_the_leader_in_its_order(void **state)
+CASE(what_a_node_refuses_goes_to_the_leader_in_its_order)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->server, &(struct fake_rule){.command = "SET", .reply = "+OK\r\n", .times = 2});
@@ -91,7 +88,7 @@ static void what_a_node_refuses_goes_to_the_leader_in_its_order(void **state)
 }
 
 /* Every node answers SELECT at once, also behind a write that it sends elsewhere. */
-static void each_write_goes_to_its_own_database_at_the_next_leader(void **state)
+CASE(each_write_goes_to_its_own_database_at_the_next_leader)
 {
     struct fixture *fixture = *state;
     fixture->options.database = 5;
@@ -108,7 +105,7 @@ static void each_write_goes_to_its_own_database_at_the_next_leader(void **state)
     assert_int_equal(fake_server_count(fixture->other, "SET"), 2);
 }
 
-static void a_write_behind_a_refused_one_must_not_be_lost_in_the_count(void **state)
+CASE(a_write_behind_a_refused_one_must_not_be_lost_in_the_count)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->server, &(struct fake_rule){.command = "SET", .reply = "+OK\r\n", .times = 1});
@@ -118,7 +115,7 @@ static void a_write_behind_a_refused_one_must_not_be_lost_in_the_count(void **st
     assert_non_null(strstr(fixture->errors, "command 2 was not executed"));
 }
 
-static void after_a_lost_connection_it_says_from_where_on_nothing_is_known(void **state)
+CASE(after_a_lost_connection_it_says_from_where_on_nothing_is_known)
 {
     struct fixture *fixture = *state;
     fake_server_add(fixture->server, &(struct fake_rule){.command = "SET", .reply = "+OK\r\n", .times = 2});
@@ -128,14 +125,14 @@ static void after_a_lost_connection_it_says_from_where_on_nothing_is_known(void 
     assert_string_equal(fixture->out, "errors: 0, replies: 2\n");
 }
 
-static void input_that_is_cut_short_is_named(void **state)
+CASE(input_that_is_cut_short_is_named)
 {
     struct fixture *fixture = *state;
     assert_int_equal(run(fixture, "SET a 1\n*2\r\n$4\r\nINCR\r\n$1\r\n"), EXIT_CODE_USAGE);
     assert_non_null(strstr(fixture->errors, "ends in the middle of command 2"));
 }
 
-static void what_stands_before_a_fault_of_the_input_is_executed(void **state)
+CASE(what_stands_before_a_fault_of_the_input_is_executed)
 {
     struct fixture *fixture = *state;
     assert_int_equal(run(fixture, "SET a 1\nSET a 2\nSET a 3\nSET \"a\nSET a 4\n"), EXIT_CODE_USAGE);
@@ -144,32 +141,10 @@ static void what_stands_before_a_fault_of_the_input_is_executed(void **state)
     assert_int_equal(fake_server_count(fixture->server, "SET"), 3);
 }
 
-static void json_has_the_counts(void **state)
+CASE(json_has_the_counts)
 {
     struct fixture *fixture = *state;
     fixture->options.output = OUTPUT_JSON;
     assert_int_equal(run(fixture, "SET a 1\n"), 0);
     assert_string_equal(fixture->out, "{\"outcome\":\"ok\",\"replies\":1,\"errors\":0}\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(lines_and_resp_are_executed_in_one_input, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(errors_are_shown_with_their_place_and_do_not_stop_the_rest, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(what_a_node_refuses_goes_to_the_leader_in_its_order, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(each_write_goes_to_its_own_database_at_the_next_leader, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_write_behind_a_refused_one_must_not_be_lost_in_the_count, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(after_a_lost_connection_it_says_from_where_on_nothing_is_known,
-                                        set_up, tear_down),
-        cmocka_unit_test_setup_teardown(input_that_is_cut_short_is_named, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_stands_before_a_fault_of_the_input_is_executed, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(json_has_the_counts, set_up, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

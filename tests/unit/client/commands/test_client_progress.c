@@ -1,15 +1,10 @@
 /* test_client_progress.c: lines where nobody draws, sizes and percents. */
 #include "progress.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 struct shown {
     FILE *file;
@@ -36,9 +31,8 @@ static void expect_end(struct shown *shown, const char *expected)
     free(shown->text);
 }
 
-static void a_line_for_each_phase_and_now_and_then_within_one(void **state)
+TEST(a_line_for_each_phase_and_now_and_then_within_one)
 {
-    (void)state;
     struct shown shown;
     begin(&shown, false);
     progress_show(&shown.progress, 1000, "waiting", "waits %d", 1);
@@ -51,9 +45,8 @@ static void a_line_for_each_phase_and_now_and_then_within_one(void **state)
     expect_end(&shown, "waits 1\nruns\nruns still\ndone\n");
 }
 
-static void with_json_each_line_is_an_object(void **state)
+TEST(with_json_each_line_is_an_object)
 {
-    (void)state;
     struct shown shown;
     begin(&shown, true);
     progress_show(&shown.progress, 1, "waiting", "it \"waits\"");
@@ -62,9 +55,8 @@ static void with_json_each_line_is_an_object(void **state)
                        "{\"phase\":\"done\",\"message\":\"100%\"}\n");
 }
 
-static void sizes_have_the_unit_that_fits(void **state)
+TEST(sizes_have_the_unit_that_fits)
 {
-    (void)state;
     char text[PROGRESS_SIZE_BYTES_MAX];
     assert_string_equal(progress_format_size(0, text), "0 B");
     assert_string_equal(progress_format_size(1023, text), "1023 B");
@@ -73,23 +65,11 @@ static void sizes_have_the_unit_that_fits(void **state)
     assert_string_equal(progress_format_size(UINT64_MAX, text), "16777216.0 TiB");
 }
 
-static void all_is_a_hundred_percent_and_nothing_else(void **state)
+TEST(all_is_a_hundred_percent_and_nothing_else)
 {
-    (void)state;
     assert_int_equal(progress_percent(0, 10), 0);
     assert_int_equal(progress_percent(5, 10), 50);
     assert_int_equal(progress_percent(999999, 1000000), 99);
     assert_int_equal(progress_percent(10, 10), 100);
     assert_int_equal(progress_percent(0, 0), 100);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_line_for_each_phase_and_now_and_then_within_one),
-        cmocka_unit_test(with_json_each_line_is_an_object),
-        cmocka_unit_test(sizes_have_the_unit_that_fits),
-        cmocka_unit_test(all_is_a_hundred_percent_and_nothing_else),
-    };
-    return cmocka_run_group_tests_name("client/progress", tests, NULL, NULL);
 }

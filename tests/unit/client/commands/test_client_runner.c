@@ -2,16 +2,11 @@
 #include "client_fake_server.h"
 #include "client_testing.h"
 #include "runner.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 struct fixture {
     struct fake_server *server;
@@ -80,7 +75,9 @@ static int run(struct fixture *fixture, enum output_form form, const char *lines
     return exit_code;
 }
 
-static void replies_go_to_one_stream_and_errors_to_the_other(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(replies_go_to_one_stream_and_errors_to_the_other)
 {
     struct fixture *fixture = *state;
     assert_int_equal(run(fixture, OUTPUT_RAW, "get k\n"), EXIT_CODE_OK);
@@ -95,7 +92,7 @@ static void replies_go_to_one_stream_and_errors_to_the_other(void **state)
     assert_string_equal(fixture->out, "a:1\n");
 }
 
-static void json_says_what_came_of_it(void **state)
+CASE(json_says_what_came_of_it)
 {
     struct fixture *fixture = *state;
     char expected[200];
@@ -120,7 +117,7 @@ static void json_says_what_came_of_it(void **state)
         strstr(fixture->out, "{\"outcome\":\"not_executed\",\"error\":{\"code\":\"CLUSTERDOWN\""));
 }
 
-static void lines_stop_where_an_outcome_is_unknown(void **state)
+CASE(lines_stop_where_an_outcome_is_unknown)
 {
     struct fixture *fixture = *state;
     assert_int_equal(run(fixture, OUTPUT_RAW, "incr k\n\nset a b\ndel k\nset c d\n"), EXIT_CODE_UNKNOWN);
@@ -130,7 +127,7 @@ static void lines_stop_where_an_outcome_is_unknown(void **state)
     assert_int_equal(fake_server_count(fixture->server, "SET"), 1);
 }
 
-static void lines_go_on_after_errors_and_the_highest_code_counts(void **state)
+CASE(lines_go_on_after_errors_and_the_highest_code_counts)
 {
     struct fixture *fixture = *state;
     assert_int_equal(run(fixture, OUTPUT_RAW, "incr k\n\"bad\nget k"), EXIT_CODE_USAGE);
@@ -139,7 +136,7 @@ static void lines_go_on_after_errors_and_the_highest_code_counts(void **state)
     assert_int_equal(run(fixture, OUTPUT_RAW, " \n"), EXIT_CODE_OK);
 }
 
-static void people_are_told_of_redirects(void **state)
+CASE(people_are_told_of_redirects)
 {
     struct fixture *fixture = *state;
     char expected[100];
@@ -150,18 +147,4 @@ static void people_are_told_of_redirects(void **state)
     snprintf(expected, sizeof expected, "-> redirected to 127.0.0.1:%u\nOK\n(error) WRONGTYPE no\n", port);
     assert_string_equal(fixture->out, expected);
     assert_string_equal(fixture->error, "");
-}
-
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        CASE(replies_go_to_one_stream_and_errors_to_the_other),
-        CASE(json_says_what_came_of_it),
-        CASE(lines_stop_where_an_outcome_is_unknown),
-        CASE(lines_go_on_after_errors_and_the_highest_code_counts),
-        CASE(people_are_told_of_redirects),
-    };
-    return cmocka_run_group_tests_name("client/runner", tests, NULL, NULL);
 }

@@ -2,16 +2,11 @@
 #include "byte_buffer.h"
 #include "status_advice.h"
 #include "text.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* Voters, of whom the first leads. */
 static struct cluster_status *make_status(unsigned nodes)
@@ -56,25 +51,22 @@ static void expect_advice(struct cluster_status *status, const char *expected)
     free(status);
 }
 
-static void who_is_well_needs_none(void **state)
+TEST(who_is_well_needs_none)
 {
-    (void)state;
     expect_advice(make_status(3), "");
 }
 
-static void who_follows_soon_needs_none(void **state)
+TEST(who_follows_soon_needs_none)
 {
     struct cluster_status *status = make_status(3);
-    (void)state;
     status->nodes[2].status.leader_id = 0;
     expect_advice(status, "");
 }
 
 /* The rules are those of the nodes: server/common/view/judgement.h. */
-static void each_problem_has_a_line(void **state)
+TEST(each_problem_has_a_line)
 {
     struct cluster_status *status = make_status(4);
-    (void)state;
     strcpy(status->nodes[2].status.damage, "log entry 7: wrong checksum");
     status->nodes[0].status.low_space = true;
     status->nodes[1].reachable = false;
@@ -92,11 +84,10 @@ static void each_problem_has_a_line(void **state)
         "the clock of node 4 is 5000 ms away from those of the others. Set the clock of node 4.\n");
 }
 
-static void the_longest_finding_fits(void **state)
+TEST(the_longest_finding_fits)
 {
     struct cluster_status *status = make_status(3);
     struct byte_buffer text = {0};
-    (void)state;
     memset(status->nodes[2].status.damage, 'd', NODE_STATUS_TEXT_BYTES_MAX - 1);
     cluster_status_judge(status);
     status_advice_each(status, take_line, &text);
@@ -106,21 +97,19 @@ static void the_longest_finding_fits(void **state)
     free(status);
 }
 
-static void a_node_that_only_the_others_reach_is_not_to_be_started(void **state)
+TEST(a_node_that_only_the_others_reach_is_not_to_be_started)
 {
     struct cluster_status *status = make_status(3);
-    (void)state;
     status->nodes[1].reachable = false;
     status->nodes[0].status.members[1].connected = true;
     expect_advice(status, "");
 }
 
-static void without_a_majority_it_says_what_is_missing(void **state)
+TEST(without_a_majority_it_says_what_is_missing)
 {
     struct cluster_status *status = make_status(4);
     struct node_status *left = &status->nodes[0].status;
     struct byte_buffer text = {0};
-    (void)state;
     strcpy(left->role, "follower");
     left->leader_id = 0;
     strcpy(left->members[3].kind, "learner");
@@ -134,10 +123,9 @@ static void without_a_majority_it_says_what_is_missing(void **state)
     free(status);
 }
 
-static void what_nodes_warn_of_is_said_and_they_stay_healthy(void **state)
+TEST(what_nodes_warn_of_is_said_and_they_stay_healthy)
 {
     struct cluster_status *status = make_status(3);
-    (void)state;
     strcpy(status->nodes[0].status.warnings, "bus-unprotected,something-new");
     strcpy(status->nodes[2].status.warnings, "bus-unprotected");
     cluster_status_judge(status);
@@ -154,10 +142,9 @@ static void says_of(struct cluster_status *status, unsigned node, unsigned membe
     strcpy(said->members[said->members_count++].problem, problem);
 }
 
-static void members_that_do_not_find_each_other_say_why(void **state)
+TEST(members_that_do_not_find_each_other_say_why)
 {
     struct cluster_status *status = make_status(4);
-    (void)state;
     status->nodes[0].status.members_count = 0;
     status->nodes[3].reachable = false;
     says_of(status, 1, 2, "");
@@ -172,9 +159,8 @@ static void members_that_do_not_find_each_other_say_why(void **state)
     expect_advice(status, lines);
 }
 
-static void only_files_that_are_mostly_free_are_worth_a_compaction(void **state)
+TEST(only_files_that_are_mostly_free_are_worth_a_compaction)
 {
-    (void)state;
     static const uint64_t megabytes[][2] = {{1124, 100}, {3000, 1000}, {60, 1}, {522, 10}}; /* file, used */
     struct cluster_status *status = make_status(4);
     for (size_t i = 0; i < 4; i++) {
@@ -183,20 +169,4 @@ static void only_files_that_are_mostly_free_are_worth_a_compaction(void **state)
     }
     status->nodes[2].status.data_disk_bytes = status->nodes[3].status.data_disk_bytes = UINT64_C(1034) << 20;
     expect_advice(status, "kvcli compact would free up to 2.0 GiB of disk space on nodes 1, 4\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(who_is_well_needs_none),
-        cmocka_unit_test(who_follows_soon_needs_none),
-        cmocka_unit_test(each_problem_has_a_line),
-        cmocka_unit_test(the_longest_finding_fits),
-        cmocka_unit_test(a_node_that_only_the_others_reach_is_not_to_be_started),
-        cmocka_unit_test(without_a_majority_it_says_what_is_missing),
-        cmocka_unit_test(what_nodes_warn_of_is_said_and_they_stay_healthy),
-        cmocka_unit_test(members_that_do_not_find_each_other_say_why),
-        cmocka_unit_test(only_files_that_are_mostly_free_are_worth_a_compaction),
-    };
-    return cmocka_run_group_tests_name("client/status_advice", tests, NULL, NULL);
 }

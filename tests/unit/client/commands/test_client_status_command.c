@@ -3,17 +3,12 @@
 #include "client_terminal.h"
 #include "client_testing.h"
 #include "status_command.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 static const char leader[] = "node_id:1\nrole:leader\nterm:4\nleader_id:1\ncommit_index:9\napplied_index:9\n";
 static const char damaged[] = "node_id:1\nrole:leader\nterm:4\nleader_id:1\ndamage:log entry 7\n";
@@ -46,11 +41,10 @@ static int look(uint16_t port, enum output_form form, char *text, size_t text_by
     return exit_code;
 }
 
-static void exit_codes_tell_the_health(void **state)
+TEST(exit_codes_tell_the_health)
 {
     char text[4000];
     struct fake_server *server = server_that_says(leader);
-    (void)state;
     assert_int_equal(look(fake_server_port(server), OUTPUT_HUMAN, text, sizeof text), EXIT_CODE_OK);
     assert_non_null(strstr(text, "healthy: 1 of 1 node is up, node 1 leads term 4\n"));
     assert_int_equal(look(fake_server_port(server), OUTPUT_JSON, text, sizeof text), EXIT_CODE_OK);
@@ -94,24 +88,12 @@ static void watch(const char *key)
     fake_server_stop(server);
 }
 
-static void watching_ends_with_q(void **state)
+TEST(watching_ends_with_q)
 {
-    (void)state;
     watch("xq");
 }
 
-static void watching_ends_with_control_c(void **state)
+TEST(watching_ends_with_control_c)
 {
-    (void)state;
     watch("\003");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(watching_ends_with_q),
-        cmocka_unit_test(watching_ends_with_control_c),
-        cmocka_unit_test(exit_codes_tell_the_health),
-    };
-    return cmocka_run_group_tests_name("client/status_command", tests, NULL, NULL);
 }

@@ -1,16 +1,11 @@
 /* test_client_status_print.c: a cluster as a table and as JSON. */
 #include "status_print.h"
 #include "text.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct cluster_status *make_status(void)
 {
@@ -38,11 +33,10 @@ static struct cluster_status *make_status(void)
     return status;
 }
 
-static void the_table_is_readable_at_a_glance(void **state)
+TEST(the_table_is_readable_at_a_glance)
 {
     struct cluster_status *status = make_status();
     struct byte_buffer text = {0};
-    (void)state;
     status_print_table(&text, status, false, 0);
     assert_string_equal(
         text_c_string(&text),
@@ -59,11 +53,10 @@ static void the_table_is_readable_at_a_glance(void **state)
     free(status);
 }
 
-static void releases_are_shown_while_they_differ(void **state)
+TEST(releases_are_shown_while_they_differ)
 {
     struct cluster_status *status = make_status();
     struct byte_buffer text = {0};
-    (void)state;
     strcpy(status->nodes[0].status.version, "0.6.0");
     strcpy(status->nodes[1].status.version, "0.6.0");
     status_print_table(&text, status, false, 0);
@@ -78,11 +71,10 @@ static void releases_are_shown_while_they_differ(void **state)
     free(status);
 }
 
-static void what_to_do_stands_below_and_in_json(void **state)
+TEST(what_to_do_stands_below_and_in_json)
 {
     struct cluster_status *status = make_status();
     struct byte_buffer text = {0};
-    (void)state;
     strcpy(status->nodes[0].status.damage, "log entry 7 is damaged");
     status->nodes[0].status.low_space = true;
     cluster_status_judge(status);
@@ -109,11 +101,10 @@ static void what_to_do_stands_below_and_in_json(void **state)
     free(status);
 }
 
-static void priorities_are_shown_if_there_are_any(void **state)
+TEST(priorities_are_shown_if_there_are_any)
 {
     struct cluster_status *status = make_status();
     struct byte_buffer text = {0};
-    (void)state;
     status->nodes[0].status.leader_priority = 20;
     status->nodes[1].status.preferred_id = 1;
     status->nodes[1].status.preferred_wait_ms = 79200;
@@ -135,11 +126,10 @@ static void priorities_are_shown_if_there_are_any(void **state)
     free(status);
 }
 
-static void a_node_that_waits_for_its_id_shows_none(void **state)
+TEST(a_node_that_waits_for_its_id_shows_none)
 {
     struct cluster_status *status = make_status();
     struct byte_buffer text = {0};
-    (void)state;
     status->nodes[0].id = INT64_MAX;
     status_print_table(&text, status, false, 0);
     assert_non_null(strstr(text_c_string(&text), "\n-     127.0.0.1:7000"));
@@ -147,11 +137,10 @@ static void a_node_that_waits_for_its_id_shows_none(void **state)
     free(status);
 }
 
-static void lines_are_cut_at_the_terminals_edge(void **state)
+TEST(lines_are_cut_at_the_terminals_edge)
 {
     struct cluster_status *status = make_status();
     struct byte_buffer text = {0};
-    (void)state;
     status->nodes[0].status.low_space = true;
     cluster_status_judge(status);
     status_print_table(&text, status, false, 20);
@@ -163,11 +152,10 @@ static void lines_are_cut_at_the_terminals_edge(void **state)
     free(status);
 }
 
-static void colours_are_there_when_asked_for(void **state)
+TEST(colours_are_there_when_asked_for)
 {
     struct cluster_status *status = make_status();
     struct byte_buffer text = {0};
-    (void)state;
     status_print_table(&text, status, true, 0);
     assert_non_null(strstr(text_c_string(&text), "\033[31m3 "));
     assert_non_null(strstr(text_c_string(&text), "\033[1m2 "));
@@ -175,11 +163,10 @@ static void colours_are_there_when_asked_for(void **state)
     free(status);
 }
 
-static void summaries_say_how_it_stands(void **state)
+TEST(summaries_say_how_it_stands)
 {
     struct cluster_status *status = make_status();
     struct byte_buffer text = {0};
-    (void)state;
     status->nodes[2].reachable = true;
     cluster_status_judge(status);
     status_print_table(&text, status, false, 0);
@@ -202,11 +189,10 @@ static void summaries_say_how_it_stands(void **state)
     free(status);
 }
 
-static void json_is_one_line_with_exact_numbers(void **state)
+TEST(json_is_one_line_with_exact_numbers)
 {
     struct cluster_status *status = make_status();
     struct byte_buffer text = {0};
-    (void)state;
     status_print_json(&text, status);
     const char *json = text_c_string(&text);
     assert_memory_equal(json, "{\"health\":\"degraded\",\"summary\":\"degraded: 2 of 3", 48);
@@ -226,11 +212,10 @@ static void json_is_one_line_with_exact_numbers(void **state)
     free(status);
 }
 
-static void a_bucket_without_a_known_backup_is_shown(void **state)
+TEST(a_bucket_without_a_known_backup_is_shown)
 {
     struct cluster_status *status = make_status();
     struct byte_buffer text = {0};
-    (void)state;
     status_print_json(&text, status);
     assert_non_null(strstr(text_c_string(&text), "\"offsite_behind_ms\":null,\"offsite_unconfirmed\":false"));
     byte_buffer_consume(&text, byte_buffer_size(&text));
@@ -244,21 +229,4 @@ static void a_bucket_without_a_known_backup_is_shown(void **state)
                            "Look at the output of kvcli archive, kvcli upload or kvd-backup.\n"));
     byte_buffer_deinit(&text);
     free(status);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_table_is_readable_at_a_glance),
-        cmocka_unit_test(releases_are_shown_while_they_differ),
-        cmocka_unit_test(what_to_do_stands_below_and_in_json),
-        cmocka_unit_test(priorities_are_shown_if_there_are_any),
-        cmocka_unit_test(a_node_that_waits_for_its_id_shows_none),
-        cmocka_unit_test(lines_are_cut_at_the_terminals_edge),
-        cmocka_unit_test(colours_are_there_when_asked_for),
-        cmocka_unit_test(summaries_say_how_it_stands),
-        cmocka_unit_test(json_is_one_line_with_exact_numbers),
-        cmocka_unit_test(a_bucket_without_a_known_backup_is_shown),
-    };
-    return cmocka_run_group_tests_name("client/status_print", tests, NULL, NULL);
 }

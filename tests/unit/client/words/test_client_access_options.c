@@ -3,16 +3,11 @@
 #include "client_terminal.h"
 #include "temp_directory.h"
 #include "tls_certificates.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* The exit code; `words` gets the password, or what was said about it. */
 static int open_with(struct options options, const char *environment, char words[400])
@@ -31,7 +26,7 @@ static int open_with(struct options options, const char *environment, char words
     return exit_code;
 }
 
-static void a_file_may_come_from_any_editor(void **state)
+TEST(a_file_may_come_from_any_editor)
 {
     static const struct {
         const char *bytes;
@@ -51,7 +46,6 @@ static void a_file_may_come_from_any_editor(void **state)
     char *directory = temp_directory_create();
     char *path = temp_directory_join(directory, "password");
     char words[400];
-    (void)state;
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         FILE *file = fopen(path, "w");
         assert_non_null(file);
@@ -70,20 +64,18 @@ static void a_file_may_come_from_any_editor(void **state)
     temp_directory_remove(directory);
 }
 
-static void the_command_line_forgets_its_password(void **state)
+TEST(the_command_line_forgets_its_password)
 {
     char argument[] = "secret";
     char words[400];
-    (void)state;
     assert_int_equal(open_with((struct options){.password = argument}, "other", words), EXIT_CODE_OK);
     assert_string_equal(words, "secret");
     assert_string_equal(argument, "xxxxxx");
 }
 
-static void the_environment_is_the_last_to_be_asked(void **state)
+TEST(the_environment_is_the_last_to_be_asked)
 {
     char words[400];
-    (void)state;
     assert_int_equal(open_with((struct options){.user = "me"}, "secret", words), EXIT_CODE_OK);
     assert_string_equal(words, "secret");
     assert_int_equal(open_with((struct options){.user = "me"}, "", words), EXIT_CODE_USAGE);
@@ -103,10 +95,9 @@ static int ask(uint16_t port)
     return exit_code;
 }
 
-static void it_is_asked_for_and_not_shown(void **state)
+TEST(it_is_asked_for_and_not_shown)
 {
     struct client_terminal terminal;
-    (void)state;
     client_terminal_begin(&terminal, ask);
     client_terminal_set_port(&terminal, 1);
     client_terminal_expect(&terminal, "Password of me: ");
@@ -135,7 +126,7 @@ static int ask_for_key(uint16_t port)
     return exit_code;
 }
 
-static void the_password_of_a_key_is_asked_for(void **state)
+TEST(the_password_of_a_key_is_asked_for)
 {
     static const struct {
         const char *typed, *answer;
@@ -145,7 +136,6 @@ static void the_password_of_a_key_is_asked_for(void **state)
         {"wrong\r", "--key: this is not the password of the key in ", EXIT_CODE_USAGE},
         {"\003", "", EXIT_CODE_INTERRUPTED},
     };
-    (void)state;
     key_folder = temp_directory_create();
     tls_certificates_make(key_folder, &(struct certificate_order){.name = "ca"});
     tls_certificates_make(
@@ -162,27 +152,13 @@ static void the_password_of_a_key_is_asked_for(void **state)
     temp_directory_remove(key_folder);
 }
 
-static void control_c_ends_the_question(void **state)
+TEST(control_c_ends_the_question)
 {
     struct client_terminal terminal;
-    (void)state;
     client_terminal_begin(&terminal, ask);
     client_terminal_set_port(&terminal, 1);
     client_terminal_expect(&terminal, "Password of me: ");
     client_terminal_type(&terminal, "sec\003");
     client_terminal_expect(&terminal, "got nothing");
     assert_int_equal(client_terminal_end(&terminal), EXIT_CODE_INTERRUPTED);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_is_asked_for_and_not_shown),
-        cmocka_unit_test(control_c_ends_the_question),
-        cmocka_unit_test(the_password_of_a_key_is_asked_for),
-        cmocka_unit_test(a_file_may_come_from_any_editor),
-        cmocka_unit_test(the_command_line_forgets_its_password),
-        cmocka_unit_test(the_environment_is_the_last_to_be_asked),
-    };
-    return cmocka_run_group_tests_name("client/access_options", tests, NULL, NULL);
 }

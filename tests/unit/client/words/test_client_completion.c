@@ -1,16 +1,11 @@
 /* test_client_completion.c: what Tab and the hint offer. */
 #include "client_testing.h"
 #include "completion.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static void assert_completes(const char *line, const char *expected)
 {
@@ -27,9 +22,8 @@ static void assert_completes(const char *line, const char *expected)
     command_list_deinit(&list);
 }
 
-static void names_and_subcommands_are_completed(void **state)
+TEST(names_and_subcommands_are_completed)
 {
-    (void)state;
     assert_completes("g", "get");
     assert_completes("  G", "get");
     assert_completes("s", "set status");
@@ -44,22 +38,20 @@ static void names_and_subcommands_are_completed(void **state)
                          "status transfer verify");
 }
 
-static void arguments_are_not(void **state)
+TEST(arguments_are_not)
 {
-    (void)state;
     assert_completes("set ", "");
     assert_completes("config get g", "");
     assert_completes("nosuch g", "");
     assert_completes("\"g", "");
 }
 
-static void the_common_part_is_found(void **state)
+TEST(the_common_part_is_found)
 {
     struct command_list list = {0};
     struct completion completion;
     struct answer answer =
         client_testing_answer("*2\r\n*3\r\n+incr\r\n:1\r\n*0\r\n*3\r\n+incrby\r\n:1\r\n*0\r\n");
-    (void)state;
     command_list_add_information(&list, &answer);
     answer_deinit(&answer);
     completion_find(&list, "xx i", 1, &completion);
@@ -73,11 +65,10 @@ static void the_common_part_is_found(void **state)
     command_list_deinit(&list);
 }
 
-static void what_the_server_does_not_know_is_not_completed(void **state)
+TEST(what_the_server_does_not_know_is_not_completed)
 {
     struct command_list list = {0};
     struct completion completion;
-    (void)state;
     client_testing_commands(&list);
     command_list_add_unknown(&list, "gte", 3);
     completion_find(&list, "gt", 2, &completion);
@@ -96,9 +87,8 @@ static void assert_hint(const char *line, const char *expected)
     command_list_deinit(&list);
 }
 
-static void the_hint_is_what_is_left_of_the_syntax(void **state)
+TEST(the_hint_is_what_is_left_of_the_syntax)
 {
-    (void)state;
     assert_hint("set", " key value [NX | XX] [EX seconds]");
     assert_hint("SET ", "key value [NX | XX] [EX seconds]");
     assert_hint("set k", " value [NX | XX] [EX seconds]");
@@ -111,24 +101,10 @@ static void the_hint_is_what_is_left_of_the_syntax(void **state)
     assert_hint("config nosuch", "");
 }
 
-static void there_is_no_hint_for_what_is_not_known(void **state)
+TEST(there_is_no_hint_for_what_is_not_known)
 {
-    (void)state;
     assert_hint("", "");
     assert_hint("se", "");
     assert_hint("ping", "");
     assert_hint("set \"a", "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(names_and_subcommands_are_completed),
-        cmocka_unit_test(arguments_are_not),
-        cmocka_unit_test(the_common_part_is_found),
-        cmocka_unit_test(what_the_server_does_not_know_is_not_completed),
-        cmocka_unit_test(the_hint_is_what_is_left_of_the_syntax),
-        cmocka_unit_test(there_is_no_hint_for_what_is_not_known),
-    };
-    return cmocka_run_group_tests_name("client/completion", tests, NULL, NULL);
 }

@@ -3,16 +3,11 @@
 #include "command_line.h"
 #include "help.h"
 #include "text.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static bool print(struct byte_buffer *text, const struct command_list *list, const char *words)
 {
@@ -34,33 +29,29 @@ static void assert_help(const char *words, bool found, const char *expected)
     command_list_deinit(&list);
 }
 
-static void one_command_is_explained(void **state)
+TEST(one_command_is_explained)
 {
-    (void)state;
     assert_help("SET", true, "set key value [NX | XX] [EX seconds]\n  Set it\n");
     assert_help("config", true, "config\nconfig get parameter [parameter ...]\nconfig set parameter value\n");
     assert_help("config set", true, "config set parameter value\n");
 }
 
-static void our_own_words_are_explained(void **state)
+TEST(our_own_words_are_explained)
 {
-    (void)state;
     assert_help("verify", true, "verify file\n  checks every byte of a backup\n  group: kvcli's own words\n");
     assert_help("verify x", false, "no such command: verify x\n");
 }
 
-static void unknown_commands_are_named(void **state)
+TEST(unknown_commands_are_named)
 {
-    (void)state;
     assert_help("nosuch", false, "no such command: nosuch\n");
     assert_help("config \"\\x1b\"", false, "no such command: config \\x1b\n");
 }
 
-static void all_commands_are_listed_by_group(void **state)
+TEST(all_commands_are_listed_by_group)
 {
     struct command_list list = {0};
     struct byte_buffer text = {0};
-    (void)state;
     client_testing_commands(&list);
     assert_true(print(&text, &list, ""));
     assert_non_null(strstr(text_c_string(&text), "string:\n  set\n"));
@@ -69,23 +60,12 @@ static void all_commands_are_listed_by_group(void **state)
     command_list_deinit(&list);
 }
 
-static void without_a_server_help_says_so(void **state)
+TEST(without_a_server_help_says_so)
 {
     struct command_list list = {0};
     struct byte_buffer text = {0};
-    (void)state;
     assert_true(print(&text, &list, ""));
     assert_non_null(strstr(text_c_string(&text), "no node could be asked"));
     assert_false(print(&text, &list, "get"));
     byte_buffer_deinit(&text);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_command_is_explained),      cmocka_unit_test(our_own_words_are_explained),
-        cmocka_unit_test(unknown_commands_are_named),    cmocka_unit_test(all_commands_are_listed_by_group),
-        cmocka_unit_test(without_a_server_help_says_so),
-    };
-    return cmocka_run_group_tests_name("client/help", tests, NULL, NULL);
 }

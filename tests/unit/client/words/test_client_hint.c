@@ -1,21 +1,15 @@
 /* test_client_hint.c: room behind a line. */
 #include "hint.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #include <locale.h>
 
-static void characters_have_widths(void **state)
+TEST(characters_have_widths)
 {
-    (void)state;
     assert_non_null(setlocale(LC_CTYPE, "C.UTF-8"));
     assert_int_equal(hint_width("get k", 5), 5);
     assert_int_equal(hint_width("\303\244", 2), 1);
@@ -26,9 +20,8 @@ static void characters_have_widths(void **state)
     assert_int_equal(hint_width("\303", 1), 2);
 }
 
-static void room_ends_before_the_edge(void **state)
+TEST(room_ends_before_the_edge)
 {
-    (void)state;
     assert_int_equal(hint_room(10, 80), 69);
     assert_int_equal(hint_room(78, 80), 1);
     assert_int_equal(hint_room(79, 80), 0);
@@ -36,13 +29,4 @@ static void room_ends_before_the_edge(void **state)
     assert_int_equal(hint_room(90, 80), 69);
     assert_int_equal(hint_room(1, 0), 0);
     assert_int_equal(hint_room(1, 1), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(characters_have_widths),
-        cmocka_unit_test(room_ends_before_the_edge),
-    };
-    return cmocka_run_group_tests_name("client/hint", tests, NULL, NULL);
 }

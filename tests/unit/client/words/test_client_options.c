@@ -2,17 +2,12 @@
 #include "option_table.h"
 #include "options.h"
 #include "text.h"
+#include "unit_test.h"
 #include "usage.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { WORDS_MAX = 16 };
 
@@ -41,10 +36,9 @@ static struct parsed parse(const char *nodes, const char *words)
     return parsed;
 }
 
-static void there_are_defaults(void **state)
+TEST(there_are_defaults)
 {
     struct parsed parsed = parse(NULL, "");
-    (void)state;
     assert_true(parsed.valid);
     assert_int_equal(parsed.options.action, OPTIONS_COMMAND);
     assert_int_equal(parsed.options.nodes.count, 3);
@@ -55,10 +49,9 @@ static void there_are_defaults(void **state)
     assert_int_equal(parsed.options.first_argument, 1);
 }
 
-static void options_stand_before_the_command_only(void **state)
+TEST(options_stand_before_the_command_only)
 {
     struct parsed parsed = parse("x:1", "-c a:1,b:2 --json --timeout 500ms -3 set k --raw -x");
-    (void)state;
     assert_true(parsed.valid);
     assert_int_equal(parsed.options.nodes.count, 2);
     assert_string_equal(parsed.options.nodes.items[0].host, "a");
@@ -74,10 +67,9 @@ static void options_stand_before_the_command_only(void **state)
     assert_int_equal(parsed.options.first_argument, 2);
 }
 
-static void the_environment_names_nodes(void **state)
+TEST(the_environment_names_nodes)
 {
     struct parsed parsed = parse("n1:7000,n2:7000", "get k");
-    (void)state;
     assert_true(parsed.valid);
     assert_int_equal(parsed.options.nodes.count, 2);
     assert_true(parse("", "get k").options.nodes.count == 3);
@@ -92,10 +84,9 @@ static void the_environment_names_nodes(void **state)
     assert_non_null(strstr(parsed.error, "KVCLI_CLUSTER"));
 }
 
-static void status_has_options_on_both_sides(void **state)
+TEST(status_has_options_on_both_sides)
 {
     struct parsed parsed = parse(NULL, "--json status --watch --interval 2s -c a:1");
-    (void)state;
     assert_true(parsed.valid);
     assert_int_equal(parsed.options.action, OPTIONS_STATUS);
     assert_true(parsed.options.watch);
@@ -106,10 +97,9 @@ static void status_has_options_on_both_sides(void **state)
     assert_int_equal(parse(NULL, "--version").options.action, OPTIONS_VERSION);
 }
 
-static void words_of_our_own_have_arguments_and_options(void **state)
+TEST(words_of_our_own_have_arguments_and_options)
 {
     struct parsed parsed = parse(NULL, "backup --stale there --from n2:7001 --json");
-    (void)state;
     assert_true(parsed.valid);
     assert_int_equal(parsed.options.action, OPTIONS_BACKUP);
     assert_int_equal(parsed.options.arguments_count, 1);
@@ -129,7 +119,7 @@ static void words_of_our_own_have_arguments_and_options(void **state)
     assert_int_equal(parse(NULL, "help backup").options.action, OPTIONS_COMMAND);
 }
 
-static void wrong_use_is_explained(void **state)
+TEST(wrong_use_is_explained)
 {
     static const char *const wrong[][2] = {{"--bogus", "--bogus"},
                                            {"-c", "-c"},
@@ -155,7 +145,6 @@ static void wrong_use_is_explained(void **state)
                                            {"status --no-wait", "--no-wait"},
                                            {"-x verify f", "-x"},
                                            {"-z get", "-z"}};
-    (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         struct parsed parsed = parse(NULL, wrong[i][0]);
         if (parsed.valid || strstr(parsed.error, wrong[i][1]) == NULL) {
@@ -164,10 +153,9 @@ static void wrong_use_is_explained(void **state)
     }
 }
 
-static void a_database_has_a_number(void **state)
+TEST(a_database_has_a_number)
 {
     static const char *const wrong[] = {"-n 256 get k", "-n -1 get k", "-n x get k", "-n 01 get k", "-n"};
-    (void)state;
     assert_int_equal(parse(NULL, "get k").options.database, 0);
     assert_int_equal(parse(NULL, "-n 255 get k").options.database, 255);
     assert_int_equal(parse(NULL, "-n 7 --scan").options.database, 7);
@@ -176,7 +164,7 @@ static void a_database_has_a_number(void **state)
     }
 }
 
-static void a_node_is_named_as_redis_cli_has_it(void **state)
+TEST(a_node_is_named_as_redis_cli_has_it)
 {
     static const struct {
         const char *words, *host;
@@ -187,7 +175,6 @@ static void a_node_is_named_as_redis_cli_has_it(void **state)
         {"-h ::1 -p 7001", "::1", 7001},       {"-h [::1]:7003", "::1", 7003},
         {"-p7001 -hdb1", "db1", 7001},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct parsed parsed = parse("elsewhere:1", rows[i].words);
         assert_true(parsed.valid);
@@ -202,10 +189,9 @@ static void a_node_is_named_as_redis_cli_has_it(void **state)
     assert_false(parse(NULL, "-c a:1 -p 2 get a").valid);
 }
 
-static void a_socket_names_one_node(void **state)
+TEST(a_socket_names_one_node)
 {
     struct parsed parsed = parse("x:1", "-s /run/kvd/admin.sock get a");
-    (void)state;
     assert_true(parsed.valid);
     assert_int_equal(parsed.options.nodes.count, 1);
     assert_true(endpoint_is_socket(&parsed.options.nodes.items[0]));
@@ -222,7 +208,7 @@ static void a_socket_names_one_node(void **state)
     assert_non_null(strstr(parsed.error, "1 to 255 bytes"));
 }
 
-static void what_lets_kvcli_in_is_taken_together(void **state)
+TEST(what_lets_kvcli_in_is_taken_together)
 {
     static const char *const wrong[] = {"--cacert ca get a",
                                         "--insecure get a",
@@ -234,7 +220,6 @@ static void what_lets_kvcli_in_is_taken_together(void **state)
                                         "--passfile a --askpass get a"};
     struct parsed parsed =
         parse(NULL, "--tls --cacert ca --cert c --key=k --sni n --user me --pass word get a");
-    (void)state;
     assert_true(parsed.valid && parsed.options.uses_tls);
     assert_string_equal(parsed.options.tls.ca_file, "ca");
     assert_string_equal(parsed.options.tls.key_file, "k");
@@ -248,9 +233,8 @@ static void what_lets_kvcli_in_is_taken_together(void **state)
     }
 }
 
-static void the_environment_names_whom_to_believe(void **state)
+TEST(the_environment_names_whom_to_believe)
 {
-    (void)state;
     struct options options = parse(NULL, "get a").options;
     options_take_authority(&options, NULL);
     options_take_authority(&options, "");
@@ -265,10 +249,9 @@ static void the_environment_names_whom_to_believe(void **state)
     assert_true(parsed.valid && options_take_authority(&parsed.options, "ca") == NULL);
 }
 
-static void scans_and_pipes_take_no_command(void **state)
+TEST(scans_and_pipes_take_no_command)
 {
     struct parsed parsed = parse(NULL, "--scan --pattern user:* --count 10");
-    (void)state;
     assert_true(parsed.valid);
     assert_int_equal(parsed.options.action, OPTIONS_SCAN);
     assert_string_equal(parsed.options.pattern, "user:*");
@@ -280,7 +263,7 @@ static void scans_and_pipes_take_no_command(void **state)
     assert_false(parse(NULL, "--pattern a get a").valid);
 }
 
-static void times_are_read(void **state)
+TEST(times_are_read)
 {
     static const struct {
         const char *text;
@@ -290,7 +273,6 @@ static void times_are_read(void **state)
         {"86400", 86400000}, {"86401", 0}, {"0", 0},       {"-1", 0},      {"", 0},       {"s", 0},
         {"5x", 0},           {"nan", 0},   {"inf", 0},     {" 5", 0},      {"0x10", 0},   {"5 s", 0},
         {"0.1ms", 0}};
-    (void)state;
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++) {
         uint64_t milliseconds = 0;
         bool valid = options_parse_duration(times[i].text, &milliseconds);
@@ -300,9 +282,8 @@ static void times_are_read(void **state)
     }
 }
 
-static void every_option_of_the_table_is_understood(void **state)
+TEST(every_option_of_the_table_is_understood)
 {
-    (void)state;
     for (size_t i = 0; i < OPTION_ROWS_COUNT; i++) {
         const struct option_row *row = &OPTION_ROWS[i];
         char words[2][80];
@@ -320,10 +301,9 @@ static void every_option_of_the_table_is_understood(void **state)
     }
 }
 
-static void help_documents_every_exit_code(void **state)
+TEST(help_documents_every_exit_code)
 {
     struct byte_buffer help = {0};
-    (void)state;
     usage_append(&help);
     for (int code = 0; code <= 5; code++) {
         char line[24];
@@ -331,26 +311,4 @@ static void help_documents_every_exit_code(void **state)
         assert_non_null(strstr(text_c_string(&help), line));
     }
     byte_buffer_deinit(&help);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(there_are_defaults),
-        cmocka_unit_test(options_stand_before_the_command_only),
-        cmocka_unit_test(the_environment_names_nodes),
-        cmocka_unit_test(status_has_options_on_both_sides),
-        cmocka_unit_test(words_of_our_own_have_arguments_and_options),
-        cmocka_unit_test(wrong_use_is_explained),
-        cmocka_unit_test(a_database_has_a_number),
-        cmocka_unit_test(a_node_is_named_as_redis_cli_has_it),
-        cmocka_unit_test(a_socket_names_one_node),
-        cmocka_unit_test(what_lets_kvcli_in_is_taken_together),
-        cmocka_unit_test(the_environment_names_whom_to_believe),
-        cmocka_unit_test(scans_and_pipes_take_no_command),
-        cmocka_unit_test(times_are_read),
-        cmocka_unit_test(every_option_of_the_table_is_understood),
-        cmocka_unit_test(help_documents_every_exit_code),
-    };
-    return cmocka_run_group_tests_name("client/options", tests, NULL, NULL);
 }

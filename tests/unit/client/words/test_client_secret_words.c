@@ -1,15 +1,10 @@
 /* test_client_secret_words.c: lines with passwords stay out of the history. */
 #include "secret_words.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static bool is_secret(const char *text)
 {
@@ -20,7 +15,7 @@ static bool is_secret(const char *text)
     return secret;
 }
 
-static void lines_with_passwords_are_found(void **state)
+TEST(lines_with_passwords_are_found)
 {
     static const char *const lines[] = {
         "auth secret",
@@ -39,7 +34,6 @@ static void lines_with_passwords_are_found(void **state)
         "status -asecret",
         "add 4 h:1 -3a secret",
     };
-    (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         if (!is_secret(lines[i])) {
             fail_msg("'%s' would be kept", lines[i]);
@@ -47,7 +41,7 @@ static void lines_with_passwords_are_found(void **state)
     }
 }
 
-static void others_are_kept(void **state)
+TEST(others_are_kept)
 {
     static const char *const lines[] = {
         "",
@@ -61,7 +55,6 @@ static void others_are_kept(void **state)
         "backup auth --from h:1 --stale",
         "add 4 h:1 --no-wait",
     };
-    (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         if (is_secret(lines[i])) {
             fail_msg("'%s' would not be kept", lines[i]);
@@ -69,21 +62,10 @@ static void others_are_kept(void **state)
     }
 }
 
-static void a_line_that_cannot_be_cut_is_looked_at_as_a_whole(void **state)
+TEST(a_line_that_cannot_be_cut_is_looked_at_as_a_whole)
 {
-    (void)state;
     assert_true(secret_words_may_be_in("Auth \"secret"));
     assert_true(secret_words_may_be_in("acl SETUSER me \">secret"));
     assert_true(secret_words_may_be_in("config set requirepass 'secret"));
     assert_false(secret_words_may_be_in("set greeting \"hello"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(lines_with_passwords_are_found),
-        cmocka_unit_test(others_are_kept),
-        cmocka_unit_test(a_line_that_cannot_be_cut_is_looked_at_as_a_whole),
-    };
-    return cmocka_run_group_tests_name("client/secret_words", tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* test_client_suggestion.c: what is offered for a word that is no command. */
 #include "suggestion.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-static void a_near_command_is_found_and_a_far_one_is_not(void **state)
+TEST(a_near_command_is_found_and_a_far_one_is_not)
 {
     static char names[][8] = {"del", "expire", "get", "incr", "set"};
     struct command_entry entries[5];
@@ -21,7 +16,6 @@ static void a_near_command_is_found_and_a_far_one_is_not(void **state)
         {"stauts", "status"}, {"helo", "help"},  {"xyzzy", NULL},      {"a", NULL},
         {"remvoe", "remove"}, {"incrr", "incr"}, {"GET", NULL},
     };
-    (void)state;
     for (size_t i = 0; i < 5; i++) {
         entries[i] = (struct command_entry){.name = names[i]};
     }
@@ -36,32 +30,20 @@ static void a_near_command_is_found_and_a_far_one_is_not(void **state)
     }
 }
 
-static void subcommands_are_found_too(void **state)
+TEST(subcommands_are_found_too)
 {
     static char names[][8] = {"get", "set", "help"};
     struct command_entry subcommands[] = {{.name = names[0]}, {.name = names[1]}, {.name = names[2]}};
     const struct command_entry entry = {.name = names[0], .subcommands = subcommands, .subcommands_count = 3};
-    (void)state;
     assert_string_equal(suggestion_find_subcommand(&entry, "GTE", 3), "get");
     assert_string_equal(suggestion_find_subcommand(&entry, "hepl", 4), "help");
     assert_null(suggestion_find_subcommand(&entry, "stauts", 6)); /* status is no subcommand of it */
 }
 
-static void what_the_server_does_not_know_is_not_offered(void **state)
+TEST(what_the_server_does_not_know_is_not_offered)
 {
     struct command_list list = {0};
-    (void)state;
     command_list_add_unknown(&list, "gett", 4);
     assert_null(suggestion_find(&list, "gettt", 5));
     command_list_deinit(&list);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_near_command_is_found_and_a_far_one_is_not),
-        cmocka_unit_test(subcommands_are_found_too),
-        cmocka_unit_test(what_the_server_does_not_know_is_not_offered),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

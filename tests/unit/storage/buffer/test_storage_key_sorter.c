@@ -5,6 +5,7 @@
 #include "map_record.h"
 #include "storage_bytes.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -100,7 +101,7 @@ static size_t files_count(const char *directory)
     return count;
 }
 
-static void pairs_come_out_sorted_whatever_the_memory(void **state)
+TEST_IN_DIRECTORY(pairs_come_out_sorted_whatever_the_memory)
 {
     const size_t counts[] = {0, 1, 2, 100, 3000};
     const size_t memories[] = {0, 5000, 20000, 64 * 1024 * 1024};
@@ -142,7 +143,7 @@ static enum storage_status read_all(struct key_sorter *sorter, struct storage_er
     return status;
 }
 
-static void nothing_has_a_name_and_what_rots_is_noticed(void **state)
+TEST_IN_DIRECTORY(nothing_has_a_name_and_what_rots_is_noticed)
 {
     enum { COUNT = 200 };
     struct pair *pairs = make_pairs(COUNT, 9, 0);
@@ -168,7 +169,7 @@ static void nothing_has_a_name_and_what_rots_is_noticed(void **state)
     free(pairs);
 }
 
-static void a_file_that_cannot_be_read_is_noticed(void **state)
+TEST_IN_DIRECTORY(a_file_that_cannot_be_read_is_noticed)
 {
     /* While it is merged: cut short, or not to be read at all. */
     enum { COUNT = 20000 };
@@ -197,7 +198,7 @@ static void a_file_that_cannot_be_read_is_noticed(void **state)
     free(pairs);
 }
 
-static void a_file_that_cannot_be_made_is_reported(void **state)
+TEST_IN_DIRECTORY(a_file_that_cannot_be_made_is_reported)
 {
     char *missing = temp_directory_join(*state, "missing");
     struct pair *pairs = make_pairs(400, 9, 0);
@@ -213,15 +214,4 @@ static void a_file_that_cannot_be_made_is_reported(void **state)
     key_sorter_destroy(sorter);
     free(pairs);
     free(missing);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(pairs_come_out_sorted_whatever_the_memory),
-        testing_in_directory(nothing_has_a_name_and_what_rots_is_noticed),
-        testing_in_directory(a_file_that_cannot_be_read_is_noticed),
-        testing_in_directory(a_file_that_cannot_be_made_is_reported),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

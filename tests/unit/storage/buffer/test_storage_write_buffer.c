@@ -2,6 +2,7 @@
 #include "map_record.h"
 #include "storage_hash.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 #include "write_buffer.h"
 
 static struct map_value make_value(const void *bytes, size_t size, uint64_t expiry_ms)
@@ -21,9 +22,8 @@ static struct write_buffer_entry *find(struct write_buffer *buffer, uint64_t has
     return write_buffer_find(buffer, hash, (const uint8_t *)key, strlen(key));
 }
 
-static void slots_stay_in_order_while_the_table_grows(void **state)
+TEST(slots_stay_in_order_while_the_table_grows)
 {
-    (void)state;
     struct write_buffer *buffer = write_buffer_create(false, 4096);
     uint64_t random = 1;
     uint64_t hashes[3000];
@@ -77,10 +77,9 @@ static size_t count_segments_that_grew(const struct write_buffer *buffer, size_t
 }
 
 /* The loop is not to stand still while all of a large table is laid out anew. */
-static void a_table_grows_bit_by_bit(void **state)
+TEST(a_table_grows_bit_by_bit)
 {
     enum { KEYS = 200000, WINDOW = KEYS / 100 };
-    (void)state;
     struct write_buffer *buffer = write_buffer_create(false, 4096);
     size_t slots_counts[SLOT_SEGMENTS] = {0}, grown = 0, grown_of_window = 0;
     uint64_t random = 7;
@@ -104,9 +103,8 @@ static void a_table_grows_bit_by_bit(void **state)
     write_buffer_destroy(buffer);
 }
 
-static void keys_of_one_hash_are_kept_apart(void **state)
+TEST(keys_of_one_hash_are_kept_apart)
 {
-    (void)state;
     struct write_buffer *buffer = write_buffer_create(false, 4096);
     char key[32];
     for (int i = 0; i < 200; i++) {
@@ -122,9 +120,8 @@ static void keys_of_one_hash_are_kept_apart(void **state)
     write_buffer_destroy(buffer);
 }
 
-static void sorting_gives_all_entries_by_key(void **state)
+TEST(sorting_gives_all_entries_by_key)
 {
-    (void)state;
     struct write_buffer *buffer = write_buffer_create(false, 4096);
     assert_null(write_buffer_sort(buffer));
     put(buffer, 3, "b", "", 0);
@@ -154,9 +151,8 @@ static size_t make_odd_key(uint64_t *random, uint8_t *key)
     return size;
 }
 
-static void keys_of_all_kinds_are_sorted(void **state)
+TEST(keys_of_all_kinds_are_sorted)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 50; seed++) {
         struct write_buffer *buffer = write_buffer_create(false, 4096);
         uint64_t random = seed;
@@ -175,9 +171,8 @@ static void keys_of_all_kinds_are_sorted(void **state)
     }
 }
 
-static void tombstones_stay_and_may_come_to_life(void **state)
+TEST(tombstones_stay_and_may_come_to_life)
 {
-    (void)state;
     struct write_buffer *buffer = write_buffer_create(false, 4096);
     put(buffer, 5, "k", "value", 10);
     write_buffer_delete(buffer, 5, (const uint8_t *)"k", 1);
@@ -190,9 +185,8 @@ static void tombstones_stay_and_may_come_to_life(void **state)
     write_buffer_destroy(buffer);
 }
 
-static void overwriting_in_place_costs_no_memory(void **state)
+TEST(overwriting_in_place_costs_no_memory)
 {
-    (void)state;
     struct write_buffer *buffer = write_buffer_create(false, 4096);
     put(buffer, 5, "k", "0123456789", 0);
     size_t bytes = write_buffer_bytes(buffer);
@@ -203,9 +197,8 @@ static void overwriting_in_place_costs_no_memory(void **state)
     write_buffer_destroy(buffer);
 }
 
-static void large_values_give_their_memory_back(void **state)
+TEST(large_values_give_their_memory_back)
 {
-    (void)state;
     struct write_buffer *buffer = write_buffer_create(false, 4096);
     uint8_t *bytes = calloc(1, MAP_VALUE_BYTES_MAX);
     for (size_t i = 0; i < 50; i++) {
@@ -223,10 +216,9 @@ static void large_values_give_their_memory_back(void **state)
     write_buffer_destroy(buffer);
 }
 
-static void growing_by_little_does_not_copy_each_time(void **state)
+TEST(growing_by_little_does_not_copy_each_time)
 {
     /* APPEND of one byte, over and over. */
-    (void)state;
     struct write_buffer *buffer = write_buffer_create(false, 4096);
     uint8_t bytes[20000] = {0};
     for (size_t size = 1; size < sizeof bytes; size++) {
@@ -237,9 +229,8 @@ static void growing_by_little_does_not_copy_each_time(void **state)
     write_buffer_destroy(buffer);
 }
 
-static void expiries_come_in_the_order_of_time_and_key(void **state)
+TEST(expiries_come_in_the_order_of_time_and_key)
 {
-    (void)state;
     struct write_buffer *buffer = write_buffer_create(false, 4096);
     uint64_t random = 9;
     char key[32];
@@ -298,10 +289,9 @@ static void check_first_expiry(const struct write_buffer *buffer, const uint64_t
     }
 }
 
-static void expiries_may_change_in_every_way(void **state)
+TEST(expiries_may_change_in_every_way)
 {
     enum { KEYS = 100 };
-    (void)state;
     struct write_buffer *buffer = write_buffer_create(false, 4096);
     uint64_t expiries[KEYS] = {0}, random = 3;
     for (uint64_t step = 0; step < 20000; step++) {
@@ -352,9 +342,8 @@ static void expiries_may_change_in_every_way(void **state)
     write_buffer_destroy(buffer);
 }
 
-static void a_table_is_destroyed_bit_by_bit(void **state)
+TEST(a_table_is_destroyed_bit_by_bit)
 {
-    (void)state;
     static char text[100001]; /* large values: allocations of their own */
     char key[32];
     struct write_buffer *buffer = write_buffer_create(false, 4096);
@@ -375,10 +364,9 @@ static void a_table_is_destroyed_bit_by_bit(void **state)
 }
 
 /* Each is an allocation of its own then: a million at once kept the loop for 200 ms. */
-static void values_that_have_outgrown_their_place_are_given_back_bit_by_bit(void **state)
+TEST(values_that_have_outgrown_their_place_are_given_back_bit_by_bit)
 {
     enum { KEYS = 50000, STEP_BYTES = 4 * 1024 * 1024, VALUES_PER_STEP_MAX = 5000 };
-    (void)state;
     struct write_buffer *buffer = write_buffer_create(false, 4096);
     for (int longer = 0; longer < 2; longer++) {
         for (uint64_t i = 0; i < KEYS; i++) {
@@ -431,9 +419,8 @@ static struct map_value choose_value(const struct write_buffer_entry *source, ui
     return make_value(bytes, sizes[testing_random_below(random, 17)], 0);
 }
 
-static void values_of_all_sizes_take_each_others_place(void **state)
+TEST(values_of_all_sizes_take_each_others_place)
 {
-    (void)state;
     uint64_t random = 11;
     uint8_t key[MAP_SHORT_KEY_BYTES_MAX];
     struct model_value model[MODEL_KEYS] = {{0}};
@@ -471,25 +458,4 @@ static void values_of_all_sizes_take_each_others_place(void **state)
         free(model[i].bytes);
     }
     write_buffer_destroy(buffer);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(slots_stay_in_order_while_the_table_grows),
-        cmocka_unit_test(a_table_grows_bit_by_bit),
-        cmocka_unit_test(keys_of_one_hash_are_kept_apart),
-        cmocka_unit_test(sorting_gives_all_entries_by_key),
-        cmocka_unit_test(keys_of_all_kinds_are_sorted),
-        cmocka_unit_test(tombstones_stay_and_may_come_to_life),
-        cmocka_unit_test(overwriting_in_place_costs_no_memory),
-        cmocka_unit_test(large_values_give_their_memory_back),
-        cmocka_unit_test(growing_by_little_does_not_copy_each_time),
-        cmocka_unit_test(expiries_come_in_the_order_of_time_and_key),
-        cmocka_unit_test(expiries_may_change_in_every_way),
-        cmocka_unit_test(a_table_is_destroyed_bit_by_bit),
-        cmocka_unit_test(values_that_have_outgrown_their_place_are_given_back_bit_by_bit),
-        cmocka_unit_test(values_of_all_sizes_take_each_others_place),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include "map_view.h"
 #include "storage_nodes.h"
 #include "storage_syscalls.h"
+#include "unit_test.h"
 
 #include <sys/statvfs.h>
 
@@ -141,7 +142,7 @@ static void compact_under_load(struct twins *twins, uint64_t step_bytes)
     map_checkpoint_finish(twins->map, frozen);
 }
 
-static void a_map_that_is_compacted_while_it_changes_stays_equal_to_its_twin(void **state)
+TEST_IN_DIRECTORY(a_map_that_is_compacted_while_it_changes_stays_equal_to_its_twin)
 {
     const char *seed = getenv("KVD_TEST_SEED");
     char *path = temp_directory_join(*state, "map-1"), *other = temp_directory_join(*state, "twin");
@@ -168,7 +169,7 @@ static void a_map_that_is_compacted_while_it_changes_stays_equal_to_its_twin(voi
 }
 
 /* Each step takes one record. Then that one, its neighbours, or all of its expiry go or come. */
-static void the_record_at_the_front_may_go(void **state)
+TEST_IN_DIRECTORY(the_record_at_the_front_may_go)
 {
     enum { KEYS = 12 };
     char *path = temp_directory_join(*state, "map-1");
@@ -206,7 +207,7 @@ static uint64_t size_of_file(const char *node)
     return (uint64_t)information.st_size;
 }
 
-static void pages_are_filled_and_dead_trees_are_left_out(void **state)
+TEST_IN_DIRECTORY(pages_are_filled_and_dead_trees_are_left_out)
 {
     enum { KEYS = 40000 };
     struct node_stores stores;
@@ -239,7 +240,7 @@ static void pages_are_filled_and_dead_trees_are_left_out(void **state)
     node_close(&stores);
 }
 
-static void a_view_keeps_the_map_from_switching(void **state)
+TEST_IN_DIRECTORY(a_view_keeps_the_map_from_switching)
 {
     struct node_stores stores;
     node_prepare(*state);
@@ -256,7 +257,7 @@ static void a_view_keeps_the_map_from_switching(void **state)
     node_close(&stores);
 }
 
-static void the_copy_goes_when_it_is_given_up_or_at_the_next_start(void **state)
+TEST_IN_DIRECTORY(the_copy_goes_when_it_is_given_up_or_at_the_next_start)
 {
     struct node_stores stores;
     node_prepare(*state);
@@ -275,7 +276,7 @@ static void the_copy_goes_when_it_is_given_up_or_at_the_next_start(void **state)
 
 /* ---- failures ---- */
 
-static void no_copy_begins_that_would_take_the_room_of_the_node(void **state)
+TEST_IN_DIRECTORY(no_copy_begins_that_would_take_the_room_of_the_node)
 {
     struct statvfs disk;
     struct map *map = NULL;
@@ -297,7 +298,7 @@ static void no_copy_begins_that_would_take_the_room_of_the_node(void **state)
     free(path);
 }
 
-static void a_file_that_was_deleted_is_not_replaced(void **state)
+TEST_IN_DIRECTORY(a_file_that_was_deleted_is_not_replaced)
 {
     static const char *const names[] = {"map-1.new/data.mdb", "map-1/data.mdb"};
     struct node_stores stores;
@@ -352,7 +353,7 @@ static enum outcome try_compaction(struct map *map, uint64_t *written)
     return outcome;
 }
 
-static void each_system_call_fails_once(void **state)
+TEST_IN_DIRECTORY(each_system_call_fails_once)
 {
     int counts[OUTCOMES] = {0};
     bool has_failed = true;
@@ -381,18 +382,7 @@ static void each_system_call_fails_once(void **state)
     assert_true(counts[COMPACTED] > 0 && counts[GIVEN_UP] > 10 && counts[STOPPED] > 3);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_map_that_is_compacted_while_it_changes_stays_equal_to_its_twin),
-        testing_in_directory(the_record_at_the_front_may_go),
-        testing_in_directory(pages_are_filled_and_dead_trees_are_left_out),
-        testing_in_directory(a_view_keeps_the_map_from_switching),
-        testing_in_directory(the_copy_goes_when_it_is_given_up_or_at_the_next_start),
-        testing_in_directory(no_copy_begins_that_would_take_the_room_of_the_node),
-        testing_in_directory(a_file_that_was_deleted_is_not_replaced),
-        testing_in_directory(each_system_call_fails_once),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "archive_log.h"
 #include "backup_choice.h"
 #include "backup_testing.h"
+#include "unit_test.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -36,7 +37,7 @@ static enum storage_status try_read(const struct archive_log_name *name, const u
     return status;
 }
 
-static void test_a_file_has_these_bytes_and_gives_its_entries_back(void **state)
+TEST_IN_DIRECTORY(test_a_file_has_these_bytes_and_gives_its_entries_back)
 {
     const struct archive_entry entries[] = {{.index = 7, .term = 2, .type = 1},
                                             {.index = 8,
@@ -73,7 +74,7 @@ static void test_a_file_has_these_bytes_and_gives_its_entries_back(void **state)
 }
 
 /* Whole megabytes bypass the page cache, and the rest does not. */
-static void test_large_and_small_files_follow_each_other(void **state)
+TEST_IN_DIRECTORY(test_large_and_small_files_follow_each_other)
 {
     static const uint64_t counts[] = {700, 600, 1, 300};
     static uint8_t value[5001];
@@ -108,7 +109,7 @@ static void test_large_and_small_files_follow_each_other(void **state)
     archive_directory_deinit(&files);
 }
 
-static void test_any_change_of_bytes_length_or_name_is_noticed(void **state)
+TEST_IN_DIRECTORY(test_any_change_of_bytes_length_or_name_is_noticed)
 {
     struct archive_log_name name = {archive_log_path(*state, 7, 8), 7, 8};
     uint8_t bytes[sizeof FORM_1 + 1] = {0};
@@ -126,13 +127,12 @@ static void test_any_change_of_bytes_length_or_name_is_noticed(void **state)
     free(name.path);
 }
 
-static void test_the_log_is_followed_up_to_a_gap(void **state)
+TEST(test_the_log_is_followed_up_to_a_gap)
 {
     struct archive_log_name logs[] = {{NULL, 3, 4}, {NULL, 5, 9}, {NULL, 8, 12}, {NULL, 14, 20}};
     const struct archive_directory files = {.logs = logs, .logs_count = 4};
     static const unsigned cases[][4] = {
         {1, 1, 0, 0}, {2, 12, 0, 3}, {6, 12, 1, 3}, {12, 12, 3, 3}, {13, 20, 3, 4}};
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         uint32_t begin, end;
         assert_int_equal(archive_directory_follow(&files, cases[i][0], &begin, &end), cases[i][1]);
@@ -141,7 +141,7 @@ static void test_the_log_is_followed_up_to_a_gap(void **state)
     }
 }
 
-static void test_a_log_file_that_is_missing_or_of_another_cluster_is_refused(void **state)
+TEST_IN_DIRECTORY(test_a_log_file_that_is_missing_or_of_another_cluster_is_refused)
 {
     const struct archive_log_name name = {archive_log_path(*state, 7, 8), 7, 8};
     struct archive_log log = {0};
@@ -176,7 +176,7 @@ static void touch(const char *path)
     write_bytes(path, FORM_1, 0);
 }
 
-static void test_backups_are_listed_by_position_and_a_damaged_one_is_named(void **state)
+TEST_IN_DIRECTORY(test_backups_are_listed_by_position_and_a_damaged_one_is_named)
 {
     struct archive_directory files;
     struct storage_error error = {{0}};
@@ -199,7 +199,7 @@ static void test_backups_are_listed_by_position_and_a_damaged_one_is_named(void 
     free(first);
 }
 
-static void test_loose_backups_are_listed_by_position_and_two_clusters_are_noticed(void **state)
+TEST_IN_DIRECTORY(test_loose_backups_are_listed_by_position_and_two_clusters_are_noticed)
 {
     struct archive_directory files;
     struct storage_error error = {{0}};
@@ -215,7 +215,7 @@ static void test_loose_backups_are_listed_by_position_and_two_clusters_are_notic
     archive_directory_deinit(&files);
 }
 
-static void test_the_check_of_a_backup_finds_a_missing_end_and_can_be_cancelled(void **state)
+TEST_IN_DIRECTORY(test_the_check_of_a_backup_finds_a_missing_end_and_can_be_cancelled)
 {
     struct storage_error error = {{0}};
     struct stat information;
@@ -243,7 +243,7 @@ static enum storage_status verify_from_pipe(const uint8_t *bytes, size_t size, s
     return backup_file_verify("-", NULL, NULL, &summary, error);
 }
 
-static void test_standard_input_must_hold_exactly_one_backup(void **state)
+TEST_IN_DIRECTORY(test_standard_input_must_hold_exactly_one_backup)
 {
     struct storage_error error = {{0}};
     uint8_t bytes[4096] = {0}; /* any pipe takes so much */
@@ -267,11 +267,10 @@ static struct archive_backup backup_at(uint64_t index, uint64_t ms)
                                    .summary = {.head.created_ms = ms, .applied_index = index}};
 }
 
-static void test_a_backup_is_too_old_only_if_both_clocks_say_so(void **state)
+TEST(test_a_backup_is_too_old_only_if_both_clocks_say_so)
 {
     struct archive_backup backups[] = {backup_at(1, 100), backup_at(2, 200), backup_at(3, 300)};
     const struct archive_directory files = {.backups = backups, .backups_count = 3};
-    (void)state;
     assert_int_equal(archive_directory_count_too_old(&files, 100), 1);
     assert_int_equal(archive_directory_count_too_old(&files, 101), 0); /* moment 199 needs the first */
     backups[2].asked_ms = 400;
@@ -282,12 +281,11 @@ static void test_a_backup_is_too_old_only_if_both_clocks_say_so(void **state)
     assert_int_equal(archive_directory_count_too_old(&files, 101), 0);
 }
 
-static void test_one_leap_of_both_clocks_makes_no_backup_too_old(void **state)
+TEST(test_one_leap_of_both_clocks_makes_no_backup_too_old)
 {
     struct archive_backup backups[] = {backup_at(1, 100), backup_at(2, 200), backup_at(3, 9000),
                                        backup_at(4, 9100)};
     struct archive_directory files = {.backups = backups, .backups_count = 3};
-    (void)state;
     assert_int_equal(archive_directory_count_too_old(&files, 500), 0);
     files.backups_count = 4;
     assert_int_equal(archive_directory_count_too_old(&files, 500), 1);
@@ -295,11 +293,10 @@ static void test_one_leap_of_both_clocks_makes_no_backup_too_old(void **state)
     assert_int_equal(archive_directory_count_too_old(&files, 500), 0);
 }
 
-static void test_a_backup_is_later_than_a_moment_only_if_both_clocks_say_so(void **state)
+TEST(test_a_backup_is_later_than_a_moment_only_if_both_clocks_say_so)
 {
     struct archive_backup backups[] = {backup_at(1, 100), backup_at(2, 200), backup_at(3, 300)};
     const struct archive_directory files = {.backups = backups, .backups_count = 3};
-    (void)state;
     assert_int_equal(backup_choice_find_later(&files, backups, 199), 2);
     assert_int_equal(backup_choice_find_later(&files, backups, 200), 3);
     backups[1].summary.log_time_ms = 150;
@@ -308,7 +305,7 @@ static void test_a_backup_is_later_than_a_moment_only_if_both_clocks_say_so(void
     assert_int_equal(backup_choice_find_later(&files, backups, 199), UINT64_MAX);
 }
 
-static void test_archives_that_are_set_aside_in_one_second_stay_apart(void **state)
+TEST_IN_DIRECTORY(test_archives_that_are_set_aside_in_one_second_stay_apart)
 {
     struct archive_directory files;
     struct storage_error error = {{0}};
@@ -331,7 +328,7 @@ static void test_archives_that_are_set_aside_in_one_second_stay_apart(void **sta
     archive_directory_deinit(&files);
 }
 
-static void test_what_a_killed_writer_has_left_is_refused_until_it_is_cleaned(void **state)
+TEST_IN_DIRECTORY(test_what_a_killed_writer_has_left_is_refused_until_it_is_cleaned)
 {
     struct archive_directory files;
     struct storage_error error = {{0}};
@@ -349,25 +346,4 @@ static void test_what_a_killed_writer_has_left_is_refused_until_it_is_cleaned(vo
     assert_int_equal(access("notes.part", F_OK), 0);
     assert_int_equal(archive_directory_list(&files, ".", NULL, &error), STORAGE_OK);
     archive_directory_deinit(&files);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(test_a_file_has_these_bytes_and_gives_its_entries_back),
-        testing_in_directory(test_any_change_of_bytes_length_or_name_is_noticed),
-        testing_in_directory(test_large_and_small_files_follow_each_other),
-        cmocka_unit_test(test_the_log_is_followed_up_to_a_gap),
-        testing_in_directory(test_backups_are_listed_by_position_and_a_damaged_one_is_named),
-        testing_in_directory(test_loose_backups_are_listed_by_position_and_two_clusters_are_noticed),
-        testing_in_directory(test_the_check_of_a_backup_finds_a_missing_end_and_can_be_cancelled),
-        cmocka_unit_test(test_a_backup_is_too_old_only_if_both_clocks_say_so),
-        cmocka_unit_test(test_one_leap_of_both_clocks_makes_no_backup_too_old),
-        cmocka_unit_test(test_a_backup_is_later_than_a_moment_only_if_both_clocks_say_so),
-        testing_in_directory(test_archives_that_are_set_aside_in_one_second_stay_apart),
-        testing_in_directory(test_what_a_killed_writer_has_left_is_refused_until_it_is_cleaned),
-        testing_in_directory(test_a_log_file_that_is_missing_or_of_another_cluster_is_refused),
-        testing_in_directory(test_standard_input_must_hold_exactly_one_backup),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

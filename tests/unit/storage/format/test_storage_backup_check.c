@@ -3,6 +3,7 @@
 #include "backup_check.h"
 #include "backup_source.h"
 #include "storage_snapshots.h"
+#include "unit_test.h"
 
 #include <string.h>
 
@@ -74,7 +75,7 @@ static enum storage_status take(const struct pieces *pieces, size_t count, size_
     return status;
 }
 
-static void a_whole_backup_is_complete_with_its_last_piece(void **state)
+TEST_IN_DIRECTORY(a_whole_backup_is_complete_with_its_last_piece)
 {
     struct storage_error error = {{0}};
     struct pieces pieces;
@@ -102,7 +103,7 @@ static void a_whole_backup_is_complete_with_its_last_piece(void **state)
     free_pieces(&pieces);
 }
 
-static void a_piece_that_is_missing_or_of_another_size_is_refused(void **state)
+TEST_IN_DIRECTORY(a_piece_that_is_missing_or_of_another_size_is_refused)
 {
     struct storage_error error = {{0}};
     struct pieces pieces;
@@ -131,7 +132,7 @@ static void a_piece_that_is_missing_or_of_another_size_is_refused(void **state)
     free_pieces(&pieces);
 }
 
-static void a_flipped_bit_is_refused(void **state)
+TEST_IN_DIRECTORY(a_flipped_bit_is_refused)
 {
     struct storage_error error = {{0}};
     struct pieces pieces;
@@ -149,14 +150,4 @@ static void a_flipped_bit_is_refused(void **state)
     assert_true(complete);
     backup_check_destroy(NULL);
     free_pieces(&pieces);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_whole_backup_is_complete_with_its_last_piece),
-        testing_in_directory(a_piece_that_is_missing_or_of_another_size_is_refused),
-        testing_in_directory(a_flipped_bit_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

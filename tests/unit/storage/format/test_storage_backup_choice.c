@@ -2,6 +2,7 @@
 #include "backup_choice.h"
 #include "backup_ranks.h"
 #include "backup_testing.h"
+#include "unit_test.h"
 
 #include <time.h>
 
@@ -42,10 +43,9 @@ static void arrive(struct backup_ranks *ranks, uint64_t cluster, uint64_t entry,
     archive_directory_add_backup(&ranks->files, &backup);
 }
 
-static void test_a_date_that_contradicts_the_order_decides_nothing(void **state)
+TEST(test_a_date_that_contradicts_the_order_decides_nothing)
 {
     struct archive_directory files = {0};
-    (void)state;
     add(&files, 7, 10, 100);
     add(&files, 7, 20, 450); /* its clock was ahead, or that of the next was behind */
     add(&files, 7, 30, 300);
@@ -61,10 +61,9 @@ static void test_a_date_that_contradicts_the_order_decides_nothing(void **state)
     archive_directory_deinit(&files);
 }
 
-static void test_a_date_in_the_future_is_wrong_and_casts_no_doubt_on_others(void **state)
+TEST(test_a_date_in_the_future_is_wrong_and_casts_no_doubt_on_others)
 {
     struct archive_directory files = {0};
-    (void)state;
     add(&files, 7, 10, (uint64_t)time(NULL) + 3600);
     assert_int_equal(choose(&files, 250), REFUSED);
     add(&files, 7, 20, 300);
@@ -76,13 +75,12 @@ static void test_a_date_in_the_future_is_wrong_and_casts_no_doubt_on_others(void
 }
 
 /* A download has only the chosen backup, and a restore refuses one that was made after its moment. */
-static void test_an_idle_archive_begins_with_a_backup_that_was_made_before_the_moment(void **state)
+TEST(test_an_idle_archive_begins_with_a_backup_that_was_made_before_the_moment)
 {
     struct archive_directory files = {0};
     struct archive_backup late = backup_of(7, 10, 100);
     const struct archive_backup *chosen = NULL;
     struct storage_error error;
-    (void)state;
     late.asked_ms = 200000;
     late.summary.head.created_ms = 200300;
     add(&files, 7, 10, 100);
@@ -92,10 +90,9 @@ static void test_an_idle_archive_begins_with_a_backup_that_was_made_before_the_m
     archive_directory_deinit(&files);
 }
 
-static void test_the_later_upload_wins_between_clusters_but_not_within_one(void **state)
+TEST(test_the_later_upload_wins_between_clusters_but_not_within_one)
 {
     struct backup_ranks ranks = {0};
-    (void)state;
     arrive(&ranks, 7, 50, 100);
     backup_ranks_note_upload(&ranks, NULL);
     arrive(&ranks, 8, 20, 200);
@@ -112,9 +109,8 @@ static void test_the_later_upload_wins_between_clusters_but_not_within_one(void 
     backup_ranks_deinit(&ranks);
 }
 
-static void test_only_a_cluster_that_is_behind_its_backup_counts_as_put_back(void **state)
+TEST(test_only_a_cluster_that_is_behind_its_backup_counts_as_put_back)
 {
-    (void)state;
     for (uint64_t reached = 49; reached <= 50; reached++) {
         struct backup_ranks ranks = {0};
         arrive(&ranks, 7, 50, 100);
@@ -125,16 +121,4 @@ static void test_only_a_cluster_that_is_behind_its_backup_counts_as_put_back(voi
         assert_int_equal(choose(&ranks.files, LATEST), reached < 50 ? 20 : 50);
         backup_ranks_deinit(&ranks);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_date_that_contradicts_the_order_decides_nothing),
-        cmocka_unit_test(test_a_date_in_the_future_is_wrong_and_casts_no_doubt_on_others),
-        cmocka_unit_test(test_an_idle_archive_begins_with_a_backup_that_was_made_before_the_moment),
-        cmocka_unit_test(test_the_later_upload_wins_between_clusters_but_not_within_one),
-        cmocka_unit_test(test_only_a_cluster_that_is_behind_its_backup_counts_as_put_back),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

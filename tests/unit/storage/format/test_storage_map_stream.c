@@ -5,6 +5,7 @@
 #include "storage_bytes.h"
 #include "storage_hash.h"
 #include "storage_snapshots.h"
+#include "unit_test.h"
 
 #include <sys/stat.h>
 
@@ -56,7 +57,7 @@ static void assert_refused(const struct testing_chunks *chunks)
 
 /* ---- accidents ---- */
 
-static void every_flipped_bit_is_refused(void **state)
+TEST_IN_DIRECTORY(every_flipped_bit_is_refused)
 {
     struct testing_chunks *chunks = make_chunks(*state, "map", 9, 120);
     struct storage_error error = {{0}};
@@ -72,7 +73,7 @@ static void every_flipped_bit_is_refused(void **state)
     testing_chunks_free(chunks);
 }
 
-static void a_chunk_that_is_cut_or_longer_is_refused(void **state)
+TEST_IN_DIRECTORY(a_chunk_that_is_cut_or_longer_is_refused)
 {
     struct testing_chunks *chunks = make_chunks(*state, "map", 9, 120);
     struct storage_error error = {{0}};
@@ -111,7 +112,7 @@ static struct testing_chunks *rearranged(const struct testing_chunks *chunks, co
     return other;
 }
 
-static void missing_repeated_and_moved_chunks_are_refused(void **state)
+TEST_IN_DIRECTORY(missing_repeated_and_moved_chunks_are_refused)
 {
     struct testing_chunks *chunks = make_chunks(*state, "map", 9, 120);
     const size_t count = chunks->count;
@@ -149,7 +150,7 @@ static void missing_repeated_and_moved_chunks_are_refused(void **state)
     testing_chunks_free(chunks);
 }
 
-static void chunks_of_another_stream_are_refused(void **state)
+TEST_IN_DIRECTORY(chunks_of_another_stream_are_refused)
 {
     struct testing_chunks *ours = make_chunks(*state, "map-a", 9, 120);
     struct testing_chunks *others = make_chunks(*state, "map-b", 9, 120);
@@ -168,7 +169,7 @@ static void chunks_of_another_stream_are_refused(void **state)
     testing_chunks_free(others);
 }
 
-static void a_loader_refuses_a_damaged_stream_and_leaves_nothing(void **state)
+TEST_IN_DIRECTORY(a_loader_refuses_a_damaged_stream_and_leaves_nothing)
 {
     struct testing_chunks *chunks = make_chunks(*state, "map", 9, 120);
     char *path = temp_directory_join(*state, "map-2");
@@ -274,9 +275,8 @@ static uint64_t digest_of_two(void)
     return digest;
 }
 
-static void what_is_not_forged_passes(void **state)
+TEST(what_is_not_forged_passes)
 {
-    (void)state;
     struct forger *forger = forger_create();
     forge_meta(forger, 2, digest_of_two());
     forge_record(forger, "a", 1, "1");
@@ -303,10 +303,9 @@ static void forge_scripts(struct forger *forger, size_t begin, size_t end)
     forge_row(forger, MAP_ROW_SCRIPTS, begin, end);
 }
 
-static void scripts_are_whole_and_come_before_the_keys(void **state)
+TEST(scripts_are_whole_and_come_before_the_keys)
 {
     enum { WHOLE = MAP_ROW_HEAD_BYTES + 4 };
-    (void)state;
     struct forger *forger = forger_create();
     forge_meta(forger, 0, 0);
     forge_scripts(forger, 0, 5);
@@ -341,9 +340,8 @@ static void scripts_are_whole_and_come_before_the_keys(void **state)
     assert_forgery(forger, STORAGE_CORRUPT, "does not belong there");
 }
 
-static void keys_that_do_not_ascend_are_refused(void **state)
+TEST(keys_that_do_not_ascend_are_refused)
 {
-    (void)state;
     static const char *const seconds[] = {"b", "a", "a\x01", ""}; /* all after "b" */
     for (size_t i = 0; i < 4; i++) {
         struct forger *forger = forger_create();
@@ -363,9 +361,8 @@ static void keys_that_do_not_ascend_are_refused(void **state)
     }
 }
 
-static void impossible_sizes_are_refused_before_they_are_used(void **state)
+TEST(impossible_sizes_are_refused_before_they_are_used)
 {
-    (void)state;
     static const struct {
         uint16_t key_size;
         uint32_t record_size;
@@ -395,9 +392,8 @@ static void impossible_sizes_are_refused_before_they_are_used(void **state)
     }
 }
 
-static void a_value_with_a_wrong_hash_is_refused(void **state)
+TEST(a_value_with_a_wrong_hash_is_refused)
 {
-    (void)state;
     struct forger *forger = forger_create();
     forge_meta(forger, 1, 0);
     forge_record(forger, "a", 1, "1");
@@ -406,9 +402,8 @@ static void a_value_with_a_wrong_hash_is_refused(void **state)
     assert_forgery(forger, STORAGE_CORRUPT, "damaged value");
 }
 
-static void a_value_of_an_unknown_form_is_refused(void **state)
+TEST(a_value_of_an_unknown_form_is_refused)
 {
-    (void)state;
     struct forger *forger = forger_create();
     forge_meta(forger, 1, 0);
     forge_record(forger, "a", 1, "1");
@@ -417,9 +412,8 @@ static void a_value_of_an_unknown_form_is_refused(void **state)
     assert_forgery(forger, STORAGE_INCOMPATIBLE, "form");
 }
 
-static void more_or_fewer_keys_than_meta_says_are_refused(void **state)
+TEST(more_or_fewer_keys_than_meta_says_are_refused)
 {
-    (void)state;
     struct forger *more = forger_create();
     const uint64_t digest_of_one = forge_record(more, "a", 1, "1");
     more->size = 0;
@@ -440,9 +434,8 @@ static void more_or_fewer_keys_than_meta_says_are_refused(void **state)
     }
 }
 
-static void an_end_in_the_middle_of_a_record_is_refused(void **state)
+TEST(an_end_in_the_middle_of_a_record_is_refused)
 {
-    (void)state;
     for (size_t missing = 1; missing < 30; missing += 4) {
         struct forger *forger = forger_create();
         forge_meta(forger, 2, digest_of_two());
@@ -460,9 +453,8 @@ static void an_end_in_the_middle_of_a_record_is_refused(void **state)
     assert_forgery(forger, STORAGE_CORRUPT, "middle of a record");
 }
 
-static void chunks_where_they_do_not_belong_are_refused(void **state)
+TEST(chunks_where_they_do_not_belong_are_refused)
 {
-    (void)state;
     struct forger *forger = forger_create();
     forge_record(forger, "a", 1, "1");
     forge(forger, MAP_CHUNK_RECORDS); /* before meta */
@@ -493,9 +485,8 @@ static void chunks_where_they_do_not_belong_are_refused(void **state)
     }
 }
 
-static void a_meta_record_that_makes_no_sense_is_refused(void **state)
+TEST(a_meta_record_that_makes_no_sense_is_refused)
 {
-    (void)state;
     /* Too short for an envelope; a sound envelope with a short body, of another record, of a later form. */
     for (int i = 0; i < 4; i++) {
         struct forger *forger = forger_create();
@@ -509,9 +500,8 @@ static void a_meta_record_that_makes_no_sense_is_refused(void **state)
     }
 }
 
-static void later_forms_and_unknown_kinds_of_chunks_are_refused(void **state)
+TEST(later_forms_and_unknown_kinds_of_chunks_are_refused)
 {
-    (void)state;
     static const struct {
         size_t offset;
         uint8_t byte;
@@ -535,10 +525,9 @@ static void later_forms_and_unknown_kinds_of_chunks_are_refused(void **state)
     }
 }
 
-static void a_chunk_has_its_form(void **state)
+TEST(a_chunk_has_its_form)
 {
     /* What is written down here in bytes is in users' backups. */
-    (void)state;
     uint8_t chunk[MAP_CHUNK_HEAD_BYTES + 3] = {0};
     memcpy(chunk + MAP_CHUNK_HEAD_BYTES, "abc", 3);
     struct map_chunk_chain chain = {.number = 0x0102, .checksum = 77};
@@ -557,9 +546,8 @@ static void a_chunk_has_its_form(void **state)
     assert_int_equal(map_chunk_get_size(chunk), 0);
 }
 
-static void random_bodies_are_refused_or_well_formed(void **state)
+TEST(random_bodies_are_refused_or_well_formed)
 {
-    (void)state;
     uint64_t random = 11;
     for (int round = 0; round < 3000; round++) {
         struct forger *forger = forger_create();
@@ -583,29 +571,4 @@ static void random_bodies_are_refused_or_well_formed(void **state)
         testing_chunks_free(forger->chunks);
         free(forger);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(every_flipped_bit_is_refused),
-        testing_in_directory(a_chunk_that_is_cut_or_longer_is_refused),
-        testing_in_directory(missing_repeated_and_moved_chunks_are_refused),
-        testing_in_directory(chunks_of_another_stream_are_refused),
-        testing_in_directory(a_loader_refuses_a_damaged_stream_and_leaves_nothing),
-        cmocka_unit_test(what_is_not_forged_passes),
-        cmocka_unit_test(scripts_are_whole_and_come_before_the_keys),
-        cmocka_unit_test(keys_that_do_not_ascend_are_refused),
-        cmocka_unit_test(impossible_sizes_are_refused_before_they_are_used),
-        cmocka_unit_test(a_value_with_a_wrong_hash_is_refused),
-        cmocka_unit_test(a_value_of_an_unknown_form_is_refused),
-        cmocka_unit_test(more_or_fewer_keys_than_meta_says_are_refused),
-        cmocka_unit_test(an_end_in_the_middle_of_a_record_is_refused),
-        cmocka_unit_test(chunks_where_they_do_not_belong_are_refused),
-        cmocka_unit_test(a_meta_record_that_makes_no_sense_is_refused),
-        cmocka_unit_test(later_forms_and_unknown_kinds_of_chunks_are_refused),
-        cmocka_unit_test(a_chunk_has_its_form),
-        cmocka_unit_test(random_bodies_are_refused_or_well_formed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "lmdb_insides.h"
 #include "map_internal.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <malloc.h>
 #include <sys/stat.h>
@@ -24,7 +25,7 @@ static uint64_t file_bytes(MDB_env *environment)
     return (uint64_t)status.st_size;
 }
 
-static void pages_reach_the_file_before_the_commit_and_do_not_count_without_it(void **state)
+TEST_IN_DIRECTORY(pages_reach_the_file_before_the_commit_and_do_not_count_without_it)
 {
     static const uint8_t VALUE[VALUE_BYTES];
     struct dirty_pages dirty = {.bytes_max = DIRTY_BYTES_MAX};
@@ -51,7 +52,7 @@ static void pages_reach_the_file_before_the_commit_and_do_not_count_without_it(v
     mdb_env_close(environment);
 }
 
-static void checkpoints_write_the_same_and_leave_no_table_behind(void **state)
+TEST_IN_DIRECTORY(checkpoints_write_the_same_and_leave_no_table_behind)
 {
     static const uint8_t VALUE[9000];
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -86,7 +87,7 @@ static size_t allocated_bytes(void)
     return heap.uordblks + heap.hblkhd;
 }
 
-static void checkpoints_that_write_pages_early_leak_nothing(void **state)
+TEST_IN_DIRECTORY(checkpoints_that_write_pages_early_leak_nothing)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     size_t before = 0;
@@ -100,14 +101,4 @@ static void checkpoints_that_write_pages_early_leak_nothing(void **state)
     }
     assert_true(allocated_bytes() < before + (1 << 20));
     map_close(map);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(pages_reach_the_file_before_the_commit_and_do_not_count_without_it),
-        testing_in_directory(checkpoints_write_the_same_and_leave_no_table_behind),
-        testing_in_directory(checkpoints_that_write_pages_early_leak_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "log_store_internal.h"
 #include "map_internal.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -90,7 +91,7 @@ static struct map_checkpoint *fill_and_freeze(struct map *map, int keys)
     return checkpoint;
 }
 
-static void a_large_checkpoint_is_written_in_slices_with_pauses(void **state)
+TEST_IN_DIRECTORY(a_large_checkpoint_is_written_in_slices_with_pauses)
 {
     struct map *map = open_map(*state, true);
     struct map_checkpoint *checkpoint = fill_and_freeze(map, KEYS);
@@ -104,7 +105,7 @@ static void a_large_checkpoint_is_written_in_slices_with_pauses(void **state)
     map_close(map);
 }
 
-static void there_are_no_pauses_where_it_is_due(void **state)
+TEST_IN_DIRECTORY(there_are_no_pauses_where_it_is_due)
 {
     struct map *map = open_map(*state, true);
     struct map_checkpoint *checkpoint = fill_and_freeze(map, KEYS);
@@ -120,7 +121,7 @@ static void there_are_no_pauses_where_it_is_due(void **state)
 
 /* A checkpoint computes for a while before it has anything to write. What has become due until then is not
  * written all at once, and what becomes due later is a part of what the last one wrote. */
-static void it_keeps_pace_with_what_becomes_due(void **state)
+TEST_IN_DIRECTORY(it_keeps_pace_with_what_becomes_due)
 {
     struct map *map = open_map(*state, true);
     struct storage_error error = {{0}};
@@ -148,7 +149,7 @@ static void it_keeps_pace_with_what_becomes_due(void **state)
 }
 
 /* What the last one wrote says nothing of what is beyond that. */
-static void a_large_one_after_a_small_one_keeps_pace_too(void **state)
+TEST_IN_DIRECTORY(a_large_one_after_a_small_one_keeps_pace_too)
 {
     struct map *map = open_map(*state, true);
     struct map_checkpoint *checkpoint = fill_and_freeze(map, KEYS);
@@ -164,7 +165,7 @@ static void a_large_one_after_a_small_one_keeps_pace_too(void **state)
     map_close(map);
 }
 
-static void it_may_become_due_meanwhile(void **state)
+TEST_IN_DIRECTORY(it_may_become_due_meanwhile)
 {
     struct map *map = open_map(*state, true);
     struct map_checkpoint *checkpoint = fill_and_freeze(map, KEYS);
@@ -177,7 +178,7 @@ static void it_may_become_due_meanwhile(void **state)
     map_close(map);
 }
 
-static void small_checkpoints_and_other_maps_are_synced_at_once(void **state)
+TEST_IN_DIRECTORY(small_checkpoints_and_other_maps_are_synced_at_once)
 {
     struct map *map = open_map(*state, true);
     struct map_checkpoint *checkpoint = fill_and_freeze(map, 100);
@@ -195,7 +196,7 @@ static void small_checkpoints_and_other_maps_are_synced_at_once(void **state)
 }
 
 /* The kernel tells an error once: whoever is told must not go on (pitfall 17). */
-static void pitfall_17_an_error_of_a_slice_is_an_error_of_the_commit(void **state)
+TEST_IN_DIRECTORY(pitfall_17_an_error_of_a_slice_is_an_error_of_the_commit)
 {
     static const int errors[] = {EIO, ENOSPC, EDQUOT, ENODATA, ETIMEDOUT, ENOLINK, EINVAL};
     for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
@@ -212,7 +213,7 @@ static void pitfall_17_an_error_of_a_slice_is_an_error_of_the_commit(void **stat
     }
 }
 
-static void where_there_are_no_slices_the_sync_is_as_it_was(void **state)
+TEST_IN_DIRECTORY(where_there_are_no_slices_the_sync_is_as_it_was)
 {
     struct map *map = open_map(*state, true);
     struct map_checkpoint *checkpoint = fill_and_freeze(map, KEYS);
@@ -275,7 +276,7 @@ static void move_journal(void)
     assert_true(slices.count > 3);
 }
 
-static void a_move_of_the_journal_is_written_in_slices_with_pauses(void **state)
+TEST_IN_DIRECTORY(a_move_of_the_journal_is_written_in_slices_with_pauses)
 {
     open_full_log(*state);
     move_journal();
@@ -298,7 +299,7 @@ static void begin_to_append_large(void)
     }
 }
 
-static void a_move_has_no_pauses_while_somebody_waits_for_it(void **state)
+TEST_IN_DIRECTORY(a_move_has_no_pauses_while_somebody_waits_for_it)
 {
     open_full_log(*state);
     slices.on_first = begin_to_append_large;
@@ -309,21 +310,4 @@ static void a_move_has_no_pauses_while_somebody_waits_for_it(void **state)
     log_store_get_state(written.store, &now);
     assert_int_equal(now.last.index, written.last);
     log_store_close(written.store);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_large_checkpoint_is_written_in_slices_with_pauses),
-        testing_in_directory(there_are_no_pauses_where_it_is_due),
-        testing_in_directory(it_keeps_pace_with_what_becomes_due),
-        testing_in_directory(a_large_one_after_a_small_one_keeps_pace_too),
-        testing_in_directory(it_may_become_due_meanwhile),
-        testing_in_directory(small_checkpoints_and_other_maps_are_synced_at_once),
-        testing_in_directory(pitfall_17_an_error_of_a_slice_is_an_error_of_the_commit),
-        testing_in_directory(where_there_are_no_slices_the_sync_is_as_it_was),
-        testing_in_directory(a_move_of_the_journal_is_written_in_slices_with_pauses),
-        testing_in_directory(a_move_has_no_pauses_while_somebody_waits_for_it),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

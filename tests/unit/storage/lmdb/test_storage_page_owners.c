@@ -3,6 +3,7 @@
 #include "map_internal.h"
 #include "node_checkpoint.h"
 #include "storage_trees.h"
+#include "unit_test.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -44,7 +45,7 @@ static const uint8_t *find_page(const struct map *map, uint64_t number, unsigned
     return page;
 }
 
-static void a_checkpoint_reads_no_low_branch_that_it_does_not_pass(void **state)
+TEST_IN_DIRECTORY(a_checkpoint_reads_no_low_branch_that_it_does_not_pass)
 {
     struct map *map = open_deep_map(*state);
 
@@ -70,7 +71,7 @@ static void assert_same_owners(const struct page_owners *owners, const struct pa
 }
 
 /* Also if what it knows is so old that pages have got new content since. */
-static void what_a_walk_knows_from_an_earlier_one_does_not_change_its_result(void **state)
+TEST_IN_DIRECTORY(what_a_walk_knows_from_an_earlier_one_does_not_change_its_result)
 {
     struct map *map = open_deep_map(*state);
     struct page_owners *earlier[5] = {0};
@@ -117,7 +118,7 @@ static void flip(const struct map *map, const uint8_t *byte, unsigned bit)
     free(path);
 }
 
-static void the_guard_refuses_each_flipped_bit_that_a_whole_walk_refuses(void **state)
+TEST_IN_DIRECTORY(the_guard_refuses_each_flipped_bit_that_a_whole_walk_refuses)
 {
     struct map *map = open_deep_map(*state);
     const struct lmdb_tree *tree = &map->store->reading.data[0];
@@ -156,7 +157,7 @@ static void assert_refused_after_damage(struct map *map, uint64_t number)
     map_close(map);
 }
 
-static void a_checkpoint_that_passes_a_damaged_branch_is_not_committed(void **state)
+TEST_IN_DIRECTORY(a_checkpoint_that_passes_a_damaged_branch_is_not_committed)
 {
     struct map *map = open_deep_map(*state);
 
@@ -164,7 +165,7 @@ static void a_checkpoint_that_passes_a_damaged_branch_is_not_committed(void **st
     assert_refused_after_damage(map, 0);
 }
 
-static void nor_is_one_that_drops_its_table(void **state)
+TEST_IN_DIRECTORY(nor_is_one_that_drops_its_table)
 {
     struct map *map = open_deep_map(*state);
 
@@ -173,7 +174,7 @@ static void nor_is_one_that_drops_its_table(void **state)
 }
 
 /* The new key follows the last one of a branch, so LMDB steps to the next branch. */
-static void nor_is_one_that_looks_behind_a_new_key(void **state)
+TEST_IN_DIRECTORY(nor_is_one_that_looks_behind_a_new_key)
 {
     struct map *map = open_deep_map(*state);
     char name[NAME_BYTES + 2] = {0};
@@ -189,7 +190,7 @@ static void nor_is_one_that_looks_behind_a_new_key(void **state)
 }
 
 /* The leaves before and after the deleted keys say that their lists of records are longer than a page. */
-static void no_deletion_merges_a_page_with_a_damaged_one(void **state)
+TEST_IN_DIRECTORY(no_deletion_merges_a_page_with_a_damaged_one)
 {
     for (uint64_t first = 100; first < 200; first += 7) {
         char *path = temp_directory_join(*state, name_key(first) + NAME_BYTES - 3);
@@ -229,7 +230,7 @@ static void kill_trees(struct map *map, const struct testing_tree *trees, size_t
     node_checkpoint_note_room(&map->store->nodes, false);
 }
 
-static void no_checkpoint_writes_to_a_damaged_leaf_of_dead_trees(void **state)
+TEST_IN_DIRECTORY(no_checkpoint_writes_to_a_damaged_leaf_of_dead_trees)
 {
     static const char *const NAMES[] = {"a", "b", "c", "d", "e", "f"};
     enum { COUNT = sizeof NAMES / sizeof NAMES[0], BITS = 32 };
@@ -261,19 +262,4 @@ static void no_checkpoint_writes_to_a_damaged_leaf_of_dead_trees(void **state)
         map_close(map);
         free(path);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_checkpoint_reads_no_low_branch_that_it_does_not_pass),
-        testing_in_directory(what_a_walk_knows_from_an_earlier_one_does_not_change_its_result),
-        testing_in_directory(the_guard_refuses_each_flipped_bit_that_a_whole_walk_refuses),
-        testing_in_directory(a_checkpoint_that_passes_a_damaged_branch_is_not_committed),
-        testing_in_directory(nor_is_one_that_drops_its_table),
-        testing_in_directory(nor_is_one_that_looks_behind_a_new_key),
-        testing_in_directory(no_deletion_merges_a_page_with_a_damaged_one),
-        testing_in_directory(no_checkpoint_writes_to_a_damaged_leaf_of_dead_trees),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
  * What it cannot pretend is that memory behind the end of a file can be read up to the end of a page.
  */
 #include "storage_nodes.h"
+#include "unit_test.h"
 
 #include <dlfcn.h>
 #include <sys/auxv.h>
@@ -70,7 +71,7 @@ static void fill(struct map *map)
     testing_checkpoint(map);
 }
 
-static void what_one_system_wrote_another_reads_and_writes(void **state)
+TEST_IN_DIRECTORY(what_one_system_wrote_another_reads_and_writes)
 {
     for (size_t made = 0; made < SIZES_COUNT; made++) {
         char name[32];
@@ -100,7 +101,7 @@ static void what_one_system_wrote_another_reads_and_writes(void **state)
     pretended_bytes = 0;
 }
 
-static void a_snapshot_of_one_system_is_installed_on_another(void **state)
+TEST_IN_DIRECTORY(a_snapshot_of_one_system_is_installed_on_another)
 {
     for (size_t from = 0; from < SIZES_COUNT; from++) {
         char names[2][32];
@@ -124,13 +125,4 @@ static void a_snapshot_of_one_system_is_installed_on_another(void **state)
         free(path);
     }
     pretended_bytes = 0;
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(what_one_system_wrote_another_reads_and_writes),
-        testing_in_directory(a_snapshot_of_one_system_is_installed_on_another),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

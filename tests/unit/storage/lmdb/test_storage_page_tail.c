@@ -3,11 +3,12 @@
  */
 #include "map_internal.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 enum { BUFFER_BYTES = 16 * 1024 * 1024, VALUE_BYTES = 100 };
 
 /* As "post:1" ... and "user:1" do. They were 14 on a page, where 26 have room. */
-static void ascending_keys_fill_their_pages_though_another_key_follows(void **state)
+TEST_IN_DIRECTORY(ascending_keys_fill_their_pages_though_another_key_follows)
 {
     enum { ROUNDS = 5, KEYS = 2000, KEYS_PER_PAGE = 26 };
     struct map *map = testing_open_map_with(*state, TESTING_MAP_BYTES, BUFFER_BYTES);
@@ -73,7 +74,7 @@ static uint64_t pages_written_less_those_needed(const char *directory, size_t va
 }
 
 /* Values of 1,995 bytes and somewhat more had pages of their own and were displaced all the same. */
-static void pitfall_18_no_more_pages_are_written_than_there_is_room_for(void **state)
+TEST_IN_DIRECTORY(pitfall_18_no_more_pages_are_written_than_there_is_room_for)
 {
     const size_t sizes[] = {0, 100, 900, 1980, 1994, 1995, 1996, 1998, 2000, 2003, 2004, 2005, 2010};
     for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
@@ -143,7 +144,7 @@ static void put_runs(struct map *map, const struct old_key *keys, int round, uin
     }
 }
 
-static void old_keys_are_as_they_were(void **state)
+TEST_IN_DIRECTORY(old_keys_are_as_they_were)
 {
     for (uint64_t seed = 1; seed <= 30; seed++) {
         char *directory = temp_directory_join(*state, "map");
@@ -170,14 +171,4 @@ static void old_keys_are_as_they_were(void **state)
         map_close(map);
         temp_directory_remove(directory);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(ascending_keys_fill_their_pages_though_another_key_follows),
-        testing_in_directory(pitfall_18_no_more_pages_are_written_than_there_is_room_for),
-        testing_in_directory(old_keys_are_as_they_were),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
  * of the C library's. */
 #include "map_internal.h"
 #include "storage_snapshots.h"
+#include "unit_test.h"
 
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -68,7 +69,7 @@ static struct map *open_map(const char *directory, bool is_cold)
     return map;
 }
 
-static void a_cold_checkpoint_asks_for_its_own_pages_and_no_others(void **state)
+TEST_IN_DIRECTORY(a_cold_checkpoint_asks_for_its_own_pages_and_no_others)
 {
     enum { STEP = 20 };
     struct map *map = open_map(*state, true);
@@ -89,7 +90,7 @@ static void a_cold_checkpoint_asks_for_its_own_pages_and_no_others(void **state)
     map_close(map);
 }
 
-static void a_checkpoint_of_cached_pages_stops_asking(void **state)
+TEST_IN_DIRECTORY(a_checkpoint_of_cached_pages_stops_asking)
 {
     struct map *map = open_map(*state, false);
 
@@ -100,7 +101,7 @@ static void a_checkpoint_of_cached_pages_stops_asking(void **state)
 }
 
 /* What a large checkpoint has written may have left memory by its end. */
-static void the_check_after_a_commit_asks_for_the_new_branches_only(void **state)
+TEST_IN_DIRECTORY(the_check_after_a_commit_asks_for_the_new_branches_only)
 {
     struct map *map = open_map(*state, false);
     size_t branches = 0;
@@ -115,7 +116,7 @@ static void the_check_after_a_commit_asks_for_the_new_branches_only(void **state
     map_close(map);
 }
 
-static void a_snapshot_asks_for_nearly_all_its_pages(void **state)
+TEST_IN_DIRECTORY(a_snapshot_asks_for_nearly_all_its_pages)
 {
     struct map *map = open_map(*state, true);
     const size_t pages = asked.tree->leaves_count + map->store->parts[0].large_value_pages;
@@ -125,7 +126,7 @@ static void a_snapshot_asks_for_nearly_all_its_pages(void **state)
     map_close(map);
 }
 
-static void an_altered_page_number_does_not_move_the_file(void **state)
+TEST_IN_DIRECTORY(an_altered_page_number_does_not_move_the_file)
 {
     struct map *map = open_map(*state, true);
     char name[] = "data";
@@ -140,16 +141,4 @@ static void an_altered_page_number_does_not_move_the_file(void **state)
     testing_chunks_free(testing_take_snapshot(map, MAP_CHUNK_BYTES_MAX));
     assert_true(asked.count > asked.tree->leaves_count);
     map_close(map);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_cold_checkpoint_asks_for_its_own_pages_and_no_others),
-        testing_in_directory(a_checkpoint_of_cached_pages_stops_asking),
-        testing_in_directory(the_check_after_a_commit_asks_for_the_new_branches_only),
-        testing_in_directory(a_snapshot_asks_for_nearly_all_its_pages),
-        testing_in_directory(an_altered_page_number_does_not_move_the_file),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

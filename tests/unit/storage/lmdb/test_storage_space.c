@@ -9,6 +9,7 @@
 #include "log_store_internal.h"
 #include "map_internal.h"
 #include "storage_trees.h"
+#include "unit_test.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -185,7 +186,7 @@ static void count_entry(void *context, const struct log_entry *entry)
     ++*count;
 }
 
-static void zeros_are_written_behind_the_end_before_small_entries_come_there(void **state)
+TEST_IN_DIRECTORY(zeros_are_written_behind_the_end_before_small_entries_come_there)
 {
     disk_reset(64 * MIB);
     struct log_store *store = open_log(*state, 2 * MIB);
@@ -211,7 +212,7 @@ static void zeros_are_written_behind_the_end_before_small_entries_come_there(voi
     log_store_close(store);
 }
 
-static void large_entries_have_no_zeros_written_ahead(void **state)
+TEST_IN_DIRECTORY(large_entries_have_no_zeros_written_ahead)
 {
     disk_reset(64 * MIB);
     struct log_store *store = open_log(*state, 2 * MIB);
@@ -229,7 +230,7 @@ static void large_entries_have_no_zeros_written_ahead(void **state)
     log_store_close(store);
 }
 
-static void what_cannot_be_written_ahead_is_not_missed(void **state)
+TEST_IN_DIRECTORY(what_cannot_be_written_ahead_is_not_missed)
 {
     disk_reset(64 * MIB);
     disk.ahead_fails = true;
@@ -244,7 +245,7 @@ static void what_cannot_be_written_ahead_is_not_missed(void **state)
 
 /* ---- the log ---- */
 
-static void pitfall_19_a_log_on_a_full_disk_says_so_and_goes_on_when_there_is_room(void **state)
+TEST_IN_DIRECTORY(pitfall_19_a_log_on_a_full_disk_says_so_and_goes_on_when_there_is_room)
 {
     disk_reset(4 * MIB);
     struct log_store *store = open_log(*state, 2 * MIB);
@@ -285,7 +286,7 @@ static void pitfall_19_a_log_on_a_full_disk_says_so_and_goes_on_when_there_is_ro
     assert_true(disk.writes_checked > 100);
 }
 
-static void a_log_without_room_opens_and_says_that_it_is_low(void **state)
+TEST_IN_DIRECTORY(a_log_without_room_opens_and_says_that_it_is_low)
 {
     disk_reset(4 * MIB);
     struct log_store *store = open_log(*state, 2 * MIB);
@@ -345,7 +346,7 @@ static void write_log_at_random(struct log_history *history)
     assert_int_equal(testing_log_state(history->store).last.index, first + count - 1);
 }
 
-static void pitfall_18_no_log_write_goes_where_the_file_has_no_blocks(void **state)
+TEST_IN_DIRECTORY(pitfall_18_no_log_write_goes_where_the_file_has_no_blocks)
 {
     for (uint64_t seed = 0; seed < 6; seed++) {
         char name[16];
@@ -401,7 +402,7 @@ static void reserve_room(struct map *map)
     assert_true(status == STORAGE_OK || (status == STORAGE_FULL && map_is_low(map)));
 }
 
-static void pitfall_19_deletions_make_room_in_a_map_whose_disk_stays_full(void **state)
+TEST_IN_DIRECTORY(pitfall_19_deletions_make_room_in_a_map_whose_disk_stays_full)
 {
     const size_t sizes[] = {100, 3000, 50000};
     for (size_t s = 0; s < sizeof sizes / sizeof sizes[0]; s++) {
@@ -449,7 +450,7 @@ static void pitfall_19_deletions_make_room_in_a_map_whose_disk_stays_full(void *
 }
 
 /* Their rows in the index must not be left for later, which takes room. */
-static void scattered_keys_with_expiries_can_be_deleted_from_a_full_disk(void **state)
+TEST_IN_DIRECTORY(scattered_keys_with_expiries_can_be_deleted_from_a_full_disk)
 {
     enum { KEYS = 30000, STEP = 7919 };
     char key[512];
@@ -505,7 +506,7 @@ static void change_map_at_random(struct map *map, uint64_t *random)
     }
 }
 
-static void pitfall_18_no_checkpoint_goes_where_the_file_has_no_blocks(void **state)
+TEST_IN_DIRECTORY(pitfall_18_no_checkpoint_goes_where_the_file_has_no_blocks)
 {
     uint64_t full_count = 0;
     for (uint64_t seed = 0; seed < 6; seed++) {
@@ -553,7 +554,7 @@ static bool try_checkpoint(struct map *map)
     return status == STORAGE_OK;
 }
 
-static void a_tree_that_has_no_room_can_be_removed(void **state)
+TEST_IN_DIRECTORY(a_tree_that_has_no_room_can_be_removed)
 {
     disk_reset(3 * MIB);
     struct map *map = open_map(*state, MIB);
@@ -565,7 +566,7 @@ static void a_tree_that_has_no_room_can_be_removed(void **state)
     assert_false(disk.written_beyond);
 }
 
-static void dead_trees_make_room_in_a_map_whose_disk_stays_full(void **state)
+TEST_IN_DIRECTORY(dead_trees_make_room_in_a_map_whose_disk_stays_full)
 {
     const uint64_t counts[] = {4, 300};
     for (size_t c = 0; c < sizeof counts / sizeof counts[0]; c++) {
@@ -626,7 +627,7 @@ static void change_trees_at_random(struct map *map, struct testing_tree trees[20
 }
 
 /* Free pages inside the file are used first, so the pages that each checkpoint has written are counted. */
-static void no_checkpoint_of_nodes_writes_more_than_it_has_reserved(void **state)
+TEST_IN_DIRECTORY(no_checkpoint_of_nodes_writes_more_than_it_has_reserved)
 {
     struct testing_tree trees[20] = {{0}};
     uint64_t random = 1;
@@ -666,7 +667,7 @@ static void remove_tables_of_nodes(const char *directory, uint64_t pages)
     mdb_env_close(environment);
 }
 
-static void a_map_gets_its_tables_of_nodes_on_a_full_disk(void **state)
+TEST_IN_DIRECTORY(a_map_gets_its_tables_of_nodes_on_a_full_disk)
 {
     disk_reset(8 * MIB);
     struct map *map = open_map(*state, MIB);
@@ -685,7 +686,7 @@ static void a_map_gets_its_tables_of_nodes_on_a_full_disk(void **state)
 
 /* ---- free pages ---- */
 
-static void pages_count_as_free_when_nobody_reads_them(void **state)
+TEST_IN_DIRECTORY(pages_count_as_free_when_nobody_reads_them)
 {
     disk_reset(64 * MIB);
     struct map *map = open_map(*state, 0);
@@ -719,7 +720,7 @@ static void pages_count_as_free_when_nobody_reads_them(void **state)
 
 /* ---- opening, and other failures ---- */
 
-static void holes_are_filled_at_opening_or_it_is_refused(void **state)
+TEST_IN_DIRECTORY(holes_are_filled_at_opening_or_it_is_refused)
 {
     disk_reset(64 * MIB);
     struct log_store *store = open_log(*state, 0);
@@ -737,7 +738,7 @@ static void holes_are_filled_at_opening_or_it_is_refused(void **state)
     log_store_close(store);
 }
 
-static void pitfall_17_a_disk_that_fails_to_extend_the_file_poisons_the_store(void **state)
+TEST_IN_DIRECTORY(pitfall_17_a_disk_that_fails_to_extend_the_file_poisons_the_store)
 {
     disk_reset(64 * MIB);
     char *path = temp_directory_join(*state, "log");
@@ -771,7 +772,7 @@ static void pitfall_17_a_disk_that_fails_to_extend_the_file_poisons_the_store(vo
     free(map_path);
 }
 
-static void where_files_cannot_be_extended_the_free_space_counts(void **state)
+TEST_IN_DIRECTORY(where_files_cannot_be_extended_the_free_space_counts)
 {
     const int unsupported[] = {EOPNOTSUPP, ENOSYS};
     for (size_t i = 0; i < 2; i++) {
@@ -798,7 +799,7 @@ static void where_files_cannot_be_extended_the_free_space_counts(void **state)
     }
 }
 
-static void a_file_as_large_as_its_map_waits_for_nothing(void **state)
+TEST_IN_DIRECTORY(a_file_as_large_as_its_map_waits_for_nothing)
 {
     /* Then it is the map that is full, which is said in other words. */
     disk_reset(512 * MIB);
@@ -819,7 +820,7 @@ static void a_file_as_large_as_its_map_waits_for_nothing(void **state)
     log_store_close(store);
 }
 
-static void the_file_is_extended_in_steps(void **state)
+TEST_IN_DIRECTORY(the_file_is_extended_in_steps)
 {
     disk_reset(512 * MIB);
     struct log_store *store = open_log(*state, 2 * MIB);
@@ -832,7 +833,7 @@ static void the_file_is_extended_in_steps(void **state)
     log_store_close(store);
 }
 
-static void a_lock_file_has_its_blocks_before_it_is_mapped(void **state)
+TEST_IN_DIRECTORY(a_lock_file_has_its_blocks_before_it_is_mapped)
 {
     disk_reset(64 * MIB);
     struct log_store *store = open_log(*state, 0);
@@ -852,30 +853,7 @@ static void a_lock_file_has_its_blocks_before_it_is_mapped(void **state)
     free(path);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(zeros_are_written_behind_the_end_before_small_entries_come_there),
-        testing_in_directory(large_entries_have_no_zeros_written_ahead),
-        testing_in_directory(what_cannot_be_written_ahead_is_not_missed),
-        testing_in_directory(pitfall_19_a_log_on_a_full_disk_says_so_and_goes_on_when_there_is_room),
-        testing_in_directory(a_log_without_room_opens_and_says_that_it_is_low),
-        testing_in_directory(pitfall_18_no_log_write_goes_where_the_file_has_no_blocks),
-        testing_in_directory(pitfall_19_deletions_make_room_in_a_map_whose_disk_stays_full),
-        testing_in_directory(scattered_keys_with_expiries_can_be_deleted_from_a_full_disk),
-        testing_in_directory(pitfall_18_no_checkpoint_goes_where_the_file_has_no_blocks),
-        testing_in_directory(a_tree_that_has_no_room_can_be_removed),
-        testing_in_directory(dead_trees_make_room_in_a_map_whose_disk_stays_full),
-        testing_in_directory(no_checkpoint_of_nodes_writes_more_than_it_has_reserved),
-        testing_in_directory(a_map_gets_its_tables_of_nodes_on_a_full_disk),
-        testing_in_directory(pages_count_as_free_when_nobody_reads_them),
-        testing_in_directory(holes_are_filled_at_opening_or_it_is_refused),
-        testing_in_directory(pitfall_17_a_disk_that_fails_to_extend_the_file_poisons_the_store),
-        testing_in_directory(where_files_cannot_be_extended_the_free_space_counts),
-        testing_in_directory(a_file_as_large_as_its_map_waits_for_nothing),
-        testing_in_directory(the_file_is_extended_in_steps),
-        testing_in_directory(a_lock_file_has_its_blocks_before_it_is_mapped),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

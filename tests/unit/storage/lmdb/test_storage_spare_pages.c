@@ -1,5 +1,6 @@
 /* test_storage_spare_pages.c: LMDB frees the pages that it has kept, and its file stays as it is. */
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <malloc.h>
 
@@ -44,7 +45,7 @@ static void fill(struct map *map)
     }
 }
 
-static void the_map_frees_the_pages_of_a_large_checkpoint(void **state)
+TEST_IN_DIRECTORY(the_map_frees_the_pages_of_a_large_checkpoint)
 {
     struct map *map = testing_open_map(*state, 4 * (size_t)TESTING_MAP_BYTES);
     const size_t before = allocated_bytes();
@@ -60,7 +61,7 @@ static void the_map_frees_the_pages_of_a_large_checkpoint(void **state)
     map_close(map);
 }
 
-static void the_log_frees_the_pages_of_a_large_write(void **state)
+TEST_IN_DIRECTORY(the_log_frees_the_pages_of_a_large_write)
 {
     static const uint8_t zeros[VALUE_BYTES];
     static struct log_entry entries[KEYS];
@@ -80,13 +81,4 @@ static void the_log_frees_the_pages_of_a_large_write(void **state)
     assert_int_equal(hash_of_file(*state), file);
     assert_ok(testing_append(log, KEYS + 1, 1, zeros, sizeof zeros, &error), error);
     log_store_close(log);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(the_map_frees_the_pages_of_a_large_checkpoint),
-        testing_in_directory(the_log_frees_the_pages_of_a_large_write),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

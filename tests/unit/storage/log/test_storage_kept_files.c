@@ -3,6 +3,7 @@
  */
 #include "log_scrub.h"
 #include "storage_journal_testing.h"
+#include "unit_test.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -55,7 +56,7 @@ static uint64_t tables_pages(const struct log_store *store)
     return statistics.ms_leaf_pages + statistics.ms_overflow_pages + statistics.ms_branch_pages;
 }
 
-static void entries_stay_where_they_were_written(void **state)
+TEST_IN_DIRECTORY(entries_stay_where_they_were_written)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -79,7 +80,7 @@ static void entries_stay_where_they_were_written(void **state)
 }
 
 /* Files are written again, so that there are never more than the log needs, and a few. */
-static void files_go_when_the_log_begins_after_them(void **state)
+TEST_IN_DIRECTORY(files_go_when_the_log_begins_after_them)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -112,7 +113,7 @@ static void files_go_when_the_log_begins_after_them(void **state)
 }
 
 /* Small ones, which leave most of their blocks empty; those that are read at each start. */
-static void what_would_waste_room_is_copied(void **state)
+TEST_IN_DIRECTORY(what_would_waste_room_is_copied)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -147,7 +148,7 @@ static void what_would_waste_room_is_copied(void **state)
 }
 
 /* Many small ones in a record fill its blocks too. They are copied, so nothing is left to keep. */
-static void a_file_full_of_small_entries_is_not_kept(void **state)
+TEST_IN_DIRECTORY(a_file_full_of_small_entries_is_not_kept)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -173,12 +174,11 @@ static void a_file_full_of_small_entries_is_not_kept(void **state)
 }
 
 /* A long log has many: the number of the next file is found in a moment all the same. */
-static void a_new_file_among_very_many_has_the_lowest_free_number(void **state)
+TEST(a_new_file_among_very_many_has_the_lowest_free_number)
 {
     enum { FILES = 200 * 1000, FREE = 150 * 1000 };
     const uint32_t of_journal[2] = {2, 1};
     struct kept_files kept = {0};
-    (void)state;
     assert_int_equal(kept_files_free_number(&kept, (const uint32_t[2]){0, 0}), 1);
     assert_int_equal(kept_files_free_number(&kept, of_journal), 3);
     kept = (struct kept_files){.list = calloc(FILES, sizeof *kept.list), .count = FILES};
@@ -214,7 +214,7 @@ static void ignore(void *context, const struct log_entry *entry)
     (void)entry;
 }
 
-static void pitfall_27_damage_in_a_kept_file_is_found_by_readers_and_by_the_scrub(void **state)
+TEST_IN_DIRECTORY(pitfall_27_damage_in_a_kept_file_is_found_by_readers_and_by_the_scrub)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -234,7 +234,7 @@ static void pitfall_27_damage_in_a_kept_file_is_found_by_readers_and_by_the_scru
 }
 
 /* So are places that were altered: nobody reads there. */
-static void pitfall_27_a_damaged_place_is_found(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_damaged_place_is_found)
 {
     struct storage_error error = {{0}};
     uint8_t record[48] = {2};
@@ -250,7 +250,7 @@ static void pitfall_27_a_damaged_place_is_found(void **state)
     log_store_close(store);
 }
 
-static void a_kept_file_that_is_gone_is_missed(void **state)
+TEST_IN_DIRECTORY(a_kept_file_that_is_gone_is_missed)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -360,7 +360,7 @@ static struct log_store *do_something(struct log_store *store, const char *direc
     return store;
 }
 
-static void at_random_the_log_is_what_it_should_be(void **state)
+TEST_IN_DIRECTORY(at_random_the_log_is_what_it_should_be)
 {
     uint64_t kept = 0;
     for (uint64_t seed = 1; seed <= 12; seed++) {
@@ -427,7 +427,7 @@ static void *read_on(void *context)
     return NULL;
 }
 
-static void who_reads_what_is_dropped_meanwhile_finds_no_damage(void **state)
+TEST_IN_DIRECTORY(who_reads_what_is_dropped_meanwhile_finds_no_damage)
 {
     struct reading reading = {.store = open_log(*state)};
     pthread_t reader;
@@ -444,20 +444,7 @@ static void who_reads_what_is_dropped_meanwhile_finds_no_damage(void **state)
     log_store_close(reading.store);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(entries_stay_where_they_were_written),
-        testing_in_directory(files_go_when_the_log_begins_after_them),
-        testing_in_directory(what_would_waste_room_is_copied),
-        testing_in_directory(a_file_full_of_small_entries_is_not_kept),
-        cmocka_unit_test(a_new_file_among_very_many_has_the_lowest_free_number),
-        testing_in_directory(pitfall_27_damage_in_a_kept_file_is_found_by_readers_and_by_the_scrub),
-        testing_in_directory(pitfall_27_a_damaged_place_is_found),
-        testing_in_directory(a_kept_file_that_is_gone_is_missed),
-        testing_in_directory(at_random_the_log_is_what_it_should_be),
-        testing_in_directory(who_reads_what_is_dropped_meanwhile_finds_no_damage),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

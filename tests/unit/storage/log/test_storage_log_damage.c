@@ -5,6 +5,7 @@
 #include "storage_bytes.h"
 #include "storage_file.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <unistd.h>
 
@@ -59,7 +60,7 @@ static void assert_poisoned(struct log_store *store)
 
 /* ---- at start ---- */
 
-static void a_record_of_a_wrong_size_is_refused_at_start(void **state)
+TEST_IN_DIRECTORY(a_record_of_a_wrong_size_is_refused_at_start)
 {
     struct storage_error error = {{0}};
     const uint8_t body[8] = {7};
@@ -69,7 +70,7 @@ static void a_record_of_a_wrong_size_is_refused_at_start(void **state)
     assert_non_null(strstr(error.text, "\"hard_state\" is missing or of a wrong size"));
 }
 
-static void a_log_of_a_later_format_is_refused_at_start(void **state)
+TEST_IN_DIRECTORY(a_log_of_a_later_format_is_refused_at_start)
 {
     struct storage_error error = {{0}};
     const uint8_t body[4] = {LOG_FORMAT_WITH_JOURNAL + 1};
@@ -78,7 +79,7 @@ static void a_log_of_a_later_format_is_refused_at_start(void **state)
     assert_int_equal(open_status(*state, &error), STORAGE_INCOMPATIBLE);
 }
 
-static void a_log_without_its_first_entry_is_refused_at_start(void **state)
+TEST_IN_DIRECTORY(a_log_without_its_first_entry_is_refused_at_start)
 {
     struct storage_error error = {{0}};
     uint64_t index = 1;
@@ -88,7 +89,7 @@ static void a_log_without_its_first_entry_is_refused_at_start(void **state)
     assert_non_null(strstr(error.text, "gap"));
 }
 
-static void terms_that_disagree_with_the_entries_are_refused_at_start(void **state)
+TEST_IN_DIRECTORY(terms_that_disagree_with_the_entries_are_refused_at_start)
 {
     struct storage_error error = {{0}};
     uint64_t index = 5;
@@ -102,7 +103,7 @@ static void terms_that_disagree_with_the_entries_are_refused_at_start(void **sta
     assert_non_null(strstr(error.text, "terms disagrees with log entry 6"));
 }
 
-static void a_file_of_another_version_of_lmdb_is_refused(void **state)
+TEST_IN_DIRECTORY(a_file_of_another_version_of_lmdb_is_refused)
 {
     /* Both meta pages: page header (16 bytes), magic, version. */
     struct storage_error error = {{0}};
@@ -120,7 +121,7 @@ static void a_file_of_another_version_of_lmdb_is_refused(void **state)
     assert_non_null(strstr(error.text, "another version of LMDB"));
 }
 
-static void a_table_that_is_none_is_refused_at_start(void **state)
+TEST_IN_DIRECTORY(a_table_that_is_none_is_refused_at_start)
 {
     struct storage_error error = {{0}};
     char name[] = "terms";
@@ -129,7 +130,7 @@ static void a_table_that_is_none_is_refused_at_start(void **state)
     assert_non_null(strstr(error.text, "damaged file found while checking the log (MDB_CORRUPTED"));
 }
 
-static void an_identity_that_makes_no_sense_is_refused(void **state)
+TEST_IN_DIRECTORY(an_identity_that_makes_no_sense_is_refused)
 {
     struct storage_error error = {{0}};
     struct log_identity identity;
@@ -157,7 +158,7 @@ static void remember(void *context, uint64_t first_index, uint64_t term)
     *last = first_index;
 }
 
-static void a_damaged_stretch_of_terms_is_found_when_it_is_read(void **state)
+TEST_IN_DIRECTORY(a_damaged_stretch_of_terms_is_found_when_it_is_read)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_with_entries(*state);
@@ -174,7 +175,7 @@ static void a_damaged_stretch_of_terms_is_found_when_it_is_read(void **state)
     log_store_close(store);
 }
 
-static void an_entry_that_is_gone_stops_what_would_drop_it(void **state)
+TEST_IN_DIRECTORY(an_entry_that_is_gone_stops_what_would_drop_it)
 {
     struct storage_error error = {{0}};
     for (int compact = 0; compact < 2; compact++) {
@@ -195,7 +196,7 @@ static void an_entry_that_is_gone_stops_what_would_drop_it(void **state)
     }
 }
 
-static void terms_that_are_gone_stop_the_compaction(void **state)
+TEST_IN_DIRECTORY(terms_that_are_gone_stop_the_compaction)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_with_entries(*state);
@@ -209,7 +210,7 @@ static void terms_that_are_gone_stop_the_compaction(void **state)
     log_store_close(store);
 }
 
-static void an_entry_that_nobody_appended_stops_the_next_append(void **state)
+TEST_IN_DIRECTORY(an_entry_that_nobody_appended_stops_the_next_append)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_with_entries(*state);
@@ -227,7 +228,7 @@ static void count_entry(void *context, const struct log_entry *entry)
     ++*(int *)context;
 }
 
-static void too_many_readers_are_reported_and_do_no_harm(void **state)
+TEST_IN_DIRECTORY(too_many_readers_are_reported_and_do_no_harm)
 {
     /* Pitfall 22: a tool that leaves its read transactions open takes all places for readers. */
     enum { READERS_MAX = 1000 };
@@ -258,23 +259,4 @@ static void too_many_readers_are_reported_and_do_no_harm(void **state)
     assert_ok(log_store_read(store, 1, 7, SIZE_MAX, count_entry, &entries, &error), error);
     assert_int_equal(entries, 7);
     log_store_close(store);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_record_of_a_wrong_size_is_refused_at_start),
-        testing_in_directory(a_log_of_a_later_format_is_refused_at_start),
-        testing_in_directory(a_log_without_its_first_entry_is_refused_at_start),
-        testing_in_directory(terms_that_disagree_with_the_entries_are_refused_at_start),
-        testing_in_directory(a_file_of_another_version_of_lmdb_is_refused),
-        testing_in_directory(a_table_that_is_none_is_refused_at_start),
-        testing_in_directory(an_identity_that_makes_no_sense_is_refused),
-        testing_in_directory(a_damaged_stretch_of_terms_is_found_when_it_is_read),
-        testing_in_directory(an_entry_that_is_gone_stops_what_would_drop_it),
-        testing_in_directory(terms_that_are_gone_stop_the_compaction),
-        testing_in_directory(an_entry_that_nobody_appended_stops_the_next_append),
-        testing_in_directory(too_many_readers_are_reported_and_do_no_harm),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

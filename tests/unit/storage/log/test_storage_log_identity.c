@@ -1,10 +1,11 @@
 /* test_storage_log_identity.c: who a data directory belongs to survives, whole (pitfall 28). */
 #include "log_identity.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 enum { MAP_BYTES = 4 * 1024 * 1024 };
 
-static void a_new_directory_has_no_identity(void **state)
+TEST_IN_DIRECTORY(a_new_directory_has_no_identity)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     struct log_identity identity;
@@ -15,7 +16,7 @@ static void a_new_directory_has_no_identity(void **state)
     log_store_close(store);
 }
 
-static void pitfall_28_an_identity_is_read_back_after_reopening(void **state)
+TEST_IN_DIRECTORY(pitfall_28_an_identity_is_read_back_after_reopening)
 {
     struct log_identity written = {
         .node_id = 3, .disk_id = 0xABCDEF, .formation = LOG_FORMATION_PREPARED, .cluster_id = {7, 8}};
@@ -49,7 +50,7 @@ static void pitfall_28_an_identity_is_read_back_after_reopening(void **state)
     }
 }
 
-static void pitfall_28_a_log_that_was_used_and_has_no_identity_is_refused(void **state)
+TEST_IN_DIRECTORY(pitfall_28_a_log_that_was_used_and_has_no_identity_is_refused)
 {
     /* Else the node would take the directory for a new one, and its votes and entries get a new disk id. */
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
@@ -66,7 +67,7 @@ static void pitfall_28_a_log_that_was_used_and_has_no_identity_is_refused(void *
     log_store_close(store);
 }
 
-static void pitfall_28_what_others_have_promised_is_read_back_after_reopening(void **state)
+TEST_IN_DIRECTORY(pitfall_28_what_others_have_promised_is_read_back_after_reopening)
 {
     struct log_promises written = {0}, read;
     struct storage_error error;
@@ -83,15 +84,4 @@ static void pitfall_28_what_others_have_promised_is_read_back_after_reopening(vo
         assert_memory_equal(&read, &written, sizeof read);
     }
     log_store_close(store);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_new_directory_has_no_identity),
-        testing_in_directory(pitfall_28_an_identity_is_read_back_after_reopening),
-        testing_in_directory(pitfall_28_a_log_that_was_used_and_has_no_identity_is_refused),
-        testing_in_directory(pitfall_28_what_others_have_promised_is_read_back_after_reopening),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

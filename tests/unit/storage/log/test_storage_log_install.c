@@ -4,6 +4,7 @@
 #include "log_store_internal.h"
 #include "storage_file.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 static const size_t MAP_BYTES = 64 * 1024 * 1024;
 
@@ -121,7 +122,7 @@ static uint64_t runs(struct log_store *store)
     return sum;
 }
 
-static void pitfall_12_a_snapshot_beyond_the_log_empties_it(void **state)
+TEST_IN_DIRECTORY(pitfall_12_a_snapshot_beyond_the_log_empties_it)
 {
     struct log_store *store = open_with_entries(*state);
     struct storage_error error = {{0}};
@@ -139,7 +140,7 @@ static void pitfall_12_a_snapshot_beyond_the_log_empties_it(void **state)
     log_store_close(store);
 }
 
-static void pitfall_13_entries_after_a_matching_one_stay(void **state)
+TEST_IN_DIRECTORY(pitfall_13_entries_after_a_matching_one_stay)
 {
     struct log_store *store = open_with_entries(*state);
     struct storage_error error = {{0}};
@@ -157,7 +158,7 @@ static void pitfall_13_entries_after_a_matching_one_stay(void **state)
     log_store_close(store);
 }
 
-static void pitfall_13_a_conflicting_entry_takes_the_whole_log_with_it(void **state)
+TEST_IN_DIRECTORY(pitfall_13_a_conflicting_entry_takes_the_whole_log_with_it)
 {
     struct log_store *store = open_with_entries(*state);
     struct storage_error error = {{0}};
@@ -167,7 +168,7 @@ static void pitfall_13_a_conflicting_entry_takes_the_whole_log_with_it(void **st
     log_store_close(store);
 }
 
-static void a_snapshot_up_to_the_last_entry_empties_the_log(void **state)
+TEST_IN_DIRECTORY(a_snapshot_up_to_the_last_entry_empties_the_log)
 {
     struct log_store *store = open_with_entries(*state);
     struct storage_error error = {{0}};
@@ -178,7 +179,7 @@ static void a_snapshot_up_to_the_last_entry_empties_the_log(void **state)
     log_store_close(store);
 }
 
-static void pitfall_13_a_second_snapshot_in_quick_succession(void **state)
+TEST_IN_DIRECTORY(pitfall_13_a_second_snapshot_in_quick_succession)
 {
     struct log_store *store = open_with_entries(*state);
     struct storage_error error = {{0}};
@@ -201,7 +202,7 @@ static void pitfall_13_a_second_snapshot_in_quick_succession(void **state)
     log_store_close(store);
 }
 
-static void an_install_does_not_go_back_behind_the_live_map(void **state)
+TEST_IN_DIRECTORY(an_install_does_not_go_back_behind_the_live_map)
 {
     struct log_store *store = open_with_entries(*state);
     struct storage_error error = {{0}};
@@ -215,7 +216,7 @@ static void an_install_does_not_go_back_behind_the_live_map(void **state)
     log_store_close(store);
 }
 
-static void what_contradicts_the_log_is_refused(void **state)
+TEST_IN_DIRECTORY(what_contradicts_the_log_is_refused)
 {
     struct log_store *store = open_with_entries(*state);
     struct storage_error error = {{0}};
@@ -232,7 +233,7 @@ static void what_contradicts_the_log_is_refused(void **state)
     log_store_close(store);
 }
 
-static void hard_state_and_identity_go_with_it(void **state)
+TEST_IN_DIRECTORY(hard_state_and_identity_go_with_it)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     struct storage_error error = {{0}};
@@ -261,7 +262,7 @@ static void hard_state_and_identity_go_with_it(void **state)
     log_store_close(store);
 }
 
-static void left_overs_that_are_not_where_they_should_be_are_refused_at_start(void **state)
+TEST_IN_DIRECTORY(left_overs_that_are_not_where_they_should_be_are_refused_at_start)
 {
     const uint64_t wrong[] = {2, 13, 14, 21};
     struct storage_error error = {{0}};
@@ -281,7 +282,7 @@ static void left_overs_that_are_not_where_they_should_be_are_refused_at_start(vo
     log_store_close(store);
 }
 
-static void a_left_over_entry_that_is_gone_stops_the_log(void **state)
+TEST_IN_DIRECTORY(a_left_over_entry_that_is_gone_stops_the_log)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_with_entries(*state);
@@ -334,7 +335,7 @@ static void count_only(void *context, const struct log_entry *entry)
     ++*(uint64_t *)context;
 }
 
-static void pitfall_26_a_long_log_is_emptied_at_once(void **state)
+TEST_IN_DIRECTORY(pitfall_26_a_long_log_is_emptied_at_once)
 {
     /* Entries of a page of their own too, for those are freed one by one. */
     for (uint32_t size = 40; size <= 4040; size += 4000) {
@@ -365,7 +366,7 @@ static void pitfall_26_a_long_log_is_emptied_at_once(void **state)
     }
 }
 
-static void pitfall_26_a_long_log_whose_end_stays_is_shortened_in_pieces(void **state)
+TEST_IN_DIRECTORY(pitfall_26_a_long_log_whose_end_stays_is_shortened_in_pieces)
 {
     struct storage_error error = {{0}};
     uint64_t count = entries_wanted();
@@ -506,7 +507,7 @@ static void compare(const struct model *model, struct log_store *store)
     assert_int_equal(runs(store), term_runs);
 }
 
-static void random_histories_agree_with_a_plain_model(void **state)
+TEST_IN_DIRECTORY(random_histories_agree_with_a_plain_model)
 {
     for (uint64_t seed = 1; seed <= 3; seed++) {
         char name[16];
@@ -538,24 +539,4 @@ static void random_histories_agree_with_a_plain_model(void **state)
         free(model);
         free(path);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(pitfall_12_a_snapshot_beyond_the_log_empties_it),
-        testing_in_directory(pitfall_13_entries_after_a_matching_one_stay),
-        testing_in_directory(pitfall_13_a_conflicting_entry_takes_the_whole_log_with_it),
-        testing_in_directory(a_snapshot_up_to_the_last_entry_empties_the_log),
-        testing_in_directory(pitfall_13_a_second_snapshot_in_quick_succession),
-        testing_in_directory(an_install_does_not_go_back_behind_the_live_map),
-        testing_in_directory(what_contradicts_the_log_is_refused),
-        testing_in_directory(hard_state_and_identity_go_with_it),
-        testing_in_directory(left_overs_that_are_not_where_they_should_be_are_refused_at_start),
-        testing_in_directory(a_left_over_entry_that_is_gone_stops_the_log),
-        testing_in_directory(pitfall_26_a_long_log_is_emptied_at_once),
-        testing_in_directory(pitfall_26_a_long_log_whose_end_stays_is_shortened_in_pieces),
-        testing_in_directory(random_histories_agree_with_a_plain_model),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

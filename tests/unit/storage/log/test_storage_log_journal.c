@@ -3,6 +3,7 @@
  */
 #include "log_scrub.h"
 #include "storage_journal_testing.h"
+#include "unit_test.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -26,7 +27,7 @@ ssize_t pwrite(int file, const void *bytes, size_t size, off_t offset)
     return result;
 }
 
-static void small_writes_go_to_the_journal_and_then_to_the_tables_together(void **state)
+TEST_IN_DIRECTORY(small_writes_go_to_the_journal_and_then_to_the_tables_together)
 {
     struct log_store *store = open_log(*state);
     uint64_t most = 0, emptied = 0, before = 0;
@@ -47,7 +48,7 @@ static void small_writes_go_to_the_journal_and_then_to_the_tables_together(void 
 }
 
 /* Compaction goes by the bytes of the log: were blocks counted, it would drop what a member soon needs. */
-static void blocks_that_are_not_full_do_not_make_the_log_larger(void **state)
+TEST_IN_DIRECTORY(blocks_that_are_not_full_do_not_make_the_log_larger)
 {
     struct log_store *store = open_log(*state);
     struct log_store_usage usage;
@@ -64,7 +65,7 @@ static void blocks_that_are_not_full_do_not_make_the_log_larger(void **state)
     log_store_close(store);
 }
 
-static void what_is_in_the_journal_is_there_at_the_next_start(void **state)
+TEST_IN_DIRECTORY(what_is_in_the_journal_is_there_at_the_next_start)
 {
     struct storage_error error = {{0}};
     for (uint64_t index = 1; index <= 60; index++) {
@@ -89,7 +90,7 @@ static void what_is_in_the_journal_is_there_at_the_next_start(void **state)
     log_store_close(store);
 }
 
-static void entries_that_are_replaced_are_so_wherever_they_are(void **state)
+TEST_IN_DIRECTORY(entries_that_are_replaced_are_so_wherever_they_are)
 {
     struct log_store *store = open_log(*state);
     for (uint64_t term = 1; term <= 40; term++) {
@@ -114,7 +115,7 @@ static void entries_that_are_replaced_are_so_wherever_they_are(void **state)
 }
 
 /* log_store.h allows it: 2, 3, and another 3. */
-static void a_write_that_replaces_its_own_entries_is_as_good(void **state)
+TEST_IN_DIRECTORY(a_write_that_replaces_its_own_entries_is_as_good)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -135,7 +136,7 @@ static void a_write_that_replaces_its_own_entries_is_as_good(void **state)
     log_store_close(store);
 }
 
-static void what_is_not_small_or_does_more_goes_to_the_tables_with_the_rest(void **state)
+TEST_IN_DIRECTORY(what_is_not_small_or_does_more_goes_to_the_tables_with_the_rest)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -164,7 +165,7 @@ static void what_is_not_small_or_does_more_goes_to_the_tables_with_the_rest(void
     log_store_close(store);
 }
 
-static void an_install_counts_with_what_is_in_the_journal(void **state)
+TEST_IN_DIRECTORY(an_install_counts_with_what_is_in_the_journal)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -187,7 +188,7 @@ static void an_install_counts_with_what_is_in_the_journal(void **state)
 }
 
 /* Pitfall 17: it may be there, and would be found after a crash: nothing may be written as if it were not. */
-static void pitfall_17_a_record_of_unknown_outcome_ends_the_writing(void **state)
+TEST_IN_DIRECTORY(pitfall_17_a_record_of_unknown_outcome_ends_the_writing)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -206,7 +207,7 @@ static void pitfall_17_a_record_of_unknown_outcome_ends_the_writing(void **state
     log_store_close(store);
 }
 
-static void a_full_part_is_moved_while_the_other_one_is_written(void **state)
+TEST_IN_DIRECTORY(a_full_part_is_moved_while_the_other_one_is_written)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -231,7 +232,7 @@ static void a_full_part_is_moved_while_the_other_one_is_written(void **state)
     log_store_close(store);
 }
 
-static void a_move_drops_old_entries_too(void **state)
+TEST_IN_DIRECTORY(a_move_drops_old_entries_too)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -257,7 +258,7 @@ static void a_move_drops_old_entries_too(void **state)
     log_store_close(store);
 }
 
-static void a_scrub_finds_nothing_wrong(void **state)
+TEST_IN_DIRECTORY(a_scrub_finds_nothing_wrong)
 {
     struct log_store *store = open_log(*state);
     for (uint64_t index = 1; index <= 20; index++) {
@@ -326,7 +327,7 @@ static void *read_on(void *context)
     return NULL;
 }
 
-static void readers_see_one_state_of_the_log_while_it_is_written_and_moved(void **state)
+TEST_IN_DIRECTORY(readers_see_one_state_of_the_log_while_it_is_written_and_moved)
 {
     struct reading reading = {.store = open_log(*state)};
     pthread_t reader, mover;
@@ -344,23 +345,4 @@ static void readers_see_one_state_of_the_log_while_it_is_written_and_moved(void 
     assert_int_equal(pthread_join(mover, NULL), 0);
     assert_true(reading.reads > 0);
     log_store_close(reading.store);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(small_writes_go_to_the_journal_and_then_to_the_tables_together),
-        testing_in_directory(blocks_that_are_not_full_do_not_make_the_log_larger),
-        testing_in_directory(what_is_in_the_journal_is_there_at_the_next_start),
-        testing_in_directory(entries_that_are_replaced_are_so_wherever_they_are),
-        testing_in_directory(a_write_that_replaces_its_own_entries_is_as_good),
-        testing_in_directory(what_is_not_small_or_does_more_goes_to_the_tables_with_the_rest),
-        testing_in_directory(an_install_counts_with_what_is_in_the_journal),
-        testing_in_directory(pitfall_17_a_record_of_unknown_outcome_ends_the_writing),
-        testing_in_directory(a_full_part_is_moved_while_the_other_one_is_written),
-        testing_in_directory(a_move_drops_old_entries_too),
-        testing_in_directory(a_scrub_finds_nothing_wrong),
-        testing_in_directory(readers_see_one_state_of_the_log_while_it_is_written_and_moved),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

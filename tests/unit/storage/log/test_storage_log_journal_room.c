@@ -1,6 +1,7 @@
 /* test_storage_log_journal_room.c: the log's journal on a disk that is full, or nearly. */
 #include "log_journal.h"
 #include "storage_journal_testing.h"
+#include "unit_test.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -55,7 +56,7 @@ int fstatvfs(int file, struct statvfs *information)
 }
 
 /* Until the next start. What was made before there was no more room goes: others need it. */
-static void without_room_for_the_journal_all_goes_to_the_tables(void **state)
+TEST_IN_DIRECTORY(without_room_for_the_journal_all_goes_to_the_tables)
 {
     static const char *const places[] = {"/journal-1", "/journal-2"};
     for (size_t i = 0; i < 2; i++) {
@@ -85,7 +86,7 @@ static void without_room_for_the_journal_all_goes_to_the_tables(void **state)
 }
 
 /* A full file can stay only if another one takes its place. */
-static void without_room_for_another_file_the_full_one_is_copied(void **state)
+TEST_IN_DIRECTORY(without_room_for_another_file_the_full_one_is_copied)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -114,7 +115,7 @@ static off_t end_of_tables(const struct log_store *store)
 }
 
 /* The empty journal is not used then, and the tables say so as soon as they can. */
-static void after_a_start_on_a_full_disk_an_older_kvd_can_go_on_too(void **state)
+TEST_IN_DIRECTORY(after_a_start_on_a_full_disk_an_older_kvd_can_go_on_too)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "data.mdb");
@@ -143,7 +144,7 @@ static void after_a_start_on_a_full_disk_an_older_kvd_can_go_on_too(void **state
 
 /* The tables still name the empty journal after such a start, and an install does not change that. So its
  * files stay. */
-static void an_install_after_a_start_on_a_full_disk_leaves_the_journal(void **state)
+TEST_IN_DIRECTORY(an_install_after_a_start_on_a_full_disk_leaves_the_journal)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "data.mdb");
@@ -172,7 +173,7 @@ static void an_install_after_a_start_on_a_full_disk_leaves_the_journal(void **st
 }
 
 /* Pitfall 17: it may be on the disk, or not. */
-static void pitfall_17_a_move_of_unknown_outcome_loses_nothing(void **state)
+TEST_IN_DIRECTORY(pitfall_17_a_move_of_unknown_outcome_loses_nothing)
 {
     struct storage_error error = {{0}};
     struct log_store *store = open_log(*state);
@@ -191,7 +192,7 @@ static void pitfall_17_a_move_of_unknown_outcome_loses_nothing(void **state)
 }
 
 /* Records are written where the disk has given room, also after a copy that left holes. */
-static void all_of_a_file_is_allocated(void **state)
+TEST_IN_DIRECTORY(all_of_a_file_is_allocated)
 {
     char *path = temp_directory_join(*state, "journal-2");
     for (int i = 0; i < 2; i++) {
@@ -207,7 +208,7 @@ static void all_of_a_file_is_allocated(void **state)
 }
 
 /* What it holds must find its place in LMDB on a full disk: a small reserve makes a small journal. */
-static void the_journal_has_a_quarter_of_the_reserve(void **state)
+TEST_IN_DIRECTORY(the_journal_has_a_quarter_of_the_reserve)
 {
     const struct {
         uint64_t reserve_bytes;
@@ -225,18 +226,4 @@ static void the_journal_has_a_quarter_of_the_reserve(void **state)
                          cases[i].journal_bytes);
         log_store_close(store);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(without_room_for_the_journal_all_goes_to_the_tables),
-        testing_in_directory(without_room_for_another_file_the_full_one_is_copied),
-        testing_in_directory(after_a_start_on_a_full_disk_an_older_kvd_can_go_on_too),
-        testing_in_directory(an_install_after_a_start_on_a_full_disk_leaves_the_journal),
-        testing_in_directory(pitfall_17_a_move_of_unknown_outcome_loses_nothing),
-        testing_in_directory(all_of_a_file_is_allocated),
-        testing_in_directory(the_journal_has_a_quarter_of_the_reserve),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

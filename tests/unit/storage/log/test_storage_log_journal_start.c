@@ -3,6 +3,7 @@
 #include "log_journal.h"
 #include "storage_hash.h"
 #include "storage_journal_testing.h"
+#include "unit_test.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -50,7 +51,7 @@ static enum storage_status open_status(const char *directory, struct storage_err
 }
 
 /* It was being written when the power went, and nobody was told that it is there. */
-static void the_last_record_may_be_torn(void **state)
+TEST_IN_DIRECTORY(the_last_record_may_be_torn)
 {
     const off_t places[] = {0, 4, 8, 16, 24, 32, 56, 60, 70, 95};
     for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
@@ -73,7 +74,7 @@ static void the_last_record_may_be_torn(void **state)
 }
 
 /* As in a copy of a running node's directory, whose files are of different moments. */
-static void a_journal_that_does_not_follow_the_tables_is_damage(void **state)
+TEST_IN_DIRECTORY(a_journal_that_does_not_follow_the_tables_is_damage)
 {
     struct storage_error error = {{0}};
     uint64_t index = 1;
@@ -85,7 +86,7 @@ static void a_journal_that_does_not_follow_the_tables_is_damage(void **state)
 }
 
 /* Pitfall 27: others follow it, so it was durable once, and acknowledged. */
-static void pitfall_27_a_damaged_record_that_others_follow_is_not_cut_off(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_damaged_record_that_others_follow_is_not_cut_off)
 {
     struct storage_error error = {{0}};
     for (uint64_t index = 2; index < 6; index++) {
@@ -102,7 +103,7 @@ static void pitfall_27_a_damaged_record_that_others_follow_is_not_cut_off(void *
 }
 
 /* ... also when all of those others are damaged: only one record can have been torn. */
-static void pitfall_27_damage_up_to_the_end_is_not_cut_off(void **state)
+TEST_IN_DIRECTORY(pitfall_27_damage_up_to_the_end_is_not_cut_off)
 {
     struct storage_error error = {{0}};
     fill(*state, 6);
@@ -113,7 +114,7 @@ static void pitfall_27_damage_up_to_the_end_is_not_cut_off(void **state)
     assert_non_null(strstr(error.text, "record 2 is missing or damaged, and others follow it"));
 }
 
-static void a_journal_that_is_gone_is_missed(void **state)
+TEST_IN_DIRECTORY(a_journal_that_is_gone_is_missed)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "journal-1");
@@ -124,7 +125,7 @@ static void a_journal_that_is_gone_is_missed(void **state)
     free(path);
 }
 
-static void a_journal_that_was_emptied_is_missed(void **state)
+TEST_IN_DIRECTORY(a_journal_that_was_emptied_is_missed)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "journal-1");
@@ -139,7 +140,7 @@ static void a_journal_that_was_emptied_is_missed(void **state)
 }
 
 /* As by a copy that was not finished. */
-static void a_journal_that_was_cut_short_is_noticed(void **state)
+TEST_IN_DIRECTORY(a_journal_that_was_cut_short_is_noticed)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "journal-1");
@@ -151,7 +152,7 @@ static void a_journal_that_was_cut_short_is_noticed(void **state)
 }
 
 /* A value that looks like a record, at a place where one might begin: clients do not know the salt. */
-static void what_a_client_wrote_does_not_pass_for_a_record(void **state)
+TEST_IN_DIRECTORY(what_a_client_wrote_does_not_pass_for_a_record)
 {
     struct storage_error error = {{0}};
     static uint8_t bytes[3 * 4096];
@@ -173,7 +174,7 @@ static void what_a_client_wrote_does_not_pass_for_a_record(void **state)
     assert_ok(open_status(*state, &error), error);
 }
 
-static void an_older_kvd_can_go_on_after_settling_and_only_then(void **state)
+TEST_IN_DIRECTORY(an_older_kvd_can_go_on_after_settling_and_only_then)
 {
     struct storage_error error = {{0}};
     for (int round = 0; round < 3; round++) {
@@ -213,7 +214,7 @@ static char *read_file(const char *directory, const char *name, size_t *size)
 }
 
 /* Somebody gave a node the directory of another one, which was killed: it is refused, and nothing is lost. */
-static void the_log_of_another_node_stays_as_it_is(void **state)
+TEST_IN_DIRECTORY(the_log_of_another_node_stays_as_it_is)
 {
     static const char *const names[] = {"data.mdb", "journal-1", "journal-2"};
     struct storage_error error = {{0}};
@@ -252,7 +253,7 @@ static void the_log_of_another_node_stays_as_it_is(void **state)
     log_store_close(store);
 }
 
-static void who_wants_no_journal_gets_what_is_in_one(void **state)
+TEST_IN_DIRECTORY(who_wants_no_journal_gets_what_is_in_one)
 {
     fill(*state, 5);
     struct log_store *store = testing_open_log(*state, TESTING_MAP_BYTES);
@@ -266,21 +267,3 @@ static void who_wants_no_journal_gets_what_is_in_one(void **state)
 }
 
 /* ---- the journal of an older kvd ---- */
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(the_last_record_may_be_torn),
-        testing_in_directory(a_journal_that_does_not_follow_the_tables_is_damage),
-        testing_in_directory(pitfall_27_a_damaged_record_that_others_follow_is_not_cut_off),
-        testing_in_directory(pitfall_27_damage_up_to_the_end_is_not_cut_off),
-        testing_in_directory(a_journal_that_is_gone_is_missed),
-        testing_in_directory(a_journal_that_was_emptied_is_missed),
-        testing_in_directory(a_journal_that_was_cut_short_is_noticed),
-        testing_in_directory(what_a_client_wrote_does_not_pass_for_a_record),
-        testing_in_directory(an_older_kvd_can_go_on_after_settling_and_only_then),
-        testing_in_directory(the_log_of_another_node_stays_as_it_is),
-        testing_in_directory(who_wants_no_journal_gets_what_is_in_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}

@@ -3,6 +3,7 @@
 #include "log_store_internal.h"
 #include "storage_bytes.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 static const size_t MAP_BYTES = 16 * 1024 * 1024;
 
@@ -62,7 +63,7 @@ static struct log_store *open_with_memberships(const char *directory)
     return store;
 }
 
-static void membership_entries_are_found_without_a_walk(void **state)
+TEST_IN_DIRECTORY(membership_entries_are_found_without_a_walk)
 {
     struct log_store *store = open_with_memberships(*state);
     for (int i = 0; i < 2; i++) {
@@ -79,7 +80,7 @@ static void membership_entries_are_found_without_a_walk(void **state)
     log_store_close(store);
 }
 
-static void pitfall_8_truncated_memberships_are_gone(void **state)
+TEST_IN_DIRECTORY(pitfall_8_truncated_memberships_are_gone)
 {
     /* Pitfall 8: the rollback of an uncommitted change. */
     struct log_store *store = open_with_memberships(*state);
@@ -98,7 +99,7 @@ static void pitfall_8_truncated_memberships_are_gone(void **state)
     log_store_close(store);
 }
 
-static void compacted_memberships_are_gone(void **state)
+TEST_IN_DIRECTORY(compacted_memberships_are_gone)
 {
     struct log_store *store = open_with_memberships(*state);
     struct storage_error error = {{0}};
@@ -113,7 +114,7 @@ static void compacted_memberships_are_gone(void **state)
     log_store_close(store);
 }
 
-static void formats_that_no_release_wrote_are_refused(void **state)
+TEST_IN_DIRECTORY(formats_that_no_release_wrote_are_refused)
 {
     log_store_close(testing_open_log(*state, MAP_BYTES));
     for (uint8_t number = 1; number <= 3; number += 2) {
@@ -153,7 +154,7 @@ static void assert_damaged(struct log_store *store, const char *words)
     assert_non_null(strstr(error.text, words));
 }
 
-static void pitfall_27_a_table_that_disagrees_with_its_entries_is_reported(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_table_that_disagrees_with_its_entries_is_reported)
 {
     /* Nothing is guessed: a node that takes a wrong configuration for its own splits the cluster. */
     struct log_store *store = open_with_memberships(*state);
@@ -180,7 +181,7 @@ static void pitfall_27_a_table_that_disagrees_with_its_entries_is_reported(void 
     log_store_close(store);
 }
 
-static void a_membership_that_points_to_no_such_entry_is_reported(void **state)
+TEST_IN_DIRECTORY(a_membership_that_points_to_no_such_entry_is_reported)
 {
     struct log_store *store = open_with_memberships(*state);
     MDB_txn *transaction = NULL;
@@ -197,7 +198,7 @@ static void a_membership_that_points_to_no_such_entry_is_reported(void **state)
     log_store_close(store);
 }
 
-static void a_membership_that_points_to_another_entry_is_reported(void **state)
+TEST_IN_DIRECTORY(a_membership_that_points_to_another_entry_is_reported)
 {
     /* The record of index 1 in `terms` is a sound one of `memberships` too; but entry 1 is none. */
     struct log_store *store = open_with_memberships(*state);
@@ -213,18 +214,4 @@ static void a_membership_that_points_to_another_entry_is_reported(void **state)
     change(store, 1, record, sizeof record);
     assert_damaged(store, "memberships disagrees with log entry 1");
     log_store_close(store);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(membership_entries_are_found_without_a_walk),
-        testing_in_directory(pitfall_8_truncated_memberships_are_gone),
-        testing_in_directory(compacted_memberships_are_gone),
-        testing_in_directory(formats_that_no_release_wrote_are_refused),
-        testing_in_directory(pitfall_27_a_table_that_disagrees_with_its_entries_is_reported),
-        testing_in_directory(a_membership_that_points_to_no_such_entry_is_reported),
-        testing_in_directory(a_membership_that_points_to_another_entry_is_reported),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

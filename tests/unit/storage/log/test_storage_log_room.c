@@ -2,6 +2,7 @@
  */
 #include "log_store_internal.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 static enum storage_status install(struct log_store *store, uint64_t term, uint64_t index,
                                    struct storage_error *error)
@@ -13,7 +14,7 @@ static enum storage_status install(struct log_store *store, uint64_t term, uint6
     return log_store_install(store, &install, error);
 }
 
-static void pitfall_19_a_full_log_says_so_and_stays_usable(void **state)
+TEST_IN_DIRECTORY(pitfall_19_a_full_log_says_so_and_stays_usable)
 {
     struct log_store *store = testing_open_log(*state, 512 * 1024);
     uint8_t bytes[30000];
@@ -46,7 +47,7 @@ static void pitfall_19_a_full_log_says_so_and_stays_usable(void **state)
     log_store_close(store);
 }
 
-static void pitfall_20_the_size_of_the_file_is_set_at_opening_and_stays(void **state)
+TEST_IN_DIRECTORY(pitfall_20_the_size_of_the_file_is_set_at_opening_and_stays)
 {
     /* Growing it under open readers crashes; so it is full when it is full, until it is opened anew. */
     const size_t sizes[] = {1 << 20, 4 << 20};
@@ -71,7 +72,7 @@ static void pitfall_20_the_size_of_the_file_is_set_at_opening_and_stays(void **s
     }
 }
 
-static void pitfall_19_an_install_finds_room_in_a_full_log(void **state)
+TEST_IN_DIRECTORY(pitfall_19_an_install_finds_room_in_a_full_log)
 {
     struct storage_error error = {{0}};
     struct log_store *store = testing_open_log(*state, 4 * 1024 * 1024);
@@ -93,7 +94,7 @@ static void pitfall_19_an_install_finds_room_in_a_full_log(void **state)
     log_store_close(store);
 }
 
-static void pitfall_19_an_install_that_finds_no_page_changes_nothing(void **state)
+TEST_IN_DIRECTORY(pitfall_19_an_install_that_finds_no_page_changes_nothing)
 {
     /* Fuller than the log's own writes ever make it: somebody else's bytes, down to the last page, and
      * somebody who reads, so that no page that was freed can be used again. */
@@ -137,15 +138,4 @@ static void pitfall_19_an_install_that_finds_no_page_changes_nothing(void **stat
     assert_int_equal(testing_log_state(store).base.index, 1);
     assert_int_equal(log_store_map_generation(store), 2);
     log_store_close(store);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(pitfall_19_a_full_log_says_so_and_stays_usable),
-        testing_in_directory(pitfall_20_the_size_of_the_file_is_set_at_opening_and_stays),
-        testing_in_directory(pitfall_19_an_install_finds_room_in_a_full_log),
-        testing_in_directory(pitfall_19_an_install_that_finds_no_page_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include "flipped_bit.h"
 #include "log_scrub.h"
 #include "log_store_internal.h"
+#include "unit_test.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -80,7 +81,7 @@ static void flip_where(const char *directory, const void *wanted, size_t size)
     free(path);
 }
 
-static void a_sound_log_is_walked_to_its_end_in_slices(void **state)
+TEST_IN_DIRECTORY(a_sound_log_is_walked_to_its_end_in_slices)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     int slices = 0;
@@ -95,7 +96,7 @@ static void a_sound_log_is_walked_to_its_end_in_slices(void **state)
     log_store_close(store);
 }
 
-static void what_is_written_between_slices_is_not_taken_for_damage(void **state)
+TEST_IN_DIRECTORY(what_is_written_between_slices_is_not_taken_for_damage)
 {
     struct log_store *store = make_log(*state);
     uint64_t random = 1;
@@ -134,7 +135,7 @@ static void what_is_written_between_slices_is_not_taken_for_damage(void **state)
     log_store_close(store);
 }
 
-static void what_an_install_left_over_is_not_taken_for_damage(void **state)
+TEST_IN_DIRECTORY(what_an_install_left_over_is_not_taken_for_damage)
 {
     struct log_store *store = make_log(*state);
     struct storage_error error = {{0}};
@@ -153,7 +154,7 @@ static void what_an_install_left_over_is_not_taken_for_damage(void **state)
     log_store_close(store);
 }
 
-static void pitfall_27_a_bit_that_flips_in_an_entry_is_found_and_named(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_bit_that_flips_in_an_entry_is_found_and_named)
 {
     struct log_store *store = make_log(*state);
     int slices = 0;
@@ -174,7 +175,7 @@ static void pitfall_27_a_bit_that_flips_in_an_entry_is_found_and_named(void **st
     log_store_close(store);
 }
 
-static void pitfall_27_damaged_records_are_found(void **state)
+TEST_IN_DIRECTORY(pitfall_27_damaged_records_are_found)
 {
     struct log_store *store = make_log(*state);
     int slices = 0;
@@ -187,7 +188,7 @@ static void pitfall_27_damaged_records_are_found(void **state)
     log_store_close(store);
 }
 
-static void pitfall_27_an_entry_that_vanished_is_named(void **state)
+TEST_IN_DIRECTORY(pitfall_27_an_entry_that_vanished_is_named)
 {
     struct log_store *store = make_log(*state);
     MDB_txn *transaction = NULL;
@@ -201,7 +202,7 @@ static void pitfall_27_an_entry_that_vanished_is_named(void **state)
     log_store_close(store);
 }
 
-static void pitfall_27_a_log_without_its_base_record_is_named(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_log_without_its_base_record_is_named)
 {
     struct log_store *store = make_log(*state);
     MDB_txn *transaction = NULL;
@@ -256,7 +257,7 @@ static enum flipped_bit try_flip(const char *directory)
                                                                                      : FLIPPED_BIT_UNNOTICED;
 }
 
-static void pitfall_27_any_bit_that_flips_is_found_or_does_no_harm(void **state)
+TEST_IN_DIRECTORY(pitfall_27_any_bit_that_flips_is_found_or_does_no_harm)
 {
     struct log_store *store = make_log(*state);
     struct log_store_usage usage;
@@ -279,18 +280,7 @@ static void pitfall_27_any_bit_that_flips_is_found_or_does_no_harm(void **state)
     assert_in_range(found, 50, 399);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_sound_log_is_walked_to_its_end_in_slices),
-        testing_in_directory(what_is_written_between_slices_is_not_taken_for_damage),
-        testing_in_directory(what_an_install_left_over_is_not_taken_for_damage),
-        testing_in_directory(pitfall_27_a_bit_that_flips_in_an_entry_is_found_and_named),
-        testing_in_directory(pitfall_27_damaged_records_are_found),
-        testing_in_directory(pitfall_27_an_entry_that_vanished_is_named),
-        testing_in_directory(pitfall_27_a_log_without_its_base_record_is_named),
-        testing_in_directory(pitfall_27_any_bit_that_flips_is_found_or_does_no_harm),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include "log_store_internal.h"
 #include "storage_foreign_reader.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <fcntl.h>
 #include <sys/wait.h>
@@ -64,7 +65,7 @@ static void compact(struct log_store *store, uint64_t to, uint32_t entries_max)
     assert_ok(log_store_write(store, &write, &error), error);
 }
 
-static void a_new_log_is_empty(void **state)
+TEST_IN_DIRECTORY(a_new_log_is_empty)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     struct log_store_state found = testing_log_state(store);
@@ -79,7 +80,7 @@ static void a_new_log_is_empty(void **state)
     log_store_close(store);
 }
 
-static void everything_of_one_write_is_there_after_reopening(void **state)
+TEST_IN_DIRECTORY(everything_of_one_write_is_there_after_reopening)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     uint8_t large[70000];
@@ -113,7 +114,7 @@ static void everything_of_one_write_is_there_after_reopening(void **state)
     log_store_close(store);
 }
 
-static void appending_at_or_before_the_end_drops_what_follows(void **state)
+TEST_IN_DIRECTORY(appending_at_or_before_the_end_drops_what_follows)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     for (uint64_t i = 1; i <= 10; i++) {
@@ -155,7 +156,7 @@ static void appending_at_or_before_the_end_drops_what_follows(void **state)
     log_store_close(store);
 }
 
-static void pitfall_26_compaction_goes_in_chunks_and_moves_the_base_only_that_far(void **state)
+TEST_IN_DIRECTORY(pitfall_26_compaction_goes_in_chunks_and_moves_the_base_only_that_far)
 {
     /* Pitfall 26: deletions of a long range in bounded pieces. */
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
@@ -187,7 +188,7 @@ static void pitfall_26_compaction_goes_in_chunks_and_moves_the_base_only_that_fa
     log_store_close(store);
 }
 
-static void compaction_may_empty_the_log_and_it_goes_on_behind_the_base(void **state)
+TEST_IN_DIRECTORY(compaction_may_empty_the_log_and_it_goes_on_behind_the_base)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     for (uint64_t i = 1; i <= 5; i++) {
@@ -211,7 +212,7 @@ static void compaction_may_empty_the_log_and_it_goes_on_behind_the_base(void **s
     log_store_close(store);
 }
 
-static void a_read_is_bounded_in_bytes_but_gives_at_least_one_entry(void **state)
+TEST_IN_DIRECTORY(a_read_is_bounded_in_bytes_but_gives_at_least_one_entry)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     uint8_t bytes[100] = {0};
@@ -231,7 +232,7 @@ static void a_read_is_bounded_in_bytes_but_gives_at_least_one_entry(void **state
     log_store_close(store);
 }
 
-static void the_hint_never_goes_back(void **state)
+TEST_IN_DIRECTORY(the_hint_never_goes_back)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     struct storage_error error = {{0}};
@@ -247,7 +248,7 @@ static void the_hint_never_goes_back(void **state)
 }
 
 /* Random appends, overwrites and compactions against an array. */
-static void random_writes_agree_with_a_model(void **state)
+TEST_IN_DIRECTORY(random_writes_agree_with_a_model)
 {
     enum { INDEX_MAX = 400 };
     uint64_t terms[INDEX_MAX + 2] = {0};
@@ -309,7 +310,7 @@ static void random_writes_agree_with_a_model(void **state)
     log_store_close(store);
 }
 
-static void the_size_bound_sees_entries_come_and_go(void **state)
+TEST_IN_DIRECTORY(the_size_bound_sees_entries_come_and_go)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     uint8_t bytes[10000] = {0};
@@ -335,7 +336,7 @@ static void the_size_bound_sees_entries_come_and_go(void **state)
 }
 
 /* Pitfall 26: an endless run of appending and compacting reuses its pages: the file stays small. */
-static void pitfall_26_a_log_that_is_compacted_does_not_grow(void **state)
+TEST_IN_DIRECTORY(pitfall_26_a_log_that_is_compacted_does_not_grow)
 {
     struct log_store *store = testing_open_log(*state, 4 * 1024 * 1024);
     uint8_t bytes[20000] = {0};
@@ -353,7 +354,7 @@ static void pitfall_26_a_log_that_is_compacted_does_not_grow(void **state)
     log_store_close(store);
 }
 
-static void pitfall_24_unsafe_flags_are_never_on(void **state)
+TEST_IN_DIRECTORY(pitfall_24_unsafe_flags_are_never_on)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     unsigned flags = 0;
@@ -389,7 +390,7 @@ static int flip_bit_in_file(const char *directory, const uint8_t *pattern, size_
     return flipped;
 }
 
-static void pitfall_27_a_flipped_bit_in_an_entry_is_reported_and_nothing_truncated(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_flipped_bit_in_an_entry_is_reported_and_nothing_truncated)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     struct storage_error error = {{0}};
@@ -409,7 +410,7 @@ static void pitfall_27_a_flipped_bit_in_an_entry_is_reported_and_nothing_truncat
     log_store_close(store);
 }
 
-static void pitfall_27_a_damaged_end_of_the_log_is_refused_at_start(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_damaged_end_of_the_log_is_refused_at_start)
 {
     /* Pitfall 27: never cut off silently, it may have been acknowledged. */
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
@@ -434,7 +435,7 @@ static enum storage_status open_status(const char *directory, struct storage_err
     return status;
 }
 
-static void a_gap_in_the_log_is_refused_at_start(void **state)
+TEST_IN_DIRECTORY(a_gap_in_the_log_is_refused_at_start)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     for (uint64_t i = 1; i <= 5; i++) {
@@ -448,7 +449,7 @@ static void a_gap_in_the_log_is_refused_at_start(void **state)
     assert_non_null(strstr(error.text, "gap"));
 }
 
-static void pitfall_27_a_damaged_hard_state_is_refused_at_start(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_damaged_hard_state_is_refused_at_start)
 {
     /* Pitfall 27: a vote that rotted must not be taken for another vote. */
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
@@ -464,7 +465,7 @@ static void pitfall_27_a_damaged_hard_state_is_refused_at_start(void **state)
     assert_non_null(strstr(error.text, "hard_state"));
 }
 
-static void a_missing_record_is_refused_at_start(void **state)
+TEST_IN_DIRECTORY(a_missing_record_is_refused_at_start)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     log_store_close(store);
@@ -474,7 +475,7 @@ static void a_missing_record_is_refused_at_start(void **state)
     assert_int_equal(open_status(*state, &error), STORAGE_CORRUPT);
 }
 
-static void a_file_that_is_not_a_database_is_refused(void **state)
+TEST_IN_DIRECTORY(a_file_that_is_not_a_database_is_refused)
 {
     char *path = temp_directory_join(*state, "data.mdb");
     FILE *file = fopen(path, "wb");
@@ -488,7 +489,7 @@ static void a_file_that_is_not_a_database_is_refused(void **state)
     free(path);
 }
 
-static void a_directory_that_is_not_there_is_reported(void **state)
+TEST_IN_DIRECTORY(a_directory_that_is_not_there_is_reported)
 {
     char *path = temp_directory_join(*state, "missing");
     struct storage_error error = {{0}};
@@ -497,7 +498,7 @@ static void a_directory_that_is_not_there_is_reported(void **state)
     free(path);
 }
 
-static void pitfall_22_slots_of_killed_readers_are_cleared_at_start(void **state)
+TEST_IN_DIRECTORY(pitfall_22_slots_of_killed_readers_are_cleared_at_start)
 {
     /* Pitfall 22: a process that was killed while it read leaves its slot in the lock file, if another keeps
      * that open. */
@@ -544,7 +545,7 @@ static void pitfall_22_slots_of_killed_readers_are_cleared_at_start(void **state
     close(ready[1]);
 }
 
-static void pitfall_22_slots_of_readers_killed_later_are_cleared_by_compaction(void **state)
+TEST_IN_DIRECTORY(pitfall_22_slots_of_readers_killed_later_are_cleared_by_compaction)
 {
     /* Pitfall 22: else no page that is freed from then on is ever used again. */
     struct foreign_reader reader;
@@ -560,31 +561,4 @@ static void pitfall_22_slots_of_readers_killed_later_are_cleared_by_compaction(v
     assert_int_equal(mdb_reader_check(store->environment, &dead), 0);
     assert_int_equal(dead, 0);
     log_store_close(store);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_new_log_is_empty),
-        testing_in_directory(everything_of_one_write_is_there_after_reopening),
-        testing_in_directory(appending_at_or_before_the_end_drops_what_follows),
-        testing_in_directory(pitfall_26_compaction_goes_in_chunks_and_moves_the_base_only_that_far),
-        testing_in_directory(compaction_may_empty_the_log_and_it_goes_on_behind_the_base),
-        testing_in_directory(a_read_is_bounded_in_bytes_but_gives_at_least_one_entry),
-        testing_in_directory(the_hint_never_goes_back),
-        testing_in_directory(random_writes_agree_with_a_model),
-        testing_in_directory(the_size_bound_sees_entries_come_and_go),
-        testing_in_directory(pitfall_26_a_log_that_is_compacted_does_not_grow),
-        testing_in_directory(pitfall_24_unsafe_flags_are_never_on),
-        testing_in_directory(pitfall_27_a_flipped_bit_in_an_entry_is_reported_and_nothing_truncated),
-        testing_in_directory(pitfall_27_a_damaged_end_of_the_log_is_refused_at_start),
-        testing_in_directory(a_gap_in_the_log_is_refused_at_start),
-        testing_in_directory(pitfall_27_a_damaged_hard_state_is_refused_at_start),
-        testing_in_directory(a_missing_record_is_refused_at_start),
-        testing_in_directory(a_file_that_is_not_a_database_is_refused),
-        testing_in_directory(a_directory_that_is_not_there_is_reported),
-        testing_in_directory(pitfall_22_slots_of_killed_readers_are_cleared_at_start),
-        testing_in_directory(pitfall_22_slots_of_readers_killed_later_are_cleared_by_compaction),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include "hash_cache.h"
 #include "storage_hash.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <sys/mman.h>
 #include <sys/syscall.h>
@@ -85,9 +86,8 @@ static void run_history(size_t bytes_max, uint64_t seed)
     hash_cache_deinit(&cache);
 }
 
-static void what_it_says_is_true_in_much_memory_and_in_little(void **state)
+TEST(what_it_says_is_true_in_much_memory_and_in_little)
 {
-    (void)state;
     const size_t bytes[] = {0, 1000, 2048, 5000, 100 * 1000, MANY_BYTES};
     for (size_t i = 0; i < sizeof bytes / sizeof bytes[0]; i++) {
         for (uint64_t seed = 1; seed <= 5; seed++) {
@@ -96,9 +96,8 @@ static void what_it_says_is_true_in_much_memory_and_in_little(void **state)
     }
 }
 
-static void nearly_all_keys_are_remembered_in_some_fifty_bytes_each(void **state)
+TEST(nearly_all_keys_are_remembered_in_some_fifty_bytes_each)
 {
-    (void)state;
     static uint64_t contents[KEYS];
     struct hash_cache cache;
     hash_cache_init(&cache, MANY_BYTES, 0);
@@ -120,9 +119,8 @@ static void nearly_all_keys_are_remembered_in_some_fifty_bytes_each(void **state
     hash_cache_deinit(&cache);
 }
 
-static void memory_is_given_back_in_whole_pages_of_the_system(void **state)
+TEST(memory_is_given_back_in_whole_pages_of_the_system)
 {
-    (void)state;
     struct hash_cache cache;
     hash_cache_init(&cache, MANY_BYTES, 0);
     watched = &cache;
@@ -140,9 +138,8 @@ static void memory_is_given_back_in_whole_pages_of_the_system(void **state)
     hash_cache_deinit(&cache);
 }
 
-static void memory_has_a_limit(void **state)
+TEST(memory_has_a_limit)
 {
-    (void)state;
     enum { BYTES = 100 * 1000 };
     struct hash_cache cache;
     hash_cache_init(&cache, BYTES, 0);
@@ -157,9 +154,8 @@ static void memory_has_a_limit(void **state)
     hash_cache_deinit(&cache);
 }
 
-static void keys_in_the_same_place_are_told_apart(void **state)
+TEST(keys_in_the_same_place_are_told_apart)
 {
-    (void)state;
     struct hash_cache cache;
     struct hash_cache_value value;
     const struct hash_cache_key first = {.secret_hash = 2, .place = 5},
@@ -171,16 +167,4 @@ static void keys_in_the_same_place_are_told_apart(void **state)
     assert_true(hash_cache_find(&cache, first, &value));
     assert_int_equal(value.content_hash, 11);
     hash_cache_deinit(&cache);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_it_says_is_true_in_much_memory_and_in_little),
-        cmocka_unit_test(nearly_all_keys_are_remembered_in_some_fifty_bytes_each),
-        cmocka_unit_test(memory_is_given_back_in_whole_pages_of_the_system),
-        cmocka_unit_test(memory_has_a_limit),
-        cmocka_unit_test(keys_in_the_same_place_are_told_apart),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* test_storage_map.c: the layered map, case by case. Random histories are in test_storage_map_model.c. */
 #include "map_internal.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 static struct map *reopen(struct map *map, const char *directory)
 {
@@ -8,7 +9,7 @@ static struct map *reopen(struct map *map, const char *directory)
     return testing_open_map(directory, TESTING_MAP_BYTES);
 }
 
-static void a_new_map_is_empty(void **state)
+TEST_IN_DIRECTORY(a_new_map_is_empty)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     uint64_t expiry_ms = 0;
@@ -22,7 +23,7 @@ static void a_new_map_is_empty(void **state)
     map_close(map);
 }
 
-static void values_are_found_in_every_layer(void **state)
+TEST_IN_DIRECTORY(values_are_found_in_every_layer)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct storage_error error = {{0}};
@@ -41,7 +42,7 @@ static void values_are_found_in_every_layer(void **state)
     map_close(map);
 }
 
-static void pitfall_11_meta_and_data_are_of_the_same_entry_after_a_crash(void **state)
+TEST_IN_DIRECTORY(pitfall_11_meta_and_data_are_of_the_same_entry_after_a_crash)
 {
     /* Pitfall 11: what was not in a checkpoint is gone together with its index. */
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -61,7 +62,7 @@ static void pitfall_11_meta_and_data_are_of_the_same_entry_after_a_crash(void **
     map_close(map);
 }
 
-static void meta_survives_whole(void **state)
+TEST_IN_DIRECTORY(meta_survives_whole)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     uint8_t membership[MAP_MEMBERSHIP_BYTES_MAX];
@@ -88,7 +89,7 @@ static void meta_survives_whole(void **state)
     map_close(map);
 }
 
-static void pitfall_23_keys_of_0_and_510_bytes_and_every_byte_work(void **state)
+TEST_IN_DIRECTORY(pitfall_23_keys_of_0_and_510_bytes_and_every_byte_work)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     uint8_t key[MAP_SHORT_KEY_BYTES_MAX];
@@ -119,7 +120,7 @@ static void pitfall_23_keys_of_0_and_510_bytes_and_every_byte_work(void **state)
     map_close(map);
 }
 
-static void values_of_0_bytes_to_8_mebibytes_work(void **state)
+TEST_IN_DIRECTORY(values_of_0_bytes_to_8_mebibytes_work)
 {
     struct map *map = testing_open_map(*state, 128 * 1024 * 1024);
     uint8_t *bytes = malloc(MAP_VALUE_BYTES_MAX);
@@ -157,7 +158,7 @@ static void values_of_0_bytes_to_8_mebibytes_work(void **state)
     map_close(map);
 }
 
-static void a_value_may_be_put_from_the_bytes_of_a_found_one(void **state)
+TEST_IN_DIRECTORY(a_value_may_be_put_from_the_bytes_of_a_found_one)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     testing_put_text(map, "k", "0123456789", 0);
@@ -176,7 +177,7 @@ static void a_value_may_be_put_from_the_bytes_of_a_found_one(void **state)
     map_close(map);
 }
 
-static void deletions_hide_what_is_below(void **state)
+TEST_IN_DIRECTORY(deletions_hide_what_is_below)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct storage_error error = {{0}};
@@ -203,7 +204,7 @@ static void deletions_hide_what_is_below(void **state)
     map_close(map);
 }
 
-static void a_frozen_key_may_be_deleted_while_it_is_written(void **state)
+TEST_IN_DIRECTORY(a_frozen_key_may_be_deleted_while_it_is_written)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct storage_error error = {{0}};
@@ -222,7 +223,7 @@ static void a_frozen_key_may_be_deleted_while_it_is_written(void **state)
     map_close(map);
 }
 
-static void clearing_hides_everything_at_once(void **state)
+TEST_IN_DIRECTORY(clearing_hides_everything_at_once)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct storage_error error = {{0}};
@@ -266,7 +267,7 @@ static void clearing_hides_everything_at_once(void **state)
     map_close(map);
 }
 
-static void expiry_changes_keep_the_bytes(void **state)
+TEST_IN_DIRECTORY(expiry_changes_keep_the_bytes)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct map_value value;
@@ -299,7 +300,7 @@ static void expiry_changes_keep_the_bytes(void **state)
     map_close(map);
 }
 
-static void pitfall_30_purging_takes_the_earliest_of_all_layers_in_order(void **state)
+TEST_IN_DIRECTORY(pitfall_30_purging_takes_the_earliest_of_all_layers_in_order)
 {
     /* Pitfall 30: the same keys whatever was written when. */
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -343,7 +344,7 @@ static void pitfall_30_purging_takes_the_earliest_of_all_layers_in_order(void **
     map_close(map);
 }
 
-static void a_key_written_over_and_over_with_an_expiry_does_not_fill_memory(void **state)
+TEST_IN_DIRECTORY(a_key_written_over_and_over_with_an_expiry_does_not_fill_memory)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct map_usage usage;
@@ -370,7 +371,7 @@ static void see(void *context, const uint8_t *key, size_t key_size, const struct
     seen->digest += map_record_hash(key, key_size, value);
 }
 
-static void scanning_past_deleted_keys_gives_up_early_and_gets_there(void **state)
+TEST_IN_DIRECTORY(scanning_past_deleted_keys_gives_up_early_and_gets_there)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     char key[32];
@@ -403,7 +404,7 @@ static int compare_numbers(const void *a, const void *b)
 }
 
 /* A cursor has no room for more than the upper half of a hash. Among so many numbers some share it. */
-static void keys_whose_hashes_begin_alike_are_visited_together(void **state)
+TEST_IN_DIRECTORY(keys_whose_hashes_begin_alike_are_visited_together)
 {
     enum { COUNT = 400000 };
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -440,7 +441,7 @@ static void keys_whose_hashes_begin_alike_are_visited_together(void **state)
     map_close(map);
 }
 
-static void a_scan_finds_what_stays_while_everything_else_changes(void **state)
+TEST_IN_DIRECTORY(a_scan_finds_what_stays_while_everything_else_changes)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     char key[32];
@@ -476,7 +477,7 @@ static void a_scan_finds_what_stays_while_everything_else_changes(void **state)
     map_close(map);
 }
 
-static void the_table_is_full_only_while_another_is_written(void **state)
+TEST_IN_DIRECTORY(the_table_is_full_only_while_another_is_written)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     uint8_t bytes[10000] = {0};
@@ -501,7 +502,7 @@ static void the_table_is_full_only_while_another_is_written(void **state)
     map_close(map);
 }
 
-static void pitfall_19_a_full_disk_map_refuses_the_checkpoint_and_goes_on(void **state)
+TEST_IN_DIRECTORY(pitfall_19_a_full_disk_map_refuses_the_checkpoint_and_goes_on)
 {
     /* Pitfall 19: MDB_MAP_FULL loses nothing: reads go on, and a larger map takes everything after a restart.
      */
@@ -536,7 +537,7 @@ static void pitfall_19_a_full_disk_map_refuses_the_checkpoint_and_goes_on(void *
     map_close(map);
 }
 
-static void pitfall_19_used_bytes_fall_when_keys_go(void **state)
+TEST_IN_DIRECTORY(pitfall_19_used_bytes_fall_when_keys_go)
 {
     /* Pitfall 19: what a limit is compared with must come down again, or a full store stays full. */
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -559,7 +560,7 @@ static void pitfall_19_used_bytes_fall_when_keys_go(void **state)
     map_close(map);
 }
 
-static void pitfall_20_the_size_of_the_map_is_set_at_opening_and_stays(void **state)
+TEST_IN_DIRECTORY(pitfall_20_the_size_of_the_map_is_set_at_opening_and_stays)
 {
     const size_t sizes[] = {4 << 20, 8 << 20};
     static uint8_t bytes[100000];
@@ -581,7 +582,7 @@ static void pitfall_20_the_size_of_the_map_is_set_at_opening_and_stays(void **st
 }
 
 /* All at once would keep the loop for tens of milliseconds. */
-static void tables_that_were_dropped_are_given_back_bit_by_bit(void **state)
+TEST_IN_DIRECTORY(tables_that_were_dropped_are_given_back_bit_by_bit)
 {
     struct map *map = testing_open_map_with(*state, TESTING_MAP_BYTES, 8 << 20);
     static uint8_t bytes[1000000];
@@ -616,7 +617,7 @@ static void tables_that_were_dropped_are_given_back_bit_by_bit(void **state)
     map_close(map);
 }
 
-static void a_checkpoint_that_found_no_room_is_thawed_under_what_is_newer(void **state)
+TEST_IN_DIRECTORY(a_checkpoint_that_found_no_room_is_thawed_under_what_is_newer)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct map_value value;
@@ -670,7 +671,7 @@ static void a_checkpoint_that_found_no_room_is_thawed_under_what_is_newer(void *
 }
 
 /* A turn may apply tens of thousands of them. */
-static void clearing_what_is_empty_again_and_again_takes_no_memory(void **state)
+TEST_IN_DIRECTORY(clearing_what_is_empty_again_and_again_takes_no_memory)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct map_usage usage;
@@ -686,7 +687,7 @@ static void clearing_what_is_empty_again_and_again_takes_no_memory(void **state)
     map_close(map);
 }
 
-static void pitfall_21_readers_are_renewed_so_that_the_file_does_not_grow(void **state)
+TEST_IN_DIRECTORY(pitfall_21_readers_are_renewed_so_that_the_file_does_not_grow)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     uint8_t bytes[50000] = {0};
@@ -701,7 +702,7 @@ static void pitfall_21_readers_are_renewed_so_that_the_file_does_not_grow(void *
     map_close(map);
 }
 
-static void pitfall_24_unsafe_flags_are_never_on(void **state)
+TEST_IN_DIRECTORY(pitfall_24_unsafe_flags_are_never_on)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     unsigned flags = 0;
@@ -713,7 +714,7 @@ static void pitfall_24_unsafe_flags_are_never_on(void **state)
 
 /* Their hash64 is the same, and so is XXH3 of them seeded with it: made by somebody who knew the seed. Taken
  * for one key, they would spoil the number of keys, and with it every checkpoint. */
-static void keys_made_to_collide_are_two(void **state)
+TEST_IN_DIRECTORY(keys_made_to_collide_are_two)
 {
     static const uint8_t keys[2][32] = {
         "\xe2\xfe\x6c\x39\x23\xa4\x4b\xbe\x37\xeb\x0b\0\0\0\0\0xxxxxxxxxxxxxxxx",
@@ -740,7 +741,7 @@ static void put_many(struct map *map, int count)
 }
 
 /* A restart has to find memory for a new key, and to look for what it replaces. */
-static void a_checkpoint_comes_by_the_time_that_a_restart_would_take(void **state)
+TEST_IN_DIRECTORY(a_checkpoint_comes_by_the_time_that_a_restart_would_take)
 {
     enum { KEYS = 100000 };
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -768,7 +769,7 @@ static void a_checkpoint_comes_by_the_time_that_a_restart_would_take(void **stat
     map_close(map);
 }
 
-static void tables_that_one_entry_fills_and_clears_do_not_pile_up(void **state)
+TEST_IN_DIRECTORY(tables_that_one_entry_fills_and_clears_do_not_pile_up)
 {
     enum { BUFFER_BYTES = 1024 * 1024 };
     static const uint8_t BYTES[2 * BUFFER_BYTES];
@@ -784,39 +785,4 @@ static void tables_that_one_entry_fills_and_clears_do_not_pile_up(void **state)
     map_get_usage(map, &usage);
     assert_in_range(usage.retired_bytes, 1, 15 * sizeof BYTES);
     map_close(map);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(tables_that_one_entry_fills_and_clears_do_not_pile_up),
-        testing_in_directory(a_new_map_is_empty),
-        testing_in_directory(values_are_found_in_every_layer),
-        testing_in_directory(pitfall_11_meta_and_data_are_of_the_same_entry_after_a_crash),
-        testing_in_directory(meta_survives_whole),
-        testing_in_directory(pitfall_23_keys_of_0_and_510_bytes_and_every_byte_work),
-        testing_in_directory(values_of_0_bytes_to_8_mebibytes_work),
-        testing_in_directory(a_value_may_be_put_from_the_bytes_of_a_found_one),
-        testing_in_directory(deletions_hide_what_is_below),
-        testing_in_directory(a_frozen_key_may_be_deleted_while_it_is_written),
-        testing_in_directory(clearing_hides_everything_at_once),
-        testing_in_directory(expiry_changes_keep_the_bytes),
-        testing_in_directory(pitfall_30_purging_takes_the_earliest_of_all_layers_in_order),
-        testing_in_directory(a_key_written_over_and_over_with_an_expiry_does_not_fill_memory),
-        testing_in_directory(scanning_past_deleted_keys_gives_up_early_and_gets_there),
-        testing_in_directory(keys_whose_hashes_begin_alike_are_visited_together),
-        testing_in_directory(a_scan_finds_what_stays_while_everything_else_changes),
-        testing_in_directory(the_table_is_full_only_while_another_is_written),
-        testing_in_directory(pitfall_19_a_full_disk_map_refuses_the_checkpoint_and_goes_on),
-        testing_in_directory(pitfall_19_used_bytes_fall_when_keys_go),
-        testing_in_directory(pitfall_20_the_size_of_the_map_is_set_at_opening_and_stays),
-        testing_in_directory(clearing_what_is_empty_again_and_again_takes_no_memory),
-        testing_in_directory(a_checkpoint_that_found_no_room_is_thawed_under_what_is_newer),
-        testing_in_directory(tables_that_were_dropped_are_given_back_bit_by_bit),
-        testing_in_directory(pitfall_21_readers_are_renewed_so_that_the_file_does_not_grow),
-        testing_in_directory(pitfall_24_unsafe_flags_are_never_on),
-        testing_in_directory(keys_made_to_collide_are_two),
-        testing_in_directory(a_checkpoint_comes_by_the_time_that_a_restart_would_take),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include "map_internal.h"
 #include "storage_bytes.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <signal.h>
 #include <sys/resource.h>
@@ -42,7 +43,7 @@ static void change_while_open(struct map *map, MDB_dbi table, MDB_val key, const
 
 /* ---- at start ---- */
 
-static void a_meta_record_that_makes_no_sense_is_refused_at_start(void **state)
+TEST_IN_DIRECTORY(a_meta_record_that_makes_no_sense_is_refused_at_start)
 {
     uint8_t body[MAP_META_FIXED_BYTES] = {0};
     make_map(*state);
@@ -59,7 +60,7 @@ static void a_meta_record_that_makes_no_sense_is_refused_at_start(void **state)
     }
 }
 
-static void a_header_that_makes_no_sense_breaks_the_map(void **state)
+TEST_IN_DIRECTORY(a_header_that_makes_no_sense_breaks_the_map)
 {
     char key[] = {MAP_NAME_OF_SHORT_KEY, 'a'};
     char garbage[] = "???";
@@ -76,7 +77,7 @@ static void a_header_that_makes_no_sense_breaks_the_map(void **state)
     map_close(map);
 }
 
-static void counting_anew_finds_a_damaged_value_and_a_damaged_key(void **state)
+TEST_IN_DIRECTORY(counting_anew_finds_a_damaged_value_and_a_damaged_key)
 {
     char key[] = {MAP_NAME_OF_SHORT_KEY, 'a'};
     char garbage[] = "???";
@@ -108,7 +109,7 @@ static void ignore_key(void *context, const uint8_t *key, size_t key_size, const
     ++*(int *)context;
 }
 
-static void an_index_that_names_keys_that_are_not_there_breaks_the_map(void **state)
+TEST_IN_DIRECTORY(an_index_that_names_keys_that_are_not_there_breaks_the_map)
 {
     make_map(*state);
     for (uint64_t hash = 1; hash <= 2; hash++) {
@@ -125,7 +126,7 @@ static void an_index_that_names_keys_that_are_not_there_breaks_the_map(void **st
     map_close(map);
 }
 
-static void an_index_with_a_key_that_makes_no_sense_breaks_the_map(void **state)
+TEST_IN_DIRECTORY(an_index_with_a_key_that_makes_no_sense_breaks_the_map)
 {
     uint8_t time[8];
     char key[] = {MAP_NAME_OF_SHORT_KEY ^ 1, 'a'};
@@ -168,7 +169,7 @@ static int damage_pages_with(const char *directory, const char *text)
     return damaged;
 }
 
-static void a_damaged_page_breaks_the_map(void **state)
+TEST_IN_DIRECTORY(a_damaged_page_breaks_the_map)
 {
     /* Pitfall 27: LMDB 0.9 has no checksums of pages. */
     uint64_t key_count = 0;
@@ -216,7 +217,7 @@ static void damage_root_of_scan(const char *directory)
     free(path);
 }
 
-static void what_lmdb_aborts_over_is_said_to_be_damage(void **state)
+TEST_IN_DIRECTORY(what_lmdb_aborts_over_is_said_to_be_damage)
 {
     char said[2000] = {0};
     int files[2];
@@ -259,7 +260,7 @@ static void what_lmdb_aborts_over_is_said_to_be_damage(void **state)
 
 /* ---- while open ---- */
 
-static void a_checkpoint_does_not_write_over_a_header_that_makes_no_sense(void **state)
+TEST_IN_DIRECTORY(a_checkpoint_does_not_write_over_a_header_that_makes_no_sense)
 {
     char key[] = {MAP_NAME_OF_SHORT_KEY, 'a'};
     char garbage[] = "???";
@@ -273,7 +274,7 @@ static void a_checkpoint_does_not_write_over_a_header_that_makes_no_sense(void *
     map_close(map);
 }
 
-static void a_checkpoint_that_does_not_come_to_the_right_number_of_keys_is_not_committed(void **state)
+TEST_IN_DIRECTORY(a_checkpoint_that_does_not_come_to_the_right_number_of_keys_is_not_committed)
 {
     char key[] = {MAP_NAME_OF_SHORT_KEY, 'b'};
     struct storage_error error;
@@ -289,7 +290,7 @@ static void a_checkpoint_that_does_not_come_to_the_right_number_of_keys_is_not_c
     assert_non_null(strstr(error.text, "holds 1 keys, its meta record says 2"));
 }
 
-static void a_map_that_is_not_the_one_that_was_written_is_not_served(void **state)
+TEST_IN_DIRECTORY(a_map_that_is_not_the_one_that_was_written_is_not_served)
 {
     for (int i = 0; i < 2; i++) {
         char *path = temp_directory_join(*state, i == 0 ? "other" : "garbage");
@@ -320,21 +321,4 @@ static void a_map_that_is_not_the_one_that_was_written_is_not_served(void **stat
         map_close(map);
         free(path);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_meta_record_that_makes_no_sense_is_refused_at_start),
-        testing_in_directory(a_header_that_makes_no_sense_breaks_the_map),
-        testing_in_directory(counting_anew_finds_a_damaged_value_and_a_damaged_key),
-        testing_in_directory(an_index_that_names_keys_that_are_not_there_breaks_the_map),
-        testing_in_directory(an_index_with_a_key_that_makes_no_sense_breaks_the_map),
-        testing_in_directory(a_damaged_page_breaks_the_map),
-        testing_in_directory(what_lmdb_aborts_over_is_said_to_be_damage),
-        testing_in_directory(a_checkpoint_does_not_write_over_a_header_that_makes_no_sense),
-        testing_in_directory(a_checkpoint_that_does_not_come_to_the_right_number_of_keys_is_not_committed),
-        testing_in_directory(a_map_that_is_not_the_one_that_was_written_is_not_served),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "map_walk.h"
 #include "storage_hash.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 enum { KEYS_COUNT = 60, CHANGES_COUNT = 40, ROUNDS_COUNT = 60 };
 
@@ -72,7 +73,7 @@ static void maybe_write(struct map *map, uint64_t *random)
     }
 }
 
-static void a_draft_looks_as_the_map_will(void **state)
+TEST_IN_DIRECTORY(a_draft_looks_as_the_map_will)
 {
     char *path = temp_directory_join(*state, "map");
     struct map *map = testing_open_map(path, TESTING_MAP_BYTES);
@@ -99,11 +100,7 @@ static void a_draft_looks_as_the_map_will(void **state)
     free(path);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_draft_looks_as_the_map_will),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

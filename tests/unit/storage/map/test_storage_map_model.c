@@ -7,6 +7,7 @@
 #include "map_walk.h"
 #include "storage_snapshots.h"
 #include "storage_trees.h"
+#include "unit_test.h"
 #include "write_buffer.h"
 
 #include <assert.h>
@@ -792,7 +793,7 @@ static void run_history(const char *directory, uint64_t seed)
     free(keys);
 }
 
-static void pitfall_30_random_histories_agree_with_the_model_whatever_is_written_when(void **state)
+TEST_IN_DIRECTORY(pitfall_30_random_histories_agree_with_the_model_whatever_is_written_when)
 {
     const char *wanted = getenv("KVD_TEST_SEED"); /* one seed, to look closer */
     if (wanted != NULL) {
@@ -805,11 +806,7 @@ static void pitfall_30_random_histories_agree_with_the_model_whatever_is_written
     }
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(pitfall_30_random_histories_agree_with_the_model_whatever_is_written_when),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "lmdb_tree.h"
 #include "map_internal.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 enum { KEYS = 5000, BUFFER_BYTES = 8 * 1024 * 1024 };
 
@@ -35,7 +36,7 @@ static void forget(struct map *map, const char *key)
     hash_cache_forget(&map->hash_cache, map_cache_key(map, &map->parts[0], &name));
 }
 
-static void after_a_start_one_lookup_is_enough_for_many_pages(void **state)
+TEST_IN_DIRECTORY(after_a_start_one_lookup_is_enough_for_many_pages)
 {
     struct map *map = open_map(*state);
     put_all(map, 1, "a value of some bytes");
@@ -47,7 +48,7 @@ static void after_a_start_one_lookup_is_enough_for_many_pages(void **state)
     map_close(map);
 }
 
-static void where_there_is_no_room_for_all_keys_each_is_looked_up(void **state)
+TEST_IN_DIRECTORY(where_there_is_no_room_for_all_keys_each_is_looked_up)
 {
     struct map *map = open_map(*state);
     put_all(map, 1, "a value");
@@ -71,7 +72,7 @@ static void change_b(struct map *map, int how)
     forget(map, "b"); /* that may happen at any time */
 }
 
-static void what_a_table_has_changed_is_not_learned_from_the_page(void **state)
+TEST_IN_DIRECTORY(what_a_table_has_changed_is_not_learned_from_the_page)
 {
     for (int how = 0; how < 4; how++) {
         struct map *map = open_map(*state);
@@ -94,7 +95,7 @@ static void what_a_table_has_changed_is_not_learned_from_the_page(void **state)
     }
 }
 
-static void values_that_have_pages_of_their_own_are_looked_up(void **state)
+TEST_IN_DIRECTORY(values_that_have_pages_of_their_own_are_looked_up)
 {
     static uint8_t large[10000];
     char key[MAP_SHORT_KEY_BYTES_MAX];
@@ -113,7 +114,7 @@ static void values_that_have_pages_of_their_own_are_looked_up(void **state)
 }
 
 /* Its own lookup finds it, as ever. */
-static void a_damaged_neighbour_is_not_learned(void **state)
+TEST_IN_DIRECTORY(a_damaged_neighbour_is_not_learned)
 {
     char stored_key[] = "kb";
     uint8_t record[MAP_RECORD_HEAD_BYTES + 3];
@@ -131,16 +132,4 @@ static void a_damaged_neighbour_is_not_learned(void **state)
     testing_put_text(map, "b", "new", 0);
     assert_non_null(map_error(map));
     map_close(map);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(after_a_start_one_lookup_is_enough_for_many_pages),
-        testing_in_directory(where_there_is_no_room_for_all_keys_each_is_looked_up),
-        testing_in_directory(what_a_table_has_changed_is_not_learned_from_the_page),
-        testing_in_directory(values_that_have_pages_of_their_own_are_looked_up),
-        testing_in_directory(a_damaged_neighbour_is_not_learned),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,7 @@
 #include "storage_hash.h"
 #include "storage_snapshots.h"
 #include "storage_trees.h"
+#include "unit_test.h"
 
 enum { SWEPT_NODES = 100000, MANY_NODES = 2 * SWEPT_NODES + 1000 }; /* node_checkpoint.c */
 
@@ -31,7 +32,7 @@ static void clear_database(struct map *map, unsigned database)
     map_end_entry(map, 1);
 }
 
-static void ids_are_of_the_entry_and_drafts_have_others(void **state)
+TEST_IN_DIRECTORY(ids_are_of_the_entry_and_drafts_have_others)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     for (uint64_t index = 1; index <= 2; index++) {
@@ -67,7 +68,7 @@ static void overwrite(struct map *map, struct testing_tree *tree, uint8_t *wante
     }
 }
 
-static void bytes_are_overwritten_in_the_newest_layer_only(void **state)
+TEST_IN_DIRECTORY(bytes_are_overwritten_in_the_newest_layer_only)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct testing_tree tree = testing_put_tree(map, 0, "key", 1, OVERWRITTEN_BYTES), drafted = tree;
@@ -97,7 +98,7 @@ static void bytes_are_overwritten_in_the_newest_layer_only(void **state)
     map_close(map);
 }
 
-static void a_tree_dies_in_constant_time_and_is_swept_in_steps_also_after_a_restart(void **state)
+TEST_IN_DIRECTORY(a_tree_dies_in_constant_time_and_is_swept_in_steps_also_after_a_restart)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     const struct testing_tree before = testing_put_tree(map, 0, "before", 10, 500);
@@ -126,7 +127,7 @@ static void a_tree_dies_in_constant_time_and_is_swept_in_steps_also_after_a_rest
     map_close(map);
 }
 
-static void many_dead_trees_are_swept_in_steps(void **state)
+TEST_IN_DIRECTORY(many_dead_trees_are_swept_in_steps)
 {
     enum { TREES = 9000 };
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -154,7 +155,7 @@ static void many_dead_trees_are_swept_in_steps(void **state)
     map_close(map);
 }
 
-static void a_tree_that_dies_in_memory_or_gets_no_key_is_never_written(void **state)
+TEST_IN_DIRECTORY(a_tree_that_dies_in_memory_or_gets_no_key_is_never_written)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     (void)testing_put_tree(map, 0, "replaced", 1000, 500);
@@ -173,7 +174,7 @@ static void a_tree_that_dies_in_memory_or_gets_no_key_is_never_written(void **st
     map_close(map);
 }
 
-static void a_key_may_get_its_root_before_the_nodes_and_again_after_it_was_removed(void **state)
+TEST_IN_DIRECTORY(a_key_may_get_its_root_before_the_nodes_and_again_after_it_was_removed)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     testing_begin(map);
@@ -194,7 +195,7 @@ static void a_key_may_get_its_root_before_the_nodes_and_again_after_it_was_remov
 }
 
 /* A write finds out what it replaces without a look at the record, if it can. */
-static void what_is_remembered_of_a_key_never_hides_its_tree(void **state)
+TEST_IN_DIRECTORY(what_is_remembered_of_a_key_never_hides_its_tree)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     testing_put_text(map, "a", "text", 0);
@@ -217,7 +218,7 @@ static void what_is_remembered_of_a_key_never_hides_its_tree(void **state)
     map_close(map);
 }
 
-static void a_cleared_database_loses_its_trees_and_no_other_does(void **state)
+TEST_IN_DIRECTORY(a_cleared_database_loses_its_trees_and_no_other_does)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     const struct testing_tree before = testing_put_tree(map, 6, "key", 10, 500);
@@ -241,7 +242,7 @@ static void a_cleared_database_loses_its_trees_and_no_other_does(void **state)
     map_close(map);
 }
 
-static void when_all_trees_are_cleared_they_go_at_once(void **state)
+TEST_IN_DIRECTORY(when_all_trees_are_cleared_they_go_at_once)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     (void)testing_put_tree(map, 0, "large", MANY_NODES, 8);
@@ -257,7 +258,7 @@ static void when_all_trees_are_cleared_they_go_at_once(void **state)
     map_close(map);
 }
 
-static void renaming_touches_no_node_and_sizes_are_those_of_the_items(void **state)
+TEST_IN_DIRECTORY(renaming_touches_no_node_and_sizes_are_those_of_the_items)
 {
     static uint8_t to[2000];
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -273,7 +274,7 @@ static void renaming_touches_no_node_and_sizes_are_those_of_the_items(void **sta
     map_close(map);
 }
 
-static void bytes_stay_where_they_are_while_other_nodes_change(void **state)
+TEST_IN_DIRECTORY(bytes_stay_where_they_are_while_other_nodes_change)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct testing_tree tree = testing_put_tree(map, 0, "key", 1, 300);
@@ -292,7 +293,7 @@ static void bytes_stay_where_they_are_while_other_nodes_change(void **state)
     map_close(map);
 }
 
-static void nodes_count_for_memory_work_replay_and_room(void **state)
+TEST_IN_DIRECTORY(nodes_count_for_memory_work_replay_and_room)
 {
     struct map *map = testing_open_map_with(*state, TESTING_MAP_BYTES, (size_t)12 * 1024 * 1024);
     struct map_room room;
@@ -315,7 +316,7 @@ static void nodes_count_for_memory_work_replay_and_room(void **state)
     map_close(map);
 }
 
-static void a_tree_that_grows_before_another_one_fills_its_pages(void **state)
+TEST_IN_DIRECTORY(a_tree_that_grows_before_another_one_fills_its_pages)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct testing_tree first = testing_put_tree(map, 0, "first", 1, 200);
@@ -336,7 +337,7 @@ static void a_tree_that_grows_before_another_one_fills_its_pages(void **state)
     map_close(map);
 }
 
-static void a_dead_tree_has_its_form(void **state)
+TEST_IN_DIRECTORY(a_dead_tree_has_its_form)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     (void)testing_put_tree(map, 0, "lives", 1, 8);
@@ -404,7 +405,7 @@ static void assert_copy(const char *path, const struct map *source, const struct
     map_close(map);
 }
 
-static void a_snapshot_has_the_trees_that_live_and_no_others(void **state)
+TEST_IN_DIRECTORY(a_snapshot_has_the_trees_that_live_and_no_others)
 {
     struct testing_tree live[3];
     struct map *map = make_live_and_dead(*state, live);
@@ -421,7 +422,7 @@ static void a_snapshot_has_the_trees_that_live_and_no_others(void **state)
     map_close(map);
 }
 
-static void a_backup_with_trees_is_verified_and_restored(void **state)
+TEST_IN_DIRECTORY(a_backup_with_trees_is_verified_and_restored)
 {
     static const struct log_identity identity = {.node_id = 9,
                                                  .disk_id = 77,
@@ -452,7 +453,7 @@ static void a_backup_with_trees_is_verified_and_restored(void **state)
     map_close(map);
 }
 
-static void a_node_may_hold_the_largest_field_and_value(void **state)
+TEST_IN_DIRECTORY(a_node_may_hold_the_largest_field_and_value)
 {
     const size_t size = (size_t)2 * MAP_VALUE_BYTES_MAX + 100;
     char *source = temp_directory_join(*state, "source"), *copy = temp_directory_join(*state, "copy");
@@ -473,27 +474,7 @@ static void a_node_may_hold_the_largest_field_and_value(void **state)
     free(copy);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(ids_are_of_the_entry_and_drafts_have_others),
-        testing_in_directory(bytes_are_overwritten_in_the_newest_layer_only),
-        testing_in_directory(a_tree_dies_in_constant_time_and_is_swept_in_steps_also_after_a_restart),
-        testing_in_directory(many_dead_trees_are_swept_in_steps),
-        testing_in_directory(a_tree_that_dies_in_memory_or_gets_no_key_is_never_written),
-        testing_in_directory(a_key_may_get_its_root_before_the_nodes_and_again_after_it_was_removed),
-        testing_in_directory(what_is_remembered_of_a_key_never_hides_its_tree),
-        testing_in_directory(a_cleared_database_loses_its_trees_and_no_other_does),
-        testing_in_directory(when_all_trees_are_cleared_they_go_at_once),
-        testing_in_directory(renaming_touches_no_node_and_sizes_are_those_of_the_items),
-        testing_in_directory(bytes_stay_where_they_are_while_other_nodes_change),
-        testing_in_directory(nodes_count_for_memory_work_replay_and_room),
-        testing_in_directory(a_tree_that_grows_before_another_one_fills_its_pages),
-        testing_in_directory(a_dead_tree_has_its_form),
-        testing_in_directory(a_snapshot_has_the_trees_that_live_and_no_others),
-        testing_in_directory(a_backup_with_trees_is_verified_and_restored),
-        testing_in_directory(a_node_may_hold_the_largest_field_and_value),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

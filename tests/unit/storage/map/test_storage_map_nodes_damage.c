@@ -6,6 +6,7 @@
 #include "map_subtrees.h"
 #include "storage_snapshots.h"
 #include "storage_trees.h"
+#include "unit_test.h"
 
 #include <unistd.h>
 
@@ -70,17 +71,17 @@ static void write_behind_altered_key(const char *directory, size_t altered_at, u
     map_close(map);
 }
 
-static void an_altered_tree_in_a_key_does_not_make_a_checkpoint_undo_changes(void **state)
+TEST_IN_DIRECTORY(an_altered_tree_in_a_key_does_not_make_a_checkpoint_undo_changes)
 {
     write_behind_altered_key(*state, TREE_AT, MANY_NODES);
 }
 
-static void nor_does_an_altered_database(void **state)
+TEST_IN_DIRECTORY(nor_does_an_altered_database)
 {
     write_behind_altered_key(*state, 0, MANY_NODES);
 }
 
-static void a_single_node_does_not_go_to_the_leaf_of_an_altered_key(void **state)
+TEST_IN_DIRECTORY(a_single_node_does_not_go_to_the_leaf_of_an_altered_key)
 {
     write_behind_altered_key(*state, TREE_AT, 1);
 }
@@ -112,7 +113,7 @@ static void assert_no_snapshot(struct map *map, const char *text)
     assert_non_null(strstr(error.text, text));
 }
 
-static void an_altered_node_is_reported_and_never_served(void **state)
+TEST_IN_DIRECTORY(an_altered_node_is_reported_and_never_served)
 {
     const struct testing_tree tree = make_map(*state);
     struct storage_error error = {{0}};
@@ -130,7 +131,7 @@ static void an_altered_node_is_reported_and_never_served(void **state)
     map_close(map);
 }
 
-static void a_node_that_is_missing_old_or_too_many_stops_the_scrub_and_snapshots(void **state)
+TEST_IN_DIRECTORY(a_node_that_is_missing_old_or_too_many_stops_the_scrub_and_snapshots)
 {
     const struct {
         uint64_t number;
@@ -151,7 +152,7 @@ static void a_node_that_is_missing_old_or_too_many_stops_the_scrub_and_snapshots
     }
 }
 
-static void nodes_without_a_key_stop_snapshots(void **state)
+TEST_IN_DIRECTORY(nodes_without_a_key_stop_snapshots)
 {
     struct testing_tree tree = make_map(*state);
     tree.root.tree.number++;
@@ -162,7 +163,7 @@ static void nodes_without_a_key_stop_snapshots(void **state)
     map_close(map);
 }
 
-static void an_altered_row_of_dead_trees_removes_no_node(void **state)
+TEST_IN_DIRECTORY(an_altered_row_of_dead_trees_removes_no_node)
 {
     const struct testing_tree tree = make_map(*state);
     struct map_node_key key = map_node_make_key(tree.database, tree.root.tree, 0);
@@ -179,7 +180,7 @@ static void an_altered_row_of_dead_trees_removes_no_node(void **state)
     map_close(map);
 }
 
-static void a_collection_that_cannot_be_read_breaks_the_map(void **state)
+TEST_IN_DIRECTORY(a_collection_that_cannot_be_read_breaks_the_map)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct storage_error error = {{0}};
@@ -206,7 +207,7 @@ static void change_at_random(struct map *map, struct testing_tree trees[3], uint
     }
 }
 
-static void changes_between_slices_are_not_taken_for_damage(void **state)
+TEST_IN_DIRECTORY(changes_between_slices_are_not_taken_for_damage)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct testing_tree trees[3] = {testing_put_tree(map, 0, "a", 12, 50),
@@ -272,7 +273,7 @@ static struct piece part_of(struct piece piece, size_t from, size_t to)
     return (struct piece){piece.kind, piece.bytes + from, to - from};
 }
 
-static void a_stream_whose_nodes_are_not_those_of_its_roots_is_refused(void **state)
+TEST_IN_DIRECTORY(a_stream_whose_nodes_are_not_those_of_its_roots_is_refused)
 {
     (void)make_map(*state);
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -308,7 +309,7 @@ static void a_stream_whose_nodes_are_not_those_of_its_roots_is_refused(void **st
     map_close(map);
 }
 
-static void subtrees_are_scrubbed_and_die_with_their_owner(void **state)
+TEST_IN_DIRECTORY(subtrees_are_scrubbed_and_die_with_their_owner)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct testing_tree owner = testing_put_tree(map, 0, "key", NODES, NODE_BYTES), subtree;
@@ -339,21 +340,7 @@ static void subtrees_are_scrubbed_and_die_with_their_owner(void **state)
     map_close(map);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(an_altered_tree_in_a_key_does_not_make_a_checkpoint_undo_changes),
-        testing_in_directory(nor_does_an_altered_database),
-        testing_in_directory(a_single_node_does_not_go_to_the_leaf_of_an_altered_key),
-        testing_in_directory(subtrees_are_scrubbed_and_die_with_their_owner),
-        testing_in_directory(an_altered_node_is_reported_and_never_served),
-        testing_in_directory(a_node_that_is_missing_old_or_too_many_stops_the_scrub_and_snapshots),
-        testing_in_directory(nodes_without_a_key_stop_snapshots),
-        testing_in_directory(an_altered_row_of_dead_trees_removes_no_node),
-        testing_in_directory(a_collection_that_cannot_be_read_breaks_the_map),
-        testing_in_directory(changes_between_slices_are_not_taken_for_damage),
-        testing_in_directory(a_stream_whose_nodes_are_not_those_of_its_roots_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

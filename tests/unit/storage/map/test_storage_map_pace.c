@@ -1,6 +1,7 @@
 /* test_storage_map_pace.c: when a task pauses, and when it stops. */
 #include "map_pace.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 static void go_on_at_once(struct map_task *task, bool holds_bytes)
 {
@@ -25,7 +26,7 @@ static int work(struct map *map, struct map_task *task, int slices)
     return done;
 }
 
-static void a_task_pauses_once_in_each_turn(void **state)
+TEST_IN_DIRECTORY(a_task_pauses_once_in_each_turn)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct map_task task = {.pause = go_on_at_once};
@@ -34,7 +35,7 @@ static void a_task_pauses_once_in_each_turn(void **state)
     map_close(map);
 }
 
-static void a_quick_task_stops_after_one_turn_of_work_however_often_it_has_paused(void **state)
+TEST_IN_DIRECTORY(a_quick_task_stops_after_one_turn_of_work_however_often_it_has_paused)
 {
     enum { SLICES = PACE_TURN / PACE_SLICE - 1 };
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -44,13 +45,4 @@ static void a_quick_task_stops_after_one_turn_of_work_however_often_it_has_pause
     assert_int_equal(work(map, &task, 10 * SLICES), SLICES); /* its next command begins anew */
     assert_int_equal(task.stop, TASK_TOO_LONG);
     map_close(map);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_task_pauses_once_in_each_turn),
-        testing_in_directory(a_quick_task_stops_after_one_turn_of_work_however_often_it_has_paused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

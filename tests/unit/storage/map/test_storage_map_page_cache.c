@@ -5,6 +5,7 @@
 #include "map_pages.h"
 #include "map_snapshot.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <fcntl.h>
 #include <limits.h>
@@ -41,7 +42,7 @@ static void reserve_room(struct map *map)
     assert_ok(map_reserve_room(map, &room, &error), error);
 }
 
-static void pages_are_dropped_when_the_map_reads_others(void **state)
+TEST_IN_DIRECTORY(pages_are_dropped_when_the_map_reads_others)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct storage_error error = {{0}};
@@ -65,7 +66,7 @@ static void pages_are_dropped_when_the_map_reads_others(void **state)
     map_close(map);
 }
 
-static void pages_that_a_snapshot_reads_are_kept(void **state)
+TEST_IN_DIRECTORY(pages_that_a_snapshot_reads_are_kept)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct storage_error error = {{0}};
@@ -85,7 +86,7 @@ static void pages_that_a_snapshot_reads_are_kept(void **state)
     map_close(map);
 }
 
-static void small_checkpoints_drop_nothing(void **state)
+TEST_IN_DIRECTORY(small_checkpoints_drop_nothing)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     put_keys(map, KEYS);
@@ -126,7 +127,7 @@ static size_t count_pages_in_memory(const char *directory, bool drops)
 }
 
 /* Also where the kernel would take the reads for those of somebody who goes through the file. */
-static void cold_keys_bring_little_but_their_own_pages(void **state)
+TEST_IN_DIRECTORY(cold_keys_bring_little_but_their_own_pages)
 {
     enum { READ_KEYS = 20, APART = 50 /* about the keys of a page */, PAGES_PER_KEY = 2 };
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -158,7 +159,7 @@ static void cold_keys_bring_little_but_their_own_pages(void **state)
     map_close(map);
 }
 
-static void checks_end_when_no_page_is_missing_any_more(void **state)
+TEST_IN_DIRECTORY(checks_end_when_no_page_is_missing_any_more)
 {
     enum { LOOKUPS_MAX = 1000000 };
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -175,16 +176,4 @@ static void checks_end_when_no_page_is_missing_any_more(void **state)
         page_cache_forget(&checks->cache); /* as with many different keys */
     }
     map_close(map);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(checks_end_when_no_page_is_missing_any_more),
-        testing_in_directory(pages_are_dropped_when_the_map_reads_others),
-        testing_in_directory(pages_that_a_snapshot_reads_are_kept),
-        testing_in_directory(small_checkpoints_drop_nothing),
-        testing_in_directory(cold_keys_bring_little_but_their_own_pages),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "map_walk.h"
 #include "storage_testing.h"
 #include "storage_trees.h"
+#include "unit_test.h"
 
 #include <sys/mman.h>
 #include <unistd.h>
@@ -154,7 +155,7 @@ static size_t walk_all(struct map *map)
     return count;
 }
 
-static void lookups_find_the_same_by_waiting_and_by_trying_again(void **state)
+TEST_IN_DIRECTORY(lookups_find_the_same_by_waiting_and_by_trying_again)
 {
     for (int waits = 0; waits < 2; waits++) {
         struct disk disk;
@@ -169,7 +170,7 @@ static void lookups_find_the_same_by_waiting_and_by_trying_again(void **state)
     }
 }
 
-static void a_purge_waits_for_its_pages(void **state)
+TEST_IN_DIRECTORY(a_purge_waits_for_its_pages)
 {
     struct disk disk;
     uint64_t due_ms = 0;
@@ -186,7 +187,7 @@ static size_t next_expiry(struct map *map)
     return map_next_expiry(map, &due_ms) ? due_ms : 0;
 }
 
-static void the_next_expiry_is_found_behind_many_keys_that_have_changed(void **state)
+TEST_IN_DIRECTORY(the_next_expiry_is_found_behind_many_keys_that_have_changed)
 {
     struct disk disk;
     char name[32];
@@ -200,7 +201,7 @@ static void the_next_expiry_is_found_behind_many_keys_that_have_changed(void **s
     end(&disk);
 }
 
-static void no_key_is_found_after_one_was_missed(void **state)
+TEST_IN_DIRECTORY(no_key_is_found_after_one_was_missed)
 {
     struct disk disk;
     struct map_value value;
@@ -213,7 +214,7 @@ static void no_key_is_found_after_one_was_missed(void **state)
     end(&disk);
 }
 
-static void a_large_value_is_preloaded_once_and_whole(void **state)
+TEST_IN_DIRECTORY(a_large_value_is_preloaded_once_and_whole)
 {
     struct disk disk;
     begin(&disk, *state, true);
@@ -240,7 +241,7 @@ static bool is_in_file(void *tree_pointer, const uint8_t *page, size_t size)
     return true;
 }
 
-static void damaged_pages_lead_nowhere_else(void **state)
+TEST_IN_DIRECTORY(damaged_pages_lead_nowhere_else)
 {
     struct map *map = open_map(*state, PAGE_CHECKS_NEVER);
     struct lmdb_tree tree;
@@ -263,7 +264,7 @@ static void damaged_pages_lead_nowhere_else(void **state)
 }
 
 /* As a large read does that has waited long for the disk. */
-static void who_checks_all_pages_remembers_them_also_while_data_is_not_cold(void **state)
+TEST_IN_DIRECTORY(who_checks_all_pages_remembers_them_also_while_data_is_not_cold)
 {
     struct map *map = open_map(*state, PAGE_CHECKS_COLD_DATA);
     struct map_task task = {.bytes_max = 1 << 20, .checks_all = true};
@@ -282,7 +283,7 @@ static void who_checks_all_pages_remembers_them_also_while_data_is_not_cold(void
     map_close(map);
 }
 
-static void a_checkpoint_ends_without_a_look_at_any_page(void **state)
+TEST_IN_DIRECTORY(a_checkpoint_ends_without_a_look_at_any_page)
 {
     struct map *map = open_map(*state, PAGE_CHECKS_SIMULATED);
     struct storage_error error = {{0}};
@@ -300,7 +301,7 @@ static void a_checkpoint_ends_without_a_look_at_any_page(void **state)
 }
 
 /* HMGET looks up all its fields before it copies the first value. */
-static void bytes_that_have_left_memory_are_read_again(void **state)
+TEST_IN_DIRECTORY(bytes_that_have_left_memory_are_read_again)
 {
     struct disk disk;
     struct map_value value;
@@ -315,7 +316,7 @@ static void bytes_that_have_left_memory_are_read_again(void **state)
     end(&disk);
 }
 
-static void a_node_that_was_found_before_is_checked_again(void **state)
+TEST_IN_DIRECTORY(a_node_that_was_found_before_is_checked_again)
 {
     struct map *map = open_map(*state, PAGE_CHECKS_SIMULATED);
     const struct testing_tree tree = testing_put_tree(map, 0, "tree", 10, 500);
@@ -333,7 +334,7 @@ static void a_node_that_was_found_before_is_checked_again(void **state)
     end(&disk);
 }
 
-static void the_more_pages_were_missing_the_longer_all_lookups_are_checked(void **state)
+TEST_IN_DIRECTORY(the_more_pages_were_missing_the_longer_all_lookups_are_checked)
 {
     struct map *map = open_map(*state, PAGE_CHECKS_COLD_DATA);
     struct page_checks *checks = &map->store->checks;
@@ -354,7 +355,7 @@ static void the_more_pages_were_missing_the_longer_all_lookups_are_checked(void 
 }
 
 /* Each time costs a system call, and it cannot pause. */
-static void a_task_does_not_ask_for_the_same_page_without_end(void **state)
+TEST_IN_DIRECTORY(a_task_does_not_ask_for_the_same_page_without_end)
 {
     enum { LOOKUPS = 100000 };
     struct map_value value;
@@ -370,23 +371,4 @@ static void a_task_does_not_ask_for_the_same_page_without_end(void **state)
         disk.task.stop = TASK_GOES_ON;
     }
     end(&disk);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(lookups_find_the_same_by_waiting_and_by_trying_again),
-        testing_in_directory(a_checkpoint_ends_without_a_look_at_any_page),
-        testing_in_directory(bytes_that_have_left_memory_are_read_again),
-        testing_in_directory(a_node_that_was_found_before_is_checked_again),
-        testing_in_directory(the_more_pages_were_missing_the_longer_all_lookups_are_checked),
-        testing_in_directory(a_task_does_not_ask_for_the_same_page_without_end),
-        testing_in_directory(a_purge_waits_for_its_pages),
-        testing_in_directory(the_next_expiry_is_found_behind_many_keys_that_have_changed),
-        testing_in_directory(no_key_is_found_after_one_was_missed),
-        testing_in_directory(a_large_value_is_preloaded_once_and_whole),
-        testing_in_directory(damaged_pages_lead_nowhere_else),
-        testing_in_directory(who_checks_all_pages_remembers_them_also_while_data_is_not_cold),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* test_storage_map_prefetch.c: a prefetch finds its keys, and changes the result of no lookup. */
 #include "map_internal.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 enum { KEYS_COUNT = 30000, KEY_BYTES = 40 }; /* three levels of pages */
 
@@ -53,7 +54,7 @@ static int check(struct map *map, unsigned database, int first, int offset)
     return count;
 }
 
-static void a_prefetched_record_serves_only_its_database_and_only_until_a_checkpoint(void **state)
+TEST_IN_DIRECTORY(a_prefetched_record_serves_only_its_database_and_only_until_a_checkpoint)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     int count = 0;
@@ -72,11 +73,7 @@ static void a_prefetched_record_serves_only_its_database_and_only_until_a_checkp
     map_close(map);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_prefetched_record_serves_only_its_database_and_only_until_a_checkpoint),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

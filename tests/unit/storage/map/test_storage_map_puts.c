@@ -2,6 +2,7 @@
  * cleared and written to the disk meanwhile.
  */
 #include "storage_testing.h"
+#include "unit_test.h"
 
 enum { KEYS_COUNT = 12, ENTRIES_COUNT = 3000, CHANGES_MAX = 6 };
 
@@ -96,17 +97,17 @@ static void play(void **state, map_forgetting *tell)
     free(path);
 }
 
-static void a_put_is_noticed_and_nothing_else(void **state)
+TEST_IN_DIRECTORY(a_put_is_noticed_and_nothing_else)
 {
     play(state, look);
 }
 
-static void the_same_holds_for_a_client_of_another_node(void **state)
+TEST_IN_DIRECTORY(the_same_holds_for_a_client_of_another_node)
 {
     play(state, NULL);
 }
 
-static void a_put_is_not_denied_after_many_others_or_a_restart(void **state)
+TEST_IN_DIRECTORY(a_put_is_not_denied_after_many_others_or_a_restart)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     const uint64_t moment = map_moment(map);
@@ -123,13 +124,7 @@ static void a_put_is_not_denied_after_many_others_or_a_restart(void **state)
     map_close(map);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_put_is_noticed_and_nothing_else),
-        testing_in_directory(the_same_holds_for_a_client_of_another_node),
-        testing_in_directory(a_put_is_not_denied_after_many_others_or_a_restart),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "flipped_bit.h"
 #include "map_internal.h"
 #include "map_scrub.h"
+#include "unit_test.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -27,7 +28,7 @@ static void put_number(struct map *map, int number, size_t size, uint64_t expiry
     testing_put(map, key, (size_t)length, bytes, size, expiry_ms);
 }
 
-static void a_sound_map_is_walked_to_its_end_in_slices(void **state)
+TEST_IN_DIRECTORY(a_sound_map_is_walked_to_its_end_in_slices)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     assert_false(scrub_slice(map, 1000)); /* an empty one too: a slice for each table */
@@ -69,7 +70,7 @@ static void change_at_random(struct map *map, uint64_t *random)
     }
 }
 
-static void pitfall_27_changes_between_slices_are_not_taken_for_damage(void **state)
+TEST_IN_DIRECTORY(pitfall_27_changes_between_slices_are_not_taken_for_damage)
 {
     int passes = 0;
     for (uint64_t seed = 0; seed < 8; seed++) {
@@ -189,7 +190,7 @@ static const char *scrub_all(const char *directory)
     return said;
 }
 
-static void pitfall_27_a_bit_that_flips_in_a_value_is_found_wherever_it_is(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_bit_that_flips_in_a_value_is_found_wherever_it_is)
 {
     make_map(*state);
     assert_string_equal(scrub_all(*state), "");
@@ -219,7 +220,7 @@ static bool has_key(const char *directory, const char *key)
     return found;
 }
 
-static void pitfall_27_a_bit_that_flips_in_a_key_or_an_index_is_found(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_bit_that_flips_in_a_key_or_an_index_is_found)
 {
     make_map(*state);
     int places = 0;
@@ -263,7 +264,7 @@ static enum flipped_bit try_flip(const char *directory)
     return result;
 }
 
-static void pitfall_27_any_bit_that_flips_is_found_or_does_no_harm(void **state)
+TEST_IN_DIRECTORY(pitfall_27_any_bit_that_flips_is_found_or_does_no_harm)
 {
     make_map(*state);
     uint64_t random = 1;
@@ -295,7 +296,7 @@ static void pitfall_27_any_bit_that_flips_is_found_or_does_no_harm(void **state)
 enum { PAGE_BYTES = 4096, PAGE_BRANCH = 1, PAGE_FLAGS_AT = 10, PAGE_FREE_AT = 12, PAGE_HEAD_BYTES = 16 };
 
 /* The order of the leaves is not what a key is looked for by. */
-static void pitfall_27_any_bit_that_flips_in_a_branch_is_found_or_does_no_harm(void **state)
+TEST_IN_DIRECTORY(pitfall_27_any_bit_that_flips_in_a_branch_is_found_or_does_no_harm)
 {
     make_map(*state);
     char *path = temp_directory_join(*state, "data.mdb");
@@ -347,7 +348,7 @@ static enum storage_status scrub_to_the_end(struct map *map, struct storage_erro
     return status;
 }
 
-static void pitfall_27_a_key_that_vanished_stops_the_node(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_key_that_vanished_stops_the_node)
 {
     /* Nobody would notice: it reads as absent. */
     make_map(*state);
@@ -360,7 +361,7 @@ static void pitfall_27_a_key_that_vanished_stops_the_node(void **state)
     map_close(map);
 }
 
-static void pitfall_27_an_index_entry_that_vanished_stops_the_node(void **state)
+TEST_IN_DIRECTORY(pitfall_27_an_index_entry_that_vanished_stops_the_node)
 {
     make_map(*state);
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -372,7 +373,7 @@ static void pitfall_27_an_index_entry_that_vanished_stops_the_node(void **state)
     map_close(map);
 }
 
-static void a_walk_goes_on_after_what_it_found_and_later_passes_find_it_again(void **state)
+TEST_IN_DIRECTORY(a_walk_goes_on_after_what_it_found_and_later_passes_find_it_again)
 {
     make_map(*state);
     uint8_t value[10];
@@ -397,22 +398,10 @@ static void a_walk_goes_on_after_what_it_found_and_later_passes_find_it_again(vo
     map_close(map);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
 #ifdef __SANITIZE_ADDRESS__ /* in these a crash counts as found, and so would a sanitizer's report */
     cmocka_set_skip_filter("*any_bit_that_flips*");
 #endif
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_sound_map_is_walked_to_its_end_in_slices),
-        testing_in_directory(pitfall_27_changes_between_slices_are_not_taken_for_damage),
-        testing_in_directory(pitfall_27_a_bit_that_flips_in_a_value_is_found_wherever_it_is),
-        testing_in_directory(pitfall_27_a_bit_that_flips_in_a_key_or_an_index_is_found),
-        testing_in_directory(pitfall_27_any_bit_that_flips_is_found_or_does_no_harm),
-        testing_in_directory(pitfall_27_any_bit_that_flips_in_a_branch_is_found_or_does_no_harm),
-        testing_in_directory(pitfall_27_a_key_that_vanished_stops_the_node),
-        testing_in_directory(pitfall_27_an_index_entry_that_vanished_stops_the_node),
-        testing_in_directory(a_walk_goes_on_after_what_it_found_and_later_passes_find_it_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
  * test_storage_map_model.c. */
 #include "map_internal.h"
 #include "storage_snapshots.h"
+#include "unit_test.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -127,12 +128,12 @@ static void stream_and_compare(const char *directory, size_t capacity, size_t so
     free(path);
 }
 
-static void a_map_that_was_streamed_and_loaded_is_the_same(void **state)
+TEST_IN_DIRECTORY(a_map_that_was_streamed_and_loaded_is_the_same)
 {
     stream_and_compare(*state, MAP_CHUNK_BYTES_MAX, 0, true);
 }
 
-static void chunks_may_be_small_and_cut_anywhere(void **state)
+TEST_IN_DIRECTORY(chunks_may_be_small_and_cut_anywhere)
 {
     for (size_t capacity = 100; capacity < 160; capacity += 17) {
         char name[16];
@@ -143,12 +144,12 @@ static void chunks_may_be_small_and_cut_anywhere(void **state)
     }
 }
 
-static void indexes_may_be_larger_than_the_memory_for_sorting(void **state)
+TEST_IN_DIRECTORY(indexes_may_be_larger_than_the_memory_for_sorting)
 {
     stream_and_compare(*state, MAP_CHUNK_BYTES_MAX, 1, false); /* the least there is */
 }
 
-static void a_map_may_be_larger_than_one_transaction(void **state)
+TEST_IN_DIRECTORY(a_map_may_be_larger_than_one_transaction)
 {
     /* More than is written in one transaction, and more keys than go into an index in one step. */
     char *path = temp_directory_join(*state, "map-1");
@@ -186,7 +187,7 @@ static void a_map_may_be_larger_than_one_transaction(void **state)
     free(path);
 }
 
-static void an_empty_map_is_a_map_too(void **state)
+TEST_IN_DIRECTORY(an_empty_map_is_a_map_too)
 {
     char *path = temp_directory_join(*state, "map-1");
     char *path_2 = temp_directory_join(*state, "map-2");
@@ -206,7 +207,7 @@ static void an_empty_map_is_a_map_too(void **state)
     free(path);
 }
 
-static void every_chunk_but_the_ends_is_full_and_none_is_larger_than_allowed(void **state)
+TEST_IN_DIRECTORY(every_chunk_but_the_ends_is_full_and_none_is_larger_than_allowed)
 {
     struct map *map = make_map(*state, true);
     struct testing_chunks *chunks = testing_take_snapshot(map, MAP_CHUNK_BYTES_MAX);
@@ -220,7 +221,7 @@ static void every_chunk_but_the_ends_is_full_and_none_is_larger_than_allowed(voi
     map_close(map);
 }
 
-static void what_is_there_from_an_earlier_try_is_replaced(void **state)
+TEST_IN_DIRECTORY(what_is_there_from_an_earlier_try_is_replaced)
 {
     struct map *map = make_map(*state, false);
     struct testing_chunks *chunks = testing_take_snapshot(map, 4096);
@@ -235,7 +236,7 @@ static void what_is_there_from_an_earlier_try_is_replaced(void **state)
     free(path);
 }
 
-static void a_loader_that_is_given_up_leaves_nothing(void **state)
+TEST_IN_DIRECTORY(a_loader_that_is_given_up_leaves_nothing)
 {
     struct map *map = make_map(*state, false);
     struct testing_chunks *chunks = testing_take_snapshot(map, 4096);
@@ -272,7 +273,7 @@ static void a_loader_that_is_given_up_leaves_nothing(void **state)
     free(path);
 }
 
-static void another_membership_may_take_the_place_of_the_streamed_one(void **state)
+TEST_IN_DIRECTORY(another_membership_may_take_the_place_of_the_streamed_one)
 {
     struct map *map = make_map(*state, false);
     struct testing_chunks *chunks = testing_take_snapshot(map, 4096);
@@ -296,7 +297,7 @@ static void another_membership_may_take_the_place_of_the_streamed_one(void **sta
     free(path);
 }
 
-static void a_map_that_does_not_fit_is_refused_and_removed(void **state)
+TEST_IN_DIRECTORY(a_map_that_does_not_fit_is_refused_and_removed)
 {
     struct map *map = make_map(*state, true);
     struct testing_chunks *chunks = testing_take_snapshot(map, MAP_CHUNK_BYTES_MAX);
@@ -324,7 +325,7 @@ static void a_map_that_does_not_fit_is_refused_and_removed(void **state)
 
 /* ---- while the map goes on ---- */
 
-static void a_snapshot_shows_what_was_durable_when_it_was_opened(void **state)
+TEST_IN_DIRECTORY(a_snapshot_shows_what_was_durable_when_it_was_opened)
 {
     struct map *map = make_map(*state, false);
     uint64_t durable = map_durable_index(map);
@@ -375,7 +376,7 @@ static void overwrite(struct map *map, int round)
     testing_checkpoint(map);
 }
 
-static void pitfall_21_pinned_pages_are_counted_and_used_again_when_it_is_closed(void **state)
+TEST_IN_DIRECTORY(pitfall_21_pinned_pages_are_counted_and_used_again_when_it_is_closed)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "map-1");
@@ -430,7 +431,7 @@ static uint64_t overwrite_beside_snapshot(struct map *map)
     return usage.file_bytes;
 }
 
-static void a_snapshot_may_use_most_of_the_room_but_further_tries_do_not_take_the_rest(void **state)
+TEST_IN_DIRECTORY(a_snapshot_may_use_most_of_the_room_but_further_tries_do_not_take_the_rest)
 {
     enum { ROOM_BYTES = 16 << 20 };
     struct map *map = testing_open_map(*state, ROOM_BYTES);
@@ -441,7 +442,7 @@ static void a_snapshot_may_use_most_of_the_room_but_further_tries_do_not_take_th
     map_close(map);
 }
 
-static void on_a_full_disk_a_snapshot_goes_on_until_a_checkpoint_needs_its_pages(void **state)
+TEST_IN_DIRECTORY(on_a_full_disk_a_snapshot_goes_on_until_a_checkpoint_needs_its_pages)
 {
     static const uint8_t value[40000];
     struct storage_error error = {{0}};
@@ -531,7 +532,7 @@ static void *write_checkpoint(void *context)
     return NULL;
 }
 
-static void snapshots_are_streamed_on_one_thread_while_another_writes_checkpoints(void **state)
+TEST_IN_DIRECTORY(snapshots_are_streamed_on_one_thread_while_another_writes_checkpoints)
 {
     /* Three threads, as in the server: the map's, that of checkpoints, that of the stream. Worth most under
      * the thread sanitizer (make V=tsan). */
@@ -592,7 +593,7 @@ static void make_two_keys(const char *directory)
     map_close(map);
 }
 
-static void pitfall_27_damage_is_never_sent_on(void **state)
+TEST_IN_DIRECTORY(pitfall_27_damage_is_never_sent_on)
 {
     char key[] = {MAP_NAME_OF_SHORT_KEY, 'a'};
     char garbage[40] = {1, 1};
@@ -615,7 +616,7 @@ static void pitfall_27_damage_is_never_sent_on(void **state)
     map_close(map);
 }
 
-static void a_map_that_is_broken_is_not_streamed(void **state)
+TEST_IN_DIRECTORY(a_map_that_is_broken_is_not_streamed)
 {
     char key[] = {MAP_NAME_OF_SHORT_KEY, 'a'};
     char garbage[] = "???";
@@ -631,7 +632,7 @@ static void a_map_that_is_broken_is_not_streamed(void **state)
 }
 
 /* It has an empty table `session`. */
-static void a_map_of_the_first_release_is_opened_and_streamed(void **state)
+TEST_IN_DIRECTORY(a_map_of_the_first_release_is_opened_and_streamed)
 {
     char key[] = "client";
     struct storage_error error = {{0}};
@@ -644,7 +645,7 @@ static void a_map_of_the_first_release_is_opened_and_streamed(void **state)
     map_close(map);
 }
 
-static void a_map_whose_meta_vanished_is_not_streamed(void **state)
+TEST_IN_DIRECTORY(a_map_whose_meta_vanished_is_not_streamed)
 {
     struct storage_error error = {{0}};
     make_two_keys(*state);
@@ -657,7 +658,7 @@ static void a_map_whose_meta_vanished_is_not_streamed(void **state)
     map_close(map);
 }
 
-static void too_many_readers_are_reported_and_do_no_harm(void **state)
+TEST_IN_DIRECTORY(too_many_readers_are_reported_and_do_no_harm)
 {
     /* Pitfall 22. */
     enum { READERS_MAX = 1000 };
@@ -685,31 +686,4 @@ static void too_many_readers_are_reported_and_do_no_harm(void **state)
     map_snapshot_close(second);
     map_snapshot_close(snapshot);
     map_close(map);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_map_that_was_streamed_and_loaded_is_the_same),
-        testing_in_directory(chunks_may_be_small_and_cut_anywhere),
-        testing_in_directory(indexes_may_be_larger_than_the_memory_for_sorting),
-        testing_in_directory(a_map_may_be_larger_than_one_transaction),
-        testing_in_directory(an_empty_map_is_a_map_too),
-        testing_in_directory(every_chunk_but_the_ends_is_full_and_none_is_larger_than_allowed),
-        testing_in_directory(what_is_there_from_an_earlier_try_is_replaced),
-        testing_in_directory(a_loader_that_is_given_up_leaves_nothing),
-        testing_in_directory(another_membership_may_take_the_place_of_the_streamed_one),
-        testing_in_directory(a_map_that_does_not_fit_is_refused_and_removed),
-        testing_in_directory(a_snapshot_shows_what_was_durable_when_it_was_opened),
-        testing_in_directory(on_a_full_disk_a_snapshot_goes_on_until_a_checkpoint_needs_its_pages),
-        testing_in_directory(a_snapshot_may_use_most_of_the_room_but_further_tries_do_not_take_the_rest),
-        testing_in_directory(pitfall_21_pinned_pages_are_counted_and_used_again_when_it_is_closed),
-        testing_in_directory(snapshots_are_streamed_on_one_thread_while_another_writes_checkpoints),
-        testing_in_directory(pitfall_27_damage_is_never_sent_on),
-        testing_in_directory(a_map_that_is_broken_is_not_streamed),
-        testing_in_directory(a_map_of_the_first_release_is_opened_and_streamed),
-        testing_in_directory(a_map_whose_meta_vanished_is_not_streamed),
-        testing_in_directory(too_many_readers_are_reported_and_do_no_harm),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include "storage_bytes.h"
 #include "storage_foreign_reader.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 /* Writes a value for "k" whose bytes are not those of its hash. */
 static void rot_value(const char *directory, size_t size)
@@ -34,7 +35,7 @@ static struct map *open_with_one_key(const char *directory, size_t size)
     return testing_open_map(directory, TESTING_MAP_BYTES);
 }
 
-static void pitfall_27_a_rotten_value_is_not_found_and_the_map_says_why(void **state)
+TEST_IN_DIRECTORY(pitfall_27_a_rotten_value_is_not_found_and_the_map_says_why)
 {
     struct map *map = open_with_one_key(*state, 100);
     struct map_value value;
@@ -51,7 +52,7 @@ static void pitfall_27_a_rotten_value_is_not_found_and_the_map_says_why(void **s
     map_close(map);
 }
 
-static void rot_in_a_large_value_is_seen_when_it_is_read(void **state)
+TEST_IN_DIRECTORY(rot_in_a_large_value_is_seen_when_it_is_read)
 {
     struct map *map = open_with_one_key(*state, 100000);
     struct map_value value;
@@ -60,7 +61,7 @@ static void rot_in_a_large_value_is_seen_when_it_is_read(void **state)
     map_close(map);
 }
 
-static void rot_in_a_small_value_is_seen_when_it_is_overwritten(void **state)
+TEST_IN_DIRECTORY(rot_in_a_small_value_is_seen_when_it_is_overwritten)
 {
     /* Its hash would spoil the digest. */
     struct map *map = open_with_one_key(*state, 100);
@@ -69,7 +70,7 @@ static void rot_in_a_small_value_is_seen_when_it_is_overwritten(void **state)
     map_close(map);
 }
 
-static void a_long_key_whose_size_is_damaged_does_not_read_as_absent(void **state)
+TEST_IN_DIRECTORY(a_long_key_whose_size_is_damaged_does_not_read_as_absent)
 {
     static const uint8_t key[600];
     static uint8_t bytes[3000] = {0xFF, 0xFF}; /* the size of the key before the value */
@@ -109,7 +110,7 @@ static void make_map(const char *directory)
     map_close(map);
 }
 
-static void a_damaged_or_missing_meta_record_is_refused_at_start(void **state)
+TEST_IN_DIRECTORY(a_damaged_or_missing_meta_record_is_refused_at_start)
 {
     struct storage_error error;
     char name[] = "meta";
@@ -122,7 +123,7 @@ static void a_damaged_or_missing_meta_record_is_refused_at_start(void **state)
     assert_int_equal(open_status(*state, &error), STORAGE_CORRUPT);
 }
 
-static void a_lost_key_is_noticed_at_start(void **state)
+TEST_IN_DIRECTORY(a_lost_key_is_noticed_at_start)
 {
     struct storage_error error;
     char key[] = {MAP_NAME_OF_SHORT_KEY, 'a'};
@@ -132,7 +133,7 @@ static void a_lost_key_is_noticed_at_start(void **state)
     assert_non_null(strstr(error.text, "holds 1 keys"));
 }
 
-static void an_index_that_lost_a_key_stops_the_checkpoint_that_needs_it(void **state)
+TEST_IN_DIRECTORY(an_index_that_lost_a_key_stops_the_checkpoint_that_needs_it)
 {
     make_map(*state);
     uint8_t time[8];
@@ -147,7 +148,7 @@ static void an_index_that_lost_a_key_stops_the_checkpoint_that_needs_it(void **s
     map_close(map);
 }
 
-static void an_index_that_names_a_wrong_expiry_stops_the_purge(void **state)
+TEST_IN_DIRECTORY(an_index_that_names_a_wrong_expiry_stops_the_purge)
 {
     make_map(*state);
     uint8_t time[8];
@@ -160,7 +161,7 @@ static void an_index_that_names_a_wrong_expiry_stops_the_purge(void **state)
     map_close(map);
 }
 
-static void the_tables_hold_what_the_readme_says(void **state)
+TEST_IN_DIRECTORY(the_tables_hold_what_the_readme_says)
 {
     make_map(*state);
     MDB_env *environment = NULL;
@@ -186,7 +187,7 @@ static void the_tables_hold_what_the_readme_says(void **state)
     mdb_env_close(environment);
 }
 
-static void pitfall_22_slots_of_killed_readers_are_cleared_by_checkpoints(void **state)
+TEST_IN_DIRECTORY(pitfall_22_slots_of_killed_readers_are_cleared_by_checkpoints)
 {
     /* Pitfall 22: else no page that is freed from then on is ever used again. */
     struct foreign_reader reader;
@@ -203,7 +204,7 @@ static void pitfall_22_slots_of_killed_readers_are_cleared_by_checkpoints(void *
 
 /* A checkpoint of all keys copies all pages. It has those that the one before freed: each of the two uses the
  * pages that the other one does not. */
-static void a_file_has_twice_the_pages_of_what_is_in_it(void **state)
+TEST_IN_DIRECTORY(a_file_has_twice_the_pages_of_what_is_in_it)
 {
     enum { KEYS = 20000, ROUNDS = 8 };
     struct map *map = testing_open_map_with(*state, TESTING_MAP_BYTES, 32 * 1024 * 1024);
@@ -238,7 +239,7 @@ static void add_stretch(void *context, uint64_t page, uint64_t count)
     stretches->last = page;
 }
 
-static void the_pages_that_a_checkpoint_freed_come_in_stretches(void **state)
+TEST_IN_DIRECTORY(the_pages_that_a_checkpoint_freed_come_in_stretches)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     char key[32];
@@ -271,23 +272,4 @@ static void the_pages_that_a_checkpoint_freed_come_in_stretches(void **state)
     assert_in_range(stretches.pages, leaves, 3 * leaves); /* and those of the other tables */
     assert_in_range(stretches.count, 1, leaves / 4);
     map_close(map);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(pitfall_27_a_rotten_value_is_not_found_and_the_map_says_why),
-        testing_in_directory(rot_in_a_large_value_is_seen_when_it_is_read),
-        testing_in_directory(a_long_key_whose_size_is_damaged_does_not_read_as_absent),
-        testing_in_directory(rot_in_a_small_value_is_seen_when_it_is_overwritten),
-        testing_in_directory(a_damaged_or_missing_meta_record_is_refused_at_start),
-        testing_in_directory(a_lost_key_is_noticed_at_start),
-        testing_in_directory(an_index_that_lost_a_key_stops_the_checkpoint_that_needs_it),
-        testing_in_directory(an_index_that_names_a_wrong_expiry_stops_the_purge),
-        testing_in_directory(the_tables_hold_what_the_readme_says),
-        testing_in_directory(a_file_has_twice_the_pages_of_what_is_in_it),
-        testing_in_directory(the_pages_that_a_checkpoint_freed_come_in_stretches),
-        testing_in_directory(pitfall_22_slots_of_killed_readers_are_cleared_by_checkpoints),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
  * and the log read by one thread while another writes. Worth most under the thread sanitizer (make V=tsan).
  */
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -63,7 +64,7 @@ static void use_map(struct map *map, uint64_t *random)
     }
 }
 
-static void the_map_goes_on_while_a_checkpoint_is_written(void **state)
+TEST_IN_DIRECTORY(the_map_goes_on_while_a_checkpoint_is_written)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     uint64_t random = 11;
@@ -121,7 +122,7 @@ static void *read_log(void *context)
     return NULL;
 }
 
-static void the_log_is_read_while_it_is_written(void **state)
+TEST_IN_DIRECTORY(the_log_is_read_while_it_is_written)
 {
     struct log_store *store = testing_open_log(*state, TESTING_MAP_BYTES);
     struct log_reader reader = {.store = store, .good = true};
@@ -144,13 +145,4 @@ static void the_log_is_read_while_it_is_written(void **state)
     assert_true(reader.good);
     assert_true(reader.entries_count > 0);
     log_store_close(store);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(the_map_goes_on_while_a_checkpoint_is_written),
-        testing_in_directory(the_log_is_read_while_it_is_written),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include "map_pace.h"
 #include "map_walk.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 enum { KEYS_COUNT = 5000 };
 
@@ -47,7 +48,7 @@ static bool walk(struct map *map, const char *prefix, uint64_t work_max, size_t 
     return is_whole;
 }
 
-static void a_quick_walk_gives_up_in_memory_and_on_disk(void **state)
+TEST_IN_DIRECTORY(a_quick_walk_gives_up_in_memory_and_on_disk)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "map");
@@ -73,11 +74,7 @@ static void a_quick_walk_gives_up_in_memory_and_on_disk(void **state)
     free(path);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(a_quick_walk_gives_up_in_memory_and_on_disk),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,7 @@
 #include "map_internal.h"
 #include "map_scrub.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 enum { NAME_BYTES = 40 };
 
@@ -81,13 +82,13 @@ static uint64_t count_written_leaves(struct map *map)
     return leaves * 100 / (ROUNDS - FIRST_COUNTED) / RENEWALS;
 }
 
-static void scattered_renewals_share_their_pages(void **state)
+TEST_IN_DIRECTORY(scattered_renewals_share_their_pages)
 {
     assert_in_range(count_written_leaves(open_map(*state, "old", OUTDATED_RULES_VERSION - 1)), 90, 110);
     assert_in_range(count_written_leaves(open_map(*state, "new", OUTDATED_RULES_VERSION)), 1, 35);
 }
 
-static void rows_do_not_stay_if_they_are_dense_or_at_the_front(void **state)
+TEST_IN_DIRECTORY(rows_do_not_stay_if_they_are_dense_or_at_the_front)
 {
     struct map *map = fill(open_map(*state, "map-1", OUTDATED_RULES_VERSION), 2000);
 
@@ -104,7 +105,7 @@ static void rows_do_not_stay_if_they_are_dense_or_at_the_front(void **state)
     map_close(map);
 }
 
-static void rows_of_one_expiry_can_be_scattered_too(void **state)
+TEST_IN_DIRECTORY(rows_of_one_expiry_can_be_scattered_too)
 {
     struct map *map = fill(open_map(*state, "map-1", OUTDATED_RULES_VERSION), 5000);
 
@@ -125,7 +126,7 @@ static void rows_of_one_expiry_can_be_scattered_too(void **state)
     map_close(map);
 }
 
-static void without_room_no_row_is_left_but_an_old_one_can_count_again(void **state)
+TEST_IN_DIRECTORY(without_room_no_row_is_left_but_an_old_one_can_count_again)
 {
     struct map *map = fill(open_map(*state, "map-1", OUTDATED_RULES_VERSION), 2000);
 
@@ -142,7 +143,7 @@ static void without_room_no_row_is_left_but_an_old_one_can_count_again(void **st
     map_close(map);
 }
 
-static void rows_do_not_pile_up_at_the_front_without_room(void **state)
+TEST_IN_DIRECTORY(rows_do_not_pile_up_at_the_front_without_room)
 {
     struct map *map = fill(open_map(*state, "map-1", OUTDATED_RULES_VERSION), 2000);
 
@@ -223,7 +224,7 @@ static struct map_compaction *go_on_compacting(struct map_compaction *compaction
     return NULL;
 }
 
-static void purges_scrubs_compactions_and_restarts_pass_over_them(void **state)
+TEST_IN_DIRECTORY(purges_scrubs_compactions_and_restarts_pass_over_them)
 {
     struct map *map = open_map(*state, "map-1", OUTDATED_RULES_VERSION),
                *twin = open_map(*state, "twin", OUTDATED_RULES_VERSION - 1);
@@ -305,7 +306,7 @@ static enum fault_outcome look(void *context, uint64_t seed)
     return purge_all(scene, map);
 }
 
-static void no_damage_changes_which_keys_are_purged(void **state)
+TEST_IN_DIRECTORY(no_damage_changes_which_keys_are_purged)
 {
     struct scene scene = {temp_directory_join(*state, "map-1"),
                           temp_directory_join(*state, "copy"),
@@ -332,7 +333,7 @@ static void no_damage_changes_which_keys_are_purged(void **state)
 }
 
 /* A flipped bit can turn the name of an outdated row into that of its neighbour. */
-static void a_record_with_a_wrong_checksum_hides_no_row(void **state)
+TEST_IN_DIRECTORY(a_record_with_a_wrong_checksum_hides_no_row)
 {
     struct map *map = open_map(*state, "map-1", OUTDATED_RULES_VERSION);
     char *path = temp_directory_join(*state, "map-1");
@@ -360,19 +361,4 @@ static void a_record_with_a_wrong_checksum_hides_no_row(void **state)
     assert_non_null(map_error(map));
     map_close(map);
     free(path);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(scattered_renewals_share_their_pages),
-        testing_in_directory(rows_do_not_stay_if_they_are_dense_or_at_the_front),
-        testing_in_directory(rows_of_one_expiry_can_be_scattered_too),
-        testing_in_directory(without_room_no_row_is_left_but_an_old_one_can_count_again),
-        testing_in_directory(rows_do_not_pile_up_at_the_front_without_room),
-        testing_in_directory(purges_scrubs_compactions_and_restarts_pass_over_them),
-        testing_in_directory(no_damage_changes_which_keys_are_purged),
-        testing_in_directory(a_record_with_a_wrong_checksum_hides_no_row),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* test_storage_stored_bytes.c: the map knows how many bytes its keys have, whatever became of its pages. */
 #include "storage_snapshots.h"
 #include "storage_trees.h"
+#include "unit_test.h"
 
 enum { KEYS = 400, LONG_KEY_BYTES = 700, VALUE_BYTES_MAX = 6000 };
 
@@ -56,7 +57,7 @@ static void assert_same_as_a_copy(struct map *map, const char *directory)
     map_close(copy);
 }
 
-static void each_key_counts_with_its_bytes_and_no_longer_than_it_is_there(void **state)
+TEST_IN_DIRECTORY(each_key_counts_with_its_bytes_and_no_longer_than_it_is_there)
 {
     static const uint8_t value[1000];
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -77,7 +78,7 @@ static void each_key_counts_with_its_bytes_and_no_longer_than_it_is_there(void *
     map_close(map);
 }
 
-static void the_sum_stays_right_through_changes_and_starts(void **state)
+TEST_IN_DIRECTORY(the_sum_stays_right_through_changes_and_starts)
 {
     uint64_t chance = 1;
     for (int round = 0; round < 8; round++) {
@@ -107,7 +108,7 @@ static void count_beside_checkpoints(const char *directory, uint64_t *chance)
     map_close(map);
 }
 
-static void keys_are_counted_again_if_the_record_is_missing_old_or_damaged(void **state)
+TEST_IN_DIRECTORY(keys_are_counted_again_if_the_record_is_missing_old_or_damaged)
 {
     char name[] = "sizes", nonsense[] = "more than the head of a record";
     const uint8_t of_the_first_entry[16] = {1, [8] = 99};
@@ -133,7 +134,7 @@ static void keys_are_counted_again_if_the_record_is_missing_old_or_damaged(void 
 }
 
 /* With changes in both tables, before and after the frozen one is written or thawed. */
-static void the_exact_size_is_what_the_next_checkpoint_finds(void **state)
+TEST_IN_DIRECTORY(the_exact_size_is_what_the_next_checkpoint_finds)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct storage_error error;
@@ -165,15 +166,4 @@ static void the_exact_size_is_what_the_next_checkpoint_finds(void **state)
         assert_int_equal(stored_bytes(map) - map_get_row(map, MAP_ROW_DATABASES).size, before - row_bytes);
     }
     map_close(map);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        testing_in_directory(each_key_counts_with_its_bytes_and_no_longer_than_it_is_there),
-        testing_in_directory(the_sum_stays_right_through_changes_and_starts),
-        testing_in_directory(the_exact_size_is_what_the_next_checkpoint_finds),
-        testing_in_directory(keys_are_counted_again_if_the_record_is_missing_old_or_damaged),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

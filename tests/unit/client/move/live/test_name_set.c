@@ -1,12 +1,8 @@
 /* test_name_set.c: the keys that a live move still has to copy. */
 #include "name_set.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 static struct named_key *add(struct name_set *set, uint64_t database, unsigned number)
 {
@@ -15,10 +11,9 @@ static struct named_key *add(struct name_set *set, uint64_t database, unsigned n
     return name_set_add(set, database, argument_of_text(name));
 }
 
-static void a_key_is_there_once_for_each_database(void **state)
+TEST(a_key_is_there_once_for_each_database)
 {
     struct name_set set = {0};
-    (void)state;
     struct named_key *key = add(&set, 0, 1);
     assert_ptr_not_equal(add(&set, 1, 1), key);
     const uint64_t bytes = set.bytes;
@@ -28,11 +23,10 @@ static void a_key_is_there_once_for_each_database(void **state)
     assert_null(set.first);
 }
 
-static void keys_leave_in_the_order_in_which_they_came(void **state)
+TEST(keys_leave_in_the_order_in_which_they_came)
 {
     enum { COUNT = 5000 };
     struct name_set set = {0};
-    (void)state;
     for (unsigned i = 0; i < 2 * COUNT; i++) {
         add(&set, 0, i % COUNT)->copies_count += i % COUNT;
     }
@@ -45,13 +39,4 @@ static void keys_leave_in_the_order_in_which_they_came(void **state)
     assert_int_equal(add(&set, 0, 7)->copies_count, 0);
     assert_ptr_equal(set.first, set.last);
     name_set_clear(&set);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_key_is_there_once_for_each_database),
-        cmocka_unit_test(keys_leave_in_the_order_in_which_they_came),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

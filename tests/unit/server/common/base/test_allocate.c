@@ -1,15 +1,11 @@
 /* test_allocate.c: zeroed memory, copies and growing arrays. */
 #include "allocate.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
-static void zeroed_memory_is_zero(void **state)
+TEST(zeroed_memory_is_zero)
 {
-    (void)state;
     uint64_t *items = allocate_zeroed(100, sizeof *items);
     for (size_t i = 0; i < 100; i++) {
         assert_int_equal(items[i], 0);
@@ -18,9 +14,8 @@ static void zeroed_memory_is_zero(void **state)
     free(allocate_zeroed(0, sizeof *items));
 }
 
-static void a_copy_ends_with_a_zero_byte(void **state)
+TEST(a_copy_ends_with_a_zero_byte)
 {
-    (void)state;
     char *copy = allocate_copy("a\0bc", 3), *empty = allocate_copy(NULL, 0);
     assert_memory_equal(copy, "a\0b", 4);
     assert_string_equal(empty, "");
@@ -28,9 +23,8 @@ static void a_copy_ends_with_a_zero_byte(void **state)
     free(empty);
 }
 
-static void reserving_keeps_items_and_doubles(void **state)
+TEST(reserving_keeps_items_and_doubles)
 {
-    (void)state;
     uint32_t *items = NULL;
     uint32_t capacity = 0, moves = 0;
     for (uint32_t i = 0; i < 1000; i++) {
@@ -45,14 +39,4 @@ static void reserving_keeps_items_and_doubles(void **state)
     }
     assert_true(moves <= 10);
     free(items);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(zeroed_memory_is_zero),
-        cmocka_unit_test(a_copy_ends_with_a_zero_byte),
-        cmocka_unit_test(reserving_keeps_items_and_doubles),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,18 +3,13 @@
  * it.
  */
 #include "extended_float.h"
+#include "unit_test.h"
 
 #include <float.h>
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static bool read_text(const char *text, struct extended_float *number)
 {
@@ -30,9 +25,8 @@ static void expect_sum(const char *left, const char *right, const char *expected
     assert_string_equal(text, expected);
 }
 
-static void sums_have_the_digits_of_redis(void **state)
+TEST(sums_have_the_digits_of_redis)
 {
-    (void)state;
     expect_sum("10.50", "0.1", "10.6");
     expect_sum("0.1", "0.2", "0.3");
     expect_sum("5.0e3", "2.0e2", "5200");
@@ -51,9 +45,8 @@ static void sums_have_the_digits_of_redis(void **state)
     expect_sum("1e23", "-1e23", "0");
 }
 
-static void what_is_no_number_is_refused(void **state)
+TEST(what_is_no_number_is_refused)
 {
-    (void)state;
     static const char *const WRONG[] = {"",      " 1",      "1 ",      "abc",  "1e",       "1e+",  ".",
                                         "-",     "+-1",     "0x",      "0x.p", "1,5",      "nan",  "1.5.2",
                                         "1e309", "1e-4960", "infinit", "1x",   "0x1p1024", "\0201"};
@@ -68,9 +61,8 @@ static void what_is_no_number_is_refused(void **state)
     assert_true(number.is_infinite && number.is_negative);
 }
 
-static void the_range_ends_where_that_of_double_does(void **state)
+TEST(the_range_ends_where_that_of_double_does)
 {
-    (void)state;
     struct extended_float number;
     assert_true(read_text("0x1.fffffffffffffffep1023", &number));
     assert_true(extended_float_add(number, number).is_infinite);
@@ -136,9 +128,8 @@ static void write_sum(char *text, size_t room, const char *left, const char *rig
     }
 }
 
-static void random_sums_are_those_of_this_processor(void **state)
+TEST(random_sums_are_those_of_this_processor)
 {
-    (void)state;
     uint64_t random = 1;
     for (int i = 0; i < 200000; i++) {
         char left[256], right[256], expected[512];
@@ -150,16 +141,3 @@ static void random_sums_are_those_of_this_processor(void **state)
 }
 
 #endif
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sums_have_the_digits_of_redis),
-        cmocka_unit_test(what_is_no_number_is_refused),
-        cmocka_unit_test(the_range_ends_where_that_of_double_does),
-#if LDBL_MANT_DIG == 64
-        cmocka_unit_test(random_sums_are_those_of_this_processor),
-#endif
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
-}

@@ -1,13 +1,8 @@
 /* test_commands_fiber.c: functions that pause, and go on where they were. */
 #include "fiber.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 struct counter {
     struct fiber *fiber;
@@ -35,9 +30,8 @@ static void count(void *context)
     counter->value = count_below(counter, 1000) == 1000 ? counter->value : -1;
 }
 
-static void test_a_function_pauses_and_goes_on_where_it_was(void **state)
+TEST(test_a_function_pauses_and_goes_on_where_it_was)
 {
-    (void)state;
     struct counter counter = {.fiber = fiber_create(), .end = 3};
     assert_false(fiber_begin(counter.fiber, count, &counter));
     for (int i = 1; i < 3; i++) {
@@ -49,9 +43,8 @@ static void test_a_function_pauses_and_goes_on_where_it_was(void **state)
     fiber_destroy(counter.fiber);
 }
 
-static void test_one_fiber_runs_many_functions_and_others_meanwhile(void **state)
+TEST(test_one_fiber_runs_many_functions_and_others_meanwhile)
 {
-    (void)state;
     struct counter one = {.fiber = fiber_create(), .end = 1}, other = {.fiber = fiber_create(), .end = 1};
     for (int i = 0; i < 100; i++) {
         one.value = other.value = 0;
@@ -78,22 +71,11 @@ static void raise_late(void *context)
     counter->value = 1;
 }
 
-static void test_an_error_may_be_raised_after_a_pause(void **state)
+TEST(test_an_error_may_be_raised_after_a_pause)
 {
-    (void)state;
     struct counter counter = {.fiber = fiber_create()};
     assert_false(fiber_begin(counter.fiber, raise_late, &counter));
     assert_true(fiber_go_on(counter.fiber));
     assert_int_equal(counter.value, 1);
     fiber_destroy(counter.fiber);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_function_pauses_and_goes_on_where_it_was),
-        cmocka_unit_test(test_one_fiber_runs_many_functions_and_others_meanwhile),
-        cmocka_unit_test(test_an_error_may_be_raised_after_a_pause),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,15 +2,15 @@
 #include "glob.h"
 
 #include "storage_testing.h"
+#include "unit_test.h"
 
 static bool matches(const char *pattern, const char *text)
 {
     return glob_match((const uint8_t *)pattern, strlen(pattern), (const uint8_t *)text, strlen(text), false);
 }
 
-static void patterns_match_as_in_redis(void **state)
+TEST(patterns_match_as_in_redis)
 {
-    (void)state;
     static const struct {
         const char *pattern;
         const char *text;
@@ -57,25 +57,22 @@ static void patterns_match_as_in_redis(void **state)
             fail_msg("'%s' on '%s'", CASES[i].pattern, CASES[i].text);
 }
 
-static void case_may_be_ignored(void **state)
+TEST(case_may_be_ignored)
 {
-    (void)state;
     assert_true(glob_match((const uint8_t *)"S[A-C]?\\E", 9, (const uint8_t *)"sbVe", 4, true));
     assert_false(glob_match((const uint8_t *)"S[A-C]?\\E", 9, (const uint8_t *)"sdVe", 4, true));
 }
 
-static void any_byte_may_be_matched(void **state)
+TEST(any_byte_may_be_matched)
 {
-    (void)state;
     const uint8_t text[] = {0, 255, '\n', 0};
     assert_true(glob_match((const uint8_t *)"?\xff*", 3, text, sizeof text, false));
     assert_true(glob_match(text, sizeof text, text, sizeof text, false));
     assert_false(glob_match(text, sizeof text - 1, text, sizeof text, false));
 }
 
-static void many_stars_take_no_exponential_time(void **state)
+TEST(many_stars_take_no_exponential_time)
 {
-    (void)state;
     char pattern[401];
     char text[511];
     for (int i = 0; i < 400; i += 2)
@@ -166,9 +163,8 @@ static void make_pattern(uint64_t *random, char pattern[PATTERN_BYTES_MAX])
 }
 
 /* Long texts of few different characters, which take long in the plain way. */
-static void matches_are_those_of_a_plain_matcher(void **state)
+TEST(matches_are_those_of_a_plain_matcher)
 {
-    (void)state;
     uint64_t random = 1;
     static const uint8_t OTHERS[] = {'b', '*', ']', '\\'};
     int matches_count = 0, costly = 0;
@@ -194,9 +190,8 @@ static void matches_are_those_of_a_plain_matcher(void **state)
     assert_in_range(costly, 100, 6000); /* the other way was taken */
 }
 
-static void the_longest_key_takes_few_steps(void **state)
+TEST(the_longest_key_takes_few_steps)
 {
-    (void)state;
     static const char *const ELEMENTS[] = {"a", "?", "[a]", "[^b]"};
     static uint8_t key[65535];
     memset(key, 'a', sizeof key);
@@ -210,17 +205,4 @@ static void the_longest_key_takes_few_steps(void **state)
             glob_match_counted((const uint8_t *)pattern, strlen(pattern), key, sizeof key, false, &steps));
         assert_in_range(steps, 1, 2500000);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(patterns_match_as_in_redis),
-        cmocka_unit_test(case_may_be_ignored),
-        cmocka_unit_test(any_byte_may_be_matched),
-        cmocka_unit_test(many_stars_take_no_exponential_time),
-        cmocka_unit_test(matches_are_those_of_a_plain_matcher),
-        cmocka_unit_test(the_longest_key_takes_few_steps),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,11 @@
 /* test_time_text.c: moments as people type them. */
 #include "time_text.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <time.h>
 
-#include <cmocka.h>
-
-static void test_times_are_read_with_their_zones(void **state)
+TEST(test_times_are_read_with_their_zones)
 {
     static const char *const cases[][2] = {
         {"2026-12-28T17:42:38Z", "2026-12-28T17:42:38.000Z"},
@@ -31,7 +28,6 @@ static void test_times_are_read_with_their_zones(void **state)
         {"Mon Dec 28 17:42:38 +03 2026", "2026-12-28T14:42:38.000Z"},
         {"Mon, 28 Dec 2026 17:42:38 +0100", "2026-12-28T16:42:38.000Z"},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char text[TIME_TEXT_BYTES];
         uint64_t ms;
@@ -40,7 +36,7 @@ static void test_times_are_read_with_their_zones(void **state)
     }
 }
 
-static void test_what_names_no_moment_is_refused(void **state)
+TEST(test_what_names_no_moment_is_refused)
 {
     static const char *const cases[] = {"",
                                         "2026-12-28",
@@ -58,20 +54,14 @@ static void test_what_names_no_moment_is_refused(void **state)
                                         "2026-12-28 10:00+",
                                         "48213",
                                         "2026-03-29 02:30"}; /* summer time skips it */
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         uint64_t ms;
         assert_false(time_text_read(cases[i], &ms));
     }
 }
 
-int main(void)
+BEFORE_TESTS()
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_times_are_read_with_their_zones),
-        cmocka_unit_test(test_what_names_no_moment_is_refused),
-    };
     (void)setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
     tzset();
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

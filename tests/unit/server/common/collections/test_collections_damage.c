@@ -3,6 +3,7 @@
  */
 #include "collections_testing.h"
 #include "pieces.h"
+#include "unit_test.h"
 
 #include <string.h>
 
@@ -125,18 +126,16 @@ static void damage_one(enum collection_type type, unsigned count, uint64_t *rand
     testing_map_destroy(map);
 }
 
-static void damage_ends_in_an_error(void **state)
+TEST(damage_ends_in_an_error)
 {
-    (void)state;
     uint64_t random = 1;
     for (unsigned i = 0; i < DAMAGES; i++) {
         damage_one(TYPES[i % 4], i % 3 == 0 ? 5 : ITEMS / (1 + i % 7), &random);
     }
 }
 
-static void a_missing_node_is_damage(void **state)
+TEST(a_missing_node_is_damage)
 {
-    (void)state;
     uint8_t bytes[16];
     struct item found;
     struct map *map = testing_map_create();
@@ -156,9 +155,8 @@ static void a_missing_node_is_damage(void **state)
     testing_map_destroy(map);
 }
 
-static void a_record_that_is_cut_off_is_damage(void **state)
+TEST(a_record_that_is_cut_off_is_damage)
 {
-    (void)state;
     const struct tree_home home = {
         .calls = &TESTING_NODE_CALLS, .map = NULL, .database = 3, .hash_seed = 99, .sizes = COLLECTION_SIZES};
     const uint8_t bytes[COLLECTION_ROOT_BYTES] = {0};
@@ -179,9 +177,8 @@ static void note_loss(struct map *map)
     function_called();
 }
 
-static void a_list_tells_a_lost_piece_from_zeros(void **state)
+TEST(a_list_tells_a_lost_piece_from_zeros)
 {
-    (void)state;
     struct map_node_calls calls = TESTING_NODE_CALLS;
     calls.report_loss = note_loss;
     const struct tree_home home = {
@@ -209,15 +206,4 @@ static void a_list_tells_a_lost_piece_from_zeros(void **state)
     expect_function_call(note_loss);
     (void)pieces_get_byte(&pieces, 5);
     testing_map_destroy(home.map);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(damage_ends_in_an_error),
-        cmocka_unit_test(a_missing_node_is_damage),
-        cmocka_unit_test(a_list_tells_a_lost_piece_from_zeros),
-        cmocka_unit_test(a_record_that_is_cut_off_is_damage),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

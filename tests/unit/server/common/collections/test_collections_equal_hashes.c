@@ -5,6 +5,7 @@
 #include "collections_testing.h"
 
 #include "storage_hash.h"
+#include "unit_test.h"
 
 /* These take the place of the real ones (storage_hash.c). */
 uint64_t storage_hash_chain(uint64_t previous, const void *bytes, size_t size)
@@ -31,30 +32,17 @@ static void run_histories(enum collection_type type)
     testing_run_history(type, &COLLECTION_SIZES, 4);
 }
 
-static void a_hash_has_equal_hashes(void **state)
+TEST(a_hash_has_equal_hashes)
 {
-    (void)state;
     run_histories(COLLECTION_HASH);
 }
 
-static void a_set_has_equal_hashes(void **state)
+TEST(a_set_has_equal_hashes)
 {
-    (void)state;
     run_histories(COLLECTION_SET);
 }
 
-static void a_sorted_set_has_equal_hashes(void **state)
+TEST(a_sorted_set_has_equal_hashes)
 {
-    (void)state;
     run_histories(COLLECTION_SORTED_SET);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_hash_has_equal_hashes),
-        cmocka_unit_test(a_set_has_equal_hashes),
-        cmocka_unit_test(a_sorted_set_has_equal_hashes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

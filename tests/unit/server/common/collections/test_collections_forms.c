@@ -4,6 +4,7 @@
 #include "collections_testing.h"
 
 #include "storage_bytes.h"
+#include "unit_test.h"
 
 #include <math.h>
 #include <string.h>
@@ -46,9 +47,8 @@ static struct item *make_items(size_t count, uint8_t (*bytes)[SCORE_BYTES], bool
     return items;
 }
 
-static void a_small_set_keeps_the_order_in_which_members_came(void **state)
+TEST(a_small_set_keeps_the_order_in_which_members_came)
 {
-    (void)state;
     const char *names[] = {"pear", "apple", "fig", "apple", "date"},
                *wanted[] = {"pear", "fig", "date", "kiwi"};
     struct place place;
@@ -70,9 +70,8 @@ static void a_small_set_keeps_the_order_in_which_members_came(void **state)
     end(&place);
 }
 
-static void many_items_at_once_fill_their_nodes(void **state)
+TEST(many_items_at_once_fill_their_nodes)
 {
-    (void)state;
     static uint8_t bytes[MANY][SCORE_BYTES];
     const enum collection_type types[] = {COLLECTION_SET, COLLECTION_SORTED_SET, COLLECTION_LIST};
     for (size_t i = 0; i < 3; i++) {
@@ -94,9 +93,8 @@ static void many_items_at_once_fill_their_nodes(void **state)
     }
 }
 
-static void a_queue_fills_its_nodes(void **state)
+TEST(a_queue_fills_its_nodes)
 {
-    (void)state;
     static uint8_t bytes[100];
     const struct item item = {.a = {bytes, sizeof bytes}};
     for (unsigned is_left = 0; is_left < 2; is_left++) {
@@ -120,9 +118,8 @@ static struct item *begin_sorted_set(struct place *place, uint8_t bytes[1000][SC
     return items;
 }
 
-static void an_item_that_is_there_changes_nothing(void **state)
+TEST(an_item_that_is_there_changes_nothing)
 {
-    (void)state;
     uint8_t bytes[1000][SCORE_BYTES];
     struct place place;
     struct item *items = begin_sorted_set(&place, bytes);
@@ -136,9 +133,8 @@ static void an_item_that_is_there_changes_nothing(void **state)
 }
 
 /* Also in a leaf that is so small that it would join its neighbour: SADD does not store the root then. */
-static void many_items_that_are_there_change_nothing(void **state)
+TEST(many_items_that_are_there_change_nothing)
 {
-    (void)state;
     enum { COUNT = 1000, STAYING = 10 };
     uint8_t bytes[COUNT][SCORE_BYTES];
     struct place place;
@@ -161,9 +157,8 @@ static void many_items_that_are_there_change_nothing(void **state)
     end(&place);
 }
 
-static void a_tree_is_made_anew_if_less_stays_than_goes(void **state)
+TEST(a_tree_is_made_anew_if_less_stays_than_goes)
 {
-    (void)state;
     uint8_t bytes[1000][SCORE_BYTES];
     struct place place;
     struct item *items = begin_sorted_set(&place, bytes);
@@ -179,9 +174,8 @@ static void a_tree_is_made_anew_if_less_stays_than_goes(void **state)
     end(&place);
 }
 
-static void scores_sort_as_bytes(void **state)
+TEST(scores_sort_as_bytes)
 {
-    (void)state;
     const double scores[] = {-INFINITY, -1e300, -2, -1, -1e-300, 0, 1e-300, 1, 2, 1e300, INFINITY};
     uint8_t last[SCORE_BYTES], bytes[SCORE_BYTES];
     for (size_t i = 0; i < sizeof scores / sizeof *scores; i++) {
@@ -196,9 +190,8 @@ static void scores_sort_as_bytes(void **state)
 }
 
 /* All members of a cluster must make the same nodes. Other hashes need a new rules version. */
-static void a_history_always_makes_the_same_bytes(void **state)
+TEST(a_history_always_makes_the_same_bytes)
 {
-    (void)state;
     const enum collection_type types[] = {COLLECTION_HASH, COLLECTION_LIST, COLLECTION_SET,
                                           COLLECTION_SORTED_SET};
     const uint64_t wanted[] = {UINT64_C(0xf2f7b97b51e1a68a), UINT64_C(0x4ed3bd6d9c196a64),
@@ -239,9 +232,8 @@ static uint64_t put_counted(struct map *map, unsigned database, struct map_tree 
 }
 
 /* Otherwise one command of small fields would copy a whole hash of large values into memory. */
-static void a_large_item_is_not_written_again_for_a_new_neighbour(void **state)
+TEST(a_large_item_is_not_written_again_for_a_new_neighbour)
 {
-    (void)state;
     enum { LARGE = 50, SMALL = 200, VALUE_BYTES = 100000 };
     static uint8_t value[VALUE_BYTES], names[LARGE + SMALL][SCORE_BYTES];
     struct item *items = make_items(LARGE + SMALL, names, false), found;
@@ -268,9 +260,8 @@ static void a_large_item_is_not_written_again_for_a_new_neighbour(void **state)
 }
 
 /* 10,000 members make three levels. */
-static void a_new_score_writes_leaves_only(void **state)
+TEST(a_new_score_writes_leaves_only)
 {
-    (void)state;
     enum { COUNT = 10000, CHANGES = 1000 };
     static uint8_t bytes[COUNT][SCORE_BYTES];
     struct item *items = make_items(COUNT, bytes, true);
@@ -291,21 +282,4 @@ static void a_new_score_writes_leaves_only(void **state)
     testing_check_collection(&place.it);
     end(&place);
     free(items);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_small_set_keeps_the_order_in_which_members_came),
-        cmocka_unit_test(many_items_at_once_fill_their_nodes),
-        cmocka_unit_test(a_queue_fills_its_nodes),
-        cmocka_unit_test(an_item_that_is_there_changes_nothing),
-        cmocka_unit_test(a_tree_is_made_anew_if_less_stays_than_goes),
-        cmocka_unit_test(scores_sort_as_bytes),
-        cmocka_unit_test(a_history_always_makes_the_same_bytes),
-        cmocka_unit_test(many_items_that_are_there_change_nothing),
-        cmocka_unit_test(a_large_item_is_not_written_again_for_a_new_neighbour),
-        cmocka_unit_test(a_new_score_writes_leaves_only),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

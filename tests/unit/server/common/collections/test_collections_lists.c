@@ -3,6 +3,7 @@
 #include "collections_testing.h"
 
 #include "storage_bytes.h"
+#include "unit_test.h"
 
 #include <string.h>
 
@@ -126,19 +127,10 @@ static void run_history(const struct tree_sizes *sizes, uint64_t seed)
     free(test);
 }
 
-static void a_list_is_like_its_model(void **state)
+TEST(a_list_is_like_its_model)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 4; seed++) {
         run_history(&TESTING_TINY_SIZES, seed);
     }
     run_history(&COLLECTION_SIZES, 5);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_list_is_like_its_model),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
  */
 #include "collections_history.h"
 #include "collections_testing.h"
+#include "unit_test.h"
 
 static void run_histories(enum collection_type type)
 {
@@ -12,30 +13,17 @@ static void run_histories(enum collection_type type)
     testing_run_history(type, &COLLECTION_SIZES, 4);
 }
 
-static void a_hash_is_like_its_model(void **state)
+TEST(a_hash_is_like_its_model)
 {
-    (void)state;
     run_histories(COLLECTION_HASH);
 }
 
-static void a_set_is_like_its_model(void **state)
+TEST(a_set_is_like_its_model)
 {
-    (void)state;
     run_histories(COLLECTION_SET);
 }
 
-static void a_sorted_set_is_like_its_model(void **state)
+TEST(a_sorted_set_is_like_its_model)
 {
-    (void)state;
     run_histories(COLLECTION_SORTED_SET);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_hash_is_like_its_model),
-        cmocka_unit_test(a_set_is_like_its_model),
-        cmocka_unit_test(a_sorted_set_is_like_its_model),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

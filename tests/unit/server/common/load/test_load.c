@@ -2,14 +2,11 @@
 #include "allocate.h"
 #include "load_causes.h"
 #include "load_history.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define MS UINT64_C(1000000)
 #define NAME(s)                                                                                              \
@@ -106,9 +103,8 @@ static void pass_seconds(struct node_view *view, const struct trouble *trouble, 
     assert_string_equal(causes.list[0].text, sentence);
 }
 
-static void each_trouble_is_named_while_it_lasts(void **state)
+TEST(each_trouble_is_named_while_it_lasts)
 {
-    (void)state;
     struct node_view *view = allocate_zeroed(1, sizeof *view);
     struct load_history history = {0};
 
@@ -132,9 +128,8 @@ static void each_trouble_is_named_while_it_lasts(void **state)
     free(view);
 }
 
-static void a_full_table_keeps_the_top_of_each_measure(void **state)
+TEST(a_full_table_keeps_the_top_of_each_measure)
 {
-    (void)state;
     struct load_table table = {0};
 
     for (uint64_t i = 0; i < UINT64_C(10) * LOAD_ROWS_MAX; i++) {
@@ -150,9 +145,8 @@ static void a_full_table_keeps_the_top_of_each_measure(void **state)
     load_table_clear(&table);
 }
 
-static void a_report_that_is_cut_or_altered_is_read_within_its_bytes(void **state)
+TEST(a_report_that_is_cut_or_altered_is_read_within_its_bytes)
 {
-    (void)state;
     struct byte_buffer report = make_report(&TROUBLES[sizeof TROUBLES / sizeof *TROUBLES - 1]);
     struct load_table tables[LOAD_KINDS_COUNT] = {0};
 
@@ -169,14 +163,4 @@ static void a_report_that_is_cut_or_altered_is_read_within_its_bytes(void **stat
         free(bytes);
     }
     byte_buffer_deinit(&report);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_trouble_is_named_while_it_lasts),
-        cmocka_unit_test(a_full_table_keeps_the_top_of_each_measure),
-        cmocka_unit_test(a_report_that_is_cut_or_altered_is_read_within_its_bytes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* test_protocol_byte_buffer.c */
 #include "byte_buffer.h"
+#include "unit_test.h"
 
 #include <malloc.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-static void an_empty_buffer_may_be_released_and_used_again(void **state)
+TEST(an_empty_buffer_may_be_released_and_used_again)
 {
-    (void)state;
     struct byte_buffer buffer = {0};
     byte_buffer_deinit(&buffer);
     byte_buffer_append(&buffer, "abc", 3);
@@ -22,9 +17,8 @@ static void an_empty_buffer_may_be_released_and_used_again(void **state)
     byte_buffer_deinit(&buffer);
 }
 
-static void bytes_come_out_as_they_went_in(void **state)
+TEST(bytes_come_out_as_they_went_in)
 {
-    (void)state;
     struct byte_buffer buffer = {0};
     uint8_t next_in = 0;
     uint8_t next_out = 0;
@@ -49,9 +43,8 @@ static void bytes_come_out_as_they_went_in(void **state)
     byte_buffer_deinit(&buffer);
 }
 
-static void memory_stays_in_proportion_to_the_content(void **state)
+TEST(memory_stays_in_proportion_to_the_content)
 {
-    (void)state;
     struct byte_buffer buffer = {0};
     char block[100] = {0};
     for (int i = 0; i < 10; i++)
@@ -65,9 +58,8 @@ static void memory_stays_in_proportion_to_the_content(void **state)
     byte_buffer_deinit(&buffer);
 }
 
-static void trimming_gives_back_only_what_is_empty_and_large(void **state)
+TEST(trimming_gives_back_only_what_is_empty_and_large)
 {
-    (void)state;
     struct byte_buffer buffer = {0};
     byte_buffer_reserve(&buffer, 10000);
     byte_buffer_append(&buffer, "x", 1);
@@ -81,9 +73,8 @@ static void trimming_gives_back_only_what_is_empty_and_large(void **state)
     assert_int_equal(buffer.capacity, 0);
 }
 
-static void shrinking_moves_the_little_that_is_left(void **state)
+TEST(shrinking_moves_the_little_that_is_left)
 {
-    (void)state;
     struct byte_buffer buffer = {0};
     char block[10000] = {0};
     byte_buffer_append(&buffer, block, sizeof block);
@@ -104,9 +95,8 @@ static void shrinking_moves_the_little_that_is_left(void **state)
 }
 
 /* A node takes large blocks from its heap. Sanitizers have their own, of which nothing is counted here. */
-static void a_large_buffer_takes_the_place_of_one_that_was_freed(void **state)
+TEST(a_large_buffer_takes_the_place_of_one_that_was_freed)
 {
-    (void)state;
     enum { MIB = 1024 * 1024, COUNT = 8 };
     struct byte_buffer buffers[COUNT] = {0};
     (void)mallopt(M_MMAP_THRESHOLD, 32 * MIB);
@@ -122,25 +112,10 @@ static void a_large_buffer_takes_the_place_of_one_that_was_freed(void **state)
     assert_in_range(after, 0, before + (COUNT + 1) * 2 * MIB);
 }
 
-static void appending_nothing_changes_nothing(void **state)
+TEST(appending_nothing_changes_nothing)
 {
-    (void)state;
     struct byte_buffer buffer = {0};
     byte_buffer_append(&buffer, NULL, 0);
     assert_null(buffer.bytes);
     assert_int_equal(byte_buffer_size(&buffer), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_empty_buffer_may_be_released_and_used_again),
-        cmocka_unit_test(bytes_come_out_as_they_went_in),
-        cmocka_unit_test(memory_stays_in_proportion_to_the_content),
-        cmocka_unit_test(trimming_gives_back_only_what_is_empty_and_large),
-        cmocka_unit_test(shrinking_moves_the_little_that_is_left),
-        cmocka_unit_test(a_large_buffer_takes_the_place_of_one_that_was_freed),
-        cmocka_unit_test(appending_nothing_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

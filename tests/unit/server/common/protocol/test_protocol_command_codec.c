@@ -1,22 +1,17 @@
 /* test_protocol_command_codec.c */
 #include "command_codec.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct argument text_argument(const char *text)
 {
     return (struct argument){.bytes = (const uint8_t *)text, .size = strlen(text)};
 }
 
-static void the_form_is_the_one_on_disk(void **state)
+TEST(the_form_is_the_one_on_disk)
 {
-    (void)state;
     const struct argument arguments[] = {text_argument("k"), text_argument(""), text_argument("value")};
     static const uint8_t EXPECTED[] = {
         26,   0,    0, 0,      /* bytes that follow */
@@ -37,9 +32,8 @@ static void the_form_is_the_one_on_disk(void **state)
     assert_memory_equal(bytes, EXPECTED, sizeof EXPECTED);
 }
 
-static void commands_are_read_back_one_after_the_other(void **state)
+TEST(commands_are_read_back_one_after_the_other)
 {
-    (void)state;
     const struct argument arguments[] = {text_argument("a\r\nb"), text_argument("")};
     uint8_t bytes[256];
     size_t first = command_codec_size(arguments, 2);
@@ -65,9 +59,8 @@ static void commands_are_read_back_one_after_the_other(void **state)
     argument_list_deinit(&views);
 }
 
-static void whatever_is_cut_short_is_refused(void **state)
+TEST(whatever_is_cut_short_is_refused)
 {
-    (void)state;
     const struct argument arguments[] = {text_argument("key"), text_argument("value")};
     uint8_t bytes[64];
     size_t size = command_codec_size(arguments, 2);
@@ -88,9 +81,8 @@ static void whatever_is_cut_short_is_refused(void **state)
     argument_list_deinit(&views);
 }
 
-static void lengths_that_do_not_add_up_are_refused(void **state)
+TEST(lengths_that_do_not_add_up_are_refused)
 {
-    (void)state;
     const struct argument arguments[] = {text_argument("key"), text_argument("value")};
     uint8_t good[64] = {0};
     size_t size = command_codec_size(arguments, 2);
@@ -117,9 +109,8 @@ static void lengths_that_do_not_add_up_are_refused(void **state)
     }
 }
 
-static void an_argument_more_is_as_if_it_had_been_there(void **state)
+TEST(an_argument_more_is_as_if_it_had_been_there)
 {
-    (void)state;
     const struct argument arguments[] = {{.bytes = (const uint8_t *)"one", .size = 3},
                                          {.bytes = (const uint8_t *)"", .size = 0},
                                          {.bytes = (const uint8_t *)"three", .size = 5}};
@@ -133,16 +124,4 @@ static void an_argument_more_is_as_if_it_had_been_there(void **state)
                          command_codec_argument_size(&arguments[i]));
     }
     assert_memory_equal(grown, whole, sizeof whole);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_form_is_the_one_on_disk),
-        cmocka_unit_test(commands_are_read_back_one_after_the_other),
-        cmocka_unit_test(whatever_is_cut_short_is_refused),
-        cmocka_unit_test(lengths_that_do_not_add_up_are_refused),
-        cmocka_unit_test(an_argument_more_is_as_if_it_had_been_there),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

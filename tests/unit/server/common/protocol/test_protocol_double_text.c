@@ -1,14 +1,11 @@
 /* test_protocol_double_text.c: double_text.c. */
 #include "double_text.h"
+#include "unit_test.h"
 
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static bool read_text(const char *text, double *value)
 {
@@ -21,7 +18,7 @@ static const char *written(double value, char text[DOUBLE_TEXT_BYTES_MAX + 1])
     return text;
 }
 
-static void these_texts_come_back_as_they_are(void **state)
+TEST(these_texts_come_back_as_they_are)
 {
     static const char TEXTS[] =
         "0 -0 1 -17 0.1 -2.5 inf -inf 1700000000.123456 1.7000000001234567e+9 "
@@ -31,19 +28,17 @@ static void these_texts_come_back_as_they_are(void **state)
     char text[DOUBLE_TEXT_BYTES_MAX + 1], expected[DOUBLE_TEXT_BYTES_MAX + 1];
     double value;
     int size;
-    (void)state;
     for (const char *at = TEXTS; sscanf(at, "%32s%n", expected, &size) == 1; at += size) {
         assert_true(read_text(expected, &value));
         assert_string_equal(written(value, text), expected);
     }
 }
 
-static void ends_of_ranges_are_read_more_loosely(void **state)
+TEST(ends_of_ranges_are_read_more_loosely)
 {
     static const char *const NEVER[] = {"-", ".", "nan", "1 ", "1.2.3", "1e", "x", "--1", "1,5", " "};
     static const char *const LOOSELY[] = {"", " 1", "\t1", "1e999", "-1e-999"};
     double value;
-    (void)state;
     for (size_t i = 0; i < sizeof NEVER / sizeof NEVER[0]; i++) {
         assert_false(read_text(NEVER[i], &value));
         assert_false(double_text_read_loosely((const uint8_t *)NEVER[i], strlen(NEVER[i]), &value));
@@ -68,11 +63,10 @@ static int count_digits(const char *text)
     return up_to_last;
 }
 
-static void any_number_reads_back_and_has_no_digit_too_many(void **state)
+TEST(any_number_reads_back_and_has_no_digit_too_many)
 {
     char text[DOUBLE_TEXT_BYTES_MAX + 1], shorter[64];
     uint64_t random = 1;
-    (void)state;
     for (int i = 0; i < 60000; i++) {
         random = random * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
         const double significand = (double)(random >> 11);
@@ -87,14 +81,4 @@ static void any_number_reads_back_and_has_no_digit_too_many(void **state)
             assert_true(strtod(shorter, NULL) != value);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(these_texts_come_back_as_they_are),
-        cmocka_unit_test(ends_of_ranges_are_read_more_loosely),
-        cmocka_unit_test(any_number_reads_back_and_has_no_digit_too_many),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

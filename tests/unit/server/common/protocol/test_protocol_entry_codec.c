@@ -1,15 +1,11 @@
 /* test_protocol_entry_codec.c: the header of an entry's payload. */
 #include "entry_codec.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-static void test_a_header_survives_writing_and_reading(void **state)
+TEST(test_a_header_survives_writing_and_reading)
 {
-    (void)state;
     uint8_t bytes[ENTRY_HEADER_BYTES];
     struct entry_header written = {
         .rules_version = 0x1234, .commands_count = 0x89abcdef, .clock_ms = UINT64_MAX - 5};
@@ -21,9 +17,8 @@ static void test_a_header_survives_writing_and_reading(void **state)
     assert_true(read.clock_ms == written.clock_ms);
 }
 
-static void test_the_form_on_disk_is_this_one(void **state)
+TEST(test_the_form_on_disk_is_this_one)
 {
-    (void)state;
     static const uint8_t expected[ENTRY_HEADER_BYTES] = {1,    0,    0x02, 0x01, 0x06, 0x05, 0x04, 0x03,
                                                          0x0e, 0x0d, 0x0c, 0x0b, 0x0a, 0x09, 0x08, 0x07};
     uint8_t bytes[ENTRY_HEADER_BYTES];
@@ -32,9 +27,8 @@ static void test_the_form_on_disk_is_this_one(void **state)
     assert_memory_equal(bytes, expected, sizeof expected);
 }
 
-static void test_what_is_too_short_or_of_another_format_is_refused(void **state)
+TEST(test_what_is_too_short_or_of_another_format_is_refused)
 {
-    (void)state;
     uint8_t bytes[ENTRY_HEADER_BYTES + 1] = {0};
     struct entry_header header = {1, 1, 1};
     entry_codec_write_header(bytes, &header);
@@ -47,14 +41,4 @@ static void test_what_is_too_short_or_of_another_format_is_refused(void **state)
     bytes[0] = ENTRY_FORMAT;
     bytes[1] = 1;
     assert_false(entry_codec_read_header(bytes, sizeof bytes, &header));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_header_survives_writing_and_reading),
-        cmocka_unit_test(test_the_form_on_disk_is_this_one),
-        cmocka_unit_test(test_what_is_too_short_or_of_another_format_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* test_protocol_number_parse.c */
 #include "number_parse.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-static void integers_have_one_form_each(void **state)
+TEST(integers_have_one_form_each)
 {
-    (void)state;
     static const struct {
         const char *text;
         bool valid;
@@ -51,9 +46,8 @@ static void integers_have_one_form_each(void **state)
     assert_false(number_parse_int64((const uint8_t *)"1\0", 2, &value));
 }
 
-static void cursors_are_unsigned(void **state)
+TEST(cursors_are_unsigned)
 {
-    (void)state;
     uint64_t value = 4711;
     assert_true(number_parse_uint64((const uint8_t *)"18446744073709551615", 20, &value));
     assert_true(value == UINT64_MAX);
@@ -65,9 +59,8 @@ static void cursors_are_unsigned(void **state)
     assert_true(value == 7);
 }
 
-static void what_is_written_is_read_back(void **state)
+TEST(what_is_written_is_read_back)
 {
-    (void)state;
     static const int64_t NUMBERS[] = {0, 1, 9, 10, 99, 100, -1, -10, 12345678901, INT64_MAX, INT64_MIN};
     for (size_t i = 0; i < sizeof NUMBERS / sizeof NUMBERS[0]; i++) {
         char text[NUMBER_TEXT_BYTES_MAX];
@@ -80,14 +73,4 @@ static void what_is_written_is_read_back(void **state)
     char text[NUMBER_TEXT_BYTES_MAX];
     assert_int_equal(number_write_uint64(text, UINT64_MAX), 20);
     assert_memory_equal(text, "18446744073709551615", 20);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(integers_have_one_form_each),
-        cmocka_unit_test(cursors_are_unsigned),
-        cmocka_unit_test(what_is_written_is_read_back),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

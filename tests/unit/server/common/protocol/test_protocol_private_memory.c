@@ -1,15 +1,11 @@
 /* test_protocol_private_memory.c: the kernel knows that core dumps leave it out. What a real one holds:
  * tests/cluster/faults/test_core_dump.py. */
 #include "private_memory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* By the flag "dd" of its mapping. */
 static bool is_left_out(const void *bytes)
@@ -30,10 +26,9 @@ static bool is_left_out(const void *bytes)
     return is_out;
 }
 
-static void core_dumps_leave_it_out(void **state)
+TEST(core_dumps_leave_it_out)
 {
     static const size_t SIZES[] = {1, 64 * 1024, 2 * 1024 * 1024, 5 * 1024 * 1024};
-    (void)state;
     assert_false(is_left_out(SIZES));
     for (size_t i = 0; i < sizeof SIZES / sizeof *SIZES; i++) {
         uint8_t *bytes = private_memory_map(SIZES[i]);
@@ -44,13 +39,4 @@ static void core_dumps_leave_it_out(void **state)
         private_memory_unmap(bytes, SIZES[i]);
         assert_false(is_left_out(bytes));
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(core_dumps_leave_it_out),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

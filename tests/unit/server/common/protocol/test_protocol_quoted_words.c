@@ -1,13 +1,9 @@
 /* test_protocol_quoted_words.c: the words of a line. What is in quotes was compared with redis-server
  * 7.0.15. */
 #include "quoted_words.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* The words, each in brackets, and "!" where a quote is wrong; valid until the next call. */
 static const char *split(const char *line)
@@ -31,36 +27,23 @@ static const char *split(const char *line)
     }
 }
 
-static void blanks_separate_words(void **state)
+TEST(blanks_separate_words)
 {
-    (void)state;
     assert_string_equal(split(""), "");
     assert_string_equal(split(" \t\r\n\v\f"), "");
     assert_string_equal(split("  one two\tthree "), "[one][two][three]");
 }
 
-static void quotes_hold_blanks(void **state)
+TEST(quotes_hold_blanks)
 {
-    (void)state;
     assert_string_equal(split("\"a b\" 'c d' \"\""), "[a b][c d][]");
     assert_string_equal(split("~\"a b\" x"), "[~a b][x]");
     assert_string_equal(split("\"\\x41\\n\\\"\\q\" 'it\\'s \\n'"), "[A\n\"q][it's \\n]");
 }
 
-static void quotes_have_to_end_with_their_word(void **state)
+TEST(quotes_have_to_end_with_their_word)
 {
-    (void)state;
     assert_string_equal(split("a \"b"), "[a]!");
     assert_string_equal(split("a \"b\"c"), "[a]!");
     assert_string_equal(split("'"), "!");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(blanks_separate_words),
-        cmocka_unit_test(quotes_hold_blanks),
-        cmocka_unit_test(quotes_have_to_end_with_their_word),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

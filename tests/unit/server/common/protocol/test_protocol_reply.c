@@ -1,14 +1,10 @@
 /* test_protocol_reply.c */
 #include "reply.h"
+#include "unit_test.h"
 
 #include <math.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static void expect_bytes(struct byte_buffer *out, const char *expected)
 {
@@ -31,9 +27,8 @@ static void expect_bytes(struct byte_buffer *out, const char *expected)
         byte_buffer_deinit(&out);                                                                            \
     } while (0)
 
-static void both_protocols_share_the_simple_types(void **state)
+TEST(both_protocols_share_the_simple_types)
 {
-    (void)state;
     expect_both(reply_simple(reply, "OK"), "+OK\r\n", "+OK\r\n");
     expect_both(reply_integer(reply, INT64_MIN), ":-9223372036854775808\r\n", ":-9223372036854775808\r\n");
     expect_both(reply_bulk(reply, "a\r\nb", 4), "$4\r\na\r\nb\r\n", "$4\r\na\r\nb\r\n");
@@ -42,9 +37,8 @@ static void both_protocols_share_the_simple_types(void **state)
     expect_both(reply_array(reply, 12), "*12\r\n", "*12\r\n");
 }
 
-static void richer_types_have_a_form_in_the_old_protocol(void **state)
+TEST(richer_types_have_a_form_in_the_old_protocol)
 {
-    (void)state;
     expect_both(reply_null(reply), "$-1\r\n", "_\r\n");
     expect_both(reply_null_array(reply), "*-1\r\n", "_\r\n");
     expect_both(reply_map(reply, 2), "*4\r\n", "%2\r\n");
@@ -60,18 +54,16 @@ static void richer_types_have_a_form_in_the_old_protocol(void **state)
     expect_both(reply_double(reply, (double)NAN), "$3\r\nnan\r\n", ",nan\r\n");
 }
 
-static void an_error_is_one_line_whatever_is_in_it(void **state)
+TEST(an_error_is_one_line_whatever_is_in_it)
 {
-    (void)state;
     expect_both(reply_error(reply, "ERR no"), "-ERR no\r\n", "-ERR no\r\n");
     expect_both(reply_error(reply, "\r\nERR a\r\nb\nc\r\n"), "-ERR a  b c\r\n", "-ERR a  b c\r\n");
     expect_both(reply_error_format(reply, "ERR %d '%s'", 5, "x\r\n+OK"), "-ERR 5 'x  +OK'\r\n",
                 "-ERR 5 'x  +OK'\r\n");
 }
 
-static void a_long_error_is_cut(void **state)
+TEST(a_long_error_is_cut)
 {
-    (void)state;
     char text[5000];
     memset(text, 'x', sizeof text);
     text[sizeof text - 1] = '\0';
@@ -83,9 +75,8 @@ static void a_long_error_is_cut(void **state)
     byte_buffer_deinit(&out);
 }
 
-static void a_reply_without_a_listener_goes_nowhere(void **state)
+TEST(a_reply_without_a_listener_goes_nowhere)
 {
-    (void)state;
     struct reply nobody = {.out = NULL, .protocol = 2};
     reply_simple(&nobody, "OK");
     reply_error(&nobody, "ERR");
@@ -103,9 +94,8 @@ static void a_reply_without_a_listener_goes_nowhere(void **state)
     reply_translate(&nobody, (const uint8_t *)"_\r\n", 3);
 }
 
-static void a_reply_that_was_kept_suits_both_protocols(void **state)
+TEST(a_reply_that_was_kept_suits_both_protocols)
 {
-    (void)state;
     struct byte_buffer kept = {0};
     struct reply writer = {.out = &kept, .protocol = REPLY_PROTOCOL_KEPT};
     reply_array(&writer, 12);
@@ -131,9 +121,8 @@ static void a_reply_that_was_kept_suits_both_protocols(void **state)
     byte_buffer_deinit(&kept);
 }
 
-static void pairs_and_null_arrays_keep_their_forms(void **state)
+TEST(pairs_and_null_arrays_keep_their_forms)
 {
-    (void)state;
     static const char KEPT[] = "*3\r\n&1\r\n^\r\n$1\r\n^\r\n,0.1\r\n*-1\r\n_\r\n"; /* on disk */
     struct byte_buffer kept = {0};
     struct reply writer = {.out = &kept, .protocol = REPLY_PROTOCOL_KEPT};
@@ -152,11 +141,10 @@ static void pairs_and_null_arrays_keep_their_forms(void **state)
     byte_buffer_deinit(&kept);
 }
 
-static void what_is_no_reply_is_not_sent(void **state)
+TEST(what_is_no_reply_is_not_sent)
 {
     static const char *const WRONG[] = {"+OK",       "$5\r\nabc\r\n", "$x\r\nabc\r\n", "=3\r\nabc\r\n",
                                         "$3\r\nabc", "\r\n",          "%9\r\n"};
-    (void)state;
     for (size_t i = 0; i < sizeof WRONG / sizeof WRONG[0]; i++) {
         const size_t size = strlen(WRONG[i]);
         uint8_t *bytes = malloc(size); /* without a byte behind it, for the address sanitizer */
@@ -172,19 +160,4 @@ static void what_is_no_reply_is_not_sent(void **state)
         byte_buffer_deinit(&out);
         free(bytes);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(both_protocols_share_the_simple_types),
-        cmocka_unit_test(richer_types_have_a_form_in_the_old_protocol),
-        cmocka_unit_test(a_reply_that_was_kept_suits_both_protocols),
-        cmocka_unit_test(pairs_and_null_arrays_keep_their_forms),
-        cmocka_unit_test(what_is_no_reply_is_not_sent),
-        cmocka_unit_test(an_error_is_one_line_whatever_is_in_it),
-        cmocka_unit_test(a_long_error_is_cut),
-        cmocka_unit_test(a_reply_without_a_listener_goes_nowhere),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,11 @@
 /* test_protocol_resp_parser.c: each case is parsed whole and in pieces cut at every byte; the error texts are
  * those of redis-server 7.0.15. */
 #include "resp_parser.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static const struct resp_limits LIMITS = {
     .inline_bytes_max = 64, .arguments_max = 100, .bulk_bytes_max = 1000, .request_bytes_max = 1500};
@@ -101,9 +97,8 @@ static void expect_stream(const char *text, const char *expected)
     expect_bytes(text, strlen(text), expected);
 }
 
-static void arrays_of_bulks_are_requests(void **state)
+TEST(arrays_of_bulks_are_requests)
 {
-    (void)state;
     expect_stream("*1\r\n$4\r\nPING\r\n", "(PING)");
     expect_stream("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$0\r\n\r\n", "(SET,k,)");
     expect_stream("*2\r\n$3\r\nGET\r\n$12\r\na\r\nb$1*2\r\n\\x\r\n", "(GET,a\\x0d\\x0ab$1*2\\x0d\\x0a\\x)");
@@ -111,9 +106,8 @@ static void arrays_of_bulks_are_requests(void **state)
     expect_stream("*1\r\n$1\r\na\r\n*1\r\n$1\r\nb\r\nc\r\n*1\r\n$1\r\nd\r\n*1\r\n$1", "(a)(b)(c)(d)...");
 }
 
-static void an_unfinished_request_needs_more(void **state)
+TEST(an_unfinished_request_needs_more)
 {
-    (void)state;
     expect_stream("", "...");
     expect_stream("*", "...");
     expect_stream("*2\r\n$1\r\na\r\n", "...");
@@ -121,15 +115,13 @@ static void an_unfinished_request_needs_more(void **state)
     expect_stream("PING", "...");
 }
 
-static void empty_requests_have_no_arguments(void **state)
+TEST(empty_requests_have_no_arguments)
 {
-    (void)state;
     expect_stream("\r\n\n  \r\n*0\r\n*-1\r\n*-5\r\nPING\r\n", "()()()()()()(PING)");
 }
 
-static void counts_and_lengths_are_strict(void **state)
+TEST(counts_and_lengths_are_strict)
 {
-    (void)state;
     expect_stream("*x\r\n", "!Protocol error: invalid multibulk length");
     expect_stream("*\r\n", "!Protocol error: invalid multibulk length");
     expect_stream("*01\r\n", "!Protocol error: invalid multibulk length");
@@ -145,9 +137,8 @@ static void counts_and_lengths_are_strict(void **state)
     expect_stream("*1\r\n$\r\n", "!Protocol error: invalid bulk length");
 }
 
-static void a_bulk_must_begin_and_end_as_one(void **state)
+TEST(a_bulk_must_begin_and_end_as_one)
 {
-    (void)state;
     expect_stream("*1\r\nPING\r\n", "!Protocol error: expected '$', got 'P'");
     expect_stream("*1\r\n:4\r\n", "!Protocol error: expected '$', got ':'");
     expect_stream("*1\r\n\r\n", "!Protocol error: expected '$', got ' '");
@@ -156,17 +147,15 @@ static void a_bulk_must_begin_and_end_as_one(void **state)
 }
 
 /* As in Redis, which does not look at them either. */
-static void what_stands_behind_a_bulk_or_a_number_is_not_looked_at(void **state)
+TEST(what_stands_behind_a_bulk_or_a_number_is_not_looked_at)
 {
-    (void)state;
     expect_stream("*2\r\n$4\r\nPINGxx$1\r\na\rx*1\r\n$1\r\nbx\n", "(PING,a)(b)");
     expect_stream("*1\rx$4\ryPING\r\nPING\r\n", "(PING)(PING)");
 }
 
-static void lines_without_an_end_are_refused(void **state)
+TEST(lines_without_an_end_are_refused)
 {
     static const char too_big[] = "!Protocol error: too big inline request: at most 64 bytes are possible";
-    (void)state;
     char line[80];
     memset(line, '1', sizeof line);
     expect_bytes(line, 64, "...");
@@ -179,9 +168,8 @@ static void lines_without_an_end_are_refused(void **state)
 }
 
 /* It depends on how much is there when the limit is passed. */
-static void a_long_line_is_taken_when_it_arrives_whole(void **state)
+TEST(a_long_line_is_taken_when_it_arrives_whole)
 {
-    (void)state;
     char line[80];
     struct transcript transcript;
     memset(line, '1', sizeof line);
@@ -210,10 +198,9 @@ static void expect_with_bulk(const char *before, size_t bulk_bytes, const char *
     }
 }
 
-static void a_request_that_is_too_large_is_refused_and_thrown_away(void **state)
+TEST(a_request_that_is_too_large_is_refused_and_thrown_away)
 {
     static const char too_long[] = "?value is too long: 1001 bytes, at most 1000 are possible()(PING)";
-    (void)state;
     expect_with_bulk("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n", 1001, "PING\r\n", too_long);
     expect_with_bulk("*3\r\n", 1001, "$1\r\nk\r\n$2000\r\n",
                      "?value is too long: 1001 bytes, at most 1000 are possible");
@@ -222,9 +209,8 @@ static void a_request_that_is_too_large_is_refused_and_thrown_away(void **state)
         "?value is too long: 1001 bytes, at most 1000 are possible!Protocol error: invalid bulk length");
 }
 
-static void an_argument_may_exceed_the_limit_by_what_is_spare(void **state)
+TEST(an_argument_may_exceed_the_limit_by_what_is_spare)
 {
-    (void)state;
     struct resp_parser parser;
     struct resp_limits limits = LIMITS;
     size_t consumed;
@@ -241,9 +227,8 @@ static void an_argument_may_exceed_the_limit_by_what_is_spare(void **state)
     resp_parser_deinit(&parser);
 }
 
-static void one_request_has_a_limit_for_all_its_arguments(void **state)
+TEST(one_request_has_a_limit_for_all_its_arguments)
 {
-    (void)state;
     char request[1600], part[700];
     memset(part, 'x', sizeof part);
     (void)snprintf(request, sizeof request, "*3\r\n$699\r\n%.699s\r\n$699\r\n%.699s\r\n", part, part);
@@ -251,9 +236,8 @@ static void one_request_has_a_limit_for_all_its_arguments(void **state)
                      "?request is too long: at most 1500 bytes are possible in all its arguments()(PING)");
 }
 
-static void a_request_can_be_given_up_while_it_arrives(void **state)
+TEST(a_request_can_be_given_up_while_it_arrives)
 {
-    (void)state;
     static const char *const requests[] = {"*3\r\n$1\r\na\r\n$4\r\nbb", "*3\r\n$1\r\na\r\n$", "abc"};
     static const char *const rests[] = {"bb\r\n$2\r\ncc\r\n", "1\r\nb\r\n$2\r\ncc\r\n", "d e\r\n"};
     for (size_t i = 0; i < 3; i++) {
@@ -283,9 +267,8 @@ static void a_request_can_be_given_up_while_it_arrives(void **state)
     }
 }
 
-static void inline_requests_are_split_and_unquoted_as_in_redis(void **state)
+TEST(inline_requests_are_split_and_unquoted_as_in_redis)
 {
-    (void)state;
     expect_stream("SET k v\r\n", "(SET,k,v)");
     expect_stream("  set\tk   v  \n", "(set,k,v)");
     expect_stream("a \"b c\" 'd e'\n", "(a,b c,d e)");
@@ -302,9 +285,8 @@ static void inline_requests_are_split_and_unquoted_as_in_redis(void **state)
 }
 
 /* telnet makes CR NUL CR LF of the CR LF in a file. */
-static void lines_of_telnet_may_have_windows_ends(void **state)
+TEST(lines_of_telnet_may_have_windows_ends)
 {
-    (void)state;
     const struct {
         const char *bytes;
         size_t size;
@@ -325,9 +307,8 @@ static void lines_of_telnet_may_have_windows_ends(void **state)
     }
 }
 
-static void unbalanced_quotes_are_refused(void **state)
+TEST(unbalanced_quotes_are_refused)
 {
-    (void)state;
     expect_stream("a \"b\n", "!Protocol error: unbalanced quotes in request");
     expect_stream("a 'b\n", "!Protocol error: unbalanced quotes in request");
     expect_stream("a \"b\"c\n", "!Protocol error: unbalanced quotes in request");
@@ -336,9 +317,8 @@ static void unbalanced_quotes_are_refused(void **state)
     expect_stream("PING\r\na \"\r\n", "(PING)!Protocol error: unbalanced quotes in request");
 }
 
-static void browsers_are_turned_away(void **state)
+TEST(browsers_are_turned_away)
 {
-    (void)state;
     expect_stream("POST / HTTP/1.1\r\nHost: x\r\n\r\n", "FORBIDDEN");
     expect_stream("post\n", "FORBIDDEN");
     expect_stream("Host: 127.0.0.1\r\n", "FORBIDDEN");
@@ -347,17 +327,15 @@ static void browsers_are_turned_away(void **state)
     expect_stream("*1\r\n$4\r\nPOST\r\n", "(POST)");
 }
 
-static void tls_is_no_request(void **state)
+TEST(tls_is_no_request)
 {
-    (void)state;
     expect_stream("\x16\x03\x01\x02", "!Protocol error: this port does not speak TLS");
     expect_stream("PING\r\n\x16\x03\x03", "(PING)!Protocol error: this port does not speak TLS");
     expect_stream("*2\r\n$1\r\n\x16\r\n$2\r\n\x16\x03\r\n", "(\\x16,\\x16\\x03)");
 }
 
-static void the_wanted_size_is_that_of_the_bulk_that_is_arriving(void **state)
+TEST(the_wanted_size_is_that_of_the_bulk_that_is_arriving)
 {
-    (void)state;
     struct resp_parser parser;
     size_t consumed;
     resp_parser_init(&parser, &LIMITS);
@@ -368,9 +346,8 @@ static void the_wanted_size_is_that_of_the_bulk_that_is_arriving(void **state)
     resp_parser_deinit(&parser);
 }
 
-static void memory_grows_with_what_has_arrived_not_with_what_is_announced(void **state)
+TEST(memory_grows_with_what_has_arrived_not_with_what_is_announced)
 {
-    (void)state;
     struct resp_parser parser;
     size_t consumed;
     const struct resp_limits limits = {65536, 1024 * 1024, 1 << 20, 1 << 24, 0};
@@ -383,9 +360,8 @@ static void memory_grows_with_what_has_arrived_not_with_what_is_announced(void *
     resp_parser_deinit(&parser);
 }
 
-static void a_giant_request_does_not_keep_its_memory(void **state)
+TEST(a_giant_request_does_not_keep_its_memory)
 {
-    (void)state;
     struct resp_parser parser;
     size_t consumed;
     const struct resp_limits limits = {65536, 1024 * 1024, 1 << 20, 1 << 24, 0};
@@ -408,9 +384,8 @@ static void a_giant_request_does_not_keep_its_memory(void **state)
 }
 
 /* Who has yet to log in may send what that takes, and no more: he gets no memory. */
-static void strangers_have_to_be_brief(void **state)
+TEST(strangers_have_to_be_brief)
 {
-    (void)state;
     static const struct {
         const char *bytes, *error; /* NULL: it is a request, or may become one */
     } CASES[] = {
@@ -441,32 +416,4 @@ static void strangers_have_to_be_brief(void **state)
             resp_parser_deinit(&parser);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(arrays_of_bulks_are_requests),
-        cmocka_unit_test(an_unfinished_request_needs_more),
-        cmocka_unit_test(empty_requests_have_no_arguments),
-        cmocka_unit_test(counts_and_lengths_are_strict),
-        cmocka_unit_test(a_bulk_must_begin_and_end_as_one),
-        cmocka_unit_test(what_stands_behind_a_bulk_or_a_number_is_not_looked_at),
-        cmocka_unit_test(lines_without_an_end_are_refused),
-        cmocka_unit_test(a_long_line_is_taken_when_it_arrives_whole),
-        cmocka_unit_test(a_request_that_is_too_large_is_refused_and_thrown_away),
-        cmocka_unit_test(a_request_can_be_given_up_while_it_arrives),
-        cmocka_unit_test(an_argument_may_exceed_the_limit_by_what_is_spare),
-        cmocka_unit_test(one_request_has_a_limit_for_all_its_arguments),
-        cmocka_unit_test(inline_requests_are_split_and_unquoted_as_in_redis),
-        cmocka_unit_test(lines_of_telnet_may_have_windows_ends),
-        cmocka_unit_test(unbalanced_quotes_are_refused),
-        cmocka_unit_test(browsers_are_turned_away),
-        cmocka_unit_test(tls_is_no_request),
-        cmocka_unit_test(the_wanted_size_is_that_of_the_bulk_that_is_arriving),
-        cmocka_unit_test(memory_grows_with_what_has_arrived_not_with_what_is_announced),
-        cmocka_unit_test(a_giant_request_does_not_keep_its_memory),
-        cmocka_unit_test(strangers_have_to_be_brief),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

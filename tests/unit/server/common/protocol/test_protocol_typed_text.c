@@ -1,12 +1,9 @@
 /* test_protocol_typed_text.c: what was meant by text from editors, Windows, containers and web pages. */
 #include "typed_text.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static void expect_decoded(const char *bytes, size_t size, const char *expected)
 {
@@ -25,9 +22,8 @@ static void expect_decoded(const char *bytes, size_t size, const char *expected)
 
 #define BYTES(literal) literal, sizeof(literal) - 1
 
-static void files_are_utf8_or_have_a_mark(void **state)
+TEST(files_are_utf8_or_have_a_mark)
 {
-    (void)state;
     expect_decoded(BYTES(""), "");
     expect_decoded(BYTES("id 1\r\n"), "id 1\r\n");
     expect_decoded(BYTES("\xef\xbb\xbfid 1"), "id 1");
@@ -46,9 +42,8 @@ static void expect_clean(const char *value, const char *expected)
     free(copy);
 }
 
-static void values_lose_blanks_quotes_and_comments(void **state)
+TEST(values_lose_blanks_quotes_and_comments)
 {
-    (void)state;
     expect_clean("/volume", "/volume");
     expect_clean("\"/volume\"", "/volume");
     expect_clean("'/volume'\r", "/volume");
@@ -78,9 +73,8 @@ static void expect_doubt(const char *value, const char *words)
     }
 }
 
-static void what_cannot_be_meant_is_doubted(void **state)
+TEST(what_cannot_be_meant_is_doubted)
 {
-    (void)state;
     expect_doubt("/srv/datenträger", NULL);
     expect_doubt("[fe80::1%eth0]:7000,[fe80::2%eth0]:7001", NULL);
     expect_doubt("costs 5$", NULL);
@@ -93,15 +87,4 @@ static void what_cannot_be_meant_is_doubted(void **state)
     expect_doubt("/volume”", "a quote at one end only");
     expect_doubt("/datentr\xe4ger", "not UTF-8");
     expect_doubt("10\u00a0000", "cannot be seen");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(files_are_utf8_or_have_a_mark),
-        cmocka_unit_test(values_lose_blanks_quotes_and_comments),
-        cmocka_unit_test(what_cannot_be_meant_is_doubted),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

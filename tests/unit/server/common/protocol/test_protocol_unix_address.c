@@ -1,16 +1,13 @@
 /* test_protocol_unix_address.c: paths of any length, and those that cannot be. */
 #include "temp_directory.h"
+#include "unit_test.h"
 #include "unix_address.h"
 
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 /* Binds a socket there; its file must appear under its own name. */
 static void expect_bound(const char *path)
@@ -33,9 +30,8 @@ static char *repeat(char letter, size_t size)
     return text;
 }
 
-static void paths_of_all_lengths_are_possible(void **state)
+TEST(paths_of_all_lengths_are_possible)
 {
-    (void)state;
     char *directory = temp_directory_create();
     const size_t short_size = strlen(directory) + 1;
     for (size_t size = short_size + 1; size < 115; size++) { /* 107 bytes fit into an address */
@@ -65,9 +61,8 @@ static void expect_refused(const char *path, int problem)
     assert_int_equal(address.directory, -1);
 }
 
-static void what_cannot_be_is_refused_with_its_reason(void **state)
+TEST(what_cannot_be_is_refused_with_its_reason)
 {
-    (void)state;
     char *name = repeat('n', 200), *path = temp_directory_join("/", name);
     char *missing = temp_directory_join(path, "x.sock");
     expect_refused(name, ENAMETOOLONG);
@@ -76,14 +71,4 @@ static void what_cannot_be_is_refused_with_its_reason(void **state)
     free(missing);
     free(path);
     free(name);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(paths_of_all_lengths_are_possible),
-        cmocka_unit_test(what_cannot_be_is_refused_with_its_reason),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* test_rdb_string.c: lengths, strings and the checksum of an RDB file. */
 #include "rdb_string.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define READER_OF(text) (&(struct storage_reader){.bytes = (const uint8_t *)(text), .size = sizeof(text) - 1})
 
@@ -24,13 +20,12 @@ static void expect_read(struct storage_reader *reader, const char *expected)
     byte_buffer_deinit(&value);
 }
 
-static void a_length_takes_the_shortest_form(void **state)
+TEST(a_length_takes_the_shortest_form)
 {
     static const struct {
         uint64_t length;
         size_t bytes;
     } FORMS[] = {{0, 1}, {63, 1}, {64, 2}, {16383, 2}, {16384, 5}, {UINT32_MAX, 5}, {1ULL << 32, 9}};
-    (void)state;
     for (size_t i = 0; i < sizeof FORMS / sizeof *FORMS; i++) {
         struct byte_buffer written = {0};
         uint64_t length;
@@ -44,9 +39,8 @@ static void a_length_takes_the_shortest_form(void **state)
     }
 }
 
-static void each_form_of_a_string_is_read_if_it_is_whole(void **state)
+TEST(each_form_of_a_string_is_read_if_it_is_whole)
 {
-    (void)state;
     expect_read(READER_OF("\003abc"), "abc");
     expect_read(READER_OF("\xc0\xff"), "-1");
     expect_read(READER_OF("\xc1\x00\x80"), "-32768");
@@ -54,10 +48,9 @@ static void each_form_of_a_string_is_read_if_it_is_whole(void **state)
     expect_read(READER_OF("\xc3\x05\x08\x01xy\x80\x01"), "xyxyxyxy"); /* two bytes, then six from two back */
 }
 
-static void a_string_that_is_too_long_or_points_outside_is_refused(void **state)
+TEST(a_string_that_is_too_long_or_points_outside_is_refused)
 {
     struct byte_buffer value = {0};
-    (void)state;
     assert_int_equal(rdb_string_read(READER_OF("\003abc"), 2, &value), RDB_STRING_TOO_LONG);
     assert_int_equal(rdb_string_read(READER_OF("\xc3\x05\x08\x01xy\x80\x02"), 8, &value),
                      RDB_STRING_MALFORMED);
@@ -65,23 +58,11 @@ static void a_string_that_is_too_long_or_points_outside_is_refused(void **state)
     byte_buffer_deinit(&value);
 }
 
-static void the_checksum_is_the_same_in_pieces(void **state)
+TEST(the_checksum_is_the_same_in_pieces)
 {
     const uint8_t *digits = (const uint8_t *)"123456789";
-    (void)state;
     for (size_t first = 0; first <= 9; first++) {
         assert_int_equal(rdb_checksum_add(rdb_checksum(digits, first), digits + first, 9 - first),
                          0xe9c6d914c4b8d9caULL);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_length_takes_the_shortest_form),
-        cmocka_unit_test(each_form_of_a_string_is_read_if_it_is_whole),
-        cmocka_unit_test(a_string_that_is_too_long_or_points_outside_is_refused),
-        cmocka_unit_test(the_checksum_is_the_same_in_pieces),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include "collections_testing.h"
 #include "stream_groups.h"
 #include "stream_tokens.h"
+#include "unit_test.h"
 
 enum { IDS = 70, GROUPS = 2, OWNERS = 4, NOW_MS = 1000, STEPS = 3000 };
 
@@ -45,7 +46,9 @@ static struct stream_id id_of(uint64_t i)
     return (struct stream_id){UINT64_MAX >> (63 - i / 2 * 63 / (IDS / 2 - 1)), i % 2 * UINT64_MAX};
 }
 
-static void entries_are_counted_between_any_ids(void **state)
+#define CASE(name) TEST_WITH(name, setup, teardown)
+
+CASE(entries_are_counted_between_any_ids)
 {
     struct stream *stream = &((struct testing *)*state)->stream;
     for (uint64_t i = 0; i < IDS; i++) {
@@ -78,7 +81,7 @@ static void check_pendings(struct stream *stream, const struct stream_group *gro
     assert_int_equal(stream_idle_pendings(stream, group, NOW_MS / 2, NOW_MS).count, idle_count);
 }
 
-static void pending_entries_are_found_by_id_owner_and_time(void **state)
+CASE(pending_entries_are_found_by_id_owner_and_time)
 {
     struct testing *testing = *state;
     struct stream_pending model[GROUPS][IDS] = {0};
@@ -101,7 +104,7 @@ static void pending_entries_are_found_by_id_owner_and_time(void **state)
     }
 }
 
-static void tokens_of_producers_that_have_left_do_not_pile_up(void **state)
+CASE(tokens_of_producers_that_have_left_do_not_pile_up)
 {
     struct stream *stream = &((struct testing *)*state)->stream;
     stream->head.token_seconds = 1;
@@ -115,14 +118,4 @@ static void tokens_of_producers_that_have_left_do_not_pile_up(void **state)
         assert_in_range(stream_producers(stream).count, 1, 4);
         assert_in_range(stream_token_items(stream).count, 4, 4 + 3 * 8);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(entries_are_counted_between_any_ids, setup, teardown),
-        cmocka_unit_test_setup_teardown(pending_entries_are_found_by_id_owner_and_time, setup, teardown),
-        cmocka_unit_test_setup_teardown(tokens_of_producers_that_have_left_do_not_pile_up, setup, teardown),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

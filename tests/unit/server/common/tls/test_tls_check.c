@@ -3,15 +3,12 @@
 
 #include "temp_directory.h"
 #include "tls_certificates.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-#include <cmocka.h>
 
 static char *folder;
 
@@ -63,7 +60,7 @@ static void expect(bool is_good, const char *problem, const char *words)
     }
 }
 
-static void dates_count_also_those_of_the_authority(void **state)
+TEST(dates_count_also_those_of_the_authority)
 {
     static const struct {
         const char *name, *authority, *dates, *time_left;
@@ -76,7 +73,6 @@ static void dates_count_also_those_of_the_authority(void **state)
     };
     const int64_t now_s = time(NULL), day_s = 24 * 60 * 60;
     char problem[TLS_PROBLEM_BYTES_MAX] = "";
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct tls_context *context = make(cases[i].name, cases[i].authority);
         expect(tls_check_dates(context, now_s, problem), problem, cases[i].dates);
@@ -88,11 +84,10 @@ static void dates_count_also_those_of_the_authority(void **state)
     tls_context_unref(context);
 }
 
-static void the_first_end_counts(void **state)
+TEST(the_first_end_counts)
 {
     const int64_t now_s = time(NULL), day_s = 24 * 60 * 60;
     struct tls_context *context = make("node", "ca");
-    (void)state;
     const struct tls_time good = tls_check_get_time(context);
     assert_in_range(good.end_s, now_s + good.whole_s / 2, now_s + good.whole_s);
     tls_context_unref(context);
@@ -102,7 +97,7 @@ static void the_first_end_counts(void **state)
     tls_context_unref(context);
 }
 
-static void members_need_a_certificate_of_a_known_authority_and_name(void **state)
+TEST(members_need_a_certificate_of_a_known_authority_and_name)
 {
     static const struct {
         const char *name, *authority, *member_name, *problem;
@@ -118,7 +113,6 @@ static void members_need_a_certificate_of_a_known_authority_and_name(void **stat
         {"old", "ca", "", NULL}, /* its dates are another matter */
     };
     char problem[TLS_PROBLEM_BYTES_MAX] = "";
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct tls_context *context = make(cases[i].name, cases[i].authority);
         expect(tls_check_for_members(context, cases[i].member_name, problem), problem, cases[i].problem);
@@ -126,7 +120,7 @@ static void members_need_a_certificate_of_a_known_authority_and_name(void **stat
     }
 }
 
-static void clients_may_know_other_authorities(void **state)
+TEST(clients_may_know_other_authorities)
 {
     static const struct {
         const char *name, *authority, *problem;
@@ -138,7 +132,6 @@ static void clients_may_know_other_authorities(void **state)
         {"server", "ca", NULL},
     };
     char problem[TLS_PROBLEM_BYTES_MAX] = "";
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct tls_context *context = make(cases[i].name, cases[i].authority);
         expect(tls_check_for_clients(context, problem), problem, cases[i].problem);
@@ -146,11 +139,10 @@ static void clients_may_know_other_authorities(void **state)
     }
 }
 
-static void a_chain_of_its_own_is_enough_for_clients(void **state)
+TEST(a_chain_of_its_own_is_enough_for_clients)
 {
     char path[400], line[200];
     char problem[TLS_PROBLEM_BYTES_MAX] = "";
-    (void)state;
     (void)snprintf(path, sizeof path, "%s/middle.crt", folder);
     FILE *from = fopen(path, "r");
     (void)snprintf(path, sizeof path, "%s/far.crt", folder);
@@ -176,10 +168,9 @@ static void a_chain_of_its_own_is_enough_for_clients(void **state)
     tls_context_unref(unknown);
 }
 
-static void another_certificate_is_told_from_the_same(void **state)
+TEST(another_certificate_is_told_from_the_same)
 {
     struct tls_context *one = make("node", "ca"), *same = make("node", "ca"), *other = make("old", "ca");
-    (void)state;
     assert_true(tls_check_same(one, same));
     assert_false(tls_check_same(one, other));
     tls_context_unref(one);
@@ -187,15 +178,4 @@ static void another_certificate_is_told_from_the_same(void **state)
     tls_context_unref(other);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_first_end_counts),
-        cmocka_unit_test(dates_count_also_those_of_the_authority),
-        cmocka_unit_test(members_need_a_certificate_of_a_known_authority_and_name),
-        cmocka_unit_test(clients_may_know_other_authorities),
-        cmocka_unit_test(a_chain_of_its_own_is_enough_for_clients),
-        cmocka_unit_test(another_certificate_is_told_from_the_same),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
-}
+TEST_GROUP("tests", set_up, tear_down)

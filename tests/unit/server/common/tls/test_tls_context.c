@@ -3,14 +3,11 @@
 
 #include "temp_directory.h"
 #include "tls_certificates.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static char *folder;
 
@@ -87,7 +84,9 @@ static void check(const struct row *row)
     tls_context_unref(context);
 }
 
-static void each_problem_names_its_file_and_setting(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(each_problem_names_its_file_and_setting)
 {
     static const struct row rows[] = {
         {.cert = "node.crt", .key = "node.key"},
@@ -155,16 +154,7 @@ static void each_problem_names_its_file_and_setting(void **state)
          .ciphersuites = "NONE-SUCH",
          .problem = "tls-ciphersuites: OpenSSL does not know all of \"NONE-SUCH\""},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         check(&rows[i]);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(each_problem_names_its_file_and_setting, set_up, tear_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

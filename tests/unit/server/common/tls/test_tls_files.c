@@ -3,14 +3,11 @@
 
 #include "temp_directory.h"
 #include "tls_certificates.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
@@ -156,7 +153,7 @@ static bool read_identity(struct tls_identity *identity, const char *certificate
         problem);
 }
 
-static void files_are_read_as_people_save_them(void **state)
+TEST(files_are_read_as_people_save_them)
 {
     static const struct {
         const char *certificate, *key;
@@ -171,7 +168,6 @@ static void files_are_read_as_people_save_them(void **state)
         {"json.crt", "node.key", 1},
         {"upside-down.crt", "node.key", 1},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct tls_identity identity;
         char problem[TLS_PROBLEM_BYTES_MAX];
@@ -185,11 +181,10 @@ static void files_are_read_as_people_save_them(void **state)
     }
 }
 
-static void a_chain_is_sorted(void **state)
+TEST(a_chain_is_sorted)
 {
     char first[TEXT_BYTES_MAX], second[TEXT_BYTES_MAX], problem[TLS_PROBLEM_BYTES_MAX];
     struct tls_identity identity;
-    (void)state;
     join_texts(first, "locked.crt", "ca.crt"); /* the first one has nothing to do with the others */
     join_texts(second, "middle.crt", "node.crt");
     (void)strncat(first, second, sizeof first - strlen(first) - 1);
@@ -202,7 +197,7 @@ static void a_chain_is_sorted(void **state)
     tls_identity_deinit(&identity);
 }
 
-static void what_cannot_be_used_is_named(void **state)
+TEST(what_cannot_be_used_is_named)
 {
     static const struct {
         const char *certificate, *key, *pass, *problem; /* @: the folder */
@@ -234,7 +229,6 @@ static void what_cannot_be_used_is_named(void **state)
         {"locked.crt", "locked.key", "no", "--pass: this is not the password of the key in @/locked.key"},
         {"locked.crt", "locked.key", "pa55", ""},
     };
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct tls_identity identity = {0};
         char problem[TLS_PROBLEM_BYTES_MAX], shown[2 * TLS_PROBLEM_BYTES_MAX];
@@ -249,11 +243,10 @@ static void what_cannot_be_used_is_named(void **state)
     }
 }
 
-static void what_is_damaged_is_refused(void **state)
+TEST(what_is_damaged_is_refused)
 {
     char problem[TLS_PROBLEM_BYTES_MAX];
     struct tls_identity identity;
-    (void)state;
     assert_false(read_identity(&identity, "damaged.crt", "node.key", "", problem));
     assert_non_null(strstr(problem, "--cert: the certificate in "));
     assert_non_null(strstr(problem, " is damaged: "));
@@ -262,11 +255,10 @@ static void what_is_damaged_is_refused(void **state)
     assert_non_null(strstr(problem, " is damaged: "));
 }
 
-static void a_directory_without_hashes_helps_nobody(void **state)
+TEST(a_directory_without_hashes_helps_nobody)
 {
     char problem[TLS_PROBLEM_BYTES_MAX] = "", text[TEXT_BYTES_MAX];
     X509_STORE *store = X509_STORE_new();
-    (void)state;
     assert_false(tls_files_load_directory(store, &(struct tls_file){"--cacertdir", folder}, problem));
     assert_non_null(strstr(problem, "run openssl rehash on it"));
     join_texts(text, "ca.crt", NULL);
@@ -275,11 +267,10 @@ static void a_directory_without_hashes_helps_nobody(void **state)
     X509_STORE_free(store);
 }
 
-static void who_was_certified_is_no_authority(void **state)
+TEST(who_was_certified_is_no_authority)
 {
     char problem[TLS_PROBLEM_BYTES_MAX] = "", path[PATH_BYTES_MAX];
     X509_STORE *store = X509_STORE_new();
-    (void)state;
     (void)snprintf(path, sizeof path, "%s/node.crt", folder);
     assert_false(tls_files_load_authorities(store, &(struct tls_file){"--cacert", path}, problem));
     assert_non_null(strstr(problem, "--cacert: there is no authority in "));
@@ -300,12 +291,11 @@ static int count_names(X509_STORE *store)
 }
 
 /* With more of them, clients would refuse the handshake. */
-static void authorities_are_named_while_their_names_fit_into_a_message(void **state)
+TEST(authorities_are_named_while_their_names_fit_into_a_message)
 {
     enum { FEW = 100, MANY = 300 };
     X509_STORE *store = X509_STORE_new();
     char name[65], path[PATH_BYTES_MAX], problem[TLS_PROBLEM_BYTES_MAX];
-    (void)state;
     assert_non_null(store);
     for (int i = 1; i <= MANY; i++) {
         (void)snprintf(name, sizeof name, "authority with a long name as they like to have it, number %d", i);
@@ -318,10 +308,9 @@ static void authorities_are_named_while_their_names_fit_into_a_message(void **st
     X509_STORE_free(store);
 }
 
-static void a_key_tells_whether_it_needs_a_password(void **state)
+TEST(a_key_tells_whether_it_needs_a_password)
 {
     char path[PATH_BYTES_MAX];
-    (void)state;
     (void)snprintf(path, sizeof path, "%s/locked.key", folder);
     assert_true(tls_files_key_is_encrypted(path));
     (void)snprintf(path, sizeof path, "%s/node.key", folder);
@@ -329,17 +318,4 @@ static void a_key_tells_whether_it_needs_a_password(void **state)
     assert_false(tls_files_key_is_encrypted("/nowhere"));
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(files_are_read_as_people_save_them),
-        cmocka_unit_test(a_chain_is_sorted),
-        cmocka_unit_test(what_cannot_be_used_is_named),
-        cmocka_unit_test(what_is_damaged_is_refused),
-        cmocka_unit_test(who_was_certified_is_no_authority),
-        cmocka_unit_test(a_directory_without_hashes_helps_nobody),
-        cmocka_unit_test(authorities_are_named_while_their_names_fit_into_a_message),
-        cmocka_unit_test(a_key_tells_whether_it_needs_a_password),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
-}
+TEST_GROUP("tests", set_up, tear_down)

@@ -7,10 +7,9 @@
 
 #include "temp_directory.h"
 #include "tls_certificates.h"
+#include "unit_test.h"
 
 #include <openssl/ssl.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,7 +17,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <cmocka.h>
 #include <sys/time.h>
 
 enum { HOUR_S = 60 * 60, DAY_S = 24 * HOUR_S, PATH_BYTES_MAX = 400 };
@@ -168,11 +166,12 @@ static enum welcome visit(struct client *client, struct tls_context *server, enu
 
 /* ---- what a session is good for -------------------------------------------------------------------- */
 
-static void a_session_counts_in_its_own_role_only(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(a_session_counts_in_its_own_role_only)
 {
     static const enum tls_role roles[] = {TLS_ACCEPT_CLIENT, TLS_ACCEPT_MEMBER, TLS_ACCEPT_HTTP};
     struct tls_context *server = make_server(DAY_S);
-    (void)state;
     for (int i = 0; i < KINDS_COUNT * 9; i++) {
         const enum tls_role first = roles[i / 3 % 3], second = roles[i % 3];
         struct client client = make_client(&kinds[i / 9], "node", "ca");
@@ -184,10 +183,9 @@ static void a_session_counts_in_its_own_role_only(void **state)
 }
 
 /* Which may have other authorities, or want a certificate where none was wanted. */
-static void a_session_ends_when_the_settings_of_tls_are_read_again(void **state)
+CASE(a_session_ends_when_the_settings_of_tls_are_read_again)
 {
     struct tls_context *before = make_server(DAY_S), *now = make_server(DAY_S);
-    (void)state;
     for (int i = 0; i < KINDS_COUNT; i++) {
         struct client client = make_client(&kinds[i], "node", "ca");
         assert_int_equal(visit(&client, before, TLS_ACCEPT_CLIENT), GREETED);
@@ -216,22 +214,19 @@ static void expect_end_after_a_day(const char *certificate, const char *authorit
     tls_context_unref(server);
 }
 
-static void a_session_ends_with_the_certificate_that_it_began_with(void **state)
+CASE(a_session_ends_with_the_certificate_that_it_began_with)
 {
-    (void)state;
     expect_end_after_a_day("brief", "ca");
 }
 
-static void a_session_ends_with_the_certificate_of_an_authority_between(void **state)
+CASE(a_session_ends_with_the_certificate_of_an_authority_between)
 {
-    (void)state;
     expect_end_after_a_day("leaf", "middle");
 }
 
-static void a_session_that_is_renewed_keeps_its_end(void **state)
+CASE(a_session_that_is_renewed_keeps_its_end)
 {
     struct tls_context *server = make_server(HOUR_S);
-    (void)state;
     for (int i = 0; i < KINDS_COUNT; i++) {
         struct client client = make_client(&kinds[i], "node", "ca");
         passed_s = 0;
@@ -243,18 +238,4 @@ static void a_session_that_is_renewed_keeps_its_end(void **state)
         end_client(&client);
     }
     tls_context_unref(server);
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(a_session_counts_in_its_own_role_only),
-        TEST(a_session_ends_when_the_settings_of_tls_are_read_again),
-        TEST(a_session_ends_with_the_certificate_that_it_began_with),
-        TEST(a_session_ends_with_the_certificate_of_an_authority_between),
-        TEST(a_session_that_is_renewed_keeps_its_end),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,20 +3,17 @@
 
 #include "temp_directory.h"
 #include "tls_certificates.h"
+#include "unit_test.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 enum { ROOM = 64 * 1024 };
 
@@ -158,20 +155,22 @@ static void carry_all_sizes(struct ends *ends)
     }
 }
 
-static void plain_bytes_cross_in_any_size(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(plain_bytes_cross_in_any_size)
 {
     connect_plain(*state);
     carry_all_sizes(*state);
 }
 
-static void encrypted_bytes_cross_in_any_size(void **state)
+CASE(encrypted_bytes_cross_in_any_size)
 {
     connect_encrypted(*state);
     carry_all_sizes(*state);
 }
 
 /* Else a loop would never come back for them. */
-static void a_read_leaves_nothing_behind(void **state)
+CASE(a_read_leaves_nothing_behind)
 {
     struct ends *ends = *state;
     uint8_t room[TRANSPORT_READ_BYTES_MIN], *bytes = make_bytes(1000);
@@ -223,7 +222,7 @@ static void shake_by_bytes(struct ends *ends)
     }
 }
 
-static void bytes_that_arrive_one_by_one_are_understood(void **state)
+CASE(bytes_that_arrive_one_by_one_are_understood)
 {
     struct ends *ends = *state;
     uint8_t *bytes = make_bytes(2000);
@@ -240,7 +239,7 @@ static void bytes_that_arrive_one_by_one_are_understood(void **state)
 }
 
 /* The first bytes of a record that ends far behind them are those that need the most room. */
-static void a_record_that_was_begun_has_room(void **state)
+CASE(a_record_that_was_begun_has_room)
 {
     static uint8_t ciphertext[64 * 1024], room[TRANSPORT_READ_BYTES_MIN];
     struct ends *ends = *state;
@@ -258,7 +257,7 @@ static void a_record_that_was_begun_has_room(void **state)
     free(bytes);
 }
 
-static void changed_bytes_are_refused(void **state)
+CASE(changed_bytes_are_refused)
 {
     struct ends *ends = *state;
     uint8_t ciphertext[1000], room[TRANSPORT_READ_BYTES_MIN];
@@ -290,7 +289,7 @@ static void expect_end(struct ends *ends)
     assert_int_equal(take(&ends->dialled, (const uint8_t *)"answer"), 6);
 }
 
-static void the_end_comes_after_the_last_bytes(void **state)
+CASE(the_end_comes_after_the_last_bytes)
 {
     struct ends *ends = *state;
     connect_encrypted(ends);
@@ -302,7 +301,7 @@ static void the_end_comes_after_the_last_bytes(void **state)
 }
 
 /* Its close_notify, and no end of the socket. */
-static void an_end_is_told_though_the_socket_stays_open(void **state)
+CASE(an_end_is_told_though_the_socket_stays_open)
 {
     struct ends *ends = *state;
     uint8_t room[TRANSPORT_READ_BYTES_MIN];
@@ -316,7 +315,7 @@ static void an_end_is_told_though_the_socket_stays_open(void **state)
     assert_int_equal(transport_read(&ends->accepted, room, sizeof room), 0);
 }
 
-static void a_close_is_told_too(void **state)
+CASE(a_close_is_told_too)
 {
     struct ends *ends = *state;
     uint8_t room[TRANSPORT_READ_BYTES_MIN];
@@ -327,7 +326,7 @@ static void a_close_is_told_too(void **state)
     assert_int_equal(transport_read(&ends->dialled, room, sizeof room), 0);
 }
 
-static void a_cut_off_record_is_an_end(void **state)
+CASE(a_cut_off_record_is_an_end)
 {
     struct ends *ends = *state;
     uint8_t room[TRANSPORT_READ_BYTES_MIN];
@@ -353,7 +352,7 @@ static void *read_elsewhere(void *context)
     return NULL;
 }
 
-static void a_transport_moves_to_another_thread_with_what_it_has_read(void **state)
+CASE(a_transport_moves_to_another_thread_with_what_it_has_read)
 {
     struct ends *ends = *state;
     uint8_t *bytes = make_bytes(1000);
@@ -375,7 +374,7 @@ static void a_transport_moves_to_another_thread_with_what_it_has_read(void **sta
     free(bytes);
 }
 
-static void a_connection_outlives_the_context_that_it_began_with(void **state)
+CASE(a_connection_outlives_the_context_that_it_began_with)
 {
     struct ends *ends = *state;
     connect_encrypted(ends);
@@ -410,7 +409,7 @@ static void expect_problems(struct ends *ends, const char *accepted, const char 
     transport_close(&ends->dialled);
 }
 
-static void problems_with_certificates_are_told_in_words(void **state)
+CASE(problems_with_certificates_are_told_in_words)
 {
     struct ends *ends = *state;
     const char *folder = ends->folder;
@@ -466,7 +465,7 @@ static const char *accept_one_without_certificate(struct ends *ends, struct tls_
     return problem;
 }
 
-static void a_certificate_is_asked_for_as_the_settings_say(void **state)
+CASE(a_certificate_is_asked_for_as_the_settings_say)
 {
     struct ends *ends = *state;
     struct tls_context *needs_none =
@@ -483,7 +482,7 @@ static void a_certificate_is_asked_for_as_the_settings_say(void **state)
     tls_context_unref(may_show);
 }
 
-static void what_is_no_tls_is_called_so(void **state)
+CASE(what_is_no_tls_is_called_so)
 {
     static const struct {
         const char *text, *problem;
@@ -508,7 +507,7 @@ static void what_is_no_tls_is_called_so(void **state)
     }
 }
 
-static void a_plain_port_is_called_so(void **state)
+CASE(a_plain_port_is_called_so)
 {
     struct ends *ends = *state;
     int files[2];
@@ -521,7 +520,7 @@ static void a_plain_port_is_called_so(void **state)
     assert_string_equal(transport_problem(&ends->dialled), "it does not speak TLS");
 }
 
-static void one_that_leaves_during_the_handshake_is_told(void **state)
+CASE(one_that_leaves_during_the_handshake_is_told)
 {
     struct ends *ends = *state;
     int files[2];
@@ -532,30 +531,4 @@ static void one_that_leaves_during_the_handshake_is_told(void **state)
     assert_int_equal(transport_handshake(&ends->accepted), TRANSPORT_BROKEN);
     assert_string_equal(transport_problem(&ends->accepted), "closed by the other side during the handshake");
     assert_false(transport_met_plain_text(&ends->accepted));
-}
-
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        TEST(plain_bytes_cross_in_any_size),
-        TEST(encrypted_bytes_cross_in_any_size),
-        TEST(a_read_leaves_nothing_behind),
-        TEST(bytes_that_arrive_one_by_one_are_understood),
-        TEST(a_record_that_was_begun_has_room),
-        TEST(changed_bytes_are_refused),
-        TEST(the_end_comes_after_the_last_bytes),
-        TEST(an_end_is_told_though_the_socket_stays_open),
-        TEST(a_close_is_told_too),
-        TEST(a_cut_off_record_is_an_end),
-        TEST(a_transport_moves_to_another_thread_with_what_it_has_read),
-        TEST(a_connection_outlives_the_context_that_it_began_with),
-        TEST(problems_with_certificates_are_told_in_words),
-        TEST(a_certificate_is_asked_for_as_the_settings_say),
-        TEST(what_is_no_tls_is_called_so),
-        TEST(a_plain_port_is_called_so),
-        TEST(one_that_leaves_during_the_handshake_is_told),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

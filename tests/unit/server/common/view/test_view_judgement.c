@@ -1,14 +1,9 @@
 /* test_view_judgement.c: what is made of a cluster, by its nodes and by kvcli. */
 #include "judgement.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* Voters, of whom the first leads; the first is also the one that is asked. */
 static struct node_view *make_view(uint32_t nodes)
@@ -69,9 +64,8 @@ static void expect_problem(const struct judgement *judgement, uint32_t place, co
     assert_string_equal(judgement->problems[place].advice, advice);
 }
 
-static void an_upgrade_is_told_and_changes_no_state(void **state)
+TEST(an_upgrade_is_told_and_changes_no_state)
 {
-    (void)state;
     for (int is_done = 0; is_done <= 1; is_done++) {
         struct node_view *view = make_view(2);
         view->rules_version = 10;
@@ -88,9 +82,8 @@ static void an_upgrade_is_told_and_changes_no_state(void **state)
     }
 }
 
-static void all_is_well(void **state)
+TEST(all_is_well)
 {
-    (void)state;
     static const struct {
         uint32_t nodes, can_lose;
         const char *summary;
@@ -108,9 +101,8 @@ static void all_is_well(void **state)
     }
 }
 
-static void a_lost_node_is_a_warning_while_others_may_fail(void **state)
+TEST(a_lost_node_is_a_warning_while_others_may_fail)
 {
-    (void)state;
     struct node_view *view = make_view(5);
     lose(view, 4);
     view->members[3].bus_problem = "its certificate has expired";
@@ -130,9 +122,8 @@ static void a_lost_node_is_a_warning_while_others_may_fail(void **state)
     free(judgement);
 }
 
-static void without_a_majority_nobody_is_served(void **state)
+TEST(without_a_majority_nobody_is_served)
 {
-    (void)state;
     struct node_view *view = make_view(3);
     lose(view, 2);
     lose(view, 3);
@@ -150,9 +141,8 @@ static void without_a_majority_nobody_is_served(void **state)
 }
 
 /* Learners are none of those that are counted. */
-static void what_is_missing_is_counted_in_votes(void **state)
+TEST(what_is_missing_is_counted_in_votes)
 {
-    (void)state;
     struct node_view *view = make_view(6);
     view->members[5].kind = "learner";
     for (uint64_t id = 1; id <= 3; id++) {
@@ -166,9 +156,8 @@ static void what_is_missing_is_counted_in_votes(void **state)
 }
 
 /* kvcli replace needs a majority. */
-static void without_a_majority_nobody_is_told_to_change_the_members(void **state)
+TEST(without_a_majority_nobody_is_told_to_change_the_members)
 {
-    (void)state;
     struct node_view *view = make_view(5);
     for (uint64_t id = 2; id <= 4; id++) {
         lose(view, id);
@@ -187,9 +176,8 @@ static void without_a_majority_nobody_is_told_to_change_the_members(void **state
 }
 
 /* As after all were put back from copies that were made one after the other: starting them is no help. */
-static void where_too_few_remember_a_new_cluster_is_left(void **state)
+TEST(where_too_few_remember_a_new_cluster_is_left)
 {
-    (void)state;
     struct node_view *view = make_view(3);
     lose(view, 2);
     lose(view, 3);
@@ -207,9 +195,8 @@ static void where_too_few_remember_a_new_cluster_is_left(void **state)
     free(judgement);
 }
 
-static void an_election_is_an_alarm_when_it_lasts(void **state)
+TEST(an_election_is_an_alarm_when_it_lasts)
 {
-    (void)state;
     for (int lasts = 0; lasts < 2; lasts++) {
         struct node_view *view = make_view(3);
         lose_leader(view);
@@ -221,9 +208,8 @@ static void an_election_is_an_alarm_when_it_lasts(void **state)
     }
 }
 
-static void old_and_new_voters_are_both_needed(void **state)
+TEST(old_and_new_voters_are_both_needed)
 {
-    (void)state;
     struct node_view *view = make_view(4); /* 4 takes the place of 3 */
     view->members[2].kind = "outgoing";
     lose(view, 4);
@@ -232,9 +218,8 @@ static void old_and_new_voters_are_both_needed(void **state)
     free(judgement);
 }
 
-static void learners_do_not_vote(void **state)
+TEST(learners_do_not_vote)
 {
-    (void)state;
     struct node_view *view = make_view(4);
     view->members[3].kind = "learner";
     view->members[3].disk_known = false;
@@ -245,9 +230,8 @@ static void learners_do_not_vote(void **state)
     free(judgement);
 }
 
-static void damage_comes_before_what_is_less_urgent(void **state)
+TEST(damage_comes_before_what_is_less_urgent)
 {
-    (void)state;
     struct node_view *view = make_view(3);
     view->warnings = "bus-unprotected,old-secret-accepted";
     view->damage = "page 7 is damaged";
@@ -268,9 +252,8 @@ static void damage_comes_before_what_is_less_urgent(void **state)
     free(judgement);
 }
 
-static void others_say_when_they_are_damaged(void **state)
+TEST(others_say_when_they_are_damaged)
 {
-    (void)state;
     struct node_view *view = make_view(3);
     view->members[1].vitals.is_damaged = true;
     struct judgement *judgement = judge(view);
@@ -279,9 +262,8 @@ static void others_say_when_they_are_damaged(void **state)
     free(judgement);
 }
 
-static void settings_are_warned_of_and_the_nodes_are_well(void **state)
+TEST(settings_are_warned_of_and_the_nodes_are_well)
 {
-    (void)state;
     struct node_view *view = make_view(3);
     view->warnings = "clients-unprotected";
     struct judgement *judgement = judge(view);
@@ -293,9 +275,8 @@ static void settings_are_warned_of_and_the_nodes_are_well(void **state)
     free(judgement);
 }
 
-static void members_that_warn_of_the_same_share_a_line(void **state)
+TEST(members_that_warn_of_the_same_share_a_line)
 {
-    (void)state;
     struct node_view *view = make_view(3);
     view->warnings = "bus-unprotected";
     strcpy(view->members[1].vitals.warnings, "something-new,bus-unprotected-too,tls-is-optional");
@@ -311,9 +292,8 @@ static void members_that_warn_of_the_same_share_a_line(void **state)
     free(judgement);
 }
 
-static void the_last_copy_is_restored_and_not_replaced(void **state)
+TEST(the_last_copy_is_restored_and_not_replaced)
 {
-    (void)state;
     struct node_view *view = make_view(1);
     view->damage = "page 7 is damaged";
     struct judgement *judgement = judge(view);
@@ -323,9 +303,8 @@ static void the_last_copy_is_restored_and_not_replaced(void **state)
     free(judgement);
 }
 
-static void of_two_that_differ_nobody_knows_which_is_right(void **state)
+TEST(of_two_that_differ_nobody_knows_which_is_right)
 {
-    (void)state;
     struct node_view *view = make_view(2);
     view->members[0].differs = view->members[1].differs = true;
     struct judgement *judgement = judge(view);
@@ -334,9 +313,8 @@ static void of_two_that_differ_nobody_knows_which_is_right(void **state)
     free(judgement);
 }
 
-static void a_full_disk_is_an_alarm_when_its_node_leads(void **state)
+TEST(a_full_disk_is_an_alarm_when_its_node_leads)
 {
-    (void)state;
     for (uint32_t i = 0; i < 2; i++) {
         struct node_view *view = make_view(3);
         view->members[i].low_space = true;
@@ -346,9 +324,8 @@ static void a_full_disk_is_an_alarm_when_its_node_leads(void **state)
     }
 }
 
-static void more_problems_than_there_is_room_for(void **state)
+TEST(more_problems_than_there_is_room_for)
 {
-    (void)state;
     struct node_view *view = make_view(NODE_VIEW_MEMBERS_MAX);
     for (uint32_t i = 0; i < view->members_count; i++) {
         struct node_view_member *member = &view->members[i];
@@ -365,9 +342,8 @@ static void more_problems_than_there_is_room_for(void **state)
     free(judgement);
 }
 
-static void a_cluster_that_is_being_formed(void **state)
+TEST(a_cluster_that_is_being_formed)
 {
-    (void)state;
     struct node_view *view = make_view(3);
     for (uint32_t i = 0; i < 3; i++) {
         view->members[i].kind = "none";
@@ -390,9 +366,8 @@ static void a_cluster_that_is_being_formed(void **state)
     free(judgement);
 }
 
-static void who_can_serve(void **state)
+TEST(who_can_serve)
 {
-    (void)state;
     struct node_view *view = make_view(3);
     assert_null(judgement_obstacle(view));
     view->leader_id = 2;
@@ -407,9 +382,8 @@ static void who_can_serve(void **state)
     free(view);
 }
 
-static void who_has_caught_up(void **state)
+TEST(who_has_caught_up)
 {
-    (void)state;
     struct node_view *view = make_view(3);
     uint64_t lag = 7;
     view->leader_id = 2;
@@ -427,7 +401,7 @@ static void who_has_caught_up(void **state)
     free(view);
 }
 
-static void an_archive_in_trouble_is_named_and_the_nodes_are_well(void **state)
+TEST(an_archive_in_trouble_is_named_and_the_nodes_are_well)
 {
     static const uint64_t NOW_MS = 1800000000000;
     static const struct {
@@ -438,7 +412,6 @@ static void an_archive_in_trouble_is_named_and_the_nodes_are_well(void **state)
                  {0, 1800000000000, "archive-incomplete"},
                  {ARCHIVE_SILENT_MS, ARCHIVE_SILENT_MS, "archive-stopped"},
                  {ARCHIVE_FORGOTTEN_MS, ARCHIVE_FORGOTTEN_MS, NULL}};
-    (void)state;
     for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
         struct node_view *view = make_view(3);
         view->wall_clock_ms = NOW_MS;
@@ -451,33 +424,4 @@ static void an_archive_in_trouble_is_named_and_the_nodes_are_well(void **state)
         }
         free(judgement);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_is_well),
-        cmocka_unit_test(a_lost_node_is_a_warning_while_others_may_fail),
-        cmocka_unit_test(without_a_majority_nobody_is_served),
-        cmocka_unit_test(what_is_missing_is_counted_in_votes),
-        cmocka_unit_test(without_a_majority_nobody_is_told_to_change_the_members),
-        cmocka_unit_test(where_too_few_remember_a_new_cluster_is_left),
-        cmocka_unit_test(an_election_is_an_alarm_when_it_lasts),
-        cmocka_unit_test(old_and_new_voters_are_both_needed),
-        cmocka_unit_test(learners_do_not_vote),
-        cmocka_unit_test(damage_comes_before_what_is_less_urgent),
-        cmocka_unit_test(others_say_when_they_are_damaged),
-        cmocka_unit_test(settings_are_warned_of_and_the_nodes_are_well),
-        cmocka_unit_test(members_that_warn_of_the_same_share_a_line),
-        cmocka_unit_test(the_last_copy_is_restored_and_not_replaced),
-        cmocka_unit_test(of_two_that_differ_nobody_knows_which_is_right),
-        cmocka_unit_test(a_full_disk_is_an_alarm_when_its_node_leads),
-        cmocka_unit_test(more_problems_than_there_is_room_for),
-        cmocka_unit_test(a_cluster_that_is_being_formed),
-        cmocka_unit_test(an_archive_in_trouble_is_named_and_the_nodes_are_well),
-        cmocka_unit_test(who_can_serve),
-        cmocka_unit_test(an_upgrade_is_told_and_changes_no_state),
-        cmocka_unit_test(who_has_caught_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

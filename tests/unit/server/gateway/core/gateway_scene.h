@@ -3,6 +3,7 @@
 #define GATEWAY_SCENE_H
 
 #include "replica_cluster_gateway.h"
+#include "unit_test.h"
 
 struct gateway_scene {
     struct cluster *cluster;
@@ -15,10 +16,9 @@ int scene_at_only_node(void **state);
 int scene_at_leader(void **state);
 int scene_at_follower(void **state);
 int scene_destroy(void **state);
-#define SCENE(test, where)                                                                                   \
-    {                                                                                                        \
-#test " " #where, test, scene_##where, scene_destroy, NULL                                           \
-    }
+#define SCENE(name, where) TEST_WITH(name, scene_##where, scene_destroy)
+#define SCENE_AT_BOTH(name)                                                                                  \
+    TEST_RUN(name, " at a follower", scene_at_follower, scene_destroy) SCENE(name, at_leader)
 
 /* Sends the lines, and lets a few round trips pass. */
 void scene_send(struct cluster_client *client, const char *lines);

@@ -2,14 +2,10 @@
 #include "gateway.h"
 
 #include "request_sizes.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { FIRST, SECOND, THIRD, FOURTH, CLIENTS, MINUTE_MS = 60000, FROZEN_MS = 2000, TURN_MS = 100 };
 
@@ -206,7 +202,9 @@ static int tear_down(void **state)
 
 /* ---- outages ---- */
 
-static void a_write_runs_although_an_equal_one_was_abandoned(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(a_write_runs_although_an_equal_one_was_abandoned)
 {
     struct scene *scene = *state;
     ask(scene, FIRST, "INCR n\n");
@@ -222,7 +220,7 @@ static void a_write_runs_although_an_equal_one_was_abandoned(void **state)
     expect(scene, SECOND, "");
 }
 
-static void writes_in_flight_get_unknown_before_their_connection_closes(void **state)
+CASE(writes_in_flight_get_unknown_before_their_connection_closes)
 {
     struct scene *scene = *state;
     ask(scene, FIRST, "GET n\nMULTI\nINCR n\nEXEC\nGET n\n");
@@ -240,7 +238,7 @@ static void writes_in_flight_get_unknown_before_their_connection_closes(void **s
     assert_int_equal(gateway_numbers(scene->gateway)->unknown_total, 1);
 }
 
-static void no_second_reply_follows_unknown(void **state)
+CASE(no_second_reply_follows_unknown)
 {
     struct scene *scene = *state;
     ask(scene, FIRST, "INCR n\nINCR m\n");
@@ -254,7 +252,7 @@ static void no_second_reply_follows_unknown(void **state)
     assert_string_equal(sent(scene), "");
 }
 
-static void a_gateway_that_has_to_stop_answers_unknown(void **state)
+CASE(a_gateway_that_has_to_stop_answers_unknown)
 {
     struct scene *scene = *state;
     ask(scene, FIRST, "PUBLISH c m\n");
@@ -269,7 +267,7 @@ static void a_gateway_that_has_to_stop_answers_unknown(void **state)
 
 /* ---- subscriptions ---- */
 
-static void what_may_publish_waits_for_earlier_subscriptions_only(void **state)
+CASE(what_may_publish_waits_for_earlier_subscriptions_only)
 {
     static const char *const CASES[][2] = {
         {"PUBLISH b m\n", "."},     {"SPUBLISH b m\n", "."},      {"EVAL x 0\n", "."},
@@ -289,7 +287,7 @@ static void what_may_publish_waits_for_earlier_subscriptions_only(void **state)
     }
 }
 
-static void other_requests_wait_only_until_it_is_sent(void **state)
+CASE(other_requests_wait_only_until_it_is_sent)
 {
     struct scene *scene = *state;
     fail_over(scene, GATEWAY_LEVEL_OF_APPENDING - 1);
@@ -302,7 +300,7 @@ static void other_requests_wait_only_until_it_is_sent(void **state)
     assert_string_equal(sent(scene), "SUBSCRIBE b\nSUBSCRIBE c\nLPUSH jobs j\n");
 }
 
-static void a_write_waits_for_a_subscription_to_events_and_is_not_passed(void **state)
+CASE(a_write_waits_for_a_subscription_to_events_and_is_not_passed)
 {
     struct scene *scene = *state;
     ask(scene, FIRST, "PSUBSCRIBE __key*\n");
@@ -313,7 +311,7 @@ static void a_write_waits_for_a_subscription_to_events_and_is_not_passed(void **
     assert_string_equal(sent(scene), "SET k v\nGET k\n");
 }
 
-static void the_order_holds_through_a_failover(void **state)
+CASE(the_order_holds_through_a_failover)
 {
     struct scene *scene = *state;
     ask(scene, SECOND, "SUBSCRIBE a\nSUBSCRIBE b\n");
@@ -327,7 +325,7 @@ static void the_order_holds_through_a_failover(void **state)
     assert_string_equal(sent(scene), "PUBLISH b m\n");
 }
 
-static void the_kept_reply_to_a_message_waits_until_all_nodes_know_of_it(void **state)
+CASE(the_kept_reply_to_a_message_waits_until_all_nodes_know_of_it)
 {
     struct scene *scene = *state;
     ask(scene, FIRST, "PUBLISH a m\n");
@@ -346,7 +344,7 @@ static void the_kept_reply_to_a_message_waits_until_all_nodes_know_of_it(void **
     expect(scene, FIRST, ":1");
 }
 
-static void two_clients_do_not_wait_for_each_other(void **state)
+CASE(two_clients_do_not_wait_for_each_other)
 {
     struct scene *scene = *state;
     ask(scene, FIRST, "TIME\nPUBLISH b m\nSUBSCRIBE a\n");
@@ -358,7 +356,7 @@ static void two_clients_do_not_wait_for_each_other(void **state)
     assert_string_equal(sent(scene), "PUBLISH a m\nSUBSCRIBE b\n");
 }
 
-static void a_subscriber_that_does_not_read_holds_up_nobody(void **state)
+CASE(a_subscriber_that_does_not_read_holds_up_nobody)
 {
     static const char MESSAGE[] = ">3\r\n+message\r\n+a\r\n+text\r\n";
     struct scene *scene = *state;
@@ -371,7 +369,7 @@ static void a_subscriber_that_does_not_read_holds_up_nobody(void **state)
     assert_string_equal(sent(scene), "SUBSCRIBE b\nSUBSCRIBE c\nPUBLISH c m\n");
 }
 
-static void nor_does_one_that_is_blocked_or_not_logged_in(void **state)
+CASE(nor_does_one_that_is_blocked_or_not_logged_in)
 {
     struct scene *scene = *state;
     send_frame(scene, FRAME_NEEDS_LOGIN, SECOND, NULL, 0);
@@ -383,7 +381,7 @@ static void nor_does_one_that_is_blocked_or_not_logged_in(void **state)
 
 /* ---- the order of arrival ---- */
 
-static void unsubscribe_passes_no_message_of_the_same_turn(void **state)
+CASE(unsubscribe_passes_no_message_of_the_same_turn)
 {
     struct scene *scene = *state;
     receive(scene, SECOND, "PUBLISH a m\n");
@@ -391,7 +389,7 @@ static void unsubscribe_passes_no_message_of_the_same_turn(void **state)
     assert_string_equal(sent(scene), "PUBLISH a m\nUNSUBSCRIBE a\n");
 }
 
-static void unsubscribe_passes_no_message_that_waits(void **state)
+CASE(unsubscribe_passes_no_message_that_waits)
 {
     struct scene *scene = *state;
     ask(scene, FIRST, "SUBSCRIBE a\n");
@@ -406,7 +404,7 @@ static void unsubscribe_passes_no_message_that_waits(void **state)
     assert_string_equal(sent(scene), "PUBLISH a m\nPUNSUBSCRIBE\nUNSUBSCRIBE a\n");
 }
 
-static void a_script_that_waits_holds_up_only_the_keys_that_it_may_write(void **state)
+CASE(a_script_that_waits_holds_up_only_the_keys_that_it_may_write)
 {
     struct scene *scene = *state;
     ask(scene, FIRST, "SUBSCRIBE a\n");
@@ -421,7 +419,7 @@ static void a_script_that_waits_holds_up_only_the_keys_that_it_may_write(void **
     assert_string_equal(sent(scene), "EVAL_RO x 0\nONCE t 1 EVAL x 1 k\nGET k\nEXEC\n");
 }
 
-static void requests_are_sent_again_in_the_order_of_their_arrival(void **state)
+CASE(requests_are_sent_again_in_the_order_of_their_arrival)
 {
     struct scene *scene = *state;
     ask(scene, THIRD, "MULTI\n");
@@ -440,7 +438,7 @@ static void requests_are_sent_again_in_the_order_of_their_arrival(void **state)
 
 /* ---- a gateway that stood still ---- */
 
-static void it_refuses_the_writes_of_connections_that_have_closed(void **state)
+CASE(it_refuses_the_writes_of_connections_that_have_closed)
 {
     struct scene *scene = *state;
     pass_time(scene, TURN_MS);
@@ -461,7 +459,7 @@ static void it_refuses_the_writes_of_connections_that_have_closed(void **state)
     assert_string_equal(sent(scene), "INCR sent\nSET k open\nGET k\nSET k later\n");
 }
 
-static void also_of_those_that_it_has_not_accepted_or_read(void **state)
+CASE(also_of_those_that_it_has_not_accepted_or_read)
 {
     struct scene *scene = *state;
     gateway_client_close(scene->clients[FIRST]);
@@ -476,7 +474,7 @@ static void also_of_those_that_it_has_not_accepted_or_read(void **state)
     assert_string_equal(sent(scene), "");
 }
 
-static void an_unknown_command_may_wait_too(void **state)
+CASE(an_unknown_command_may_wait_too)
 {
     struct scene *scene = *state;
     receive(scene, FIRST, "SUBSCRIBE a\n");
@@ -484,32 +482,4 @@ static void an_unknown_command_may_wait_too(void **state)
     turn(scene);
     turn(scene);
     assert_non_null(strstr(sent(scene), "NOSUCH x"));
-}
-
-#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        CASE(a_write_runs_although_an_equal_one_was_abandoned),
-        CASE(writes_in_flight_get_unknown_before_their_connection_closes),
-        CASE(no_second_reply_follows_unknown),
-        CASE(a_gateway_that_has_to_stop_answers_unknown),
-        CASE(what_may_publish_waits_for_earlier_subscriptions_only),
-        CASE(other_requests_wait_only_until_it_is_sent),
-        CASE(a_write_waits_for_a_subscription_to_events_and_is_not_passed),
-        CASE(the_order_holds_through_a_failover),
-        CASE(the_kept_reply_to_a_message_waits_until_all_nodes_know_of_it),
-        CASE(two_clients_do_not_wait_for_each_other),
-        CASE(a_subscriber_that_does_not_read_holds_up_nobody),
-        CASE(nor_does_one_that_is_blocked_or_not_logged_in),
-        CASE(unsubscribe_passes_no_message_of_the_same_turn),
-        CASE(unsubscribe_passes_no_message_that_waits),
-        CASE(a_script_that_waits_holds_up_only_the_keys_that_it_may_write),
-        CASE(requests_are_sent_again_in_the_order_of_their_arrival),
-        CASE(it_refuses_the_writes_of_connections_that_have_closed),
-        CASE(also_of_those_that_it_has_not_accepted_or_read),
-        CASE(an_unknown_command_may_wait_too),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

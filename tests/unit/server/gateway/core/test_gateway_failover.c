@@ -2,17 +2,14 @@
 #include "gateway_scene.h"
 
 #include "channels.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #define MESSAGE(channel, text) "*3\r\n$7\r\nmessage\r\n$1\r\n" channel "\r\n$1\r\n" text "\r\n"
 
-static void lost_replies_come_from_the_table(void **state)
+SCENE_AT_BOTH(lost_replies_come_from_the_table)
 {
     const struct gateway_scene *scene = *state;
     static const char *const TALK[][2] = {
@@ -43,7 +40,7 @@ static void lost_replies_come_from_the_table(void **state)
     byte_buffer_deinit(&wanted);
 }
 
-static void requests_that_arrive_late_do_nothing(void **state)
+SCENE_AT_BOTH(requests_that_arrive_late_do_nothing)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_wire *wire = scene->wire;
@@ -60,7 +57,7 @@ static void requests_that_arrive_late_do_nothing(void **state)
     scene_expect_soon(scene, "MGET n m", "*2\r\n$1\r\n1\r\n$1\r\n1\r\n");
 }
 
-static void a_connection_keeps_its_state(void **state)
+SCENE_AT_BOTH(a_connection_keeps_its_state)
 {
     const struct gateway_scene *scene = *state;
     static const char *const FIELDS[] = {" user=ann ", " name=n ", " db=7 ", " resp=3 ", " lib-name=l "};
@@ -86,7 +83,7 @@ static void expect_of_exec(struct cluster_client *client, const char *begin)
     cluster_expect_prefix(client, begin);
 }
 
-static void a_connection_keeps_its_transaction(void **state)
+SCENE_AT_BOTH(a_connection_keeps_its_transaction)
 {
     const struct gateway_scene *scene = *state;
     cluster_tell_leader(scene->cluster, "MSET same 1 also 1 changed 1 other 1", "+OK");
@@ -102,7 +99,7 @@ static void a_connection_keeps_its_transaction(void **state)
     expect_of_exec(aborted, "-EXECABORT");
 }
 
-static void a_connection_keeps_its_user(void **state)
+SCENE_AT_BOTH(a_connection_keeps_its_user)
 {
     const struct gateway_scene *scene = *state;
     cluster_tell_leader(scene->cluster, "ACL SETUSER ann on >a ~* +@all", "+OK");
@@ -122,7 +119,7 @@ static void a_connection_keeps_its_user(void **state)
     expect_of_exec(bob, "*1\r\n:1");
 }
 
-static void a_watch_that_has_ended_does_not_come_back(void **state)
+SCENE_AT_BOTH(a_watch_that_has_ended_does_not_come_back)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_client *answered = scene_connect(scene, "WATCH a\r\nONCE t 60 INCR a");
@@ -159,7 +156,7 @@ static void talk(const struct gateway_scene *scene, struct cluster_client *clien
     cluster_run(scene->cluster, 3000);
 }
 
-static void refused_requests_get_the_replies_that_a_node_gives(void **state)
+SCENE_AT_BOTH(refused_requests_get_the_replies_that_a_node_gives)
 {
     const struct gateway_scene *scene = *state;
     static char long_one[100000];
@@ -189,7 +186,7 @@ static void refused_requests_get_the_replies_that_a_node_gives(void **state)
     }
 }
 
-static void a_select_that_loses_its_right_while_it_waits_gets_no_ok(void **state)
+SCENE_AT_BOTH(a_select_that_loses_its_right_while_it_waits_gets_no_ok)
 {
     const struct gateway_scene *scene = *state;
     cluster_tell_leader(scene->cluster, "ACL SETUSER ann on >a ~* +@all", "+OK");
@@ -206,7 +203,7 @@ static void a_select_that_loses_its_right_while_it_waits_gets_no_ok(void **state
     scene_expect_soon(scene, "GET a", "$1\r\n2");
 }
 
-static void subscribers_are_kept(void **state)
+SCENE_AT_BOTH(subscribers_are_kept)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_client *subscriber =
@@ -221,7 +218,7 @@ static void subscribers_are_kept(void **state)
 }
 
 /* The subscription ends at the node, but the gateway does not hear of it, and makes it again. */
-static void a_subscription_whose_end_is_lost_has_no_gap(void **state)
+SCENE(a_subscription_whose_end_is_lost_has_no_gap, at_leader)
 {
     static const struct {
         const char *own, *of_others, *reply;
@@ -260,7 +257,7 @@ static void a_subscription_whose_end_is_lost_has_no_gap(void **state)
     }
 }
 
-static void messages_leave_the_log_once_the_gateway_knows_of_an_end(void **state)
+SCENE(messages_leave_the_log_once_the_gateway_knows_of_an_end, at_leader)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_client *stays = scene_connect(scene, "SUBSCRIBE c");
@@ -282,7 +279,7 @@ static void messages_leave_the_log_once_the_gateway_knows_of_an_end(void **state
 }
 
 /* It owes a newer receipt by the time the late one arrives. */
-static void messages_leave_the_log_once_a_late_gateway_has_answered(void **state)
+SCENE(messages_leave_the_log_once_a_late_gateway_has_answered, at_leader)
 {
     static const char PUBLISH[] = "*3\r\n$7\r\nPUBLISH\r\n$1\r\nc\r\n$1\r\n1";
     const struct gateway_scene *scene = *state;
@@ -311,7 +308,7 @@ static void messages_leave_the_log_once_a_late_gateway_has_answered(void **state
     assert_int_equal(cluster_last_index(wire->node), last);
 }
 
-static void a_subscriber_that_stays_behind_keeps_no_ended_subscriptions(void **state)
+SCENE(a_subscriber_that_stays_behind_keeps_no_ended_subscriptions, at_leader)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_node *leader = cluster_find_leader(scene->cluster);
@@ -330,9 +327,8 @@ static void a_subscriber_that_stays_behind_keeps_no_ended_subscriptions(void **s
     assert_null(channel_table_find(table, CHANNEL_PLAIN, argument_of_text("old")));
 }
 
-static void a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus(void **state)
+TEST(a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *behind = cluster_follower(cluster, 0), *host = cluster_follower(cluster, 1);
     cluster_assert_equal(cluster);
@@ -348,7 +344,7 @@ static void a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the
     cluster_destroy(cluster);
 }
 
-static void a_stop_does_not_end_a_request_that_waits_at_the_node(void **state)
+SCENE(a_stop_does_not_end_a_request_that_waits_at_the_node, at_only_node)
 {
     const struct gateway_scene *scene = *state;
     cluster_tell_leader(scene->cluster, "CLIENT PAUSE 60000 WRITE", "+OK");
@@ -359,35 +355,4 @@ static void a_stop_does_not_end_a_request_that_waits_at_the_node(void **state)
     cluster_expect(writer, ":1\r\n");
     cluster_run(scene->cluster, 1000);
     assert_true(writer->ended_by_node && gateway_has_stopped(scene->gateway->core));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        SCENE(lost_replies_come_from_the_table, at_leader),
-        SCENE(lost_replies_come_from_the_table, at_follower),
-        SCENE(requests_that_arrive_late_do_nothing, at_leader),
-        SCENE(requests_that_arrive_late_do_nothing, at_follower),
-        SCENE(a_connection_keeps_its_state, at_leader),
-        SCENE(a_connection_keeps_its_state, at_follower),
-        SCENE(a_connection_keeps_its_transaction, at_leader),
-        SCENE(a_connection_keeps_its_transaction, at_follower),
-        SCENE(a_connection_keeps_its_user, at_leader),
-        SCENE(a_connection_keeps_its_user, at_follower),
-        SCENE(a_watch_that_has_ended_does_not_come_back, at_leader),
-        SCENE(a_watch_that_has_ended_does_not_come_back, at_follower),
-        SCENE(refused_requests_get_the_replies_that_a_node_gives, at_leader),
-        SCENE(refused_requests_get_the_replies_that_a_node_gives, at_follower),
-        SCENE(a_select_that_loses_its_right_while_it_waits_gets_no_ok, at_leader),
-        SCENE(a_select_that_loses_its_right_while_it_waits_gets_no_ok, at_follower),
-        SCENE(subscribers_are_kept, at_leader),
-        SCENE(subscribers_are_kept, at_follower),
-        SCENE(a_subscription_whose_end_is_lost_has_no_gap, at_leader),
-        SCENE(messages_leave_the_log_once_the_gateway_knows_of_an_end, at_leader),
-        SCENE(messages_leave_the_log_once_a_late_gateway_has_answered, at_leader),
-        SCENE(a_subscriber_that_stays_behind_keeps_no_ended_subscriptions, at_leader),
-        cmocka_unit_test(a_node_that_lags_behind_the_first_gateway_sends_it_no_message_by_the_bus),
-        SCENE(a_stop_does_not_end_a_request_that_waits_at_the_node, at_only_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,6 @@
 /* test_gateway_outages.c: commands wait through an outage. What a client sends again is a new command. */
 #include "gateway_scene.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 #define DOWN "-CLUSTERDOWN The cluster is down, or the gateway cannot reach it: see its log\r\n"
 
@@ -28,13 +24,13 @@ static struct cluster_client *give_up(const struct gateway_scene *scene, const c
     return next;
 }
 
-static void an_equal_write_of_another_connection_runs(void **state)
+SCENE(an_equal_write_of_another_connection_runs, at_only_node)
 {
     const struct gateway_scene *scene = *state;
     cluster_expect(give_up(scene, "INCRBY count 5", "INCRBY count 5"), ":10\r\n");
 }
 
-static void a_write_that_never_arrived_leaves_with_its_client(void **state)
+SCENE(a_write_that_never_arrived_leaves_with_its_client, at_only_node)
 {
     const struct gateway_scene *scene = *state;
     scene->wire->holds_requests = true;
@@ -42,14 +38,14 @@ static void a_write_that_never_arrived_leaves_with_its_client(void **state)
     scene_expect_soon(scene, "GET count", "$1\r\n5");
 }
 
-static void a_pipeline_that_is_sent_again_runs_again(void **state)
+SCENE(a_pipeline_that_is_sent_again_runs_again, at_only_node)
 {
     const struct gateway_scene *scene = *state;
     const char *lines = "RPUSH jobs a\r\nMULTI\r\nINCR n\r\nSET lock 1 NX\r\nEXEC";
     cluster_expect(give_up(scene, lines, lines), ":2\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:2\r\n$-1\r\n");
 }
 
-static void the_jobs_of_an_abandoned_pipeline_go_back(void **state)
+SCENE(the_jobs_of_an_abandoned_pipeline_go_back, at_only_node)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_client *worker = scene_connect(scene, "BLPOP jobs 0.01");
@@ -63,7 +59,7 @@ static void the_jobs_of_an_abandoned_pipeline_go_back(void **state)
     scene_expect_soon(scene, "LRANGE jobs 0 -1", "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
 }
 
-static void unsent_writes_are_dropped_if_their_client_leaves_before_the_outage_is_noticed(void **state)
+SCENE(unsent_writes_are_dropped_if_their_client_leaves_before_the_outage_is_noticed, at_only_node)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_gateway *gateway =
@@ -82,7 +78,7 @@ static void unsent_writes_are_dropped_if_their_client_leaves_before_the_outage_i
     scene_expect_soon(scene, "EXISTS unsent", ":0");
 }
 
-static void an_outage_accepts_no_part_of_a_transaction(void **state)
+SCENE(an_outage_accepts_no_part_of_a_transaction, at_only_node)
 {
     const struct gateway_scene *scene = *state;
     struct gateway_options options = cluster_gateway_options(scene->wire->node);
@@ -109,7 +105,7 @@ static void an_outage_accepts_no_part_of_a_transaction(void **state)
 }
 
 /* Celery drops a job that comes after it has lost its subscriber. */
-static void workers_are_closed_with_the_subscriber_of_their_application(void **state)
+SCENE(workers_are_closed_with_the_subscriber_of_their_application, at_only_node)
 {
     const struct gateway_scene *scene = *state;
     cluster_tell_leader(scene->cluster, "ACL SETUSER shop on >secret ~* +@all", "+OK");
@@ -136,7 +132,7 @@ static void workers_are_closed_with_the_subscriber_of_their_application(void **s
     cluster_expect(mover, "$5\r\nthird\r\n");
 }
 
-static void unsubscribe_follows_a_message_that_its_node_has_not_heard_of(void **state)
+SCENE(unsubscribe_follows_a_message_that_its_node_has_not_heard_of, at_follower)
 {
     const struct gateway_scene *scene = *state;
     struct cluster *cluster = scene->cluster;
@@ -160,7 +156,7 @@ static void unsubscribe_follows_a_message_that_its_node_has_not_heard_of(void **
                                "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n");
 }
 
-static void unsubscribe_follows_a_message_when_only_the_publishers_node_has_missed_a_frame(void **state)
+SCENE(unsubscribe_follows_a_message_when_only_the_publishers_node_has_missed_a_frame, at_follower)
 {
     const struct gateway_scene *scene = *state;
     struct cluster *cluster = scene->cluster;
@@ -194,7 +190,7 @@ static void unsubscribe_follows_a_message_when_only_the_publishers_node_has_miss
                                "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n");
 }
 
-static void unsubscribe_follows_a_message_that_a_frozen_leader_has_missed(void **state)
+SCENE(unsubscribe_follows_a_message_that_a_frozen_leader_has_missed, at_leader)
 {
     const struct gateway_scene *scene = *state;
     struct cluster *cluster = scene->cluster;
@@ -212,22 +208,4 @@ static void unsubscribe_follows_a_message_that_a_frozen_leader_has_missed(void *
     cluster_heal(cluster);
     cluster_expect(subscriber, "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n"
                                "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        SCENE(an_equal_write_of_another_connection_runs, at_only_node),
-        SCENE(a_write_that_never_arrived_leaves_with_its_client, at_only_node),
-        SCENE(a_pipeline_that_is_sent_again_runs_again, at_only_node),
-        SCENE(the_jobs_of_an_abandoned_pipeline_go_back, at_only_node),
-        SCENE(unsent_writes_are_dropped_if_their_client_leaves_before_the_outage_is_noticed, at_only_node),
-        SCENE(an_outage_accepts_no_part_of_a_transaction, at_only_node),
-        SCENE(workers_are_closed_with_the_subscriber_of_their_application, at_only_node),
-        SCENE(unsubscribe_follows_a_message_that_its_node_has_not_heard_of, at_follower),
-        SCENE(unsubscribe_follows_a_message_when_only_the_publishers_node_has_missed_a_frame, at_follower),
-
-        SCENE(unsubscribe_follows_a_message_that_a_frozen_leader_has_missed, at_leader),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

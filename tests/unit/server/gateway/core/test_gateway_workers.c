@@ -1,11 +1,8 @@
 /* test_gateway_workers.c: blocked clients of a gateway lose no job, and get none twice. */
 #include "gateway_scene.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #define NIL         "*-1\r\n"
 #define JOB(letter) "*2\r\n$1\r\nq\r\n$1\r\n" letter "\r\n"
@@ -24,14 +21,14 @@ static void move_item_that_goes_on(const struct gateway_scene *scene, struct clu
     scene_expect_soon(scene, "LRANGE new 0 -1", "*1\r\n$1\r\nb\r\n");
 }
 
-static void a_move_whose_item_has_gone_on_is_not_repeated(void **state)
+SCENE(a_move_whose_item_has_gone_on_is_not_repeated, at_follower)
 {
     const struct gateway_scene *scene = *state;
     move_item_that_goes_on(scene, cluster_connect_to_gateway(scene->gateway), "BLMOVE new q LEFT LEFT 0");
 }
 
 /* The node has not heard of the push when it stops, so it withdraws the move. */
-static void a_move_that_is_withdrawn_too_late_is_not_repeated(void **state)
+SCENE(a_move_that_is_withdrawn_too_late_is_not_repeated, at_follower)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_node *node = scene->wire->node;
@@ -56,13 +53,13 @@ static void poll_and_move(const struct gateway_scene *scene, const char *hello, 
     move_item_that_goes_on(scene, worker, move);
 }
 
-static void a_polling_move_is_not_repeated(void **state)
+SCENE(a_polling_move_is_not_repeated, at_follower)
 {
     const struct gateway_scene *scene = *state;
     poll_and_move(scene, "HELLO 2", NIL);
 }
 
-static void a_polling_move_in_resp3_is_not_repeated(void **state)
+SCENE(a_polling_move_in_resp3_is_not_repeated, at_follower)
 {
     const struct gateway_scene *scene = *state;
     poll_and_move(scene, "HELLO 3", "_\r\n");
@@ -70,7 +67,7 @@ static void a_polling_move_in_resp3_is_not_repeated(void **state)
 
 /* Two gateways and a node take turns. Some workers poll, some have a state to restore, and two block in the
  * outage. */
-static void blocked_clients_keep_their_order_through_a_failover(void **state)
+SCENE(blocked_clients_keep_their_order_through_a_failover, at_leader)
 {
     const struct gateway_scene *scene = *state;
     enum { WORKERS = 11, POLLERS = 5 };
@@ -104,7 +101,7 @@ static void blocked_clients_keep_their_order_through_a_failover(void **state)
     }
 }
 
-static void blocked_clients_miss_nothing(void **state)
+SCENE_AT_BOTH(blocked_clients_miss_nothing)
 {
     const struct gateway_scene *scene = *state;
     const char *entry = "*1\r\n*2\r\n$1\r\ns\r\n*1\r\n*2\r\n$3\r\n1-1\r\n" A_AND_B;
@@ -127,7 +124,7 @@ static void blocked_clients_miss_nothing(void **state)
     cluster_tell_leader(scene->cluster, "LRANGE q 0 -1", "*1\r\n$1\r\nb\r\n");
 }
 
-static void a_worker_that_polls_writes_nothing_and_loses_no_job(void **state)
+SCENE_AT_BOTH(a_worker_that_polls_writes_nothing_and_loses_no_job)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_client *worker = cluster_connect_to_gateway(scene->gateway);
@@ -146,7 +143,7 @@ static void a_worker_that_polls_writes_nothing_and_loses_no_job(void **state)
     scene_expect_soon(scene, "LRANGE q 0 -1", "*1\r\n$1\r\nb\r\n");
 }
 
-static void pops_among_writes_keep_their_replies(void **state)
+SCENE_AT_BOTH(pops_among_writes_keep_their_replies)
 {
     const struct gateway_scene *scene = *state;
     scene->wire->loses_replies = true;
@@ -162,7 +159,7 @@ static void pops_among_writes_keep_their_replies(void **state)
     scene_ask(client, "LRANGE q 0 -1", "*1\r\n$1\r\nc\r\n");
 }
 
-static void the_job_of_a_pipeline_goes_back_if_its_worker_leaves(void **state)
+SCENE(the_job_of_a_pipeline_goes_back_if_its_worker_leaves, at_leader)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_client *worker = scene_connect(scene, "SELECT 1");
@@ -175,7 +172,7 @@ static void the_job_of_a_pipeline_goes_back_if_its_worker_leaves(void **state)
     cluster_expect(scene_connect(scene, "SELECT 1\r\nGET n\r\nLRANGE q 0 -1"), "+OK\r\n$-1\r\n" A_AND_B);
 }
 
-static void a_gateway_that_stops_returns_a_job_and_runs_nothing_behind_its_pop(void **state)
+SCENE(a_gateway_that_stops_returns_a_job_and_runs_nothing_behind_its_pop, at_leader)
 {
     const struct gateway_scene *scene = *state;
     cluster_hold_links_to(scene->cluster, scene->wire->node->id);
@@ -186,24 +183,4 @@ static void a_gateway_that_stops_returns_a_job_and_runs_nothing_behind_its_pop(v
     scene_expect_soon(scene, "LRANGE q 0 -1", A_AND_B);
     cluster_expect(worker, ":2\r\n");
     assert_true(worker->ended_by_node && gateway_has_stopped(scene->gateway->core));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        SCENE(a_move_whose_item_has_gone_on_is_not_repeated, at_follower),
-        SCENE(a_move_that_is_withdrawn_too_late_is_not_repeated, at_follower),
-        SCENE(a_polling_move_is_not_repeated, at_follower),
-        SCENE(a_polling_move_in_resp3_is_not_repeated, at_follower),
-        SCENE(blocked_clients_keep_their_order_through_a_failover, at_leader),
-        SCENE(blocked_clients_miss_nothing, at_leader),
-        SCENE(blocked_clients_miss_nothing, at_follower),
-        SCENE(a_worker_that_polls_writes_nothing_and_loses_no_job, at_leader),
-        SCENE(a_worker_that_polls_writes_nothing_and_loses_no_job, at_follower),
-        SCENE(pops_among_writes_keep_their_replies, at_leader),
-        SCENE(pops_among_writes_keep_their_replies, at_follower),
-        SCENE(the_job_of_a_pipeline_goes_back_if_its_worker_leaves, at_leader),
-        SCENE(a_gateway_that_stops_returns_a_job_and_runs_nothing_behind_its_pop, at_leader),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,9 @@
 /* test_own_messages.c: a subscriber gets its own messages and keyspace events before the replies to its later
  * requests, as in Redis 7.2. */
 #include "gateway_scene.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 #define MESSAGE ">3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n"
 #define SCRIPT  "EVAL \"return redis.call('PUBLISH', 'c', 'm')\" 0"
@@ -70,7 +67,7 @@ static void try_all_pairs(struct cluster_client *client)
     }
 }
 
-static void a_node_sends_the_message_before_later_replies(void **state)
+SCENE_AT_BOTH(a_node_sends_the_message_before_later_replies)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_client *client =
@@ -81,7 +78,7 @@ static void a_node_sends_the_message_before_later_replies(void **state)
     try_all_pairs(client);
 }
 
-static void a_gateway_sends_the_message_before_later_replies(void **state)
+SCENE_AT_BOTH(a_gateway_sends_the_message_before_later_replies)
 {
     const struct gateway_scene *scene = *state;
 
@@ -103,21 +100,21 @@ static void try_all_writes(const struct gateway_scene *scene, struct cluster_cli
     }
 }
 
-static void a_node_sends_events_before_later_replies(void **state)
+SCENE_AT_BOTH(a_node_sends_events_before_later_replies)
 {
     const struct gateway_scene *scene = *state;
 
     try_all_writes(scene, cluster_connect(scene->wire->node, CLUSTER_PLAIN_LISTENER));
 }
 
-static void a_gateway_sends_events_before_later_replies(void **state)
+SCENE_AT_BOTH(a_gateway_sends_events_before_later_replies)
 {
     const struct gateway_scene *scene = *state;
 
     try_all_writes(scene, cluster_connect_to_gateway(scene->gateway));
 }
 
-static void a_failover_keeps_that_order(void **state)
+SCENE(a_failover_keeps_that_order, at_follower)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_client *client = subscribe(scene, cluster_connect_to_gateway(scene->gateway));
@@ -127,20 +124,4 @@ static void a_failover_keeps_that_order(void **state)
     cluster_run(scene->cluster, 500);
     scene->wire->is_cut = true;
     cluster_expect(client, ":1\r\n" MESSAGE "+OK\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        SCENE(a_node_sends_the_message_before_later_replies, at_leader),
-        SCENE(a_node_sends_the_message_before_later_replies, at_follower),
-        SCENE(a_gateway_sends_the_message_before_later_replies, at_leader),
-        SCENE(a_gateway_sends_the_message_before_later_replies, at_follower),
-        SCENE(a_node_sends_events_before_later_replies, at_leader),
-        SCENE(a_node_sends_events_before_later_replies, at_follower),
-        SCENE(a_gateway_sends_events_before_later_replies, at_leader),
-        SCENE(a_gateway_sends_events_before_later_replies, at_follower),
-        SCENE(a_failover_keeps_that_order, at_follower),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

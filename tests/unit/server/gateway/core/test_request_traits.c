@@ -2,13 +2,9 @@
 #include "request_traits.h"
 
 #include "request_sizes.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 enum {
     OF_WRITE = REQUEST_WRITES | REQUEST_MAY_BE_LOGGED,
@@ -34,9 +30,8 @@ static unsigned traits(const char *line)
     return traits_in(&(struct request_mode){0}, line);
 }
 
-static void what_may_write_counts_as_a_write(void **state)
+TEST(what_may_write_counts_as_a_write)
 {
-    (void)state;
     assert_int_equal(traits("GET k"), REQUEST_MAY_BE_LOGGED);
     assert_int_equal(traits("SET k v"), OF_WRITE);
     assert_int_equal(traits("EVAL x 0"), OF_WRITE | REQUEST_MAY_PUBLISH);
@@ -47,12 +42,11 @@ static void what_may_write_counts_as_a_write(void **state)
     assert_int_equal(traits("SET k"), 0);
 }
 
-static void what_sets_up_a_connection_is_remembered(void **state)
+TEST(what_sets_up_a_connection_is_remembered)
 {
     static const char *const LINES[] = {
         "SELECT 1",           "AUTH secret",        "HELLO 3",     "CLIENT SETNAME a",
         "CLIENT TRACKING on", "CLIENT NO-EVICT on", "SUBSCRIBE c", "RESET"};
-    (void)state;
     for (size_t i = 0; i < sizeof LINES / sizeof *LINES; i++) {
         assert_int_equal(traits(LINES[i]) & OF_ADMIN, REQUEST_CHANGES_STATE);
     }
@@ -60,9 +54,8 @@ static void what_sets_up_a_connection_is_remembered(void **state)
     assert_int_equal(traits("CLIENT ID"), 0);
 }
 
-static void administration_is_repeated_only_if_it_asks(void **state)
+TEST(administration_is_repeated_only_if_it_asks)
 {
-    (void)state;
     assert_int_equal(traits("CONFIG SET timeout 1"), OF_ADMIN);
     assert_int_equal(traits("CLIENT KILL ID 1"), OF_ADMIN);
     assert_int_equal(traits("SLOWLOG RESET"), OF_ADMIN);
@@ -70,10 +63,9 @@ static void administration_is_repeated_only_if_it_asks(void **state)
     assert_int_equal(traits("CLIENT LIST"), 0);
 }
 
-static void exec_has_the_traits_of_what_was_queued(void **state)
+TEST(exec_has_the_traits_of_what_was_queued)
 {
     struct request_mode mode = {0};
-    (void)state;
     assert_int_equal(traits_in(&mode, "MULTI"), REQUEST_PREPARES);
     assert_int_equal(traits_in(&mode, "BLPOP k 0"), OF_QUEUED);
     assert_int_equal(traits_in(&mode, "WATCH k"), OF_QUEUED | REQUEST_IS_IGNORED);
@@ -84,23 +76,10 @@ static void exec_has_the_traits_of_what_was_queued(void **state)
     assert_int_equal(traits_in(&mode, "EXEC"), REQUEST_IS_EXEC);
 }
 
-static void reply_skip_silences_one_request(void **state)
+TEST(reply_skip_silences_one_request)
 {
     struct request_mode mode = {0};
-    (void)state;
     assert_int_equal(traits_in(&mode, "CLIENT REPLY SKIP"), REQUEST_PREPARES | REQUEST_IS_SILENT);
     assert_int_equal(traits_in(&mode, "SET k v"), OF_WRITE | REQUEST_IS_SILENT);
     assert_int_equal(traits_in(&mode, "SET k v"), OF_WRITE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_may_write_counts_as_a_write),
-        cmocka_unit_test(what_sets_up_a_connection_is_remembered),
-        cmocka_unit_test(administration_is_repeated_only_if_it_asks),
-        cmocka_unit_test(exec_has_the_traits_of_what_was_queued),
-        cmocka_unit_test(reply_skip_silences_one_request),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,6 @@
 /* test_seen_flights.c: which flights a gateway remembers. */
 #include "seen_flights.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 static struct flight_id flight(uint32_t gateway, uint64_t count)
 {
@@ -17,10 +12,9 @@ static void add(struct seen_flights *seen, struct flight_id id, uint16_t lane, u
     seen_flights_add(seen, &(struct frame_messages){.series = series, .flight = id}, lane);
 }
 
-static void a_repeat_counts_as_its_flight(void **state)
+TEST(a_repeat_counts_as_its_flight)
 {
     struct seen_flights seen;
-    (void)state;
     seen_flights_init(&seen);
     add(&seen, flight(7, 3), 0, 1);
     assert_true(seen_flights_has(&seen, (struct flight_id){4 * GATEWAY_FLIGHT_TRIES - 1, 7}));
@@ -30,10 +24,9 @@ static void a_repeat_counts_as_its_flight(void **state)
     assert_false(seen_flights_has(&seen, flight(7, 3)));
 }
 
-static void the_last_flight_of_each_lane_and_series_stays(void **state)
+TEST(the_last_flight_of_each_lane_and_series_stays)
 {
     struct seen_flights seen;
-    (void)state;
     seen_flights_init(&seen);
     add(&seen, flight(7, 1), 0, 1);
     add(&seen, flight(7, 2), 1, 1);
@@ -45,10 +38,9 @@ static void the_last_flight_of_each_lane_and_series_stays(void **state)
     seen_flights_clear(&seen);
 }
 
-static void the_oldest_one_makes_room(void **state)
+TEST(the_oldest_one_makes_room)
 {
     struct seen_flights seen;
-    (void)state;
     seen_flights_init(&seen);
     for (uint32_t gateway = 1; gateway <= SEEN_FLIGHTS_MAX + 1; gateway++) {
         add(&seen, flight(gateway, 1), 0, 1);
@@ -56,14 +48,4 @@ static void the_oldest_one_makes_room(void **state)
     assert_false(seen_flights_has(&seen, flight(1, 1)));
     assert_true(seen_flights_has(&seen, flight(2, 1)));
     seen_flights_clear(&seen);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_repeat_counts_as_its_flight),
-        cmocka_unit_test(the_last_flight_of_each_lane_and_series_stays),
-        cmocka_unit_test(the_oldest_one_makes_room),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,6 @@
 /* test_channels_early_news.c: members that have heard of an entry with a message before its commit. */
 #include "replica_cluster.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 #define MESSAGE(text) "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n" text "\r\n"
 #define PUBLISHER     "EVAL \"return redis.call('PUBLISH', 'c', '1')\" 0"
@@ -34,9 +30,8 @@ static struct world begin(void)
     return world;
 }
 
-static void a_later_message_does_not_overtake_it(void **state)
+TEST(a_later_message_does_not_overtake_it)
 {
-    (void)state;
     struct world world = begin();
     cluster_send(world.publisher, PUBLISHER);
     cluster_run(world.cluster, 1);
@@ -49,9 +44,8 @@ static void a_later_message_does_not_overtake_it(void **state)
     cluster_destroy(world.cluster);
 }
 
-static void a_message_does_not_pass_subscriptions_that_wait_for_it(void **state)
+TEST(a_message_does_not_pass_subscriptions_that_wait_for_it)
 {
-    (void)state;
     struct world world = begin();
     struct cluster_client *listener = cluster_connect(world.far, CLUSTER_PLAIN_LISTENER);
     struct cluster_client *neighbour = cluster_connect(world.far, CLUSTER_PLAIN_LISTENER);
@@ -75,9 +69,8 @@ static void hold_logs(struct cluster *cluster, bool hold)
     }
 }
 
-static void a_late_commit_holds_messages_only_for_a_moment(void **state)
+TEST(a_late_commit_holds_messages_only_for_a_moment)
 {
-    (void)state;
     struct world world = begin();
     hold_logs(world.cluster, true);
     cluster_send(world.publisher, PUBLISHER);
@@ -92,9 +85,8 @@ static void a_late_commit_holds_messages_only_for_a_moment(void **state)
 }
 
 /* The next leader's log ends before the index that was announced. */
-static void a_lost_entry_holds_messages_until_the_next_leader(void **state)
+TEST(a_lost_entry_holds_messages_until_the_next_leader)
 {
-    (void)state;
     struct world world = begin();
     hold_logs(world.cluster, true);
     for (int i = 0; i < 10; i++) { /* fills the window of APPENDs, so that the next entry does not leave */
@@ -112,15 +104,4 @@ static void a_lost_entry_holds_messages_until_the_next_leader(void **state)
     cluster_run(world.cluster, 10000);
     assert_false(world.subscriber->ended_by_node);
     cluster_destroy(world.cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_later_message_does_not_overtake_it),
-        cmocka_unit_test(a_message_does_not_pass_subscriptions_that_wait_for_it),
-        cmocka_unit_test(a_late_commit_holds_messages_only_for_a_moment),
-        cmocka_unit_test(a_lost_entry_holds_messages_until_the_next_leader),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,10 +5,10 @@
 #include "channels.h"
 #include "page_reads.h"
 #include "relay_stream.h"
+#include "unit_test.h"
 
-static void a_message_reaches_every_node_and_all_subscribers_count(void **state)
+TEST(a_message_reaches_every_node_and_all_subscribers_count)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_client *subscribers[3], *patterned = cluster_connect(cluster_node(cluster, 2), 0);
     for (uint64_t id = 1; id <= 3; id++) {
@@ -31,9 +31,8 @@ static void a_message_reaches_every_node_and_all_subscribers_count(void **state)
     cluster_destroy(cluster);
 }
 
-static void pubsub_counts_the_cluster_for_plain_clients_and_the_node_for_cluster_clients(void **state)
+TEST(pubsub_counts_the_cluster_for_plain_clients_and_the_node_for_cluster_clients)
 {
-    (void)state;
     static const char *const QUESTIONS[][3] = {
         /* with the answers for a subscriber, and for none */
         {"PUBSUB NUMSUB c", "*2\r\n$1\r\nc\r\n:1\r\n", "*2\r\n$1\r\nc\r\n:0\r\n"},
@@ -57,9 +56,8 @@ static void pubsub_counts_the_cluster_for_plain_clients_and_the_node_for_cluster
     cluster_destroy(cluster);
 }
 
-static void a_message_goes_only_where_somebody_listens(void **state)
+TEST(a_message_goes_only_where_somebody_listens)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     (void)subscriber_at(cluster_node(cluster, 2));
     cluster_run(cluster, 500);
@@ -71,9 +69,8 @@ static void a_message_goes_only_where_somebody_listens(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_flood_of_messages_shares_frames(void **state)
+TEST(a_flood_of_messages_shares_frames)
 {
-    (void)state;
     enum { MESSAGES = 20 };
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_client *subscriber = subscriber_at(cluster_node(cluster, 2));
@@ -93,9 +90,8 @@ static void a_flood_of_messages_shares_frames(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_subscription_is_confirmed_when_all_members_know_it(void **state)
+TEST(a_subscription_is_confirmed_when_all_members_know_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *here = cluster_follower(cluster, 0), *last = cluster_follower(cluster, 1);
     struct cluster_client *client = cluster_connect(here, 0);
@@ -111,9 +107,8 @@ static void a_subscription_is_confirmed_when_all_members_know_it(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_silent_member_is_waited_for_once(void **state)
+TEST(a_silent_member_is_waited_for_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *here = cluster_find_leader(cluster);
     cluster_pause(cluster_follower(cluster, 0));
@@ -128,9 +123,8 @@ static void a_silent_member_is_waited_for_once(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_restart_disturbs_no_subscriber_of_other_nodes(void **state)
+TEST(a_restart_disturbs_no_subscriber_of_other_nodes)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *stays = cluster_node(cluster, 1), *goes = cluster_node(cluster, 2);
     struct cluster_client *old = subscriber_at(stays);
@@ -151,9 +145,8 @@ static void a_restart_disturbs_no_subscriber_of_other_nodes(void **state)
     cluster_destroy(cluster);
 }
 
-static void who_may_have_missed_a_message_is_closed_and_nobody_else(void **state)
+TEST(who_may_have_missed_a_message_is_closed_and_nobody_else)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *from = cluster_node(cluster, 1), *to = cluster_node(cluster, 2);
     struct cluster_client *there = subscriber_at(to), *here = subscriber_at(from), *other = plain_client(to);
@@ -176,9 +169,8 @@ static void who_may_have_missed_a_message_is_closed_and_nobody_else(void **state
     cluster_destroy(cluster);
 }
 
-static void who_was_confirmed_without_a_member_is_closed_when_that_has_published(void **state)
+TEST(who_was_confirmed_without_a_member_is_closed_when_that_has_published)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *away = cluster_follower(cluster, 0), *here = cluster_find_leader(cluster);
     cluster_run(cluster, 500);
@@ -191,9 +183,8 @@ static void who_was_confirmed_without_a_member_is_closed_when_that_has_published
     cluster_destroy(cluster);
 }
 
-static void a_node_that_has_applied_nothing_acknowledges_no_message(void **state)
+TEST(a_node_that_has_applied_nothing_acknowledges_no_message)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *away = cluster_follower(cluster, 0);
     cluster_isolate(cluster, away->id);
@@ -212,9 +203,8 @@ static struct cluster_client *listener_at(struct cluster_node *node, const char 
     return client;
 }
 
-static void only_the_subscribers_of_a_missed_message_are_closed(void **state)
+TEST(only_the_subscribers_of_a_missed_message_are_closed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 10);
     struct cluster_node *away = cluster_follower(cluster, 0), *here = cluster_find_leader(cluster);
     struct cluster_client *stay[] = {subscriber_at(here), listener_at(here, "SSUBSCRIBE d"),
@@ -237,11 +227,10 @@ static void only_the_subscribers_of_a_missed_message_are_closed(void **state)
     cluster_destroy(cluster);
 }
 
-static void all_are_closed_if_too_many_channels_have_a_gap(void **state)
+TEST(all_are_closed_if_too_many_channels_have_a_gap)
 {
     enum { NAME_BYTES = 60 * 1000 };
     static char request[NAME_BYTES + 32];
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 11);
     struct cluster_node *away = cluster_follower(cluster, 0);
     struct cluster_client *client = subscriber_at(cluster_find_leader(cluster));
@@ -257,9 +246,8 @@ static void all_are_closed_if_too_many_channels_have_a_gap(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_gap_before_the_confirmation_closes_who_has_a_message(void **state)
+TEST(a_gap_before_the_confirmation_closes_who_has_a_message)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 12);
     struct cluster_node *from = cluster_follower(cluster, 0), *here = cluster_follower(cluster, 1);
     struct cluster_client *begun = cluster_connect(here, 0), *later = cluster_connect(here, 0);
@@ -282,9 +270,8 @@ static void a_gap_before_the_confirmation_closes_who_has_a_message(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_publisher_is_answered_when_the_nodes_of_its_subscribers_have_the_message(void **state)
+TEST(a_publisher_is_answered_when_the_nodes_of_its_subscribers_have_the_message)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 13);
     struct cluster_node *from = cluster_follower(cluster, 0), *to = cluster_follower(cluster, 1);
     struct cluster_client *subscriber = subscriber_at(to), *publisher = cluster_connect(from, 0);
@@ -299,9 +286,8 @@ static void a_publisher_is_answered_when_the_nodes_of_its_subscribers_have_the_m
     cluster_destroy(cluster);
 }
 
-static void a_publisher_that_never_stops_gets_its_replies(void **state)
+TEST(a_publisher_that_never_stops_gets_its_replies)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 14);
     struct cluster_client *publisher = cluster_connect(cluster_node(cluster, 1), 0);
     (void)subscriber_at(cluster_node(cluster, 2));
@@ -327,9 +313,8 @@ static struct cluster_client *publish_past_a_lagging_node(struct cluster *cluste
     return subscriber;
 }
 
-static void a_message_in_the_log_is_neither_overtaken_nor_dropped(void **state)
+TEST(a_message_in_the_log_is_neither_overtaken_nor_dropped)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 15);
     struct cluster_client *subscriber = publish_past_a_lagging_node(cluster);
     cluster_send(subscriber, "UNSUBSCRIBE c");
@@ -340,9 +325,8 @@ static void a_message_in_the_log_is_neither_overtaken_nor_dropped(void **state)
     cluster_destroy(cluster);
 }
 
-static void subscribers_are_closed_if_their_node_does_not_get_that_entry(void **state)
+TEST(subscribers_are_closed_if_their_node_does_not_get_that_entry)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 16);
     struct cluster_client *subscriber = publish_past_a_lagging_node(cluster);
     cluster_expect_nothing(subscriber, 4000);
@@ -355,9 +339,8 @@ static void subscribers_are_closed_if_their_node_does_not_get_that_entry(void **
     cluster_destroy(cluster);
 }
 
-static void a_script_does_not_overtake_the_messages_of_its_connection(void **state)
+TEST(a_script_does_not_overtake_the_messages_of_its_connection)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 17);
     struct cluster_node *from = cluster_follower(cluster, 0), *to = cluster_follower(cluster, 1);
     struct cluster_client *subscriber = subscriber_at(to), *publisher = plain_client(from);
@@ -370,9 +353,8 @@ static void a_script_does_not_overtake_the_messages_of_its_connection(void **sta
     cluster_destroy(cluster);
 }
 
-static void a_message_that_was_given_up_does_not_follow_a_later_one(void **state)
+TEST(a_message_that_was_given_up_does_not_follow_a_later_one)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 17);
     struct cluster_node *from = cluster_follower(cluster, 0), *to = cluster_follower(cluster, 1);
     struct cluster_client *subscriber = subscriber_at(to), *publisher = plain_client(from);
@@ -387,9 +369,8 @@ static void a_message_that_was_given_up_does_not_follow_a_later_one(void **state
     cluster_destroy(cluster);
 }
 
-static void a_node_that_catches_up_hands_out_no_old_message(void **state)
+TEST(a_node_that_catches_up_hands_out_no_old_message)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 18);
     struct cluster_node *leader = cluster_find_leader(cluster), *late = cluster_follower(cluster, 0);
     cluster_crash(late);
@@ -403,9 +384,8 @@ static void a_node_that_catches_up_hands_out_no_old_message(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_new_subscriber_gets_no_message_that_a_script_had_for_nobody(void **state)
+TEST(a_new_subscriber_gets_no_message_that_a_script_had_for_nobody)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 20);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *late = cluster_follower(cluster, 0);
@@ -421,9 +401,8 @@ static void a_new_subscriber_gets_no_message_that_a_script_had_for_nobody(void *
     cluster_destroy(cluster);
 }
 
-static void subscribers_stay_while_their_node_is_slow_to_apply_that_entry(void **state)
+TEST(subscribers_stay_while_their_node_is_slow_to_apply_that_entry)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 21);
     struct cluster_node *slow = cluster_follower(cluster, 0);
     struct cluster_client *subscriber = subscriber_at(slow);
@@ -436,9 +415,8 @@ static void subscribers_stay_while_their_node_is_slow_to_apply_that_entry(void *
     cluster_destroy(cluster);
 }
 
-static void a_backup_begins_when_the_reply_to_publish_has_left(void **state)
+TEST(a_backup_begins_when_the_reply_to_publish_has_left)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 22);
     struct cluster_node *from = cluster_find_leader(cluster), *to = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(from, 0);
@@ -455,10 +433,9 @@ static void a_backup_begins_when_the_reply_to_publish_has_left(void **state)
     cluster_destroy(cluster);
 }
 
-static void writes_and_messages_of_a_pipeline_share_entries(void **state)
+TEST(writes_and_messages_of_a_pipeline_share_entries)
 {
     enum { COUNT = 100 };
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 19);
     for (uint64_t id = 1; id <= 3; id++) {
         struct cluster_client *subscriber = subscriber_at(cluster_node(cluster, 1));
@@ -477,10 +454,9 @@ static void writes_and_messages_of_a_pipeline_share_entries(void **state)
     cluster_destroy(cluster);
 }
 
-static void publishers_wait_for_a_slow_member_and_entries_do_not(void **state)
+TEST(publishers_wait_for_a_slow_member_and_entries_do_not)
 {
     enum { COUNT = 12, BYTES = 500 * 1000 };
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *from = cluster_find_leader(cluster), *to = cluster_follower(cluster, 0);
     struct cluster_client *subscriber = subscriber_at(to), *publisher = cluster_connect(from, 0);
@@ -502,10 +478,9 @@ static void publishers_wait_for_a_slow_member_and_entries_do_not(void **state)
     cluster_destroy(cluster);
 }
 
-static void publishers_wait_while_a_node_has_no_time_to_write_to_its_subscribers(void **state)
+TEST(publishers_wait_while_a_node_has_no_time_to_write_to_its_subscribers)
 {
     enum { COUNT = 40, BYTES = 100 * 1000 };
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_node *slow = cluster_node(cluster, 1), *other = cluster_node(cluster, 2);
     for (uint64_t id = 1; id <= 2; id++) {
@@ -530,9 +505,8 @@ static void publishers_wait_while_a_node_has_no_time_to_write_to_its_subscribers
 
 /* Frames are lost and connections break. What a subscriber gets from its confirmation on has no gap. */
 /* It takes five seconds. The leader's messages and answers are behind it. */
-static void a_large_entry_on_a_slow_link_disconnects_no_subscriber(void **state)
+TEST(a_large_entry_on_a_slow_link_disconnects_no_subscriber)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *subscribers[] = {subscriber_at(leader), subscriber_at(follower)};
@@ -558,10 +532,9 @@ static void a_large_entry_on_a_slow_link_disconnects_no_subscriber(void **state)
     cluster_destroy(cluster);
 }
 
-static void no_gap_goes_unnoticed(void **state)
+TEST(no_gap_goes_unnoticed)
 {
     unsigned closed = 0, received = 0;
-    (void)state;
     for (uint64_t seed = 1; seed <= 8; seed++) {
         struct cluster *cluster = cluster_create_led(3, seed);
         struct cluster_client *publisher = cluster_connect(cluster_node(cluster, 1), 0);
@@ -591,39 +564,4 @@ static void no_gap_goes_unnoticed(void **state)
         cluster_destroy(cluster);
     }
     assert_true(closed > 10 && received > 10);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_message_reaches_every_node_and_all_subscribers_count),
-        cmocka_unit_test(pubsub_counts_the_cluster_for_plain_clients_and_the_node_for_cluster_clients),
-        cmocka_unit_test(a_message_goes_only_where_somebody_listens),
-        cmocka_unit_test(a_flood_of_messages_shares_frames),
-        cmocka_unit_test(a_subscription_is_confirmed_when_all_members_know_it),
-        cmocka_unit_test(a_silent_member_is_waited_for_once),
-        cmocka_unit_test(a_restart_disturbs_no_subscriber_of_other_nodes),
-        cmocka_unit_test(who_may_have_missed_a_message_is_closed_and_nobody_else),
-        cmocka_unit_test(who_was_confirmed_without_a_member_is_closed_when_that_has_published),
-        cmocka_unit_test(a_node_that_has_applied_nothing_acknowledges_no_message),
-        cmocka_unit_test(only_the_subscribers_of_a_missed_message_are_closed),
-        cmocka_unit_test(all_are_closed_if_too_many_channels_have_a_gap),
-        cmocka_unit_test(a_gap_before_the_confirmation_closes_who_has_a_message),
-        cmocka_unit_test(a_publisher_is_answered_when_the_nodes_of_its_subscribers_have_the_message),
-        cmocka_unit_test(a_publisher_that_never_stops_gets_its_replies),
-        cmocka_unit_test(a_message_in_the_log_is_neither_overtaken_nor_dropped),
-        cmocka_unit_test(subscribers_are_closed_if_their_node_does_not_get_that_entry),
-        cmocka_unit_test(a_script_does_not_overtake_the_messages_of_its_connection),
-        cmocka_unit_test(a_message_that_was_given_up_does_not_follow_a_later_one),
-        cmocka_unit_test(a_node_that_catches_up_hands_out_no_old_message),
-        cmocka_unit_test(a_new_subscriber_gets_no_message_that_a_script_had_for_nobody),
-        cmocka_unit_test(subscribers_stay_while_their_node_is_slow_to_apply_that_entry),
-        cmocka_unit_test(a_backup_begins_when_the_reply_to_publish_has_left),
-        cmocka_unit_test(writes_and_messages_of_a_pipeline_share_entries),
-        cmocka_unit_test(publishers_wait_for_a_slow_member_and_entries_do_not),
-        cmocka_unit_test(publishers_wait_while_a_node_has_no_time_to_write_to_its_subscribers),
-        cmocka_unit_test(a_large_entry_on_a_slow_link_disconnects_no_subscriber),
-        cmocka_unit_test(no_gap_goes_unnoticed),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

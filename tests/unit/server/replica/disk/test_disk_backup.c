@@ -3,15 +3,12 @@
 #include "replica_cluster.h"
 
 #include "backup_source.h"
+#include "unit_test.h"
 
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct cluster *make_cluster(uint32_t nodes, uint64_t seed)
 {
@@ -48,9 +45,8 @@ static struct map_meta read_backup(struct cluster_node *node, uint64_t *pieces)
     return meta;
 }
 
-static void a_backup_waits_until_all_that_was_applied_is_on_the_disk(void **state)
+TEST(a_backup_waits_until_all_that_was_applied_is_on_the_disk)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(1, 1);
     struct cluster_node *node = cluster_node(cluster, 1);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -79,9 +75,8 @@ static void a_backup_waits_until_all_that_was_applied_is_on_the_disk(void **stat
     cluster_destroy(cluster);
 }
 
-static void only_so_many_stream_at_a_time(void **state)
+TEST(only_so_many_stream_at_a_time)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(1, 2);
     struct cluster_node *node = cluster_node(cluster, 1);
     for (uint32_t i = 0; i < 2; i++) {
@@ -100,9 +95,8 @@ static void only_so_many_stream_at_a_time(void **state)
     cluster_destroy(cluster);
 }
 
-static void who_goes_away_while_it_waits_leaves_nothing(void **state)
+TEST(who_goes_away_while_it_waits_leaves_nothing)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(1, 3);
     struct cluster_node *node = cluster_node(cluster, 1);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -117,9 +111,8 @@ static void who_goes_away_while_it_waits_leaves_nothing(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_follower_makes_one_too_and_nobody_does_who_stops(void **state)
+TEST(a_follower_makes_one_too_and_nobody_does_who_stops)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(3, 4);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     assert_string_equal(cluster_ask(cluster_await_leader(cluster), "SET a 1"), "+OK\r\n");
@@ -135,9 +128,8 @@ static void a_follower_makes_one_too_and_nobody_does_who_stops(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_full_disk_is_said(void **state)
+TEST(a_full_disk_is_said)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(1, 5);
     struct cluster_node *node = cluster_node(cluster, 1);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -158,9 +150,8 @@ static bool is_installed(struct cluster *cluster, void *context)
     return cluster_has_event(context, "snapshot-installed");
 }
 
-static void the_map_that_is_read_stays_open_when_a_snapshot_takes_its_place(void **state)
+TEST(the_map_that_is_read_stays_open_when_a_snapshot_takes_its_place)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 6);
     cluster->initial_count = 3;
     cluster->defaults.log_tail_bytes = 20 * 1000;
@@ -212,9 +203,8 @@ static struct cluster_client *ask_for_log(struct cluster_node *node, uint64_t fi
     return client;
 }
 
-static void an_archive_gets_the_entries_from_its_index_on_and_only_committed_ones(void **state)
+TEST(an_archive_gets_the_entries_from_its_index_on_and_only_committed_ones)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(3, 7);
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster_tell_leader(cluster, "SET k earlier", "+OK");
@@ -234,9 +224,8 @@ static void an_archive_gets_the_entries_from_its_index_on_and_only_committed_one
     cluster_destroy(cluster);
 }
 
-static void a_log_that_cannot_be_read_for_an_archive_does_not_stop_the_node(void **state)
+TEST(a_log_that_cannot_be_read_for_an_archive_does_not_stop_the_node)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(1, 8);
     struct cluster_node *node = cluster_node(cluster, 1);
     cluster_tell_leader(cluster, "SET k v", "+OK");
@@ -250,9 +239,8 @@ static void a_log_that_cannot_be_read_for_an_archive_does_not_stop_the_node(void
     cluster_destroy(cluster);
 }
 
-static void a_late_request_does_not_make_the_archive_look_newer(void **state)
+TEST(a_late_request_does_not_make_the_archive_look_newer)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(1, 9);
     struct cluster_node *node = cluster_node(cluster, 1);
     struct node_view view;
@@ -264,20 +252,4 @@ static void a_late_request_does_not_make_the_archive_look_newer(void **state)
     replica_fill_view(node->replica, 0, &view);
     assert_in_range(view.archived_ms + 300, asked_ms, asked_ms + 50);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_backup_waits_until_all_that_was_applied_is_on_the_disk),
-        cmocka_unit_test(only_so_many_stream_at_a_time),
-        cmocka_unit_test(who_goes_away_while_it_waits_leaves_nothing),
-        cmocka_unit_test(a_follower_makes_one_too_and_nobody_does_who_stops),
-        cmocka_unit_test(a_full_disk_is_said),
-        cmocka_unit_test(the_map_that_is_read_stays_open_when_a_snapshot_takes_its_place),
-        cmocka_unit_test(an_archive_gets_the_entries_from_its_index_on_and_only_committed_ones),
-        cmocka_unit_test(a_log_that_cannot_be_read_for_an_archive_does_not_stop_the_node),
-        cmocka_unit_test(a_late_request_does_not_make_the_archive_look_newer),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

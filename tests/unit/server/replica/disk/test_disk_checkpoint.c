@@ -2,6 +2,7 @@
 #include "map_internal.h"
 #include "replica_cluster.h"
 #include "storage_trees.h"
+#include "unit_test.h"
 
 enum { IDLE_MS = 1000, NODES = 250000 }; /* three checkpoints remove them */
 
@@ -39,9 +40,8 @@ static uint64_t checkpoints_of(struct cluster_node *node)
     return strtoull(found + strlen("checkpoints_total:"), NULL, 10);
 }
 
-static void an_idle_node_removes_a_dead_tree_and_then_rests(void **state)
+TEST(an_idle_node_removes_a_dead_tree_and_then_rests)
 {
-    (void)state;
     struct cluster_node *node = start_with_tree();
     const uint64_t before = checkpoints_of(node);
     cluster_run(node->cluster, IDLE_MS + IDLE_MS / 2);
@@ -51,9 +51,8 @@ static void an_idle_node_removes_a_dead_tree_and_then_rests(void **state)
     cluster_destroy(node->cluster);
 }
 
-static void a_node_goes_on_with_it_after_a_restart_and_while_clients_write(void **state)
+TEST(a_node_goes_on_with_it_after_a_restart_and_while_clients_write)
 {
-    (void)state;
     struct cluster_node *node = start_with_tree();
     struct cluster *cluster = node->cluster;
     cluster_hold_reports(node, DISK_QUEUE_MAP, true);
@@ -74,12 +73,7 @@ static void a_node_goes_on_with_it_after_a_restart_and_while_clients_write(void 
     cluster_destroy(cluster);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_idle_node_removes_a_dead_tree_and_then_rests),
-        cmocka_unit_test(a_node_goes_on_with_it_after_a_restart_and_while_clients_write),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

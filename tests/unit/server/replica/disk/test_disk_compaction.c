@@ -1,15 +1,12 @@
 /* test_disk_compaction.c: RAFT COMPACT: what it waits for, what ends it, and crashes at any moment. */
 #include "replica_cluster.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 static bool has_status(struct cluster_node *node, const char *lines)
 {
@@ -57,9 +54,8 @@ static void begin_behind_backup(struct cluster_node *node)
     assert_true(has_copy(node));
 }
 
-static void what_was_deleted_a_moment_ago_is_not_copied(void **state)
+TEST(what_was_deleted_a_moment_ago_is_not_copied)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 1);
     struct cluster_node *node = cluster_node(cluster, 1);
     cluster_send_set(cluster_connect(node, 0), "large", 3000000);
@@ -76,9 +72,8 @@ static void what_was_deleted_a_moment_ago_is_not_copied(void **state)
     cluster_destroy(cluster);
 }
 
-static void the_switch_waits_for_a_backup_and_misses_no_write(void **state)
+TEST(the_switch_waits_for_a_backup_and_misses_no_write)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 2);
     struct cluster_node *node = cluster_node(cluster, 1);
     cluster_write_values(cluster, "early", 10);
@@ -93,9 +88,8 @@ static void the_switch_waits_for_a_backup_and_misses_no_write(void **state)
     cluster_destroy(cluster);
 }
 
-static void the_switch_waits_for_a_script_that_is_paused(void **state)
+TEST(the_switch_waits_for_a_script_that_is_paused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 2);
     struct cluster_node *node = cluster_node(cluster, 1);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -112,9 +106,8 @@ static void the_switch_waits_for_a_script_that_is_paused(void **state)
     cluster_destroy(cluster);
 }
 
-static void it_ends_when_it_is_cancelled_or_room_gets_short(void **state)
+TEST(it_ends_when_it_is_cancelled_or_room_gets_short)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 3);
     struct cluster_node *node = cluster_node(cluster, 1);
     cluster_write_values(cluster, "key", 10);
@@ -131,9 +124,8 @@ static void it_ends_when_it_is_cancelled_or_room_gets_short(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_snapshot_that_arrives_ends_it(void **state)
+TEST(a_snapshot_that_arrives_ends_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 4);
     cluster->defaults.log_tail_bytes = 20 * 1000;
     cluster->defaults.checkpoint_log_bytes = 10 * 1000;
@@ -156,9 +148,8 @@ static void a_snapshot_that_arrives_ends_it(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_node_stops_if_the_new_file_cannot_take_its_place(void **state)
+TEST(a_node_stops_if_the_new_file_cannot_take_its_place)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 5);
     struct cluster_node *node = cluster_node(cluster, 1);
     cluster_write_values(cluster, "key", 10);
@@ -178,9 +169,8 @@ static void a_node_stops_if_the_new_file_cannot_take_its_place(void **state)
 }
 
 /* The harness compares the nodes after every turn. */
-static void nodes_stay_equal_through_compactions_cold_reads_and_crashes(void **state)
+TEST(nodes_stay_equal_through_compactions_cold_reads_and_crashes)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 6);
     cluster->defaults.checkpoint_log_bytes = 3000;
     cluster->disk_ms_max = 8;
@@ -211,18 +201,4 @@ static void nodes_stay_equal_through_compactions_cold_reads_and_crashes(void **s
     (void)cluster_await_leader(cluster);
     cluster_assert_equal(cluster);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_was_deleted_a_moment_ago_is_not_copied),
-        cmocka_unit_test(the_switch_waits_for_a_backup_and_misses_no_write),
-        cmocka_unit_test(the_switch_waits_for_a_script_that_is_paused),
-        cmocka_unit_test(it_ends_when_it_is_cancelled_or_room_gets_short),
-        cmocka_unit_test(a_snapshot_that_arrives_ends_it),
-        cmocka_unit_test(a_node_stops_if_the_new_file_cannot_take_its_place),
-        cmocka_unit_test(nodes_stay_equal_through_compactions_cold_reads_and_crashes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,12 +2,9 @@
 #include "lost_files.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 static void move_directory(const struct cluster_node *node, bool back)
 {
@@ -22,9 +19,8 @@ static bool has_noticed(struct cluster *cluster, void *node)
     return cluster_has_event(node, "files-lost");
 }
 
-static void test_a_leader_that_alone_has_lost_its_files_hands_over(void **state)
+TEST(test_a_leader_that_alone_has_lost_its_files_hands_over)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
     move_directory(leader, false);
@@ -35,9 +31,8 @@ static void test_a_leader_that_alone_has_lost_its_files_hands_over(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_leader_stays_if_the_others_notice_their_loss_one_look_later(void **state)
+TEST(test_a_leader_stays_if_the_others_notice_their_loss_one_look_later)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *others[] = {cluster_follower(cluster, 0), cluster_follower(cluster, 1)};
@@ -54,13 +49,4 @@ static void test_a_leader_stays_if_the_others_notice_their_loss_one_look_later(v
         move_directory(cluster_node(cluster, id), true);
     }
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_leader_that_alone_has_lost_its_files_hands_over),
-        cmocka_unit_test(test_a_leader_stays_if_the_others_notice_their_loss_one_look_later),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,9 @@
 /* test_disk_maxmemory.c: INFO shows the size by which writes are refused. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { LIMIT = 100000 };
 
@@ -17,9 +14,8 @@ static bool shows_room(struct cluster_node *node)
     return strtoull(field + strlen("\ndata_bytes:"), NULL, 10) <= LIMIT;
 }
 
-static void test_info_shows_no_room_before_the_checkpoint_is_reported(void **state)
+TEST(test_info_shows_no_room_before_the_checkpoint_is_reported)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 1);
     cluster_start_all(cluster);
     struct cluster_node *node = cluster_await_leader(cluster);
@@ -40,12 +36,4 @@ static void test_info_shows_no_room_before_the_checkpoint_is_reported(void **sta
     assert_true(shows_room(node));
     cluster_tell_leader(cluster, "SET k v", "+OK");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_info_shows_no_room_before_the_checkpoint_is_reported),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

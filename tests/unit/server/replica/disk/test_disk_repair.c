@@ -1,5 +1,6 @@
 /* test_disk_repair.c: a node whose data is damaged gets it again, while its clients stay connected. */
 #include "flipped_bits.h"
+#include "unit_test.h"
 
 #define VALUE "QQQQQQQQQQQQQQQQQQQQ"
 #define FOUND "$20\r\n" VALUE "\r\n"
@@ -42,9 +43,8 @@ static void end_repaired(struct cluster_node *node)
     cluster_destroy(node->cluster);
 }
 
-static void reads_and_scripts_wait_for_their_answers(void **state)
+TEST(reads_and_scripts_wait_for_their_answers)
 {
-    (void)state;
     for (int i = 0; i < 4; i++) {
         struct cluster_node *node = create_node(i % 2 == 0);
         struct cluster_client *client = damage(node);
@@ -55,9 +55,8 @@ static void reads_and_scripts_wait_for_their_answers(void **state)
     }
 }
 
-static void a_write_takes_effect_and_the_reads_behind_it_see_that(void **state)
+TEST(a_write_takes_effect_and_the_reads_behind_it_see_that)
 {
-    (void)state;
     for (int leads = 0; leads < 2; leads++) {
         struct cluster_node *node = create_node(leads);
         struct cluster_client *client = damage(node);
@@ -69,18 +68,16 @@ static void a_write_takes_effect_and_the_reads_behind_it_see_that(void **state)
     }
 }
 
-static void the_scrub_begins_a_repair(void **state)
+TEST(the_scrub_begins_a_repair)
 {
-    (void)state;
     struct cluster_node *node = cluster_follower(create(true), 0);
 
     (void)damage(node);
     end_repaired(node);
 }
 
-static void a_node_waits_until_a_healthy_one_is_back(void **state)
+TEST(a_node_waits_until_a_healthy_one_is_back)
 {
-    (void)state;
     struct cluster_node *node = create_node(true);
     struct cluster *cluster = node->cluster;
 
@@ -95,15 +92,4 @@ static void a_node_waits_until_a_healthy_one_is_back(void **state)
     assert_true(cluster_start_node(cluster_node(cluster, node->id % 3 + 1)));
     assert_true(cluster_start_node(cluster_node(cluster, (node->id + 1) % 3 + 1)));
     end_repaired(node);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(reads_and_scripts_wait_for_their_answers),
-        cmocka_unit_test(a_write_takes_effect_and_the_reads_behind_it_see_that),
-        cmocka_unit_test(the_scrub_begins_a_repair),
-        cmocka_unit_test(a_node_waits_until_a_healthy_one_is_back),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

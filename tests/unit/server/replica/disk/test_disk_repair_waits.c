@@ -2,6 +2,7 @@
 #include "flipped_bits.h"
 #include "replica_state.h"
 #include "report.h"
+#include "unit_test.h"
 
 enum { VALUE_BYTES = 20 };
 
@@ -68,9 +69,8 @@ static struct cluster *create_all_damaged(void)
     return cluster;
 }
 
-static void wrong_bytes_that_are_right_a_second_later_are_no_damage(void **state)
+TEST(wrong_bytes_that_are_right_a_second_later_are_no_damage)
 {
-    (void)state;
     struct cluster *cluster = create(3);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
@@ -94,9 +94,8 @@ static void wrong_bytes_that_are_right_a_second_later_are_no_damage(void **state
     end_without_repair(cluster);
 }
 
-static void nodes_that_are_all_damaged_serve_their_sound_keys(void **state)
+TEST(nodes_that_are_all_damaged_serve_their_sound_keys)
 {
-    (void)state;
     struct cluster *cluster = create_all_damaged();
 
     for (uint64_t id = 1; id <= 3; id++) {
@@ -112,9 +111,8 @@ static void nodes_that_are_all_damaged_serve_their_sound_keys(void **state)
     end_without_repair(cluster);
 }
 
-static void a_script_that_meets_such_a_key_writes_nothing(void **state)
+TEST(a_script_that_meets_such_a_key_writes_nothing)
 {
-    (void)state;
     struct cluster *cluster = create_all_damaged();
     struct cluster_node *leader = cluster_await_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
@@ -128,9 +126,8 @@ static void a_script_that_meets_such_a_key_writes_nothing(void **state)
     end_without_repair(cluster);
 }
 
-static void a_node_that_cannot_apply_a_write_stops_there_and_the_others_go_on(void **state)
+TEST(a_node_that_cannot_apply_a_write_stops_there_and_the_others_go_on)
 {
-    (void)state;
     struct cluster *cluster = create_all_damaged();
     struct cluster_node *first = cluster_await_leader(cluster), *other = cluster_follower(cluster, 0);
     const uint64_t applied = map_get_meta(replica_map(first->replica))->applied_index;
@@ -148,9 +145,8 @@ static void a_node_that_cannot_apply_a_write_stops_there_and_the_others_go_on(vo
     end_without_repair(cluster);
 }
 
-static void a_lone_node_serves_its_sound_keys_until_a_write_meets_the_damage(void **state)
+TEST(a_lone_node_serves_its_sound_keys_until_a_write_meets_the_damage)
 {
-    (void)state;
     struct cluster *cluster = create(1);
     struct cluster_node *node = cluster_node(cluster, 1);
 
@@ -165,9 +161,8 @@ static void a_lone_node_serves_its_sound_keys_until_a_write_meets_the_damage(voi
     end_without_repair(cluster);
 }
 
-static void a_node_whose_digest_is_wrong_serves_nothing_though_no_copy_can_be_had(void **state)
+TEST(a_node_whose_digest_is_wrong_serves_nothing_though_no_copy_can_be_had)
 {
-    (void)state;
     struct cluster *cluster = create_all_damaged();
     struct cluster_node *node = cluster_follower(cluster, 0);
 
@@ -182,9 +177,8 @@ static void a_node_whose_digest_is_wrong_serves_nothing_though_no_copy_can_be_ha
 }
 
 /* The only healthy member is the one that needs the entry. */
-static void a_leader_that_cannot_read_an_old_entry_sends_its_data_instead(void **state)
+TEST(a_leader_that_cannot_read_an_old_entry_sends_its_data_instead)
 {
-    (void)state;
     struct cluster *cluster = create(3);
     struct cluster_node *leader = cluster_await_leader(cluster), *behind = cluster_follower(cluster, 0),
                         *lost = cluster_follower(cluster, 1);
@@ -203,18 +197,4 @@ static void a_leader_that_cannot_read_an_old_entry_sends_its_data_instead(void *
     expect(behind, "SET sound again", "+OK\r\n");
     assert_int_equal(leader->maps_replaced, 0);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(wrong_bytes_that_are_right_a_second_later_are_no_damage),
-        cmocka_unit_test(nodes_that_are_all_damaged_serve_their_sound_keys),
-        cmocka_unit_test(a_script_that_meets_such_a_key_writes_nothing),
-        cmocka_unit_test(a_node_that_cannot_apply_a_write_stops_there_and_the_others_go_on),
-        cmocka_unit_test(a_lone_node_serves_its_sound_keys_until_a_write_meets_the_damage),
-        cmocka_unit_test(a_node_whose_digest_is_wrong_serves_nothing_though_no_copy_can_be_had),
-        cmocka_unit_test(a_leader_that_cannot_read_an_old_entry_sends_its_data_instead),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,16 +3,13 @@
 #include "map_internal.h"
 #include "replica_cluster.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 enum { PAUSE_MS = 200 };
 
@@ -62,9 +59,8 @@ static bool is_sound(struct cluster_node *node)
     return strstr(cluster_ask(node, "RAFT STATUS"), "\ndamage:\n") != NULL;
 }
 
-static void test_sound_nodes_are_walked_again_and_again_under_load(void **state)
+TEST(test_sound_nodes_are_walked_again_and_again_under_load)
 {
-    (void)state;
     struct cluster *cluster = create(3, 1);
     for (int i = 0; i < 5; i++) {
         write_some(cluster, 100);
@@ -82,9 +78,8 @@ static void test_sound_nodes_are_walked_again_and_again_under_load(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_27_a_bit_that_flips_in_the_map_is_named_and_the_node_goes_on(void **state)
+TEST(test_pitfall_27_a_bit_that_flips_in_the_map_is_named_and_the_node_goes_on)
 {
-    (void)state;
     struct cluster *cluster = create(3, 2);
     struct cluster_node *node = cluster_follower(cluster, 0);
     write_some(cluster, 100);
@@ -111,9 +106,8 @@ static void test_pitfall_27_a_bit_that_flips_in_the_map_is_named_and_the_node_go
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_27_a_bit_that_flips_in_the_log_is_named(void **state)
+TEST(test_pitfall_27_a_bit_that_flips_in_the_log_is_named)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3);
     struct cluster_node *node = cluster_follower(cluster, 1);
     write_some(cluster, 50);
@@ -127,9 +121,8 @@ static void test_pitfall_27_a_bit_that_flips_in_the_log_is_named(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_damage_that_is_overwritten_is_not_spoken_of_any_more(void **state)
+TEST(test_damage_that_is_overwritten_is_not_spoken_of_any_more)
 {
-    (void)state;
     struct cluster *cluster = create(1, 4);
     struct cluster_node *node = cluster_node(cluster, 1);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -148,9 +141,8 @@ static void test_damage_that_is_overwritten_is_not_spoken_of_any_more(void **sta
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_27_a_node_whose_map_lost_a_key_stops_and_says_why(void **state)
+TEST(test_pitfall_27_a_node_whose_map_lost_a_key_stops_and_says_why)
 {
-    (void)state;
     struct cluster *cluster = create(3, 5);
     struct cluster_node *node = cluster_follower(cluster, 0);
     write_some(cluster, 30);
@@ -170,9 +162,8 @@ static void test_pitfall_27_a_node_whose_map_lost_a_key_stops_and_says_why(void 
     cluster_destroy(cluster);
 }
 
-static void test_slices_wait_for_checkpoints_and_may_be_off(void **state)
+TEST(test_slices_wait_for_checkpoints_and_may_be_off)
 {
-    (void)state;
     struct cluster *cluster = create(1, 6);
     struct cluster_node *node = cluster_node(cluster, 1);
     write_some(cluster, 20);
@@ -194,9 +185,8 @@ static void test_slices_wait_for_checkpoints_and_may_be_off(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_27_a_leader_that_cannot_stream_its_map_hands_over(void **state)
+TEST(test_pitfall_27_a_leader_that_cannot_stream_its_map_hands_over)
 {
-    (void)state;
     struct cluster *cluster = create(3, 9);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     replica_on_map_damaged(leader->replica, replica_map(follower->replica),
@@ -214,18 +204,4 @@ static void test_pitfall_27_a_leader_that_cannot_stream_its_map_hands_over(void 
     assert_true(is_sound(follower) && cluster_has_event(follower, "check-found-nothing"));
     assert_ptr_not_equal(cluster_await_leader(cluster), leader);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_sound_nodes_are_walked_again_and_again_under_load),
-        cmocka_unit_test(test_pitfall_27_a_bit_that_flips_in_the_map_is_named_and_the_node_goes_on),
-        cmocka_unit_test(test_pitfall_27_a_bit_that_flips_in_the_log_is_named),
-        cmocka_unit_test(test_damage_that_is_overwritten_is_not_spoken_of_any_more),
-        cmocka_unit_test(test_pitfall_27_a_node_whose_map_lost_a_key_stops_and_says_why),
-        cmocka_unit_test(test_slices_wait_for_checkpoints_and_may_be_off),
-        cmocka_unit_test(test_pitfall_27_a_leader_that_cannot_stream_its_map_hands_over),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

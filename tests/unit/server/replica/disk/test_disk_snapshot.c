@@ -2,16 +2,13 @@
  * every step. */
 #include "replica_cluster.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 static void ask(struct cluster *cluster, const char *line, const char *begin)
 {
@@ -89,9 +86,8 @@ static void expect_status(struct cluster_node *node, const char *lines)
     }
 }
 
-static void test_a_loaded_map_that_cannot_be_opened_stops_the_node(void **state)
+TEST(test_a_loaded_map_that_cannot_be_opened_stops_the_node)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) {
         struct cluster *cluster = make_cluster(3, 3, 33);
         struct cluster_node *away = leave_behind(cluster);
@@ -117,9 +113,8 @@ static void test_a_loaded_map_that_cannot_be_opened_stops_the_node(void **state)
     }
 }
 
-static void test_what_is_loaded_and_what_was_shows(void **state)
+TEST(test_what_is_loaded_and_what_was_shows)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(3, 3, 30);
     struct cluster_node *away = leave_behind(cluster), *leader = cluster_await_leader(cluster);
     char line[80];
@@ -141,9 +136,8 @@ static void test_what_is_loaded_and_what_was_shows(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_member_that_was_away_too_long_gets_a_snapshot(void **state)
+TEST(test_a_member_that_was_away_too_long_gets_a_snapshot)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(3, 3, 1);
     struct cluster_node *away = leave_behind(cluster);
     assert_true(cluster_start_node(away));
@@ -166,9 +160,8 @@ static void test_a_member_that_was_away_too_long_gets_a_snapshot(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_node_that_joins_late_gets_a_snapshot_and_becomes_a_voter(void **state)
+TEST(test_a_node_that_joins_late_gets_a_snapshot_and_becomes_a_voter)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(4, 3, 2);
     write_until_compacted(cluster, 5);
     struct cluster_node *joining = cluster_node(cluster, 4);
@@ -189,9 +182,8 @@ static void test_a_node_that_joins_late_gets_a_snapshot_and_becomes_a_voter(void
 }
 
 /* Pitfall 12: at each moment of the stream and of the install, either side. */
-static void test_pitfall_12_a_crash_at_any_moment_leaves_a_whole_map(void **state)
+TEST(test_pitfall_12_a_crash_at_any_moment_leaves_a_whole_map)
 {
-    (void)state;
     for (uint64_t ms = 0; ms < 60; ms++) {
         struct cluster *cluster = make_cluster(3, 3, 1000 + ms);
         struct cluster_node *away = leave_behind(cluster);
@@ -216,9 +208,8 @@ static void test_pitfall_12_a_crash_at_any_moment_leaves_a_whole_map(void **stat
 }
 
 /* Pitfall 14: while it loads so much is written that the log would have gone on without it. */
-static void test_pitfall_14_what_it_needs_next_is_kept_while_it_loads(void **state)
+TEST(test_pitfall_14_what_it_needs_next_is_kept_while_it_loads)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(3, 3, 3);
     struct cluster_node *away = leave_behind(cluster);
     cluster->hold_streams = true;
@@ -243,9 +234,8 @@ static void test_pitfall_14_what_it_needs_next_is_kept_while_it_loads(void **sta
     cluster_destroy(cluster);
 }
 
-static void test_a_stream_that_breaks_is_begun_again(void **state)
+TEST(test_a_stream_that_breaks_is_begun_again)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(3, 3, 4);
     struct cluster_node *away = leave_behind(cluster);
     cluster->hold_streams = true;
@@ -266,9 +256,8 @@ static void test_a_stream_that_breaks_is_begun_again(void **state)
 }
 
 /* The members that formed the cluster are in no entry: the one who sends it tells them. */
-static void test_a_snapshot_of_the_first_membership_can_be_installed(void **state)
+TEST(test_a_snapshot_of_the_first_membership_can_be_installed)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(3, 3, 5);
     struct cluster_node *away = leave_behind(cluster);
     assert_int_equal(cluster_meta(cluster_await_leader(cluster))->membership_size, 0);
@@ -331,9 +320,8 @@ static void end_with_one_snapshot(struct cluster_node *node, uint32_t voters_cou
     cluster_destroy(node->cluster);
 }
 
-static void test_a_node_joins_while_one_that_has_joined_leads(void **state)
+TEST(test_a_node_joins_while_one_that_has_joined_leads)
 {
-    (void)state;
     for (int restarts = 0; restarts < 2; restarts++) {
         struct cluster *cluster = let_joined_node_lead(0, restarts);
 
@@ -342,9 +330,8 @@ static void test_a_node_joins_while_one_that_has_joined_leads(void **state)
     }
 }
 
-static void test_a_member_catches_up_while_one_that_has_joined_leads(void **state)
+TEST(test_a_member_catches_up_while_one_that_has_joined_leads)
 {
-    (void)state;
     struct cluster_node *away = cluster_node(let_joined_node_lead(3, false), 3);
 
     assert_true(cluster_start_node(away));
@@ -361,9 +348,8 @@ static bool is_loaded(struct cluster *cluster, void *node)
 
 /* Pitfall 19: the install finds no room, waits, and is done when there is some; the walks over the old map
  * that the scrub makes meanwhile end before it. */
-static void test_an_install_without_room_waits_for_it(void **state)
+TEST(test_an_install_without_room_waits_for_it)
 {
-    (void)state;
     int waited = 0;
     for (uint64_t seed = 0; seed < 5; seed++) {
         struct cluster *cluster = make_cluster(3, 3, seed);
@@ -396,9 +382,8 @@ static bool has_loaded(struct cluster *cluster, void *node)
 }
 
 /* Seed 2072 of the simulator: while the log's disk hangs no checkpoint is begun, and none is waited for. */
-static void test_an_install_that_takes_long_lets_the_node_sleep(void **state)
+TEST(test_an_install_that_takes_long_lets_the_node_sleep)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(3, 3, 8);
     struct cluster_node *away = cluster_follower(cluster, 0);
     cluster_crash(away);
@@ -425,9 +410,8 @@ static void test_an_install_that_takes_long_lets_the_node_sleep(void **state)
 }
 
 /* Seed 4394 of the simulator: else it stays on the disk until the next start. */
-static void test_what_was_loaded_in_vain_is_removed(void **state)
+TEST(test_what_was_loaded_in_vain_is_removed)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(3, 3, 9);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct raft_status status = cluster_status(node);
@@ -447,9 +431,8 @@ static void test_what_was_loaded_in_vain_is_removed(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_an_absent_member_does_not_hold_the_log(void **state)
+TEST(test_an_absent_member_does_not_hold_the_log)
 {
-    (void)state;
     struct cluster *cluster = make_cluster(3, 3, 6);
     struct cluster_node *away = cluster_follower(cluster, 0);
     cluster_crash(away);
@@ -462,25 +445,4 @@ static void test_an_absent_member_does_not_hold_the_log(void **state)
     assert_true(cluster_start_node(away));
     cluster_assert_equal(cluster);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_loaded_map_that_cannot_be_opened_stops_the_node),
-        cmocka_unit_test(test_what_is_loaded_and_what_was_shows),
-        cmocka_unit_test(test_a_member_that_was_away_too_long_gets_a_snapshot),
-        cmocka_unit_test(test_a_node_that_joins_late_gets_a_snapshot_and_becomes_a_voter),
-        cmocka_unit_test(test_pitfall_12_a_crash_at_any_moment_leaves_a_whole_map),
-        cmocka_unit_test(test_pitfall_14_what_it_needs_next_is_kept_while_it_loads),
-        cmocka_unit_test(test_a_stream_that_breaks_is_begun_again),
-        cmocka_unit_test(test_a_snapshot_of_the_first_membership_can_be_installed),
-        cmocka_unit_test(test_a_node_joins_while_one_that_has_joined_leads),
-        cmocka_unit_test(test_a_member_catches_up_while_one_that_has_joined_leads),
-        cmocka_unit_test(test_an_install_without_room_waits_for_it),
-        cmocka_unit_test(test_an_install_that_takes_long_lets_the_node_sleep),
-        cmocka_unit_test(test_what_was_loaded_in_vain_is_removed),
-        cmocka_unit_test(test_an_absent_member_does_not_hold_the_log),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

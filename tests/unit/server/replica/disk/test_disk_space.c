@@ -2,14 +2,11 @@
  * in time is test_storage_space's; here disks are said to be low, or find no room. */
 #include "disk_space.h"
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* Some writes, so that every node has looked at its disk. */
 static void write_some(struct cluster *cluster)
@@ -56,9 +53,8 @@ static const char *last_of(const struct cluster_node *node, const char *event)
     return line;
 }
 
-static void test_pitfall_19_a_leader_that_is_low_hands_over_and_nobody_sees_an_error(void **state)
+TEST(test_pitfall_19_a_leader_that_is_low_hands_over_and_nobody_sees_an_error)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *old = cluster_find_leader(cluster);
     set_room(cluster, old->id, CLUSTER_DISK_LOW);
@@ -87,9 +83,8 @@ static void test_pitfall_19_a_leader_that_is_low_hands_over_and_nobody_sees_an_e
 }
 
 /* Neither do those whose requests come in the very turn in which it notices. */
-static void test_pitfall_19_no_write_is_refused_while_leadership_goes_over(void **state)
+TEST(test_pitfall_19_no_write_is_refused_while_leadership_goes_over)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 12);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_client *first = cluster_connect(old, 0);
@@ -107,9 +102,8 @@ static void test_pitfall_19_no_write_is_refused_while_leadership_goes_over(void 
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_19_without_room_on_a_majority_growth_is_refused_and_deletions_go_on(void **state)
+TEST(test_pitfall_19_without_room_on_a_majority_growth_is_refused_and_deletions_go_on)
 {
-    (void)state;
     for (uint64_t low_count = 2; low_count <= 3; low_count++) {
         struct cluster *cluster = cluster_create_led(3, low_count);
         struct cluster_node *leader = cluster_find_leader(cluster);
@@ -140,9 +134,8 @@ static void test_pitfall_19_without_room_on_a_majority_growth_is_refused_and_del
     }
 }
 
-static void test_a_follower_that_is_low_changes_nothing(void **state)
+TEST(test_a_follower_that_is_low_changes_nothing)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster);
     set_room(cluster, cluster_follower(cluster, 0)->id, CLUSTER_DISK_LOW);
@@ -153,9 +146,8 @@ static void test_a_follower_that_is_low_changes_nothing(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_node_alone_refuses_what_grows_until_there_is_room(void **state)
+TEST(test_a_node_alone_refuses_what_grows_until_there_is_room)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 4);
     struct cluster_node *node = cluster_node(cluster, 1);
     set_room(cluster, 1, CLUSTER_DISK_LOW);
@@ -169,9 +161,8 @@ static void test_a_node_alone_refuses_what_grows_until_there_is_room(void **stat
     cluster_destroy(cluster);
 }
 
-static void test_a_script_that_finds_no_room_halfway_does_nothing(void **state)
+TEST(test_a_script_that_finds_no_room_halfway_does_nothing)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 4);
     struct cluster_node *node = cluster_node(cluster, 1);
     set_room(cluster, 1, CLUSTER_DISK_LOW);
@@ -195,9 +186,8 @@ static void test_a_script_that_finds_no_room_halfway_does_nothing(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_19_writes_without_room_wait_and_are_acknowledged_when_they_are_durable(void **state)
+TEST(test_pitfall_19_writes_without_room_wait_and_are_acknowledged_when_they_are_durable)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *other = cluster_follower(cluster, 0);
@@ -230,9 +220,8 @@ static void test_pitfall_19_writes_without_room_wait_and_are_acknowledged_when_t
 }
 
 /* Else it accepts what grows each time that it has looked for room. */
-static void test_a_node_is_low_as_long_as_a_write_waits_for_room(void **state)
+TEST(test_a_node_is_low_as_long_as_a_write_waits_for_room)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 16);
     struct cluster_node *node = cluster_node(cluster, 1);
     cluster_hold_disk(node, DISK_QUEUE_LOG, true);
@@ -271,9 +260,8 @@ static struct cluster *create_with_waiting_checkpoint(uint64_t seed)
     return cluster;
 }
 
-static void test_a_node_is_low_as_long_as_a_checkpoint_waits_for_room(void **state)
+TEST(test_a_node_is_low_as_long_as_a_checkpoint_waits_for_room)
 {
-    (void)state;
     struct cluster *cluster = create_with_waiting_checkpoint(17);
     struct cluster_node *node = cluster_node(cluster, 1);
     assert_true(cluster_run_job(node, DISK_QUEUE_MAP, STORAGE_FULL));
@@ -288,9 +276,8 @@ static void test_a_node_is_low_as_long_as_a_checkpoint_waits_for_room(void **sta
 }
 
 /* Otherwise the checkpoint would wait for space for keys that are gone. */
-static void test_a_checkpoint_that_found_no_room_gives_way_to_what_was_deleted_since(void **state)
+TEST(test_a_checkpoint_that_found_no_room_gives_way_to_what_was_deleted_since)
 {
-    (void)state;
     struct cluster *cluster = create_with_waiting_checkpoint(18);
     struct cluster_node *node = cluster_node(cluster, 1);
     assert_string_equal(cluster_ask(node, "DEL k"), ":1\r\n");
@@ -307,9 +294,8 @@ static void test_a_checkpoint_that_found_no_room_gives_way_to_what_was_deleted_s
     cluster_destroy(cluster);
 }
 
-static void test_a_crash_while_writes_wait_for_room_loses_nothing_acknowledged(void **state)
+TEST(test_a_crash_while_writes_wait_for_room_loses_nothing_acknowledged)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *full = cluster_follower(cluster, 0);
     set_room(cluster, full->id, CLUSTER_DISK_FULL);
@@ -330,9 +316,8 @@ static void test_a_crash_while_writes_wait_for_room_loses_nothing_acknowledged(v
     cluster_destroy(cluster);
 }
 
-static void test_a_checkpoint_without_room_is_tried_again(void **state)
+TEST(test_a_checkpoint_without_room_is_tried_again)
 {
-    (void)state;
     struct cluster *cluster = create_with_waiting_checkpoint(7);
     struct cluster_node *node = cluster_node(cluster, 1);
     uint64_t durable = map_durable_index(replica_map(node->replica));
@@ -350,9 +335,8 @@ static void test_a_checkpoint_without_room_is_tried_again(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_node_that_is_low_writes_checkpoints_soon_and_keeps_no_tail(void **state)
+TEST(test_a_node_that_is_low_writes_checkpoints_soon_and_keeps_no_tail)
 {
-    (void)state;
     struct cluster *cluster =
         cluster_create_led(3, 8); /* checkpoints after 5 s without writes, a tail of 64 MiB */
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -376,9 +360,8 @@ static void test_a_node_that_is_low_writes_checkpoints_soon_and_keeps_no_tail(vo
     cluster_destroy(cluster);
 }
 
-static void test_leadership_is_not_handed_to_a_member_that_is_low(void **state)
+TEST(test_leadership_is_not_handed_to_a_member_that_is_low)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 5; seed++) {
         struct cluster *cluster = cluster_create_led(5, seed);
         struct cluster_node *leader = cluster_find_leader(cluster);
@@ -395,9 +378,8 @@ static void test_leadership_is_not_handed_to_a_member_that_is_low(void **state)
     }
 }
 
-static void test_a_leader_that_nobody_can_follow_up_stays_and_refuses(void **state)
+TEST(test_a_leader_that_nobody_can_follow_up_stays_and_refuses)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_node *leader = cluster_find_leader(cluster);
     set_room(cluster, leader->id, CLUSTER_DISK_LOW);
@@ -470,9 +452,8 @@ static void let_checkpoints_go(struct cluster *cluster)
     cluster_run(cluster, 10000);
 }
 
-static void test_pitfall_19_a_full_log_behind_a_stuck_checkpoint_hands_over(void **state)
+TEST(test_pitfall_19_a_full_log_behind_a_stuck_checkpoint_hands_over)
 {
-    (void)state;
     struct cluster *cluster = create_with_small_log(20, 1);
     struct cluster_node *old = cluster_find_leader(cluster);
     char answer[200];
@@ -489,9 +470,8 @@ static void test_pitfall_19_a_full_log_behind_a_stuck_checkpoint_hands_over(void
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_19_full_logs_behind_stuck_checkpoints_refuse_with_a_clear_error(void **state)
+TEST(test_pitfall_19_full_logs_behind_stuck_checkpoints_refuse_with_a_clear_error)
 {
-    (void)state;
     struct cluster *cluster = create_with_small_log(21, 3);
     char answer[200];
     int count = write_large(cluster, 300, answer, sizeof answer);
@@ -588,36 +568,10 @@ static void hang_checkpoints(uint64_t seed)
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_19_checkpoints_that_hang_at_random_over_small_logs(void **state)
+TEST(test_pitfall_19_checkpoints_that_hang_at_random_over_small_logs)
 {
-    (void)state;
     const char *seeds = getenv("SPACE_SEEDS");
     for (uint64_t seed = 1000; seed < 1000 + (seeds == NULL ? 3 : strtoull(seeds, NULL, 10)); seed++) {
         hang_checkpoints(seed);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pitfall_19_checkpoints_that_hang_at_random_over_small_logs),
-        cmocka_unit_test(test_pitfall_19_a_full_log_behind_a_stuck_checkpoint_hands_over),
-        cmocka_unit_test(test_pitfall_19_full_logs_behind_stuck_checkpoints_refuse_with_a_clear_error),
-        cmocka_unit_test(test_pitfall_19_a_leader_that_is_low_hands_over_and_nobody_sees_an_error),
-        cmocka_unit_test(test_pitfall_19_no_write_is_refused_while_leadership_goes_over),
-        cmocka_unit_test(test_pitfall_19_without_room_on_a_majority_growth_is_refused_and_deletions_go_on),
-        cmocka_unit_test(test_a_follower_that_is_low_changes_nothing),
-        cmocka_unit_test(test_a_node_alone_refuses_what_grows_until_there_is_room),
-        cmocka_unit_test(test_a_script_that_finds_no_room_halfway_does_nothing),
-        cmocka_unit_test(test_pitfall_19_writes_without_room_wait_and_are_acknowledged_when_they_are_durable),
-        cmocka_unit_test(test_a_node_is_low_as_long_as_a_write_waits_for_room),
-        cmocka_unit_test(test_a_node_is_low_as_long_as_a_checkpoint_waits_for_room),
-        cmocka_unit_test(test_a_checkpoint_that_found_no_room_gives_way_to_what_was_deleted_since),
-        cmocka_unit_test(test_a_crash_while_writes_wait_for_room_loses_nothing_acknowledged),
-        cmocka_unit_test(test_a_checkpoint_without_room_is_tried_again),
-        cmocka_unit_test(test_a_node_that_is_low_writes_checkpoints_soon_and_keeps_no_tail),
-        cmocka_unit_test(test_leadership_is_not_handed_to_a_member_that_is_low),
-        cmocka_unit_test(test_a_leader_that_nobody_can_follow_up_stays_and_refuses),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

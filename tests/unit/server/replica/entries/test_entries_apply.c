@@ -3,14 +3,11 @@
 #include "map_internal.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { HOUR_MS = 3600 * 1000 };
 
@@ -24,9 +21,8 @@ static bool has_no_keys(struct cluster *cluster, void *context)
     return none;
 }
 
-static void test_pitfall_30_keys_expire_by_log_time_on_every_node(void **state)
+TEST(test_pitfall_30_keys_expire_by_log_time_on_every_node)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 1);
     cluster_node(cluster, 2)->clock_offset_ms = 700; /* within what is taken for normal */
     cluster_node(cluster, 3)->clock_offset_ms = -700;
@@ -51,9 +47,8 @@ static void test_pitfall_30_keys_expire_by_log_time_on_every_node(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_read_that_meets_a_due_key_waits_for_log_time(void **state)
+TEST(test_a_read_that_meets_a_due_key_waits_for_log_time)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -78,9 +73,8 @@ static void test_a_read_that_meets_a_due_key_waits_for_log_time(void **state)
 }
 
 /* Old rules give it no place in the leader's log. */
-static void test_a_follower_under_old_rules_waits_for_the_purge(void **state)
+TEST(test_a_follower_under_old_rules_waits_for_the_purge)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 2);
     cluster->defaults.rules_version_max = 4;
     for (uint64_t id = 1; id <= 3; id++) {
@@ -105,9 +99,8 @@ static void test_a_follower_under_old_rules_waits_for_the_purge(void **state)
 }
 
 /* A write between two reads of a pipeline: the second sees the key gone, the first had been due already. */
-static void test_a_pipeline_over_a_due_key_keeps_its_order(void **state)
+TEST(test_a_pipeline_over_a_due_key_keeps_its_order)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send(client, "SET k v PX 100");
@@ -124,9 +117,8 @@ static void test_a_pipeline_over_a_due_key_keeps_its_order(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_purging_empties_the_map(void **state)
+TEST(test_purging_empties_the_map)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -146,9 +138,8 @@ static void test_purging_empties_the_map(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_purging_goes_on_under_a_new_leader(void **state)
+TEST(test_purging_goes_on_under_a_new_leader)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *old = cluster_find_leader(cluster);
     (void)cluster_ask(old, "SET k v PX 100");
@@ -182,9 +173,8 @@ static void test_purging_goes_on_under_a_new_leader(void **state)
 }
 
 /* The leader's clock jumps; the others' median keeps time going, from the very next entry on. */
-static void test_pitfall_30_a_jump_of_the_leaders_clock_does_not_move_log_time(void **state)
+TEST(test_pitfall_30_a_jump_of_the_leaders_clock_does_not_move_log_time)
 {
-    (void)state;
     static const int64_t jumps[] = {HOUR_MS, -HOUR_MS, 40L * 365 * 24 * HOUR_MS};
     for (size_t j = 0; j < sizeof jumps / sizeof jumps[0]; j++) {
         struct cluster *cluster = cluster_create_led(3, 6);
@@ -215,9 +205,8 @@ static void test_pitfall_30_a_jump_of_the_leaders_clock_does_not_move_log_time(v
     }
 }
 
-static void test_pitfall_30_followers_with_other_clocks_agree_and_may_lead(void **state)
+TEST(test_pitfall_30_followers_with_other_clocks_agree_and_may_lead)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 7);
     cluster_node(cluster, 1)->clock_offset_ms = -HOUR_MS;
     cluster_node(cluster, 3)->clock_offset_ms = HOUR_MS;
@@ -241,9 +230,8 @@ static void test_pitfall_30_followers_with_other_clocks_agree_and_may_lead(void 
     cluster_destroy(cluster);
 }
 
-static void test_a_checkpoint_waits_until_the_own_log_is_durable(void **state)
+TEST(test_a_checkpoint_waits_until_the_own_log_is_durable)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 8);
     cluster->defaults.checkpoint_log_bytes = 1;
     cluster_start_all(cluster);
@@ -265,9 +253,8 @@ static void test_a_checkpoint_waits_until_the_own_log_is_durable(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_an_idle_node_writes_its_map_and_then_rests(void **state)
+TEST(test_an_idle_node_writes_its_map_and_then_rests)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 9);
     struct cluster_node *node = cluster_node(cluster, 1);
     (void)cluster_ask(node, "SET k v");
@@ -288,9 +275,8 @@ static void test_an_idle_node_writes_its_map_and_then_rests(void **state)
 }
 
 /* The active table is full while the frozen one is still being written: clients wait, the loop does not. */
-static void test_a_full_write_buffer_stops_applying_until_the_disk_has_caught_up(void **state)
+TEST(test_a_full_write_buffer_stops_applying_until_the_disk_has_caught_up)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 10);
     cluster->map_buffer_bytes_max = 32 << 10;
     cluster->defaults.checkpoint_log_bytes = 1000;
@@ -323,9 +309,8 @@ static void test_a_full_write_buffer_stops_applying_until_the_disk_has_caught_up
 }
 
 /* Nothing else wakes a quiet node in time for them. */
-static void test_expiry_and_the_idle_checkpoint_have_deadlines_of_their_own(void **state)
+TEST(test_expiry_and_the_idle_checkpoint_have_deadlines_of_their_own)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 13);
     cluster->defaults.election_timeout_ms = 60 * 1000;
     cluster->defaults.heartbeat_interval_ms = 20 * 1000;
@@ -346,9 +331,8 @@ static void test_expiry_and_the_idle_checkpoint_have_deadlines_of_their_own(void
 }
 
 /* Many small values: the table grows faster than the log, and its own limit counts too. */
-static void test_a_checkpoint_starts_when_the_write_buffer_has_reached_its_size(void **state)
+TEST(test_a_checkpoint_starts_when_the_write_buffer_has_reached_its_size)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 12);
     cluster->map_buffer_bytes_max = 64 << 10;
     cluster->defaults.checkpoint_log_bytes = 1 << 30;
@@ -379,9 +363,8 @@ static void test_a_checkpoint_starts_when_the_write_buffer_has_reached_its_size(
 }
 
 /* A start applies them all again: each takes its time, however few bytes it has in table and log. */
-static void test_a_checkpoint_starts_after_many_changes_of_few_keys(void **state)
+TEST(test_a_checkpoint_starts_after_many_changes_of_few_keys)
 {
-    (void)state;
     enum { KEYS = 2000, TIMES = 1230, TIMES_MAX = 1280 }; /* 2.5 million changes, and more */
     struct cluster *cluster = cluster_create(1, 12);
     cluster->defaults.checkpoint_log_bytes = 1 << 30;
@@ -410,9 +393,8 @@ static void test_a_checkpoint_starts_after_many_changes_of_few_keys(void **state
 }
 
 /* All wait for what is in the log to be applied again; a checkpoint would take processor and disk from it. */
-static void test_no_checkpoint_begins_before_the_log_is_applied_again(void **state)
+TEST(test_no_checkpoint_begins_before_the_log_is_applied_again)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 13);
     cluster->defaults.checkpoint_log_bytes = 1 << 30;
     cluster->defaults.checkpoint_idle_ms = 3600 * 1000;
@@ -467,9 +449,8 @@ static uint32_t await_checkpoint(struct cluster *cluster, struct cluster_node *n
 
 /* Who was killed while a checkpoint was written has more to apply again than usual. The next crash must not
  * find still more. */
-static void test_a_checkpoint_of_more_changes_than_usual_is_written_at_full_speed(void **state)
+TEST(test_a_checkpoint_of_more_changes_than_usual_is_written_at_full_speed)
 {
-    (void)state;
     const struct {
         uint64_t changes;
         uint32_t part_min, part_max;
@@ -485,9 +466,8 @@ static void test_a_checkpoint_of_more_changes_than_usual_is_written_at_full_spee
 }
 
 /* It might never come to the end of its log before it is killed the next time. */
-static void test_a_node_that_is_killed_again_and_again_gets_ahead(void **state)
+TEST(test_a_node_that_is_killed_again_and_again_gets_ahead)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 15);
     struct cluster_node *node = start_after_many_changes(cluster, 7000 * 1000);
     const uint64_t last = cluster_last_index(node);
@@ -539,9 +519,8 @@ static void assert_apart(const uint64_t upto[3], uint64_t before, uint64_t part)
 
 /* So that on disks of their own a majority is never busy with it: when memory is full before so much log was
  * applied, and after they were idle together, too. */
-static void test_nodes_write_their_maps_at_different_entries(void **state)
+TEST(test_nodes_write_their_maps_at_different_entries)
 {
-    (void)state;
     for (size_t value_bytes = 10; value_bytes <= 100; value_bytes *= 10) {
         struct cluster *cluster = cluster_create(3, 10);
         cluster->map_buffer_bytes_max = 1 << 19;
@@ -561,9 +540,8 @@ static void test_nodes_write_their_maps_at_different_entries(void **state)
 
 /* It replays from its last checkpoint, which is where the next one counts from: were its place among the
  * members counted once more, the first node would meet the second. */
-static void test_a_restart_under_load_leaves_the_phase_of_checkpoints(void **state)
+TEST(test_a_restart_under_load_leaves_the_phase_of_checkpoints)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 12);
     cluster->defaults.checkpoint_log_bytes = 1 << 18;
     cluster->defaults.checkpoint_idle_ms = 600000;
@@ -581,9 +559,8 @@ static void test_a_restart_under_load_leaves_the_phase_of_checkpoints(void **sta
 }
 
 /* All write their overdue checkpoints at the end of the replay, which is the same entry. */
-static void test_checkpoints_move_apart_after_all_have_restarted(void **state)
+TEST(test_checkpoints_move_apart_after_all_have_restarted)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 12);
     cluster->defaults.checkpoint_idle_ms = 600000;
     cluster_start_all(cluster);
@@ -612,9 +589,8 @@ static bool is_caught_up(struct cluster *cluster, void *context)
            cluster_meta(cluster_node(cluster, 1))->key_count == 5000;
 }
 
-static void test_a_long_log_is_replayed_in_slices(void **state)
+TEST(test_a_long_log_is_replayed_in_slices)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 11);
     cluster->defaults.entry_bytes_max = 1; /* an entry for each command */
     cluster->defaults.entries_in_flight_max = 1000;
@@ -646,9 +622,8 @@ static void test_a_long_log_is_replayed_in_slices(void **state)
 
 /* A leader of a newer version than ours: its entry is committed, and we cannot know what it does. */
 /* A few small commands can be much work: the loop goes on between them. */
-static void test_a_long_entry_is_applied_in_slices(void **state)
+TEST(test_a_long_entry_is_applied_in_slices)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 41);
     cluster->defaults.apply_work_per_turn = 1; /* one command in a turn */
     cluster_start_all(cluster);
@@ -676,9 +651,8 @@ static void test_a_long_entry_is_applied_in_slices(void **state)
 
 /* What a script did may be much work, too: then the loop goes on within the command, and nobody sees a part
  * of it. */
-static void test_a_long_command_is_applied_in_slices_and_seen_as_a_whole(void **state)
+TEST(test_a_long_command_is_applied_in_slices_and_seen_as_a_whole)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 42);
     cluster->defaults.apply_work_per_turn = 1000;
     cluster_start_all(cluster);
@@ -706,9 +680,8 @@ static void test_a_long_command_is_applied_in_slices_and_seen_as_a_whole(void **
     cluster_destroy(cluster);
 }
 
-static void test_an_entry_that_cannot_be_understood_stops_the_node(void **state)
+TEST(test_an_entry_that_cannot_be_understood_stops_the_node)
 {
-    (void)state;
     static const struct {
         uint32_t size;
         uint8_t bytes[28];
@@ -760,35 +733,4 @@ static void test_an_entry_that_cannot_be_understood_stops_the_node(void **state)
         assert_non_null(strstr(node->stop_reason, "cannot be applied by this version"));
         cluster_destroy(cluster);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pitfall_30_keys_expire_by_log_time_on_every_node),
-        cmocka_unit_test(test_a_read_that_meets_a_due_key_waits_for_log_time),
-        cmocka_unit_test(test_a_follower_under_old_rules_waits_for_the_purge),
-        cmocka_unit_test(test_a_pipeline_over_a_due_key_keeps_its_order),
-        cmocka_unit_test(test_purging_empties_the_map),
-        cmocka_unit_test(test_purging_goes_on_under_a_new_leader),
-        cmocka_unit_test(test_pitfall_30_a_jump_of_the_leaders_clock_does_not_move_log_time),
-        cmocka_unit_test(test_pitfall_30_followers_with_other_clocks_agree_and_may_lead),
-        cmocka_unit_test(test_a_checkpoint_waits_until_the_own_log_is_durable),
-        cmocka_unit_test(test_an_idle_node_writes_its_map_and_then_rests),
-        cmocka_unit_test(test_expiry_and_the_idle_checkpoint_have_deadlines_of_their_own),
-        cmocka_unit_test(test_a_checkpoint_starts_when_the_write_buffer_has_reached_its_size),
-        cmocka_unit_test(test_a_checkpoint_starts_after_many_changes_of_few_keys),
-        cmocka_unit_test(test_no_checkpoint_begins_before_the_log_is_applied_again),
-        cmocka_unit_test(test_a_checkpoint_of_more_changes_than_usual_is_written_at_full_speed),
-        cmocka_unit_test(test_a_node_that_is_killed_again_and_again_gets_ahead),
-        cmocka_unit_test(test_nodes_write_their_maps_at_different_entries),
-        cmocka_unit_test(test_a_restart_under_load_leaves_the_phase_of_checkpoints),
-        cmocka_unit_test(test_checkpoints_move_apart_after_all_have_restarted),
-        cmocka_unit_test(test_a_full_write_buffer_stops_applying_until_the_disk_has_caught_up),
-        cmocka_unit_test(test_a_long_log_is_replayed_in_slices),
-        cmocka_unit_test(test_a_long_entry_is_applied_in_slices),
-        cmocka_unit_test(test_a_long_command_is_applied_in_slices_and_seen_as_a_whole),
-        cmocka_unit_test(test_an_entry_that_cannot_be_understood_stops_the_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

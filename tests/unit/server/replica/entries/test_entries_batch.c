@@ -1,13 +1,10 @@
 /* test_entries_batch.c: commands on their way through the log, and what their clients are told. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define UNKNOWN                                                                                              \
     "-UNKNOWN the write may or may not have happened: its outcome was not known in time; do not retry it "   \
@@ -38,9 +35,8 @@ static const char *moved(char *text, size_t size, unsigned slot, const struct cl
     return text;
 }
 
-static void test_a_pipeline_sees_each_of_its_writes_in_place(void **state)
+TEST(test_a_pipeline_sees_each_of_its_writes_in_place)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     for (int round = 0; round < 3; round++) {
@@ -59,9 +55,8 @@ static void test_a_pipeline_sees_each_of_its_writes_in_place(void **state)
 }
 
 /* The same when the commands come one by one while earlier ones are on their way. */
-static void test_a_read_behind_a_write_in_flight_rides_in_a_later_entry(void **state)
+TEST(test_a_read_behind_a_write_in_flight_rides_in_a_later_entry)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -80,9 +75,8 @@ static void test_a_read_behind_a_write_in_flight_rides_in_a_later_entry(void **s
 
 /* ---- lost ---------------------------------------------------------------------------------------- */
 
-static void test_certainly_lost_entries_are_redirected_in_order(void **state)
+TEST(test_certainly_lost_entries_are_redirected_in_order)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(old, 0);
@@ -161,9 +155,8 @@ static struct truncated truncate_on_leader(uint64_t seed, const char *const *lin
 
 /* That proves nothing. Only when a committed entry stands there are L's commands lost; L leads again by then,
  * and proposes them again, in their order. */
-static void test_truncation_proves_nothing_and_lost_commands_are_proposed_again(void **state)
+TEST(test_truncation_proves_nothing_and_lost_commands_are_proposed_again)
 {
-    (void)state;
     static const char *const lines[] = {"INCR n", "GET n"};
     struct truncated t = truncate_on_leader(7, lines, 2);
     connect_pair(t.cluster, t.l, t.b);
@@ -176,9 +169,8 @@ static void test_truncation_proves_nothing_and_lost_commands_are_proposed_again(
 }
 
 /* L leads again, and does not know yet what became of its commands: what comes now must not overtake them. */
-static void test_new_commands_wait_for_the_fate_of_those_of_an_earlier_term(void **state)
+TEST(test_new_commands_wait_for_the_fate_of_those_of_an_earlier_term)
 {
-    (void)state;
     static const char *const lines[] = {"APPEND k 1"};
     struct truncated t = truncate_on_leader(12, lines, 1);
     connect_pair(t.cluster, t.l, t.b);
@@ -194,9 +186,8 @@ static void test_new_commands_wait_for_the_fate_of_those_of_an_earlier_term(void
 
 /* Five nodes: L's entry is on L and B; A's first entry truncates it on L; then B leads and commits L's entry
  * after all. */
-static void test_a_truncated_entry_that_another_node_commits_is_answered_with_its_result(void **state)
+TEST(test_a_truncated_entry_that_another_node_commits_is_answered_with_its_result)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(5, 8);
     struct cluster_node *l = cluster_find_leader(cluster);
     struct cluster_node *a = cluster_follower(cluster, 0);
@@ -258,9 +249,8 @@ static void test_a_truncated_entry_that_another_node_commits_is_answered_with_it
 
 /* L leads, but the first entry of its term is never committed: C's entries of an old term, which nobody else
  * had, take its place. L has proposed none of its clients' commands. */
-static void test_a_leader_proposes_nothing_before_it_has_applied_what_is_there(void **state)
+TEST(test_a_leader_proposes_nothing_before_it_has_applied_what_is_there)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_node *c = cluster_find_leader(cluster);
     struct cluster_node *l = cluster_follower(cluster, 0);
@@ -306,10 +296,8 @@ static void test_a_leader_proposes_nothing_before_it_has_applied_what_is_there(v
 
 /* ---- unknown ------------------------------------------------------------------------------------- */
 
-static void
-test_pitfall_05_an_outcome_that_stays_unknown_is_called_so_and_the_connection_goes_on(void **state)
+TEST(test_pitfall_05_an_outcome_that_stays_unknown_is_called_so_and_the_connection_goes_on)
 {
-    (void)state;
     for (int reaches_the_others = 0; reaches_the_others <= 1; reaches_the_others++) {
         struct cluster *cluster = cluster_create_led(3, 10);
         struct cluster_node *old = cluster_find_leader(cluster);
@@ -337,9 +325,8 @@ test_pitfall_05_an_outcome_that_stays_unknown_is_called_so_and_the_connection_go
     }
 }
 
-static void test_an_answer_that_came_too_late_changes_nothing_any_more(void **state)
+TEST(test_an_answer_that_came_too_late_changes_nothing_any_more)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 11);
     cluster->defaults.command_timeout_ms = 100;
     cluster_start_all(cluster);
@@ -373,9 +360,8 @@ static void hold_followers(struct cluster *cluster, const struct cluster_node *l
 }
 
 /* The followers are there, so that the leader stays; but they acknowledge nothing. */
-static void test_pitfall_04_commands_that_find_no_place_in_the_log_are_refused_in_time(void **state)
+TEST(test_pitfall_04_commands_that_find_no_place_in_the_log_are_refused_in_time)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 14);
     cluster->defaults.entries_in_flight_max = 1;
     cluster->defaults.command_timeout_ms = 400;
@@ -408,9 +394,8 @@ static void test_pitfall_04_commands_that_find_no_place_in_the_log_are_refused_i
     cluster_destroy(cluster);
 }
 
-static void test_a_read_whose_time_is_over_does_not_see_a_later_write_of_its_connection(void **state)
+TEST(test_a_read_whose_time_is_over_does_not_see_a_later_write_of_its_connection)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 15);
     cluster->defaults.entries_in_flight_max = 8;
     cluster->defaults.command_timeout_ms = 400;
@@ -431,9 +416,8 @@ static void test_a_read_whose_time_is_over_does_not_see_a_later_write_of_its_con
 }
 
 /* What was not proposed when leadership was lost is sent to the new leader at once. */
-static void test_commands_that_were_not_proposed_are_redirected_when_leadership_is_lost(void **state)
+TEST(test_commands_that_were_not_proposed_are_redirected_when_leadership_is_lost)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 16);
     cluster->defaults.entries_in_flight_max = 1;
     cluster_start_all(cluster);
@@ -464,9 +448,8 @@ static void test_commands_that_were_not_proposed_are_redirected_when_leadership_
 
 /* ---- order --------------------------------------------------------------------------------------- */
 
-static void test_pitfall_06_replies_keep_their_order_when_leadership_moves(void **state)
+TEST(test_pitfall_06_replies_keep_their_order_when_leadership_moves)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct cluster *cluster = cluster_create(3, seed);
         cluster->defaults.entries_in_flight_max = 2;
@@ -514,9 +497,8 @@ static void test_pitfall_06_replies_keep_their_order_when_leadership_moves(void 
     }
 }
 
-static void test_a_client_that_goes_away_leaves_its_commands_in_flight(void **state)
+TEST(test_a_client_that_goes_away_leaves_its_commands_in_flight)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 13);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -540,26 +522,4 @@ static void test_a_client_that_goes_away_leaves_its_commands_in_flight(void **st
     cluster_assert_equal(cluster);
     assert_string_equal(cluster_ask(cluster_find_leader(cluster), "GET n"), "$1\r\n2\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_pipeline_sees_each_of_its_writes_in_place),
-        cmocka_unit_test(test_a_read_behind_a_write_in_flight_rides_in_a_later_entry),
-        cmocka_unit_test(test_certainly_lost_entries_are_redirected_in_order),
-        cmocka_unit_test(test_truncation_proves_nothing_and_lost_commands_are_proposed_again),
-        cmocka_unit_test(test_new_commands_wait_for_the_fate_of_those_of_an_earlier_term),
-        cmocka_unit_test(test_a_truncated_entry_that_another_node_commits_is_answered_with_its_result),
-        cmocka_unit_test(test_a_leader_proposes_nothing_before_it_has_applied_what_is_there),
-        cmocka_unit_test(
-            test_pitfall_05_an_outcome_that_stays_unknown_is_called_so_and_the_connection_goes_on),
-        cmocka_unit_test(test_an_answer_that_came_too_late_changes_nothing_any_more),
-        cmocka_unit_test(test_commands_that_were_not_proposed_are_redirected_when_leadership_is_lost),
-        cmocka_unit_test(test_pitfall_04_commands_that_find_no_place_in_the_log_are_refused_in_time),
-        cmocka_unit_test(test_a_read_whose_time_is_over_does_not_see_a_later_write_of_its_connection),
-        cmocka_unit_test(test_pitfall_06_replies_keep_their_order_when_leadership_moves),
-        cmocka_unit_test(test_a_client_that_goes_away_leaves_its_commands_in_flight),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

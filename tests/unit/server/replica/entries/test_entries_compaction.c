@@ -2,16 +2,12 @@
 #include "replica_cluster.h"
 #include "replica_state.h"
 #include "statistics.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 
-#include <cmocka.h>
-
-static void test_the_log_is_compacted_behind_the_map_but_for_a_tail(void **state)
+TEST(test_the_log_is_compacted_behind_the_map_but_for_a_tail)
 {
-    (void)state;
     for (size_t value_bytes = 1000; value_bytes <= 30000; value_bytes *= 30) {
         struct cluster *cluster = cluster_create(3, 9);
         cluster->defaults.log_tail_bytes = value_bytes * 50;
@@ -44,9 +40,8 @@ static struct cluster *create_with_a_short_tail(uint32_t nodes_count, uint64_t s
     return cluster;
 }
 
-static void test_a_member_that_is_a_little_behind_is_not_cut_off_by_compaction(void **state)
+TEST(test_a_member_that_is_a_little_behind_is_not_cut_off_by_compaction)
 {
-    (void)state;
     struct cluster *cluster = create_with_a_short_tail(3, 10);
     struct cluster_node *leader = cluster_await_leader(cluster);
     struct cluster_node *slow = cluster_follower(cluster, 0);
@@ -61,9 +56,8 @@ static void test_a_member_that_is_a_little_behind_is_not_cut_off_by_compaction(v
 
 /* Seed 1795662203671 with checkpoints at other phases: when one was cut off the log shrank to one tail, and
  * those with it who were less behind. */
-static void test_one_that_is_cut_off_takes_nobody_with_it(void **state)
+TEST(test_one_that_is_cut_off_takes_nobody_with_it)
 {
-    (void)state;
     struct cluster *cluster = create_with_a_short_tail(5, 16);
     struct cluster_node *leader = cluster_await_leader(cluster);
     struct cluster_node *away = cluster_follower(cluster, 0), *slow = cluster_follower(cluster, 1);
@@ -94,9 +88,8 @@ static void set_until_half_of_the_journal_is_full(struct cluster_node *node, str
 }
 
 /* They were counted from the same beginning: what the write dropped came on top of what the move had. */
-static void test_a_write_and_a_move_of_the_journal_do_not_both_drop_the_same_excess(void **state)
+TEST(test_a_write_and_a_move_of_the_journal_do_not_both_drop_the_same_excess)
 {
-    (void)state;
     struct cluster *cluster = create_with_a_short_tail(5, 16);
     struct cluster_node *leader = cluster_await_leader(cluster);
     struct cluster_node *away = cluster_follower(cluster, 0), *slow = cluster_follower(cluster, 1);
@@ -129,9 +122,8 @@ static void test_a_write_and_a_move_of_the_journal_do_not_both_drop_the_same_exc
 }
 
 /* The members that follow know of it as well as the leader does. */
-static void test_a_change_of_leader_does_not_cut_off_a_member_that_is_behind(void **state)
+TEST(test_a_change_of_leader_does_not_cut_off_a_member_that_is_behind)
 {
-    (void)state;
     struct cluster *cluster = create_with_a_short_tail(3, 15);
     struct cluster_node *leader = cluster_await_leader(cluster);
     struct cluster_node *slow = cluster_follower(cluster, 0);
@@ -152,9 +144,8 @@ static void test_a_change_of_leader_does_not_cut_off_a_member_that_is_behind(voi
 }
 
 /* The smallest map that the configuration allows for a tail: four times as large. */
-static void test_pitfall_19_a_member_that_stays_away_does_not_fill_the_log_of_the_others(void **state)
+TEST(test_pitfall_19_a_member_that_stays_away_does_not_fill_the_log_of_the_others)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 14);
     cluster->log_map_bytes = 4 << 20;
     cluster->defaults.log_tail_bytes = 1 << 20;
@@ -181,9 +172,8 @@ static uint64_t overwrite_one_key(struct cluster_node *node, int mib)
     return usage.entries_bytes >> 20;
 }
 
-static void test_the_log_of_little_data_stays_short_unless_there_is_an_archive(void **state)
+TEST(test_the_log_of_little_data_stays_short_unless_there_is_an_archive)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 9);
     cluster->log_map_bytes = 1 << 30;
     cluster->defaults.log_tail_bytes = 0;
@@ -196,18 +186,4 @@ static void test_the_log_of_little_data_stays_short_unless_there_is_an_archive(v
     assert_true(cluster_start_node(node));
     assert_in_range(overwrite_one_key(cluster_await_leader(cluster), 2), 24, 32);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_log_of_little_data_stays_short_unless_there_is_an_archive),
-        cmocka_unit_test(test_the_log_is_compacted_behind_the_map_but_for_a_tail),
-        cmocka_unit_test(test_a_member_that_is_a_little_behind_is_not_cut_off_by_compaction),
-        cmocka_unit_test(test_one_that_is_cut_off_takes_nobody_with_it),
-        cmocka_unit_test(test_a_write_and_a_move_of_the_journal_do_not_both_drop_the_same_excess),
-        cmocka_unit_test(test_a_change_of_leader_does_not_cut_off_a_member_that_is_behind),
-        cmocka_unit_test(test_pitfall_19_a_member_that_stays_away_does_not_fill_the_log_of_the_others),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

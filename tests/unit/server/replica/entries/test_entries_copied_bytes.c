@@ -1,14 +1,11 @@
 /* test_entries_copied_bytes.c: commands that copy large values share an entry only as far as memory
  * allows. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { VALUES = 24, VALUE_BYTES = 2 << 20, BUFFER_BYTES = 4 << 20, ENTRY_BYTES = 8 << 20 };
 
@@ -60,9 +57,8 @@ static void send_for_each_value(struct cluster_client *client, const char *name,
 }
 
 /* Version 8 has stored them whole, so a change copies all of one. */
-static void test_changes_of_many_large_values_keep_to_the_write_buffers_limit(void **state)
+TEST(test_changes_of_many_large_values_keep_to_the_write_buffers_limit)
 {
-    (void)state;
     static const char *const commands[][2] = {{"EXPIRE", "1000"}, {"PERSIST", ""}, {"APPEND", "x"}};
     struct cluster *cluster = start(1, 8);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
@@ -95,9 +91,8 @@ static void test_changes_of_many_large_values_keep_to_the_write_buffers_limit(vo
     cluster_destroy(cluster);
 }
 
-static void test_transactions_that_copy_what_they_bring_get_entries_of_their_own(void **state)
+TEST(test_transactions_that_copy_what_they_bring_get_entries_of_their_own)
 {
-    (void)state;
     enum { TRANSACTIONS = 6 };
     struct cluster *cluster = start(6, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -121,9 +116,8 @@ static void test_transactions_that_copy_what_they_bring_get_entries_of_their_own
 }
 
 /* SETRANGE writes one byte far behind the end, and BITOP NOT fills the gap. */
-static void test_large_values_made_by_short_commands_keep_to_the_limit_too(void **state)
+TEST(test_large_values_made_by_short_commands_keep_to_the_limit_too)
 {
-    (void)state;
     struct cluster *cluster = start(5, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -136,9 +130,8 @@ static void test_large_values_made_by_short_commands_keep_to_the_limit_too(void 
 }
 
 /* The value that they name is in the write buffer already, and is not copied there by other commands. */
-static void test_copies_of_a_value_count_as_much_as_it(void **state)
+TEST(test_copies_of_a_value_count_as_much_as_it)
 {
-    (void)state;
     struct cluster *cluster = start(6, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -159,9 +152,8 @@ static void test_copies_of_a_value_count_as_much_as_it(void **state)
 }
 
 /* A short string is whole, with all its zeros. */
-static void test_bitmaps_made_by_short_commands_keep_to_the_limit_too(void **state)
+TEST(test_bitmaps_made_by_short_commands_keep_to_the_limit_too)
 {
-    (void)state;
     enum { KEYS = 1024, BYTES = 64 * 1024 };
     struct cluster *cluster = start(7, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -178,9 +170,8 @@ static void test_bitmaps_made_by_short_commands_keep_to_the_limit_too(void **sta
 }
 
 /* When COPY arrives, the value is not in the map yet. Later copies of small values share an entry again. */
-static void test_values_that_are_on_their_way_count_too(void **state)
+TEST(test_values_that_are_on_their_way_count_too)
 {
-    (void)state;
     struct cluster *cluster = start(2, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -198,9 +189,8 @@ static void test_values_that_are_on_their_way_count_too(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_many_changes_of_small_values_share_an_entry(void **state)
+TEST(test_many_changes_of_small_values_share_an_entry)
 {
-    (void)state;
     struct cluster *cluster = start(3, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -215,9 +205,8 @@ static void test_many_changes_of_small_values_share_an_entry(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_large_value_on_its_way_does_not_spread_small_ones_of_other_keys(void **state)
+TEST(test_a_large_value_on_its_way_does_not_spread_small_ones_of_other_keys)
 {
-    (void)state;
     struct cluster *cluster = start(4, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -229,19 +218,4 @@ static void test_a_large_value_on_its_way_does_not_spread_small_ones_of_other_ke
     await_lines(cluster, client, 1 + 100 * VALUES);
     assert_in_range(cluster_last_index(leader) - last, 1, 10);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_changes_of_many_large_values_keep_to_the_write_buffers_limit),
-        cmocka_unit_test(test_transactions_that_copy_what_they_bring_get_entries_of_their_own),
-        cmocka_unit_test(test_large_values_made_by_short_commands_keep_to_the_limit_too),
-        cmocka_unit_test(test_copies_of_a_value_count_as_much_as_it),
-        cmocka_unit_test(test_bitmaps_made_by_short_commands_keep_to_the_limit_too),
-        cmocka_unit_test(test_values_that_are_on_their_way_count_too),
-        cmocka_unit_test(test_many_changes_of_small_values_share_an_entry),
-        cmocka_unit_test(test_a_large_value_on_its_way_does_not_spread_small_ones_of_other_keys),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

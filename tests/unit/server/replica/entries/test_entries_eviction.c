@@ -5,13 +5,10 @@
 #include "command.h"
 #include "eviction_policy.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { KEY_BYTES = 1100 }; /* at most, with a value of 1,000 */
 
@@ -50,9 +47,8 @@ static void assert_just_within(struct cluster_node *leader)
     cluster_assert_equal(leader->cluster);
 }
 
-static void test_keys_on_their_way_are_not_chosen_again(void **state)
+TEST(test_keys_on_their_way_are_not_chosen_again)
 {
-    (void)state;
     struct cluster *cluster = create_cache(false);
     struct cluster_node *leader = cluster_find_leader(cluster);
     fill(leader, 0, 200);
@@ -70,9 +66,8 @@ static void test_keys_on_their_way_are_not_chosen_again(void **state)
 }
 
 /* The leader takes far longer for these entries than a node waits for an eviction before it refuses. */
-static void test_an_eviction_does_not_wait_behind_a_long_queue(void **state)
+TEST(test_an_eviction_does_not_wait_behind_a_long_queue)
 {
-    (void)state;
     struct cluster *cluster = create_cache(false);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *writer = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -96,9 +91,8 @@ static void test_an_eviction_does_not_wait_behind_a_long_queue(void **state)
 }
 
 /* Also where the cursor comes to its end. */
-static void test_a_small_cache_keeps_what_is_in_use(void **state)
+TEST(test_a_small_cache_keeps_what_is_in_use)
 {
-    (void)state;
     struct cluster *cluster = create_cache(false);
     struct cluster_node *leader = cluster_find_leader(cluster);
     replica_options(leader->replica)->data_bytes_max = 17 * KEY_BYTES;
@@ -113,9 +107,8 @@ static void test_a_small_cache_keeps_what_is_in_use(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_keys_that_are_only_on_the_disk_are_evicted(void **state)
+TEST(test_keys_that_are_only_on_the_disk_are_evicted)
 {
-    (void)state;
     struct cluster *cluster = create_cache(true);
     struct cluster_node *leader = cluster_find_leader(cluster);
     fill(leader, 0, 300);
@@ -127,9 +120,8 @@ static void test_keys_that_are_only_on_the_disk_are_evicted(void **state)
 }
 
 /* Each script adds more keys than may be on their way out. */
-static void test_writes_cannot_outrun_eviction(void **state)
+TEST(test_writes_cannot_outrun_eviction)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 1);
     cluster->defaults.eviction_policy = EVICT_ALLKEYS_LRU;
     cluster->defaults.data_bytes_max = 100 * KEY_BYTES;
@@ -150,9 +142,8 @@ static void test_writes_cannot_outrun_eviction(void **state)
 }
 
 /* As while an operator raises the limit node by node. */
-static void test_a_write_does_not_wait_long_for_a_leader_with_a_higher_limit(void **state)
+TEST(test_a_write_does_not_wait_long_for_a_leader_with_a_higher_limit)
 {
-    (void)state;
     struct cluster *cluster = create_cache(false);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *writer = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -169,9 +160,8 @@ static void test_a_write_does_not_wait_long_for_a_leader_with_a_higher_limit(voi
 }
 
 /* Each key of the cache is evicted soon, but its feed stays. */
-static void test_a_cache_in_use_does_not_let_other_data_outgrow_the_limit(void **state)
+TEST(test_a_cache_in_use_does_not_let_other_data_outgrow_the_limit)
 {
-    (void)state;
     struct cluster *cluster = create_cache(false);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *producer = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
@@ -195,9 +185,8 @@ static void test_a_cache_in_use_does_not_let_other_data_outgrow_the_limit(void *
     cluster_destroy(cluster);
 }
 
-static void test_the_size_of_a_new_cache_is_soon_counted_with_each_write(void **state)
+TEST(test_the_size_of_a_new_cache_is_soon_counted_with_each_write)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     uint64_t bytes;
     fill(cluster_find_leader(cluster), 100, 1);
@@ -209,9 +198,8 @@ static void test_the_size_of_a_new_cache_is_soon_counted_with_each_write(void **
     cluster_destroy(cluster);
 }
 
-static void test_no_touch_holds_for_a_read_behind_a_write(void **state)
+TEST(test_no_touch_holds_for_a_read_behind_a_write)
 {
-    (void)state;
     struct cluster *cluster = create_cache(false);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -223,9 +211,8 @@ static void test_no_touch_holds_for_a_read_behind_a_write(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_write_that_waits_for_eviction_times_out_without_a_leader(void **state)
+TEST(test_a_write_that_waits_for_eviction_times_out_without_a_leader)
 {
-    (void)state;
     static const char *const lines[] = {"SET k 1", "DEL k", "EVAL \"return redis.call('incr','j')\" 1 j"};
     struct cluster *cluster = create_cache(false);
     struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
@@ -245,21 +232,4 @@ static void test_a_write_that_waits_for_eviction_times_out_without_a_leader(void
         cluster_expect_prefix(clients[i], "-CLUSTERDOWN ");
     }
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_keys_on_their_way_are_not_chosen_again),
-        cmocka_unit_test(test_an_eviction_does_not_wait_behind_a_long_queue),
-        cmocka_unit_test(test_a_small_cache_keeps_what_is_in_use),
-        cmocka_unit_test(test_keys_that_are_only_on_the_disk_are_evicted),
-        cmocka_unit_test(test_writes_cannot_outrun_eviction),
-        cmocka_unit_test(test_a_write_does_not_wait_long_for_a_leader_with_a_higher_limit),
-        cmocka_unit_test(test_a_write_that_waits_for_eviction_times_out_without_a_leader),
-        cmocka_unit_test(test_a_cache_in_use_does_not_let_other_data_outgrow_the_limit),
-        cmocka_unit_test(test_the_size_of_a_new_cache_is_soon_counted_with_each_write),
-        cmocka_unit_test(test_no_touch_holds_for_a_read_behind_a_write),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

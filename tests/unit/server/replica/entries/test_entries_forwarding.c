@@ -2,17 +2,13 @@
  * all kinds of faults is the simulator's to find out.
  */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
-static void test_a_node_without_a_leader_sleeps_while_commands_wait(void **state)
+TEST(test_a_node_without_a_leader_sleeps_while_commands_wait)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
@@ -29,9 +25,8 @@ static void test_a_node_without_a_leader_sleeps_while_commands_wait(void **state
     cluster_destroy(cluster);
 }
 
-static void test_a_follower_without_room_sends_on_what_grows(void **state)
+TEST(test_a_follower_without_room_sends_on_what_grows)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
@@ -46,9 +41,8 @@ static void test_a_follower_without_room_sends_on_what_grows(void **state)
 }
 
 /* The followers' disks hang, so entries gather commands on the leader until some are refused. */
-static void test_commands_of_others_stay_whole_when_one_before_them_is_refused(void **state)
+TEST(test_commands_of_others_stay_whole_when_one_before_them_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -81,9 +75,8 @@ static void test_commands_of_others_stay_whole_when_one_before_them_is_refused(v
 }
 
 /* It runs on the leader, where they wait for their entry. */
-static void test_a_script_sees_earlier_writes_of_its_connection(void **state)
+TEST(test_a_script_sees_earlier_writes_of_its_connection)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
@@ -103,9 +96,8 @@ static void test_a_script_sees_earlier_writes_of_its_connection(void **state)
 }
 
 /* It would be behind itself, again and again. */
-static void test_a_large_command_is_not_sent_again_while_it_is_on_its_way(void **state)
+TEST(test_a_large_command_is_not_sent_again_while_it_is_on_its_way)
 {
-    (void)state;
     enum { VALUE_BYTES = 4000 * 1000 };
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -123,9 +115,8 @@ static void test_a_large_command_is_not_sent_again_while_it_is_on_its_way(void *
 }
 
 /* After each of these changes, the leader drops what was sent before it. */
-static void test_copies_of_a_large_command_do_not_pile_up_on_a_slow_link(void **state)
+TEST(test_copies_of_a_large_command_do_not_pile_up_on_a_slow_link)
 {
-    (void)state;
     enum { VALUE_BYTES = 2000 * 1000 };
     static const char *const changes[] = {"ACL SETUSER u on ~", "CLIENT PAUSE "};
     static const char *const heads[] = {
@@ -160,9 +151,8 @@ static void test_copies_of_a_large_command_do_not_pile_up_on_a_slow_link(void **
 }
 
 /* Each copy of it arrives after the next change of users. */
-static void test_a_large_script_that_has_timed_out_holds_up_nobody(void **state)
+TEST(test_a_large_script_that_has_timed_out_holds_up_nobody)
 {
-    (void)state;
     enum { VALUE_BYTES = 5000 * 1000 };
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
@@ -193,9 +183,8 @@ static void test_a_large_script_that_has_timed_out_holds_up_nobody(void **state)
 }
 
 /* A script whose entry cannot leave, and one that has seen what it wrote. */
-static void test_what_a_script_wrote_stays_for_those_that_saw_it(void **state)
+TEST(test_what_a_script_wrote_stays_for_those_that_saw_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 6);
     cluster->map_buffer_bytes_max = 64 << 10;
     cluster_start_all(cluster);
@@ -220,9 +209,8 @@ static void test_what_a_script_wrote_stays_for_those_that_saw_it(void **state)
 }
 
 /* The leader hands over at any moment on the way of the scripts, of which some are sent at once. */
-static void test_scripts_run_once_and_in_order_when_their_leader_hands_over(void **state)
+TEST(test_scripts_run_once_and_in_order_when_their_leader_hands_over)
 {
-    (void)state;
     static const char script[] = "EVAL \"return redis.call('INCR', KEYS[1])\" 1 counter";
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_client *clients[3];
@@ -242,9 +230,8 @@ static void test_scripts_run_once_and_in_order_when_their_leader_hands_over(void
 }
 
 /* The scripts wait for an entry when their leader begins to hand over, to a node that cannot take over. */
-static void test_scripts_keep_their_order_when_their_leader_stays(void **state)
+TEST(test_scripts_keep_their_order_when_their_leader_stays)
 {
-    (void)state;
     static const char script[] = "EVAL \"return redis.call('INCR', KEYS[1])\" 1 counter";
     struct cluster *cluster = cluster_create(3, 9);
     cluster->defaults.parking_ms = 100;
@@ -287,9 +274,8 @@ static void send_reads_and_writes(struct cluster_client *client)
 
 static const char ANSWERS[] = "+OK\r\n$1\r\n1\r\n:2\r\n$2\r\n12\r\n:2\r\n+OK\r\n*2\r\n$1\r\n3\r\n$-1\r\n";
 
-static void test_reads_between_writes_wait_for_one_entry_only(void **state)
+TEST(test_reads_between_writes_wait_for_one_entry_only)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
@@ -303,9 +289,8 @@ static void test_reads_between_writes_wait_for_one_entry_only(void **state)
 }
 
 /* The leader that got them is gone before anybody else has them. */
-static void test_reads_that_are_lost_with_their_writes_come_again_in_order(void **state)
+TEST(test_reads_that_are_lost_with_their_writes_come_again_in_order)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
@@ -321,9 +306,8 @@ static void test_reads_that_are_lost_with_their_writes_come_again_in_order(void 
 }
 
 /* Each start is a new process for the leader, who remembers what it has taken from each. */
-static void test_a_follower_serves_after_many_restarts_under_one_leader(void **state)
+TEST(test_a_follower_serves_after_many_restarts_under_one_leader)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 10);
     struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
     const uint64_t term = cluster_status(leader).term;
@@ -343,9 +327,8 @@ static void test_a_follower_serves_after_many_restarts_under_one_leader(void **s
 
 /* The cluster gets 30 such writes while it commits ten. What has reached the leader stays in its queue,
  * also after the client was told that the outcome is unknown. */
-static void test_writes_that_time_out_do_not_pile_up_at_the_leader(void **state)
+TEST(test_writes_that_time_out_do_not_pile_up_at_the_leader)
 {
-    (void)state;
     enum { VALUE_BYTES = 100 * 1000 };
     struct cluster *cluster = cluster_create_led(3, 11);
     struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
@@ -372,9 +355,8 @@ static void test_writes_that_time_out_do_not_pile_up_at_the_leader(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_write_behind_many_that_have_timed_out_gets_an_answer(void **state)
+TEST(test_a_write_behind_many_that_have_timed_out_gets_an_answer)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 12);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct cluster_client *large = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
@@ -390,26 +372,4 @@ static void test_a_write_behind_many_that_have_timed_out_gets_an_answer(void **s
     cluster_send(client, "INCR k");
     cluster_expect(client, ":2\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_node_without_a_leader_sleeps_while_commands_wait),
-        cmocka_unit_test(test_a_follower_without_room_sends_on_what_grows),
-        cmocka_unit_test(test_commands_of_others_stay_whole_when_one_before_them_is_refused),
-        cmocka_unit_test(test_a_large_command_is_not_sent_again_while_it_is_on_its_way),
-        cmocka_unit_test(test_copies_of_a_large_command_do_not_pile_up_on_a_slow_link),
-        cmocka_unit_test(test_a_large_script_that_has_timed_out_holds_up_nobody),
-        cmocka_unit_test(test_what_a_script_wrote_stays_for_those_that_saw_it),
-        cmocka_unit_test(test_a_script_sees_earlier_writes_of_its_connection),
-        cmocka_unit_test(test_reads_between_writes_wait_for_one_entry_only),
-        cmocka_unit_test(test_reads_that_are_lost_with_their_writes_come_again_in_order),
-        cmocka_unit_test(test_scripts_run_once_and_in_order_when_their_leader_hands_over),
-        cmocka_unit_test(test_scripts_keep_their_order_when_their_leader_stays),
-        cmocka_unit_test(test_a_follower_serves_after_many_restarts_under_one_leader),
-        cmocka_unit_test(test_writes_that_time_out_do_not_pile_up_at_the_leader),
-        cmocka_unit_test(test_a_write_behind_many_that_have_timed_out_gets_an_answer),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

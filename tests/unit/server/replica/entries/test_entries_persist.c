@@ -4,15 +4,12 @@
 
 #include "bus_codec.h"
 #include "storage_error.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 static void hold_all_disks(struct cluster *cluster, bool hold)
 {
@@ -21,9 +18,8 @@ static void hold_all_disks(struct cluster *cluster, bool hold)
     }
 }
 
-static void test_pitfall_10_nothing_is_acknowledged_before_a_majority_of_disks_has_it(void **state)
+TEST(test_pitfall_10_nothing_is_acknowledged_before_a_majority_of_disks_has_it)
 {
-    (void)state;
     /* Bits: whose disk takes it: the leader's, the first follower's, the second one's. */
     for (unsigned disks = 0; disks < 8; disks++) {
         struct cluster *cluster = cluster_create_led(3, 1);
@@ -47,9 +43,8 @@ static void test_pitfall_10_nothing_is_acknowledged_before_a_majority_of_disks_h
     }
 }
 
-static void test_pitfall_10_a_single_node_answers_when_its_disk_has_reported(void **state)
+TEST(test_pitfall_10_a_single_node_answers_when_its_disk_has_reported)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 2);
     struct cluster_node *node = cluster_node(cluster, 1);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -65,9 +60,8 @@ static void test_pitfall_10_a_single_node_answers_when_its_disk_has_reported(voi
     cluster_destroy(cluster);
 }
 
-static void test_an_acknowledgement_leaves_after_the_write_that_backs_it(void **state)
+TEST(test_an_acknowledgement_leaves_after_the_write_that_backs_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -108,9 +102,8 @@ static uint32_t count_acknowledgements(const struct cluster_link *link, uint64_t
 
 /* Found by the simulator (seed 269 of its first day). An entry that waits for a slow disk is overwritten by
  * a newer leader before it gets there: then nothing on the disk backs its acknowledgement. */
-static void test_pitfall_10_an_entry_that_never_reached_the_disk_is_not_acknowledged(void **state)
+TEST(test_pitfall_10_an_entry_that_never_reached_the_disk_is_not_acknowledged)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(5, 31);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_node *slow = cluster_follower(cluster, 0);
@@ -144,9 +137,8 @@ static void test_pitfall_10_an_entry_that_never_reached_the_disk_is_not_acknowle
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_09_a_vote_leaves_after_it_is_durable(void **state)
+TEST(test_pitfall_09_a_vote_leaves_after_it_is_durable)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *voter = cluster_follower(cluster, 0);
     struct cluster_node *other = cluster_follower(cluster, 1);
@@ -170,9 +162,8 @@ static void test_pitfall_09_a_vote_leaves_after_it_is_durable(void **state)
 }
 
 /* While one write is with the disk, all that comes gathers in the next. */
-static void test_one_write_is_out_and_the_next_gathers(void **state)
+TEST(test_one_write_is_out_and_the_next_gathers)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -219,9 +210,8 @@ static void hear_append(struct cluster_node *node, uint64_t from, uint64_t term,
 
 /* Two leaders write to it and one asks for its vote while one write is with the disk: the next one carries
  * what is left of all that, and nothing else. */
-static void test_pitfall_09_a_gathered_write_ends_with_what_was_heard_last(void **state)
+TEST(test_pitfall_09_a_gathered_write_ends_with_what_was_heard_last)
 {
-    (void)state;
     for (uint64_t cut = 0; cut <= 4; cut++) { /* how many entries of the first leader the second one keeps */
         struct cluster *cluster = cluster_create_led(3, 13);
         struct cluster_node *node = cluster_follower(cluster, 0);
@@ -267,9 +257,8 @@ static void test_pitfall_09_a_gathered_write_ends_with_what_was_heard_last(void 
     }
 }
 
-static void test_pitfall_17_a_failed_write_stops_the_node_and_answers_nobody(void **state)
+TEST(test_pitfall_17_a_failed_write_stops_the_node_and_answers_nobody)
 {
-    (void)state;
     for (int status = STORAGE_LOCKED; status <= STORAGE_FAILED; status++) {
         struct cluster *cluster = cluster_create_led(3, 6);
         struct cluster_node *leader = cluster_find_leader(cluster);
@@ -296,9 +285,8 @@ static void test_pitfall_17_a_failed_write_stops_the_node_and_answers_nobody(voi
     }
 }
 
-static void test_a_failed_checkpoint_stops_the_node(void **state)
+TEST(test_a_failed_checkpoint_stops_the_node)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster_hold_disk(leader, DISK_QUEUE_MAP, true);
@@ -331,9 +319,8 @@ static long count_replies(struct cluster_client *client)
 
 /* One node or three, all at once, at any moment: what was acknowledged is there, and nothing was applied
  * twice. */
-static void test_pitfall_11_a_crash_at_any_moment_keeps_what_was_acknowledged(void **state)
+TEST(test_pitfall_11_a_crash_at_any_moment_keeps_what_was_acknowledged)
 {
-    (void)state;
     for (uint32_t nodes = 1; nodes <= 3; nodes += 2) {
         for (uint64_t seed = 1; seed <= 12; seed++) {
             struct cluster *cluster = cluster_create(nodes, seed);
@@ -366,9 +353,8 @@ static void test_pitfall_11_a_crash_at_any_moment_keeps_what_was_acknowledged(vo
 }
 
 /* The hint on disk lets a node go on from where it was without asking anybody; it is never beyond the log. */
-static void test_a_restarted_node_alone_applies_what_it_knew_to_be_committed(void **state)
+TEST(test_a_restarted_node_alone_applies_what_it_knew_to_be_committed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 14);
     cluster->defaults.checkpoint_idle_ms = 60 * 1000;
     cluster_start_all(cluster);
@@ -404,9 +390,8 @@ static void copy_file(const char *from, const char *to)
     (void)fclose(in);
 }
 
-static void test_pitfall_12_a_map_that_is_ahead_of_the_log_is_refused(void **state)
+TEST(test_pitfall_12_a_map_that_is_ahead_of_the_log_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 8);
     cluster->defaults.checkpoint_idle_ms = 10;
     cluster_start_all(cluster);
@@ -439,9 +424,8 @@ static void test_pitfall_12_a_map_that_is_ahead_of_the_log_is_refused(void **sta
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_12_a_log_that_begins_after_the_map_is_refused(void **state)
+TEST(test_pitfall_12_a_log_that_begins_after_the_map_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 15);
     cluster->defaults.checkpoint_log_bytes = 20000;
     cluster->defaults.log_tail_bytes = 30000;
@@ -465,9 +449,8 @@ static void test_pitfall_12_a_log_that_begins_after_the_map_is_refused(void **st
     cluster_destroy(cluster);
 }
 
-static void test_entries_that_are_on_disk_only_are_read_back_for_a_follower_and_for_applying(void **state)
+TEST(test_entries_that_are_on_disk_only_are_read_back_for_a_follower_and_for_applying)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 11);
     struct cluster_node *slow = cluster_follower(cluster, 0);
     cluster_crash(slow);
@@ -486,9 +469,8 @@ static void test_entries_that_are_on_disk_only_are_read_back_for_a_follower_and_
 }
 
 /* Jobs with the disk and messages that wait for them when the node ends. */
-static void test_a_node_may_end_with_jobs_in_every_state(void **state)
+TEST(test_a_node_may_end_with_jobs_in_every_state)
 {
-    (void)state;
     for (int run = 0; run < 2; run++) {
         struct cluster *cluster = cluster_create(3, 12);
         cluster->defaults.checkpoint_log_bytes = 50;
@@ -519,26 +501,4 @@ static void test_a_node_may_end_with_jobs_in_every_state(void **state)
         cluster_assert_equal(cluster);
         cluster_destroy(cluster);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pitfall_10_nothing_is_acknowledged_before_a_majority_of_disks_has_it),
-        cmocka_unit_test(test_pitfall_10_a_single_node_answers_when_its_disk_has_reported),
-        cmocka_unit_test(test_an_acknowledgement_leaves_after_the_write_that_backs_it),
-        cmocka_unit_test(test_pitfall_10_an_entry_that_never_reached_the_disk_is_not_acknowledged),
-        cmocka_unit_test(test_pitfall_09_a_vote_leaves_after_it_is_durable),
-        cmocka_unit_test(test_one_write_is_out_and_the_next_gathers),
-        cmocka_unit_test(test_pitfall_09_a_gathered_write_ends_with_what_was_heard_last),
-        cmocka_unit_test(test_pitfall_17_a_failed_write_stops_the_node_and_answers_nobody),
-        cmocka_unit_test(test_a_failed_checkpoint_stops_the_node),
-        cmocka_unit_test(test_pitfall_11_a_crash_at_any_moment_keeps_what_was_acknowledged),
-        cmocka_unit_test(test_a_restarted_node_alone_applies_what_it_knew_to_be_committed),
-        cmocka_unit_test(test_pitfall_12_a_map_that_is_ahead_of_the_log_is_refused),
-        cmocka_unit_test(test_pitfall_12_a_log_that_begins_after_the_map_is_refused),
-        cmocka_unit_test(test_entries_that_are_on_disk_only_are_read_back_for_a_follower_and_for_applying),
-        cmocka_unit_test(test_a_node_may_end_with_jobs_in_every_state),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

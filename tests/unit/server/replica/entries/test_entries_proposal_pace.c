@@ -4,13 +4,10 @@
 #include "proposal_pace.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { WRITERS = 20, BUFFER_BYTES = 4 << 20 };
 
@@ -81,9 +78,8 @@ static struct cluster *create_with_slow_disk(struct writers *writers)
     return cluster;
 }
 
-static void test_a_slow_checkpoint_slows_all_down_rather_than_stopping_them(void **state)
+TEST(test_a_slow_checkpoint_slows_all_down_rather_than_stopping_them)
 {
-    (void)state;
     struct writers writers = {0};
     struct cluster *cluster = create_with_slow_disk(&writers);
     const struct map *map = replica_map(cluster_find_leader(cluster)->replica);
@@ -106,9 +102,8 @@ static void test_a_slow_checkpoint_slows_all_down_rather_than_stopping_them(void
 }
 
 /* Room for it, and memory that the last one has left behind: also where the next one is due at once. */
-static void test_what_follows_a_checkpoint_comes_before_the_next_one(void **state)
+TEST(test_what_follows_a_checkpoint_comes_before_the_next_one)
 {
-    (void)state;
     struct writers writers = {0};
     struct cluster *cluster = create_with_slow_disk(&writers);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -127,9 +122,8 @@ static void test_what_follows_a_checkpoint_comes_before_the_next_one(void **stat
 }
 
 /* The second one is expected to take as long as the first: what there is room for is spread over it. */
-static void test_room_is_spread_over_the_time_that_the_last_checkpoint_took(void **state)
+TEST(test_room_is_spread_over_the_time_that_the_last_checkpoint_took)
 {
-    (void)state;
     struct writers writers = {0};
     struct cluster *cluster = create_with_slow_disk(&writers);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -160,9 +154,8 @@ static void test_room_is_spread_over_the_time_that_the_last_checkpoint_took(void
 
 /* Only how long the disk took for the last one says how long this one may take, not what it had to wait
  * for. */
-static void test_waiting_for_room_is_not_taken_for_a_slow_disk(void **state)
+TEST(test_waiting_for_room_is_not_taken_for_a_slow_disk)
 {
-    (void)state;
     struct writers writers = {0};
     struct cluster *cluster = create_with_slow_disk(&writers);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -186,9 +179,8 @@ static void test_waiting_for_room_is_not_taken_for_a_slow_disk(void **state)
 }
 
 /* Time is told in milliseconds, and a small entry is due after microseconds. */
-static void test_small_entries_do_not_wait_for_the_clock(void **state)
+TEST(test_small_entries_do_not_wait_for_the_clock)
 {
-    (void)state;
     struct writers writers = {0};
     struct cluster *cluster = create_with_slow_disk(&writers);
     struct replica *leader = cluster_find_leader(cluster)->replica;
@@ -208,9 +200,8 @@ static void test_small_entries_do_not_wait_for_the_clock(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_writing_the_same_keys_is_not_slowed_down(void **state)
+TEST(test_writing_the_same_keys_is_not_slowed_down)
 {
-    (void)state;
     struct writers writers = {.same_keys = true};
     struct cluster *cluster = cluster_create(3, 7);
     cluster->map_buffer_bytes_max = BUFFER_BYTES;
@@ -241,9 +232,8 @@ static uint32_t part_due(struct cluster_node *node)
 }
 
 /* A checkpoint that nobody waits for leaves the disk to others; the fuller the other table, the less. */
-static void test_a_checkpoint_is_due_when_half_of_the_table_is_filled(void **state)
+TEST(test_a_checkpoint_is_due_when_half_of_the_table_is_filled)
 {
-    (void)state;
     struct writers writers = {0};
     struct cluster *cluster = create_with_slow_disk(&writers);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -261,9 +251,8 @@ static void test_a_checkpoint_is_due_when_half_of_the_table_is_filled(void **sta
     cluster_destroy(cluster);
 }
 
-static void test_a_checkpoint_is_due_when_somebody_waits_for_it(void **state)
+TEST(test_a_checkpoint_is_due_when_somebody_waits_for_it)
 {
-    (void)state;
     struct writers writers = {0};
     struct cluster *cluster = create_with_slow_disk(&writers);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -272,19 +261,4 @@ static void test_a_checkpoint_is_due_when_somebody_waits_for_it(void **state)
     cluster_run(cluster, 1);
     assert_int_equal(part_due(leader), PACED_SYNC_WHOLE);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_slow_checkpoint_slows_all_down_rather_than_stopping_them),
-        cmocka_unit_test(test_what_follows_a_checkpoint_comes_before_the_next_one),
-        cmocka_unit_test(test_room_is_spread_over_the_time_that_the_last_checkpoint_took),
-        cmocka_unit_test(test_a_checkpoint_is_due_when_half_of_the_table_is_filled),
-        cmocka_unit_test(test_a_checkpoint_is_due_when_somebody_waits_for_it),
-        cmocka_unit_test(test_waiting_for_room_is_not_taken_for_a_slow_disk),
-        cmocka_unit_test(test_small_entries_do_not_wait_for_the_clock),
-        cmocka_unit_test(test_writing_the_same_keys_is_not_slowed_down),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

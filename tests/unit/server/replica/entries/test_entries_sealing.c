@@ -1,12 +1,9 @@
 /* test_entries_sealing.c: which commands share an entry of the log, and when it leaves. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct cluster *create_with(uint32_t entries_in_flight_max, bool gather_commands)
 {
@@ -17,9 +14,8 @@ static struct cluster *create_with(uint32_t entries_in_flight_max, bool gather_c
     return cluster;
 }
 
-static void test_commands_of_one_turn_share_one_entry(void **state)
+TEST(test_commands_of_one_turn_share_one_entry)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *clients[10];
@@ -38,9 +34,8 @@ static void test_commands_of_one_turn_share_one_entry(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_commands_gather_while_the_allowed_entries_are_in_flight(void **state)
+TEST(test_commands_gather_while_the_allowed_entries_are_in_flight)
 {
-    (void)state;
     struct cluster *cluster = create_with(1, false);
     struct cluster_node *leader = cluster_await_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -66,9 +61,8 @@ static bool has_sent_early(struct cluster *cluster, void *node)
 }
 
 /* One client alone waits for nobody, and many share few entries. */
-static void test_an_entry_leaves_when_it_is_as_large_as_those_on_their_way(void **state)
+TEST(test_an_entry_leaves_when_it_is_as_large_as_those_on_their_way)
 {
-    (void)state;
     static const uint64_t ENTRIES[] = {1, 2, 2, 3, 3, 3, 3, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4, 4};
     struct cluster *cluster = create_with(4, true);
     struct cluster_node *leader = cluster_await_leader(cluster);
@@ -121,15 +115,13 @@ static void check_all_share_an_entry(const char *command)
     cluster_destroy(cluster);
 }
 
-static void test_those_who_are_answered_share_the_next_entry_with_those_who_wait(void **state)
+TEST(test_those_who_are_answered_share_the_next_entry_with_those_who_wait)
 {
-    (void)state;
     check_all_share_an_entry("INCR n");
 }
 
-static void test_scripts_share_the_next_entry_too(void **state)
+TEST(test_scripts_share_the_next_entry_too)
 {
-    (void)state;
     check_all_share_an_entry("EVAL \"return redis.call('INCR', KEYS[1])\" 1 n");
 }
 
@@ -159,9 +151,8 @@ static uint32_t count_turns(struct cluster *cluster, struct cluster_client **cli
     return watch.turns;
 }
 
-static void test_those_who_do_not_come_back_are_waited_for_in_a_few_turns_only(void **state)
+TEST(test_those_who_do_not_come_back_are_waited_for_in_a_few_turns_only)
 {
-    (void)state;
     enum { CLIENTS = 20, IDLE_TURNS = 100 };
     struct cluster *cluster = cluster_create(3, 2);
     cluster->defaults.gather_idle_turns = IDLE_TURNS;
@@ -175,9 +166,8 @@ static void test_those_who_do_not_come_back_are_waited_for_in_a_few_turns_only(v
     cluster_destroy(cluster);
 }
 
-static void test_one_client_of_many_is_not_waited_for(void **state)
+TEST(test_one_client_of_many_is_not_waited_for)
 {
-    (void)state;
     enum { CLIENTS = 50, IDLE_TURNS = 100 };
     struct cluster *cluster = cluster_create(3, 2);
     cluster->defaults.gather_idle_turns = IDLE_TURNS;
@@ -227,22 +217,19 @@ static void send_large(struct cluster_client *client)
     cluster_send_set(client, "k", 500000);
 }
 
-static void test_an_entry_leaves_before_the_last_one_is_applied(void **state)
+TEST(test_an_entry_leaves_before_the_last_one_is_applied)
 {
-    (void)state;
     check_the_next_leaves_early(false, send_small, ":1\r\n:2\r\n");
 }
 
 /* Those who wait for what takes long to apply are not waited for. */
-static void test_a_small_entry_leaves_before_a_large_one_is_applied(void **state)
+TEST(test_a_small_entry_leaves_before_a_large_one_is_applied)
 {
-    (void)state;
     check_the_next_leaves_early(true, send_large, "+OK\r\n:1\r\n");
 }
 
-static void test_an_entry_takes_no_more_commands_than_its_limit_of_bytes(void **state)
+TEST(test_an_entry_takes_no_more_commands_than_its_limit_of_bytes)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 3);
     cluster->defaults.entry_bytes_max = 1000;
     cluster_start_all(cluster);
@@ -258,9 +245,8 @@ static void test_an_entry_takes_no_more_commands_than_its_limit_of_bytes(void **
     cluster_destroy(cluster);
 }
 
-static void test_forwarded_writes_do_not_starve_the_clients_of_the_leader(void **state)
+TEST(test_forwarded_writes_do_not_starve_the_clients_of_the_leader)
 {
-    (void)state;
     enum { CLIENTS = 200 };
     struct cluster *cluster = cluster_create(3, 3);
     cluster->defaults.entry_bytes_max = 100;
@@ -278,22 +264,4 @@ static void test_forwarded_writes_do_not_starve_the_clients_of_the_leader(void *
     const long theirs = strtol(strchr(cluster_ask(leader, "GET theirs"), '\n'), NULL, 10);
     assert_in_range(ours, theirs / 2, theirs * 2);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_commands_of_one_turn_share_one_entry),
-        cmocka_unit_test(test_commands_gather_while_the_allowed_entries_are_in_flight),
-        cmocka_unit_test(test_an_entry_leaves_when_it_is_as_large_as_those_on_their_way),
-        cmocka_unit_test(test_those_who_are_answered_share_the_next_entry_with_those_who_wait),
-        cmocka_unit_test(test_scripts_share_the_next_entry_too),
-        cmocka_unit_test(test_those_who_do_not_come_back_are_waited_for_in_a_few_turns_only),
-        cmocka_unit_test(test_one_client_of_many_is_not_waited_for),
-        cmocka_unit_test(test_an_entry_leaves_before_the_last_one_is_applied),
-        cmocka_unit_test(test_a_small_entry_leaves_before_a_large_one_is_applied),
-        cmocka_unit_test(test_an_entry_takes_no_more_commands_than_its_limit_of_bytes),
-        cmocka_unit_test(test_forwarded_writes_do_not_starve_the_clients_of_the_leader),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

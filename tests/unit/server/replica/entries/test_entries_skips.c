@@ -2,14 +2,11 @@
 #include "replica_cluster.h"
 #include "replica_state.h"
 #include "skips.h"
+#include "unit_test.h"
 
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define SKIPPED "-" SKIPS_ERROR "\r\n"
 
@@ -31,9 +28,8 @@ static void set_rule(struct cluster_node *node, const char *rule)
     node->replica->options.skipped_commands = rule;
 }
 
-static void a_command_and_its_like_are_skipped_until_a_start_without_the_rule(void **state)
+TEST(a_command_and_its_like_are_skipped_until_a_start_without_the_rule)
 {
-    (void)state;
     char rule[SKIP_RULE_BYTES_MAX];
     struct cluster *cluster = create(rule);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -60,9 +56,8 @@ static void a_command_and_its_like_are_skipped_until_a_start_without_the_rule(vo
     cluster_destroy(cluster);
 }
 
-static void a_follower_with_a_rule_of_its_own_waits_and_skips_nothing(void **state)
+TEST(a_follower_with_a_rule_of_its_own_waits_and_skips_nothing)
 {
-    (void)state;
     char rule[SKIP_RULE_BYTES_MAX];
     struct cluster *cluster = create(rule);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -78,9 +73,8 @@ static void a_follower_with_a_rule_of_its_own_waits_and_skips_nothing(void **sta
     cluster_destroy(cluster);
 }
 
-static void a_node_that_has_run_a_skipped_command_stops_and_names_the_rule(void **state)
+TEST(a_node_that_has_run_a_skipped_command_stops_and_names_the_rule)
 {
-    (void)state;
     char rule[SKIP_RULE_BYTES_MAX];
     struct cluster *cluster = create(rule);
     struct cluster_node *absent = cluster_follower(cluster, 0);
@@ -95,14 +89,4 @@ static void a_node_that_has_run_a_skipped_command_stops_and_names_the_rule(void 
     assert_int_equal(absent->stop_code, REPLICA_EXIT_CORRUPT);
     assert_non_null(strstr(absent->stop_reason, rule));
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_command_and_its_like_are_skipped_until_a_start_without_the_rule),
-        cmocka_unit_test(a_follower_with_a_rule_of_its_own_waits_and_skips_nothing),
-        cmocka_unit_test(a_node_that_has_run_a_skipped_command_stops_and_names_the_rule),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

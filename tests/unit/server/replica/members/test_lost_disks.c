@@ -12,15 +12,12 @@
 #include "replica_cluster_members.h"
 #include "replica_state.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 enum {
     PODS_MAX = 5,
@@ -478,21 +475,12 @@ static void live(uint64_t seed, uint32_t pods_count)
 }
 
 /* LOST_DISKS_SEEDS=100:200 runs these. */
-static void acknowledged_writes_survive_and_all_pods_get_a_vote(void **state)
+TEST(acknowledged_writes_survive_and_all_pods_get_a_vote)
 {
-    (void)state;
     unsigned first = 1, last = 6;
     const char *seeds = getenv("LOST_DISKS_SEEDS");
     assert_true(seeds == NULL || sscanf(seeds, "%u:%u", &first, &last) == 2);
     for (unsigned seed = first; seed <= last; seed++) {
         live(seed, FIRST_PODS + seed % 3);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(acknowledged_writes_survive_and_all_pods_get_a_vote),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,14 +5,11 @@
 #include "command.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { HOUR_MS = 3600 * 1000 };
 
@@ -40,9 +37,8 @@ static void stop_all(struct cluster *cluster)
     }
 }
 
-static void test_the_leader_knows_whose_clock_is_wrong(void **state)
+TEST(test_the_leader_knows_whose_clock_is_wrong)
 {
-    (void)state;
     static struct node_view view;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster), *wrong = cluster_follower(cluster, 0);
@@ -62,9 +58,8 @@ static void test_the_leader_knows_whose_clock_is_wrong(void **state)
 }
 
 /* By Raft it hears of the leader only. */
-static void test_a_follower_knows_that_its_clock_is_wrong(void **state)
+TEST(test_a_follower_knows_that_its_clock_is_wrong)
 {
-    (void)state;
     static struct node_view view;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *wrong = cluster_follower(cluster, 0);
@@ -78,9 +73,8 @@ static void test_a_follower_knows_that_its_clock_is_wrong(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_duration_takes_as_long_as_it_says_after_all_clocks_were_set(void **state)
+TEST(test_a_duration_takes_as_long_as_it_says_after_all_clocks_were_set)
 {
-    (void)state;
     for (uint32_t nodes = 1; nodes <= 3; nodes += 2) {
         for (int direction = -1; direction <= 1; direction += 2) {
             struct cluster *cluster = cluster_create_led(nodes, nodes);
@@ -103,9 +97,8 @@ static void test_a_duration_takes_as_long_as_it_says_after_all_clocks_were_set(v
     }
 }
 
-static void test_a_moment_follows_the_clock(void **state)
+TEST(test_a_moment_follows_the_clock)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 4);
     struct cluster_node *node = cluster_node(cluster, 1);
     char line[64];
@@ -131,9 +124,8 @@ static void test_a_moment_follows_the_clock(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_new_leader_goes_on_with_log_time(void **state)
+TEST(test_a_new_leader_goes_on_with_log_time)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     assert_string_equal(cluster_ask(cluster_find_leader(cluster), "SET k v PX 60000"), "+OK\r\n");
     const uint64_t begun_ms = cluster->now_ms;
@@ -156,9 +148,8 @@ static void test_a_new_leader_goes_on_with_log_time(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_time_passes_while_all_are_stopped(void **state)
+TEST(test_time_passes_while_all_are_stopped)
 {
-    (void)state;
     for (uint32_t nodes = 1; nodes <= 3; nodes += 2) {
         struct cluster *cluster = cluster_create_led(nodes, 6);
         /* The clock was set since the last checkpoint: only the log knows. */
@@ -185,9 +176,8 @@ static void test_time_passes_while_all_are_stopped(void **state)
 }
 
 /* By the first command that anybody sends, at each node: what looks at the key before it writes, too. */
-static void test_a_lock_that_ended_while_all_were_stopped_is_free_for_the_first_who_asks(void **state)
+TEST(test_a_lock_that_ended_while_all_were_stopped_is_free_for_the_first_who_asks)
 {
-    (void)state;
     static const struct {
         const char *lines[4], *reply;
     } firsts[] = {
@@ -215,9 +205,8 @@ static void test_a_lock_that_ended_while_all_were_stopped_is_free_for_the_first_
     cluster_destroy(cluster);
 }
 
-static void test_a_clock_that_is_set_back_while_all_are_stopped_holds_nothing_up(void **state)
+TEST(test_a_clock_that_is_set_back_while_all_are_stopped_holds_nothing_up)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     assert_string_equal(cluster_ask(cluster_find_leader(cluster), "SET k v PX 10000"), "+OK\r\n");
     stop_all(cluster);
@@ -233,9 +222,8 @@ static void test_a_clock_that_is_set_back_while_all_are_stopped_holds_nothing_up
 }
 
 /* Of those that start together, the one that leads has a clock that is an hour ahead. */
-static void test_a_node_with_a_wrong_clock_that_leads_first_takes_no_lock_away(void **state)
+TEST(test_a_node_with_a_wrong_clock_that_leads_first_takes_no_lock_away)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     assert_string_equal(cluster_ask(cluster_find_leader(cluster), "SET lock v PX 60000"), "+OK\r\n");
     for (uint64_t wrong = 1; wrong <= 3; wrong++) {
@@ -256,9 +244,8 @@ static void test_a_node_with_a_wrong_clock_that_leads_first_takes_no_lock_away(v
 }
 
 /* It may be asked to take over in the next moment, and then has to go on where the leader was. */
-static void test_after_a_stop_of_all_followers_know_log_time_as_soon_as_the_leader(void **state)
+TEST(test_after_a_stop_of_all_followers_know_log_time_as_soon_as_the_leader)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 14);
     for (int round = 0; round < 10; round++) {
         stop_all(cluster);
@@ -275,9 +262,8 @@ static void test_after_a_stop_of_all_followers_know_log_time_as_soon_as_the_lead
 }
 
 /* Of two clocks that differ the one counts by which moments have come so far. */
-static void test_one_wrong_clock_of_two_does_not_move_moments(void **state)
+TEST(test_one_wrong_clock_of_two_does_not_move_moments)
 {
-    (void)state;
     for (int direction = -1; direction <= 1; direction += 2) {
         struct cluster *cluster = cluster_create_led(2, 15);
         assert_string_equal(cluster_ask(cluster_find_leader(cluster), "SET k v"), "+OK\r\n");
@@ -299,9 +285,8 @@ static void test_one_wrong_clock_of_two_does_not_move_moments(void **state)
     }
 }
 
-static void test_a_follower_tells_what_is_left_and_never_more_than_was_set(void **state)
+TEST(test_a_follower_tells_what_is_left_and_never_more_than_was_set)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 9);
     cluster->defaults.follower_reads_stale = true;
     cluster_start_all(cluster);
@@ -327,9 +312,8 @@ static void test_a_follower_tells_what_is_left_and_never_more_than_was_set(void 
 }
 
 /* Its monotonic clock runs faster than the leader's; what the leader says is late now and then. */
-static void test_a_follower_whose_clock_is_faster_stays_with_the_leader(void **state)
+TEST(test_a_follower_whose_clock_is_faster_stays_with_the_leader)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 10);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     assert_string_equal(cluster_ask(leader, "SET k v"), "+OK\r\n");
@@ -354,9 +338,8 @@ static void test_a_follower_whose_clock_is_faster_stays_with_the_leader(void **s
     cluster_destroy(cluster);
 }
 
-static void test_a_quiet_cluster_writes_nothing_for_its_clocks(void **state)
+TEST(test_a_quiet_cluster_writes_nothing_for_its_clocks)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 11);
     struct cluster_node *leader = cluster_find_leader(cluster);
     assert_string_equal(cluster_ask(leader, "SET k v PXAT 99999999999999"), "+OK\r\n");
@@ -370,9 +353,8 @@ static void test_a_quiet_cluster_writes_nothing_for_its_clocks(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_until_all_members_know_durations_log_time_is_the_wall_clock(void **state)
+TEST(test_until_all_members_know_durations_log_time_is_the_wall_clock)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 12);
     cluster->defaults.rules_version_max = COMMAND_RULES_VERSION_OF_DURATIONS - 1;
     cluster_start_all(cluster);
@@ -399,26 +381,4 @@ static void test_until_all_members_know_durations_log_time_is_the_wall_clock(voi
     expect_number(leader, "PTTL k", left_ms - 1100, left_ms - 1000);
     cluster_assert_equal(cluster);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_leader_knows_whose_clock_is_wrong),
-        cmocka_unit_test(test_a_follower_knows_that_its_clock_is_wrong),
-        cmocka_unit_test(test_a_duration_takes_as_long_as_it_says_after_all_clocks_were_set),
-        cmocka_unit_test(test_a_moment_follows_the_clock),
-        cmocka_unit_test(test_a_new_leader_goes_on_with_log_time),
-        cmocka_unit_test(test_time_passes_while_all_are_stopped),
-        cmocka_unit_test(test_a_lock_that_ended_while_all_were_stopped_is_free_for_the_first_who_asks),
-        cmocka_unit_test(test_a_clock_that_is_set_back_while_all_are_stopped_holds_nothing_up),
-        cmocka_unit_test(test_a_node_with_a_wrong_clock_that_leads_first_takes_no_lock_away),
-        cmocka_unit_test(test_after_a_stop_of_all_followers_know_log_time_as_soon_as_the_leader),
-        cmocka_unit_test(test_one_wrong_clock_of_two_does_not_move_moments),
-        cmocka_unit_test(test_a_follower_tells_what_is_left_and_never_more_than_was_set),
-        cmocka_unit_test(test_a_follower_whose_clock_is_faster_stays_with_the_leader),
-        cmocka_unit_test(test_a_quiet_cluster_writes_nothing_for_its_clocks),
-        cmocka_unit_test(test_until_all_members_know_durations_log_time_is_the_wall_clock),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

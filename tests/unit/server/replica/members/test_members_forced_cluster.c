@@ -6,15 +6,12 @@
 #include "replica_cluster_members.h"
 #include "storage_syscalls.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-
-#include <cmocka.h>
 
 enum { MAP_BYTES = 256 << 20 };
 
@@ -126,9 +123,8 @@ static void join_anew(struct cluster_node *node, const struct cluster_node *asks
     assert_true(cluster_start_node(node));
 }
 
-static void test_a_survivor_serves_all_that_it_has_and_grows_again(void **state)
+TEST(test_a_survivor_serves_all_that_it_has_and_grows_again)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *survivor = lose_all(cluster);
     struct forced_cluster found = force_well(survivor->directory);
@@ -166,9 +162,8 @@ static void expect_in_status(struct cluster_node *node, const struct forced_clus
 }
 
 /* Also when the survivor itself is gone long since, and the log has been cut. */
-static void test_it_is_remembered_for_ever_by_every_member(void **state)
+TEST(test_it_is_remembered_for_ever_by_every_member)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 2);
     struct cluster_node *survivor = lose_all(cluster), *newcomer = cluster_node(cluster, 4);
     struct forced_cluster found = force_well(survivor->directory);
@@ -209,9 +204,8 @@ static void expect_hello_refused(struct cluster_node *judge, const struct cluste
     }
 }
 
-static void test_pitfall_28_old_members_that_come_back_are_refused_with_the_reason(void **state)
+TEST(test_pitfall_28_old_members_that_come_back_are_refused_with_the_reason)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *survivor = lose_all(cluster);
     struct cluster_node *old = cluster_node(cluster, survivor->id == 1 ? 2 : 1);
@@ -234,9 +228,8 @@ static void test_pitfall_28_old_members_that_come_back_are_refused_with_the_reas
 
 /* It reads the log of the old cluster from the beginning, and goes by its members for a while; those are
  * there, and refuse it. */
-static void test_one_that_joins_does_not_mind_what_old_members_say(void **state)
+TEST(test_one_that_joins_does_not_mind_what_old_members_say)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 11);
     assert_non_null(strstr(cluster_ask(cluster_await_leader(cluster), "RAFT ADDRESS 1 node1:17000"), "+OK"));
     struct cluster_node *survivor = lose_all(cluster), *newcomer = cluster_node(cluster, 4);
@@ -264,9 +257,8 @@ static void test_one_that_joins_does_not_mind_what_old_members_say(void **state)
 }
 
 /* What stood in its log and was never committed counts from then on: it says so beforehand. */
-static void test_entries_that_were_not_known_as_committed_are_kept(void **state)
+TEST(test_entries_that_were_not_known_as_committed_are_kept)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *leader = cluster_await_leader(cluster);
     cluster_write_some(cluster, "k", 5);
@@ -289,9 +281,8 @@ static void test_entries_that_were_not_known_as_committed_are_kept(void **state)
 }
 
 /* Under way between two memberships: the newest one in the log, committed or not, is what is left. */
-static void test_a_survivor_in_the_middle_of_a_change(void **state)
+TEST(test_a_survivor_in_the_middle_of_a_change)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 5);
     struct cluster_node *leader = cluster_await_leader(cluster);
     cluster_write_some(cluster, "k", 5);
@@ -312,9 +303,8 @@ static void test_a_survivor_in_the_middle_of_a_change(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_learner_can_be_the_survivor(void **state)
+TEST(test_a_learner_can_be_the_survivor)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 6);
     struct cluster_node *learner = cluster_node(cluster, 4);
     assert_non_null(
@@ -336,9 +326,8 @@ static void test_a_learner_can_be_the_survivor(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_what_needs_nobody_or_has_nothing_is_refused(void **state)
+TEST(test_what_needs_nobody_or_has_nothing_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 7);
     struct cluster_node *first = cluster_node(cluster, 1);
     assert_true(cluster_start_node(first));
@@ -359,9 +348,8 @@ static void test_what_needs_nobody_or_has_nothing_is_refused(void **state)
 }
 
 /* A majority is lost twice in the life of a cluster. */
-static void test_it_happens_again(void **state)
+TEST(test_it_happens_again)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_node *survivor = lose_all(cluster);
     (void)force_well(survivor->directory);
@@ -474,9 +462,8 @@ static void fail_at_every_step(const char *source, const struct forced_cluster *
     temp_directory_remove(folder);
 }
 
-static void test_pitfall_12_killed_or_failing_at_every_step_it_is_done_or_not(void **state)
+TEST(test_pitfall_12_killed_or_failing_at_every_step_it_is_done_or_not)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 10);
     struct cluster_node *survivor = lose_all(cluster);
     struct stores stores;
@@ -488,21 +475,4 @@ static void test_pitfall_12_killed_or_failing_at_every_step_it_is_done_or_not(vo
     fail_at_every_step(survivor->directory, &before, SYSCALLS_KILL);
     fail_at_every_step(survivor->directory, &before, SYSCALLS_FAIL);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_survivor_serves_all_that_it_has_and_grows_again),
-        cmocka_unit_test(test_it_is_remembered_for_ever_by_every_member),
-        cmocka_unit_test(test_pitfall_28_old_members_that_come_back_are_refused_with_the_reason),
-        cmocka_unit_test(test_one_that_joins_does_not_mind_what_old_members_say),
-        cmocka_unit_test(test_entries_that_were_not_known_as_committed_are_kept),
-        cmocka_unit_test(test_a_survivor_in_the_middle_of_a_change),
-        cmocka_unit_test(test_a_learner_can_be_the_survivor),
-        cmocka_unit_test(test_what_needs_nobody_or_has_nothing_is_refused),
-        cmocka_unit_test(test_it_happens_again),
-        cmocka_unit_test(test_pitfall_12_killed_or_failing_at_every_step_it_is_done_or_not),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,12 @@
 /* test_members_formation.c: how a new cluster comes to be. */
 #include "replica_cluster.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 static bool is_formed(const struct cluster_node *node)
 {
@@ -42,9 +39,8 @@ static void assert_forms(struct cluster *cluster)
     assert_string_equal(cluster_ask(cluster_find_leader(cluster), "SET k v"), "+OK\r\n");
 }
 
-static void test_a_new_cluster_elects_at_once_but_a_restarted_one_waits(void **state)
+TEST(test_a_new_cluster_elects_at_once_but_a_restarted_one_waits)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 1);
     cluster->defaults.election_timeout_ms = 3000;
     cluster_start_all(cluster);
@@ -60,9 +56,8 @@ static void test_a_new_cluster_elects_at_once_but_a_restarted_one_waits(void **s
     cluster_destroy(cluster);
 }
 
-static void test_a_node_alone_forms_its_cluster_and_leads(void **state)
+TEST(test_a_node_alone_forms_its_cluster_and_leads)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 1);
     cluster_start_all(cluster);
     assert_false(is_formed(cluster_node(cluster, 1)));
@@ -70,9 +65,8 @@ static void test_a_node_alone_forms_its_cluster_and_leads(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_three_and_five_nodes_form_one_cluster(void **state)
+TEST(test_three_and_five_nodes_form_one_cluster)
 {
-    (void)state;
     for (uint32_t count = 2; count <= 5; count++) {
         struct cluster *cluster = cluster_create(count, count);
         cluster_start_all(cluster);
@@ -81,9 +75,8 @@ static void test_three_and_five_nodes_form_one_cluster(void **state)
     }
 }
 
-static void test_a_majority_is_not_enough_to_form(void **state)
+TEST(test_a_majority_is_not_enough_to_form)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 2);
     assert_true(cluster_start_node(cluster_node(cluster, 1)));
     assert_true(cluster_start_node(cluster_node(cluster, 2)));
@@ -95,9 +88,8 @@ static void test_a_majority_is_not_enough_to_form(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_nobody_votes_before_all_have_stored_the_record(void **state)
+TEST(test_nobody_votes_before_all_have_stored_the_record)
 {
-    (void)state;
     for (uint64_t slow = 1; slow <= 3; slow++) {
         struct cluster *cluster = cluster_create(3, 3);
         cluster_start_all(cluster);
@@ -114,9 +106,8 @@ static void test_nobody_votes_before_all_have_stored_the_record(void **state)
     }
 }
 
-static void test_commands_are_parked_and_then_refused_while_the_cluster_forms(void **state)
+TEST(test_commands_are_parked_and_then_refused_while_the_cluster_forms)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 4);
     assert_true(cluster_start_node(cluster_node(cluster, 2)));
     struct cluster_client *client = cluster_connect(cluster_node(cluster, 2), 0);
@@ -129,9 +120,8 @@ static void test_commands_are_parked_and_then_refused_while_the_cluster_forms(vo
     cluster_destroy(cluster);
 }
 
-static void test_lost_messages_only_delay_it(void **state)
+TEST(test_lost_messages_only_delay_it)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 5; seed++) {
         struct cluster *cluster = cluster_create(5, seed);
         cluster->drop_per_mille = 600;
@@ -144,9 +134,8 @@ static void test_lost_messages_only_delay_it(void **state)
 }
 
 /* Each node, and all of them, crash at each millisecond of a formation on slow disks. */
-static void test_a_crash_in_the_middle_of_any_step_is_survived(void **state)
+TEST(test_a_crash_in_the_middle_of_any_step_is_survived)
 {
-    (void)state;
     for (uint64_t victim = 0; victim <= 3; victim++) {
         for (uint64_t at_ms = 0; at_ms <= 24; at_ms += 2) {
             struct cluster *cluster = cluster_create(3, at_ms + 100 * victim);
@@ -167,9 +156,8 @@ static void test_a_crash_in_the_middle_of_any_step_is_survived(void **state)
 }
 
 /* What is on disk counts, whether it was reported or not. */
-static void test_a_record_that_was_stored_but_not_reported_is_gone_on_with(void **state)
+TEST(test_a_record_that_was_stored_but_not_reported_is_gone_on_with)
 {
-    (void)state;
     for (uint64_t id = 1; id <= 3; id++) {
         for (int steps = 1; steps <= 2; steps++) {
             struct cluster *cluster = cluster_create(3, 7);
@@ -191,9 +179,8 @@ static void test_a_record_that_was_stored_but_not_reported_is_gone_on_with(void 
 }
 
 /* COMMIT reaches one node only, and the proposer is gone: whoever is formed tells the rest. */
-static void test_a_formed_member_answers_for_a_proposer_that_died(void **state)
+TEST(test_a_formed_member_answers_for_a_proposer_that_died)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 8);
     cluster_start_all(cluster);
     struct cluster_node *third = cluster_node(cluster, 3);
@@ -216,9 +203,8 @@ static void test_a_formed_member_answers_for_a_proposer_that_died(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_member_that_lost_its_disk_before_the_end_is_agreed_on_anew(void **state)
+TEST(test_a_member_that_lost_its_disk_before_the_end_is_agreed_on_anew)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 9);
     cluster_start_all(cluster);
     cluster_hold_disk(cluster_node(cluster, 3), DISK_QUEUE_LOG, true);
@@ -237,9 +223,8 @@ static void test_a_member_that_lost_its_disk_before_the_end_is_agreed_on_anew(vo
 }
 
 /* What a member has accepted says nothing of the proposal that takes its place. */
-static void test_a_new_proposal_needs_everybody_anew(void **state)
+TEST(test_a_new_proposal_needs_everybody_anew)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 37);
     cluster_start_all(cluster);
     struct cluster_node *second = cluster_node(cluster, 2);
@@ -262,9 +247,8 @@ static void test_a_new_proposal_needs_everybody_anew(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_28_a_wiped_member_is_refused_and_stops(void **state)
+TEST(test_pitfall_28_a_wiped_member_is_refused_and_stops)
 {
-    (void)state;
     for (uint64_t id = 1; id <= 3; id++) {
         struct cluster *cluster = cluster_create_led(3, 10 + id);
         struct cluster_node *node = cluster_node(cluster, id);
@@ -283,9 +267,8 @@ static void test_pitfall_28_a_wiped_member_is_refused_and_stops(void **state)
 }
 
 /* Without its log a directory is new, until its map is opened. */
-static void test_a_new_cluster_does_not_begin_with_a_map_that_is_there(void **state)
+TEST(test_a_new_cluster_does_not_begin_with_a_map_that_is_there)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 22);
     cluster->defaults.checkpoint_idle_ms = 10;
     cluster_start_all(cluster);
@@ -304,9 +287,8 @@ static void test_a_new_cluster_does_not_begin_with_a_map_that_is_there(void **st
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_28_an_old_disk_of_another_cluster_is_refused(void **state)
+TEST(test_pitfall_28_an_old_disk_of_another_cluster_is_refused)
 {
-    (void)state;
     struct cluster *other = cluster_create_led(3, 20);
     struct cluster *cluster = cluster_create_led(3, 21);
     struct cluster_node *node = cluster_node(cluster, 2);
@@ -325,9 +307,8 @@ static void test_pitfall_28_an_old_disk_of_another_cluster_is_refused(void **sta
     cluster_destroy(other);
 }
 
-static void test_differently_configured_members_do_not_form(void **state)
+TEST(test_differently_configured_members_do_not_form)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(4, 30);
     for (uint64_t id = 1; id <= 3; id++) {
         struct cluster_node *node = cluster_node(cluster, id);
@@ -345,9 +326,8 @@ static void test_differently_configured_members_do_not_form(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_the_members_of_a_formed_node_are_the_stored_ones(void **state)
+TEST(test_the_members_of_a_formed_node_are_the_stored_ones)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 31);
     struct cluster_node *node = cluster_node(cluster, 3);
     cluster_crash(node);
@@ -367,9 +347,8 @@ static void test_the_members_of_a_formed_node_are_the_stored_ones(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_28_a_second_node_with_the_same_id_is_refused(void **state)
+TEST(test_pitfall_28_a_second_node_with_the_same_id_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 32);
     assert_true(cluster_start_node(cluster_node(cluster, 1)));
     assert_true(cluster_start_node(cluster_node(cluster, 2)));
@@ -390,9 +369,8 @@ static void test_pitfall_28_a_second_node_with_the_same_id_is_refused(void **sta
 }
 
 /* Only one of the two connections between two nodes breaks and comes back: that must not hold anything up. */
-static void test_a_connection_that_breaks_one_way_does_not_stop_it(void **state)
+TEST(test_a_connection_that_breaks_one_way_does_not_stop_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 33);
     cluster_start_all(cluster);
     cluster_hold_disk(cluster_node(cluster, 3), DISK_QUEUE_LOG, true);
@@ -421,9 +399,8 @@ static struct bus_message message_of(const struct cluster_node *node, enum bus_f
 }
 
 /* What others say counts for exactly the record that it carries. */
-static void test_an_answer_to_another_proposal_does_not_count(void **state)
+TEST(test_an_answer_to_another_proposal_does_not_count)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 34);
     cluster_start_all(cluster);
     cluster_hold_disk(cluster_node(cluster, 2), DISK_QUEUE_LOG, true);
@@ -454,9 +431,8 @@ static void test_an_answer_to_another_proposal_does_not_count(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_proposal_that_does_not_fit_is_not_stored(void **state)
+TEST(test_a_proposal_that_does_not_fit_is_not_stored)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 35);
     cluster_start_all(cluster);
     cluster_hold_disk(cluster_node(cluster, 2), DISK_QUEUE_LOG, true);
@@ -489,9 +465,8 @@ static void test_a_proposal_that_does_not_fit_is_not_stored(void **state)
 
 /* Nodes 1 and 2 are FORMED, node 3 is PREPARED, and node 1 loses its disk: its new life must not talk node 3
  * out of the record without which node 2 would be alone for ever. */
-static void test_pitfall_28_a_wiped_proposer_forms_nothing_where_a_cluster_exists(void **state)
+TEST(test_pitfall_28_a_wiped_proposer_forms_nothing_where_a_cluster_exists)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 36);
     cluster_start_all(cluster);
     struct cluster_node *first = cluster_node(cluster, 1);
@@ -537,33 +512,4 @@ static void test_pitfall_28_a_wiped_proposer_forms_nothing_where_a_cluster_exist
     (void)cluster_await_leader(cluster); /* the two of them */
     assert_true(is_formed(third));
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_node_alone_forms_its_cluster_and_leads),
-        cmocka_unit_test(test_three_and_five_nodes_form_one_cluster),
-        cmocka_unit_test(test_a_new_cluster_elects_at_once_but_a_restarted_one_waits),
-        cmocka_unit_test(test_a_majority_is_not_enough_to_form),
-        cmocka_unit_test(test_nobody_votes_before_all_have_stored_the_record),
-        cmocka_unit_test(test_commands_are_parked_and_then_refused_while_the_cluster_forms),
-        cmocka_unit_test(test_lost_messages_only_delay_it),
-        cmocka_unit_test(test_a_crash_in_the_middle_of_any_step_is_survived),
-        cmocka_unit_test(test_a_record_that_was_stored_but_not_reported_is_gone_on_with),
-        cmocka_unit_test(test_a_formed_member_answers_for_a_proposer_that_died),
-        cmocka_unit_test(test_a_member_that_lost_its_disk_before_the_end_is_agreed_on_anew),
-        cmocka_unit_test(test_a_new_proposal_needs_everybody_anew),
-        cmocka_unit_test(test_pitfall_28_a_wiped_member_is_refused_and_stops),
-        cmocka_unit_test(test_a_new_cluster_does_not_begin_with_a_map_that_is_there),
-        cmocka_unit_test(test_pitfall_28_an_old_disk_of_another_cluster_is_refused),
-        cmocka_unit_test(test_differently_configured_members_do_not_form),
-        cmocka_unit_test(test_the_members_of_a_formed_node_are_the_stored_ones),
-        cmocka_unit_test(test_pitfall_28_a_second_node_with_the_same_id_is_refused),
-        cmocka_unit_test(test_a_connection_that_breaks_one_way_does_not_stop_it),
-        cmocka_unit_test(test_an_answer_to_another_proposal_does_not_count),
-        cmocka_unit_test(test_a_proposal_that_does_not_fit_is_not_stored),
-        cmocka_unit_test(test_pitfall_28_a_wiped_proposer_forms_nothing_where_a_cluster_exists),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,10 @@
 /* test_members_identity.c: a member is its id and its disk (pitfall 28), also where an id comes back with
  * another disk. Who is let in is in test_members_formation.c and test_members_membership.c. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { LARGE_BYTES = 700 * 1024 };
 
@@ -49,9 +46,8 @@ static struct raft_membership membership_of(const struct cluster_node *node)
 }
 
 /* Seed 1795667353013: it elected itself by a configuration of the time when its former self was alone. */
-static void test_pitfall_28_one_that_joins_under_its_old_id_does_not_lead_in_the_past(void **state)
+TEST(test_pitfall_28_one_that_joins_under_its_old_id_does_not_lead_in_the_past)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(2, 1, 3);
     struct cluster_node *first = cluster_node(cluster, 1);
     cluster_tell_leader(cluster, "RAFT ADD 2 node2:17000 LEARNER",
@@ -106,9 +102,8 @@ static enum raft_role role_after_a_grant(struct cluster *cluster, uint64_t disk_
 
 /* It is heard, for it goes by a newer membership, in which node 2 may be that disk. But it cannot vote for
  * the node 2 that node 1 knows. */
-static void test_pitfall_28_what_another_disk_promises_does_not_count(void **state)
+TEST(test_pitfall_28_what_another_disk_promises_does_not_count)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     uint64_t disk_id = 0;
     for (uint32_t i = 0; i < cluster->nodes_count; i++) {
@@ -151,9 +146,8 @@ static bool has_raft(struct cluster *cluster, void *context)
 
 /* A leader that is cut off binds the id of a learner to its disk, and that is lost, as the disk is soon
  * after. The next leader has heard what that disk held: nothing of it is on the one that comes then. */
-static void test_pitfall_28_a_learner_that_comes_back_with_another_disk_gets_everything(void **state)
+TEST(test_pitfall_28_a_learner_that_comes_back_with_another_disk_gets_everything)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 6);
     struct cluster_node *old = cluster_await_leader(cluster), *node = cluster_node(cluster, 4);
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000 LEARNER", "+OK");
@@ -181,14 +175,4 @@ static void test_pitfall_28_a_learner_that_comes_back_with_another_disk_gets_eve
     cluster_run(cluster, 1000);
     cluster_assert_equal(cluster);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pitfall_28_one_that_joins_under_its_old_id_does_not_lead_in_the_past),
-        cmocka_unit_test(test_pitfall_28_what_another_disk_promises_does_not_count),
-        cmocka_unit_test(test_pitfall_28_a_learner_that_comes_back_with_another_disk_gets_everything),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,13 +6,10 @@
  */
 #include "command.h"
 #include "replica_cluster_members.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* Starts node `id` without an id, at the address of `lives_at`. It asks `asks`. */
 static struct cluster_node *start_numberless(struct cluster *cluster, uint64_t id, uint64_t lives_at,
@@ -42,9 +39,8 @@ static void await_number(struct cluster *cluster, struct cluster_node *node)
     start_again(node);
 }
 
-static void test_a_node_takes_the_place_of_the_silent_one_at_its_address(void **state)
+TEST(test_a_node_takes_the_place_of_the_silent_one_at_its_address)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 1);
     cluster_write_some(cluster, "k", 20);
     cluster_crash(cluster_node(cluster, 2));
@@ -60,9 +56,8 @@ static void test_a_node_takes_the_place_of_the_silent_one_at_its_address(void **
 }
 
 /* It knows the others only by addresses at which they are no more. */
-static void test_an_old_disk_is_refused_when_all_it_knew_are_replaced(void **state)
+TEST(test_an_old_disk_is_refused_when_all_it_knew_are_replaced)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(6, 3, 19);
     for (uint64_t place = 1; place <= 3; place++) {
         cluster_crash(cluster_node(cluster, place));
@@ -78,9 +73,8 @@ static void test_an_old_disk_is_refused_when_all_it_knew_are_replaced(void **sta
 }
 
 /* It was only cut off. Whoever asks it meanwhile hears nothing that is not so. */
-static void test_a_leader_that_was_replaced_while_it_lived_has_acknowledged_nothing(void **state)
+TEST(test_a_leader_that_was_replaced_while_it_lived_has_acknowledged_nothing)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 18);
     struct cluster_node *old = cluster_await_leader(cluster);
     cluster_write_some(cluster, "k", 5);
@@ -102,9 +96,8 @@ static void test_a_leader_that_was_replaced_while_it_lived_has_acknowledged_noth
     cluster_destroy(cluster);
 }
 
-static void test_nothing_happens_to_a_member_that_lives(void **state)
+TEST(test_nothing_happens_to_a_member_that_lives)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 2);
     struct cluster_node *node = start_numberless(cluster, 4, 2, 1);
     cluster_run(cluster, 20000);
@@ -115,9 +108,8 @@ static void test_nothing_happens_to_a_member_that_lives(void **state)
 }
 
 /* Its disk was only away, and the new node waits for its place as a learner. */
-static void test_a_member_that_comes_back_in_time_keeps_its_vote(void **state)
+TEST(test_a_member_that_comes_back_in_time_keeps_its_vote)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 3);
     struct cluster_node *old = cluster_node(cluster, 2);
     cluster_crash(old);
@@ -133,9 +125,8 @@ static void test_a_member_that_comes_back_in_time_keeps_its_vote(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_learner_that_loses_its_disk_is_followed_by_the_next(void **state)
+TEST(test_a_learner_that_loses_its_disk_is_followed_by_the_next)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(5, 3, 4);
     cluster_crash(cluster_node(cluster, 2));
     struct cluster_node *node = start_numberless(cluster, 4, 2, 1);
@@ -147,9 +138,8 @@ static void test_a_learner_that_loses_its_disk_is_followed_by_the_next(void **st
     cluster_destroy(cluster);
 }
 
-static void test_without_a_majority_nobody_is_added(void **state)
+TEST(test_without_a_majority_nobody_is_added)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 5);
     cluster_crash(cluster_node(cluster, 2));
     cluster_crash(cluster_node(cluster, 3));
@@ -163,9 +153,8 @@ static void test_without_a_majority_nobody_is_added(void **state)
 }
 
 /* What a leader that is cut off has chosen may be given to another node. */
-static void test_an_id_is_told_only_when_it_is_committed(void **state)
+TEST(test_an_id_is_told_only_when_it_is_committed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(5, 3, 6);
     struct cluster_node *old = cluster_await_leader(cluster);
     const uint64_t one = old->id % 3 + 1, other = one % 3 + 1;
@@ -189,9 +178,8 @@ static void test_an_id_is_told_only_when_it_is_committed(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_an_announced_node_gets_the_id_that_was_announced(void **state)
+TEST(test_an_announced_node_gets_the_id_that_was_announced)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(6, 3, 7);
     cluster_tell_leader(cluster, "RAFT ADD 6 node6:17000 LEARNER", "+OK");
     await_number(cluster, start_numberless(cluster, 6, 6, 1));
@@ -199,9 +187,8 @@ static void test_an_announced_node_gets_the_id_that_was_announced(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_an_empty_disk_among_the_first_members_asks_when_their_cluster_exists(void **state)
+TEST(test_an_empty_disk_among_the_first_members_asks_when_their_cluster_exists)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *node = cluster_node(cluster, 2);
     cluster_crash(node);
@@ -214,9 +201,8 @@ static void test_an_empty_disk_among_the_first_members_asks_when_their_cluster_e
 }
 
 /* One of the others, which have nothing either, must not be waited for as if there were a cluster. */
-static void test_one_that_asks_goes_back_when_nobody_has_a_cluster(void **state)
+TEST(test_one_that_asks_goes_back_when_nobody_has_a_cluster)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 9);
     struct cluster_node *node = cluster_node(cluster, 1);
     node->join_too = 3;
@@ -238,9 +224,8 @@ static void test_one_that_asks_goes_back_when_nobody_has_a_cluster(void **state)
 }
 
 /* One of the others may have a cluster, as long as it cannot be asked. */
-static void test_one_that_asks_waits_for_the_answer_of_all(void **state)
+TEST(test_one_that_asks_waits_for_the_answer_of_all)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 11);
     struct cluster_node *node = cluster_node(cluster, 1);
     node->join_too = 3;
@@ -254,9 +239,8 @@ static void test_one_that_asks_waits_for_the_answer_of_all(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_node_that_has_not_read_the_log_knows_that_there_is_a_cluster(void **state)
+TEST(test_a_node_that_has_not_read_the_log_knows_that_there_is_a_cluster)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(5, 3, 12);
     struct cluster_node *member = start_numberless(cluster, 4, 4, 1), *node = cluster_node(cluster, 5);
     cluster_run_until(cluster, cluster_has_stopped, member, 20000);
@@ -273,9 +257,8 @@ static void test_a_node_that_has_not_read_the_log_knows_that_there_is_a_cluster(
 
 /* The first members have all lost their disks. One that came later has the data, and can reach only the last
  * one of them, two seconds after its start. */
-static void test_no_cluster_forms_before_members_of_an_old_one_could_knock(void **state)
+TEST(test_no_cluster_forms_before_members_of_an_old_one_could_knock)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 17);
     await_number(cluster, start_numberless(cluster, 4, 4, 1));
     cluster_await_members(cluster, "1,2,3,4", NULL);
@@ -309,9 +292,8 @@ static int count_events(const struct cluster_node *node, const char *event)
     return count;
 }
 
-static void test_one_that_waits_for_long_says_why_once_of_each(void **state)
+TEST(test_one_that_waits_for_long_says_why_once_of_each)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 15);
     struct cluster_node *node = cluster_node(cluster, 1);
     assert_true(cluster_start_node(cluster_node(cluster, 2)));
@@ -324,9 +306,8 @@ static void test_one_that_waits_for_long_says_why_once_of_each(void **state)
 }
 
 /* Two nodes that take themselves for one another refuse each other, and there is no cluster to ask. */
-static void test_a_node_does_not_start_again_all_the_time(void **state)
+TEST(test_a_node_does_not_start_again_all_the_time)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(2, 16);
     struct cluster_node *node = cluster_node(cluster, 1);
     assert_true(cluster_start_node(cluster_node(cluster, 2)));
@@ -346,9 +327,8 @@ static bool has_formed(struct cluster *cluster, void *node)
 }
 
 /* The last message of the first start did not come, and its node meets others than it has prepared for. */
-static void test_one_that_asks_hears_that_its_first_start_is_over(void **state)
+TEST(test_one_that_asks_hears_that_its_first_start_is_over)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 14);
     struct cluster_node *node = cluster_node(cluster, 3);
     cluster_start_all(cluster);
@@ -364,9 +344,8 @@ static void test_one_that_asks_hears_that_its_first_start_is_over(void **state)
 }
 
 /* What the leader knows of a member that has just left is true for its disk only. */
-static void test_the_id_of_one_that_has_just_left_is_not_given(void **state)
+TEST(test_the_id_of_one_that_has_just_left_is_not_given)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(5, 13);
     cluster->defaults.rules_version_max = COMMAND_RULES_VERSION_OF_MEMORY - 1; /* nobody remembers it */
     cluster->initial_count = 4;
@@ -382,9 +361,8 @@ static void test_the_id_of_one_that_has_just_left_is_not_given(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_node_without_an_id_can_only_ask_to_join(void **state)
+TEST(test_a_node_without_an_id_can_only_ask_to_join)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 10);
     const struct bus_hello good = {.protocol_version = BUS_PROTOCOL_VERSION,
                                    .protocol_version_min = BUS_PROTOCOL_VERSION_MIN,
@@ -402,30 +380,4 @@ static void test_a_node_without_an_id_can_only_ask_to_join(void **state)
     hello.to = 1;
     assert_false(replica_check_hello(replica, &hello, &refused));
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_node_takes_the_place_of_the_silent_one_at_its_address),
-        cmocka_unit_test(test_an_old_disk_is_refused_when_all_it_knew_are_replaced),
-        cmocka_unit_test(test_a_leader_that_was_replaced_while_it_lived_has_acknowledged_nothing),
-        cmocka_unit_test(test_nothing_happens_to_a_member_that_lives),
-        cmocka_unit_test(test_a_member_that_comes_back_in_time_keeps_its_vote),
-        cmocka_unit_test(test_a_learner_that_loses_its_disk_is_followed_by_the_next),
-        cmocka_unit_test(test_without_a_majority_nobody_is_added),
-        cmocka_unit_test(test_an_id_is_told_only_when_it_is_committed),
-        cmocka_unit_test(test_an_announced_node_gets_the_id_that_was_announced),
-        cmocka_unit_test(test_an_empty_disk_among_the_first_members_asks_when_their_cluster_exists),
-        cmocka_unit_test(test_one_that_asks_goes_back_when_nobody_has_a_cluster),
-        cmocka_unit_test(test_one_that_asks_waits_for_the_answer_of_all),
-        cmocka_unit_test(test_a_node_that_has_not_read_the_log_knows_that_there_is_a_cluster),
-        cmocka_unit_test(test_no_cluster_forms_before_members_of_an_old_one_could_knock),
-        cmocka_unit_test(test_one_that_waits_for_long_says_why_once_of_each),
-        cmocka_unit_test(test_a_node_does_not_start_again_all_the_time),
-        cmocka_unit_test(test_one_that_asks_hears_that_its_first_start_is_over),
-        cmocka_unit_test(test_the_id_of_one_that_has_just_left_is_not_given),
-        cmocka_unit_test(test_a_node_without_an_id_can_only_ask_to_join),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,6 @@
 /* test_members_join.c: a node whose joining is undone, or over, before it knows that it is a member. */
 #include "replica_cluster_members.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 /* Node 4 joins. Only it and the leader have the entry that says so. */
 static void join_without_a_majority(struct cluster *cluster, const struct cluster_node *leader)
@@ -18,9 +14,8 @@ static void join_without_a_majority(struct cluster *cluster, const struct cluste
 }
 
 /* Nobody refuses it, for it knows a newer membership. The new leader sends it the log, as RAFT ADD said. */
-static void an_announced_node_asks_again_when_its_joining_is_undone(void **state)
+TEST(an_announced_node_asks_again_when_its_joining_is_undone)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 6);
     struct cluster_node *old = cluster_await_leader(cluster);
     struct cluster_node *node = cluster_node(cluster, 4);
@@ -40,9 +35,8 @@ static void an_announced_node_asks_again_when_its_joining_is_undone(void **state
     cluster_destroy(cluster);
 }
 
-static void a_node_that_reads_of_its_adding_and_its_removal_at_once_leaves(void **state)
+TEST(a_node_that_reads_of_its_adding_and_its_removal_at_once_leaves)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 7);
     struct cluster_node *leader = cluster_await_leader(cluster);
     struct cluster_node *node = cluster_node(cluster, 4);
@@ -60,13 +54,4 @@ static void a_node_that_reads_of_its_adding_and_its_removal_at_once_leaves(void 
     cluster_run(cluster, 200);
     assert_true(cluster_has_event(node, "removed"));
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_announced_node_asks_again_when_its_joining_is_undone),
-        cmocka_unit_test(a_node_that_reads_of_its_adding_and_its_removal_at_once_leaves),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,12 +3,9 @@
 
 #include "command_versions.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { SMALL_BYTES = 32 << 20, USUAL_BYTES = 256 << 20 };
 
@@ -36,9 +33,8 @@ static void restart(struct cluster_node *node)
     assert_true(cluster_start_node(node));
 }
 
-static void test_the_limit_holds_while_the_small_member_is_down_and_others_restart(void **state)
+TEST(test_the_limit_holds_while_the_small_member_is_down_and_others_restart)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *small = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -57,9 +53,8 @@ static void test_the_limit_holds_while_the_small_member_is_down_and_others_resta
     cluster_destroy(cluster);
 }
 
-static void test_a_change_at_run_time_counts_and_members_that_are_alike_cost_no_entry(void **state)
+TEST(test_a_change_at_run_time_counts_and_members_that_are_alike_cost_no_entry)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster_tell_leader(cluster, "SET k 1", "+OK");
@@ -108,9 +103,8 @@ static void set_memory_of_leader(struct cluster *cluster, uint64_t bytes)
     cluster_run(cluster, 3000);
 }
 
-static void test_a_consumer_gets_as_much_as_the_smallest_member_can_bear(void **state)
+TEST(test_a_consumer_gets_as_much_as_the_smallest_member_can_bear)
 {
-    (void)state;
     struct cluster *cluster = create_with_stream(COMMAND_RULES_VERSION);
     expect_at_follower(cluster, READ(""), "*6", 42);
     expect_at_follower(cluster, READ("BLOCK 0"), "*6", 42);
@@ -123,23 +117,11 @@ static void test_a_consumer_gets_as_much_as_the_smallest_member_can_bear(void **
     cluster_destroy(cluster);
 }
 
-static void test_older_rules_keep_their_fixed_limits(void **state)
+TEST(test_older_rules_keep_their_fixed_limits)
 {
-    (void)state;
     struct cluster *cluster = create_with_stream(COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES - 1);
     set_memory_of_leader(cluster, 1000 << 20);
     expect_at_follower(cluster, READ(""), TOO_MUCH "250000 entries or 32 MiB", 0);
     expect_at_follower(cluster, CLAIM, "-ERR the reply would have more than 64 MiB", 0);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_limit_holds_while_the_small_member_is_down_and_others_restart),
-        cmocka_unit_test(test_a_change_at_run_time_counts_and_members_that_are_alike_cost_no_entry),
-        cmocka_unit_test(test_a_consumer_gets_as_much_as_the_smallest_member_can_bear),
-        cmocka_unit_test(test_older_rules_keep_their_fixed_limits),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,15 @@
 /* test_members_membership.c: members that come and become voters, under way and after restarts; what is
  * refused, and what they know of each other. */
 #include "replica_cluster_members.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 /* ---- growing ------------------------------------------------------------------------------------- */
 
-static void test_a_node_that_joins_becomes_a_voter(void **state)
+TEST(test_a_node_that_joins_becomes_a_voter)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 1);
     cluster_write_some(cluster, "before", 20);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -30,9 +26,8 @@ static void test_a_node_that_joins_becomes_a_voter(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_one_grows_to_five_and_all_restart(void **state)
+TEST(test_one_grows_to_five_and_all_restart)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(5, 1, 2);
     cluster_write_some(cluster, "one", 10);
     for (uint64_t id = 2; id <= 5; id++) {
@@ -54,9 +49,8 @@ static void test_one_grows_to_five_and_all_restart(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_learner_that_is_to_stay_one_does_until_it_is_promoted(void **state)
+TEST(test_a_learner_that_is_to_stay_one_does_until_it_is_promoted)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 3);
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000 LEARNER", "+OK node 4 is being added");
     cluster_await_members(cluster, "1,2,3+4", NULL);
@@ -87,9 +81,8 @@ static uint64_t disk_known_of(const struct cluster_node *node, uint64_t id)
 
 /* Seed 6 with snapshots=1: whoever connects nodes did not hear that an announced member had come, by another
  * disk than the former one of its id; when it looked again, much later, it parted from all that were well. */
-static void test_who_connects_hears_at_once_by_which_disk_a_member_is_known(void **state)
+TEST(test_who_connects_hears_at_once_by_which_disk_a_member_is_known)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 3);
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000 LEARNER", "+OK node 4 is being added");
     cluster_await_members(cluster, "1,2,3+4", NULL);
@@ -104,9 +97,8 @@ static void test_who_connects_hears_at_once_by_which_disk_a_member_is_known(void
     cluster_destroy(cluster);
 }
 
-static void test_a_node_that_was_added_by_command_becomes_a_voter_once_it_is_there(void **state)
+TEST(test_a_node_that_was_added_by_command_becomes_a_voter_once_it_is_there)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 4);
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000", "+OK");
     cluster_await_members(cluster, "1,2,3+4", NULL);
@@ -119,9 +111,8 @@ static void test_a_node_that_was_added_by_command_becomes_a_voter_once_it_is_the
 }
 
 /* The leader that follows brings about what the one before had begun. */
-static void test_a_change_of_leader_does_not_stop_a_promotion(void **state)
+TEST(test_a_change_of_leader_does_not_stop_a_promotion)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 5);
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000", "+OK");
     cluster_await_members(cluster, "1,2,3+4", NULL);
@@ -135,9 +126,8 @@ static void test_a_change_of_leader_does_not_stop_a_promotion(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_joining_node_that_crashes_on_the_way_goes_on(void **state)
+TEST(test_a_joining_node_that_crashes_on_the_way_goes_on)
 {
-    (void)state;
     for (uint64_t ms = 1; ms < 400; ms += 13) {
         struct cluster *cluster = cluster_create_partly(4, 3, 100 + ms);
         struct cluster_node *joining = cluster_node(cluster, 4);
@@ -156,9 +146,8 @@ static void test_a_joining_node_that_crashes_on_the_way_goes_on(void **state)
 
 /* ---- identities ---------------------------------------------------------------------------------- */
 
-static void test_pitfall_28_an_id_in_use_with_another_disk_cannot_join(void **state)
+TEST(test_pitfall_28_an_id_in_use_with_another_disk_cannot_join)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 50);
     struct cluster_node *wiped = cluster_follower(cluster, 0);
     cluster_crash(wiped);
@@ -173,9 +162,8 @@ static void test_pitfall_28_an_id_in_use_with_another_disk_cannot_join(void **st
     cluster_destroy(cluster);
 }
 
-static void test_who_may_ask_to_join(void **state)
+TEST(test_who_may_ask_to_join)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 51);
     struct bus_hello hello;
     struct bus_message refused;
@@ -211,9 +199,8 @@ static void test_who_may_ask_to_join(void **state)
 }
 
 /* What is known of the old disk must be forgotten first: that it holds the log, above all. */
-static void test_pitfall_28_a_removed_id_may_come_back_with_an_empty_disk_but_not_at_once(void **state)
+TEST(test_pitfall_28_a_removed_id_may_come_back_with_an_empty_disk_but_not_at_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 53);
     struct cluster_node *node = cluster_follower(cluster, 0);
     char line[60];
@@ -238,9 +225,8 @@ static void test_pitfall_28_a_removed_id_may_come_back_with_an_empty_disk_but_no
 
 /* ---- what is refused ----------------------------------------------------------------------------- */
 
-static void test_changes_that_would_lose_the_quorum_are_refused(void **state)
+TEST(test_changes_that_would_lose_the_quorum_are_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 60);
     struct cluster_node *dead = cluster_follower(cluster, 0), *alive = cluster_follower(cluster, 1);
     char line[60];
@@ -256,9 +242,8 @@ static void test_changes_that_would_lose_the_quorum_are_refused(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_changes_that_make_no_sense_are_refused_with_the_reason(void **state)
+TEST(test_changes_that_make_no_sense_are_refused_with_the_reason)
 {
-    (void)state;
     static const struct {
         const char *line, *begin;
     } cases[] = {
@@ -292,9 +277,8 @@ static void test_changes_that_make_no_sense_are_refused_with_the_reason(void **s
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_8_one_change_at_a_time(void **state)
+TEST(test_pitfall_8_one_change_at_a_time)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(5, 3, 62);
     struct cluster_node *leader = cluster_await_leader(cluster);
     for (uint64_t id = 1; id <= 3; id++) {
@@ -313,9 +297,8 @@ static void test_pitfall_8_one_change_at_a_time(void **state)
 
 /* ---- undone, late and moved ---------------------------------------------------------------------- */
 
-static void test_pitfall_8_a_change_that_is_not_committed_is_rolled_back(void **state)
+TEST(test_pitfall_8_a_change_that_is_not_committed_is_rolled_back)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 70);
     struct cluster_node *old = cluster_await_leader(cluster);
     cluster_isolate(cluster, old->id);
@@ -334,9 +317,8 @@ static void test_pitfall_8_a_change_that_is_not_committed_is_rolled_back(void **
 }
 
 /* Node 1 was away while all whom it knew were replaced: the leader who comes is a stranger to it. */
-static void test_a_leader_that_a_member_does_not_know_is_heard(void **state)
+TEST(test_a_leader_that_a_member_does_not_know_is_heard)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(5, 3, 71);
     struct cluster_node *away = cluster_node(cluster, 1);
     cluster_write_some(cluster, "k", 3);
@@ -364,9 +346,8 @@ static void test_a_leader_that_a_member_does_not_know_is_heard(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_an_address_can_be_changed(void **state)
+TEST(test_an_address_can_be_changed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 72);
     struct cluster_node *leader = cluster_await_leader(cluster);
     uint64_t generation = replica_peers_generation(leader->replica);
@@ -397,9 +378,8 @@ static void test_an_address_can_be_changed(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_leadership_goes_where_it_is_sent(void **state)
+TEST(test_leadership_goes_where_it_is_sent)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 73);
     for (int i = 0; i < 6; i++) {
         struct cluster_node *leader = cluster_await_leader(cluster);
@@ -420,9 +400,8 @@ static void test_leadership_goes_where_it_is_sent(void **state)
 }
 
 /* What clients see: redirects and topology go by the members in effect. */
-static void test_clients_are_sent_to_members_that_came_later(void **state)
+TEST(test_clients_are_sent_to_members_that_came_later)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 74);
     cluster_start_joining(cluster, 4, 1);
     cluster_await_members(cluster, "1,2,3,4", NULL);
@@ -442,29 +421,4 @@ static void test_clients_are_sent_to_members_that_came_later(void **state)
     replica_fill_view(cluster_node(cluster, 2)->replica, 0, &view);
     assert_int_equal(view.members_count, 3);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_node_that_joins_becomes_a_voter),
-        cmocka_unit_test(test_one_grows_to_five_and_all_restart),
-        cmocka_unit_test(test_a_learner_that_is_to_stay_one_does_until_it_is_promoted),
-        cmocka_unit_test(test_who_connects_hears_at_once_by_which_disk_a_member_is_known),
-        cmocka_unit_test(test_a_node_that_was_added_by_command_becomes_a_voter_once_it_is_there),
-        cmocka_unit_test(test_a_change_of_leader_does_not_stop_a_promotion),
-        cmocka_unit_test(test_a_joining_node_that_crashes_on_the_way_goes_on),
-        cmocka_unit_test(test_pitfall_28_an_id_in_use_with_another_disk_cannot_join),
-        cmocka_unit_test(test_who_may_ask_to_join),
-        cmocka_unit_test(test_pitfall_28_a_removed_id_may_come_back_with_an_empty_disk_but_not_at_once),
-        cmocka_unit_test(test_changes_that_would_lose_the_quorum_are_refused),
-        cmocka_unit_test(test_changes_that_make_no_sense_are_refused_with_the_reason),
-        cmocka_unit_test(test_pitfall_8_one_change_at_a_time),
-        cmocka_unit_test(test_pitfall_8_a_change_that_is_not_committed_is_rolled_back),
-        cmocka_unit_test(test_a_leader_that_a_member_does_not_know_is_heard),
-        cmocka_unit_test(test_an_address_can_be_changed),
-        cmocka_unit_test(test_leadership_goes_where_it_is_sent),
-        cmocka_unit_test(test_clients_are_sent_to_members_that_came_later),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

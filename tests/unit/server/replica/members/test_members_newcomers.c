@@ -2,13 +2,10 @@
  * under an old id, or were taken out by what may be undone. */
 #include "command.h"
 #include "replica_cluster_members.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static enum raft_member_kind kind_of(const struct cluster_node *node, uint64_t id)
 {
@@ -42,9 +39,8 @@ static bool greet(struct cluster_node *from, uint64_t to, struct cluster_node *j
 /* ---- undone -------------------------------------------------------------------------------------- */
 
 /* Seed 4 of the simulator: what a node finds in its log when it starts is not committed by that. */
-static void test_pitfall_8_nobody_is_told_of_a_removal_that_is_not_committed(void **state)
+TEST(test_pitfall_8_nobody_is_told_of_a_removal_that_is_not_committed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 1);
     struct cluster_node *learner = cluster_node(cluster, 4);
     struct bus_message refused;
@@ -72,9 +68,8 @@ static void test_pitfall_8_nobody_is_told_of_a_removal_that_is_not_committed(voi
 }
 
 /* Seed 2010: it was told that it is a member, and its own log says so, and nobody else's does. */
-static void test_one_whose_joining_was_undone_asks_again(void **state)
+TEST(test_one_whose_joining_was_undone_asks_again)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 6);
     struct cluster_node *old = cluster_await_leader(cluster), *node = cluster_node(cluster, 4);
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000 LEARNER", "+OK");
@@ -102,9 +97,8 @@ static void test_one_whose_joining_was_undone_asks_again(void **state)
 /* Seed 1795667358722: the only voter lost the entry that added it, which its disk had not got yet. By its
  * index that entry is newer than all that the voter knows, so it refused nothing, and led on without the
  * node. */
-static void test_one_whose_joining_was_lost_asks_again(void **state)
+TEST(test_one_whose_joining_was_lost_asks_again)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(2, 1, 8);
     struct cluster_node *first = cluster_node(cluster, 1), *node = cluster_node(cluster, 2);
     cluster_tell_leader(cluster, "SET k v", "+OK");
@@ -122,9 +116,8 @@ static void test_one_whose_joining_was_lost_asks_again(void **state)
 }
 
 /* Seed 2012: nobody has told a new leader that a node is dead; but nobody has told it that it lives. */
-static void test_a_new_leader_takes_nobody_for_alive_that_it_has_not_heard_of(void **state)
+TEST(test_a_new_leader_takes_nobody_for_alive_that_it_has_not_heard_of)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_node *dead = cluster_follower(cluster, 0), *next = cluster_follower(cluster, 1);
@@ -146,9 +139,8 @@ static void test_a_new_leader_takes_nobody_for_alive_that_it_has_not_heard_of(vo
 
 /* Seed 1795688920596: the leader stood still. Then it read that a node answers, which had stopped long
  * before, and a command for which that node would be needed. */
-static void test_a_leader_that_stood_still_takes_nobody_for_alive_by_what_it_reads_then(void **state)
+TEST(test_a_leader_that_stood_still_takes_nobody_for_alive_by_what_it_reads_then)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 15);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *gone = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
@@ -176,9 +168,8 @@ static bool is_removed(struct cluster *cluster, void *node)
 }
 
 /* Seed 5626: it does not know who has come since. */
-static void test_one_that_was_removed_says_that_of_nobody_else(void **state)
+TEST(test_one_that_was_removed_says_that_of_nobody_else)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct bus_hello hello;
@@ -200,9 +191,8 @@ static void test_one_that_was_removed_says_that_of_nobody_else(void **state)
 /* ---- coming back --------------------------------------------------------------------------------- */
 
 /* Seed 31: it reads in the log how the former one of its id was added and removed, entry by entry. */
-static void test_one_that_comes_back_with_an_empty_disk_survives_its_past(void **state)
+TEST(test_one_that_comes_back_with_an_empty_disk_survives_its_past)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 2);
     cluster->defaults.append_bytes_max = 1;
     cluster->defaults.inflight_messages_max = 1;
@@ -230,9 +220,8 @@ static void test_one_that_comes_back_with_an_empty_disk_survives_its_past(void *
 }
 
 /* Seed 753: the member that is asked is behind, and knows the id by its former disk. */
-static void test_only_the_leader_refuses_a_disk_of_one_that_joins(void **state)
+TEST(test_only_the_leader_refuses_a_disk_of_one_that_joins)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *other = cluster_follower(cluster, 0), *node = cluster_follower(cluster, 1);
@@ -256,9 +245,8 @@ static void test_only_the_leader_refuses_a_disk_of_one_that_joins(void **state)
 
 /* Seed 3640: one that is behind knows a voter as somebody who was announced and has not come yet, or by a
  * disk that it has no more: without the two of them nobody leads. */
-static void test_one_that_goes_by_a_newer_membership_is_heard_by_one_that_is_behind(void **state)
+TEST(test_one_that_goes_by_a_newer_membership_is_heard_by_one_that_is_behind)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 8);
     struct cluster_node *behind = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
     struct cluster_node *node = cluster_node(cluster, 4);
@@ -288,9 +276,8 @@ static void test_one_that_goes_by_a_newer_membership_is_heard_by_one_that_is_beh
 }
 
 /* Seed 7250: it would read in its log at each start that it was removed, and end. */
-static void test_a_disk_that_was_removed_cannot_ask_to_be_added(void **state)
+TEST(test_a_disk_that_was_removed_cannot_ask_to_be_added)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 10);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct bus_hello hello;
@@ -316,9 +303,8 @@ static void test_a_disk_that_was_removed_cannot_ask_to_be_added(void **state)
 /* ---- joining ------------------------------------------------------------------------------------- */
 
 /* Seed 7: two that join name each other first, and a member after that. */
-static void test_nodes_that_join_do_not_wait_for_each_other(void **state)
+TEST(test_nodes_that_join_do_not_wait_for_each_other)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(5, 3, 4);
     start_joining(cluster, 4, 5, 1);
     start_joining(cluster, 5, 4, 1);
@@ -337,9 +323,8 @@ static bool has_installed(struct cluster *cluster, void *node)
 
 /* Seed 359: what it has loaded is from before it was added, and so is what the member knows that refuses
  * it. */
-static void test_one_that_joins_is_not_removed_by_a_member_that_is_behind(void **state)
+TEST(test_one_that_joins_is_not_removed_by_a_member_that_is_behind)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(4, 5);
     cluster->initial_count = 3;
     cluster->defaults.log_tail_bytes = 2000;
@@ -390,9 +375,8 @@ static void cut_off(struct cluster *cluster, uint64_t id)
 /* Seeds 199 and 7250: it was removed before it knew that it was added, and asks again. What it would load
  * is from between, or its own log would say at each start that it is out: it is told to come with an empty
  * disk. */
-static void test_one_that_was_removed_before_it_knew_is_told_when_it_asks_again(void **state)
+TEST(test_one_that_was_removed_before_it_knew_is_told_when_it_asks_again)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 5);
     struct cluster_node *leader = cluster_await_leader(cluster), *node = cluster_node(cluster, 4);
     assert_string_equal(cluster_ask(leader, "SET k v"), "+OK\r\n");
@@ -445,9 +429,8 @@ static bool is_connected_with_leader(struct cluster *cluster, void *node)
 
 /* Seed 3606: as long as the rules do not remember removed disks, one can be added again before it has read
  * that it was removed. It reads on. */
-static void test_one_that_was_added_again_while_it_was_away_is_not_removed_by_its_past(void **state)
+TEST(test_one_that_was_added_again_while_it_was_away_is_not_removed_by_its_past)
 {
-    (void)state;
     struct cluster *cluster = create_with_old_rules(12);
     struct bus_hello hello;
     struct bus_join_answer answer;
@@ -479,9 +462,8 @@ static void test_one_that_was_added_again_while_it_was_away_is_not_removed_by_it
 
 /* Seed 1795675972146: the same, and its connections are from before the removal, so that nobody has said that
  * there is something newer. */
-static void test_one_that_asked_to_be_added_again_is_not_removed_by_its_past(void **state)
+TEST(test_one_that_asked_to_be_added_again_is_not_removed_by_its_past)
 {
-    (void)state;
     struct cluster *cluster = create_with_old_rules(13);
     struct cluster_node *leader = cluster_await_leader(cluster), *node = cluster_node(cluster, 4);
     start_joining(cluster, 4, leader->id, 0);
@@ -505,9 +487,8 @@ static void test_one_that_asked_to_be_added_again_is_not_removed_by_its_past(voi
 
 /* Seed 1795700005690: the only voter stood still. Then it read what a learner had said before that, made it a
  * voter, and could do nothing without it; but the learner was long dead. */
-static void test_a_learner_that_is_gone_becomes_no_voter(void **state)
+TEST(test_a_learner_that_is_gone_becomes_no_voter)
 {
-    (void)state;
     for (uint64_t ms = 0; ms < 600; ms += 10) {
         struct cluster *cluster = cluster_create_partly(2, 1, 14);
         struct cluster_node *leader = cluster_node(cluster, 1), *node = cluster_node(cluster, 2);
@@ -541,9 +522,8 @@ static bool leads(struct cluster *cluster, void *node)
 
 /* The round of catching up that a node began when it led before: what it aimed at was undone, and the log
  * does not get that far in a quiet cluster. */
-static void test_a_round_of_a_former_time_as_leader_does_not_hold_up_a_learner(void **state)
+TEST(test_a_round_of_a_former_time_as_leader_does_not_hold_up_a_learner)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 21);
     struct cluster_node *node = cluster_node(cluster, 4), *old = cluster_await_leader(cluster);
     struct cluster_node *others[] = {cluster_follower(cluster, 0), cluster_follower(cluster, 1)};
@@ -583,28 +563,4 @@ static void test_a_round_of_a_former_time_as_leader_does_not_hold_up_a_learner(v
     cluster_heal(cluster);
     cluster_run_until(cluster, is_voter, node, 20000);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pitfall_8_nobody_is_told_of_a_removal_that_is_not_committed),
-        cmocka_unit_test(test_one_whose_joining_was_undone_asks_again),
-        cmocka_unit_test(test_one_whose_joining_was_lost_asks_again),
-        cmocka_unit_test(test_a_new_leader_takes_nobody_for_alive_that_it_has_not_heard_of),
-        cmocka_unit_test(test_a_leader_that_stood_still_takes_nobody_for_alive_by_what_it_reads_then),
-        cmocka_unit_test(test_one_that_was_removed_says_that_of_nobody_else),
-        cmocka_unit_test(test_one_that_comes_back_with_an_empty_disk_survives_its_past),
-        cmocka_unit_test(test_only_the_leader_refuses_a_disk_of_one_that_joins),
-        cmocka_unit_test(test_a_disk_that_was_removed_cannot_ask_to_be_added),
-        cmocka_unit_test(test_one_that_goes_by_a_newer_membership_is_heard_by_one_that_is_behind),
-        cmocka_unit_test(test_nodes_that_join_do_not_wait_for_each_other),
-        cmocka_unit_test(test_one_that_joins_is_not_removed_by_a_member_that_is_behind),
-        cmocka_unit_test(test_one_that_was_removed_before_it_knew_is_told_when_it_asks_again),
-        cmocka_unit_test(test_one_that_was_added_again_while_it_was_away_is_not_removed_by_its_past),
-        cmocka_unit_test(test_one_that_asked_to_be_added_again_is_not_removed_by_its_past),
-        cmocka_unit_test(test_a_learner_that_is_gone_becomes_no_voter),
-        cmocka_unit_test(test_a_round_of_a_former_time_as_leader_does_not_hold_up_a_learner),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

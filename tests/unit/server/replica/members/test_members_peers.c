@@ -2,13 +2,10 @@
  */
 #include "peers.h"
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct bus_hello hello_of(const struct cluster_node *from, const struct cluster_node *to)
 {
@@ -29,9 +26,8 @@ static void assert_refused(const struct cluster_node *judge, const struct bus_he
     }
 }
 
-static void test_a_hello_says_who_a_node_is(void **state)
+TEST(test_a_hello_says_who_a_node_is)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct bus_hello hello = hello_of(cluster_node(cluster, 2), cluster_node(cluster, 3));
     assert_int_equal(hello.protocol_version, BUS_PROTOCOL_VERSION);
@@ -55,9 +51,8 @@ static void set_listener(struct bus_listener_address *listener, const char *name
 }
 
 /* A node has listeners that others lack while an operator adds them to one after the other. */
-static void test_clients_are_sent_to_a_listener_that_they_understand(void **state)
+TEST(test_clients_are_sent_to_a_listener_that_they_understand)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct replica *replica = cluster_node(cluster, 1)->replica;
     struct bus_hello hello = hello_of(cluster_node(cluster, 2), cluster_node(cluster, 1));
@@ -75,9 +70,8 @@ static void test_clients_are_sent_to_a_listener_that_they_understand(void **stat
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_28_hellos_that_do_not_fit_are_refused_with_the_reason(void **state)
+TEST(test_pitfall_28_hellos_that_do_not_fit_are_refused_with_the_reason)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_node *judge = cluster_node(cluster, 1);
     struct bus_hello hello = hello_of(cluster_node(cluster, 2), judge);
@@ -106,9 +100,8 @@ static void test_pitfall_28_hellos_that_do_not_fit_are_refused_with_the_reason(v
     cluster_destroy(cluster);
 }
 
-static void test_a_formed_node_stops_only_when_a_majority_refuses_it(void **state)
+TEST(test_a_formed_node_stops_only_when_a_majority_refuses_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(5, 3);
     struct cluster_node *node = cluster_node(cluster, 5);
     replica_on_refused(node->replica, 1, &(struct bus_refused){.code = BUS_REFUSAL_DISK, "first"});
@@ -127,9 +120,8 @@ static void test_a_formed_node_stops_only_when_a_majority_refuses_it(void **stat
     cluster_destroy(cluster);
 }
 
-static void test_one_of_two_has_nobody_else_to_ask(void **state)
+TEST(test_one_of_two_has_nobody_else_to_ask)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(2, 3);
     struct cluster_node *node = cluster_node(cluster, 2);
     replica_on_refused(node->replica, 1,
@@ -142,9 +134,8 @@ static void test_one_of_two_has_nobody_else_to_ask(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_refusal_that_was_taken_back_does_not_count(void **state)
+TEST(test_a_refusal_that_was_taken_back_does_not_count)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *node = cluster_node(cluster, 3);
     replica_on_refused(node->replica, 1, &(struct bus_refused){.code = BUS_REFUSAL_DISK, "first"});
@@ -164,9 +155,8 @@ static int64_t skew_ms(struct cluster_node *node)
     return view.clock_skew_ms;
 }
 
-static void test_the_skew_is_measured_against_the_median_of_the_members(void **state)
+TEST(test_the_skew_is_measured_against_the_median_of_the_members)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(5, 5);
     static const int64_t offsets[] = {0, 5000, -5000, 100, 90000};
     for (uint64_t id = 1; id <= 5; id++) {
@@ -189,9 +179,8 @@ static void test_the_skew_is_measured_against_the_median_of_the_members(void **s
 }
 
 /* The median of two is ambiguous: nobody is pulled away from its own clock. */
-static void test_two_nodes_do_not_pull_each_other(void **state)
+TEST(test_two_nodes_do_not_pull_each_other)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(2, 6);
     cluster_node(cluster, 2)->clock_offset_ms = 3600 * 1000;
     cluster_start_all(cluster);
@@ -202,9 +191,8 @@ static void test_two_nodes_do_not_pull_each_other(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_time_that_no_clock_can_show_is_ignored(void **state)
+TEST(test_a_time_that_no_clock_can_show_is_ignored)
 {
-    (void)state;
     static const uint64_t times[] = {UINT64_MAX, UINT64_C(1) << 63, (UINT64_C(1) << 63) - 1,
                                      UINT64_C(1) << 49};
     struct cluster *cluster = cluster_create_led(3, 8);
@@ -225,9 +213,8 @@ static void test_a_time_that_no_clock_can_show_is_ignored(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_messages_of_strangers_and_in_foreign_names_are_ignored(void **state)
+TEST(test_messages_of_strangers_and_in_foreign_names_are_ignored)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *node = cluster_node(cluster, 1);
     uint64_t term = cluster_status(node).term;
@@ -244,9 +231,8 @@ static void test_messages_of_strangers_and_in_foreign_names_are_ignored(void **s
 }
 
 /* The one that this node dialled or the one that it accepted: while the other stands, the member is there. */
-static void test_one_of_two_connections_may_break(void **state)
+TEST(test_one_of_two_connections_may_break)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     for (int i = 0; i < 3; i++) {
         struct cluster_node *leader = cluster_await_leader(cluster);
@@ -266,22 +252,4 @@ static void test_one_of_two_connections_may_break(void **state)
         }
     }
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_hello_says_who_a_node_is),
-        cmocka_unit_test(test_clients_are_sent_to_a_listener_that_they_understand),
-        cmocka_unit_test(test_pitfall_28_hellos_that_do_not_fit_are_refused_with_the_reason),
-        cmocka_unit_test(test_a_formed_node_stops_only_when_a_majority_refuses_it),
-        cmocka_unit_test(test_one_of_two_has_nobody_else_to_ask),
-        cmocka_unit_test(test_a_refusal_that_was_taken_back_does_not_count),
-        cmocka_unit_test(test_the_skew_is_measured_against_the_median_of_the_members),
-        cmocka_unit_test(test_two_nodes_do_not_pull_each_other),
-        cmocka_unit_test(test_one_of_two_connections_may_break),
-        cmocka_unit_test(test_a_time_that_no_clock_can_show_is_ignored),
-        cmocka_unit_test(test_messages_of_strangers_and_in_foreign_names_are_ignored),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

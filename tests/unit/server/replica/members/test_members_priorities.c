@@ -4,13 +4,10 @@
 #include "replica_cluster_members.h"
 #include "replica_state.h"
 #include "scrub.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { SECOND_MS = 1000, DELAY_MS = 3000, SLACK_MS = 2500 /* for vitals to come */, HIGH = 10, MIDDLE = 5 };
 
@@ -118,9 +115,8 @@ static void transfer(struct cluster *cluster, struct cluster_node *to)
 
 /* ---- who is to lead ------------------------------------------------------------------------------ */
 
-static void test_the_lead_goes_to_the_highest_priority_in_one_step(void **state)
+TEST(test_the_lead_goes_to_the_highest_priority_in_one_step)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 2; seed++) {
         struct cluster *cluster = create(3, 3, seed);
         struct cluster_node *first = cluster_find_leader(cluster),
@@ -140,9 +136,8 @@ static void test_the_lead_goes_to_the_highest_priority_in_one_step(void **state)
     }
 }
 
-static void test_an_equal_priority_is_no_reason(void **state)
+TEST(test_an_equal_priority_is_no_reason)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3, 2);
     (void)prefer(cluster_find_leader(cluster));
     (void)prefer(cluster_follower(cluster, 0));
@@ -150,9 +145,8 @@ static void test_an_equal_priority_is_no_reason(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_the_next_best_leads_while_the_best_is_down(void **state)
+TEST(test_the_next_best_leads_while_the_best_is_down)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3, 3);
     struct cluster_node *high = prefer(cluster_follower(cluster, 0)), *middle = cluster_follower(cluster, 1);
     replica_options(middle->replica)->leader_priority = MIDDLE;
@@ -164,9 +158,8 @@ static void test_the_next_best_leads_while_the_best_is_down(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_learner_is_preferred_only_when_it_votes(void **state)
+TEST(test_a_learner_is_preferred_only_when_it_votes)
 {
-    (void)state;
     struct cluster *cluster = create(4, 3, 4);
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000 LEARNER", "+OK");
     cluster_start_joining(cluster, 4, 1);
@@ -178,9 +171,8 @@ static void test_a_learner_is_preferred_only_when_it_votes(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_leader_that_has_to_go_chooses_by_priority(void **state)
+TEST(test_a_leader_that_has_to_go_chooses_by_priority)
 {
-    (void)state;
     for (uint32_t way = 0; way < 6; way++) {
         struct cluster *cluster = create(3, 3, 6);
         struct cluster_node *high = prefer(cluster_find_leader(cluster));
@@ -203,9 +195,8 @@ static void test_a_leader_that_has_to_go_chooses_by_priority(void **state)
 }
 
 /* As in a rolling restart. Another follower has the highest priority, but is down or low on space. */
-static void test_a_leader_that_has_to_go_does_not_wait_for_the_delay(void **state)
+TEST(test_a_leader_that_has_to_go_does_not_wait_for_the_delay)
 {
-    (void)state;
     for (uint32_t way = 0; way < 4; way++) {
         struct cluster *cluster = create(5, 5, 24);
         struct cluster_node *leader = prefer(cluster_find_leader(cluster));
@@ -230,9 +221,8 @@ static void test_a_leader_that_has_to_go_does_not_wait_for_the_delay(void **stat
     }
 }
 
-static void test_requests_in_flight_are_all_answered(void **state)
+TEST(test_requests_in_flight_are_all_answered)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3, 7);
     cluster->delay_ms_max = 10;
     cluster->disk_ms_max = 10;
@@ -262,9 +252,8 @@ static void test_requests_in_flight_are_all_answered(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_long_script_ends_first(void **state)
+TEST(test_a_long_script_ends_first)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3, 21);
     struct cluster_node *leader = cluster_find_leader(cluster), *high = prefer(cluster_follower(cluster, 0));
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -279,9 +268,8 @@ static void test_a_long_script_ends_first(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_snapshot_ends_first(void **state)
+TEST(test_a_snapshot_ends_first)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 22);
     cluster->defaults.leader_priority_delay_ms = DELAY_MS;
     cluster->defaults.log_tail_bytes = cluster->defaults.checkpoint_log_bytes = 10 * 1000;
@@ -306,9 +294,8 @@ static void test_a_snapshot_ends_first(void **state)
 
 /* ---- who is fit ---------------------------------------------------------------------------------- */
 
-static void test_not_while_it_is_low_on_space(void **state)
+TEST(test_not_while_it_is_low_on_space)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3, 8);
     struct cluster_node *high = prefer(cluster_follower(cluster, 0));
     high->room = CLUSTER_DISK_LOW;
@@ -318,9 +305,8 @@ static void test_not_while_it_is_low_on_space(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_not_if_it_is_damaged(void **state)
+TEST(test_not_if_it_is_damaged)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3, 9);
     struct cluster_node *high = prefer(cluster_follower(cluster, 0));
     scrub_note_damage(high->replica, &high->replica->scrub->map, SCRUB_RECORDS, "a bit has flipped");
@@ -328,9 +314,8 @@ static void test_not_if_it_is_damaged(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_not_while_its_disk_is_slow(void **state)
+TEST(test_not_while_its_disk_is_slow)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3, 10);
     struct cluster_node *high = prefer(cluster_follower(cluster, 0));
     for (int i = 0; i < 8; i++) { /* it catches up in between */
@@ -344,9 +329,8 @@ static void test_not_while_its_disk_is_slow(void **state)
 }
 
 /* A client's read hangs, which takes command-timeout to notice; or a write cannot be applied. */
-static void test_not_while_its_disk_reads_nothing(void **state)
+TEST(test_not_while_its_disk_reads_nothing)
 {
-    (void)state;
     for (int is_write = 0; is_write < 2; is_write++) {
         struct cluster *cluster = cluster_create(3, 19);
         cluster->defaults.leader_priority_delay_ms = DELAY_MS;
@@ -369,9 +353,8 @@ static void test_not_while_its_disk_reads_nothing(void **state)
     }
 }
 
-static void test_not_while_its_disk_hangs_however_long_the_election_timeout(void **state)
+TEST(test_not_while_its_disk_hangs_however_long_the_election_timeout)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 23);
     cluster->defaults.leader_priority_delay_ms = DELAY_MS;
     cluster->defaults.election_timeout_ms = 6 * DELAY_MS;
@@ -385,9 +368,8 @@ static void test_not_while_its_disk_hangs_however_long_the_election_timeout(void
     cluster_destroy(cluster);
 }
 
-static void test_not_if_its_data_differs(void **state)
+TEST(test_not_if_its_data_differs)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3, 20);
     struct cluster_node *high = prefer(cluster_follower(cluster, 0));
     for (uint64_t id = 1; id <= 3; id++) {
@@ -399,9 +381,8 @@ static void test_not_if_its_data_differs(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_not_while_it_reaches_only_the_leader(void **state)
+TEST(test_not_while_it_reaches_only_the_leader)
 {
-    (void)state;
     struct cluster *cluster = create(5, 5, 11);
     struct cluster_node *high = prefer(cluster_follower(cluster, 0));
     for (uint32_t i = 1; i < 4; i++) {
@@ -414,9 +395,8 @@ static void test_not_while_it_reaches_only_the_leader(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_not_while_it_keeps_restarting_or_standing_still(void **state)
+TEST(test_not_while_it_keeps_restarting_or_standing_still)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3, 12);
     struct cluster_node *high = prefer(cluster_follower(cluster, 0));
     for (int i = 0; i < 4; i++) {
@@ -435,9 +415,8 @@ static void test_not_while_it_keeps_restarting_or_standing_still(void **state)
 }
 
 /* It begins to stop just before the vitals that would have made it the leader. */
-static void test_not_when_it_is_stopping(void **state)
+TEST(test_not_when_it_is_stopping)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3, 13);
     struct cluster_node *leader = cluster_find_leader(cluster), *high = prefer(cluster_follower(cluster, 0));
     cluster_run(cluster, 2 * SECOND_MS + SECOND_MS / 2 - cluster->now_ms % SECOND_MS);
@@ -453,9 +432,8 @@ static void test_not_when_it_is_stopping(void **state)
 
 /* ---- not to and fro ------------------------------------------------------------------------------ */
 
-static void test_each_crash_of_the_preferred_leader_doubles_its_delay(void **state)
+TEST(test_each_crash_of_the_preferred_leader_doubles_its_delay)
 {
-    (void)state;
     struct cluster_node *high = create_with_preferred_leader(14);
     struct cluster *cluster = high->cluster;
     for (int crashes = 1; crashes <= 4; crashes++) {
@@ -476,9 +454,8 @@ static bool hands_over(struct cluster *cluster, void *node)
     return cluster_status(node).transferee != RAFT_NODE_NONE;
 }
 
-static void test_each_handover_that_fails_doubles_the_delay(void **state)
+TEST(test_each_handover_that_fails_doubles_the_delay)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3, 15);
     struct cluster_node *leader = cluster_find_leader(cluster), *high = prefer(cluster_follower(cluster, 0));
     cluster->delay_ms_min = cluster->delay_ms_max = 20;
@@ -494,9 +471,8 @@ static void test_each_handover_that_fails_doubles_the_delay(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_burst_of_changes_is_one_setback(void **state)
+TEST(test_a_burst_of_changes_is_one_setback)
 {
-    (void)state;
     struct cluster_node *high = create_with_preferred_leader(16);
     struct cluster *cluster = high->cluster;
     for (int i = 0; i < 5; i++) {
@@ -510,9 +486,8 @@ static void test_a_burst_of_changes_is_one_setback(void **state)
 
 /* ---- operators ----------------------------------------------------------------------------------- */
 
-static void test_a_leader_that_is_given_a_lower_priority_has_no_setback(void **state)
+TEST(test_a_leader_that_is_given_a_lower_priority_has_no_setback)
 {
-    (void)state;
     struct cluster_node *high = create_with_preferred_leader(25);
     struct cluster *cluster = high->cluster;
     struct cluster_node *middle = cluster_follower(cluster, 0);
@@ -528,9 +503,8 @@ static void test_a_leader_that_is_given_a_lower_priority_has_no_setback(void **s
     cluster_destroy(cluster);
 }
 
-static void test_an_operators_choice_holds_for_a_while(void **state)
+TEST(test_an_operators_choice_holds_for_a_while)
 {
-    (void)state;
     struct cluster_node *high = create_with_preferred_leader(17);
     struct cluster *cluster = high->cluster;
     struct cluster_node *chosen = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
@@ -543,9 +517,8 @@ static void test_an_operators_choice_holds_for_a_while(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_an_operators_choice_ends_when_the_former_leader_is_restarted(void **state)
+TEST(test_an_operators_choice_ends_when_the_former_leader_is_restarted)
 {
-    (void)state;
     struct cluster_node *high = create_with_preferred_leader(18);
     struct cluster *cluster = high->cluster;
     transfer(cluster, cluster_follower(cluster, 0));
@@ -553,35 +526,4 @@ static void test_an_operators_choice_ends_when_the_former_leader_is_restarted(vo
     crash_and_return(high);
     (void)await_lead(high, 2 * DELAY_MS + SLACK_MS);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_lead_goes_to_the_highest_priority_in_one_step),
-        cmocka_unit_test(test_an_equal_priority_is_no_reason),
-        cmocka_unit_test(test_the_next_best_leads_while_the_best_is_down),
-        cmocka_unit_test(test_a_learner_is_preferred_only_when_it_votes),
-        cmocka_unit_test(test_a_leader_that_has_to_go_chooses_by_priority),
-        cmocka_unit_test(test_a_leader_that_has_to_go_does_not_wait_for_the_delay),
-        cmocka_unit_test(test_requests_in_flight_are_all_answered),
-        cmocka_unit_test(test_a_long_script_ends_first),
-        cmocka_unit_test(test_a_snapshot_ends_first),
-        cmocka_unit_test(test_not_while_it_is_low_on_space),
-        cmocka_unit_test(test_not_if_it_is_damaged),
-        cmocka_unit_test(test_not_while_its_disk_is_slow),
-        cmocka_unit_test(test_not_while_its_disk_reads_nothing),
-        cmocka_unit_test(test_not_while_its_disk_hangs_however_long_the_election_timeout),
-        cmocka_unit_test(test_not_if_its_data_differs),
-        cmocka_unit_test(test_not_while_it_reaches_only_the_leader),
-        cmocka_unit_test(test_not_while_it_keeps_restarting_or_standing_still),
-        cmocka_unit_test(test_not_when_it_is_stopping),
-        cmocka_unit_test(test_each_crash_of_the_preferred_leader_doubles_its_delay),
-        cmocka_unit_test(test_each_handover_that_fails_doubles_the_delay),
-        cmocka_unit_test(test_a_burst_of_changes_is_one_setback),
-        cmocka_unit_test(test_a_leader_that_is_given_a_lower_priority_has_no_setback),
-        cmocka_unit_test(test_an_operators_choice_holds_for_a_while),
-        cmocka_unit_test(test_an_operators_choice_ends_when_the_former_leader_is_restarted),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

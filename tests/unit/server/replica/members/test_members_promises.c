@@ -2,14 +2,11 @@
  * other; and so are two processes with one disk. */
 #include "replica_cluster.h"
 #include "replica_cluster_members.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static void copy_directory(const char *from, const char *to)
 {
@@ -44,9 +41,8 @@ static struct cluster_node *copy_a_follower(struct cluster *cluster, char copy[4
     return node;
 }
 
-static void test_pitfall_28_one_with_an_older_copy_of_its_disk_is_refused(void **state)
+TEST(test_pitfall_28_one_with_an_older_copy_of_its_disk_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     char copy[400];
     struct cluster_node *node = copy_a_follower(cluster, copy);
@@ -64,9 +60,8 @@ static void test_pitfall_28_one_with_an_older_copy_of_its_disk_is_refused(void *
 }
 
 /* From before the log told it who the members are: it asks to be added, and is told that it was. */
-static void test_pitfall_28_one_that_has_forgotten_that_it_joined_is_refused(void **state)
+TEST(test_pitfall_28_one_that_has_forgotten_that_it_joined_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 10);
     struct cluster_node *node = cluster_node(cluster, 4);
     char copy[400];
@@ -89,9 +84,8 @@ static void test_pitfall_28_one_that_has_forgotten_that_it_joined_is_refused(voi
 }
 
 /* From before it knew that the cluster is formed: it has no voters whose refusals it could count. */
-static void test_pitfall_28_one_that_has_forgotten_the_formation_is_refused(void **state)
+TEST(test_pitfall_28_one_that_has_forgotten_the_formation_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 11);
     struct cluster_node *node = cluster_node(cluster, 2);
     char copy[400];
@@ -114,9 +108,8 @@ static void test_pitfall_28_one_that_has_forgotten_the_formation_is_refused(void
 }
 
 /* Of the last moment only the leader knows, by what the node had acknowledged. */
-static void test_pitfall_28_one_whose_disk_lost_its_last_writes_is_refused(void **state)
+TEST(test_pitfall_28_one_whose_disk_lost_its_last_writes_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     char copy[400];
     struct cluster_node *node = copy_a_follower(cluster, copy);
@@ -130,9 +123,8 @@ static void test_pitfall_28_one_whose_disk_lost_its_last_writes_is_refused(void 
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_28_what_others_have_confirmed_survives_a_restart(void **state)
+TEST(test_pitfall_28_what_others_have_confirmed_survives_a_restart)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     char copy[400];
     struct cluster_node *node = copy_a_follower(cluster, copy);
@@ -159,9 +151,8 @@ static bool have_all_stopped(struct cluster *cluster, void *context)
     return true;
 }
 
-static void test_pitfall_28_what_others_have_confirmed_is_stored_at_the_end(void **state)
+TEST(test_pitfall_28_what_others_have_confirmed_is_stored_at_the_end)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     char copy[400];
     struct cluster_node *node = copy_a_follower(cluster, copy);
@@ -179,9 +170,8 @@ static void test_pitfall_28_what_others_have_confirmed_is_stored_at_the_end(void
 }
 
 /* After a start a node knows of less that it is committed, and what the disk was about to write is lost. */
-static void test_a_node_that_was_killed_at_any_moment_is_welcome(void **state)
+TEST(test_a_node_that_was_killed_at_any_moment_is_welcome)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     cluster->disk_ms_max = 10;
     for (int i = 0; i < 60; i++) {
@@ -225,9 +215,8 @@ static bool is_welcome(const struct cluster_node *judge, const struct bus_hello 
     return welcome;
 }
 
-static void test_pitfall_28_a_vote_or_an_entry_less_is_found_out(void **state)
+TEST(test_pitfall_28_a_vote_or_an_entry_less_is_found_out)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *node = cluster_follower(cluster, 0), *judge = cluster_follower(cluster, 1);
     cluster_write_some(cluster, "k", 5);
@@ -247,9 +236,8 @@ static void test_pitfall_28_a_vote_or_an_entry_less_is_found_out(void **state)
 }
 
 /* The answer to a hello may be overtaken by what the same process says by the other connection. */
-static void test_a_hello_that_comes_late_is_no_sign_of_loss(void **state)
+TEST(test_a_hello_that_comes_late_is_no_sign_of_loss)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *node = cluster_follower(cluster, 0), *leader = cluster_find_leader(cluster);
     struct bus_hello hello = hello_of(node, leader);
@@ -260,9 +248,8 @@ static void test_a_hello_that_comes_late_is_no_sign_of_loss(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_of_two_processes_with_one_disk_the_second_is_refused(void **state)
+TEST(test_of_two_processes_with_one_disk_the_second_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *node = cluster_follower(cluster, 0), *judge = cluster_follower(cluster, 1);
     cluster_run(cluster, 3000);
@@ -275,9 +262,8 @@ static void test_of_two_processes_with_one_disk_the_second_is_refused(void **sta
 }
 
 /* As after a power cut: no connection was closed. */
-static void test_a_process_whose_end_was_not_noticed_does_not_keep_out_the_next(void **state)
+TEST(test_a_process_whose_end_was_not_noticed_does_not_keep_out_the_next)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_node *node = cluster_follower(cluster, 0), *judge = cluster_follower(cluster, 1);
     cluster_run(cluster, 3000);
@@ -289,22 +275,4 @@ static void test_a_process_whose_end_was_not_noticed_does_not_keep_out_the_next(
     cluster_run(cluster, 3000);
     assert_true(is_welcome(judge, &next, 0));
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pitfall_28_one_with_an_older_copy_of_its_disk_is_refused),
-        cmocka_unit_test(test_pitfall_28_one_that_has_forgotten_that_it_joined_is_refused),
-        cmocka_unit_test(test_pitfall_28_one_that_has_forgotten_the_formation_is_refused),
-        cmocka_unit_test(test_pitfall_28_one_whose_disk_lost_its_last_writes_is_refused),
-        cmocka_unit_test(test_pitfall_28_what_others_have_confirmed_survives_a_restart),
-        cmocka_unit_test(test_pitfall_28_what_others_have_confirmed_is_stored_at_the_end),
-        cmocka_unit_test(test_a_node_that_was_killed_at_any_moment_is_welcome),
-        cmocka_unit_test(test_pitfall_28_a_vote_or_an_entry_less_is_found_out),
-        cmocka_unit_test(test_a_hello_that_comes_late_is_no_sign_of_loss),
-        cmocka_unit_test(test_of_two_processes_with_one_disk_the_second_is_refused),
-        cmocka_unit_test(test_a_process_whose_end_was_not_noticed_does_not_keep_out_the_next),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

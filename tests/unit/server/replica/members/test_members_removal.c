@@ -1,18 +1,14 @@
 /* test_members_removal.c: members that are taken out or replaced: they are told, and the others go on. */
 #include "replica_cluster_members.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 /* ---- shrinking ----------------------------------------------------------------------------------- */
 
-static void test_a_removed_node_is_told_and_ends(void **state)
+TEST(test_a_removed_node_is_told_and_ends)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(4, 10);
     struct cluster_node *victim = cluster_follower(cluster, 1);
     uint64_t term = cluster_status(cluster_await_leader(cluster)).term;
@@ -37,9 +33,8 @@ static bool is_stopping(struct cluster *cluster, void *context)
 
 /* A member that has just joined does not know that the node is leaving, and refuses it. A worker that has not
  * read its job yet would lose it. */
-static void test_a_refusal_does_not_cut_the_end_of_a_removed_node_short(void **state)
+TEST(test_a_refusal_does_not_cut_the_end_of_a_removed_node_short)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(4, 10);
     struct cluster_node *victim = cluster_follower(cluster, 1);
     cluster_remove(cluster, victim);
@@ -50,9 +45,8 @@ static void test_a_refusal_does_not_cut_the_end_of_a_removed_node_short(void **s
     cluster_destroy(cluster);
 }
 
-static void test_a_leader_that_restarts_does_not_tell_of_an_uncommitted_removal(void **state)
+TEST(test_a_leader_that_restarts_does_not_tell_of_an_uncommitted_removal)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 6);
     struct cluster_node *leader = cluster_await_leader(cluster), *learner = cluster_node(cluster, 4);
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000 LEARNER", "+OK");
@@ -71,9 +65,8 @@ static void test_a_leader_that_restarts_does_not_tell_of_an_uncommitted_removal(
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_8_the_leader_can_be_removed(void **state)
+TEST(test_pitfall_8_the_leader_can_be_removed)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 10; seed++) {
         struct cluster *cluster = cluster_create_led(3, 20 + seed);
         struct cluster_node *leader = cluster_await_leader(cluster);
@@ -89,9 +82,8 @@ static void test_pitfall_8_the_leader_can_be_removed(void **state)
     }
 }
 
-static void test_three_shrink_to_one(void **state)
+TEST(test_three_shrink_to_one)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 30);
     for (int left = 2; left >= 1; left--) {
         struct cluster_node *leader = cluster_await_leader(cluster);
@@ -114,9 +106,8 @@ static void test_three_shrink_to_one(void **state)
 }
 
 /* It was away, and does not know: whoever it asks does. Its campaigns disturb nobody (thesis 4.2.3). */
-static void test_a_node_that_was_removed_while_it_was_away_is_told_when_it_returns(void **state)
+TEST(test_a_node_that_was_removed_while_it_was_away_is_told_when_it_returns)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(4, 31);
     struct cluster_node *victim = cluster_follower(cluster, 0);
     cluster_crash(victim);
@@ -133,9 +124,8 @@ static void test_a_node_that_was_removed_while_it_was_away_is_told_when_it_retur
 
 /* ---- replacing ----------------------------------------------------------------------------------- */
 
-static void test_a_node_is_replaced_in_one_step(void **state)
+TEST(test_a_node_is_replaced_in_one_step)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 40);
     cluster_write_some(cluster, "k", 10);
     struct cluster_node *old = cluster_follower(cluster, 0);
@@ -157,9 +147,8 @@ static void test_a_node_is_replaced_in_one_step(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_the_leader_can_be_replaced_and_a_dead_node_as_well(void **state)
+TEST(test_the_leader_can_be_replaced_and_a_dead_node_as_well)
 {
-    (void)state;
     for (int dead = 0; dead < 2; dead++) {
         struct cluster *cluster = cluster_create_partly(4, 3, 41);
         cluster_write_some(cluster, "k", 10);
@@ -192,9 +181,8 @@ static void test_the_leader_can_be_replaced_and_a_dead_node_as_well(void **state
 }
 
 /* The second would come as one voter more; and throw out whoever came later under the id of the old one. */
-static void test_two_cannot_take_the_place_of_one(void **state)
+TEST(test_two_cannot_take_the_place_of_one)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(5, 3, 42);
     struct cluster_node *old = cluster_follower(cluster, 0);
     char line[60], begin[100];
@@ -215,20 +203,4 @@ static void test_two_cannot_take_the_place_of_one(void **state)
     cluster_await_refused(cluster, old, "was removed from the cluster");
     assert_int_equal(cluster_membership(cluster_await_leader(cluster)).voters_count, 3);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_removed_node_is_told_and_ends),
-        cmocka_unit_test(test_a_refusal_does_not_cut_the_end_of_a_removed_node_short),
-        cmocka_unit_test(test_a_leader_that_restarts_does_not_tell_of_an_uncommitted_removal),
-        cmocka_unit_test(test_pitfall_8_the_leader_can_be_removed),
-        cmocka_unit_test(test_three_shrink_to_one),
-        cmocka_unit_test(test_a_node_that_was_removed_while_it_was_away_is_told_when_it_returns),
-        cmocka_unit_test(test_a_node_is_replaced_in_one_step),
-        cmocka_unit_test(test_the_leader_can_be_replaced_and_a_dead_node_as_well),
-        cmocka_unit_test(test_two_cannot_take_the_place_of_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

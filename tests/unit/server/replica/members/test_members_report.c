@@ -1,14 +1,11 @@
 /* test_members_report.c: what members tell one another; whose digest differs is named (pitfall 27). */
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 #include "waiters.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { INTERVAL = 8 };
 
@@ -44,9 +41,8 @@ static bool status_has(struct cluster_node *node, const char *line)
     return strstr(cluster_ask(node, "RAFT STATUS"), line) != NULL;
 }
 
-static void test_members_that_agree_are_not_named(void **state)
+TEST(test_members_that_agree_are_not_named)
 {
-    (void)state;
     for (uint32_t nodes = 1; nodes <= 5; nodes++) {
         struct cluster *cluster = create(nodes, nodes);
         write_entries(cluster, 10 * INTERVAL);
@@ -61,9 +57,8 @@ static void test_members_that_agree_are_not_named(void **state)
     }
 }
 
-static void test_pitfall_27_the_leader_names_a_follower_that_differs(void **state)
+TEST(test_pitfall_27_the_leader_names_a_follower_that_differs)
 {
-    (void)state;
     struct cluster *cluster = create(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *wrong = cluster_follower(cluster, 0);
@@ -87,9 +82,8 @@ static void test_pitfall_27_the_leader_names_a_follower_that_differs(void **stat
     cluster_destroy(cluster);
 }
 
-static void test_a_follower_whose_waiters_or_gateways_differ_is_named(void **state)
+TEST(test_a_follower_whose_waiters_or_gateways_differ_is_named)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 2; seed++) {
         struct cluster *cluster = create(3, seed);
         write_entries(cluster, INTERVAL);
@@ -103,9 +97,8 @@ static void test_a_follower_whose_waiters_or_gateways_differ_is_named(void **sta
     }
 }
 
-static void test_pitfall_27_a_leader_that_differs_names_itself(void **state)
+TEST(test_pitfall_27_a_leader_that_differs_names_itself)
 {
-    (void)state;
     struct cluster *cluster = create(5, 2);
     struct cluster_node *leader = cluster_find_leader(cluster);
     alter(leader);
@@ -120,9 +113,8 @@ static void test_pitfall_27_a_leader_that_differs_names_itself(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_27_of_two_members_both_are_named(void **state)
+TEST(test_pitfall_27_of_two_members_both_are_named)
 {
-    (void)state;
     struct cluster *cluster = create(2, 3);
     alter(cluster_follower(cluster, 0));
     write_entries(cluster, 2 * INTERVAL);
@@ -132,9 +124,8 @@ static void test_pitfall_27_of_two_members_both_are_named(void **state)
 }
 
 /* It may be heard of before the other voter is: one voter and a learner say nothing of anybody. */
-static void test_a_learner_beside_two_voters_makes_nobody_differ(void **state)
+TEST(test_a_learner_beside_two_voters_makes_nobody_differ)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 7);
     cluster->initial_count = 2;
     cluster->defaults.digest_interval = INTERVAL;
@@ -158,9 +149,8 @@ static void test_a_learner_beside_two_voters_makes_nobody_differ(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_27_one_that_was_behind_is_judged_when_it_comes(void **state)
+TEST(test_pitfall_27_one_that_was_behind_is_judged_when_it_comes)
 {
-    (void)state;
     struct cluster *cluster = create(3, 4);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *wrong = cluster_follower(cluster, 0);
@@ -180,9 +170,8 @@ static void test_pitfall_27_one_that_was_behind_is_judged_when_it_comes(void **s
 }
 
 /* Every node collects what is said, so another leader knows as much, though nothing new is written. */
-static void test_pitfall_27_the_next_leader_names_it_as_well(void **state)
+TEST(test_pitfall_27_the_next_leader_names_it_as_well)
 {
-    (void)state;
     struct cluster *cluster = create(3, 6);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *wrong = cluster_follower(cluster, 0);
@@ -201,9 +190,8 @@ static void test_pitfall_27_the_next_leader_names_it_as_well(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_reports_are_repeated(void **state)
+TEST(test_reports_are_repeated)
 {
-    (void)state;
     struct cluster *cluster = create(3, 5);
     struct cluster_link *link = cluster_link(cluster, 1, 2);
     link->held = true;
@@ -214,9 +202,8 @@ static void test_reports_are_repeated(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_report_that_was_lost_is_said_again(void **state)
+TEST(test_a_report_that_was_lost_is_said_again)
 {
-    (void)state;
     struct cluster *cluster = create(3, 6);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -232,21 +219,4 @@ static void test_a_report_that_was_lost_is_said_again(void **state)
     (void)snprintf(text, sizeof text, "\nlow_space_nodes:%llu\n", (unsigned long long)follower->id);
     assert_true(status_has(cluster_await_leader(cluster), text));
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_members_that_agree_are_not_named),
-        cmocka_unit_test(test_pitfall_27_the_leader_names_a_follower_that_differs),
-        cmocka_unit_test(test_a_follower_whose_waiters_or_gateways_differ_is_named),
-        cmocka_unit_test(test_pitfall_27_a_leader_that_differs_names_itself),
-        cmocka_unit_test(test_pitfall_27_of_two_members_both_are_named),
-        cmocka_unit_test(test_a_learner_beside_two_voters_makes_nobody_differ),
-        cmocka_unit_test(test_pitfall_27_one_that_was_behind_is_judged_when_it_comes),
-        cmocka_unit_test(test_pitfall_27_the_next_leader_names_it_as_well),
-        cmocka_unit_test(test_reports_are_repeated),
-        cmocka_unit_test(test_a_report_that_was_lost_is_said_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

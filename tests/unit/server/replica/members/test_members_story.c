@@ -1,13 +1,10 @@
 /* test_members_story.c: what each node tells of failovers, members and snapshots. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { A_WHILE_MS = 3000, FEW_MS = 5 };
 
@@ -91,9 +88,8 @@ static uint64_t write_through_a_crash(struct cluster *cluster)
     return cluster->now_ms - last_ms;
 }
 
-static void test_survivors_tell_the_same_of_a_failover(void **state)
+TEST(test_survivors_tell_the_same_of_a_failover)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         uint32_t nodes = seed % 2 == 0 ? 3 : 5;
         struct cluster *cluster = create(nodes, seed);
@@ -127,9 +123,8 @@ static void test_survivors_tell_the_same_of_a_failover(void **state)
     }
 }
 
-static void test_a_node_that_was_just_started_tells_of_a_failover_too(void **state)
+TEST(test_a_node_that_was_just_started_tells_of_a_failover_too)
 {
-    (void)state;
     struct cluster *cluster = create(3, 7);
     struct cluster_node *fresh = cluster_follower(cluster, 0), *old = cluster_find_leader(cluster);
     cluster_crash(fresh);
@@ -142,9 +137,8 @@ static void test_a_node_that_was_just_started_tells_of_a_failover_too(void **sta
     cluster_destroy(cluster);
 }
 
-static void test_a_leadership_that_was_handed_over_is_no_failover(void **state)
+TEST(test_a_leadership_that_was_handed_over_is_no_failover)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct cluster *cluster = create(3, seed);
         cluster->delay_ms_max = 20;
@@ -160,9 +154,8 @@ static void test_a_leadership_that_was_handed_over_is_no_failover(void **state)
     }
 }
 
-static void test_a_broken_connection_is_no_news(void **state)
+TEST(test_a_broken_connection_is_no_news)
 {
-    (void)state;
     struct cluster *cluster = create(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     for (int i = 0; i < 5; i++) {
@@ -179,9 +172,8 @@ static void test_a_broken_connection_is_no_news(void **state)
 
 /* ---- cut off ------------------------------------------------------------------------------------- */
 
-static void test_a_node_that_is_cut_off_says_so_and_nothing_of_others(void **state)
+TEST(test_a_node_that_is_cut_off_says_so_and_nothing_of_others)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct cluster *cluster = create(seed % 2 == 0 ? 3 : 5, seed);
         struct cluster_node *leader = cluster_find_leader(cluster);
@@ -203,9 +195,8 @@ static void test_a_node_that_is_cut_off_says_so_and_nothing_of_others(void **sta
     }
 }
 
-static void test_a_leader_that_stood_still_lost_the_others(void **state)
+TEST(test_a_leader_that_stood_still_lost_the_others)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct cluster *cluster = create(3, seed);
         struct cluster_node *old = cluster_find_leader(cluster);
@@ -222,9 +213,8 @@ static void test_a_leader_that_stood_still_lost_the_others(void **state)
     }
 }
 
-static void test_a_follower_that_stood_still_measures_no_failover(void **state)
+TEST(test_a_follower_that_stood_still_measures_no_failover)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct cluster *cluster = create(5, seed);
         struct cluster_node *slow = cluster_follower(cluster, 0);
@@ -242,9 +232,8 @@ static void test_a_follower_that_stood_still_measures_no_failover(void **state)
 
 /* ---- members and snapshots ----------------------------------------------------------------------- */
 
-static void test_members_come_get_a_vote_and_go(void **state)
+TEST(test_members_come_get_a_vote_and_go)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(4, 3, 1);
     cluster_run(cluster, A_WHILE_MS);
     cluster_node(cluster, 4)->join = 1;
@@ -263,9 +252,8 @@ static void test_members_come_get_a_vote_and_go(void **state)
 }
 
 /* What has happened before its start it does not tell as news. */
-static void test_a_new_member_tells_nothing_old(void **state)
+TEST(test_a_new_member_tells_nothing_old)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(5, 3, 2);
     for (uint64_t id = 4; id <= 5; id++) {
         cluster_node(cluster, id)->join = 1;
@@ -282,9 +270,8 @@ static void test_a_new_member_tells_nothing_old(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_one_that_was_announced_and_never_came_is_not_lost(void **state)
+TEST(test_one_that_was_announced_and_never_came_is_not_lost)
 {
-    (void)state;
     struct cluster *cluster = create(3, 5);
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000", "+OK");
     cluster_run(cluster, 4 * A_WHILE_MS);
@@ -292,9 +279,8 @@ static void test_one_that_was_announced_and_never_came_is_not_lost(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_the_last_happenings_are_kept_and_their_ids_grow(void **state)
+TEST(test_the_last_happenings_are_kept_and_their_ids_grow)
 {
-    (void)state;
     struct cluster *cluster = create(3, 6);
     for (int i = 0; i < 70; i++) {
         assert_memory_equal(cluster_ask(cluster_await_leader(cluster), "RAFT TRANSFER"), "+OK", 3);
@@ -392,9 +378,8 @@ static void do_something(struct cluster *cluster)
     }
 }
 
-static void test_no_story_contradicts_itself(void **state)
+TEST(test_no_story_contradicts_itself)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct cluster *cluster = create(seed % 2 == 0 ? 3 : 5, seed);
         cluster->delay_ms_max = seed % 3 == 0 ? 30 : 3;
@@ -411,23 +396,4 @@ static void test_no_story_contradicts_itself(void **state)
         }
         cluster_destroy(cluster);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_survivors_tell_the_same_of_a_failover),
-        cmocka_unit_test(test_a_node_that_was_just_started_tells_of_a_failover_too),
-        cmocka_unit_test(test_a_leadership_that_was_handed_over_is_no_failover),
-        cmocka_unit_test(test_a_broken_connection_is_no_news),
-        cmocka_unit_test(test_a_node_that_is_cut_off_says_so_and_nothing_of_others),
-        cmocka_unit_test(test_a_leader_that_stood_still_lost_the_others),
-        cmocka_unit_test(test_a_follower_that_stood_still_measures_no_failover),
-        cmocka_unit_test(test_members_come_get_a_vote_and_go),
-        cmocka_unit_test(test_a_new_member_tells_nothing_old),
-        cmocka_unit_test(test_one_that_was_announced_and_never_came_is_not_lost),
-        cmocka_unit_test(test_the_last_happenings_are_kept_and_their_ids_grow),
-        cmocka_unit_test(test_no_story_contradicts_itself),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

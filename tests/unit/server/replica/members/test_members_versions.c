@@ -6,15 +6,12 @@
 #include "entry_codec.h"
 #include "replica_cluster.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-
-#include <cmocka.h>
 
 /* No command needs the newest rules. So these nodes serve those before BITOP ONE. */
 enum { OLD = 9, NEW, NEWEST };
@@ -59,9 +56,8 @@ static void expect_rules(struct cluster *cluster, uint32_t expected)
     }
 }
 
-static void test_the_first_write_puts_in_force_what_all_know(void **state)
+TEST(test_the_first_write_puts_in_force_what_all_know)
 {
-    (void)state;
     struct cluster *cluster = start_three(1, NEW, NEW, NEW);
     write_one(cluster);
     expect_rules(cluster, NEW);
@@ -72,9 +68,8 @@ static void test_the_first_write_puts_in_force_what_all_know(void **state)
 }
 
 /* The leader wrote its first entry before all were connected. Nobody has written anything since. */
-static void test_a_new_cluster_does_not_wait_for_one_that_is_away(void **state)
+TEST(test_a_new_cluster_does_not_wait_for_one_that_is_away)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct cluster *cluster = cluster_create_led(3, seed);
         cluster_run(cluster, 2000);
@@ -85,9 +80,8 @@ static void test_a_new_cluster_does_not_wait_for_one_that_is_away(void **state)
     }
 }
 
-static void test_one_that_is_older_holds_them_back_until_it_is_upgraded(void **state)
+TEST(test_one_that_is_older_holds_them_back_until_it_is_upgraded)
 {
-    (void)state;
     for (uint64_t old = 1; old <= 3; old++) {
         struct cluster *cluster =
             start_three(10 + old, old == 1 ? OLD : NEW, old == 2 ? OLD : NEW, old == 3 ? OLD : NEW);
@@ -106,9 +100,8 @@ static void test_one_that_is_older_holds_them_back_until_it_is_upgraded(void **s
 }
 
 /* It was heard before, by another leader even: who is not there now may be started as anything. */
-static void test_one_that_is_away_holds_them_back(void **state)
+TEST(test_one_that_is_away_holds_them_back)
 {
-    (void)state;
     struct cluster *cluster = start_three(20, NEW, NEW, OLD);
     write_one(cluster);
     struct cluster_node *third = cluster_node(cluster, 3);
@@ -142,9 +135,8 @@ static void await_voters(struct cluster *cluster, uint32_t count)
     cluster_run_until(cluster, has_voters, &count, 20000);
 }
 
-static void test_learners_count_and_who_is_removed_does_not(void **state)
+TEST(test_learners_count_and_who_is_removed_does_not)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(4, 30);
     struct cluster_node *fourth = cluster_node(cluster, 4);
     cluster->initial_count = 3;
@@ -171,9 +163,8 @@ static void test_learners_count_and_who_is_removed_does_not(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_cluster_of_one_goes_by_what_it_knows(void **state)
+TEST(test_a_cluster_of_one_goes_by_what_it_knows)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 40);
     start(cluster_node(cluster, 1), OLD);
     write_one(cluster);
@@ -198,9 +189,8 @@ static void expect_version_refusal(struct cluster_node *judge, struct cluster_no
     }
 }
 
-static void test_before_the_rise_there_is_a_way_back(void **state)
+TEST(test_before_the_rise_there_is_a_way_back)
 {
-    (void)state;
     struct cluster *cluster = start_three(50, NEW, NEW, OLD);
     write_one(cluster);
     restart(cluster_node(cluster, 1), OLD);
@@ -211,9 +201,8 @@ static void test_before_the_rise_there_is_a_way_back(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_after_it_one_that_is_too_old_is_refused_by_all_and_by_its_own_start(void **state)
+TEST(test_after_it_one_that_is_too_old_is_refused_by_all_and_by_its_own_start)
 {
-    (void)state;
     struct cluster *cluster = start_three(51, NEW, NEW, NEW);
     cluster_tell_leader(cluster, "SET a 1", "+OK");
     cluster_assert_equal(cluster);
@@ -248,9 +237,8 @@ static void test_after_it_one_that_is_too_old_is_refused_by_all_and_by_its_own_s
 }
 
 /* A kvd of the future that has forgotten the old rules. */
-static void test_one_that_is_too_new_is_told_to_go_step_by_step(void **state)
+TEST(test_one_that_is_too_new_is_told_to_go_step_by_step)
 {
-    (void)state;
     struct cluster *cluster = start_three(53, NEW, NEW, NEW);
     struct bus_hello hello;
     struct bus_message refused;
@@ -265,9 +253,8 @@ static void test_one_that_is_too_new_is_told_to_go_step_by_step(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_one_that_joins_and_is_too_old_is_told(void **state)
+TEST(test_one_that_joins_and_is_too_old_is_told)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(4, 52);
     struct cluster_node *fourth = cluster_node(cluster, 4);
     cluster->initial_count = 3;
@@ -324,9 +311,8 @@ static struct cluster *start_with_stamps(const uint16_t *stamps, size_t count, u
     return cluster;
 }
 
-static void test_pitfall_30_an_older_stamp_after_a_newer_one_takes_nothing_back(void **state)
+TEST(test_pitfall_30_an_older_stamp_after_a_newer_one_takes_nothing_back)
 {
-    (void)state;
     static const uint16_t stamps[] = {OLD, NEW, OLD, OLD};
     struct cluster *cluster = start_with_stamps(stamps, 4, NEW);
     (void)cluster_await_leader(cluster);
@@ -335,9 +321,8 @@ static void test_pitfall_30_an_older_stamp_after_a_newer_one_takes_nothing_back(
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_30_an_entry_of_newer_rules_is_not_applied(void **state)
+TEST(test_pitfall_30_an_entry_of_newer_rules_is_not_applied)
 {
-    (void)state;
     static const uint16_t stamps[] = {OLD, NEW, OLD};
     struct cluster *cluster = start_with_stamps(stamps, 3, OLD);
     cluster_run_until(cluster, cluster_has_stopped, cluster_node(cluster, 1), 5000);
@@ -383,28 +368,24 @@ static void removed_node_restarts(uint32_t rules, bool has_log, bool knows)
     cluster_destroy(cluster);
 }
 
-static void test_a_removed_node_knows_it_for_ever(void **state)
+TEST(test_a_removed_node_knows_it_for_ever)
 {
-    (void)state;
     removed_node_restarts(NEW, false, true);
 }
 
-static void test_a_removed_node_finds_it_in_its_log(void **state)
+TEST(test_a_removed_node_finds_it_in_its_log)
 {
-    (void)state;
     removed_node_restarts(COMMAND_RULES_VERSION_MIN, true, true);
 }
 
-static void test_books_of_older_rules_remember_nothing(void **state)
+TEST(test_books_of_older_rules_remember_nothing)
 {
-    (void)state;
     removed_node_restarts(COMMAND_RULES_VERSION_MIN, false, false);
 }
 
 /* The one that takes its place is known as removed as well, when it goes; ids come back with other disks. */
-static void test_pitfall_28_a_removed_disk_is_known_by_all_long_after(void **state)
+TEST(test_pitfall_28_a_removed_disk_is_known_by_all_long_after)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(4, 72);
     struct cluster_node *second = cluster_node(cluster, 2), *fourth = cluster_node(cluster, 4);
     cluster->initial_count = 3;
@@ -446,18 +427,16 @@ static void expect_answer(struct cluster *cluster, const char *line, const char 
     }
 }
 
-static void test_a_new_command_may_be_the_first_write(void **state)
+TEST(test_a_new_command_may_be_the_first_write)
 {
-    (void)state;
     struct cluster *cluster = start_three(80, NEW, NEW, NEW);
     expect_answer(cluster, NEW_COMMAND, ":0");
     expect_rules(cluster, NEW);
     cluster_destroy(cluster);
 }
 
-static void test_a_command_that_a_member_does_not_know_is_refused_and_names_it(void **state)
+TEST(test_a_command_that_a_member_does_not_know_is_refused_and_names_it)
 {
-    (void)state;
     for (uint64_t old = 1; old <= 3; old++) {
         struct cluster *cluster =
             start_three(81 + old, old == 1 ? OLD : NEW, old == 2 ? OLD : NEW, old == 3 ? OLD : NEW);
@@ -480,9 +459,8 @@ static void test_a_command_that_a_member_does_not_know_is_refused_and_names_it(v
     }
 }
 
-static void test_a_member_that_is_away_may_not_know_it(void **state)
+TEST(test_a_member_that_is_away_may_not_know_it)
 {
-    (void)state;
     struct cluster *cluster = start_three(90, OLD, OLD, OLD);
     write_one(cluster);
     for (uint64_t id = 1; id <= 3; id++) {
@@ -514,9 +492,8 @@ static void test_a_member_that_is_away_may_not_know_it(void **state)
 }
 
 /* The command was taken, and waits for a place in the log. */
-static void test_a_member_that_leaves_before_the_entry_does_is_noticed(void **state)
+TEST(test_a_member_that_leaves_before_the_entry_does_is_noticed)
 {
-    (void)state;
     struct cluster *cluster = start_three(91, OLD, OLD, OLD);
     write_one(cluster);
     for (uint64_t id = 1; id <= 3; id++) {
@@ -576,50 +553,19 @@ static void roll(uint64_t seed)
     cluster_destroy(cluster);
 }
 
-static void test_rolling_under_load(void **state)
+TEST(test_rolling_under_load)
 {
-    (void)state;
     for (uint64_t seed = 100; seed < 108; seed++) {
         roll(seed);
     }
 }
 
-static void test_a_member_that_has_never_run_does_not_hold_a_new_cluster_back(void **state)
+TEST(test_a_member_that_has_never_run_does_not_hold_a_new_cluster_back)
 {
-    (void)state;
     struct cluster *cluster = start_three(1, NEW, NEW, NEW);
     cluster_run(cluster, 200);
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000 LEARNER", "+OK");
     cluster_tell_leader(cluster, "SET k v", "+OK");
     expect_rules(cluster, NEW);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_first_write_puts_in_force_what_all_know),
-        cmocka_unit_test(test_a_new_cluster_does_not_wait_for_one_that_is_away),
-        cmocka_unit_test(test_one_that_is_older_holds_them_back_until_it_is_upgraded),
-        cmocka_unit_test(test_one_that_is_away_holds_them_back),
-        cmocka_unit_test(test_learners_count_and_who_is_removed_does_not),
-        cmocka_unit_test(test_a_cluster_of_one_goes_by_what_it_knows),
-        cmocka_unit_test(test_before_the_rise_there_is_a_way_back),
-        cmocka_unit_test(test_after_it_one_that_is_too_old_is_refused_by_all_and_by_its_own_start),
-        cmocka_unit_test(test_one_that_is_too_new_is_told_to_go_step_by_step),
-        cmocka_unit_test(test_one_that_joins_and_is_too_old_is_told),
-        cmocka_unit_test(test_pitfall_30_an_older_stamp_after_a_newer_one_takes_nothing_back),
-        cmocka_unit_test(test_pitfall_30_an_entry_of_newer_rules_is_not_applied),
-        cmocka_unit_test(test_a_removed_node_knows_it_for_ever),
-        cmocka_unit_test(test_a_removed_node_finds_it_in_its_log),
-        cmocka_unit_test(test_books_of_older_rules_remember_nothing),
-        cmocka_unit_test(test_pitfall_28_a_removed_disk_is_known_by_all_long_after),
-        cmocka_unit_test(test_a_new_command_may_be_the_first_write),
-        cmocka_unit_test(test_a_command_that_a_member_does_not_know_is_refused_and_names_it),
-        cmocka_unit_test(test_a_member_that_is_away_may_not_know_it),
-        cmocka_unit_test(test_a_member_that_leaves_before_the_entry_does_is_noticed),
-        cmocka_unit_test(test_rolling_under_load),
-        cmocka_unit_test(test_a_member_that_has_never_run_does_not_hold_a_new_cluster_back),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,13 +2,10 @@
 #include "replica_cluster.h"
 #include "replica_state.h"
 #include "scrub.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { SECOND_MS = 1000 };
 
@@ -33,9 +30,8 @@ static const struct node_view_vitals *vitals_of(struct cluster_node *node, uint6
 
 /* ---- how each member is -------------------------------------------------------------------------- */
 
-static void test_each_member_knows_how_all_are(void **state)
+TEST(test_each_member_knows_how_all_are)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 1);
     cluster->defaults.http = (struct bus_http_address){"inside.example.org", 8000, true};
     cluster_start_all(cluster);
@@ -64,9 +60,8 @@ static void test_each_member_knows_how_all_are(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_followers_see_that_one_of_them_is_behind(void **state)
+TEST(test_followers_see_that_one_of_them_is_behind)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *behind = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
@@ -81,9 +76,8 @@ static void test_followers_see_that_one_of_them_is_behind(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_what_a_silent_member_said_last_grows_old(void **state)
+TEST(test_what_a_silent_member_said_last_grows_old)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_node *silent = cluster_follower(cluster, 0), *leader = cluster_find_leader(cluster);
     cluster_run(cluster, 2 * SECOND_MS);
@@ -94,9 +88,8 @@ static void test_what_a_silent_member_said_last_grows_old(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_members_hear_once_in_each_second(void **state)
+TEST(test_members_hear_once_in_each_second)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_link *link = cluster_link(cluster, 1, 2);
     link->held = true;
@@ -129,9 +122,8 @@ static void sum_up(struct cluster_node *node, uint64_t *reads, uint64_t *writes)
     }
 }
 
-static void test_all_members_show_the_same_history(void **state)
+TEST(test_all_members_show_the_same_history)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     cluster->delay_ms_max = 30;
     for (uint64_t id = 1; id <= 3; id++) {
@@ -162,9 +154,8 @@ static void test_all_members_show_the_same_history(void **state)
 }
 
 /* A member that is gone is not counted with what it did before. */
-static void test_a_member_that_says_nothing_is_not_counted(void **state)
+TEST(test_a_member_that_says_nothing_is_not_counted)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster_run(cluster, 4 * SECOND_MS);
@@ -178,9 +169,8 @@ static void test_a_member_that_says_nothing_is_not_counted(void **state)
 }
 
 /* It says late what it did in one second, and a moment after that what it did in the next. */
-static void test_a_few_answers_in_a_short_time_are_no_high_rate(void **state)
+TEST(test_a_few_answers_in_a_short_time_are_no_high_rate)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
     cluster_run(cluster, 5 * SECOND_MS - cluster->now_ms % SECOND_MS); /* nodes start at a whole second */
@@ -196,9 +186,8 @@ static void test_a_few_answers_in_a_short_time_are_no_high_rate(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_node_that_stood_still_does_not_know_those_seconds(void **state)
+TEST(test_a_node_that_stood_still_does_not_know_those_seconds)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *node = cluster_follower(cluster, 0);
     cluster_run(cluster, 5 * SECOND_MS);
@@ -223,9 +212,8 @@ static bool knows_backup(struct cluster *cluster, void *node)
 }
 
 /* Also of a node that was restarted since. */
-static void test_all_members_know_when_the_last_backup_was_begun(void **state)
+TEST(test_all_members_know_when_the_last_backup_was_begun)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *node = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
     (void)cluster_ask(cluster_find_leader(cluster), "SET k v");
@@ -253,9 +241,8 @@ static void test_all_members_know_when_the_last_backup_was_begun(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_all_members_know_the_newest_moment_in_object_storage(void **state)
+TEST(test_all_members_know_the_newest_moment_in_object_storage)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *node = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
     (void)cluster_ask(node, "RAFT OFFSITE BACKUP 0");
@@ -270,9 +257,8 @@ static void test_all_members_know_the_newest_moment_in_object_storage(void **sta
     cluster_destroy(cluster);
 }
 
-static void test_all_members_know_who_is_damaged(void **state)
+TEST(test_all_members_know_who_is_damaged)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *node = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
     cluster_run(cluster, 3 * SECOND_MS);
@@ -286,9 +272,8 @@ static void test_all_members_know_who_is_damaged(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_the_history_has_five_minutes(void **state)
+TEST(test_the_history_has_five_minutes)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
     write_at(node, 4, 0);
@@ -310,23 +295,4 @@ static void test_the_history_has_five_minutes(void **state)
     assert_false(history->seconds[290].known);
     assert_in_range(cluster_wall_ms(cluster) - history->end_ms, SECOND_MS, 2 * SECOND_MS);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_member_knows_how_all_are),
-        cmocka_unit_test(test_followers_see_that_one_of_them_is_behind),
-        cmocka_unit_test(test_what_a_silent_member_said_last_grows_old),
-        cmocka_unit_test(test_members_hear_once_in_each_second),
-        cmocka_unit_test(test_all_members_show_the_same_history),
-        cmocka_unit_test(test_a_member_that_says_nothing_is_not_counted),
-        cmocka_unit_test(test_a_few_answers_in_a_short_time_are_no_high_rate),
-        cmocka_unit_test(test_a_node_that_stood_still_does_not_know_those_seconds),
-        cmocka_unit_test(test_all_members_know_when_the_last_backup_was_begun),
-        cmocka_unit_test(test_all_members_know_the_newest_moment_in_object_storage),
-        cmocka_unit_test(test_all_members_know_who_is_damaged),
-        cmocka_unit_test(test_the_history_has_five_minutes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

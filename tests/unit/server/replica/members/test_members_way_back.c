@@ -2,13 +2,10 @@
  * and nothing that needs them gets into the log without saying so. */
 #include "command.h"
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { BEFORE = COMMAND_RULES_VERSION_SERVED, NEWEST = COMMAND_RULES_VERSION, LINES_MAX = 8 };
 enum { WITHOUT_BITOP_ONE = 9 }; /* no command needs the newest rules, so some tests serve these */
@@ -60,9 +57,8 @@ static bool answers(struct cluster_node *node, const char *const *lines, const c
     return has_it;
 }
 
-static void test_what_was_there_before_leaves_the_way_back_open(void **state)
+TEST(test_what_was_there_before_leaves_the_way_back_open)
 {
-    (void)state;
     static const char *const uses[][LINES_MAX] = {
         {"SET b 1 PX 10", "COPY a c DB 0", "FLUSHDB", "FLUSHALL", "SET a 1", "ACL SETUSER bob on"},
         {"WATCH a", "MULTI", "SELECT 0", "INCR a", "SELECT 1", "EXEC"},
@@ -93,9 +89,8 @@ static const char *const NEW_USES[][LINES_MAX] = {
 };
 enum { NEW_USES_COUNT = sizeof NEW_USES / sizeof NEW_USES[0] };
 
-static void test_the_first_use_of_something_new_brings_the_newest_rules(void **state)
+TEST(test_the_first_use_of_something_new_brings_the_newest_rules)
 {
-    (void)state;
     for (size_t i = 0; i < NEW_USES_COUNT; i++) {
         struct cluster *cluster = create_upgraded(WITHOUT_BITOP_ONE);
         struct cluster_node *node = i % 2 ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
@@ -106,9 +101,8 @@ static void test_the_first_use_of_something_new_brings_the_newest_rules(void **s
     }
 }
 
-static void test_nothing_new_is_taken_while_a_member_has_gone_back(void **state)
+TEST(test_nothing_new_is_taken_while_a_member_has_gone_back)
 {
-    (void)state;
     struct cluster *cluster = create_upgraded(WITHOUT_BITOP_ONE);
     restart(cluster_follower(cluster, 1), WITHOUT_BITOP_ONE);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
@@ -123,9 +117,8 @@ static void test_nothing_new_is_taken_while_a_member_has_gone_back(void **state)
 }
 
 /* Other refusals do not wait for that member. */
-static void test_the_first_use_needs_all_members(void **state)
+TEST(test_the_first_use_needs_all_members)
 {
-    (void)state;
     static const char *const sets[] = {"SET a 1", NULL};
     struct cluster *cluster = create_upgraded(WITHOUT_BITOP_ONE);
     struct cluster_node *leader = cluster_find_leader(cluster), *away = cluster_follower(cluster, 0);
@@ -142,9 +135,8 @@ static void test_the_first_use_needs_all_members(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_new_cluster_can_use_everything_while_a_member_is_dead(void **state)
+TEST(test_a_new_cluster_can_use_everything_while_a_member_is_dead)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 31);
     cluster_tell_leader(cluster, "SET a 1", "+OK");
     cluster_crash(cluster_follower(cluster, 0));
@@ -153,9 +145,8 @@ static void test_a_new_cluster_can_use_everything_while_a_member_is_dead(void **
     cluster_destroy(cluster);
 }
 
-static void test_the_first_write_waits_for_a_member_that_the_leader_has_not_met_yet(void **state)
+TEST(test_the_first_write_waits_for_a_member_that_the_leader_has_not_met_yet)
 {
-    (void)state;
     for (uint32_t comes = 0; comes < 2; comes++) {
         struct cluster *cluster = cluster_create_led(3, 32);
         for (uint64_t id = 1; id <= 3; id++) {
@@ -172,17 +163,4 @@ static void test_the_first_write_waits_for_a_member_that_the_leader_has_not_met_
         assert_int_equal(rules_of(cluster), comes ? NEWEST : BEFORE);
         cluster_destroy(cluster);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_was_there_before_leaves_the_way_back_open),
-        cmocka_unit_test(test_the_first_use_of_something_new_brings_the_newest_rules),
-        cmocka_unit_test(test_nothing_new_is_taken_while_a_member_has_gone_back),
-        cmocka_unit_test(test_the_first_use_needs_all_members),
-        cmocka_unit_test(test_a_new_cluster_can_use_everything_while_a_member_is_dead),
-        cmocka_unit_test(test_the_first_write_waits_for_a_member_that_the_leader_has_not_met_yet),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* test_messages_bus_codec.c: frames of the bus, whole, in pieces, and broken in every way we can think of. */
 #include "bus_frame.h"
+#include "unit_test.h"
 
 #include <stdlib.h>
 
@@ -36,12 +37,11 @@ static struct bus_message append_message(void)
 
 /* ---- what is said is understood -------------------------------------------------------------- */
 
-static void an_append_with_entries_comes_back_whole(void **state)
+TEST(an_append_with_entries_comes_back_whole)
 {
     struct byte_buffer frame = bus_frame_encode(append_message());
     struct bus_message message;
 
-    (void)state;
     assert_int_equal(bus_frame_decode(&frame, &message), BUS_CODEC_MESSAGE);
     assert_int_equal(message.type, BUS_MESSAGE_RAFT);
     assert_int_equal(message.wall_clock_ms, 1700000000123);
@@ -74,9 +74,8 @@ static void an_append_with_entries_comes_back_whole(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void every_raft_message_type_and_flag_comes_back(void **state)
+TEST(every_raft_message_type_and_flag_comes_back)
 {
-    (void)state;
     for (int type = RAFT_MESSAGE_PRE_VOTE; type <= RAFT_MESSAGE_READ_INDEX_RESPONSE; type++) {
         for (int flags = 0; flags < 4; flags++) {
             struct bus_message sent = {.type = BUS_MESSAGE_RAFT, .wall_clock_ms = 5}, got;
@@ -126,11 +125,10 @@ static struct bus_message snapshot_begin_message(uint32_t membership_bytes)
     return message;
 }
 
-static void announcements_of_snapshots_come_back(void **state)
+TEST(announcements_of_snapshots_come_back)
 {
     static const uint32_t sizes[] = {0, 1, RAFT_MEMBERSHIP_BYTES_MAX};
 
-    (void)state;
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         struct byte_buffer frame = bus_frame_encode(snapshot_begin_message(sizes[i]));
         struct bus_message got;
@@ -157,9 +155,8 @@ static void announcements_of_snapshots_come_back(void **state)
     bus_frame_expect_refused(&frame);
 }
 
-static void ends_of_snapshots_come_back(void **state)
+TEST(ends_of_snapshots_come_back)
 {
-    (void)state;
     for (int ok = 0; ok < 2; ok++) {
         struct bus_message sent = {.type = BUS_MESSAGE_SNAPSHOT_END}, got;
 
@@ -189,9 +186,8 @@ static struct bus_message join_answer_message(enum bus_join_step step)
     return message;
 }
 
-static void answers_to_those_that_join_come_back(void **state)
+TEST(answers_to_those_that_join_come_back)
 {
-    (void)state;
     for (int step = BUS_JOIN_ADDED; step <= BUS_JOIN_NUMBER; step++) {
         struct bus_message sent = join_answer_message((enum bus_join_step)step), got;
         struct byte_buffer frame = bus_frame_encode(sent);
@@ -208,11 +204,10 @@ static void answers_to_those_that_join_come_back(void **state)
     }
 }
 
-static void strange_answers_to_those_that_join_are_refused(void **state)
+TEST(strange_answers_to_those_that_join_are_refused)
 {
     struct byte_buffer frame;
 
-    (void)state;
     for (int step = 0; step <= 5; step += step == 0 ? 4 : 1) { /* 4 without a number */
         frame = bus_frame_encode(join_answer_message(BUS_JOIN_WAIT));
         bus_frame_body(&frame)[0] = (uint8_t)step;
@@ -232,11 +227,10 @@ static void strange_answers_to_those_that_join_are_refused(void **state)
     bus_frame_expect_refused(&frame);
 }
 
-static void refusals_proofs_and_formation_come_back(void **state)
+TEST(refusals_proofs_and_formation_come_back)
 {
     struct bus_message sent = {.type = BUS_MESSAGE_REFUSED}, got;
 
-    (void)state;
     sent.refused.code = BUS_REFUSAL_DISK;
     strcpy(sent.refused.reason, "another\r\ndisk");
     struct byte_buffer frame = bus_frame_encode(sent);
@@ -263,12 +257,11 @@ static void refusals_proofs_and_formation_come_back(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void a_frame_in_pieces_is_understood_when_its_last_byte_is_there(void **state)
+TEST(a_frame_in_pieces_is_understood_when_its_last_byte_is_there)
 {
     struct byte_buffer frame = bus_frame_encode(append_message());
     size_t size = byte_buffer_size(&frame);
 
-    (void)state;
     for (size_t have = 0; have < size; have++) {
         /* A copy of just these bytes, so that a sanitizer sees any step beyond them. */
         uint8_t *piece = malloc(have + 1);
@@ -284,13 +277,12 @@ static void a_frame_in_pieces_is_understood_when_its_last_byte_is_there(void **s
     byte_buffer_deinit(&frame);
 }
 
-static void two_frames_in_a_row_are_taken_one_by_one(void **state)
+TEST(two_frames_in_a_row_are_taken_one_by_one)
 {
     struct bus_message first = append_message(), second = bus_frame_hello(), got;
     struct byte_buffer frames = {0};
     size_t consumed = 0, wanted = 0;
 
-    (void)state;
     bus_codec_encode(&frames, &first);
     size_t first_size = byte_buffer_size(&frames);
 
@@ -309,12 +301,11 @@ static void two_frames_in_a_row_are_taken_one_by_one(void **state)
 
 /* ---- what is not understood is refused ------------------------------------------------------- */
 
-static void a_changed_bit_anywhere_is_noticed(void **state)
+TEST(a_changed_bit_anywhere_is_noticed)
 {
     struct byte_buffer frame = bus_frame_encode(append_message());
     size_t size = byte_buffer_size(&frame);
 
-    (void)state;
     for (size_t bit = 0; bit < size * 8; bit++) {
         struct bus_message message;
         uint8_t *byte = frame.bytes + frame.start + bit / 8;
@@ -326,12 +317,11 @@ static void a_changed_bit_anywhere_is_noticed(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void garbage_is_refused_at_its_first_wrong_byte(void **state)
+TEST(garbage_is_refused_at_its_first_wrong_byte)
 {
     struct bus_message message;
     size_t consumed = 0, wanted = 0;
 
-    (void)state;
     assert_int_equal(bus_codec_decode((const uint8_t *)"G", 1, 100, &message, &consumed, &wanted),
                      BUS_CODEC_ERROR);
     assert_int_equal(bus_codec_decode((const uint8_t *)"kvdX", 4, 100, &message, &consumed, &wanted),
@@ -340,14 +330,13 @@ static void garbage_is_refused_at_its_first_wrong_byte(void **state)
                      BUS_CODEC_NEED_MORE);
 }
 
-static void a_body_over_the_limit_is_refused_before_it_arrives(void **state)
+TEST(a_body_over_the_limit_is_refused_before_it_arrives)
 {
     struct byte_buffer frame = bus_frame_encode(append_message());
     struct bus_message message;
     size_t consumed = 0, wanted = 0;
     size_t body_bytes = byte_buffer_size(&frame) - BUS_FRAME_HEADER_BYTES;
 
-    (void)state;
     assert_int_equal(bus_codec_decode(byte_buffer_front(&frame), BUS_FRAME_HEADER_BYTES, body_bytes - 1,
                                       &message, &consumed, &wanted),
                      BUS_CODEC_ERROR);
@@ -357,7 +346,7 @@ static void a_body_over_the_limit_is_refused_before_it_arrives(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void bytes_that_follow_a_message_in_its_frame_are_refused(void **state)
+TEST(bytes_that_follow_a_message_in_its_frame_are_refused)
 {
     struct bus_message messages[] = {
         append_message(),
@@ -366,7 +355,6 @@ static void bytes_that_follow_a_message_in_its_frame_are_refused(void **state)
         {.type = BUS_MESSAGE_REFUSED, .refused = {BUS_REFUSAL_DISK, "x", 0, false}},
         {.type = BUS_MESSAGE_FORMATION, .formation = {.step = BUS_FORMATION_PROPOSE}}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof messages / sizeof *messages; i++) {
         struct byte_buffer frame = bus_frame_encode(messages[i]);
 
@@ -375,9 +363,8 @@ static void bytes_that_follow_a_message_in_its_frame_are_refused(void **state)
     }
 }
 
-static void a_body_cut_anywhere_is_refused(void **state)
+TEST(a_body_cut_anywhere_is_refused)
 {
-    (void)state;
     for (int kind = 0; kind < 2; kind++) {
         struct byte_buffer whole = bus_frame_encode(kind == 0 ? append_message() : bus_frame_hello());
         size_t size = byte_buffer_size(&whole);
@@ -392,9 +379,8 @@ static void a_body_cut_anywhere_is_refused(void **state)
     }
 }
 
-static void an_unknown_frame_type_is_refused(void **state)
+TEST(an_unknown_frame_type_is_refused)
 {
-    (void)state;
     for (uint8_t type = 0; type < 9; type = type == 0 ? 7 : (uint8_t)(type + 1)) {
         struct byte_buffer frame = bus_frame_encode((struct bus_message){.type = BUS_MESSAGE_PROOF});
 
@@ -403,7 +389,7 @@ static void an_unknown_frame_type_is_refused(void **state)
     }
 }
 
-static void raft_enums_out_of_range_are_refused(void **state)
+TEST(raft_enums_out_of_range_are_refused)
 {
     static const struct {
         size_t at;
@@ -416,7 +402,6 @@ static void raft_enums_out_of_range_are_refused(void **state)
         {88 + 8, 0}, {88 + 8, 4},           /* entry type */
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
         struct byte_buffer frame = bus_frame_encode(append_message());
 
@@ -425,9 +410,8 @@ static void raft_enums_out_of_range_are_refused(void **state)
     }
 }
 
-static void a_count_of_entries_that_is_not_there_allocates_nothing(void **state)
+TEST(a_count_of_entries_that_is_not_there_allocates_nothing)
 {
-    (void)state;
     for (int count = 0; count < 5; count++) {
         static const uint32_t counts[] = {2, 4, 1000, 0x0fffffff, UINT32_MAX};
         struct byte_buffer frame = bus_frame_encode(append_message());
@@ -437,16 +421,15 @@ static void a_count_of_entries_that_is_not_there_allocates_nothing(void **state)
     }
 }
 
-static void entries_in_other_messages_than_appends_are_refused(void **state)
+TEST(entries_in_other_messages_than_appends_are_refused)
 {
     struct byte_buffer frame = bus_frame_encode(append_message());
 
-    (void)state;
     bus_frame_body(&frame)[8] = RAFT_MESSAGE_HEARTBEAT;
     bus_frame_expect_refused(&frame);
 }
 
-static void terms_that_go_back_or_beyond_the_senders_are_refused(void **state)
+TEST(terms_that_go_back_or_beyond_the_senders_are_refused)
 {
     static const struct {
         size_t at;
@@ -458,7 +441,6 @@ static void terms_that_go_back_or_beyond_the_senders_are_refused(void **state)
         {32, 8},          /* the leader's term is below its entries' */
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
         struct byte_buffer frame = bus_frame_encode(append_message());
 
@@ -467,29 +449,26 @@ static void terms_that_go_back_or_beyond_the_senders_are_refused(void **state)
     }
 }
 
-static void a_noop_with_a_payload_is_refused(void **state)
+TEST(a_noop_with_a_payload_is_refused)
 {
     struct byte_buffer frame = bus_frame_encode(append_message());
 
-    (void)state;
     bus_frame_body(&frame)[88 + 8] = RAFT_ENTRY_NOOP; /* the first one has three bytes */
     bus_frame_expect_refused(&frame);
 }
 
-static void an_index_that_would_overflow_is_refused(void **state)
+TEST(an_index_that_would_overflow_is_refused)
 {
     struct byte_buffer frame = bus_frame_encode(append_message());
 
-    (void)state;
     memset(bus_frame_body(&frame) + 48, 0xff, 8);
     bus_frame_expect_refused(&frame);
 }
 
-static void strange_formations_are_refused(void **state)
+TEST(strange_formations_are_refused)
 {
     struct bus_message message = {.type = BUS_MESSAGE_FORMATION};
 
-    (void)state;
     message.formation = (struct bus_formation){BUS_FORMATION_PROPOSE, {1, 2}, 2, {{1, 100}, {1, 200}}};
     struct byte_buffer frame = bus_frame_encode(message); /* one node twice */
 
@@ -506,9 +485,8 @@ static void strange_formations_are_refused(void **state)
     bus_frame_expect_refused(&frame);
 }
 
-static void reports_survive_and_strange_ones_are_refused(void **state)
+TEST(reports_survive_and_strange_ones_are_refused)
 {
-    (void)state;
     for (int low = 0; low < 2; low++) {
         struct bus_message sent = {.type = BUS_MESSAGE_REPORT}, got;
 
@@ -539,9 +517,8 @@ static void reports_survive_and_strange_ones_are_refused(void **state)
 }
 
 /* Only what is short, and what Raft takes in any order. */
-static void all_raft_messages_but_appends_are_urgent(void **state)
+TEST(all_raft_messages_but_appends_are_urgent)
 {
-    (void)state;
     for (int type = RAFT_MESSAGE_PRE_VOTE; type <= RAFT_MESSAGE_READ_INDEX_RESPONSE; type++) {
         const struct bus_message message = {.type = BUS_MESSAGE_RAFT,
                                             .raft = {.type = (enum raft_message_type)type}};
@@ -553,12 +530,11 @@ static void all_raft_messages_but_appends_are_urgent(void **state)
     }
 }
 
-static void states_survive(void **state)
+TEST(states_survive)
 {
     struct bus_message sent = {.type = BUS_MESSAGE_STATE, .state = {3, 4096, 1700000000123}}, got;
     struct byte_buffer frame = bus_frame_encode(sent);
 
-    (void)state;
     assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
     assert_int_equal(got.type, BUS_MESSAGE_STATE);
     assert_int_equal(got.state.term, 3);
@@ -567,13 +543,12 @@ static void states_survive(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void strange_refusals_are_refused(void **state)
+TEST(strange_refusals_are_refused)
 {
     struct bus_message message = {.type = BUS_MESSAGE_REFUSED,
                                   .refused = {BUS_REFUSAL_DISK, "because", 0, false}};
     static const uint8_t codes[] = {0, 11, 255};
 
-    (void)state;
     for (size_t i = 0; i < sizeof codes; i++) {
         struct byte_buffer frame = bus_frame_encode(message);
 
@@ -586,9 +561,8 @@ static void strange_refusals_are_refused(void **state)
     bus_frame_expect_refused(&frame);
 }
 
-static void commands_say_by_which_users_they_were_judged_or_that_there_are_none(void **state)
+TEST(commands_say_by_which_users_they_were_judged_or_that_there_are_none)
 {
-    (void)state;
     for (uint64_t index = 0; index < 2; index++) {
         struct bus_message got;
         struct bus_message sent = {
@@ -610,39 +584,4 @@ static void commands_say_by_which_users_they_were_judged_or_that_there_are_none(
             bus_frame_expect_refused(&frame);
         }
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_append_with_entries_comes_back_whole),
-        cmocka_unit_test(every_raft_message_type_and_flag_comes_back),
-        cmocka_unit_test(announcements_of_snapshots_come_back),
-        cmocka_unit_test(ends_of_snapshots_come_back),
-        cmocka_unit_test(answers_to_those_that_join_come_back),
-        cmocka_unit_test(strange_answers_to_those_that_join_are_refused),
-        cmocka_unit_test(refusals_proofs_and_formation_come_back),
-        cmocka_unit_test(a_frame_in_pieces_is_understood_when_its_last_byte_is_there),
-        cmocka_unit_test(two_frames_in_a_row_are_taken_one_by_one),
-        cmocka_unit_test(a_changed_bit_anywhere_is_noticed),
-        cmocka_unit_test(garbage_is_refused_at_its_first_wrong_byte),
-        cmocka_unit_test(a_body_over_the_limit_is_refused_before_it_arrives),
-        cmocka_unit_test(bytes_that_follow_a_message_in_its_frame_are_refused),
-        cmocka_unit_test(a_body_cut_anywhere_is_refused),
-        cmocka_unit_test(an_unknown_frame_type_is_refused),
-        cmocka_unit_test(raft_enums_out_of_range_are_refused),
-        cmocka_unit_test(a_count_of_entries_that_is_not_there_allocates_nothing),
-        cmocka_unit_test(entries_in_other_messages_than_appends_are_refused),
-        cmocka_unit_test(terms_that_go_back_or_beyond_the_senders_are_refused),
-        cmocka_unit_test(a_noop_with_a_payload_is_refused),
-        cmocka_unit_test(an_index_that_would_overflow_is_refused),
-        cmocka_unit_test(strange_formations_are_refused),
-        cmocka_unit_test(strange_refusals_are_refused),
-        cmocka_unit_test(all_raft_messages_but_appends_are_urgent),
-        cmocka_unit_test(states_survive),
-        cmocka_unit_test(commands_say_by_which_users_they_were_judged_or_that_there_are_none),
-        cmocka_unit_test(reports_survive_and_strange_ones_are_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,14 @@
 /* test_messages_channels_codec.c: the bytes of CHANNELS and of its records, which must never change. */
 #include "bus_codec.h"
 #include "channels_codec.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static const uint8_t MESSAGE[] = {5, 2, 2, 0, 0, 0, 3, 0, 0, 0, 'c', 'h', 'a', 'b', 'c'};
 
-static void a_record_has_these_bytes_and_is_read_when_it_is_whole(void **state)
+TEST(a_record_has_these_bytes_and_is_read_when_it_is_whole)
 {
-    (void)state;
     struct channels_record record = {CHANNELS_RECORD_MESSAGE, 2, {MESSAGE + 10, 2}, 3, MESSAGE + 12};
     struct byte_buffer out = {0};
     size_t size = 0;
@@ -29,11 +25,10 @@ static void a_record_has_these_bytes_and_is_read_when_it_is_whole(void **state)
                 record.name.size == 2 && record.text == MESSAGE + 12 && record.number == 3);
 }
 
-static void a_wrong_head_is_refused_before_its_rest_has_come(void **state)
+TEST(a_wrong_head_is_refused_before_its_rest_has_come)
 {
     /* Types; an AFTER without an index; a message to a pattern; a kind; the sizes of name and text. */
     static const uint8_t PLACES_AND_BYTES[][2] = {{0, 0}, {0, 11}, {0, 7}, {1, 1}, {1, 3}, {4, 2}, {9, 5}};
-    (void)state;
     for (size_t i = 0; i < sizeof PLACES_AND_BYTES / sizeof PLACES_AND_BYTES[0]; i++) {
         uint8_t head[10];
         struct channels_record record;
@@ -66,22 +61,11 @@ static enum bus_codec_result travel(struct bus_channels sent, const uint8_t *bod
     return result;
 }
 
-static void a_frame_has_these_bytes_and_no_impossible_numbers(void **state)
+TEST(a_frame_has_these_bytes_and_no_impossible_numbers)
 {
     static const uint8_t BODY[41] = {[0] = 1, [8] = 2, [16] = 3, [24] = 5, [32] = 4, [40] = 'x'};
-    (void)state;
     assert_int_equal(travel((struct bus_channels){1, 2, 3, 5, 4, NULL}, BODY), BUS_CODEC_MESSAGE);
     assert_int_equal(travel((struct bus_channels){0, 2, 3, 5, 4, NULL}, BODY), BUS_CODEC_ERROR);
     assert_int_equal(travel((struct bus_channels){1, 0, 3, 5, 4, NULL}, BODY), BUS_CODEC_ERROR);
     assert_int_equal(travel((struct bus_channels){1, 2, 3, 5, 6, NULL}, BODY), BUS_CODEC_ERROR);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_record_has_these_bytes_and_is_read_when_it_is_whole),
-        cmocka_unit_test(a_wrong_head_is_refused_before_its_rest_has_come),
-        cmocka_unit_test(a_frame_has_these_bytes_and_no_impossible_numbers),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

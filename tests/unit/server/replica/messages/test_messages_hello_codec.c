@@ -1,13 +1,13 @@
 /* test_messages_hello_codec.c: hellos of every version, and strange ones. What goes for every frame is in
  * test_messages_bus_codec.c. */
 #include "bus_frame.h"
+#include "unit_test.h"
 
-static void a_hello_comes_back_whole(void **state)
+TEST(a_hello_comes_back_whole)
 {
     struct bus_message sent = bus_frame_hello(), got;
     struct byte_buffer frame = bus_frame_encode(sent);
 
-    (void)state;
     assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
     assert_int_equal(got.type, BUS_MESSAGE_HELLO);
     assert_int_equal(got.hello.protocol_version, BUS_PROTOCOL_VERSION);
@@ -34,12 +34,11 @@ static void a_hello_comes_back_whole(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void plain_listeners_are_told_from_version_10_on(void **state)
+TEST(plain_listeners_are_told_from_version_10_on)
 {
     struct bus_message sent = bus_frame_hello(), got;
     struct byte_buffer frame = bus_frame_encode(sent);
 
-    (void)state;
     assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
     assert_int_equal(got.hello.plain.count, 2);
     assert_false(got.hello.plain.list[0].has_tls || got.hello.plain.list[0].is_sentinel);
@@ -49,11 +48,10 @@ static void plain_listeners_are_told_from_version_10_on(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void replica_ports_are_told(void **state)
+TEST(replica_ports_are_told)
 {
     struct bus_message sent = bus_frame_hello(), got;
 
-    (void)state;
     sent.hello.plain.list[sent.hello.plain.count++] =
         (struct bus_plain_address){.host = "reads1", .port = 6381, .is_replica = true};
     struct byte_buffer frame = bus_frame_encode(sent);
@@ -63,14 +61,13 @@ static void replica_ports_are_told(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void strange_plain_listeners_are_refused(void **state)
+TEST(strange_plain_listeners_are_refused)
 {
     static const struct {
         int before_host;
         uint8_t value;
     } changes[] = {{3, BUS_PLAIN_LISTENERS_MAX + 1}, {3, 3}, {2, 4}, {0, '\n'}}; /* count, flags, host */
 
-    (void)state;
     for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
         struct byte_buffer frame = bus_frame_encode(bus_frame_hello());
         uint8_t *host =
@@ -83,12 +80,11 @@ static void strange_plain_listeners_are_refused(void **state)
 }
 
 /* Older nodes take no more than 4096 bytes from one who has not been accepted yet. */
-static void the_longest_hello_fits_into_a_handshake(void **state)
+TEST(the_longest_hello_fits_into_a_handshake)
 {
     struct bus_message sent = bus_frame_hello();
     struct bus_hello *hello = &sent.hello;
 
-    (void)state;
     memset(hello->bus_host, 'h', BUS_HOST_BYTES_MAX);
     for (hello->listeners_count = 0; hello->listeners_count < BUS_LISTENERS_MAX; hello->listeners_count++) {
         memset(hello->listeners[hello->listeners_count].name, 'n', BUS_NAME_BYTES_MAX);
@@ -104,11 +100,10 @@ static void the_longest_hello_fits_into_a_handshake(void **state)
 }
 
 /* Only as far as all versions agree. That is enough to tell its node what to do. */
-static void a_hello_of_version_1_is_understood(void **state)
+TEST(a_hello_of_version_1_is_understood)
 {
     struct bus_message sent = bus_frame_hello(), got;
 
-    (void)state;
     sent.hello.protocol_version = 1;
     struct byte_buffer frame = bus_frame_encode(sent);
 
@@ -121,11 +116,10 @@ static void a_hello_of_version_1_is_understood(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void host_names_with_line_ends_or_spaces_are_refused(void **state)
+TEST(host_names_with_line_ends_or_spaces_are_refused)
 {
     static const char bad[] = {'\r', '\n', ' ', '\0', '\x7f', '\x80'};
 
-    (void)state;
     for (size_t i = 0; i < sizeof bad; i++) {
         struct bus_message message = bus_frame_hello();
         struct byte_buffer frame = bus_frame_encode(message);
@@ -138,7 +132,7 @@ static void host_names_with_line_ends_or_spaces_are_refused(void **state)
     }
 }
 
-static void strange_hellos_are_refused(void **state)
+TEST(strange_hellos_are_refused)
 {
     static const struct {
         size_t at;
@@ -150,7 +144,6 @@ static void strange_hellos_are_refused(void **state)
         {112, 32},                     /* a name that is too long */
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
         struct byte_buffer frame = bus_frame_encode(bus_frame_hello());
 
@@ -159,45 +152,25 @@ static void strange_hellos_are_refused(void **state)
     }
 }
 
-static void a_hello_whose_oldest_rules_are_newer_than_its_newest_is_refused(void **state)
+TEST(a_hello_whose_oldest_rules_are_newer_than_its_newest_is_refused)
 {
     struct bus_message sent = bus_frame_hello();
 
-    (void)state;
     sent.hello.rules_version_min = sent.hello.rules_version + 1;
     struct byte_buffer frame = bus_frame_encode(sent);
 
     bus_frame_expect_refused(&frame);
 }
 
-static void a_hello_of_a_newer_version_may_say_more(void **state)
+TEST(a_hello_of_a_newer_version_may_say_more)
 {
     struct byte_buffer frame = bus_frame_encode(bus_frame_hello());
     struct bus_message message;
 
-    (void)state;
     bus_frame_body(&frame)[0] = BUS_PROTOCOL_VERSION + 1;
     byte_buffer_append(&frame, "more", 4);
     bus_frame_seal(&frame);
     assert_int_equal(bus_frame_decode(&frame, &message), BUS_CODEC_MESSAGE);
     assert_int_equal(message.hello.protocol_version, BUS_PROTOCOL_VERSION + 1);
     byte_buffer_deinit(&frame);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_hello_comes_back_whole),
-        cmocka_unit_test(plain_listeners_are_told_from_version_10_on),
-        cmocka_unit_test(replica_ports_are_told),
-        cmocka_unit_test(strange_plain_listeners_are_refused),
-        cmocka_unit_test(the_longest_hello_fits_into_a_handshake),
-        cmocka_unit_test(a_hello_of_version_1_is_understood),
-        cmocka_unit_test(a_hello_whose_oldest_rules_are_newer_than_its_newest_is_refused),
-        cmocka_unit_test(host_names_with_line_ends_or_spaces_are_refused),
-        cmocka_unit_test(strange_hellos_are_refused),
-        cmocka_unit_test(a_hello_of_a_newer_version_may_say_more),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

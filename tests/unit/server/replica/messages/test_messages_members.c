@@ -2,13 +2,10 @@
 #include "members.h"
 
 #include "map.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct replica_member make_member(uint64_t id, const char *host, uint16_t port)
 {
@@ -28,9 +25,8 @@ static struct members make_three(void)
     return members;
 }
 
-static void test_members_are_kept_by_id(void **state)
+TEST(test_members_are_kept_by_id)
 {
-    (void)state;
     struct members members = make_three();
     assert_int_equal(members.count, 3);
     assert_int_equal(members.list[0].node_id, 1);
@@ -46,9 +42,8 @@ static void test_members_are_kept_by_id(void **state)
     assert_int_equal(members.list[0].node_id, 3);
 }
 
-static void test_a_full_book_takes_no_more(void **state)
+TEST(test_a_full_book_takes_no_more)
 {
-    (void)state;
     struct members members = {0};
     for (uint64_t id = 1; id <= RAFT_NODES_MAX; id++) {
         struct replica_member member = make_member(id, "h", 1);
@@ -60,9 +55,8 @@ static void test_a_full_book_takes_no_more(void **state)
     assert_int_equal(members.count, RAFT_NODES_MAX);
 }
 
-static void test_a_book_comes_back_as_it_was(void **state)
+TEST(test_a_book_comes_back_as_it_was)
 {
-    (void)state;
     struct members members = make_three(), back;
     members.list[1].goal = MEMBER_GOAL_VOTER;
     members.list[1].replaces = 7;
@@ -84,9 +78,8 @@ static void test_a_book_comes_back_as_it_was(void **state)
 }
 
 /* With the largest book the core's part (three lists of ids at most) still fits into the map's meta. */
-static void test_the_largest_book_fits_into_the_meta_of_the_map(void **state)
+TEST(test_the_largest_book_fits_into_the_meta_of_the_map)
 {
-    (void)state;
     struct members members = {0};
     char host[BUS_HOST_BYTES_MAX + 1];
     memset(host, 'h', BUS_HOST_BYTES_MAX);
@@ -112,9 +105,8 @@ static struct members_forced make_forced(uint64_t number)
         .time_ms = number, .node_id = 2, .cluster_id = {number, 4}, .last = {5, 6}, .commit = 7};
 }
 
-static void test_what_is_remembered_comes_back_in_its_order(void **state)
+TEST(test_what_is_remembered_comes_back_in_its_order)
 {
-    (void)state;
     struct members members = make_three(), back, copy = {0};
     uint8_t bytes[MEMBERS_BYTES_MAX];
     assert_true(members_decode(bytes, members_encode(&members, bytes), &back));
@@ -141,9 +133,8 @@ static void test_what_is_remembered_comes_back_in_its_order(void **state)
     assert_true(members_was_removed(&copy, 4, 40));
 }
 
-static void test_the_oldest_is_forgotten_when_there_is_too_much(void **state)
+TEST(test_the_oldest_is_forgotten_when_there_is_too_much)
 {
-    (void)state;
     struct members members = {0};
     for (uint64_t i = 1; i <= MEMBERS_REMOVED_MAX + 3; i++) {
         members_remember_removed(&members, i, i);
@@ -160,9 +151,8 @@ static void test_the_oldest_is_forgotten_when_there_is_too_much(void **state)
     assert_int_equal(members.forced[0].time_ms, 2);
 }
 
-static void test_every_cut_and_every_flipped_byte_is_refused_or_harmless(void **state)
+TEST(test_every_cut_and_every_flipped_byte_is_refused_or_harmless)
 {
-    (void)state;
     struct members members = make_three(), back;
     const struct members_forced forced = make_forced(1);
     members_remember_removed(&members, 9, 90);
@@ -224,9 +214,8 @@ static void spoil_port(struct members *members)
     members->list[0].bus_port = 0;
 }
 
-static void test_books_that_make_no_sense_are_refused(void **state)
+TEST(test_books_that_make_no_sense_are_refused)
 {
-    (void)state;
     assert_book_refused(spoil_order);
     assert_book_refused(spoil_id);
     assert_book_refused(spoil_goal);
@@ -235,9 +224,8 @@ static void test_books_that_make_no_sense_are_refused(void **state)
     assert_book_refused(spoil_port);
 }
 
-static void test_the_next_id_is_one_that_nobody_had(void **state)
+TEST(test_the_next_id_is_one_that_nobody_had)
 {
-    (void)state;
     struct members members = {0};
     assert_int_equal(members_next_id(&members), 1);
     for (uint64_t id = 1; id <= 3; id++) {
@@ -255,9 +243,8 @@ static void test_the_next_id_is_one_that_nobody_had(void **state)
     assert_false(members_was_removed(&members, 9, 2));
 }
 
-static void test_addresses_are_taken_apart(void **state)
+TEST(test_addresses_are_taken_apart)
 {
-    (void)state;
     static const struct {
         const char *text, *host;
         uint16_t port;
@@ -294,21 +281,4 @@ static void test_addresses_are_taken_apart(void **state)
     assert_true(members_parse_address((const uint8_t *)text, BUS_HOST_BYTES_MAX + 2, host, &port));
     memcpy(text + BUS_HOST_BYTES_MAX, "h:1", 3);
     assert_false(members_parse_address((const uint8_t *)text, BUS_HOST_BYTES_MAX + 3, host, &port));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_members_are_kept_by_id),
-        cmocka_unit_test(test_a_full_book_takes_no_more),
-        cmocka_unit_test(test_a_book_comes_back_as_it_was),
-        cmocka_unit_test(test_the_largest_book_fits_into_the_meta_of_the_map),
-        cmocka_unit_test(test_what_is_remembered_comes_back_in_its_order),
-        cmocka_unit_test(test_the_oldest_is_forgotten_when_there_is_too_much),
-        cmocka_unit_test(test_every_cut_and_every_flipped_byte_is_refused_or_harmless),
-        cmocka_unit_test(test_books_that_make_no_sense_are_refused),
-        cmocka_unit_test(test_the_next_id_is_one_that_nobody_had),
-        cmocka_unit_test(test_addresses_are_taken_apart),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* test_messages_vitals_codec.c: how a member is, to bytes and back. */
 #include "bus_frame.h"
+#include "unit_test.h"
 
 static struct bus_message vitals_message(void)
 {
@@ -40,12 +41,11 @@ enum {
     STATE_BYTES = 1 + 1 + 4 * 8 + 4, /* which 0.5.0 lacks */
 };
 
-static void vitals_come_back_whole(void **state)
+TEST(vitals_come_back_whole)
 {
     struct byte_buffer frame = bus_frame_encode(vitals_message());
     struct bus_message sent = vitals_message(), got;
 
-    (void)state;
     assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
     assert_int_equal(got.type, BUS_MESSAGE_VITALS);
     assert_true(got.vitals.second == UINT64_MAX);
@@ -71,24 +71,22 @@ static void vitals_come_back_whole(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void a_node_without_http_and_without_clients_can_say_so(void **state)
+TEST(a_node_without_http_and_without_clients_can_say_so)
 {
     struct byte_buffer frame = bus_frame_encode((struct bus_message){.type = BUS_MESSAGE_VITALS});
     struct bus_message got;
 
-    (void)state;
     assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
     assert_string_equal(got.vitals.http.host, "");
     assert_int_equal(got.vitals.http.port, 0);
     byte_buffer_deinit(&frame);
 }
 
-static void what_a_later_version_adds_is_skipped(void **state)
+TEST(what_a_later_version_adds_is_skipped)
 {
     struct byte_buffer frame = bus_frame_encode(vitals_message());
     struct bus_message got;
 
-    (void)state;
     byte_buffer_append(&frame, "\xff\0later", 7);
     bus_frame_seal(&frame);
     assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
@@ -96,7 +94,7 @@ static void what_a_later_version_adds_is_skipped(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void a_body_cut_anywhere_is_refused(void **state)
+TEST(a_body_cut_anywhere_is_refused)
 {
     struct byte_buffer whole = bus_frame_encode(vitals_message());
     const size_t end_of_memory = byte_buffer_size(&whole) - STATE_BYTES;
@@ -104,7 +102,6 @@ static void a_body_cut_anywhere_is_refused(void **state)
     const size_t end_of_warnings = end_of_priority - PRIORITY_BYTES;
     const size_t end_of_older_ones = end_of_warnings - strlen(vitals_message().vitals.warnings) - 1;
 
-    (void)state;
     for (size_t cut = BUS_FRAME_HEADER_BYTES; cut < byte_buffer_size(&whole); cut++) {
         struct byte_buffer frame = {0};
         struct bus_message got;
@@ -126,7 +123,7 @@ static void a_body_cut_anywhere_is_refused(void **state)
     byte_buffer_deinit(&whole);
 }
 
-static void what_cannot_be_is_refused(void **state)
+TEST(what_cannot_be_is_refused)
 {
     static const struct {
         size_t at;
@@ -144,7 +141,6 @@ static void what_cannot_be_is_refused(void **state)
         {AT_CLASSES, 255},    /* more classes than there are */
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
         struct byte_buffer frame = bus_frame_encode(vitals_message());
 
@@ -155,17 +151,4 @@ static void what_cannot_be_is_refused(void **state)
 
     bus_frame_body(&frame)[AT_PORT] = bus_frame_body(&frame)[AT_PORT + 1] = 0; /* a host without a port */
     bus_frame_expect_refused(&frame);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(vitals_come_back_whole),
-        cmocka_unit_test(a_node_without_http_and_without_clients_can_say_so),
-        cmocka_unit_test(what_a_later_version_adds_is_skipped),
-        cmocka_unit_test(a_body_cut_anywhere_is_refused),
-        cmocka_unit_test(what_cannot_be_is_refused),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

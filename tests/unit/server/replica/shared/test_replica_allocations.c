@@ -1,15 +1,12 @@
 /* test_replica_allocations.c: commands take no memory of their own: what is allocated in a turn does not
  * depend on how many commands come in it. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
 #include <malloc.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #ifdef __has_feature
 #if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
@@ -100,29 +97,25 @@ static void assert_costs_nothing(enum kind kind)
 #endif
 }
 
-static void test_reads_allocate_nothing(void **state)
+TEST(test_reads_allocate_nothing)
 {
-    (void)state;
     assert_costs_nothing(READS);
 }
 
-static void test_writes_allocate_nothing(void **state)
+TEST(test_writes_allocate_nothing)
 {
-    (void)state;
     assert_costs_nothing(WRITES);
 }
 
 /* A read behind a write rides in its entry. */
-static void test_riding_reads_allocate_nothing(void **state)
+TEST(test_riding_reads_allocate_nothing)
 {
-    (void)state;
     assert_costs_nothing(WRITES_AND_READS);
 }
 
 /* The leader keeps its latest entries, and counts only the bytes that they use. */
-static void test_a_small_entry_keeps_little_memory(void **state)
+TEST(test_a_small_entry_keeps_little_memory)
 {
-    (void)state;
 #ifdef IS_SANITIZED
     skip();
 #else
@@ -137,15 +130,4 @@ static void test_a_small_entry_keeps_little_memory(void **state)
     assert_in_range(mallinfo2().uordblks, 0, before + (size_t)ENTRIES * ENTRY_BYTES_MAX);
     cluster_destroy(cluster);
 #endif
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_reads_allocate_nothing),
-        cmocka_unit_test(test_writes_allocate_nothing),
-        cmocka_unit_test(test_riding_reads_allocate_nothing),
-        cmocka_unit_test(test_a_small_entry_keeps_little_memory),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

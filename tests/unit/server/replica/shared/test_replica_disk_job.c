@@ -1,6 +1,7 @@
 /* test_replica_disk_job.c: work on the disk, run whole, with its result. */
 #include "disk_job.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 enum { LOG_BYTES = 16 << 20 };
 
@@ -30,9 +31,8 @@ static struct disk_job *make_write(struct log_store *log, uint64_t first, uint32
     return job;
 }
 
-static void test_each_kind_has_its_queue(void **state)
+TEST(test_each_kind_has_its_queue)
 {
-    (void)state;
     static const struct {
         enum disk_job_kind kind;
         enum disk_queue queue;
@@ -50,7 +50,7 @@ static void test_each_kind_has_its_queue(void **state)
     disk_job_destroy(NULL);
 }
 
-static void test_what_a_write_wrote_a_read_reads(void **state)
+TEST_IN_DIRECTORY(test_what_a_write_wrote_a_read_reads)
 {
     char *directory = *state;
     struct log_store *log = testing_open_log(directory, LOG_BYTES);
@@ -83,7 +83,7 @@ static void test_what_a_write_wrote_a_read_reads(void **state)
     log_store_close(log);
 }
 
-static void test_a_read_stops_at_its_bytes_but_reads_one(void **state)
+TEST_IN_DIRECTORY(test_a_read_stops_at_its_bytes_but_reads_one)
 {
     char *directory = *state;
     struct log_store *log = testing_open_log(directory, LOG_BYTES);
@@ -99,7 +99,7 @@ static void test_a_read_stops_at_its_bytes_but_reads_one(void **state)
     log_store_close(log);
 }
 
-static void test_an_identity_is_stored(void **state)
+TEST_IN_DIRECTORY(test_an_identity_is_stored)
 {
     char *directory = *state;
     struct log_store *log = testing_open_log(directory, LOG_BYTES);
@@ -117,7 +117,7 @@ static void test_an_identity_is_stored(void **state)
     log_store_close(log);
 }
 
-static void test_a_checkpoint_is_written(void **state)
+TEST_IN_DIRECTORY(test_a_checkpoint_is_written)
 {
     char *directory = *state;
     struct map *map = testing_open_map(directory, TESTING_MAP_BYTES);
@@ -133,7 +133,7 @@ static void test_a_checkpoint_is_written(void **state)
     map_close(map);
 }
 
-static void test_a_failure_is_told_with_its_reason(void **state)
+TEST_IN_DIRECTORY(test_a_failure_is_told_with_its_reason)
 {
     char *directory = *state;
     struct log_store *log = testing_open_log(directory, 256 << 10);
@@ -164,7 +164,7 @@ static void test_a_failure_is_told_with_its_reason(void **state)
 }
 
 /* What was installed before the rest found no room is not installed again. */
-static void test_a_job_that_installs_may_be_done_again(void **state)
+TEST_IN_DIRECTORY(test_a_job_that_installs_may_be_done_again)
 {
     char *directory = *state;
     struct log_store *log = testing_open_log(directory, 256 << 10);
@@ -193,18 +193,4 @@ static void test_a_job_that_installs_may_be_done_again(void **state)
     assert_int_equal(job->log_state.last.index, 11);
     disk_job_destroy(job);
     log_store_close(log);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_each_kind_has_its_queue),
-        testing_in_directory(test_what_a_write_wrote_a_read_reads),
-        testing_in_directory(test_a_read_stops_at_its_bytes_but_reads_one),
-        testing_in_directory(test_an_identity_is_stored),
-        testing_in_directory(test_a_checkpoint_is_written),
-        testing_in_directory(test_a_failure_is_told_with_its_reason),
-        testing_in_directory(test_a_job_that_installs_may_be_done_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,9 @@
 /* test_replica_rate_meter.c */
 #include "rate_meter.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
-
-static void what_was_added_lately_counts(void **state)
+TEST(what_was_added_lately_counts)
 {
-    (void)state;
     struct rate_meter meter = {0};
     assert_int_equal(rate_meter_per_second(&meter, 50000), 0);
     for (uint64_t ms = 50000; ms < 53000; ms += 10) {
@@ -20,20 +14,10 @@ static void what_was_added_lately_counts(void **state)
     assert_int_equal(rate_meter_per_second(&meter, 60000), 0);
 }
 
-static void a_part_that_has_only_begun_does_not_count(void **state)
+TEST(a_part_that_has_only_begun_does_not_count)
 {
-    (void)state;
     struct rate_meter meter = {0};
     rate_meter_add(&meter, 50000, 1500);
     assert_int_equal(rate_meter_per_second(&meter, 50099), 0);
     assert_int_equal(rate_meter_per_second(&meter, 50100), 1000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_was_added_lately_counts),
-        cmocka_unit_test(a_part_that_has_only_begun_does_not_count),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,7 @@
 /* test_replica_skip_rule.c: which commands a rule covers. The way out as a whole:
  * test_crashing_command.py. */
 #include "skip_rule.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 static bool covers(const char *list, struct skip_place place, const char *name, const char *key,
                    uint8_t database)
@@ -19,41 +14,28 @@ static bool covers(const char *list, struct skip_place place, const char *name, 
 }
 
 /* Logs hold fingerprints, so this one must never change. */
-static void a_fingerprint_covers_the_same_command_and_no_other(void **state)
+TEST(a_fingerprint_covers_the_same_command_and_no_other)
 {
     static const char RULE[] = "7.2:8d26de3671b97baa";
     const struct skip_place place = {7, 2};
-    (void)state;
     assert_true(covers(RULE, place, "set", "crash:1", 0));
     assert_false(covers(RULE, place, "set", "crash:2", 0));
     assert_false(covers(RULE, place, "set", "crash:1", 1));
     assert_false(covers(RULE, place, "append", "crash:1", 0));
 }
 
-static void a_rule_covers_nothing_before_its_place(void **state)
+TEST(a_rule_covers_nothing_before_its_place)
 {
-    (void)state;
     assert_false(covers("7.2:set", (struct skip_place){6, 9}, "set", "k", 0));
     assert_false(covers("7.2:set", (struct skip_place){7, 1}, "set", "k", 0));
     assert_true(covers("7.2:set", (struct skip_place){7, 2}, "set", "k", 0));
     assert_true(covers("7.2:set", (struct skip_place){8, 0}, "set", "k", 0));
 }
 
-static void a_list_may_have_blanks_and_capitals(void **state)
+TEST(a_list_may_have_blanks_and_capitals)
 {
     char problem[200];
-    (void)state;
     assert_true(skip_rule_check_list(" 1.0:INCRBY , 2.0:Append, 3.0:kvd.purge,", problem, sizeof problem));
     assert_true(covers(" 1.0:INCRBY , 2.0:Append,", (struct skip_place){2, 0}, "append", "k", 0));
     assert_false(skip_rule_check_list("1.4294967296:set", problem, sizeof problem));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_fingerprint_covers_the_same_command_and_no_other),
-        cmocka_unit_test(a_rule_covers_nothing_before_its_place),
-        cmocka_unit_test(a_list_may_have_blanks_and_capitals),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,9 @@
 /* test_replica_statistics.c: what is counted, where, and how often. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static void expect_line(struct cluster_node *node, const char *line)
 {
@@ -18,9 +15,8 @@ static void expect_line(struct cluster_node *node, const char *line)
     }
 }
 
-static void test_a_command_is_counted_once_by_the_node_that_answers_it(void **state)
+TEST(test_a_command_is_counted_once_by_the_node_that_answers_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     leader->clock_step_ns = 3000;
@@ -43,9 +39,8 @@ static void test_a_command_is_counted_once_by_the_node_that_answers_it(void **st
 }
 
 /* Of calls at the same moment each sixteenth is timed; whatever may be slow, always. */
-static void test_times_of_quick_successions_are_those_of_some(void **state)
+TEST(test_times_of_quick_successions_are_those_of_some)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 9);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -66,9 +61,8 @@ static void test_times_of_quick_successions_are_those_of_some(void **state)
 }
 
 /* At the node that was asked, and so is what a script calls. */
-static void test_transactions_and_scripts_are_counted_once_in_a_cluster(void **state)
+TEST(test_transactions_and_scripts_are_counted_once_in_a_cluster)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 12);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -113,9 +107,8 @@ static void run_failing_scripts(struct cluster *cluster, struct cluster_node *no
     }
 }
 
-static void test_a_follower_counts_and_logs_the_calls_of_scripts_as_the_leader_does(void **state)
+TEST(test_a_follower_counts_and_logs_the_calls_of_scripts_as_the_leader_does)
 {
-    (void)state;
     for (int is_follower = 0; is_follower <= 1; is_follower++) {
         struct cluster *cluster = cluster_create_led(3, 13);
         struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
@@ -140,9 +133,8 @@ static void test_a_follower_counts_and_logs_the_calls_of_scripts_as_the_leader_d
     }
 }
 
-static void test_a_follower_logs_the_denials_of_a_script_that_is_stopped(void **state)
+TEST(test_a_follower_logs_the_denials_of_a_script_that_is_stopped)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 14);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     (void)cluster_ask(leader, "ACL SETUSER app on >secret ~k* +@all");
@@ -157,9 +149,8 @@ static void test_a_follower_logs_the_denials_of_a_script_that_is_stopped(void **
     cluster_destroy(cluster);
 }
 
-static void test_errors_are_counted_by_their_code_and_command(void **state)
+TEST(test_errors_are_counted_by_their_code_and_command)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 2);
     struct cluster_node *node = cluster_find_leader(cluster);
     (void)cluster_ask(node, "SET k v");
@@ -174,9 +165,8 @@ static void test_errors_are_counted_by_their_code_and_command(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_looks_at_keys_are_hits_and_misses(void **state)
+TEST(test_looks_at_keys_are_hits_and_misses)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 3);
     struct cluster_node *node = cluster_find_leader(cluster);
     (void)cluster_ask(node, "MSET a 1 b 2");
@@ -189,9 +179,8 @@ static void test_looks_at_keys_are_hits_and_misses(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_keys_that_expire_are_counted_by_the_leader(void **state)
+TEST(test_keys_that_expire_are_counted_by_the_leader)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *leader = cluster_find_leader(cluster);
     (void)cluster_ask(leader, "SET a 1 PX 100");
@@ -210,9 +199,8 @@ static void test_keys_that_expire_are_counted_by_the_leader(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_slow_command_is_remembered_with_its_client(void **state)
+TEST(test_a_slow_command_is_remembered_with_its_client)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 5);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -245,9 +233,8 @@ static void test_a_slow_command_is_remembered_with_its_client(void **state)
 }
 
 /* Also those of which only some are timed otherwise. */
-static void test_the_slow_log_has_all_that_take_as_long_as_is_set(void **state)
+TEST(test_the_slow_log_has_all_that_take_as_long_as_is_set)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 10);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -271,9 +258,8 @@ static void test_the_slow_log_has_all_that_take_as_long_as_is_set(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_latency_has_all_that_take_as_long_as_is_set(void **state)
+TEST(test_latency_has_all_that_take_as_long_as_is_set)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 12);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -291,9 +277,8 @@ static void test_latency_has_all_that_take_as_long_as_is_set(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_slow_transaction_tells_how_long_it_is(void **state)
+TEST(test_a_slow_transaction_tells_how_long_it_is)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 11);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -307,9 +292,8 @@ static void test_a_slow_transaction_tells_how_long_it_is(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_resetstat_counts_anew(void **state)
+TEST(test_resetstat_counts_anew)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 6);
     struct cluster_node *node = cluster_find_leader(cluster);
     (void)cluster_ask(node, "SET k v");
@@ -326,9 +310,8 @@ static void test_resetstat_counts_anew(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_the_rate_is_that_of_the_last_second_and_a_half(void **state)
+TEST(test_the_rate_is_that_of_the_last_second_and_a_half)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -342,9 +325,8 @@ static void test_the_rate_is_that_of_the_last_second_and_a_half(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_client_that_is_killed_gets_nothing_more(void **state)
+TEST(test_a_client_that_is_killed_gets_nothing_more)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 8);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0), *killer = cluster_connect(node, 0);
@@ -368,9 +350,8 @@ static void test_a_client_that_is_killed_gets_nothing_more(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_blocked_command_counts_as_run_however_it_ends(void **state)
+TEST(test_a_blocked_command_counts_as_run_however_it_ends)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 20);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *worker = cluster_connect(node, 0);
@@ -393,27 +374,4 @@ static void test_a_blocked_command_counts_as_run_however_it_ends(void **state)
     expect_line(node, "cmdstat_blpop:calls=2,usec=0,usec_per_call=0.00,rejected_calls=0,failed_calls=1");
     expect_line(node, "errorstat_UNBLOCKED:count=1");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_command_is_counted_once_by_the_node_that_answers_it),
-        cmocka_unit_test(test_times_of_quick_successions_are_those_of_some),
-        cmocka_unit_test(test_transactions_and_scripts_are_counted_once_in_a_cluster),
-        cmocka_unit_test(test_a_follower_counts_and_logs_the_calls_of_scripts_as_the_leader_does),
-        cmocka_unit_test(test_a_follower_logs_the_denials_of_a_script_that_is_stopped),
-        cmocka_unit_test(test_errors_are_counted_by_their_code_and_command),
-        cmocka_unit_test(test_looks_at_keys_are_hits_and_misses),
-        cmocka_unit_test(test_keys_that_expire_are_counted_by_the_leader),
-        cmocka_unit_test(test_a_slow_command_is_remembered_with_its_client),
-        cmocka_unit_test(test_the_slow_log_has_all_that_take_as_long_as_is_set),
-        cmocka_unit_test(test_latency_has_all_that_take_as_long_as_is_set),
-        cmocka_unit_test(test_a_slow_transaction_tells_how_long_it_is),
-        cmocka_unit_test(test_resetstat_counts_anew),
-        cmocka_unit_test(test_the_rate_is_that_of_the_last_second_and_a_half),
-        cmocka_unit_test(test_a_client_that_is_killed_gets_nothing_more),
-        cmocka_unit_test(test_a_blocked_command_counts_as_run_however_it_ends),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,11 +6,7 @@
  */
 #include "replica_cluster.h"
 #include "torn_disk.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 enum { WRITES = 24, STEPS_MAX = 400 };
 
@@ -207,28 +203,24 @@ static void fail_at_every_call(uint32_t nodes, bool of_leader, enum torn_disk_fa
     assert_true(k > 40); /* the faults do reach the storage */
 }
 
-static void test_pitfall_17_a_node_alone_whose_disk_fails_at_every_call_loses_nothing(void **state)
+TEST(test_pitfall_17_a_node_alone_whose_disk_fails_at_every_call_loses_nothing)
 {
-    (void)state;
     fail_at_every_call(1, true, TORN_DISK_ERROR, 1);
 }
 
-static void test_pitfall_17_a_leader_whose_disk_fails_at_every_call_loses_nothing(void **state)
+TEST(test_pitfall_17_a_leader_whose_disk_fails_at_every_call_loses_nothing)
 {
-    (void)state;
     fail_at_every_call(3, true, TORN_DISK_ERROR, 1);
 }
 
-static void test_pitfall_17_a_follower_whose_disk_fails_at_every_call_loses_nothing(void **state)
+TEST(test_pitfall_17_a_follower_whose_disk_fails_at_every_call_loses_nothing)
 {
-    (void)state;
     fail_at_every_call(3, false, TORN_DISK_ERROR, 3);
 }
 
 /* A sync cannot be short: such a fault falls on the next write. */
-static void test_pitfall_18_short_writes_at_every_call_lose_nothing(void **state)
+TEST(test_pitfall_18_short_writes_at_every_call_lose_nothing)
 {
-    (void)state;
     int failures = 0;
     for (int k = 0; k < 60; k++) {
         struct world *world = world_create(1, 2);
@@ -303,41 +295,24 @@ static void cut_power_at_every_call(uint32_t nodes, int step)
     assert_true(torn_disk.lost_sectors > 100);
 }
 
-static void test_pitfall_10_a_node_alone_that_loses_power_at_every_call_loses_nothing(void **state)
+TEST(test_pitfall_10_a_node_alone_that_loses_power_at_every_call_loses_nothing)
 {
-    (void)state;
     cut_power_at_every_call(1, 1);
 }
 
-static void test_pitfall_10_a_cluster_that_loses_power_at_every_call_loses_nothing(void **state)
+TEST(test_pitfall_10_a_cluster_that_loses_power_at_every_call_loses_nothing)
 {
-    (void)state;
     cut_power_at_every_call(3, 5);
 }
 
 /* A test that cannot fail is none: on disks that lie about syncs, what was acknowledged gets lost, and is
  * missed. */
-static void test_canary_disks_that_lie_lose_what_was_acknowledged(void **state)
+TEST(test_canary_disks_that_lie_lose_what_was_acknowledged)
 {
-    (void)state;
     int missing = 0;
     torn_disk.lies = true;
     bool cut = cut_power_at(1, 40, 1, 100, &missing);
     torn_disk.lies = false;
     assert_true(cut);
     assert_true(missing > 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pitfall_17_a_node_alone_whose_disk_fails_at_every_call_loses_nothing),
-        cmocka_unit_test(test_pitfall_17_a_leader_whose_disk_fails_at_every_call_loses_nothing),
-        cmocka_unit_test(test_pitfall_17_a_follower_whose_disk_fails_at_every_call_loses_nothing),
-        cmocka_unit_test(test_pitfall_18_short_writes_at_every_call_lose_nothing),
-        cmocka_unit_test(test_pitfall_10_a_node_alone_that_loses_power_at_every_call_loses_nothing),
-        cmocka_unit_test(test_pitfall_10_a_cluster_that_loses_power_at_every_call_loses_nothing),
-        cmocka_unit_test(test_canary_disks_that_lie_lose_what_was_acknowledged),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -11,15 +11,12 @@
 #include "reply_scanner.h"
 #include "standby.h"
 #include "subscribers.h"
+#include "unit_test.h"
 
 #include <ctype.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { TRACKS = 1, IN_MULTI = 2, SUBSCRIBES = 4, MONITORS = 8, MODES = 16 };
 enum { STANDALONE = CLUSTER_LISTENERS, ROLE, REPLICA, SENTINEL };
@@ -438,12 +435,9 @@ static void every_command(void **context)
     free(requests);
 }
 
-int main(int count, char **arguments)
+BEFORE_TESTS()
 {
-    struct CMUnitTest tests[sizeof STATES / sizeof *STATES];
     for (size_t i = 0; i < sizeof STATES / sizeof *STATES; i++) {
-        tests[i] = (struct CMUnitTest){STATES[i].name, every_command, .initial_state = &STATES[i]};
+        unit_test_add((struct CMUnitTest){STATES[i].name, every_command, .initial_state = &STATES[i]});
     }
-    cmocka_set_test_filter(count > 1 ? arguments[1] : "*");
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

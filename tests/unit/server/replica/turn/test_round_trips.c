@@ -5,13 +5,10 @@
  */
 #include "replica_cluster.h"
 #include "replica_cluster_members.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum {
     DELAY_MS = 10,
@@ -137,9 +134,8 @@ static void test_row(void **state)
     judge(row->name, (double)took_ms / tries / UNIT_MS, row->units_max);
 }
 
-static void test_the_first_script_of_a_connection(void **state)
+TEST(test_the_first_script_of_a_connection)
 {
-    (void)state;
     struct world world = begin(false, NULL);
     const uint64_t begun_ms = world.cluster->now_ms;
     run_step(&world, (struct step){EVAL, 1}, 1);
@@ -165,9 +161,8 @@ static void move_apart(struct cluster *cluster)
     cluster->disk_ms_min = cluster->disk_ms_max = DISK_STEP_MS;
 }
 
-static void test_a_cluster_that_began_as_one_node_knows_its_long_links(void **state)
+TEST(test_a_cluster_that_began_as_one_node_knows_its_long_links)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_partly(3, 1, 1);
 
     move_apart(cluster);
@@ -179,9 +174,8 @@ static void test_a_cluster_that_began_as_one_node_knows_its_long_links(void **st
     judge_publisher(cluster, "after a node has joined");
 }
 
-static void test_links_that_become_long_are_noticed_within_a_second(void **state)
+TEST(test_links_that_become_long_are_noticed_within_a_second)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 1);
 
     cluster->delay_ms_min = cluster->delay_ms_max = 0;
@@ -194,9 +188,8 @@ static void test_links_that_become_long_are_noticed_within_a_second(void **state
 }
 
 /* A fifth are scripts, and five come in a unit. */
-static void test_one_connection_with_commands_at_random_moments(void **state)
+TEST(test_one_connection_with_commands_at_random_moments)
 {
-    (void)state;
     enum { COUNT = 1000 };
     static const char *const commands[] = {GET, GET, SET, SET, EVAL};
     struct world world = begin(false, NULL);
@@ -263,17 +256,9 @@ static struct row ROWS[] = {
     {"SET and PING at a follower", 3, {{SET "\nPING", 2}}, 50, .at_follower = true},
 };
 
-int main(void)
+BEFORE_TESTS()
 {
-    enum { COUNT = sizeof ROWS / sizeof ROWS[0] };
-    struct CMUnitTest tests[COUNT + 4] = {
-        [COUNT] = cmocka_unit_test(test_the_first_script_of_a_connection),
-        cmocka_unit_test(test_a_cluster_that_began_as_one_node_knows_its_long_links),
-        cmocka_unit_test(test_links_that_become_long_are_noticed_within_a_second),
-        cmocka_unit_test(test_one_connection_with_commands_at_random_moments)};
-    for (int i = 0; i < COUNT; i++) {
-        tests[i] =
-            (struct CMUnitTest){.name = ROWS[i].name, .test_func = test_row, .initial_state = &ROWS[i]};
+    for (size_t i = 0; i < sizeof ROWS / sizeof *ROWS; i++) {
+        unit_test_add((struct CMUnitTest){ROWS[i].name, test_row, .initial_state = &ROWS[i]});
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,20 +1,16 @@
 /* test_turn.c: the turn, and shutting down. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 /* ---- waiting ------------------------------------------------------------------------------------- */
 
 /* Nothing else wakes the node: no time passes. */
-static void test_what_a_script_writes_leaves_at_once(void **state)
+TEST(test_what_a_script_writes_leaves_at_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 1);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     const uint64_t since_ms = cluster->now_ms;
@@ -43,9 +39,8 @@ static void begin_shutdown(struct cluster_node *node)
     node->has_input = true;
 }
 
-static void test_a_leader_that_is_asked_to_stop_hands_over_first(void **state)
+TEST(test_a_leader_that_is_asked_to_stop_hands_over_first)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(old, 0);
@@ -81,9 +76,8 @@ static void test_a_leader_that_is_asked_to_stop_hands_over_first(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_what_waits_to_be_proposed_at_the_stop_is_not_forgotten(void **state)
+TEST(test_what_waits_to_be_proposed_at_the_stop_is_not_forgotten)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 2);
     cluster->defaults.entries_in_flight_max = 1;
     cluster->delay_ms_min = cluster->delay_ms_max = 5;
@@ -111,9 +105,8 @@ static void test_what_waits_to_be_proposed_at_the_stop_is_not_forgotten(void **s
     cluster_destroy(cluster);
 }
 
-static void test_a_follower_and_a_lone_node_stop_when_all_is_answered(void **state)
+TEST(test_a_follower_and_a_lone_node_stop_when_all_is_answered)
 {
-    (void)state;
     for (uint32_t nodes = 1; nodes <= 3; nodes += 2) {
         struct cluster *cluster = cluster_create_led(nodes, 3);
         struct cluster_node *node = nodes == 1 ? cluster_node(cluster, 1) : cluster_follower(cluster, 0);
@@ -139,9 +132,8 @@ static void test_a_follower_and_a_lone_node_stop_when_all_is_answered(void **sta
 
 /* Or a client's command would lie unread in the socket when the process ends, and the client could not know
  * its fate. */
-static void test_a_node_that_stops_still_tells_clients_for_a_moment_where_the_leader_is(void **state)
+TEST(test_a_node_that_stops_still_tells_clients_for_a_moment_where_the_leader_is)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -157,9 +149,8 @@ static void test_a_node_that_stops_still_tells_clients_for_a_moment_where_the_le
     cluster_destroy(cluster);
 }
 
-static void test_a_node_without_a_majority_stops_all_the_same(void **state)
+TEST(test_a_node_without_a_majority_stops_all_the_same)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -185,9 +176,8 @@ static void test_a_node_without_a_majority_stops_all_the_same(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_all_nodes_may_be_stopped_at_once(void **state)
+TEST(test_all_nodes_may_be_stopped_at_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     for (int i = 0; i < 5; i++) {
         (void)cluster_ask(cluster_find_leader(cluster), "INCR n");
@@ -215,9 +205,8 @@ static bool is_elected(struct cluster *cluster, void *node)
 }
 
 /* The new leader dies, and the old one is elected again. It does not serve clients, and one waits. */
-static void test_leadership_that_comes_back_to_a_node_that_stops_is_handed_over_again(void **state)
+TEST(test_leadership_that_comes_back_to_a_node_that_stops_is_handed_over_again)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(2, 1);
     struct cluster_node *old = cluster_find_leader(cluster), *other = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(old, CLUSTER_PLAIN_LISTENER);
@@ -239,9 +228,8 @@ static void test_leadership_that_comes_back_to_a_node_that_stops_is_handed_over_
 
 /* The follower that should take over does not answer: leadership is kept, and the node tries again until its
  * time is over. */
-static void test_writes_during_a_hand_over_that_takes_long_are_parked_and_not_lost(void **state)
+TEST(test_writes_during_a_hand_over_that_takes_long_are_parked_and_not_lost)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(old, 0);
@@ -266,9 +254,8 @@ static void test_writes_during_a_hand_over_that_takes_long_are_parked_and_not_lo
 
 /* ---- time ---------------------------------------------------------------------------------------- */
 
-static void test_a_quiet_cluster_takes_few_turns(void **state)
+TEST(test_a_quiet_cluster_takes_few_turns)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     (void)cluster_ask(cluster_find_leader(cluster), "SET k v PX 100");
     cluster_run(cluster, 10000);
@@ -291,21 +278,4 @@ static void test_a_quiet_cluster_takes_few_turns(void **state)
     assert_int_equal(cluster_status(cluster_find_leader(cluster)).last.index, last);
     assert_int_equal(cluster_status(cluster_find_leader(cluster)).term, term);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_a_script_writes_leaves_at_once),
-        cmocka_unit_test(test_a_leader_that_is_asked_to_stop_hands_over_first),
-        cmocka_unit_test(test_what_waits_to_be_proposed_at_the_stop_is_not_forgotten),
-        cmocka_unit_test(test_a_follower_and_a_lone_node_stop_when_all_is_answered),
-        cmocka_unit_test(test_a_node_that_stops_still_tells_clients_for_a_moment_where_the_leader_is),
-        cmocka_unit_test(test_a_node_without_a_majority_stops_all_the_same),
-        cmocka_unit_test(test_all_nodes_may_be_stopped_at_once),
-        cmocka_unit_test(test_leadership_that_comes_back_to_a_node_that_stops_is_handed_over_again),
-        cmocka_unit_test(test_writes_during_a_hand_over_that_takes_long_are_parked_and_not_lost),
-        cmocka_unit_test(test_a_quiet_cluster_takes_few_turns),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

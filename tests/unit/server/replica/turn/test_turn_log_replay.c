@@ -5,12 +5,9 @@
 #include "log_replay.h"
 #include "raft.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* One command on a new map. */
 static void expect(uint8_t type, uint16_t rules, uint16_t opcode, bool has_digest,
@@ -44,20 +41,13 @@ static void expect(uint8_t type, uint16_t rules, uint16_t opcode, bool has_diges
     temp_directory_remove(directory);
 }
 
-static void test_what_cannot_be_applied_is_refused(void **state)
+TEST(test_what_cannot_be_applied_is_refused)
 {
     const struct argument name = argument_of_text("incr");
     const uint16_t incr = command_find(name.bytes, name.size)->opcode;
-    (void)state;
     expect(RAFT_ENTRY_COMMANDS, COMMAND_RULES_VERSION, incr, false, STORAGE_OK, "");
     expect(RAFT_ENTRY_COMMANDS, COMMAND_RULES_VERSION, incr, true, STORAGE_CORRUPT, "but the cluster had");
     expect(RAFT_ENTRY_COMMANDS, COMMAND_RULES_VERSION, 65000, false, STORAGE_CORRUPT, "makes no sense");
     expect(RAFT_ENTRY_COMMANDS, COMMAND_RULES_VERSION + 1, incr, false, STORAGE_INCOMPATIBLE, "newer kvd");
     expect(9, COMMAND_RULES_VERSION, incr, false, STORAGE_INCOMPATIBLE, "newer kvd");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_what_cannot_be_applied_is_refused)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

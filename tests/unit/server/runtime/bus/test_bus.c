@@ -4,27 +4,23 @@
 #include "bus_codec.h"
 #include "bus_proof.h"
 #include "bus_stage.h"
+#include "unit_test.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 /* ---- members --------------------------------------------------------------------------------- */
 
-static void a_member_is_dialled_again_and_again_and_greeted(void **state)
+TEST(a_member_is_dialled_again_and_again_and_greeted)
 {
     struct bus_stage stage;
     struct bus_message message;
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     for (int i = 0; i < 3; i++) {
         int file = bus_stage_accept(&stage);
@@ -39,12 +35,11 @@ static void a_member_is_dialled_again_and_again_and_greeted(void **state)
     bus_stage_stop(&stage);
 }
 
-static void a_member_that_dials_is_greeted_and_another_connection_replaces_the_first(void **state)
+TEST(a_member_that_dials_is_greeted_and_another_connection_replaces_the_first)
 {
     struct bus_stage stage;
     struct bus_message message, hello;
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     hello = bus_stage_hello(&stage);
     int first = runtime_child_connect(stage.bus_port), second = runtime_child_connect(stage.bus_port);
@@ -67,13 +62,12 @@ static void a_member_that_dials_is_greeted_and_another_connection_replaces_the_f
     bus_stage_stop(&stage);
 }
 
-static void garbage_and_large_frames_end_the_connection(void **state)
+TEST(garbage_and_large_frames_end_the_connection)
 {
     struct bus_stage stage;
     /* A header that announces 5000 bytes: too many before a hello. */
     static const uint8_t large[BUS_FRAME_HEADER_BYTES] = {'k', 'v', 'd', 'b', 0x88, 0x13};
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     int file = runtime_child_connect(stage.bus_port);
 
@@ -99,12 +93,11 @@ static void garbage_and_large_frames_end_the_connection(void **state)
     bus_stage_stop(&stage);
 }
 
-static void a_member_may_not_speak_for_another(void **state)
+TEST(a_member_may_not_speak_for_another)
 {
     struct bus_stage stage;
     struct bus_message hello, message;
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     hello = bus_stage_hello(&stage);
     int file = runtime_child_connect(stage.bus_port);
@@ -119,12 +112,11 @@ static void a_member_may_not_speak_for_another(void **state)
 }
 
 /* On the connection that node 1 has dialled. */
-static void urgent_messages_may_come_back_and_no_others(void **state)
+TEST(urgent_messages_may_come_back_and_no_others)
 {
     struct bus_stage stage;
     struct bus_message hello, message;
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     hello = bus_stage_hello(&stage);
     for (int i = 0; i < 3; i++) {
@@ -151,12 +143,11 @@ static void urgent_messages_may_come_back_and_no_others(void **state)
     bus_stage_stop(&stage);
 }
 
-static void the_oldest_silent_stranger_goes_when_there_are_too_many(void **state)
+TEST(the_oldest_silent_stranger_goes_when_there_are_too_many)
 {
     struct bus_stage stage;
     int files[BUS_GUESTS_MAX + 1];
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     for (int i = 0; i <= BUS_GUESTS_MAX; i++) {
         files[i] = runtime_child_connect(stage.bus_port);
@@ -169,14 +160,13 @@ static void the_oldest_silent_stranger_goes_when_there_are_too_many(void **state
 }
 
 /* Whoever is at another address than they are keeps its place. */
-static void many_silent_strangers_from_one_host_do_not_keep_others_out(void **state)
+TEST(many_silent_strangers_from_one_host_do_not_keep_others_out)
 {
     struct sockaddr_in from = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK + 1)}}, to = from;
     struct bus_stage stage;
     int files[BUS_GUESTS_MAX];
     struct bus_message message;
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     struct bus_message hello = bus_stage_hello(&stage);
     int member = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -211,12 +201,11 @@ static void expect_join_answer(int file, enum bus_join_step step)
     bus_stage_expect_closed(file);
 }
 
-static void one_that_asks_to_join_gets_an_answer_and_no_more(void **state)
+TEST(one_that_asks_to_join_gets_an_answer_and_no_more)
 {
     struct bus_stage stage;
     struct bus_message hello, message;
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     hello = bus_stage_hello(&stage);
     hello.hello.from = 9;
@@ -238,13 +227,12 @@ static void one_that_asks_to_join_gets_an_answer_and_no_more(void **state)
 }
 
 /* Also one that joins proves that it knows the secret, although it does not know whom it asks. */
-static void one_that_asks_to_join_proves_the_secret_first(void **state)
+TEST(one_that_asks_to_join_proves_the_secret_first)
 {
     struct bus_stage stage;
     struct bus_message hello, message, proof = {.type = BUS_MESSAGE_PROOF};
     struct bus_proof_subject subject = {.dialler = 9, .acceptor = 0};
 
-    (void)state;
     bus_stage_start(&stage, BUS_STAGE_SECRET);
     hello = bus_stage_hello(&stage);
     hello.hello.from = 9;
@@ -277,12 +265,11 @@ static void one_that_asks_to_join_proves_the_secret_first(void **state)
     bus_stage_stop(&stage);
 }
 
-static void a_snapshot_that_is_not_wanted_is_ended_with_the_reason(void **state)
+TEST(a_snapshot_that_is_not_wanted_is_ended_with_the_reason)
 {
     struct bus_stage stage;
     struct bus_message hello, message, begin = {.type = BUS_MESSAGE_SNAPSHOT_BEGIN};
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     hello = bus_stage_hello(&stage);
     hello.hello.snapshot = true;
@@ -311,12 +298,11 @@ static void a_snapshot_that_is_not_wanted_is_ended_with_the_reason(void **state)
 
 /* ---- the secret ------------------------------------------------------------------------------ */
 
-static void a_dialler_that_proves_the_secret_is_welcome_and_its_proof_is_good_once(void **state)
+TEST(a_dialler_that_proves_the_secret_is_welcome_and_its_proof_is_good_once)
 {
     struct bus_stage stage;
     struct bus_message answer, proof = {.type = BUS_MESSAGE_PROOF};
 
-    (void)state;
     bus_stage_start(&stage, BUS_STAGE_SECRET);
     struct bus_message hello = bus_stage_hello(&stage);
     struct bus_proof_subject subject = bus_stage_proof_subject(&hello);
@@ -357,12 +343,11 @@ static void a_dialler_that_proves_the_secret_is_welcome_and_its_proof_is_good_on
     bus_stage_stop(&stage);
 }
 
-static void the_one_that_answers_a_dial_must_prove_the_secret_too(void **state)
+TEST(the_one_that_answers_a_dial_must_prove_the_secret_too)
 {
     struct bus_stage stage;
     struct bus_message message, hello;
 
-    (void)state;
     bus_stage_start(&stage, BUS_STAGE_SECRET);
     int file = bus_stage_accept(&stage);
 
@@ -390,24 +375,4 @@ static void the_one_that_answers_a_dial_must_prove_the_secret_too(void **state)
     assert_true(runtime_child_logs(&stage.child, "event=peer-connected"));
     (void)close(file);
     bus_stage_stop(&stage);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_member_is_dialled_again_and_again_and_greeted),
-        cmocka_unit_test(a_member_that_dials_is_greeted_and_another_connection_replaces_the_first),
-        cmocka_unit_test(garbage_and_large_frames_end_the_connection),
-        cmocka_unit_test(a_member_may_not_speak_for_another),
-        cmocka_unit_test(one_that_asks_to_join_gets_an_answer_and_no_more),
-        cmocka_unit_test(one_that_asks_to_join_proves_the_secret_first),
-        cmocka_unit_test(a_snapshot_that_is_not_wanted_is_ended_with_the_reason),
-        cmocka_unit_test(urgent_messages_may_come_back_and_no_others),
-        cmocka_unit_test(the_oldest_silent_stranger_goes_when_there_are_too_many),
-        cmocka_unit_test(many_silent_strangers_from_one_host_do_not_keep_others_out),
-        cmocka_unit_test(a_dialler_that_proves_the_secret_is_welcome_and_its_proof_is_good_once),
-        cmocka_unit_test(the_one_that_answers_a_dial_must_prove_the_secret_too),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

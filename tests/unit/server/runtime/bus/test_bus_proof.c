@@ -1,12 +1,9 @@
 /* test_bus_proof.c: a proof holds for one role, one pair of nonces, one pair of nodes and one secret. */
 #include "bus_proof.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static const struct bus_secret secret = {.size = 23, .bytes = "a secret of some length"};
 
@@ -21,13 +18,12 @@ static bool check(const struct bus_proof_subject *subject, const uint8_t *proof)
     return bus_proof_check(&secret, BUS_PROOF_DIALLER, subject, proof);
 }
 
-static void a_proof_is_checked_against_everything_that_it_is_about(void **state)
+TEST(a_proof_is_checked_against_everything_that_it_is_about)
 {
     struct bus_proof_subject subject = make_subject(), other;
     struct bus_secret shorter = secret;
     uint8_t proof[BUS_PROOF_BYTES];
 
-    (void)state;
     shorter.size--;
     bus_proof_make(&secret, BUS_PROOF_DIALLER, &subject, proof);
     assert_true(check(&subject, proof));
@@ -58,12 +54,11 @@ static void a_proof_is_checked_against_everything_that_it_is_about(void **state)
 }
 
 /* Who stands between two connections by TLS cannot pass proofs on. */
-static void a_proof_holds_for_one_connection_by_tls(void **state)
+TEST(a_proof_holds_for_one_connection_by_tls)
 {
     struct bus_proof_subject subject = make_subject(), other;
     uint8_t proof[BUS_PROOF_BYTES];
 
-    (void)state;
     subject.is_bound = true;
     bus_proof_make(&secret, BUS_PROOF_DIALLER, &subject, proof);
     assert_true(check(&subject, proof));
@@ -75,39 +70,25 @@ static void a_proof_holds_for_one_connection_by_tls(void **state)
     assert_false(check(&other, proof));
 }
 
-static void no_proof_is_all_zeros(void **state)
+TEST(no_proof_is_all_zeros)
 {
     uint8_t proof[BUS_PROOF_BYTES] = {0};
 
-    (void)state;
     assert_true(bus_proof_is_absent(proof));
     proof[BUS_PROOF_BYTES - 1] = 1;
     assert_false(bus_proof_is_absent(proof));
 }
 
-static void the_proof_of_no_secret_is_none(void **state)
+TEST(the_proof_of_no_secret_is_none)
 {
     const struct bus_proof_subject subject = make_subject();
     const struct bus_secret none = {0};
     uint8_t proof[BUS_PROOF_BYTES];
 
-    (void)state;
     bus_proof_make(&none, BUS_PROOF_DIALLER, &subject, proof);
     assert_true(bus_proof_is_absent(proof));
     assert_true(bus_proof_check(&none, BUS_PROOF_DIALLER, &subject, proof));
     assert_false(check(&subject, proof));
     bus_proof_make(&secret, BUS_PROOF_DIALLER, &subject, proof);
     assert_false(bus_proof_check(&none, BUS_PROOF_DIALLER, &subject, proof));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_proof_is_checked_against_everything_that_it_is_about),
-        cmocka_unit_test(a_proof_holds_for_one_connection_by_tls),
-        cmocka_unit_test(no_proof_is_all_zeros),
-        cmocka_unit_test(the_proof_of_no_secret_is_none),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

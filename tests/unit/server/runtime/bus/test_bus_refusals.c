@@ -4,18 +4,15 @@
 #include "bus_stage.h"
 #include "strangers.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
 #include <dirent.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
-static void strangers_are_refused_with_a_reason(void **state)
+TEST(strangers_are_refused_with_a_reason)
 {
     struct bus_stage stage;
     static const struct {
@@ -29,7 +26,6 @@ static void strangers_are_refused_with_a_reason(void **state)
         {2, 1, 99, BUS_REFUSAL_VERSION},
     };
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct bus_message hello = bus_stage_hello(&stage);
@@ -63,11 +59,10 @@ static void say_as_node(const struct bus_stage *stage, uint64_t node_id)
 }
 
 /* One that comes again and again is not told of again and again; others are. */
-static void a_stranger_that_comes_again_is_logged_once(void **state)
+TEST(a_stranger_that_comes_again_is_logged_once)
 {
     struct bus_stage stage;
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     say_as_node(&stage, 9);
     assert_true(runtime_child_logs(&stage.child, "reason=\"node 9 is not among"));
@@ -97,13 +92,12 @@ static int count_open_files(pid_t pid)
 }
 
 /* Each is told why, but a flood of them does not use up the files that clients and members need. */
-static void a_flood_of_refused_strangers_holds_few_files_open(void **state)
+TEST(a_flood_of_refused_strangers_holds_few_files_open)
 {
     enum { STRANGERS = 300 };
     struct bus_stage stage;
     int files[STRANGERS], most = 0;
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     int before = count_open_files(stage.child.pid);
 
@@ -126,11 +120,10 @@ static void a_flood_of_refused_strangers_holds_few_files_open(void **state)
     bus_stage_stop(&stage);
 }
 
-static void who_does_not_know_the_secret_is_refused(void **state)
+TEST(who_does_not_know_the_secret_is_refused)
 {
     struct bus_stage stage;
 
-    (void)state;
     bus_stage_start(&stage, BUS_STAGE_SECRET);
     struct bus_message hello = bus_stage_hello(&stage);
     int file = runtime_child_connect(stage.bus_port);
@@ -144,11 +137,10 @@ static void who_does_not_know_the_secret_is_refused(void **state)
     bus_stage_stop(&stage);
 }
 
-static void a_node_without_a_secret_refuses_one_that_has_one(void **state)
+TEST(a_node_without_a_secret_refuses_one_that_has_one)
 {
     struct bus_stage stage;
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     struct bus_message hello = bus_stage_hello(&stage);
     int file = runtime_child_connect(stage.bus_port);
@@ -177,12 +169,11 @@ static void expect_ended_as_refused(struct bus_stage *stage)
     (void)close(stage->listening);
 }
 
-static void a_node_whose_answer_is_refused_by_a_member_hears_of_it(void **state)
+TEST(a_node_whose_answer_is_refused_by_a_member_hears_of_it)
 {
     struct bus_stage stage;
     struct bus_message answer;
 
-    (void)state;
     bus_stage_start(&stage, NULL);
     struct bus_message hello = bus_stage_hello(&stage);
     int file = runtime_child_connect(stage.bus_port);
@@ -193,12 +184,11 @@ static void a_node_whose_answer_is_refused_by_a_member_hears_of_it(void **state)
     expect_ended_as_refused(&stage);
 }
 
-static void a_refusal_is_believed_only_after_the_proof_of_the_secret(void **state)
+TEST(a_refusal_is_believed_only_after_the_proof_of_the_secret)
 {
     struct bus_stage stage;
     struct bus_message answer, proof = {.type = BUS_MESSAGE_PROOF};
 
-    (void)state;
     bus_stage_start(&stage, BUS_STAGE_SECRET);
     struct bus_message hello = bus_stage_hello(&stage);
     struct bus_proof_subject subject = bus_stage_proof_subject(&hello);
@@ -219,12 +209,11 @@ static void a_refusal_is_believed_only_after_the_proof_of_the_secret(void **stat
     expect_ended_as_refused(&stage);
 }
 
-static void who_refuses_an_answer_proves_the_secret_first(void **state)
+TEST(who_refuses_an_answer_proves_the_secret_first)
 {
     struct bus_stage stage;
     struct bus_message message;
 
-    (void)state;
     bus_stage_start(&stage, BUS_STAGE_SECRET);
     struct bus_message hello = bus_stage_hello(&stage);
     int file = bus_stage_accept(&stage);
@@ -242,20 +231,4 @@ static void who_refuses_an_answer_proves_the_secret_first(void **state)
     assert_true(bus_proof_check(&bus_stage_secret, BUS_PROOF_DIALLER, &subject, message.proof));
     bus_stage_expect_refused(file, BUS_REFUSAL_MEMBERS);
     bus_stage_stop(&stage);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(strangers_are_refused_with_a_reason),
-        cmocka_unit_test(a_stranger_that_comes_again_is_logged_once),
-        cmocka_unit_test(a_flood_of_refused_strangers_holds_few_files_open),
-        cmocka_unit_test(who_does_not_know_the_secret_is_refused),
-        cmocka_unit_test(a_node_without_a_secret_refuses_one_that_has_one),
-        cmocka_unit_test(a_node_whose_answer_is_refused_by_a_member_hears_of_it),
-        cmocka_unit_test(a_refusal_is_believed_only_after_the_proof_of_the_secret),
-        cmocka_unit_test(who_refuses_an_answer_proves_the_secret_first),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,17 +4,14 @@
 
 #include "temp_directory.h"
 #include "tls_certificates.h"
+#include "unit_test.h"
 
 #include <openssl/ssl.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 /* Both ends of one connection. */
 struct ends {
@@ -73,7 +70,7 @@ static void close_ends(struct ends *ends)
 }
 
 /* Whoever stands between two members has a connection with each, and can only pass on what they say. */
-static void a_proof_is_worth_nothing_on_another_connection(void **state)
+TEST(a_proof_is_worth_nothing_on_another_connection)
 {
     const struct stage *stage = *state;
     const struct bus_secret secret = {.size = 16, .bytes = "0123456789abcdef"};
@@ -125,7 +122,7 @@ static enum transport_state meet(const struct stage *stage, enum tls_role role, 
 }
 
 /* Somebody in the middle could have the same exported key with both sides, and pass the proofs on. */
-static void members_need_a_key_of_their_own_connection(void **state)
+TEST(members_need_a_key_of_their_own_connection)
 {
     assert_int_equal(meet(*state, TLS_ACCEPT_MEMBER, 0), TRANSPORT_READY);
     assert_int_equal(meet(*state, TLS_DIAL, 0), TRANSPORT_READY);
@@ -134,7 +131,7 @@ static void members_need_a_key_of_their_own_connection(void **state)
     assert_int_equal(meet(*state, TLS_ACCEPT_CLIENT, SSL_OP_NO_EXTENDED_MASTER_SECRET), TRANSPORT_READY);
 }
 
-static void a_member_has_the_name_of_members(void **state)
+TEST(a_member_has_the_name_of_members)
 {
     struct ends ends = connect_ends(*state);
     struct bus_ways ways = {.secrets = {.count = 1}};
@@ -149,7 +146,7 @@ static void a_member_has_the_name_of_members(void **state)
     close_ends(&ends);
 }
 
-static void a_connection_is_allowed_while_its_authority_counts(void **state)
+TEST(a_connection_is_allowed_while_its_authority_counts)
 {
     const struct stage *stage = *state;
     struct ends ends = connect_ends(stage);
@@ -165,13 +162,4 @@ static void a_connection_is_allowed_while_its_authority_counts(void **state)
     close_ends(&ends);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_proof_is_worth_nothing_on_another_connection),
-        cmocka_unit_test(members_need_a_key_of_their_own_connection),
-        cmocka_unit_test(a_member_has_the_name_of_members),
-        cmocka_unit_test(a_connection_is_allowed_while_its_authority_counts),
-    };
-    return cmocka_run_group_tests(tests, set_up, tear_down);
-}
+TEST_GROUP("tests", set_up, tear_down)

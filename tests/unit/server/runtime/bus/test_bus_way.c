@@ -1,13 +1,10 @@
 /* test_bus_way.c: which ways there are, in which order they are tried, and what becomes of them when the
  * settings change. */
 #include "bus_way.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static const struct bus_secret new_secret = {.size = 16, .bytes = "0123456789abcdef"};
 static const struct bus_secret old_secret = {.size = 17, .bytes = "0123456789abcdefg"};
@@ -42,14 +39,13 @@ static void expect_tries(const struct bus_ways *ways, enum bus_way_fault fault, 
     assert_string_equal(tried, expected);
 }
 
-static void only_what_may_help_is_tried(void **state)
+TEST(only_what_may_help_is_tried)
 {
     const struct bus_ways simple = make(&new_secret, NULL, NULL, false);
     const struct bus_ways two = make(&new_secret, &old_secret, NULL, false);
     const struct bus_ways both = make(&new_secret, &old_secret, SOME_TLS, false);
     const struct bus_ways only_tls = make(&new_secret, &old_secret, SOME_TLS, true);
 
-    (void)state;
     expect_tries(&simple, BUS_WAY_FAULT_SECRET, "n");
     expect_tries(&simple, BUS_WAY_FAULT_TLS, "n");
     expect_tries(&two, BUS_WAY_FAULT_NONE, "n");
@@ -60,13 +56,12 @@ static void only_what_may_help_is_tried(void **state)
     expect_tries(&only_tls, BUS_WAY_FAULT_SECRET, "NO");
 }
 
-static void a_way_keeps_its_meaning_when_the_settings_change(void **state)
+TEST(a_way_keeps_its_meaning_when_the_settings_change)
 {
     const struct bus_ways before = make(&old_secret, NULL, NULL, false);
     const struct bus_ways during = make(&new_secret, &old_secret, SOME_TLS, false);
     const struct bus_ways after = make(&new_secret, NULL, SOME_TLS, true);
 
-    (void)state;
     uint32_t way = bus_ways_translate(&before, &during, bus_ways_best(&before));
 
     assert_int_not_equal(way, BUS_WAY_NONE);
@@ -78,24 +73,12 @@ static void a_way_keeps_its_meaning_when_the_settings_change(void **state)
     assert_int_equal(bus_ways_translate(&during, &before, BUS_WAY_NONE), BUS_WAY_NONE);
 }
 
-static void no_secret_is_allowed_only_where_the_settings_say_so(void **state)
+TEST(no_secret_is_allowed_only_where_the_settings_say_so)
 {
     const struct bus_ways open = make(&new_secret, &no_secret, NULL, false);
     const struct bus_ways closed = make(&new_secret, NULL, NULL, false);
 
-    (void)state;
     assert_int_not_equal(bus_ways_find(&open, false, &no_secret), BUS_WAY_NONE);
     assert_int_equal(bus_ways_find(&open, true, &no_secret), BUS_WAY_NONE);
     assert_int_equal(bus_ways_find(&closed, false, &no_secret), BUS_WAY_NONE);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_what_may_help_is_tried),
-        cmocka_unit_test(a_way_keeps_its_meaning_when_the_settings_change),
-        cmocka_unit_test(no_secret_is_allowed_only_where_the_settings_say_so),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,21 +4,18 @@
 
 #include "clock.h"
 #include "socket.h"
+#include "unit_test.h"
 
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
 #include <pthread.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 static const struct bus_ways plain = {.secrets = {.count = 1}};
 
@@ -95,7 +92,9 @@ static void expect_failure(struct ends *ends, uint32_t silence_ms, const char *p
 
 /* ---- frames -------------------------------------------------------------------------------------- */
 
-static void a_frame_is_received_wherever_it_was_cut(void **state)
+#define CASE(name) TEST_WITH(name, set_up, tear_down)
+
+CASE(a_frame_is_received_wherever_it_was_cut)
 {
     struct ends *ends = *state;
     struct bus_message message = make_end("why it ended");
@@ -115,7 +114,7 @@ static void a_frame_is_received_wherever_it_was_cut(void **state)
     byte_buffer_deinit(&frame);
 }
 
-static void what_comes_behind_a_frame_stays(void **state)
+CASE(what_comes_behind_a_frame_stays)
 {
     struct ends *ends = *state;
     struct bus_message message = make_end("first");
@@ -134,7 +133,7 @@ static void what_comes_behind_a_frame_stays(void **state)
     byte_buffer_deinit(&bytes);
 }
 
-static void what_is_sent_is_a_frame_for_the_other_side(void **state)
+CASE(what_is_sent_is_a_frame_for_the_other_side)
 {
     struct ends *ends = *state;
     struct bus_message message = make_end("said"), got;
@@ -152,7 +151,7 @@ static void what_is_sent_is_a_frame_for_the_other_side(void **state)
     bus_message_deinit(&got);
 }
 
-static void garbage_is_no_frame(void **state)
+CASE(garbage_is_no_frame)
 {
     struct ends *ends = *state;
 
@@ -161,7 +160,7 @@ static void garbage_is_no_frame(void **state)
 }
 
 /* Its length alone is enough: nothing of it is waited for. */
-static void a_frame_that_is_too_long_is_refused_at_its_head(void **state)
+CASE(a_frame_that_is_too_long_is_refused_at_its_head)
 {
     struct ends *ends = *state;
     struct bus_message message = make_end("");
@@ -177,7 +176,7 @@ static void a_frame_that_is_too_long_is_refused_at_its_head(void **state)
 
 /* ---- the end ------------------------------------------------------------------------------------- */
 
-static void an_end_in_the_middle_is_told(void **state)
+CASE(an_end_in_the_middle_is_told)
 {
     struct ends *ends = *state;
 
@@ -189,12 +188,12 @@ static void an_end_in_the_middle_is_told(void **state)
     assert_string_equal(ends->wire.problem, "closed by the other side"); /* the first one is kept */
 }
 
-static void silence_ends_it(void **state)
+CASE(silence_ends_it)
 {
     expect_failure(*state, 100, "nothing moved");
 }
 
-static void one_that_was_aborted_waits_for_nothing(void **state)
+CASE(one_that_was_aborted_waits_for_nothing)
 {
     struct ends *ends = *state;
 
@@ -212,7 +211,7 @@ static void *abort_later(void *context)
     return NULL;
 }
 
-static void waiting_ends_when_another_thread_aborts_it(void **state)
+CASE(waiting_ends_when_another_thread_aborts_it)
 {
     struct ends *ends = *state;
     pthread_t thread;
@@ -249,7 +248,7 @@ static void *read_slowly(void *context)
     return NULL;
 }
 
-static void more_than_the_socket_holds_arrives_whole(void **state)
+CASE(more_than_the_socket_holds_arrives_whole)
 {
     struct ends *ends = *state;
     uint8_t *bytes = malloc(MUCH_BYTES);
@@ -319,7 +318,7 @@ static bool send_to_trickle(struct ends *ends, size_t size)
     return sent;
 }
 
-static void who_takes_a_little_now_and_then_is_given_up(void **state)
+CASE(who_takes_a_little_now_and_then_is_given_up)
 {
     struct ends *ends = *state;
     uint64_t begun_ms = clock_read_ms(CLOCK_MONOTONIC);
@@ -332,7 +331,7 @@ static void who_takes_a_little_now_and_then_is_given_up(void **state)
     assert_null(strstr(ends->wire.problem, ": 0 of"));
 }
 
-static void who_takes_nothing_is_given_up_sooner(void **state)
+CASE(who_takes_nothing_is_given_up_sooner)
 {
     struct ends *ends = *state;
     uint8_t *bytes = calloc(1, MUCH_BYTES);
@@ -344,7 +343,7 @@ static void who_takes_nothing_is_given_up_sooner(void **state)
     free(bytes);
 }
 
-static void who_is_slow_but_not_stuck_is_waited_for(void **state)
+CASE(who_is_slow_but_not_stuck_is_waited_for)
 {
     struct ends *ends = *state;
 
@@ -353,7 +352,7 @@ static void who_is_slow_but_not_stuck_is_waited_for(void **state)
 }
 
 /* The kernel calls a large buffer writable when a third of it is free. Here it does not do so at all. */
-static void what_moves_is_found_out_by_trying(void **state)
+CASE(what_moves_is_found_out_by_trying)
 {
     struct ends *ends = *state;
 
@@ -366,7 +365,7 @@ static void what_moves_is_found_out_by_trying(void **state)
 }
 
 /* As the pace does: a low rate is no slow other side. */
-static void time_between_two_sends_does_not_count(void **state)
+CASE(time_between_two_sends_does_not_count)
 {
     struct ends *ends = *state;
     uint64_t begun_ms = clock_read_ms(CLOCK_MONOTONIC);
@@ -396,13 +395,12 @@ int getaddrinfo(const char *host, const char *service, const struct addrinfo *hi
     return result != 0 ? result : real("127.0.0.1", service, hints, &(*found)->ai_next);
 }
 
-static void a_node_at_the_second_address_of_its_name_is_reached(void **state)
+TEST(a_node_at_the_second_address_of_its_name_is_reached)
 {
     struct stream_wire wire = {.transport.file = -1}, late = {.transport.file = -1};
     char reason[300];
     int listening = socket_listen("127.0.0.1", 0, reason, sizeof reason);
 
-    (void)state;
     assert_true(listening >= 0);
     uint16_t port = socket_local_port(listening);
 
@@ -416,14 +414,13 @@ static void a_node_at_the_second_address_of_its_name_is_reached(void **state)
     stream_wire_close(&late);
 }
 
-static void it_connects_to_who_listens_and_says_why_it_cannot(void **state)
+TEST(it_connects_to_who_listens_and_says_why_it_cannot)
 {
     struct stream_wire first = {.transport.file = -1}, second = {.transport.file = -1},
                        third = {.transport.file = -1};
     char reason[300];
     int listening = socket_listen("127.0.0.1", 0, reason, sizeof reason);
 
-    (void)state;
     assert_true(listening >= 0);
     uint16_t port = socket_local_port(listening);
 
@@ -438,29 +435,4 @@ static void it_connects_to_who_listens_and_says_why_it_cannot(void **state)
     stream_wire_close(&second);
     stream_wire_close(&third);
     stream_wire_close(&third); /* once more does no harm */
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_frame_is_received_wherever_it_was_cut, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_comes_behind_a_frame_stays, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_is_sent_is_a_frame_for_the_other_side, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(garbage_is_no_frame, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_frame_that_is_too_long_is_refused_at_its_head, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_end_in_the_middle_is_told, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(silence_ends_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(one_that_was_aborted_waits_for_nothing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(waiting_ends_when_another_thread_aborts_it, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(more_than_the_socket_holds_arrives_whole, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_takes_a_little_now_and_then_is_given_up, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_takes_nothing_is_given_up_sooner, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_is_slow_but_not_stuck_is_waited_for, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_moves_is_found_out_by_trying, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(time_between_two_sends_does_not_count, set_up, tear_down),
-        cmocka_unit_test(it_connects_to_who_listens_and_says_why_it_cannot),
-        cmocka_unit_test(a_node_at_the_second_address_of_its_name_is_reached),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,21 +1,18 @@
 /* test_admin_socket.c: the administrator's way in, whatever stands in its way. */
 #include "runtime_child.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 #include "unix_address.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #define FLAGS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
@@ -68,12 +65,11 @@ static char *ask_for_text(int file, const char *request)
     return text;
 }
 
-static void it_is_one_redis_server_for_its_owner(void **state)
+TEST(it_is_one_redis_server_for_its_owner)
 {
     struct runtime_child child;
     struct stat status;
     char who[64];
-    (void)state;
     runtime_child_start(&child, NULL);
     char *path = default_path(&child);
     assert_int_equal(stat(path, &status), 0);
@@ -93,10 +89,9 @@ static void it_is_one_redis_server_for_its_owner(void **state)
     free(path);
 }
 
-static void other_users_are_kept_out(void **state)
+TEST(other_users_are_kept_out)
 {
     struct runtime_child child;
-    (void)state;
     if (getuid() != 0) {
         skip();
     }
@@ -115,11 +110,10 @@ static void other_users_are_kept_out(void **state)
     free(path);
 }
 
-static void what_a_killed_node_has_left_is_replaced(void **state)
+TEST(what_a_killed_node_has_left_is_replaced)
 {
     struct runtime_child child;
     struct stat status;
-    (void)state;
     char *directory = temp_directory_create(), *moved = temp_directory_join(directory, "moved.sock");
     for (int i = 0; i < 2; i++) {
         const char *const *flags = i == 0 ? NULL : FLAGS("--admin-socket", moved);
@@ -139,11 +133,10 @@ static void what_a_killed_node_has_left_is_replaced(void **state)
     temp_directory_remove(directory);
 }
 
-static void a_long_path_is_none_too_many(void **state)
+TEST(a_long_path_is_none_too_many)
 {
     struct runtime_child child = {.directory = temp_directory_create()};
     char name[201] = "";
-    (void)state;
     memset(name, 'd', sizeof name - 1);
     char *data = temp_directory_join(child.directory, name);
     char *path = temp_directory_join(data, "admin.sock");
@@ -168,11 +161,10 @@ static void expect_node_without(char *directory, const char *path, const char *w
     assert_int_equal(runtime_child_wait(&child), 0);
 }
 
-static void a_node_goes_on_without_it(void **state)
+TEST(a_node_goes_on_without_it)
 {
     struct runtime_child other;
     struct stat status;
-    (void)state;
     char *directory = temp_directory_create(), *file = temp_directory_join(directory, "file");
     char *nowhere = temp_directory_join(directory, "nowhere/admin.sock");
     runtime_child_start(&other, NULL);
@@ -203,10 +195,9 @@ static void await_pong(const char *path)
 }
 
 /* With all of the data directory, and then the old files are moved back over the new ones. */
-static void it_comes_back_when_it_was_deleted(void **state)
+TEST(it_comes_back_when_it_was_deleted)
 {
     struct runtime_child child;
-    (void)state;
     runtime_child_start(&child, NULL);
     char *path = default_path(&child), *moved = temp_directory_join(child.directory, "moved");
     assert_int_equal(rename(path, moved), 0);
@@ -218,11 +209,10 @@ static void it_comes_back_when_it_was_deleted(void **state)
     free(path);
 }
 
-static void it_can_be_switched_off(void **state)
+TEST(it_can_be_switched_off)
 {
     struct runtime_child child;
     struct stat status;
-    (void)state;
     runtime_child_start(&child, FLAGS("--admin-socket", "no"));
     char *path = default_path(&child);
     assert_int_equal(stat(path, &status), -1);
@@ -231,11 +221,10 @@ static void it_can_be_switched_off(void **state)
     free(path);
 }
 
-static void clients_who_take_all_places_leave_those_of_the_administrator(void **state)
+TEST(clients_who_take_all_places_leave_those_of_the_administrator)
 {
     struct runtime_child child;
     int clients[3], administrators[PLACES];
-    (void)state;
     runtime_child_start(&child, FLAGS("--max-clients", "3"));
     char *path = default_path(&child);
     for (int i = 0; i < 3; i++) {
@@ -262,11 +251,10 @@ static void clients_who_take_all_places_leave_those_of_the_administrator(void **
 }
 
 /* The other two members are not there: no cluster is formed. */
-static void it_serves_before_there_is_a_cluster(void **state)
+TEST(it_serves_before_there_is_a_cluster)
 {
     struct runtime_child child;
     char members[128];
-    (void)state;
     (void)sprintf(members, "1=127.0.0.1:%u,2=127.0.0.1:%u,3=127.0.0.1:%u", runtime_child_free_port(),
                   runtime_child_free_port(), runtime_child_free_port());
     runtime_child_start(&child, FLAGS("--cluster", members));
@@ -279,21 +267,4 @@ static void it_serves_before_there_is_a_cluster(void **state)
     free(text);
     runtime_child_stop(&child);
     free(path);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(it_is_one_redis_server_for_its_owner),
-        cmocka_unit_test(other_users_are_kept_out),
-        cmocka_unit_test(what_a_killed_node_has_left_is_replaced),
-        cmocka_unit_test(a_long_path_is_none_too_many),
-        cmocka_unit_test(a_node_goes_on_without_it),
-        cmocka_unit_test(it_comes_back_when_it_was_deleted),
-        cmocka_unit_test(it_can_be_switched_off),
-        cmocka_unit_test(clients_who_take_all_places_leave_those_of_the_administrator),
-        cmocka_unit_test(it_serves_before_there_is_a_cluster),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,10 +2,9 @@
  * half. */
 #include "runtime_child.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,18 +12,15 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #define FLAGS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
-static void a_long_pipeline_is_answered_in_order(void **state)
+TEST(a_long_pipeline_is_answered_in_order)
 {
     enum { COUNT = 20000 };
     struct runtime_child child;
     size_t size = 0;
     char *text = malloc(COUNT * 32), *replies = malloc(COUNT * 16);
 
-    (void)state;
     runtime_child_start(&child, FLAGS("--client-pending-bytes", "64KiB"));
     int file = runtime_child_connect(child.port);
 
@@ -50,11 +46,10 @@ static void a_long_pipeline_is_answered_in_order(void **state)
     runtime_child_stop(&child);
 }
 
-static void what_was_sent_before_the_end_is_answered(void **state)
+TEST(what_was_sent_before_the_end_is_answered)
 {
     struct runtime_child child;
 
-    (void)state;
     runtime_child_start(&child, NULL);
     for (int round = 0; round < 20; round++) {
         int file = runtime_child_connect(child.port);
@@ -70,11 +65,10 @@ static void what_was_sent_before_the_end_is_answered(void **state)
     runtime_child_stop(&child);
 }
 
-static void clients_that_close_their_connections_count_as_no_errors(void **state)
+TEST(clients_that_close_their_connections_count_as_no_errors)
 {
     struct runtime_child child;
 
-    (void)state;
     runtime_child_start(&child, NULL);
     for (int round = 0; round < 2; round++) { /* the second one reads what came of the first */
         int file = runtime_child_connect(child.port);
@@ -90,11 +84,10 @@ static void clients_that_close_their_connections_count_as_no_errors(void **state
     runtime_child_stop(&child);
 }
 
-static void quit_is_answered_and_closes(void **state)
+TEST(quit_is_answered_and_closes)
 {
     struct runtime_child child;
 
-    (void)state;
     runtime_child_start(&child, NULL);
     int file = runtime_child_connect(child.port);
 
@@ -118,12 +111,11 @@ static void quit_is_answered_and_closes(void **state)
 }
 
 /* The error must reach the client, although much of what it sent is never read. */
-static void a_broken_request_is_answered_after_earlier_ones_and_closes(void **state)
+TEST(a_broken_request_is_answered_after_earlier_ones_and_closes)
 {
     struct runtime_child child;
     char *junk = malloc(300000);
 
-    (void)state;
     memset(junk, 'x', 300000);
     runtime_child_start(&child, NULL);
     int file = runtime_child_connect(child.port);
@@ -193,7 +185,7 @@ static void expect_some_served(const int *files, const bool *told, int count, co
 
 /* Each sends most of a large value and stops. Those that do not fit under client-memory are told so; small
  * requests go on. */
-static void half_sent_requests_do_not_fill_the_memory(void **state)
+TEST(half_sent_requests_do_not_fill_the_memory)
 {
     enum { CLIENTS = 30, SENT_BYTES = 200000 };
     struct runtime_child child;
@@ -201,7 +193,6 @@ static void half_sent_requests_do_not_fill_the_memory(void **state)
     bool told[CLIENTS] = {false};
     char *junk = calloc(1, SENT_BYTES + 3);
 
-    (void)state;
     memset(junk, 'x', SENT_BYTES);
     runtime_child_start(&child, FLAGS("--client-memory", "1MiB"));
     for (int i = 0; i < CLIENTS; i++) {
@@ -222,7 +213,7 @@ static void half_sent_requests_do_not_fill_the_memory(void **state)
 }
 
 /* What a short argument costs is more than its bytes. */
-static void half_sent_requests_of_many_empty_arguments_do_not_fill_the_memory(void **state)
+TEST(half_sent_requests_of_many_empty_arguments_do_not_fill_the_memory)
 {
     enum {
         CLIENTS = 100,
@@ -235,7 +226,6 @@ static void half_sent_requests_of_many_empty_arguments_do_not_fill_the_memory(vo
     size_t size = 0;
     char *text = malloc(64 + ARGUMENTS * sizeof argument);
 
-    (void)state;
     size = (size_t)sprintf(text, "*%d\r\n$3\r\nDEL\r\n", ARGUMENTS + 2);
     for (int i = 0; i < ARGUMENTS; i++) {
         size += (size_t)sprintf(text + size, "%s", argument);
@@ -253,11 +243,10 @@ static void half_sent_requests_of_many_empty_arguments_do_not_fill_the_memory(vo
 }
 
 /* The signal comes while the turn lasts in which the backup is begun, so that the next turn is the last. */
-static void a_node_that_is_stopped_as_a_backup_begins_ends_well(void **state)
+TEST(a_node_that_is_stopped_as_a_backup_begins_ends_well)
 {
     struct runtime_child child;
 
-    (void)state;
     for (int round = 0; round < 10; round++) {
         runtime_child_start(&child, NULL);
         int first = runtime_child_connect(child.port), file = runtime_child_connect(child.port);
@@ -275,21 +264,12 @@ static void a_node_that_is_stopped_as_a_backup_begins_ends_well(void **state)
     }
 }
 
-int main(void)
+static int use_threads(void **state)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_long_pipeline_is_answered_in_order),
-        cmocka_unit_test(what_was_sent_before_the_end_is_answered),
-        cmocka_unit_test(clients_that_close_their_connections_count_as_no_errors),
-        cmocka_unit_test(quit_is_answered_and_closes),
-        cmocka_unit_test(a_broken_request_is_answered_after_earlier_ones_and_closes),
-        cmocka_unit_test(half_sent_requests_do_not_fill_the_memory),
-        cmocka_unit_test(half_sent_requests_of_many_empty_arguments_do_not_fill_the_memory),
-        cmocka_unit_test(a_node_that_is_stopped_as_a_backup_begins_ends_well),
-    };
-
-    int failed = cmocka_run_group_tests_name("the loop reads and writes", tests, NULL, NULL);
-
+    (void)state;
     runtime_child_io_threads = "2";
-    return failed + cmocka_run_group_tests_name("threads do", tests, NULL, NULL);
+    return 0;
 }
+
+TEST_GROUP("the loop reads and writes", NULL, NULL)
+TEST_GROUP("threads do", use_threads, NULL)

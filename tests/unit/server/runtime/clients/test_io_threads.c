@@ -1,16 +1,13 @@
 /* test_io_threads.c: sockets of clients, without connections and without a node. test_connection.c has whole
  * nodes with threads. */
 #include "io_threads.h"
+#include "unit_test.h"
 
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 struct seen {
     bool is_open; /* io_client_open() has returned */
@@ -79,11 +76,10 @@ static void end(struct stage *stage, struct io_client *client)
 }
 
 /* As when the system's limit of watched files is reached: epoll takes no regular file. */
-static void a_socket_that_cannot_be_watched_ends_later(void **state)
+TEST(a_socket_that_cannot_be_watched_ends_later)
 {
     struct stage stage;
 
-    (void)state;
     for (uint32_t threads = 0; threads < 2; threads++) {
         start(&stage, threads);
         struct io_client *client = io_client_open(
@@ -99,14 +95,13 @@ static void a_socket_that_cannot_be_watched_ends_later(void **state)
 }
 
 /* By a thread that has output left for it, however long the loop takes to close the socket. */
-static void that_a_client_is_gone_is_told_once(void **state)
+TEST(that_a_client_is_gone_is_told_once)
 {
     static const uint8_t bytes[1024 * 1024];
     struct stage stage;
     size_t taken;
     int files[2];
 
-    (void)state;
     start(&stage, 1);
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, files), 0);
     struct io_client *client = io_client_open(stage.io, transport_plain(files[0]), &stage.seen);
@@ -121,14 +116,4 @@ static void that_a_client_is_gone_is_told_once(void **state)
     }
     assert_int_equal(stage.seen.ends, 1);
     end(&stage, client);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_socket_that_cannot_be_watched_ends_later),
-        cmocka_unit_test(that_a_client_is_gone_is_told_once),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,15 +1,10 @@
 /* test_http_host.c: names that no stranger can make lead to this node. */
 #include "http_host.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct node_view *make_view(void)
 {
@@ -33,9 +28,8 @@ static void expect(const char *const *hosts, bool expected)
     free(view);
 }
 
-static void hosts_that_nobody_else_can_have(void **state)
+TEST(hosts_that_nobody_else_can_have)
 {
-    (void)state;
     static const char *const hosts[] = {"127.0.0.1:8000",
                                         "192.0.2.7",
                                         "[::1]:8000",
@@ -49,9 +43,8 @@ static void hosts_that_nobody_else_can_have(void **state)
     expect(hosts, true);
 }
 
-static void hosts_that_anybody_can_have(void **state)
+TEST(hosts_that_anybody_can_have)
 {
-    (void)state;
     static const char *const hosts[] = {"",
                                         "evil.example.com:8000",
                                         "127.0.0.1.example.com",
@@ -63,9 +56,8 @@ static void hosts_that_anybody_can_have(void **state)
     expect(hosts, false);
 }
 
-static void a_host_that_is_too_long_is_none(void **state)
+TEST(a_host_that_is_too_long_is_none)
 {
-    (void)state;
     char host[2 * NODE_HOST_BYTES_MAX];
     struct node_view *view = make_view();
     memset(host, 'a', sizeof host);
@@ -75,14 +67,4 @@ static void a_host_that_is_too_long_is_none(void **state)
         host[size] = 'a';
     }
     free(view);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(hosts_that_nobody_else_can_have),
-        cmocka_unit_test(hosts_that_anybody_can_have),
-        cmocka_unit_test(a_host_that_is_too_long_is_none),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,16 +2,11 @@
 #include "status_json.h"
 
 #include "json_text.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static char *end_text(struct byte_buffer *text)
 {
@@ -22,9 +17,8 @@ static char *end_text(struct byte_buffer *text)
     return copy;
 }
 
-static void texts_stay_texts(void **state)
+TEST(texts_stay_texts)
 {
-    (void)state;
     struct byte_buffer text = {0};
     struct json_text json = {.to = &text};
     json_text_open(&json, NULL, '{');
@@ -96,9 +90,8 @@ static void expect_part(const char *text, const char *part)
     }
 }
 
-static void the_whole_form(void **state)
+TEST(the_whole_form)
 {
-    (void)state;
     struct node_view *view = make_view();
     (void)add_member(view, 3, "fd00::3"); /* the leader comes first */
     struct node_view_member *self = add_member(view, 2, "node2");
@@ -147,9 +140,8 @@ static void the_whole_form(void **state)
     free(view);
 }
 
-static void what_was_and_what_happened(void **state)
+TEST(what_was_and_what_happened)
 {
-    (void)state;
     struct node_view *view = make_view();
     (void)add_member(view, 2, "node2");
     struct node_view_history *history = calloc(1, sizeof *history);
@@ -188,9 +180,8 @@ static void what_was_and_what_happened(void **state)
     free(view);
 }
 
-static void the_lag_of_others_is_what_they_said_unless_the_leader_counts_it(void **state)
+TEST(the_lag_of_others_is_what_they_said_unless_the_leader_counts_it)
 {
-    (void)state;
     struct node_view *view = make_view();
     struct node_view_member *counted = add_member(view, 3, "node3"), *said = add_member(view, 4, "node4");
     counted->vitals = said->vitals = (struct node_view_vitals){.known = true, .lag_entries = 7};
@@ -211,9 +202,8 @@ static void the_lag_of_others_is_what_they_said_unless_the_leader_counts_it(void
 }
 
 /* What a node said last is of no use as a number of this moment. */
-static void numbers_of_a_node_that_says_nothing_are_not_known(void **state)
+TEST(numbers_of_a_node_that_says_nothing_are_not_known)
 {
-    (void)state;
     struct node_view *view = make_view();
     struct node_view_member *lost = add_member(view, 3, "node3"), *quiet = add_member(view, 4, "node4");
     lost->vitals = quiet->vitals = (struct node_view_vitals){
@@ -237,9 +227,8 @@ static void numbers_of_a_node_that_says_nothing_are_not_known(void **state)
     free(view);
 }
 
-static void nobody_leaves_a_cluster_that_is_being_formed(void **state)
+TEST(nobody_leaves_a_cluster_that_is_being_formed)
 {
-    (void)state;
     struct node_view *view = make_view();
     struct node_view_member *member = add_member(view, 2, "node2");
     member->kind = "none";
@@ -253,9 +242,8 @@ static void nobody_leaves_a_cluster_that_is_being_formed(void **state)
     free(view);
 }
 
-static void problems_say_whom_they_are_about(void **state)
+TEST(problems_say_whom_they_are_about)
 {
-    (void)state;
     struct node_view *view = make_view();
     (void)add_member(view, 2, "node2");
     view->leader_id = 0;
@@ -271,9 +259,8 @@ static void problems_say_whom_they_are_about(void **state)
     free(view);
 }
 
-static void a_bucket_is_unconfirmed_until_a_backup_is_known(void **state)
+TEST(a_bucket_is_unconfirmed_until_a_backup_is_known)
 {
-    (void)state;
     struct node_view *view = make_view();
     view->offsite.newest_ms = ARCHIVE_LOST_MS;
     char *text = write_status(view);
@@ -284,19 +271,4 @@ static void a_bucket_is_unconfirmed_until_a_backup_is_known(void **state)
     expect_part(text, "\"offsite_behind_ms\":7,\"offsite_unconfirmed\":false,");
     free(text);
     free(view);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(texts_stay_texts),
-        cmocka_unit_test(the_whole_form),
-        cmocka_unit_test(what_was_and_what_happened),
-        cmocka_unit_test(the_lag_of_others_is_what_they_said_unless_the_leader_counts_it),
-        cmocka_unit_test(numbers_of_a_node_that_says_nothing_are_not_known),
-        cmocka_unit_test(nobody_leaves_a_cluster_that_is_being_formed),
-        cmocka_unit_test(problems_say_whom_they_are_about),
-        cmocka_unit_test(a_bucket_is_unconfirmed_until_a_backup_is_known),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,15 +8,12 @@
 #include "shared_row.h"
 #include "temp_directory.h"
 #include "tls_certificates.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 #define PASSWORD "a-password-for-tests"
 
@@ -246,9 +243,8 @@ static void try_setting(struct node *node, const struct setting *setting)
 
 /* ---- the tests ---- */
 
-static void every_setting_of_one_node(void **state)
+TEST(every_setting_of_one_node)
 {
-    (void)state;
     struct node *node = start(false, false);
     for (size_t i = 0; i < config_settings_count; i++) {
         try_setting(node, &config_settings[i]);
@@ -260,9 +256,8 @@ static void every_setting_of_one_node(void **state)
     stop(node);
 }
 
-static void every_shared_setting(void **state)
+TEST(every_shared_setting)
 {
-    (void)state;
     struct node *node = start(true, false);
     for (size_t i = 0; i < config_settings_count; i++) {
         const struct argument name = argument_of_text(config_settings[i].name);
@@ -280,9 +275,8 @@ static void every_shared_setting(void **state)
 }
 
 /* Each change makes the node read its certificates, which is slow. So they change together. */
-static void every_setting_of_tls_while_it_is_used(void **state)
+TEST(every_setting_of_tls_while_it_is_used)
 {
-    (void)state;
     struct node *node = start(false, true);
     for (unsigned step = 0; step < 3; step++) {
         char pairs[CONFIG_TEXT_BYTES_MAX], value[CONFIG_VALUE_BYTES_MAX];
@@ -306,9 +300,8 @@ static void every_setting_of_tls_while_it_is_used(void **state)
 }
 
 /* It has more names: those of Redis, and older ones. */
-static void all_that_config_get_shows_can_be_set_again_at_once(void **state)
+TEST(all_that_config_get_shows_can_be_set_again_at_once)
 {
-    (void)state;
     struct node *node = start(true, false);
     char *pairs;
     const long count = strtol(ask(node, "CONFIG GET *") + 1, &pairs, 10);
@@ -325,11 +318,10 @@ static void expect_for_newcomer(const struct node *node, const char *reply)
     (void)close(file);
 }
 
-static void an_empty_requirepass_lets_clients_in_or_is_refused(void **state)
+TEST(an_empty_requirepass_lets_clients_in_or_is_refused)
 {
     static const char *const CLOSING[] = {"ACL SETUSER default resetpass", "ACL SETUSER default >" PASSWORD,
                                           "CONFIG SET requirepass " PASSWORD};
-    (void)state;
     for (int shares = 0; shares < 2; shares++) {
         struct node *node = start(shares, false);
         for (size_t i = 0; i < sizeof CLOSING / sizeof *CLOSING; i++) {
@@ -342,16 +334,4 @@ static void an_empty_requirepass_lets_clients_in_or_is_refused(void **state)
         expect_for_newcomer(node, "+PONG");
         stop(node);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_setting_of_one_node),
-        cmocka_unit_test(every_shared_setting),
-        cmocka_unit_test(every_setting_of_tls_while_it_is_used),
-        cmocka_unit_test(all_that_config_get_shows_can_be_set_again_at_once),
-        cmocka_unit_test(an_empty_requirepass_lets_clients_in_or_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

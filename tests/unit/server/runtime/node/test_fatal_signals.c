@@ -4,12 +4,11 @@
 #include "lmdb_environment.h"
 #include "replica.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,8 +17,6 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 /* Runs `end` in a child that explains itself; what it says is in `said`. How it ended, as of waitpid(). */
 static int end_of(void (*end)(const char *path), const char *path, char said[static 1000])
@@ -101,15 +98,13 @@ static void expect_end_of_cut_file(const char *name, enum replica_exit code, con
     temp_directory_remove(directory);
 }
 
-static void a_mapped_file_that_was_cut_short_is_damage(void **state)
+TEST(a_mapped_file_that_was_cut_short_is_damage)
 {
-    (void)state;
     expect_end_of_cut_file("data.mdb", REPLICA_EXIT_CORRUPT, "mapped into memory cannot be read (SIGBUS)");
 }
 
-static void a_failed_page_of_the_lock_file_is_no_damage(void **state)
+TEST(a_failed_page_of_the_lock_file_is_no_damage)
 {
-    (void)state;
     expect_end_of_cut_file("lock.mdb", REPLICA_EXIT_DISK, "/lock.mdb");
 }
 
@@ -135,12 +130,11 @@ static void read_a_table_with_a_wrong_root(const char *directory)
     (void)mdb_get(reading, table, &key, &value);
 }
 
-static void an_assertion_of_lmdb_is_damage(void **state)
+TEST(an_assertion_of_lmdb_is_damage)
 {
     char said[1000];
     char *directory = temp_directory_create();
 
-    (void)state;
     int status = end_of(read_a_table_with_a_wrong_root, directory, said);
 
     assert_non_null(strstr(said, "LMDB stumbled over its own pages"));
@@ -149,9 +143,8 @@ static void an_assertion_of_lmdb_is_damage(void **state)
     temp_directory_remove(directory);
 }
 
-static void a_fault_ends_the_process_by_its_signal_with_a_word_before(void **state)
+TEST(a_fault_ends_the_process_by_its_signal_with_a_word_before)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) {
         char said[1000];
         int status = end_of(i == 0 ? read_what_was_never_there : be_sent_one, NULL, said);
@@ -173,9 +166,8 @@ static void be_sent_it(const char *path)
 }
 
 /* All that end a process by default, but for SIGHUP and SIGPIPE, which a node ignores. */
-static void no_signal_ends_a_process_without_a_word(void **state)
+TEST(no_signal_ends_a_process_without_a_word)
 {
-    (void)state;
     for (sent = 1; sent <= SIGRTMAX; sent++) {
         static const int others[] = {SIGKILL, SIGHUP, SIGPIPE, SIGSTOP, SIGTSTP, SIGTTIN, SIGTTOU};
         bool is_other = sent > SIGSYS && sent < SIGRTMIN; /* the C library's own */
@@ -208,13 +200,12 @@ static void write_beyond_the_limit(const char *path)
     _exit(is_refused && errno == EFBIG ? 42 : 43);
 }
 
-static void a_write_beyond_the_file_size_limit_fails_as_on_a_full_disk(void **state)
+TEST(a_write_beyond_the_file_size_limit_fails_as_on_a_full_disk)
 {
     char said[1000];
     char *directory = temp_directory_create();
     char *path = temp_directory_join(directory, "file");
 
-    (void)state;
     int status = end_of(write_beyond_the_limit, path, said);
 
     assert_true(WIFEXITED(status));
@@ -236,13 +227,12 @@ static void be_looked_after(const char *path)
     read_what_is_cut_off(path);
 }
 
-static void who_looks_after_it_already_keeps_it(void **state)
+TEST(who_looks_after_it_already_keeps_it)
 {
     char said[1000];
     char *directory = temp_directory_create();
     char *path = temp_directory_join(directory, "file");
 
-    (void)state;
     int status = end_of(be_looked_after, path, said);
 
     assert_true(WIFEXITED(status));
@@ -250,19 +240,4 @@ static void who_looks_after_it_already_keeps_it(void **state)
     assert_string_equal(said, "");
     free(path);
     temp_directory_remove(directory);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_mapped_file_that_was_cut_short_is_damage),
-        cmocka_unit_test(a_failed_page_of_the_lock_file_is_no_damage),
-        cmocka_unit_test(an_assertion_of_lmdb_is_damage),
-        cmocka_unit_test(a_fault_ends_the_process_by_its_signal_with_a_word_before),
-        cmocka_unit_test(no_signal_ends_a_process_without_a_word),
-        cmocka_unit_test(a_write_beyond_the_file_size_limit_fails_as_on_a_full_disk),
-        cmocka_unit_test(who_looks_after_it_already_keeps_it),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

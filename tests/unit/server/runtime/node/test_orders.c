@@ -2,20 +2,15 @@
 #include "runtime_child.h"
 
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
-static void whoever_removes_all_keys_or_changes_the_members_is_logged(void **state)
+TEST(whoever_removes_all_keys_or_changes_the_members_is_logged)
 {
     struct runtime_child child;
 
-    (void)state;
     runtime_child_start(&child, NULL);
     int file = runtime_child_connect(child.port);
 
@@ -31,11 +26,10 @@ static void whoever_removes_all_keys_or_changes_the_members_is_logged(void **sta
 }
 
 /* What was not carried out is no order. */
-static void those_inside_of_transactions_and_scripts_are_logged_too(void **state)
+TEST(those_inside_of_transactions_and_scripts_are_logged_too)
 {
     struct runtime_child child;
 
-    (void)state;
     runtime_child_start(&child, NULL);
     int file = runtime_child_connect(child.port);
 
@@ -61,11 +55,10 @@ static void those_inside_of_transactions_and_scripts_are_logged_too(void **state
 }
 
 /* What a client sends cannot pass for fields or lines of the log. */
-static void an_order_is_one_field_whatever_is_in_it(void **state)
+TEST(an_order_is_one_field_whatever_is_in_it)
 {
     struct runtime_child child;
 
-    (void)state;
     runtime_child_start(&child, NULL);
     int file = runtime_child_connect(child.port);
 
@@ -74,15 +67,4 @@ static void an_order_is_one_field_whatever_is_in_it(void **state)
     assert_true(runtime_child_logs(&child, " command=\"raft ADD 9 a\\u0022\\u0020b=\\u005c\\u000ac:1\""));
     (void)close(file);
     runtime_child_stop(&child);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(whoever_removes_all_keys_or_changes_the_members_is_logged),
-        cmocka_unit_test(those_inside_of_transactions_and_scripts_are_logged_too),
-        cmocka_unit_test(an_order_is_one_field_whatever_is_in_it),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

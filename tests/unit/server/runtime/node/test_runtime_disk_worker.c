@@ -1,16 +1,13 @@
 /* test_runtime_disk_worker.c: jobs are done elsewhere, and come back in order. The jobs here do nothing but
  * tell that they ran. */
 #include "disk_worker.h"
+#include "unit_test.h"
 
 #include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { JOBS = 3000 };
 
@@ -70,14 +67,13 @@ static struct disk_job *take(struct disk_workers *workers)
     return jobs;
 }
 
-static void jobs_of_a_queue_run_and_return_in_order_on_another_thread(void **state)
+TEST(jobs_of_a_queue_run_and_return_in_order_on_another_thread)
 {
     struct disk_workers *workers = disk_workers_create(run);
     struct probe probe;
     uint64_t returned[DISK_QUEUES_COUNT] = {0};
     size_t count = 0;
 
-    (void)state;
     set_up(&probe);
     assert_non_null(workers);
     for (uint64_t i = 1; i <= JOBS; i++) {
@@ -105,12 +101,11 @@ static void jobs_of_a_queue_run_and_return_in_order_on_another_thread(void **sta
     assert_false(probe.on_this_thread);
 }
 
-static void a_job_that_hangs_does_not_hold_up_the_other_queues(void **state)
+TEST(a_job_that_hangs_does_not_hold_up_the_other_queues)
 {
     struct disk_workers *workers = disk_workers_create(run);
     struct probe probe;
 
-    (void)state;
     set_up(&probe);
     submit(workers, &probe, DISK_QUEUE_LOG, 0);
     submit(workers, &probe, DISK_QUEUE_READ, 1);
@@ -127,12 +122,11 @@ static void a_job_that_hangs_does_not_hold_up_the_other_queues(void **state)
     disk_workers_destroy(workers);
 }
 
-static void one_at_a_time_no_wake_up_is_lost(void **state)
+TEST(one_at_a_time_no_wake_up_is_lost)
 {
     struct disk_workers *workers = disk_workers_create(run);
     struct probe probe;
 
-    (void)state;
     set_up(&probe);
     for (uint64_t i = 1; i <= JOBS; i++) {
         submit(workers, &probe, DISK_QUEUE_MAP, i);
@@ -142,13 +136,12 @@ static void one_at_a_time_no_wake_up_is_lost(void **state)
     assert_int_equal(probe.last_started[DISK_QUEUE_MAP], JOBS);
 }
 
-static void the_end_waits_for_what_was_submitted(void **state)
+TEST(the_end_waits_for_what_was_submitted)
 {
     struct disk_workers *workers = disk_workers_create(run);
     struct probe probe;
     struct disk_job jobs[10];
 
-    (void)state;
     set_up(&probe);
     memset(jobs, 0, sizeof jobs);
     for (uint64_t i = 0; i < 10; i++) {
@@ -159,16 +152,4 @@ static void the_end_waits_for_what_was_submitted(void **state)
     }
     disk_workers_destroy(workers);
     assert_int_equal(probe.last_started[DISK_QUEUE_LOG], 10);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(jobs_of_a_queue_run_and_return_in_order_on_another_thread),
-        cmocka_unit_test(a_job_that_hangs_does_not_hold_up_the_other_queues),
-        cmocka_unit_test(one_at_a_time_no_wake_up_is_lost),
-        cmocka_unit_test(the_end_waits_for_what_was_submitted),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

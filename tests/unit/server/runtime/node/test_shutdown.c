@@ -1,20 +1,17 @@
 /* test_shutdown.c: a node that is told to end does so, whatever its disk does. */
 #include "runtime_child.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
 #include <dlfcn.h>
 #include <lmdb.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 enum { PATIENCE_MS = 30000 };
 
@@ -57,11 +54,10 @@ static bool has_ended(pid_t pid)
 }
 
 /* The log's journal comes to LMDB at the very end, and that was waited for without a limit. */
-static void test_a_second_signal_ends_a_node_whose_disk_hangs(void **state)
+TEST(test_a_second_signal_ends_a_node_whose_disk_hangs)
 {
     struct runtime_child node;
 
-    (void)state;
     disk_hangs = mmap(NULL, sizeof *disk_hangs, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     assert_true(disk_hangs != MAP_FAILED);
     runtime_child_start(&node, NULL);
@@ -82,11 +78,10 @@ static void test_a_second_signal_ends_a_node_whose_disk_hangs(void **state)
     temp_directory_remove(node.directory);
 }
 
-static void a_second_signal_stops_at_once(void **state)
+TEST(a_second_signal_stops_at_once)
 {
     struct runtime_child child;
 
-    (void)state;
     runtime_child_start(&child, NULL);
     assert_int_equal(kill(child.pid, SIGINT), 0);
     (void)kill(child.pid, SIGTERM);
@@ -94,11 +89,10 @@ static void a_second_signal_stops_at_once(void **state)
     temp_directory_remove(child.directory);
 }
 
-static void a_signal_at_the_very_end_does_not_change_the_exit_code(void **state)
+TEST(a_signal_at_the_very_end_does_not_change_the_exit_code)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
 
-    (void)state;
     for (size_t i = 0; i < sizeof signals / sizeof *signals; i++) {
         struct runtime_child child;
 
@@ -110,12 +104,11 @@ static void a_signal_at_the_very_end_does_not_change_the_exit_code(void **state)
 }
 
 /* A start can take long, and nobody reads signals meanwhile. This node starts again when it has its id. */
-static void a_signal_ends_a_node_that_is_about_to_start_again(void **state)
+TEST(a_signal_ends_a_node_that_is_about_to_start_again)
 {
     struct runtime_child member, joining;
     char members[40], own[40];
 
-    (void)state;
     (void)snprintf(members, sizeof members, "1=127.0.0.1:%u", (unsigned)runtime_child_free_port());
     (void)snprintf(own, sizeof own, "127.0.0.1:%u", (unsigned)runtime_child_free_port());
     runtime_child_start(&member, (const char *[]){"--id", "1", "--cluster", members, NULL});
@@ -127,16 +120,4 @@ static void a_signal_ends_a_node_that_is_about_to_start_again(void **state)
     assert_int_equal(runtime_child_wait(&joining), 128 + SIGTERM);
     temp_directory_remove(joining.directory);
     runtime_child_stop(&member);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_second_signal_ends_a_node_whose_disk_hangs),
-        cmocka_unit_test(a_second_signal_stops_at_once),
-        cmocka_unit_test(a_signal_at_the_very_end_does_not_change_the_exit_code),
-        cmocka_unit_test(a_signal_ends_a_node_that_is_about_to_start_again),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

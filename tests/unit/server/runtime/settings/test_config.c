@@ -5,16 +5,13 @@
 
 #include "subcommands.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 enum { ARGUMENTS_MAX = 16 };
 
@@ -90,11 +87,10 @@ static char *file_with(const char *directory, const char *content)
 
 /* ---- sources --------------------------------------------------------------------------------- */
 
-static void without_settings_it_is_a_single_node(void **state)
+TEST(without_settings_it_is_a_single_node)
 {
     struct reading reading = read_with(NULL, NULL);
 
-    (void)state;
     assert_true(reading.fine);
     assert_int_equal(reading.request, CONFIG_RUN);
     assert_int_equal(reading.config.id, 1);
@@ -114,13 +110,12 @@ static void without_settings_it_is_a_single_node(void **state)
     end(&reading);
 }
 
-static void flags_win_over_the_environment_and_that_over_the_file(void **state)
+TEST(flags_win_over_the_environment_and_that_over_the_file)
 {
     char *directory = temp_directory_create();
     char *path = file_with(directory, "parking-time 1ms\ncommand-timeout 1s\nlog-level = debug\n");
     char *variable = malloc(strlen(path) + 16);
 
-    (void)state;
     sprintf(variable, "KVD_CONFIG=%s", path);
     struct reading reading =
         read_with(FLAGS("--parking-time", "3ms"),
@@ -137,7 +132,7 @@ static void flags_win_over_the_environment_and_that_over_the_file(void **state)
     temp_directory_remove(directory);
 }
 
-static void a_file_has_comments_quotes_and_both_forms_of_lines(void **state)
+TEST(a_file_has_comments_quotes_and_both_forms_of_lines)
 {
     char *directory = temp_directory_create();
     char *path = file_with(directory, "# a comment\n"
@@ -149,7 +144,6 @@ static void a_file_has_comments_quotes_and_both_forms_of_lines(void **state)
                                       "listen inside=127.0.0.1:7002\n");
     struct reading reading = read_with(FLAGS("--config", path), NULL);
 
-    (void)state;
     assert_true(reading.fine);
     assert_int_equal(reading.config.id, 7);
     assert_string_equal(reading.config.data, "a # b");
@@ -160,19 +154,18 @@ static void a_file_has_comments_quotes_and_both_forms_of_lines(void **state)
     temp_directory_remove(directory);
 }
 
-static void a_list_of_a_stronger_source_replaces_the_whole_list(void **state)
+TEST(a_list_of_a_stronger_source_replaces_the_whole_list)
 {
     struct reading reading = read_with(FLAGS("--listen=a=127.0.0.1:1", "--listen", "b=127.0.0.1:2"),
                                        ENVIRONMENT("KVD_LISTEN=c=127.0.0.1:3,d=127.0.0.1:4,e=127.0.0.1:5"));
 
-    (void)state;
     assert_true(reading.fine);
     assert_int_equal(reading.config.listeners_count, 2);
     assert_string_equal(reading.config.listeners[1].announced.name, "b");
     end(&reading);
 }
 
-static void all_errors_are_reported_with_where_they_came_from(void **state)
+TEST(all_errors_are_reported_with_where_they_came_from)
 {
     char *directory = temp_directory_create();
     char *path = file_with(directory, "id 1\nelection-timeot 5s\nparking-time soon\nid 2\n");
@@ -180,7 +173,6 @@ static void all_errors_are_reported_with_where_they_came_from(void **state)
         read_with(FLAGS("--config", path, "--entry-bytes", "1", "--nonsense", "7", "stray"),
                   ENVIRONMENT("KVD_LOG_LEVEL=loud", "KVD_HEARTBEAT_INTERVALL=1s"));
 
-    (void)state;
     assert_false(reading.fine);
     assert_int_equal(reading.errors.count, 8);
     assert_non_null(strstr(reading.errors.text,
@@ -202,21 +194,19 @@ static void all_errors_are_reported_with_where_they_came_from(void **state)
     temp_directory_remove(directory);
 }
 
-static void variables_that_kubernetes_makes_up_are_passed_over(void **state)
+TEST(variables_that_kubernetes_makes_up_are_passed_over)
 {
     struct reading reading =
         read_with(NULL, ENVIRONMENT("KVD_SERVICE_HOST=10.0.0.1", "KVD_SERVICE_PORT=7000",
                                     "KVD_PORT=tcp://10.0.0.1:7000", "KVD_PORT_7000_TCP=tcp://10.0.0.1:7000",
                                     "KVD_BUS_PORT_17000_TCP_ADDR=10.0.0.1"));
 
-    (void)state;
     assert_true(reading.fine);
     end(&reading);
 }
 
-static void a_missing_file_or_value_is_an_error(void **state)
+TEST(a_missing_file_or_value_is_an_error)
 {
-    (void)state;
     expect_error(FLAGS("--config", "/nowhere/kvd.conf"), "/nowhere/kvd.conf cannot be read: No such file");
     expect_error(FLAGS("--id"), "flag --id: a value is missing");
     expect_error(FLAGS("--config"), "flag --config: a value is missing");
@@ -231,11 +221,10 @@ static void a_missing_file_or_value_is_an_error(void **state)
     expect_error(FLAGS("--cluster-secret", " "), "cluster-secret is given without a value");
 }
 
-static void requests_are_found_wherever_they_stand(void **state)
+TEST(requests_are_found_wherever_they_stand)
 {
     struct reading reading = read_with(FLAGS("--id", "nonsense", "--help"), NULL);
 
-    (void)state;
     assert_true(reading.fine);
     assert_int_equal(reading.request, CONFIG_HELP);
     end(&reading);
@@ -251,11 +240,10 @@ static void requests_are_found_wherever_they_stand(void **state)
 
 /* ---- values ---------------------------------------------------------------------------------- */
 
-static void times_and_sizes_have_units(void **state)
+TEST(times_and_sizes_have_units)
 {
     uint64_t value;
 
-    (void)state;
     assert_true(config_parse_duration("500ms", &value) && value == 500);
     assert_true(config_parse_duration("5s", &value) && value == 5000);
     assert_true(config_parse_duration("2m", &value) && value == 120000);
@@ -270,13 +258,12 @@ static void times_and_sizes_have_units(void **state)
     assert_false(config_parse_size("MiB", &value));
 }
 
-static void what_is_printed_can_be_read_again(void **state)
+TEST(what_is_printed_can_be_read_again)
 {
     char text[CONFIG_VALUE_BYTES_MAX];
     uint64_t value;
     static const uint64_t values[] = {0, 1, 999, 1000, 1023, 1024, 1025, 60000, 1 << 20, 3 << 20, UINT64_MAX};
 
-    (void)state;
     for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
         config_format_duration(values[i], text);
         assert_true(config_parse_duration(text, &value) && value == values[i]);
@@ -290,12 +277,11 @@ static bool parse_address(const char *text, char *host, uint16_t *port)
     return config_parse_address(text, strlen(text), host, port, 1);
 }
 
-static void addresses_are_hosts_and_ports(void **state)
+TEST(addresses_are_hosts_and_ports)
 {
     char host[BUS_HOST_BYTES_MAX + 1];
     uint16_t port;
 
-    (void)state;
     assert_true(parse_address("node1:7000", host, &port));
     assert_string_equal(host, "node1");
     assert_int_equal(port, 7000);
@@ -316,12 +302,11 @@ static void addresses_are_hosts_and_ports(void **state)
 
 /* ---- members, listeners, secret -------------------------------------------------------------- */
 
-static void members_are_sorted_and_the_bus_listens_at_the_own_address(void **state)
+TEST(members_are_sorted_and_the_bus_listens_at_the_own_address)
 {
     struct reading reading =
         read_with(FLAGS("--id", "2", "--cluster", "3=c:17003, 1=[fd00::1]:17001,2=b:17002"), NULL);
 
-    (void)state;
     assert_true(reading.fine);
     assert_int_equal(reading.config.members_count, 3);
     assert_int_equal(reading.config.members[0].node_id, 1);
@@ -352,9 +337,8 @@ static void expect_bus(const char *const *flags, const char *bind, uint16_t bind
     end(&reading);
 }
 
-static void a_node_that_joins_or_is_alone_has_a_bus_too(void **state)
+TEST(a_node_that_joins_or_is_alone_has_a_bus_too)
 {
-    (void)state;
     expect_bus(FLAGS("--join", "a:1"), "127.0.0.1", 17000, "127.0.0.1", 17000);
     expect_bus(FLAGS("--join", "a:1,b:2", "--listen", "0.0.0.0:7003@node4:7000"), "0.0.0.0", 17003, "node4",
                17003);
@@ -376,9 +360,8 @@ static void a_node_that_joins_or_is_alone_has_a_bus_too(void **state)
     end(&reading);
 }
 
-static void clusters_that_make_no_sense_are_refused(void **state)
+TEST(clusters_that_make_no_sense_are_refused)
 {
-    (void)state;
     expect_error(FLAGS("--cluster", "1=a:1,1=b:2"), "number 1 is there twice");
     expect_error(FLAGS("--cluster", "1=a:1,2=a:1"), "have the same address a:1");
     expect_error(FLAGS("--cluster", "2=a:1,3=b:1"), "node 1 is not in `cluster`");
@@ -398,7 +381,7 @@ static void clusters_that_make_no_sense_are_refused(void **state)
                  "more than 15 members");
 }
 
-static void listeners_announce_what_they_are_told_or_the_bound_address(void **state)
+TEST(listeners_announce_what_they_are_told_or_the_bound_address)
 {
     char name[BUS_HOST_BYTES_MAX + 1] = "";
     struct reading reading = read_with(
@@ -406,7 +389,6 @@ static void listeners_announce_what_they_are_told_or_the_bound_address(void **st
         NULL);
     const struct config_listener *listeners = reading.config.listeners;
 
-    (void)state;
     assert_true(reading.fine);
     assert_int_equal(gethostname(name, sizeof name - 1), 0);
     assert_int_equal(reading.config.listeners_count, 4);
@@ -422,9 +404,8 @@ static void listeners_announce_what_they_are_told_or_the_bound_address(void **st
     end(&reading);
 }
 
-static void listeners_that_make_no_sense_are_refused(void **state)
+TEST(listeners_that_make_no_sense_are_refused)
 {
-    (void)state;
     expect_error(FLAGS("--listen", "127.0.0.1:1,127.0.0.1:2"), "two listeners with the name \"client\"");
     expect_error(FLAGS("--listen", "a=h:1,b=h:2,c=h:3,d=h:4,e=h:5"), "more than 4 listeners");
     expect_error(FLAGS("--listen", "127.0.0.1"), "is not of the form");
@@ -435,12 +416,11 @@ static void listeners_that_make_no_sense_are_refused(void **state)
     expect_error(FLAGS("--listen", ","), "listen: is empty");
 }
 
-static void the_port_of_http_is_for_this_machine_unless_it_names_a_host(void **state)
+TEST(the_port_of_http_is_for_this_machine_unless_it_names_a_host)
 {
     struct reading reading = read_with(FLAGS("--http-listen=8000@kvd.example.org:80"), NULL);
     const struct config_listener *listener = &reading.config.http_listeners[0];
 
-    (void)state;
     assert_true(reading.fine);
     assert_int_equal(reading.config.http_listeners_count, 1);
     assert_string_equal(listener->bind_host, "127.0.0.1");
@@ -462,13 +442,12 @@ static void the_port_of_http_is_for_this_machine_unless_it_names_a_host(void **s
     expect_error(FLAGS("--tls-http-listen=8000"), "tls-cert-file");
 }
 
-static void the_secret_comes_from_one_place_and_is_long_enough(void **state)
+TEST(the_secret_comes_from_one_place_and_is_long_enough)
 {
     char *directory = temp_directory_create();
     char *path = file_with(directory, "a secret of some length\n");
     struct reading reading = read_with(FLAGS("--secret-file", path), NULL);
 
-    (void)state;
     assert_true(reading.fine);
     assert_int_equal(reading.config.secrets.list[0].size, 23);
     assert_memory_equal(reading.config.secrets.list[0].bytes, "a secret of some length", 23);
@@ -481,9 +460,8 @@ static void the_secret_comes_from_one_place_and_is_long_enough(void **state)
     temp_directory_remove(directory);
 }
 
-static void values_are_checked_against_each_other(void **state)
+TEST(values_are_checked_against_each_other)
 {
-    (void)state;
     expect_error(FLAGS("--heartbeat-interval", "400ms"), "more than a third of election-timeout (1s)");
     expect_error(FLAGS("--unreachable-delay", "2s"), "more than election-timeout (1s)");
     expect_error(FLAGS("--log-map-size", "1GiB", "--log-tail-bytes", "1GiB"),
@@ -492,9 +470,8 @@ static void values_are_checked_against_each_other(void **state)
 }
 
 /* ulimit -v, a small machine without overcommitment: what nobody has set fits together all the same. */
-static void defaults_fit_where_address_space_is_scarce(void **state)
+TEST(defaults_fit_where_address_space_is_scarce)
 {
-    (void)state;
     struct rlimit before, scarce;
     unsigned long long pages = 0;
     FILE *file = fopen("/proc/self/statm", "r");
@@ -534,9 +511,8 @@ static void expect_buffers(const char *flag, uint64_t memory_gib, uint64_t buffe
     end(&reading);
 }
 
-static void buffers_fit_memory_and_maps_unless_they_were_set(void **state)
+TEST(buffers_fit_memory_and_maps_unless_they_were_set)
 {
-    (void)state;
     expect_buffers(NULL, 64, 1024, 1024);
     expect_buffers(NULL, 8, 256, 256);
     expect_buffers("--data-map-size=4GiB", 64, 128, 1024);
@@ -559,9 +535,8 @@ static void expect_budgets(const char *flag, uint64_t memory_mib, uint64_t reque
     end(&reading);
 }
 
-static void the_budgets_of_clients_follow_the_memory_unless_they_were_set(void **state)
+TEST(the_budgets_of_clients_follow_the_memory_unless_they_were_set)
 {
-    (void)state;
     expect_budgets(NULL, 256, 32, 11, 32);
     expect_budgets(NULL, 512, 224, 14, 32);
     expect_budgets(NULL, 1024, 384, 32, 64);
@@ -581,9 +556,8 @@ static void expect_io_threads(const char *flag, uint64_t processors, uint64_t th
     end(&reading);
 }
 
-static void io_threads_fit_the_processors_unless_they_were_set(void **state)
+TEST(io_threads_fit_the_processors_unless_they_were_set)
 {
-    (void)state;
     expect_io_threads(NULL, 1, 0);
     expect_io_threads(NULL, 3, 0);
     expect_io_threads(NULL, 4, 2);
@@ -639,11 +613,10 @@ static size_t lines_with(const char *text, const char *beginning)
     return count;
 }
 
-static void lines_for_programs_have_all_tables(void **state)
+TEST(lines_for_programs_have_all_tables)
 {
     char *lines = printed(print_lines);
 
-    (void)state;
     assert_int_equal(lines_with(lines, "setting\t"), config_settings_count);
     assert_int_equal(lines_with(lines, "setting\tLogging\tlog-format\ttext|json\t\ttext\tno\ttext|json\t"),
                      1);
@@ -653,11 +626,10 @@ static void lines_for_programs_have_all_tables(void **state)
     free(lines);
 }
 
-static void help_and_table_name_every_setting(void **state)
+TEST(help_and_table_name_every_setting)
 {
     char *help = printed(print_help), *table = printed(print_table);
 
-    (void)state;
     for (size_t i = 0; i < config_settings_count; i++) {
         char words[80];
 
@@ -688,7 +660,7 @@ static void help_and_table_name_every_setting(void **state)
     free(table);
 }
 
-static void the_effective_settings_are_a_file_that_means_the_same(void **state)
+TEST(the_effective_settings_are_a_file_that_means_the_same)
 {
     char *directory = temp_directory_create();
     struct reading first =
@@ -699,7 +671,6 @@ static void the_effective_settings_are_a_file_that_means_the_same(void **state)
     size_t size = 0;
     FILE *file = open_memstream(&text, &size);
 
-    (void)state;
     assert_true(first.fine);
     config_print_effective(&first.config, file);
     (void)fclose(file);
@@ -722,38 +693,4 @@ static void the_effective_settings_are_a_file_that_means_the_same(void **state)
     free(text);
     free(path);
     temp_directory_remove(directory);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(without_settings_it_is_a_single_node),
-        cmocka_unit_test(flags_win_over_the_environment_and_that_over_the_file),
-        cmocka_unit_test(a_file_has_comments_quotes_and_both_forms_of_lines),
-        cmocka_unit_test(a_list_of_a_stronger_source_replaces_the_whole_list),
-        cmocka_unit_test(all_errors_are_reported_with_where_they_came_from),
-        cmocka_unit_test(variables_that_kubernetes_makes_up_are_passed_over),
-        cmocka_unit_test(a_missing_file_or_value_is_an_error),
-        cmocka_unit_test(requests_are_found_wherever_they_stand),
-        cmocka_unit_test(times_and_sizes_have_units),
-        cmocka_unit_test(what_is_printed_can_be_read_again),
-        cmocka_unit_test(addresses_are_hosts_and_ports),
-        cmocka_unit_test(members_are_sorted_and_the_bus_listens_at_the_own_address),
-        cmocka_unit_test(a_node_that_joins_or_is_alone_has_a_bus_too),
-        cmocka_unit_test(clusters_that_make_no_sense_are_refused),
-        cmocka_unit_test(listeners_announce_what_they_are_told_or_the_bound_address),
-        cmocka_unit_test(listeners_that_make_no_sense_are_refused),
-        cmocka_unit_test(the_port_of_http_is_for_this_machine_unless_it_names_a_host),
-        cmocka_unit_test(the_secret_comes_from_one_place_and_is_long_enough),
-        cmocka_unit_test(values_are_checked_against_each_other),
-        cmocka_unit_test(defaults_fit_where_address_space_is_scarce),
-        cmocka_unit_test(buffers_fit_memory_and_maps_unless_they_were_set),
-        cmocka_unit_test(the_budgets_of_clients_follow_the_memory_unless_they_were_set),
-        cmocka_unit_test(io_threads_fit_the_processors_unless_they_were_set),
-        cmocka_unit_test(help_and_table_name_every_setting),
-        cmocka_unit_test(lines_for_programs_have_all_tables),
-        cmocka_unit_test(the_effective_settings_are_a_file_that_means_the_same),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

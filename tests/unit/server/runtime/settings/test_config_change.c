@@ -1,14 +1,11 @@
 /* test_config_change.c: settings that are changed while a node runs. */
 #include "config_internal.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static int setup(void **state)
 {
@@ -39,7 +36,9 @@ static void expect_problem(struct config *config, const struct config_change *ch
     assert_non_null(strstr(problem, words));
 }
 
-static void several_are_changed_at_once(void **state)
+#define CASE(name) TEST_WITH(name, setup, teardown)
+
+CASE(several_are_changed_at_once)
 {
     struct config *config = *state;
     const struct config_change changes[] = {{"command-timeout", "3s"}, {"follower-reads", "STALE"}};
@@ -56,7 +55,7 @@ static void several_are_changed_at_once(void **state)
     assert_string_equal(value, "3s");
 }
 
-static void minus_one_is_no_limit(void **state)
+CASE(minus_one_is_no_limit)
 {
     struct config *config = *state;
     uint32_t wrong, place = 0;
@@ -73,7 +72,7 @@ static void minus_one_is_no_limit(void **state)
     assert_string_equal(value, "-1");
 }
 
-static void all_are_right_or_none_is_changed(void **state)
+CASE(all_are_right_or_none_is_changed)
 {
     struct config *config = *state;
     const uint64_t before_ms = config->replica.command_timeout_ms;
@@ -88,7 +87,7 @@ static void all_are_right_or_none_is_changed(void **state)
     assert_int_equal(config->replica.command_timeout_ms, before_ms);
 }
 
-static void a_secret_is_not_told(void **state)
+CASE(a_secret_is_not_told)
 {
     struct config *config = *state;
     char problem[512];
@@ -113,7 +112,7 @@ static char *write_file(const char *directory, const char *name, const char *con
 }
 
 /* Whoever has borrowed a text keeps it when another one changes. */
-static void secrets_are_read_when_they_change(void **state)
+CASE(secrets_are_read_when_they_change)
 {
     struct config *config = *state;
     char *directory = temp_directory_create();
@@ -157,7 +156,7 @@ static void secrets_are_read_when_they_change(void **state)
     temp_directory_remove(directory);
 }
 
-static void settings_of_encodings_have_old_names_and_signs(void **state)
+CASE(settings_of_encodings_have_old_names_and_signs)
 {
     struct config *config = *state;
     const struct encoding_settings defaults = ENCODING_SETTINGS_DEFAULT;
@@ -172,17 +171,4 @@ static void settings_of_encodings_have_old_names_and_signs(void **state)
     assert_string_equal(value, "-5");
     expect_problem(config, &(struct config_change){"list-max-listpack-size", "-2147483648"}, 1, 0,
                    "is not a whole number from -2147483647 to 2147483647");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(several_are_changed_at_once, setup, teardown),
-        cmocka_unit_test_setup_teardown(minus_one_is_no_limit, setup, teardown),
-        cmocka_unit_test_setup_teardown(all_are_right_or_none_is_changed, setup, teardown),
-        cmocka_unit_test_setup_teardown(settings_of_encodings_have_old_names_and_signs, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_secret_is_not_told, setup, teardown),
-        cmocka_unit_test_setup_teardown(secrets_are_read_when_they_change, setup, teardown),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

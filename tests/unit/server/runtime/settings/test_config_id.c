@@ -1,13 +1,10 @@
 /* test_config_id.c: `id auto`: which id a node goes by, and whether it forms a cluster, asks one, or is a
  * member. */
 #include "config.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define CLUSTER "--cluster=1=a:1,2=b:1,3=c:1"
 
@@ -61,20 +58,18 @@ static void expect(const char *where, bool asks, const struct log_identity *iden
     end(&config, &errors);
 }
 
-static void a_new_node_forms_the_cluster_or_asks(void **state)
+TEST(a_new_node_forms_the_cluster_or_asks)
 {
     const struct log_identity new = {.node_id = 9, .disk_id = 1};
-    (void)state;
     expect("--bus-listen=0.0.0.0:1@b:1", false, &new, 2, REPLICA_ID_PROPOSED, 3, 0);
     expect("--bus-listen=b:1", false, &new, 2, REPLICA_ID_PROPOSED, 3, 0);
     expect("--bus-listen=b:1", true, &new, 2, REPLICA_ID_WANTED, 1, 2);
     expect("--bus-listen=d:1", false, &new, INT64_MAX, REPLICA_ID_WANTED, 1, 3); /* not one of the first */
 }
 
-static void what_the_disk_knows_counts(void **state)
+TEST(what_the_disk_knows_counts)
 {
     struct log_identity identity = {.node_id = 2, .disk_id = 1, .formation = LOG_FORMATION_PREPARED};
-    (void)state;
     identity.members_count = 3;
     expect("--bus-listen=b:1", false, &identity, 2, REPLICA_ID_PROPOSED, 3, 0);
     identity.formation = LOG_FORMATION_FORMED;
@@ -93,20 +88,18 @@ static void what_the_disk_knows_counts(void **state)
 }
 
 /* The settings were put right before the first start was over. */
-static void an_id_that_was_never_agreed_on_does_not_count(void **state)
+TEST(an_id_that_was_never_agreed_on_does_not_count)
 {
     const struct log_identity identity = {
         .node_id = 3, .disk_id = 1, .formation = LOG_FORMATION_PREPARED, .members_count = 3};
-    (void)state;
     expect("--bus-listen=b:1", false, &identity, 2, REPLICA_ID_PROPOSED, 3, 0);
     expect("--bus-listen=b:1", true, &identity, 2, REPLICA_ID_WANTED, 1, 2);
 }
 
-static void settings_that_cannot_tell_a_lost_disk_are_refused(void **state)
+TEST(settings_that_cannot_tell_a_lost_disk_are_refused)
 {
     struct config config;
     struct config_errors errors;
-    (void)state;
     expect_error("--bus-listen=0.0.0.0:1", CLUSTER, "auto needs bus-listen with the address");
     expect_error("--log-level=info", CLUSTER, "auto needs bus-listen with the address");
     expect_error("--bus-listen=a:1", "--cluster=1=a:1", "auto needs join, or two members");
@@ -114,15 +107,4 @@ static void settings_that_cannot_tell_a_lost_disk_are_refused(void **state)
     assert_true(read_settings(&config, &errors, "--bus-listen=a:1", "--join=b:1"));
     assert_int_equal(config.joins_count, 1);
     end(&config, &errors);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_new_node_forms_the_cluster_or_asks),
-        cmocka_unit_test(what_the_disk_knows_counts),
-        cmocka_unit_test(an_id_that_was_never_agreed_on_does_not_count),
-        cmocka_unit_test(settings_that_cannot_tell_a_lost_disk_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

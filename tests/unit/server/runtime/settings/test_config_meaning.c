@@ -5,15 +5,12 @@
 #include "config_warnings.h"
 
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 struct reading {
     struct config config;
@@ -65,9 +62,8 @@ static void expect_error(const char *variable, const char *words)
     end(&reading);
 }
 
-static void quotes_and_blanks_around_a_path_are_not_part_of_it(void **state)
+TEST(quotes_and_blanks_around_a_path_are_not_part_of_it)
 {
-    (void)state;
     expect_data("KVD_DATA=\"/nowhere/volume\"", "/nowhere/volume");
     expect_data("KVD_DATA='/nowhere/volume' # the volume", "/nowhere/volume");
     expect_data("KVD_DATA=/nowhere/volume\r", "/nowhere/volume");
@@ -75,12 +71,11 @@ static void quotes_and_blanks_around_a_path_are_not_part_of_it(void **state)
 }
 
 /* Whoever has data there keeps it. */
-static void a_directory_that_has_quotes_in_its_name_stays_in_use(void **state)
+TEST(a_directory_that_has_quotes_in_its_name_stays_in_use)
 {
     char *directory = temp_directory_create();
     char path[400], variable[500];
 
-    (void)state;
     snprintf(path, sizeof path, "%s/\"data\"", directory);
     assert_int_equal(mkdir(path, 0700), 0);
     assert_int_equal(chdir(directory), 0);
@@ -90,9 +85,8 @@ static void a_directory_that_has_quotes_in_its_name_stays_in_use(void **state)
     temp_directory_remove(directory);
 }
 
-static void what_cannot_be_a_path_is_refused(void **state)
+TEST(what_cannot_be_a_path_is_refused)
 {
-    (void)state;
     expect_error("KVD_DATA=${DATA}",
                  "variable KVD_DATA: data: \"${DATA}\" holds a variable that nobody has replaced");
     expect_error("KVD_DATA=~/kvd", "\"~/kvd\" begins with ~");
@@ -102,20 +96,18 @@ static void what_cannot_be_a_path_is_refused(void **state)
     expect_error("KVD_SECRET_FILE=$SECRETS/kvd", "holds a variable");
 }
 
-static void errors_of_lists_say_where_the_list_was_given(void **state)
+TEST(errors_of_lists_say_where_the_list_was_given)
 {
-    (void)state;
     expect_error("KVD_CLUSTER=1=a", "environment variable KVD_CLUSTER: cluster: \"1=a\" is not of the form");
     expect_error("KVD_CLUSTER=1=${HOST}:17000", "holds a variable");
     expect_error("KVD_LISTEN=0.0.0.0",
                  "environment variable KVD_LISTEN: listen: \"0.0.0.0\" is not of the form");
 }
 
-static void lists_may_have_quotes_and_lines(void **state)
+TEST(lists_may_have_quotes_and_lines)
 {
     struct reading reading;
 
-    (void)state;
     read_one(&reading, "KVD_CLUSTER=\"1=a:1,\n  2=b:2\n\"", NULL);
     assert_true(reading.fine);
     assert_int_equal(reading.config.members_count, 2);
@@ -123,11 +115,10 @@ static void lists_may_have_quotes_and_lines(void **state)
     end(&reading);
 }
 
-static void numbers_have_the_spellings_of_people(void **state)
+TEST(numbers_have_the_spellings_of_people)
 {
     uint64_t value;
 
-    (void)state;
     assert_true(config_parse_duration("1,5 s", &value) && value == 1500);
     assert_true(config_parse_duration("1.25s", &value) && value == 1250);
     assert_true(config_parse_duration("2 minutes", &value) && value == 120000);
@@ -179,9 +170,8 @@ static void expect_file(const char *bytes, size_t size, const char *data, const 
 
 #define BYTES(literal) literal, sizeof(literal) - 1
 
-static void files_of_all_editors_mean_the_same(void **state)
+TEST(files_of_all_editors_mean_the_same)
 {
-    (void)state;
     expect_file(BYTES("\xef\xbb\xbf# ours\r\ndata /n/v\r\n"), "/n/v", NULL);
     expect_file(BYTES("id 1\rdata /n/v\r"), "/n/v", NULL);
     expect_file(BYTES("\xff\xfe"
@@ -194,12 +184,11 @@ static void files_of_all_editors_mean_the_same(void **state)
 }
 
 /* Released programs cut off the blanks of ASCII only. */
-static void blanks_that_nobody_sees_belong_to_a_secret_and_to_a_path_that_is_there(void **state)
+TEST(blanks_that_nobody_sees_belong_to_a_secret_and_to_a_path_that_is_there)
 {
     char *directory = temp_directory_create(), *config_path, line[900], variable[500];
     struct reading reading;
 
-    (void)state;
     sprintf(variable, "%s/data\u00a0", directory);
     assert_int_equal(mkdir(variable, 0700), 0);
     sprintf(line, "data %s\ncluster-secret = 0123456789abcdef\u00a0 \r\n", variable);
@@ -239,9 +228,8 @@ static void expect_warnings(const char *variable, const char *flag, const char *
     end(&reading);
 }
 
-static void ports_that_are_open_to_the_network_are_warned_of(void **state)
+TEST(ports_that_are_open_to_the_network_are_warned_of)
 {
-    (void)state;
     expect_warnings("", NULL, "");
     expect_warnings("KVD_LISTEN=[::1]:7000,b=localhost:7001", NULL, "");
     expect_warnings("KVD_LISTEN=127.0.0.1:7000,b=0.0.0.0:7001", NULL, "clients-unprotected ");
@@ -255,11 +243,10 @@ static void ports_that_are_open_to_the_network_are_warned_of(void **state)
 }
 
 /* Released programs took all bytes of a secret, so a member that took fewer would be refused. */
-static void an_odd_secret_is_kept_and_warned_of(void **state)
+TEST(an_odd_secret_is_kept_and_warned_of)
 {
     struct reading reading;
 
-    (void)state;
     read_one(&reading, "KVD_CLUSTER_SECRET=\"0123456789abcdef\" ", NULL);
     assert_true(reading.fine);
     assert_int_equal(reading.config.secrets.list[0].size, 19);
@@ -270,13 +257,12 @@ static void an_odd_secret_is_kept_and_warned_of(void **state)
     expect_warnings("KVD_CLUSTER_SECRET=${KVD_CLUSTER_SECRET}", NULL, "secret-is-odd ");
 }
 
-static void an_odd_password_is_warned_of(void **state)
+TEST(an_odd_password_is_warned_of)
 {
     static const char *const ODD[] = {"'pw'", "\"pw\"", "'pw", "pw ", "${PASSWORD}"};
     static const char *const GOOD[] = {"pw", "p w", "it's", "pa$word", "p#w", "100%sure%"};
     char variable[100];
 
-    (void)state;
     for (size_t i = 0; i < sizeof ODD / sizeof ODD[0]; i++) {
         snprintf(variable, sizeof variable, "KVD_REQUIREPASS=%s", ODD[i]);
         expect_warnings(variable, NULL, "password-is-odd ");
@@ -287,12 +273,11 @@ static void an_odd_password_is_warned_of(void **state)
     }
 }
 
-static void each_warning_has_its_name_once(void **state)
+TEST(each_warning_has_its_name_once)
 {
     struct reading reading;
     char names[CONFIG_WARNING_NAMES_BYTES_MAX];
 
-    (void)state;
     read_one(&reading, "KVD_CLUSTER_SECRET=\"${KVD_CLUSTER_SECRET}\"", "--listen=0.0.0.0:7000");
     assert_true(reading.fine);
     config_name_warnings(&reading.config, &(struct config_facts){0}, names);
@@ -300,13 +285,12 @@ static void each_warning_has_its_name_once(void **state)
     end(&reading);
 }
 
-static void a_secret_that_everybody_can_read_is_warned_of(void **state)
+TEST(a_secret_that_everybody_can_read_is_warned_of)
 {
     char *directory = temp_directory_create();
     char *path = file_with(directory, BYTES("cluster-secret 0123456789abcdef\n"));
     char as_secret[500], as_settings[500];
 
-    (void)state;
     snprintf(as_secret, sizeof as_secret, "KVD_SECRET_FILE=%s", path);
     snprintf(as_settings, sizeof as_settings, "KVD_CONFIG=%s", path);
     assert_int_equal(chmod(path, 0640), 0);
@@ -317,25 +301,4 @@ static void a_secret_that_everybody_can_read_is_warned_of(void **state)
     expect_warnings(as_settings, NULL, "secret-is-public ");
     free(path);
     temp_directory_remove(directory);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(quotes_and_blanks_around_a_path_are_not_part_of_it),
-        cmocka_unit_test(a_directory_that_has_quotes_in_its_name_stays_in_use),
-        cmocka_unit_test(what_cannot_be_a_path_is_refused),
-        cmocka_unit_test(errors_of_lists_say_where_the_list_was_given),
-        cmocka_unit_test(lists_may_have_quotes_and_lines),
-        cmocka_unit_test(numbers_have_the_spellings_of_people),
-        cmocka_unit_test(files_of_all_editors_mean_the_same),
-        cmocka_unit_test(ports_that_are_open_to_the_network_are_warned_of),
-        cmocka_unit_test(an_odd_secret_is_kept_and_warned_of),
-        cmocka_unit_test(blanks_that_nobody_sees_belong_to_a_secret_and_to_a_path_that_is_there),
-        cmocka_unit_test(an_odd_password_is_warned_of),
-        cmocka_unit_test(each_warning_has_its_name_once),
-        cmocka_unit_test(a_secret_that_everybody_can_read_is_warned_of),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,11 @@
 /* test_config_reload.c: the configuration file is read again while a node runs. */
 #include "config_internal.h"
 #include "temp_directory.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 struct fixture {
     char *directory, *path;
@@ -88,7 +85,9 @@ static const char *read_again(struct fixture *fixture, const char *content)
     return names;
 }
 
-static void what_the_file_says_comes_into_force(void **state)
+#define CASE(name) TEST_WITH(name, setup, teardown)
+
+CASE(what_the_file_says_comes_into_force)
 {
     struct fixture *fixture = *state;
     assert_string_equal(read_again(fixture, "command-timeout 3s\nlisten 127.0.0.1:7005\n"), ":");
@@ -105,7 +104,7 @@ static void what_the_file_says_comes_into_force(void **state)
         ":");
 }
 
-static void what_was_set_by_hand_stays_where_the_file_says_nothing(void **state)
+CASE(what_was_set_by_hand_stays_where_the_file_says_nothing)
 {
     struct fixture *fixture = *state;
     set_by_hand(fixture, "command-timeout", "5s");
@@ -119,7 +118,7 @@ static void what_was_set_by_hand_stays_where_the_file_says_nothing(void **state)
     assert_int_equal(fixture->config.replica.slow_commands_max, 11); /* the flag wins over the file */
 }
 
-static void the_default_counts_when_the_file_says_nothing_any_more(void **state)
+CASE(the_default_counts_when_the_file_says_nothing_any_more)
 {
     struct fixture *fixture = *state;
     assert_string_equal(read_again(fixture, "listen 127.0.0.1:7005\n"), "command-timeout :");
@@ -129,7 +128,7 @@ static void the_default_counts_when_the_file_says_nothing_any_more(void **state)
     assert_int_equal(fixture->config.replica.command_timeout_ms, 5000);
 }
 
-static void what_cannot_be_changed_waits_for_the_next_start(void **state)
+CASE(what_cannot_be_changed_waits_for_the_next_start)
 {
     struct fixture *fixture = *state;
     for (int i = 0; i < 2; i++) { /* it is told each time */
@@ -140,7 +139,7 @@ static void what_cannot_be_changed_waits_for_the_next_start(void **state)
     assert_string_equal(read_again(fixture, "command-timeout 3s\nlisten 127.0.0.1:7005\n"), ":");
 }
 
-static void a_wrong_file_changes_nothing(void **state)
+CASE(a_wrong_file_changes_nothing)
 {
     struct fixture *fixture = *state;
     assert_non_null(strstr(read_again(fixture, "command-timeout 4s\nlog-level loud\n"),
@@ -158,18 +157,4 @@ static void a_wrong_file_changes_nothing(void **state)
     assert_int_equal(fixture->config.replica.command_timeout_ms, 3000);
     /* The file counts for this setting as before. */
     assert_string_equal(read_again(fixture, "listen 127.0.0.1:7005\n"), "command-timeout :");
-}
-
-#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        CASE(what_the_file_says_comes_into_force),
-        CASE(what_was_set_by_hand_stays_where_the_file_says_nothing),
-        CASE(the_default_counts_when_the_file_says_nothing_any_more),
-        CASE(what_cannot_be_changed_waits_for_the_next_start),
-        CASE(a_wrong_file_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

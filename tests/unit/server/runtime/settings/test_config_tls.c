@@ -4,14 +4,11 @@
 
 #include "temp_directory.h"
 #include "tls_certificates.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { WORDS_MAX = 24, WORD_BYTES_MAX = 200 };
 
@@ -81,7 +78,7 @@ static void expect_warnings(const char *folder, const char *settings, const char
 #define FILES "tls-cert-file=@/node.crt tls-key-file=@/node.key "
 #define ALL   FILES "tls-ca-cert-file=@/ca.crt "
 
-static void members_need_certificates_and_their_authority(void **state)
+TEST(members_need_certificates_and_their_authority)
 {
     const char *folder = *state;
     expect_error(folder, "tls-replication=yes", "set tls-ca-cert-file or tls-ca-cert-dir");
@@ -91,7 +88,7 @@ static void members_need_certificates_and_their_authority(void **state)
     expect_error(folder, "tls-replication=perhaps", "is not one of");
 }
 
-static void it_is_warned_of_who_else_could_act_as_a_member(void **state)
+TEST(it_is_warned_of_who_else_could_act_as_a_member)
 {
     const char *folder = *state;
     expect_warnings(folder, ALL, "bus-unprotected");
@@ -125,7 +122,7 @@ static void expect_listeners(const char *folder, const char *settings, const cha
     end(&trial);
 }
 
-static void plain_listeners_on_every_interface_tell_the_host_of_their_like(void **state)
+TEST(plain_listeners_on_every_interface_tell_the_host_of_their_like)
 {
     struct trial trial;
     begin(&trial, *state, ALL "listen=a:1,x=b:2 tls-listen=c:3 plain-listen=*:4,d:5 tls-plain-listen=*:6");
@@ -137,7 +134,7 @@ static void plain_listeners_on_every_interface_tell_the_host_of_their_like(void 
     end(&trial);
 }
 
-static void listeners_with_tls_have_names_of_their_own(void **state)
+TEST(listeners_with_tls_have_names_of_their_own)
 {
     const char *folder = *state;
     expect_listeners(folder, ALL "plain-listen=a:1 tls-plain-listen=a:2 listen=a:3 tls-listen=a:4",
@@ -152,7 +149,7 @@ static void listeners_with_tls_have_names_of_their_own(void **state)
     expect_error(folder, ALL "tls-listen=a:1 listen=tls:b=a:2", "is not of the form");
 }
 
-static void whoever_wants_tls_gets_no_other_port_unasked(void **state)
+TEST(whoever_wants_tls_gets_no_other_port_unasked)
 {
     const char *folder = *state;
     expect_listeners(folder, ALL "tls-listen=a:1", "tls:client1 encrypted ");
@@ -160,7 +157,7 @@ static void whoever_wants_tls_gets_no_other_port_unasked(void **state)
     expect_listeners(folder, ALL, "client7000 ");
 }
 
-static void listeners_need_certificates(void **state)
+TEST(listeners_need_certificates)
 {
     const char *folder = *state;
     expect_error(folder, "tls-listen=a:1", "set tls-cert-file and tls-key-file");
@@ -169,7 +166,7 @@ static void listeners_need_certificates(void **state)
     expect_listeners(folder, "tls-listen=a:1 tls-auth-clients=no " FILES, "tls:client1 encrypted ");
 }
 
-static void certificates_that_expire_are_warned_of(void **state)
+TEST(certificates_that_expire_are_warned_of)
 {
     const char *folder = *state;
     static const struct {
@@ -193,7 +190,7 @@ static void certificates_that_expire_are_warned_of(void **state)
     }
 }
 
-static void certificates_that_others_refuse_are_warned_of(void **state)
+TEST(certificates_that_others_refuse_are_warned_of)
 {
     static const struct {
         const char *settings, *warnings;
@@ -229,17 +226,4 @@ static int remove_folder(void **state)
     return 0;
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(listeners_with_tls_have_names_of_their_own),
-        cmocka_unit_test(plain_listeners_on_every_interface_tell_the_host_of_their_like),
-        cmocka_unit_test(whoever_wants_tls_gets_no_other_port_unasked),
-        cmocka_unit_test(listeners_need_certificates),
-        cmocka_unit_test(members_need_certificates_and_their_authority),
-        cmocka_unit_test(it_is_warned_of_who_else_could_act_as_a_member),
-        cmocka_unit_test(certificates_that_expire_are_warned_of),
-        cmocka_unit_test(certificates_that_others_refuse_are_warned_of),
-    };
-    return cmocka_run_group_tests(tests, make_folder, remove_folder);
-}
+TEST_GROUP("tests", make_folder, remove_folder)

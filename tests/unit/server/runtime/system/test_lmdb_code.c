@@ -1,17 +1,12 @@
 /* test_lmdb_code.c: whose code has crashed. check_linked_lmdb.sh runs this too, linked as the tarball is. */
 #include "lmdb_code.h"
+#include "unit_test.h"
 
 #include <lmdb.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/mman.h>
 #include <ucontext.h>
 #include <xxhash.h>
-
-#include <cmocka.h>
 
 enum { FORBIDDEN_BYTES = 65536 };
 
@@ -74,28 +69,16 @@ static void use_in_another_library(void *memory)
     (void)XXH64_reset(memory, 0);
 }
 
-static void a_crash_in_lmdb_is_known(void **state)
+TEST(a_crash_in_lmdb_is_known)
 {
-    (void)state;
     assert_true(crashes_in_lmdb(use_as_cursor));
     assert_true(crashes_in_lmdb(use_as_environment));
 }
 
-static void other_crashes_are_not_blamed_on_lmdb(void **state)
+TEST(other_crashes_are_not_blamed_on_lmdb)
 {
-    (void)state;
     assert_false(crashes_in_lmdb(write_here));
     assert_false(crashes_in_lmdb(use_in_another_library));
     assert_false(lmdb_code_holds(NULL));
     assert_false(lmdb_code_holds(&state));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_crash_in_lmdb_is_known),
-        cmocka_unit_test(other_crashes_are_not_blamed_on_lmdb),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,11 @@
 /* test_log_line.c: one event stays one line, whatever is in it. */
 #include "log_line.h"
+#include "unit_test.h"
 
 #include <fcntl.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 static const struct log text_log = {REPLICA_LOG_DEBUG, LOG_FORMAT_TEXT, 1, 2};
 static const struct log json_log = {REPLICA_LOG_DEBUG, LOG_FORMAT_JSON, 1, 2};
@@ -24,9 +21,8 @@ static void expect_line(const struct log *log, const char *fields, const char *l
     assert_int_equal(size, strlen(line));
 }
 
-static void an_event_is_a_line_of_keys_and_values(void **state)
+TEST(an_event_is_a_line_of_keys_and_values)
 {
-    (void)state;
     expect_line(&text_log, "term=3",
                 "2026-11-23T12:00:00.123Z level=info event=leader-elected node=1 term=3\n");
     expect_line(&text_log, "", "2026-11-23T12:00:00.123Z level=info event=leader-elected node=1\n");
@@ -39,11 +35,10 @@ static void an_event_is_a_line_of_keys_and_values(void **state)
         "\"node\":1,\"term\":3,\"role\":\"leader\",\"id\":\"007\",\"why\":\"a \\\"b\\\"\",\"flag\":true}\n");
 }
 
-static void values_are_quoted_when_they_need_it(void **state)
+TEST(values_are_quoted_when_they_need_it)
 {
     struct log_fields fields = {0};
 
-    (void)state;
     log_fields_add_text(&fields, "a", "plain");
     log_fields_add_text(&fields, "b", "two words");
     log_fields_add_text(&fields, "c", "");
@@ -55,11 +50,10 @@ static void values_are_quoted_when_they_need_it(void **state)
     assert_int_equal(fields.size, strlen(fields.text));
 }
 
-static void a_line_end_from_elsewhere_does_not_end_the_line(void **state)
+TEST(a_line_end_from_elsewhere_does_not_end_the_line)
 {
     char got[4096];
 
-    (void)state;
     size_t size = log_format_line(&text_log, noon, REPLICA_LOG_INFO, "x", "a=1\nlevel=error event=forged",
                                   got, sizeof got);
 
@@ -68,12 +62,11 @@ static void a_line_end_from_elsewhere_does_not_end_the_line(void **state)
     assert_ptr_equal(strchr(got, '\n'), got + size - 1);
 }
 
-static void what_is_too_long_is_cut_and_stays_one_line(void **state)
+TEST(what_is_too_long_is_cut_and_stays_one_line)
 {
     char *value = malloc(10000);
     struct log_fields fields = {0};
 
-    (void)state;
     memset(value, '"', 9999);
     value[9999] = '\0';
     log_fields_add_text(&fields, "long", value);
@@ -96,14 +89,13 @@ static void what_is_too_long_is_cut_and_stays_one_line(void **state)
 }
 
 /* A pipe whose reader sleeps, a terminal after Ctrl-S: the loop must not wait for it. */
-static void a_reader_that_is_stuck_loses_lines_and_stops_nobody(void **state)
+TEST(a_reader_that_is_stuck_loses_lines_and_stops_nobody)
 {
     char rest[64 * 1024], last[4096];
     struct log log = text_log;
     ssize_t got, size = 0;
     int ends[2];
 
-    (void)state;
     assert_int_equal(pipe(ends), 0);
     log.file = ends[1];
     (void)alarm(30); /* instead of a test that hangs */
@@ -124,17 +116,4 @@ static void a_reader_that_is_stuck_loses_lines_and_stops_nobody(void **state)
     (void)alarm(0);
     (void)close(ends[0]);
     (void)close(ends[1]);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_event_is_a_line_of_keys_and_values),
-        cmocka_unit_test(values_are_quoted_when_they_need_it),
-        cmocka_unit_test(a_line_end_from_elsewhere_does_not_end_the_line),
-        cmocka_unit_test(what_is_too_long_is_cut_and_stays_one_line),
-        cmocka_unit_test(a_reader_that_is_stuck_loses_lines_and_stops_nobody),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,15 @@
 /* test_resolver.c: names to addresses, off the loop. Needs no name server: "localhost" is in every hosts
  * file. */
 #include "resolver.h"
+#include "unit_test.h"
 
 #include <arpa/inet.h>
 #include <dlfcn.h>
 #include <netdb.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 struct outcome {
     int calls;
@@ -49,11 +46,10 @@ static void wait_for(struct event_base *base, const struct outcome *outcome)
     assert_int_equal(outcome->calls, 1);
 }
 
-static void numbers_and_names_are_resolved_later_on_the_loop(void **state)
+TEST(numbers_and_names_are_resolved_later_on_the_loop)
 {
     static const char *const hosts[] = {"127.0.0.1", "::1", "localhost"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++) {
         struct event_base *base = event_base_new();
         struct resolver *resolver = resolver_create(base);
@@ -76,13 +72,12 @@ static void numbers_and_names_are_resolved_later_on_the_loop(void **state)
 }
 
 /* Such a thread can outlive the loop. If it took a late signal, that would end the process. */
-static void the_thread_of_a_lookup_takes_no_signals(void **state)
+TEST(the_thread_of_a_lookup_takes_no_signals)
 {
     struct event_base *base = event_base_new();
     struct resolver *resolver = resolver_create(base);
     struct outcome outcome = {0};
 
-    (void)state;
     assert_non_null(resolver_start(resolver, "localhost", 1, note, &outcome));
     wait_for(base, &outcome);
     assert_true(atomic_load(&lookup_blocked_signals));
@@ -90,13 +85,12 @@ static void the_thread_of_a_lookup_takes_no_signals(void **state)
     event_base_free(base);
 }
 
-static void what_is_no_name_is_a_problem(void **state)
+TEST(what_is_no_name_is_a_problem)
 {
     struct event_base *base = event_base_new();
     struct resolver *resolver = resolver_create(base);
     struct outcome outcome = {0};
 
-    (void)state;
     assert_non_null(resolver_start(resolver, "no such name", 1, note, &outcome));
     wait_for(base, &outcome);
     assert_int_not_equal(outcome.resolved.problem, 0);
@@ -105,13 +99,12 @@ static void what_is_no_name_is_a_problem(void **state)
     event_base_free(base);
 }
 
-static void a_cancelled_lookup_does_not_call_back(void **state)
+TEST(a_cancelled_lookup_does_not_call_back)
 {
     struct event_base *base = event_base_new();
     struct resolver *resolver = resolver_create(base);
     struct outcome cancelled = {0}, wanted = {0};
 
-    (void)state;
     struct resolver_lookup *lookup = resolver_start(resolver, "127.0.0.1", 1, note, &cancelled);
 
     resolver_cancel(lookup);
@@ -122,12 +115,11 @@ static void a_cancelled_lookup_does_not_call_back(void **state)
     event_base_free(base);
 }
 
-static void the_resolver_may_go_while_lookups_run(void **state)
+TEST(the_resolver_may_go_while_lookups_run)
 {
     struct event_base *base = event_base_new();
     struct outcome outcome = {0};
 
-    (void)state;
     for (int i = 0; i < 20; i++) {
         struct resolver *resolver = resolver_create(base);
 
@@ -137,17 +129,4 @@ static void the_resolver_may_go_while_lookups_run(void **state)
     }
     assert_int_equal(outcome.calls, 0);
     event_base_free(base);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(numbers_and_names_are_resolved_later_on_the_loop),
-        cmocka_unit_test(the_thread_of_a_lookup_takes_no_signals),
-        cmocka_unit_test(what_is_no_name_is_a_problem),
-        cmocka_unit_test(a_cancelled_lookup_does_not_call_back),
-        cmocka_unit_test(the_resolver_may_go_while_lookups_run),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

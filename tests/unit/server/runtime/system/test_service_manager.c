@@ -1,17 +1,13 @@
 /* test_service_manager.c: who waits for a service is told when it is ready. */
 #include "service_manager.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
-
-#include <cmocka.h>
 
 /* `name` begins with '@' for one without a file, as in NOTIFY_SOCKET. */
 static void expect_told(const char *name)
@@ -34,11 +30,10 @@ static void expect_told(const char *name)
     assert_int_equal(close(file), 0);
 }
 
-static void who_waits_is_told(void **state)
+TEST(who_waits_is_told)
 {
     char name[100];
 
-    (void)state;
     (void)snprintf(name, sizeof name, "@kvd-test-%d", (int)getpid());
     expect_told(name);
     (void)snprintf(name, sizeof name, "/tmp/kvd-test-%d", (int)getpid());
@@ -46,25 +41,14 @@ static void who_waits_is_told(void **state)
     assert_int_equal(unlink(name), 0);
 }
 
-static void nothing_happens_where_nobody_waits(void **state)
+TEST(nothing_happens_where_nobody_waits)
 {
     static const char *const NOBODY[] = {"", "/nowhere/at/all", "@"};
 
-    (void)state;
     assert_int_equal(unsetenv("NOTIFY_SOCKET"), 0);
     service_manager_tell_ready();
     for (size_t i = 0; i < sizeof NOBODY / sizeof *NOBODY; i++) {
         assert_int_equal(setenv("NOTIFY_SOCKET", NOBODY[i], 1), 0);
         service_manager_tell_ready();
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(who_waits_is_told),
-        cmocka_unit_test(nothing_happens_where_nobody_waits),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

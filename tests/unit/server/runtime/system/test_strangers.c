@@ -1,13 +1,10 @@
 /* test_strangers.c: what strangers do again and again is told now and then, and all together little. */
 #include "strangers.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define REASON "it belongs to a cluster whose majority was given up"
 
@@ -30,13 +27,14 @@ static int take(uint64_t node_id, const char *address, const char *reason)
     return strangers_take(&strangers, node_id, address, reason, now_ms, &left_out) ? (int)left_out : -1;
 }
 
-static void the_same_is_told_once_a_minute_with_how_often_it_was_not(void **state)
+#define CASE(name) TEST_WITH(name, set_up, NULL)
+
+CASE(the_same_is_told_once_a_minute_with_how_often_it_was_not)
 {
     uint64_t told_ms = now_ms;
     int left_out = 0, told = 1;
     char address[40];
 
-    (void)state;
     assert_int_equal(take(2, "10.0.0.2:1000", REASON), 0);
     for (uint16_t port = 1001; port < 1601; port++) { /* five minutes, from another port each time */
         now_ms += 500;
@@ -56,9 +54,8 @@ static void the_same_is_told_once_a_minute_with_how_often_it_was_not(void **stat
     assert_int_equal(told, 6);
 }
 
-static void another_node_another_host_and_another_reason_are_told_beside_it(void **state)
+CASE(another_node_another_host_and_another_reason_are_told_beside_it)
 {
-    (void)state;
     assert_int_equal(take(2, "10.0.0.2:1000", REASON), 0);
     now_ms += STRANGERS_INTERVAL_MS;
     assert_int_equal(take(3, "10.0.0.2:1000", REASON), 0);
@@ -77,9 +74,8 @@ static void another_node_another_host_and_another_reason_are_told_beside_it(void
 }
 
 /* What was not told for there was too much at once is not taken for told. */
-static void all_together_make_one_line_a_second(void **state)
+CASE(all_together_make_one_line_a_second)
 {
-    (void)state;
     assert_int_equal(take(2, "10.0.0.2:1000", REASON), 0);
     now_ms += STRANGERS_INTERVAL_MS - 1;
     assert_int_equal(take(3, "10.0.0.3:1000", REASON), -1);
@@ -90,11 +86,10 @@ static void all_together_make_one_line_a_second(void **state)
 
 /* A flood of others has it told again before its time: that is the price of little memory, and the flood's
  * own lines are more. */
-static void a_flood_makes_one_line_a_second_and_the_oldest_are_forgotten(void **state)
+CASE(a_flood_makes_one_line_a_second_and_the_oldest_are_forgotten)
 {
     char long_reason[BUS_REASON_BYTES_MAX * 2];
 
-    (void)state;
     memset(long_reason, 'x', sizeof long_reason - 1);
     long_reason[sizeof long_reason - 1] = '\0';
     assert_int_equal(take(2, "10.0.0.2:1000", REASON), 0);
@@ -107,16 +102,4 @@ static void a_flood_makes_one_line_a_second_and_the_oldest_are_forgotten(void **
     assert_int_equal(now_ms, 5 + STRANGERS_MAX * STRANGERS_INTERVAL_MS);
     now_ms += STRANGERS_INTERVAL_MS;
     assert_int_equal(take(2, "10.0.0.2:1000", REASON), 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(the_same_is_told_once_a_minute_with_how_often_it_was_not, set_up),
-        cmocka_unit_test_setup(another_node_another_host_and_another_reason_are_told_beside_it, set_up),
-        cmocka_unit_test_setup(all_together_make_one_line_a_second, set_up),
-        cmocka_unit_test_setup(a_flood_makes_one_line_a_second_and_the_oldest_are_forgotten, set_up),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

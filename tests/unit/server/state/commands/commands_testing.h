@@ -11,15 +11,10 @@
 #include "command_local.h"
 #include "command_statistics.h"
 #include "key_events.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 struct commands_testing {
     char *directory;
@@ -67,8 +62,7 @@ const char *commands_run_command(struct commands_testing *testing, const struct 
 
 #define expect(testing, line, reply) assert_string_equal(commands_run(testing, line), reply)
 
-#define commands_test(name)                                                                                  \
-    cmocka_unit_test_setup_teardown(name, commands_testing_setup, commands_testing_teardown)
+#define COMMANDS_TEST(name) TEST_WITH(name, commands_testing_setup, commands_testing_teardown)
 
 /* Three members; the node is the second and the first leads. */
 void commands_testing_fill_node(struct node_view *node);

@@ -6,6 +6,7 @@
 #include "map_scrub.h"
 #include "map_sizes.h"
 #include "storage_snapshots.h"
+#include "unit_test.h"
 
 #include <lz4.h>
 #include <malloc.h>
@@ -150,7 +151,9 @@ static bool scrub_finds_damage(struct map *map)
     return slice.is_damaged;
 }
 
-static void long_commands_answer_the_same_and_hold_few_copies(void **state)
+#define WITH_TWINS(name) TEST_WITH(name, setup, teardown)
+
+WITH_TWINS(long_commands_answer_the_same_and_hold_few_copies)
 {
     static const struct {
         const char *line, *prefix_of_names;
@@ -181,7 +184,6 @@ static void long_commands_answer_the_same_and_hold_few_copies(void **state)
         {"DEL", ""},
     };
 
-    (void)state;
     fill();
     run("XGROUP CREATE stream g 0");
     run("XREADGROUP GROUP g c STREAMS stream >");
@@ -201,9 +203,8 @@ static void long_commands_answer_the_same_and_hold_few_copies(void **state)
     save();
 }
 
-static void hmget_reads_values_again_that_it_cannot_hold(void **state)
+WITH_TWINS(hmget_reads_values_again_that_it_cannot_hold)
 {
-    (void)state;
     for (int i = 0; i < ITEMS; i += 2) {
         run("HSET hash %d %050000d", i, i);
     }
@@ -214,13 +215,12 @@ static void hmget_reads_values_again_that_it_cannot_hold(void **state)
 }
 
 /* It goes on with its operations, though nobody will see the reply. */
-static void a_bitfield_that_was_stopped_holds_few_copies(void **state)
+WITH_TWINS(a_bitfield_that_was_stopped_holds_few_copies)
 {
     struct commands_testing *testing = twins[COMPRESSION_LZ4];
     struct map_task task = {.stop = TASK_GOES_ON, .is_quick = true};
     char line[ITEMS * 20] = "BITFIELD_RO long";
 
-    (void)state;
     for (int i = 0; i < ITEMS; i++) {
         run("APPEND long %0*d", ITEM_BYTES, i);
         (void)sprintf(line + strlen(line), " GET u8 #%d", i * ITEM_BYTES);
@@ -235,11 +235,10 @@ static void a_bitfield_that_was_stopped_holds_few_copies(void **state)
     assert_in_range(copies_bytes_max, 0, 10000);
 }
 
-static void reads_of_many_streams_hold_few_copies_and_no_freed_one(void **state)
+WITH_TWINS(reads_of_many_streams_hold_few_copies_and_no_freed_one)
 {
     char ids[2][2 * ITEMS + 1] = {{0}};
 
-    (void)state;
     for (size_t i = 0; i < ITEMS; i++) {
         run("XGROUP CREATE s%zu g 0 MKSTREAM", i);
         for (int entry = 1; entry <= 8; entry++) {
@@ -258,9 +257,8 @@ static void reads_of_many_streams_hold_few_copies_and_no_freed_one(void **state)
     (void)mallopt(M_PERTURB, 0);
 }
 
-static void who_needs_no_bytes_decompresses_nothing(void **state)
+WITH_TWINS(who_needs_no_bytes_decompresses_nothing)
 {
-    (void)state;
     run("MSET a %0500d b %0500d", 1, 2);
     save();
     decompressed_count = 0;
@@ -276,9 +274,8 @@ static void who_needs_no_bytes_decompresses_nothing(void **state)
     assert_int_equal(decompressed_count, 1);
 }
 
-static void snapshots_are_plain_and_are_compressed_when_loaded(void **state)
+WITH_TWINS(snapshots_are_plain_and_are_compressed_when_loaded)
 {
-    (void)state;
     fill();
     struct testing_chunks *plain = testing_take_snapshot(twins[0]->map, MAP_CHUNK_BYTES_MAX);
     struct testing_chunks *other = testing_take_snapshot(twins[COMPRESSION_ZSTD]->map, MAP_CHUNK_BYTES_MAX);
@@ -303,11 +300,10 @@ static void snapshots_are_plain_and_are_compressed_when_loaded(void **state)
     free(path);
 }
 
-static void older_rules_store_plain_values_and_a_compaction_converts_them(void **state)
+WITH_TWINS(older_rules_store_plain_values_and_a_compaction_converts_them)
 {
     struct map *map = twins[COMPRESSION_LZ4]->map;
 
-    (void)state;
     set_rules(COMPRESSED_RULES_VERSION - 1);
     fill();
     compact(map);
@@ -333,13 +329,12 @@ static void flip(struct map *map, const uint8_t *byte)
                      1);
 }
 
-static void each_altered_byte_is_found(void **state)
+WITH_TWINS(each_altered_byte_is_found)
 {
     struct map *map = twins[COMPRESSION_LZ4]->map;
     const struct lmdb_tree *trees[] = {&map->store->reading.data[0], &map->store->reading.nodes};
     struct lmdb_cursor first;
 
-    (void)state;
     run("SET a %03000d", 1);
     run("RPUSH list %03000d", 1);
     save();
@@ -362,35 +357,16 @@ static void each_altered_byte_is_found(void **state)
 }
 
 /* A client chooses all bytes of the pieces of a long string. */
-static void a_plain_node_may_look_like_a_compressed_one(void **state)
+TEST(a_plain_node_may_look_like_a_compressed_one)
 {
     const struct map_node_key key = map_node_make_key(0, (struct map_tree){1, 0}, 1);
     const uint8_t block[] = {COMPRESSION_LZ4, 1, 0, 0, 0x10, 'x'};
     uint8_t stored[MAP_NODE_COMPRESSED_HEAD_BYTES + sizeof block];
     struct map_node node;
 
-    (void)state;
     map_node_encode_compressed(stored, key.bytes, 7, (struct compressed){block, sizeof block});
     assert_int_equal(map_node_check(key.bytes, sizeof key, stored, sizeof stored, &node),
                      MAP_NODE_COMPRESSED);
     storage_put_u64(stored, map_node_hash(key.bytes, node.bytes, node.size));
     assert_int_equal(map_node_check(key.bytes, sizeof key, stored, sizeof stored, &node), MAP_NODE_PLAIN);
-}
-
-#define WITH_TWINS(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        WITH_TWINS(long_commands_answer_the_same_and_hold_few_copies),
-        WITH_TWINS(hmget_reads_values_again_that_it_cannot_hold),
-        WITH_TWINS(a_bitfield_that_was_stopped_holds_few_copies),
-        WITH_TWINS(reads_of_many_streams_hold_few_copies_and_no_freed_one),
-        WITH_TWINS(who_needs_no_bytes_decompresses_nothing),
-        WITH_TWINS(snapshots_are_plain_and_are_compressed_when_loaded),
-        WITH_TWINS(older_rules_store_plain_values_and_a_compaction_converts_them),
-        WITH_TWINS(each_altered_byte_is_found),
-        cmocka_unit_test(a_plain_node_may_look_like_a_compressed_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

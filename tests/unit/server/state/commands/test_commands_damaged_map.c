@@ -8,6 +8,7 @@
 #include "map_snapshot.h"
 #include "storage_hash.h"
 #include "storage_testing.h"
+#include "unit_test.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -256,7 +257,7 @@ static void end_scene(struct scene *scene)
     free(scene->file);
 }
 
-static void no_fault_of_the_data_file_gives_a_wrong_answer(void **state)
+COMMANDS_TEST(no_fault_of_the_data_file_gives_a_wrong_answer)
 {
     static struct scene scene;
 
@@ -265,7 +266,7 @@ static void no_fault_of_the_data_file_gives_a_wrong_answer(void **state)
     end_scene(&scene);
 }
 
-static void nor_does_one_in_compressed_values(void **state)
+COMMANDS_TEST(nor_does_one_in_compressed_values)
 {
     static struct scene scene;
     struct commands_testing *testing = *state;
@@ -277,7 +278,7 @@ static void nor_does_one_in_compressed_values(void **state)
 }
 
 /* A checkpoint does not read all their branches. */
-static void nor_does_one_in_deep_trees(void **state)
+COMMANDS_TEST(nor_does_one_in_deep_trees)
 {
     static struct scene scene = {.long_keys = KEYS};
 
@@ -286,7 +287,7 @@ static void nor_does_one_in_deep_trees(void **state)
     end_scene(&scene);
 }
 
-static void a_snapshot_does_not_leave_out_the_users_if_their_name_is_altered(void **state)
+COMMANDS_TEST(a_snapshot_does_not_leave_out_the_users_if_their_name_is_altered)
 {
     static uint8_t content[1 << 20];
     struct commands_testing *testing = *state;
@@ -344,23 +345,11 @@ static enum fault_outcome look_at_old_page(void *context, uint64_t seed)
                                                                         : FAULT_WRONG;
 }
 
-static void the_scrub_finds_a_page_that_has_kept_its_older_content(void **state)
+COMMANDS_TEST(the_scrub_finds_a_page_that_has_kept_its_older_content)
 {
     static struct scene scene;
 
     begin_scene(&scene, *state);
     disk_faults_try_all(look_at_old_page, &scene, FAULTS / 4);
     end_scene(&scene);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(no_fault_of_the_data_file_gives_a_wrong_answer),
-        commands_test(nor_does_one_in_compressed_values),
-        commands_test(nor_does_one_in_deep_trees),
-        commands_test(a_snapshot_does_not_leave_out_the_users_if_their_name_is_altered),
-        commands_test(the_scrub_finds_a_page_that_has_kept_its_older_content),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 #include "cluster_settings.h"
 #include "command_text.h"
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <endian.h>
 #include <stdio.h>
@@ -46,7 +47,7 @@ static void purge(struct commands_testing *testing)
     (void)commands_run_command(testing, command, arguments, 2);
 }
 
-static void an_expiry_is_told_once_whichever_write_comes_before_the_purge(void **state)
+COMMANDS_TEST(an_expiry_is_told_once_whichever_write_comes_before_the_purge)
 {
     static const char *const LINES[][2] = {
         {"PING", "expired:k"},
@@ -83,7 +84,7 @@ static void an_expiry_is_told_once_whichever_write_comes_before_the_purge(void *
     }
 }
 
-static void the_purge_names_long_keys_and_their_databases(void **state)
+COMMANDS_TEST(the_purge_names_long_keys_and_their_databases)
 {
     struct commands_testing *testing = *state;
     char line[4000], expected[700];
@@ -99,7 +100,7 @@ static void the_purge_names_long_keys_and_their_databases(void **state)
     expect_waiting(testing, expected);
 }
 
-static void times_of_fields_have_events(void **state)
+COMMANDS_TEST(times_of_fields_have_events)
 {
     struct commands_testing *testing = *state;
     set_classes(testing, "EAn");
@@ -138,7 +139,7 @@ static void times_of_fields_have_events(void **state)
     expect_waiting(testing, "hdel:h del:h");
 }
 
-static void a_time_that_has_passed_is_a_removal(void **state)
+COMMANDS_TEST(a_time_that_has_passed_is_a_removal)
 {
     struct commands_testing *testing = *state;
     set_classes(testing, "EAn");
@@ -150,7 +151,7 @@ static void a_time_that_has_passed_is_a_removal(void **state)
 }
 
 /* redis-server sends these too, the last one a moment later. */
-static void from_rules_11_on_a_set_with_such_a_time_expires(void **state)
+COMMANDS_TEST(from_rules_11_on_a_set_with_such_a_time_expires)
 {
     struct commands_testing *testing = *state;
     commands_testing_use_rules(testing, 11);
@@ -165,7 +166,7 @@ static void from_rules_11_on_a_set_with_such_a_time_expires(void **state)
     expect(testing, "DBSIZE", ":0\r\n");
 }
 
-static void only_wanted_classes_are_told(void **state)
+COMMANDS_TEST(only_wanted_classes_are_told)
 {
     struct commands_testing *testing = *state;
     set_classes(testing, "A"); /* on no channel */
@@ -178,9 +179,8 @@ static void only_wanted_classes_are_told(void **state)
     expect_events(testing, "LPOP l", "lpop:l");
 }
 
-static void classes_are_written_as_they_are_read(void **state)
+TEST(classes_are_written_as_they_are_read)
 {
-    (void)state;
     for (uint64_t classes = 0; classes < 1 << 14; classes++) {
         char text[KEY_EVENT_CLASSES_TEXT_BYTES_MAX];
         uint64_t read;
@@ -198,7 +198,7 @@ static void expect_changes(struct commands_testing *testing, const char *expecte
     assert_string_equal((const char *)byte_buffer_front(&testing->changes), expected);
 }
 
-static void each_change_of_a_key_is_told_with_its_database(void **state)
+COMMANDS_TEST(each_change_of_a_key_is_told_with_its_database)
 {
     static const char *const LINES[][2] = {
         {"MSET a 1 b 2", "+0:a +0:b"},
@@ -225,19 +225,4 @@ static void each_change_of_a_key_is_told_with_its_database(void **state)
     testing->log_time_ms += 10;
     purge(testing);
     expect_changes(testing, "-0:k");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(each_change_of_a_key_is_told_with_its_database),
-        commands_test(an_expiry_is_told_once_whichever_write_comes_before_the_purge),
-        commands_test(the_purge_names_long_keys_and_their_databases),
-        commands_test(times_of_fields_have_events),
-        commands_test(a_time_that_has_passed_is_a_removal),
-        commands_test(from_rules_11_on_a_set_with_such_a_time_expires),
-        commands_test(only_wanted_classes_are_told),
-        cmocka_unit_test(classes_are_written_as_they_are_read),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

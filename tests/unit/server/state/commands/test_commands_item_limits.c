@@ -2,6 +2,7 @@
 #include "map_internal.h"
 #include "map_pace.h"
 #include "types_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -11,7 +12,7 @@ static void expect_refusal(const char *reply, const char *words)
     assert_non_null(strstr(reply, words));
 }
 
-static void test_a_read_names_a_limited_number_of_elements(void **state)
+COMMANDS_TEST(test_a_read_names_a_limited_number_of_elements)
 {
     ((struct commands_testing *)*state)->keeps_reply = true;
     static const char *const NAMES[] = {"HMGET", "SMISMEMBER", "ZMSCORE", "GEOPOS"};
@@ -31,7 +32,7 @@ static void add_large_member(struct commands_testing *testing, const char *key)
     free(member);
 }
 
-static void test_lookups_beside_large_elements_are_limited(void **state)
+COMMANDS_TEST(test_lookups_beside_large_elements_are_limited)
 {
     ((struct commands_testing *)*state)->keeps_reply = true;
     add_large_member(*state, "large");
@@ -52,7 +53,7 @@ static void write_checkpoint(struct map *map)
 }
 
 /* A write cannot be refused half way. Its work says how many bytes were checked. */
-static void test_a_write_checks_a_large_node_on_the_disk_once(void **state)
+COMMANDS_TEST(test_a_write_checks_a_large_node_on_the_disk_once)
 {
     struct commands_testing *testing = *state;
     add_large_member(testing, "large");
@@ -64,7 +65,7 @@ static void test_a_write_checks_a_large_node_on_the_disk_once(void **state)
     }
 }
 
-static void test_many_lookups_share_the_nodes_that_they_read_from_the_disk(void **state)
+COMMANDS_TEST(test_many_lookups_share_the_nodes_that_they_read_from_the_disk)
 {
     enum { COUNT = 100000 }; /* in more leaves than the map remembers */
     struct commands_testing *testing = *state;
@@ -89,7 +90,7 @@ static bool count_pause(void *count)
     return false;
 }
 
-static void test_a_range_of_large_elements_is_removed_with_pauses_and_within_a_limit(void **state)
+COMMANDS_TEST(test_a_range_of_large_elements_is_removed_with_pauses_and_within_a_limit)
 {
     enum { COUNT = 80 }; /* more than 64 MiB stay, so nothing is made anew */
     struct commands_testing *testing = *state;
@@ -120,7 +121,7 @@ static void test_a_range_of_large_elements_is_removed_with_pauses_and_within_a_l
 }
 
 /* A node pauses when the map's work says so. A small collection is not read from the map again. */
-static void test_a_write_that_finds_nothing_counts_its_work_and_pauses(void **state)
+COMMANDS_TEST(test_a_write_that_finds_nothing_counts_its_work_and_pauses)
 {
     enum { FIELDS = 1000 };
     struct commands_testing *testing = *state;
@@ -142,17 +143,4 @@ static void test_a_write_that_finds_nothing_counts_its_work_and_pauses(void **st
     (void)map_set_task(testing->map, NULL);
     assert_true(pauses >= FIELDS);
     assert_true(map_work_bytes(testing->map) - work_before > FIELDS * 1000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(test_a_read_names_a_limited_number_of_elements),
-        commands_test(test_lookups_beside_large_elements_are_limited),
-        commands_test(test_a_write_checks_a_large_node_on_the_disk_once),
-        commands_test(test_many_lookups_share_the_nodes_that_they_read_from_the_disk),
-        commands_test(test_a_range_of_large_elements_is_removed_with_pauses_and_within_a_limit),
-        commands_test(test_a_write_that_finds_nothing_counts_its_work_and_pauses),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

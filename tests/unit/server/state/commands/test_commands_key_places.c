@@ -1,6 +1,7 @@
 /* test_commands_key_places.c: commands with keys at two places (command_run.c, command_key_use.c). */
 #include "command_key_use.h"
 #include "commands_testing.h"
+#include "unit_test.h"
 
 static const struct command COUNTED = {.name = "counted",
                                        .arity = -4,
@@ -55,9 +56,8 @@ static void expect_keys(const struct command *command, const char *number, uint3
     assert_string_equal(text, expected);
 }
 
-static void a_destination_stands_before_counted_keys(void **state)
+TEST(a_destination_stands_before_counted_keys)
 {
-    (void)state;
     expect_keys(&COUNTED, "1", 4, "1w3r");
     expect_keys(&COUNTED, "2", 8, "1w3r4r");
     expect_keys(&COUNTED, "3", 5, "");
@@ -65,17 +65,15 @@ static void a_destination_stands_before_counted_keys(void **state)
     expect_keys(&COUNTED, "1", 3, "");
 }
 
-static void a_destination_stands_behind_a_word(void **state)
+TEST(a_destination_stands_behind_a_word)
 {
-    (void)state;
     expect_keys(&STORING, "store", 3, "1r");
     expect_keys(&STORING, "store", 4, "1r3w");
     expect_keys(&STORING, "store", 8, "1r3w");
 }
 
-static void a_function_alone_may_name_all_keys(void **state)
+TEST(a_function_alone_may_name_all_keys)
 {
-    (void)state;
     expect_keys(&ONLY_ODD, "streams", 3, "");
     expect_keys(&ONLY_ODD, "streams", 5, "3r");
     expect_keys(&ONLY_ODD, "streams", 7, "3r4r");
@@ -86,9 +84,8 @@ static void a_function_alone_may_name_all_keys(void **state)
     assert_true(command_has_keys(&ONLY_ODD));
 }
 
-static void sizes_are_for_keys_at_both_places(void **state)
+TEST(sizes_are_for_keys_at_both_places)
 {
-    (void)state;
     char buffer[COMMAND_ERROR_BYTES_MAX];
     for (uint32_t i = 0; i < 6; i++) {
         static const uint32_t PLACES[] = {1, 3, 4}; /* the last is no key */
@@ -98,15 +95,4 @@ static void sizes_are_for_keys_at_both_places(void **state)
         words[place].size = COMMAND_KEY_BYTES_MAX + 1;
         assert_int_equal(command_validate(command, words, 5, buffer) != NULL, place != 4);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_destination_stands_before_counted_keys),
-        cmocka_unit_test(a_destination_stands_behind_a_word),
-        cmocka_unit_test(a_function_alone_may_name_all_keys),
-        cmocka_unit_test(sizes_are_for_keys_at_both_places),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* test_commands_key_uses.c: what a node remembers of the uses of keys. */
 #include "commands_testing.h"
 #include "key_uses.h"
+#include "unit_test.h"
 
 enum { MINUTE_MS = 60000, KEYS = 20000 };
 
@@ -10,7 +11,7 @@ static uint32_t tag_of(const struct commands_testing *testing, unsigned number)
                         &(struct argument){(const uint8_t *)&(unsigned){number / 2}, 4});
 }
 
-static void a_frequency_rises_ever_more_slowly_and_falls_each_minute(void **state)
+COMMANDS_TEST(a_frequency_rises_ever_more_slowly_and_falls_each_minute)
 {
     struct key_uses uses = {.now_ms = MINUTE_MS};
     const uint32_t tag = tag_of(*state, 0);
@@ -42,7 +43,7 @@ static unsigned count_known(void **state, const struct key_uses *uses, unsigned 
     return count;
 }
 
-static void the_table_grows_to_its_limit_and_then_forgets_the_oldest(void **state)
+COMMANDS_TEST(the_table_grows_to_its_limit_and_then_forgets_the_oldest)
 {
     struct key_uses roomy = {0}, tight = {0};
     for (unsigned i = 0; i < KEYS; i++) {
@@ -59,7 +60,7 @@ static void the_table_grows_to_its_limit_and_then_forgets_the_oldest(void **stat
     key_uses_deinit(&tight);
 }
 
-static void news_are_few_and_reach_another_node(void **state)
+COMMANDS_TEST(news_are_few_and_reach_another_node)
 {
     struct key_uses reader = {.now_ms = 1000}, other = {.now_ms = 77000};
     const uint32_t tag = tag_of(*state, 0);
@@ -81,14 +82,4 @@ static void news_are_few_and_reach_another_node(void **state)
     assert_int_equal(byte_buffer_size(&reader.news), KEY_USES_NEWS_MAX * KEY_USES_NEWS_BYTES);
     key_uses_deinit(&reader);
     key_uses_deinit(&other);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(a_frequency_rises_ever_more_slowly_and_falls_each_minute),
-        commands_test(the_table_grows_to_its_limit_and_then_forgets_the_oldest),
-        commands_test(news_are_few_and_reach_another_node),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

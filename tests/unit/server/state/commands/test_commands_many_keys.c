@@ -2,11 +2,12 @@
 #include "commands_testing.h"
 #include "map_internal.h"
 #include "map_pace.h"
+#include "unit_test.h"
 
 enum { KEYS = 2000, PAUSE_WORK = 100 * PACE_LOOKUP };
 
 /* Else it would hold up the node until its last key, and only then move to a view. */
-static void it_stops_early_if_it_must_be_quick(void **state)
+COMMANDS_TEST(it_stops_early_if_it_must_be_quick)
 {
     static const char *const READS[][2] = {
         {"MGET", ""},        {"EXISTS", ""},          {"TOUCH", ""},           {"PFCOUNT", ""},
@@ -38,11 +39,4 @@ static void it_stops_early_if_it_must_be_quick(void **state)
         }
     }
     assert_int_equal(failed_count, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {commands_test(it_stops_early_if_it_must_be_quick)};
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,12 @@
 /* test_commands_text.c: command_text.c. */
 #include "command_text.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-static void words_are_compared_in_any_case(void **state)
+TEST(words_are_compared_in_any_case)
 {
-    (void)state;
     const struct argument word = {(const uint8_t *)"KeepTTL", 7};
     assert_true(command_word_is(&word, "keepttl"));
     assert_false(command_word_is(&word, "keepttl2"));
@@ -23,9 +17,8 @@ static void words_are_compared_in_any_case(void **state)
     assert_false(command_word_is(&zero, "ex"));
 }
 
-static void texts_grow(void **state)
+TEST(texts_grow)
 {
-    (void)state;
     struct byte_buffer text = {0};
     char word[2001];
     memset(word, 'x', 2000);
@@ -36,13 +29,4 @@ static void texts_grow(void **state)
     assert_memory_equal(byte_buffer_front(&text), "1-x", 3);
     assert_memory_equal(byte_buffer_front(&text) + 2001, "x-end", 5);
     byte_buffer_deinit(&text);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(words_are_compared_in_any_case),
-        cmocka_unit_test(texts_grow),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* test_gateway_table.c: the fence, and the limits of what is kept. */
 #include "gateway_table.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static uint32_t attach(struct gateway_table *table, uint32_t secret, uint32_t generation)
 {
@@ -23,10 +19,9 @@ static bool admits(const struct gateway_table *table, uint32_t id, uint32_t gene
     return gateway_table_admits(table, &(struct lane_mark){.gateway = id, .generation = generation});
 }
 
-static void test_an_attach_that_comes_late_does_nothing(void **state)
+TEST(test_an_attach_that_comes_late_does_nothing)
 {
     struct gateway_table table = {0};
-    (void)state;
     gateway_table_init(&table);
     assert_int_equal(attach(&table, 7, 1), 1);
     assert_int_equal(attach(&table, 7, 3), 1);
@@ -36,10 +31,9 @@ static void test_an_attach_that_comes_late_does_nothing(void **state)
     gateway_table_clear(&table);
 }
 
-static void test_the_longest_idle_gateway_is_forgotten_and_stays_fenced(void **state)
+TEST(test_the_longest_idle_gateway_is_forgotten_and_stays_fenced)
 {
     struct gateway_table table = {0};
-    (void)state;
     gateway_table_init(&table);
     for (uint32_t i = 1; i <= 4097; i++) {
         assert_int_equal(attach(&table, i, 1), i);
@@ -53,12 +47,11 @@ static void test_the_longest_idle_gateway_is_forgotten_and_stays_fenced(void **s
     gateway_table_clear(&table);
 }
 
-static void test_a_dropped_reply_still_says_that_its_command_ran(void **state)
+TEST(test_a_dropped_reply_still_says_that_its_command_ran)
 {
     enum { SIZE = GATEWAY_KEPT_BYTES_MAX / 2 };
     struct gateway_table table = {0};
     uint8_t *bytes = calloc(1, SIZE);
-    (void)state;
     gateway_table_init(&table);
     const uint32_t id = attach(&table, 1, 1);
     for (uint16_t lane = 0; lane < 3; lane++) {
@@ -73,14 +66,4 @@ static void test_a_dropped_reply_still_says_that_its_command_ran(void **state)
     gateway_table_check(&table);
     gateway_table_clear(&table);
     free(bytes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_attach_that_comes_late_does_nothing),
-        cmocka_unit_test(test_the_longest_idle_gateway_is_forgotten_and_stays_fenced),
-        cmocka_unit_test(test_a_dropped_reply_still_says_that_its_command_ran),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

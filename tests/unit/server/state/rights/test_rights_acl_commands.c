@@ -1,6 +1,7 @@
 /* test_rights_acl_commands.c: the command ACL. Expected bytes were taken from redis-server 7.0.15. */
 #include "acl_commands.h"
 #include "rights_testing.h"
+#include "unit_test.h"
 
 struct testing {
     struct user_store store;
@@ -68,7 +69,9 @@ static const char *run(struct testing *testing, const char *line)
 
 #define expect(line, reply) assert_string_equal(run(*state, line), reply)
 
-static void users_come_and_go(void **state)
+#define CASE(name) TEST_WITH(name, setup, teardown)
+
+CASE(users_come_and_go)
 {
     expect("ACL/USERS", "*1\r\n$7\r\ndefault\r\n");
     expect("ACL/SETUSER/b", "+OK\r\n");
@@ -83,7 +86,7 @@ static void users_come_and_go(void **state)
     expect("ACL/USERS", "*2\r\n$1\r\nb\r\n$7\r\ndefault\r\n");
 }
 
-static void a_user_is_told_in_fields(void **state)
+CASE(a_user_is_told_in_fields)
 {
     struct testing *testing = *state;
     expect("ACL/GETUSER/nobody", "$-1\r\n");
@@ -102,7 +105,7 @@ static void a_user_is_told_in_fields(void **state)
 
 #define HASH "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
-static void a_password_of_the_node_is_that_of_the_default_user(void **state)
+CASE(a_password_of_the_node_is_that_of_the_default_user)
 {
     struct testing *testing = *state;
     testing->default_password = HASH;
@@ -113,14 +116,14 @@ static void a_password_of_the_node_is_that_of_the_default_user(void **state)
     assert_non_null(strstr(run(testing, "ACL/GETUSER/other"), "nopass"));
 }
 
-static void wrong_rules_change_nothing(void **state)
+CASE(wrong_rules_change_nothing)
 {
     expect("ACL/SETUSER/a/on/what", "-ERR Error in ACL SETUSER modifier 'what': Syntax error\r\n");
     expect("ACL/GETUSER/a", "$-1\r\n");
     expect("ACL/SETUSER/a b", "-ERR Usernames can't contain spaces or null characters\r\n");
 }
 
-static void a_full_disk_refuses_new_users_only(void **state)
+CASE(a_full_disk_refuses_new_users_only)
 {
     struct testing *testing = *state;
     expect("ACL/SETUSER/a/on", "+OK\r\n");
@@ -129,7 +132,7 @@ static void a_full_disk_refuses_new_users_only(void **state)
     expect("ACL/SETUSER/b/off", "-OOM no room\r\n");
 }
 
-static void categories_have_commands(void **state)
+CASE(categories_have_commands)
 {
     const char *reply = run(*state, "ACL/CAT");
     assert_memory_equal(reply, "*23\r\n$8\r\nkeyspace\r\n$4\r\nread\r\n", 29);
@@ -143,7 +146,7 @@ static void categories_have_commands(void **state)
            "-ERR unknown subcommand or wrong number of arguments for 'CAT'. Try ACL HELP.\r\n");
 }
 
-static void a_dry_run_tells_what_would_be_refused(void **state)
+CASE(a_dry_run_tells_what_would_be_refused)
 {
     expect("ACL/SETUSER/a/+@all/%R~r/%W~w/-config|set", "+OK\r\n");
     expect("ACL/DRYRUN/a/get/r", "+OK\r\n");
@@ -157,7 +160,7 @@ static void a_dry_run_tells_what_would_be_refused(void **state)
     expect("ACL/DRYRUN/a/config/get", "-ERR wrong number of arguments for 'config|get' command\r\n");
 }
 
-static void passwords_are_made(void **state)
+CASE(passwords_are_made)
 {
     expect("ACL/GENPASS", "$64\r\n01132537495b6d7f8193a5b7c9dbedff021426384a5c6e708294a6b8cadceef0\r\n");
     expect("ACL/GENPASS/5", "$2\r\n01\r\n");
@@ -169,7 +172,7 @@ static void passwords_are_made(void **state)
     expect("ACL/GENPASS/x", "-ERR value is not an integer or out of range\r\n");
 }
 
-static void refusals_are_listed(void **state)
+CASE(refusals_are_listed)
 {
     struct testing *testing = *state;
     struct acl_log_event event = {.reason = ACL_LOG_KEY,
@@ -198,7 +201,7 @@ static void refusals_are_listed(void **state)
     expect("ACL/LOG", "*0\r\n");
 }
 
-static void the_rest_is_answered_as_in_redis(void **state)
+CASE(the_rest_is_answered_as_in_redis)
 {
     struct testing *testing = *state;
     expect("ACL/WHOAMI", "$7\r\ndefault\r\n");
@@ -208,22 +211,4 @@ static void the_rest_is_answered_as_in_redis(void **state)
     expect("ACL/WHAT", "-ERR unknown subcommand 'WHAT'. Try ACL HELP.\r\n");
     expect("ACL/HELP/x", "-ERR wrong number of arguments for 'acl|help' command\r\n");
     assert_non_null(strstr(run(testing, "ACL/HELP"), "WHOAMI"));
-}
-
-int main(void)
-{
-#define acl_test(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
-    const struct CMUnitTest tests[] = {
-        acl_test(users_come_and_go),
-        acl_test(a_user_is_told_in_fields),
-        acl_test(a_password_of_the_node_is_that_of_the_default_user),
-        acl_test(wrong_rules_change_nothing),
-        acl_test(a_full_disk_refuses_new_users_only),
-        acl_test(categories_have_commands),
-        acl_test(a_dry_run_tells_what_would_be_refused),
-        acl_test(passwords_are_made),
-        acl_test(refusals_are_listed),
-        acl_test(the_rest_is_answered_as_in_redis),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

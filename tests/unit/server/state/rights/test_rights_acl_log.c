@@ -1,6 +1,7 @@
 /* test_rights_acl_log.c: what was refused lately is counted, limited, and cut. */
 #include "acl_log.h"
 #include "rights_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -23,9 +24,8 @@ static const char *tell(const struct acl_log *log)
     return told;
 }
 
-static void the_same_within_a_minute_is_counted(void **state)
+TEST(the_same_within_a_minute_is_counted)
 {
-    (void)state;
     struct acl_log log;
     acl_log_init(&log);
     static const uint64_t TIMES[] = {0, 60000, 120000, 180001, 121000};
@@ -37,9 +37,8 @@ static void the_same_within_a_minute_is_counted(void **state)
     acl_log_deinit(&log);
 }
 
-static void the_newest_stay(void **state)
+TEST(the_newest_stay)
 {
-    (void)state;
     struct acl_log log;
     acl_log_init(&log);
     for (int i = 0; i < 1000; i++) {
@@ -60,9 +59,8 @@ static void the_newest_stay(void **state)
     acl_log_deinit(&log);
 }
 
-static void long_texts_are_cut(void **state)
+TEST(long_texts_are_cut)
 {
-    (void)state;
     struct acl_log log;
     acl_log_init(&log);
     char *name = malloc(100001);
@@ -77,9 +75,8 @@ static void long_texts_are_cut(void **state)
     acl_log_deinit(&log);
 }
 
-static void a_denial_is_an_event(void **state)
+TEST(a_denial_is_an_event)
 {
-    (void)state;
     const struct argument name = rights_text("config|set");
     struct rights_denial denial = {.reason = RIGHTS_COMMAND};
     denial.command = command_find_full(&name, &denial.subcommand);
@@ -91,15 +88,4 @@ static void a_denial_is_an_event(void **state)
     event = acl_log_denial(&denial, buffer);
     assert_int_equal(event.reason, ACL_LOG_KEY);
     assert_int_equal(event.object.size, 1);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_same_within_a_minute_is_counted),
-        cmocka_unit_test(the_newest_stay),
-        cmocka_unit_test(long_texts_are_cut),
-        cmocka_unit_test(a_denial_is_an_event),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

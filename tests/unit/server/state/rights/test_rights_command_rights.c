@@ -1,5 +1,6 @@
 /* test_rights_command_rights.c: which rules are kept, and what they allow. */
 #include "rights_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -13,18 +14,16 @@ static const char *told(const char *rules)
 
 #define expect_commands(rules, text) assert_string_equal(told(rules), text)
 
-static void rules_are_kept_in_their_order(void **state)
+TEST(rules_are_kept_in_their_order)
 {
-    (void)state;
     expect_commands("+@all/-@string/+incr/-debug/+debug|digest", "+@all -@string +incr -debug +debug|digest");
     expect_commands("+@string/-incr/+acl/+debug|digest/+debug|segfault",
                     "-@all +@string -incr +acl +debug|digest +debug|segfault");
     expect_commands("+GET/+@Read/+Config|Get/+SELECT|Zero", "-@all +get +@read +config|get +select|Zero");
 }
 
-static void what_is_said_again_takes_its_place(void **state)
+TEST(what_is_said_again_takes_its_place)
 {
-    (void)state;
     expect_commands("+get/+@read/-get", "-@all +@read -get");
     expect_commands("+memory|doctor/+memory", "-@all +memory");
     expect_commands("+@all/-memory|doctor/-memory", "+@all -memory");
@@ -35,9 +34,8 @@ static void what_is_said_again_takes_its_place(void **state)
     expect_commands("+config/-config|set/+config|set", "-@all +config +config|set");
 }
 
-static void what_has_no_effect_is_left_out(void **state)
+TEST(what_has_no_effect_is_left_out)
 {
-    (void)state;
     expect_commands("-get/-@read", "-@all");
     expect_commands("+@all/+client|id", "+@all");
     expect_commands("+get/-get", "-@all");
@@ -46,9 +44,8 @@ static void what_has_no_effect_is_left_out(void **state)
     expect_commands("-get/+@all/-@all/+get", "-@all +get");
 }
 
-static void commands_of_redis_may_be_named(void **state)
+TEST(commands_of_redis_may_be_named)
 {
-    (void)state;
     expect_commands("+lpush/+XINFO|stream/-hget/+@list", "-@all +lpush +xinfo|stream -hget +@list");
     assert_non_null(strstr(rights_told("+xinfo|what"), "Unknown command"));
     assert_non_null(strstr(rights_told("+lpushy"), "Unknown command"));
@@ -75,9 +72,8 @@ static void expect_answers(const char *rules, const char *const *allowed, const 
         __VA_ARGS__, NULL                                                                                    \
     }
 
-static void the_last_rule_counts(void **state)
+TEST(the_last_rule_counts)
 {
-    (void)state;
     expect_answers("+@read/-get/+set", LIST("mget/a", "set/a/b"), LIST("get/a", "incr/a"));
     expect_answers("+get/-@read/+strlen", LIST("strlen/a"), LIST("get/a", "mget/a"));
     expect_answers("+@all/-@dangerous", LIST("get/a", "set/a/b"),
@@ -85,18 +81,16 @@ static void the_last_rule_counts(void **state)
     expect_answers("+@string", LIST("get/a", "set/a/b"), LIST("del/a", "setbit/a/0/1"));
 }
 
-static void subcommands_have_rights_of_their_own(void **state)
+TEST(subcommands_have_rights_of_their_own)
 {
-    (void)state;
     expect_answers("+config/-config|set", LIST("config/get/port", "CONFIG/HELP"), LIST("config/set/a/b"));
     expect_answers("+@all/-client/+client|id", LIST("client/id", "get/a"), LIST("client/list"));
     expect_answers("+config|get/-config", LIST("quit"), LIST("config/get/port", "ping"));
     expect_answers("+config|get/+config", LIST("config/set/a/b"), LIST("ping"));
 }
 
-static void first_arguments_open_a_command(void **state)
+TEST(first_arguments_open_a_command)
 {
-    (void)state;
     expect_answers("+select|0/+ECHO|Hello", LIST("select/0", "echo/hELLO"),
                    LIST("select/1", "echo/hell", "echo"));
     expect_answers("+select|0/-@connection", LIST("quit"), LIST("select/0"));
@@ -104,9 +98,8 @@ static void first_arguments_open_a_command(void **state)
     expect_answers("+select|0/-select", LIST("quit"), LIST("select/0"));
 }
 
-static void whoever_is_not_logged_in_may_log_in(void **state)
+TEST(whoever_is_not_logged_in_may_log_in)
 {
-    (void)state;
     expect_answers("-@all", LIST("auth/a/b", "hello", "quit", "reset"), LIST("ping", "acl/whoami"));
 }
 
@@ -132,9 +125,8 @@ static const char *random_rule(uint32_t *seed)
 }
 
 /* Leaving rules out changes nothing: all rules, one after the other, allow what those that are kept allow. */
-static void kept_rules_allow_the_same(void **state)
+TEST(kept_rules_allow_the_same)
 {
-    (void)state;
     uint32_t seed = 1;
     for (int round = 0; round < 20000; round++) {
         struct command_rights rights = {0};
@@ -162,20 +154,4 @@ static void kept_rules_allow_the_same(void **state)
         command_rights_deinit(&rights);
         command_rights_deinit(&again);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(rules_are_kept_in_their_order),
-        cmocka_unit_test(what_is_said_again_takes_its_place),
-        cmocka_unit_test(what_has_no_effect_is_left_out),
-        cmocka_unit_test(commands_of_redis_may_be_named),
-        cmocka_unit_test(the_last_rule_counts),
-        cmocka_unit_test(subcommands_have_rights_of_their_own),
-        cmocka_unit_test(first_arguments_open_a_command),
-        cmocka_unit_test(whoever_is_not_logged_in_may_log_in),
-        cmocka_unit_test(kept_rules_allow_the_same),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

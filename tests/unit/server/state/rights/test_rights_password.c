@@ -1,6 +1,7 @@
 /* test_rights_password.c: an ACL SETUSER without passwords in clear text means the same. */
 #include "password.h"
 #include "rights_testing.h"
+#include "unit_test.h"
 
 #define HASH_OF_PW "30c952fab122c3f9759f02a6d95c3758b246b4fee239957b2d4fee46e26170c4"
 
@@ -27,17 +28,15 @@ static const char *hide(const char *line)
     return shown;
 }
 
-static void passwords_become_hashes(void **state)
+TEST(passwords_become_hashes)
 {
-    (void)state;
     assert_string_equal(hide("ACL/SetUser/>name/on/>pw/~a>b/<pw"),
                         "ACL/SetUser/>name/on/#" HASH_OF_PW "/~a>b/!" HASH_OF_PW);
     assert_string_equal(hide("acl/setuser/a/(/~x/+get/)/>pw"), "acl/setuser/a/( ~x +get )/#" HASH_OF_PW);
 }
 
-static void other_requests_stay_as_they_are(void **state)
+TEST(other_requests_stay_as_they_are)
 {
-    (void)state;
     assert_null(hide("acl/setuser/a/on/+get"));
     assert_null(hide("acl/setuser/>a"));
     assert_null(hide("acl/getuser/a/>pw"));
@@ -45,9 +44,8 @@ static void other_requests_stay_as_they_are(void **state)
     assert_null(hide("acl"));
 }
 
-static void a_password_in_a_selector_is_hidden_and_still_wrong(void **state)
+TEST(a_password_in_a_selector_is_hidden_and_still_wrong)
 {
-    (void)state;
     assert_string_equal(hide("acl/setuser/a/(~x >pw)/on"), "acl/setuser/a/(>)/on");
     assert_string_equal(hide("acl/setuser/a/(/~x/>pw/)/on"), "acl/setuser/a/(>)/on");
     assert_string_equal(hide("acl/setuser/a/(~x \">pw\")"), "acl/setuser/a/(>)");
@@ -59,9 +57,8 @@ static void a_password_in_a_selector_is_hidden_and_still_wrong(void **state)
     assert_string_equal(hide("acl/setuser/a/(~\"x>y\")"), "acl/setuser/a/(~\"x>y\")");
 }
 
-static void the_meaning_stays(void **state)
+TEST(the_meaning_stays)
 {
-    (void)state;
     static const char *const RULES[] = {
         "on/>pw/>a/<pw/~x", "on/>pw/(/~x/+get/)/(~<y)", "<pw",      "(~x >pw)",   "(/~x", "(/>pw",
         "on/>/nopass",      "(~x \"+get\" '>')",        "what/>pw", ">pw/on/<pw",
@@ -80,9 +77,8 @@ static void the_meaning_stays(void **state)
     }
 }
 
-static void passwords_may_have_any_bytes(void **state)
+TEST(passwords_may_have_any_bytes)
 {
-    (void)state;
     const struct argument arguments[] = {
         rights_text("acl"), rights_text("setuser"), rights_text("a"), {(const uint8_t *)">abc\0def", 8}};
     struct hidden_passwords hidden;
@@ -92,16 +88,4 @@ static void passwords_may_have_any_bytes(void **state)
     assert_int_equal(hidden.arguments[3].size, 1 + sizeof hash);
     assert_memory_equal(hidden.arguments[3].bytes + 1, hash, sizeof hash);
     hidden_passwords_deinit(&hidden);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(passwords_become_hashes),
-        cmocka_unit_test(other_requests_stay_as_they_are),
-        cmocka_unit_test(a_password_in_a_selector_is_hidden_and_still_wrong),
-        cmocka_unit_test(the_meaning_stays),
-        cmocka_unit_test(passwords_may_have_any_bytes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* test_rights_rights_check.c: what a user with certain rules may do. */
 #include "rights_limits.h"
 #include "rights_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -19,34 +20,30 @@ static void ask(const char *rules, const struct question *questions)
 
 #define expect_answers(rules, ...) ask(rules, (const struct question[]){__VA_ARGS__, {0}})
 
-static void patterns_limit_keys(void **state)
+TEST(patterns_limit_keys)
 {
-    (void)state;
     expect_answers("+@all/~app:*/~one/~[ab]?", {"get/app:1", "yes"}, {"get/app:", "yes"},
                    {"get/app", "key app"}, {"get/one", "yes"}, {"get/onex", "key onex"}, {"get/a1", "yes"},
                    {"get/c1", "key c1"}, {"get/a12", "key a12"}, {"ping", "yes"}, {"keys/*", "yes"});
 }
 
-static void only_an_empty_pattern_matches_an_empty_key(void **state)
+TEST(only_an_empty_pattern_matches_an_empty_key)
 {
-    (void)state;
     expect_answers("+@all/%R~*", {"mget/a/", "yes"}, {"mget/a//b", "key "});
     expect_answers("+@all/%R~*/~", {"mget/a//b", "yes"});
     expect_answers("+@all/~*", {"mget/a//b", "yes"});
 }
 
-static void every_key_of_a_command_counts(void **state)
+TEST(every_key_of_a_command_counts)
 {
-    (void)state;
     expect_answers("+@all/~a*", {"mget/a/a2/b/c", "key b"}, {"del/a/x", "key x"}, {"mset/a/b/a2/b", "yes"},
                    {"mset/a/b/b/b", "key b"}, {"msetex/2/a/1/b/2/EX/5", "key b"}, {"msetex/1/a/b", "yes"},
                    {"bitop/and/a/a/b", "key b"}, {"watch/b", "key b"}, {"object/encoding/b", "key b"},
                    {"object/help", "yes"}, {"memory/usage/b", "key b"});
 }
 
-static void reading_and_writing_are_told_apart(void **state)
+TEST(reading_and_writing_are_told_apart)
 {
-    (void)state;
     expect_answers("+@all/%R~r*/%W~w*/~rw*", {"get/r", "yes"}, {"get/w", "key w"}, {"set/w/1", "yes"},
                    {"set/r/1", "key r"}, {"set/w/1/get", "key w"}, {"set/rw/1/get", "yes"},
                    {"set/w/1/ifeq/2", "key w"}, {"incr/w", "key w"}, {"incr/rw", "yes"},
@@ -57,42 +54,37 @@ static void reading_and_writing_are_told_apart(void **state)
                    {"delex/rw/ifeq/1", "yes"}, {"delex/r", "key r"}, {"delifeq/w/1", "key w"});
 }
 
-static void whether_a_key_is_there_may_be_asked_with_any_right(void **state)
+TEST(whether_a_key_is_there_may_be_asked_with_any_right)
 {
-    (void)state;
     expect_answers("+@all/%R~r/%W~w", {"exists/r/w", "yes"}, {"exists/r/x", "key x"}, {"strlen/w", "yes"},
                    {"type/w", "yes"}, {"touch/w", "yes"}, {"touch/x", "key x"});
 }
 
-static void keys_of_scripts_count(void **state)
+TEST(keys_of_scripts_count)
 {
-    (void)state;
     expect_answers("+@all/%R~r*/~rw*", {"eval/return/1/rw", "yes"}, {"eval/return/1/r", "key r"},
                    {"eval_ro/return/1/r", "yes"}, {"fcall/f/2/rw/x", "key x"}, {"evalsha/f/0/x", "yes"},
                    {"eval/return/5/x", "yes"}, {"eval/return/-1/x", "yes"}, {"fcall_ro/f/1/x", "key x"});
 }
 
-static void what_once_carries_out_is_looked_at(void **state)
+TEST(what_once_carries_out_is_looked_at)
 {
-    (void)state;
     expect_answers("+once/+set/~a*", {"once/a-token/60/set/a/1", "yes"}, {"once/b/60/set/a/1", "key b"},
                    {"once/a/60/set/b/1", "key b"}, {"once/a/60/del/a", "command del"}, {"once/a/60", "yes"},
                    {"once/a/60/once/a/60/del/a", "command del"}, {"once/a/60/what", "yes"});
     expect_answers("+set/~a*", {"once/a/60/set/a/1", "command once"});
 }
 
-static void one_selector_allows_it_all(void **state)
+TEST(one_selector_allows_it_all)
 {
-    (void)state;
     expect_answers("+get/~a/(+set ~b)/(%R~r* +@all)/(%W~w* +@all)", {"get/a", "yes"}, {"set/b/1", "yes"},
                    {"set/a/1", "key a"}, {"get/r", "yes"}, {"get/w", "key w"}, {"copy/r/w", "key w"});
     expect_answers("+mget/~key/(+mget ~key ~otherkey)", {"mget/otherkey/some", "key some"},
                    {"mget/key/otherkey/some", "key some"}, {"get/key", "command get"});
 }
 
-static void channels_have_patterns(void **state)
+TEST(channels_have_patterns)
 {
-    (void)state;
     static const struct {
         const char *rules, *channel;
         bool is_pattern, is_allowed;
@@ -114,9 +106,8 @@ static void channels_have_patterns(void **state)
     }
 }
 
-static void errors_are_worded_as_in_redis(void **state)
+TEST(errors_are_worded_as_in_redis)
 {
-    (void)state;
     static const struct {
         struct rights_denial denial;
         enum rights_place place;
@@ -157,9 +148,8 @@ static void errors_are_worded_as_in_redis(void **state)
 }
 
 /* The longest key, and a pattern for which each byte of it counts. */
-static void matching_has_a_limit_for_a_request(void **state)
+TEST(matching_has_a_limit_for_a_request)
 {
-    (void)state;
     enum { KEYS = 500, FEW = 5 };
     static uint8_t key[65535];
     static char rules[1040] = "+@all/~*";
@@ -184,9 +174,8 @@ static void matching_has_a_limit_for_a_request(void **state)
     user_destroy(user);
 }
 
-static void patterns_of_sort_need_every_key(void **state)
+TEST(patterns_of_sort_need_every_key)
 {
-    (void)state;
     expect_answers("+@all/~a*/%R~r", {"sort/a/by/none/store/a2", "yes"}, {"sort/r/store/r", "key r"},
                    {"sort/a/store/a2/store/b", "key b"}, {"sort/a/by/a*", "key a*"},
                    {"sort_ro/a/limit/0/1/get/#", "key #"}, {"once/a1/60/sort/a/get/a*", "key a*"});
@@ -211,23 +200,4 @@ static void patterns_of_sort_need_every_key(void **state)
                         "ERR GET option of SORT denied due to insufficient ACL permissions.");
     byte_buffer_deinit(&text);
     user_destroy(user);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(patterns_limit_keys),
-        cmocka_unit_test(only_an_empty_pattern_matches_an_empty_key),
-        cmocka_unit_test(every_key_of_a_command_counts),
-        cmocka_unit_test(reading_and_writing_are_told_apart),
-        cmocka_unit_test(whether_a_key_is_there_may_be_asked_with_any_right),
-        cmocka_unit_test(keys_of_scripts_count),
-        cmocka_unit_test(what_once_carries_out_is_looked_at),
-        cmocka_unit_test(one_selector_allows_it_all),
-        cmocka_unit_test(patterns_of_sort_need_every_key),
-        cmocka_unit_test(channels_have_patterns),
-        cmocka_unit_test(matching_has_a_limit_for_a_request),
-        cmocka_unit_test(errors_are_worded_as_in_redis),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

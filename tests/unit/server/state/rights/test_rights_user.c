@@ -1,6 +1,7 @@
 /* test_rights_user.c: what the words of ACL SETUSER make of a user, and how he is told. The texts of errors
  * are those of redis-server 7.0.15. */
 #include "rights_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -11,15 +12,13 @@
 #define expect_error(rules, modifier, text)                                                                  \
     assert_string_equal(rights_told(rules), "ERR Error in ACL SETUSER modifier '" modifier "': " text)
 
-static void a_new_user_may_do_nothing(void **state)
+TEST(a_new_user_may_do_nothing)
 {
-    (void)state;
     expect_told("", "off resetchannels -@all");
 }
 
-static void flags_are_told_in_one_order(void **state)
+TEST(flags_are_told_in_one_order)
 {
-    (void)state;
     expect_told("on/nopass/skip-sanitize-payload/allkeys/allchannels/allcommands",
                 "on nopass skip-sanitize-payload ~* &* +@all");
     expect_told("ON/NoPass/off/resetpass", "off resetchannels -@all");
@@ -27,9 +26,8 @@ static void flags_are_told_in_one_order(void **state)
                 "off sanitize-payload resetchannels -@all");
 }
 
-static void passwords_are_hashes(void **state)
+TEST(passwords_are_hashes)
 {
-    (void)state;
     expect_told(">pw", "off #" HASH_OF_PW " resetchannels -@all");
     expect_told(">pw/#" HASH_OF_A "/>pw", "off #" HASH_OF_PW " #" HASH_OF_A " resetchannels -@all");
     expect_told(">pw/>a/<pw", "off #" HASH_OF_A " resetchannels -@all");
@@ -38,9 +36,8 @@ static void passwords_are_hashes(void **state)
     expect_told(">pw/nopass", "off nopass resetchannels -@all");
 }
 
-static void patterns_have_an_access(void **state)
+TEST(patterns_have_an_access)
 {
-    (void)state;
     expect_told("~a/%R~b/%W~c/%RW~d/%wr~e", "off ~a %R~b %W~c ~d ~e resetchannels -@all");
     expect_told("%R~a/~b/%W~a", "off ~a ~b resetchannels -@all");
     expect_told("~a/~*", "off ~* resetchannels -@all");
@@ -50,9 +47,8 @@ static void patterns_have_an_access(void **state)
     expect_told("&a/&*", "off &* -@all");
 }
 
-static void selectors_stand_in_parentheses(void **state)
+TEST(selectors_stand_in_parentheses)
 {
-    (void)state;
     expect_told("(~a +get)/(%R~b &c +@all)", "off resetchannels -@all (~a resetchannels -@all +get) "
                                              "(%R~b resetchannels &c +@all)");
     expect_told("(/~a/+get/)/(+set/~b)", "off resetchannels -@all "
@@ -62,9 +58,8 @@ static void selectors_stand_in_parentheses(void **state)
     expect_told("(~\"a(b\" '+get')", "off resetchannels -@all (~a(b resetchannels -@all +get)");
 }
 
-static void errors_name_the_word(void **state)
+TEST(errors_name_the_word)
 {
-    (void)state;
     expect_error("on/what", "what", "Syntax error");
     expect_error("+what", "+what", "Unknown command or category name in ACL");
     expect_error("-@what", "-@what", "Unknown command or category name in ACL");
@@ -91,9 +86,8 @@ static void errors_name_the_word(void **state)
                         "ERR Unmatched parenthesis in acl selector starting at '(~a'.");
 }
 
-static void patterns_without_sense_are_refused(void **state)
+TEST(patterns_without_sense_are_refused)
 {
-    (void)state;
     static const char *const WRONG[] = {"%~a",   "%", "%R", "%RR~a",    "%X~a",        "~a b",
                                         "&a\tb", "+", "-",  "+select|", "+select|a b", "@read"};
     for (size_t i = 0; i < sizeof WRONG / sizeof WRONG[0]; i++) {
@@ -101,16 +95,14 @@ static void patterns_without_sense_are_refused(void **state)
     }
 }
 
-static void passwords_are_in_no_error(void **state)
+TEST(passwords_are_in_no_error)
 {
-    (void)state;
     expect_error("<secret", "<", "The password you are trying to remove from the user does not exist");
     assert_null(strstr(rights_told("(/>secret"), "secret"));
 }
 
-static void the_text_makes_the_same_user(void **state)
+TEST(the_text_makes_the_same_user)
 {
-    (void)state;
     static const char *const RULES[] = {
         "on/>a/>b/~app:*/%R~*/&x/+@read/-get/+config|get",
         "(~a) ~b/-@all)/(~* +@all)",
@@ -130,9 +122,8 @@ static void the_text_makes_the_same_user(void **state)
     }
 }
 
-static void commands_of_a_newer_version_are_kept(void **state)
+TEST(commands_of_a_newer_version_are_kept)
 {
-    (void)state;
     static const char TEXT[] =
         "on nopass ~* &* -@all +new -newer|part +get +newest|Thing (resetchannels -@all +new)";
     struct user *user = user_read(TEXT, strlen(TEXT));
@@ -146,9 +137,8 @@ static void commands_of_a_newer_version_are_kept(void **state)
     user_destroy(user);
 }
 
-static void what_cannot_be_read_leaves_a_user_who_is_off(void **state)
+TEST(what_cannot_be_read_leaves_a_user_who_is_off)
 {
-    (void)state;
     static const char *const TEXTS[] = {"on nopass ~* &* +@all whatever-comes",
                                         "on nopass ~* &* +@all -@new"};
     for (size_t i = 0; i < sizeof TEXTS / sizeof TEXTS[0]; i++) {
@@ -159,9 +149,8 @@ static void what_cannot_be_read_leaves_a_user_who_is_off(void **state)
     }
 }
 
-static void the_text_tells_who_may_log_in(void **state)
+TEST(the_text_tells_who_may_log_in)
 {
-    (void)state;
     static const struct {
         const char *rules, *password;
         bool is_right;
@@ -179,9 +168,8 @@ static void the_text_tells_who_may_log_in(void **state)
     }
 }
 
-static void there_are_limits(void **state)
+TEST(there_are_limits)
 {
-    (void)state;
     enum { TOO_MANY = 5000 };
     struct argument *rules = calloc(TOO_MANY, sizeof *rules);
     struct byte_buffer error = {0};
@@ -196,24 +184,4 @@ static void there_are_limits(void **state)
     user_destroy(user);
     byte_buffer_deinit(&error);
     free(rules);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_new_user_may_do_nothing),
-        cmocka_unit_test(flags_are_told_in_one_order),
-        cmocka_unit_test(passwords_are_hashes),
-        cmocka_unit_test(patterns_have_an_access),
-        cmocka_unit_test(selectors_stand_in_parentheses),
-        cmocka_unit_test(errors_name_the_word),
-        cmocka_unit_test(patterns_without_sense_are_refused),
-        cmocka_unit_test(passwords_are_in_no_error),
-        cmocka_unit_test(the_text_makes_the_same_user),
-        cmocka_unit_test(commands_of_a_newer_version_are_kept),
-        cmocka_unit_test(what_cannot_be_read_leaves_a_user_who_is_off),
-        cmocka_unit_test(the_text_tells_who_may_log_in),
-        cmocka_unit_test(there_are_limits),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* test_rights_user_store.c: users as replicated state: only bytes change them, all or nothing. */
 #include "rights_testing.h"
+#include "unit_test.h"
 #include "user_change.h"
 #include "user_store.h"
 
@@ -49,9 +50,8 @@ static void remove_user(struct user_store *store, const char *name)
         assert_memory_equal(find(store, name)->rules, text, strlen(text));                                   \
     } while (false)
 
-static void at_the_beginning_everybody_may_do_everything(void **state)
+TEST(at_the_beginning_everybody_may_do_everything)
 {
-    (void)state;
     struct user_store store;
     user_store_init(&store);
     assert_int_equal(store.count, 1);
@@ -63,9 +63,8 @@ static void at_the_beginning_everybody_may_do_everything(void **state)
     user_store_deinit(&store);
 }
 
-static void rules_change_a_user(void **state)
+TEST(rules_change_a_user)
 {
-    (void)state;
     struct user_store store;
     user_store_init(&store);
     assert_null(set(&store, "a", "on/+get"));
@@ -79,9 +78,8 @@ static void rules_change_a_user(void **state)
     user_store_deinit(&store);
 }
 
-static void no_change_needs_no_bytes(void **state)
+TEST(no_change_needs_no_bytes)
 {
-    (void)state;
     struct user_store store;
     struct byte_buffer change = {0}, error = {0};
     user_store_init(&store);
@@ -92,9 +90,8 @@ static void no_change_needs_no_bytes(void **state)
     user_store_deinit(&store);
 }
 
-static void who_is_logged_in_sees_changes(void **state)
+TEST(who_is_logged_in_sees_changes)
 {
-    (void)state;
     struct user_store store;
     user_store_init(&store);
     assert_null(set(&store, "a", "on/>pw/~*/+get"));
@@ -116,9 +113,8 @@ static void who_is_logged_in_sees_changes(void **state)
     user_store_deinit(&store);
 }
 
-static void accounts_outlive_the_store(void **state)
+TEST(accounts_outlive_the_store)
 {
-    (void)state;
     struct user_store store;
     user_store_init(&store);
     struct user_account *account = user_store_welcome(&store);
@@ -127,9 +123,8 @@ static void accounts_outlive_the_store(void **state)
     user_account_release(account);
 }
 
-static void the_whole_state_takes_the_place_of_any_other(void **state)
+TEST(the_whole_state_takes_the_place_of_any_other)
 {
-    (void)state;
     struct user_store store, other;
     struct byte_buffer whole = {0};
     user_store_init(&store);
@@ -165,9 +160,8 @@ static void the_whole_state_takes_the_place_of_any_other(void **state)
     user_store_deinit(&other);
 }
 
-static void what_is_no_change_does_nothing(void **state)
+TEST(what_is_no_change_does_nothing)
 {
-    (void)state;
     struct user_store store;
     struct byte_buffer change = {0};
     user_store_init(&store);
@@ -182,9 +176,8 @@ static void what_is_no_change_does_nothing(void **state)
 }
 
 /* As bytes that an earlier kvd wrote: never change them. */
-static void the_form_is_for_ever(void **state)
+TEST(the_form_is_for_ever)
 {
-    (void)state;
     static const uint8_t CHANGE[] =
         "\x14\0\0\0\x03\0\0\0\x01\0\0\0\x08\0\0\0\x07\0\0\0\0\0\0\0"
         "\x2f\0\0\0\x01\0\0\0\x03\0\0\0\x01\0\0\0a\x08\0\0\0\x05\0\0\0\0\0\0\0\x12\0\0\0on nopass -@all +g"
@@ -200,9 +193,8 @@ static void the_form_is_for_ever(void **state)
     user_store_deinit(&store);
 }
 
-static void there_is_room_for_many(void **state)
+TEST(there_is_room_for_many)
 {
-    (void)state;
     enum { USERS = 100 * 1000 };
     struct user_store store;
     struct byte_buffer whole = {0}, change = {0}, error = {0};
@@ -252,9 +244,8 @@ static void there_is_room_for_many(void **state)
 }
 
 /* A row of changes, applied one by one or at once, with or without the whole state before it, is the same. */
-static void any_row_of_changes_makes_the_same_state(void **state)
+TEST(any_row_of_changes_makes_the_same_state)
 {
-    (void)state;
     uint32_t seed = 1;
     for (int round = 0; round < 2000; round++) {
         struct user_store one, other;
@@ -290,21 +281,4 @@ static void any_row_of_changes_makes_the_same_state(void **state)
         user_store_deinit(&one);
         user_store_deinit(&other);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(at_the_beginning_everybody_may_do_everything),
-        cmocka_unit_test(rules_change_a_user),
-        cmocka_unit_test(no_change_needs_no_bytes),
-        cmocka_unit_test(who_is_logged_in_sees_changes),
-        cmocka_unit_test(accounts_outlive_the_store),
-        cmocka_unit_test(the_whole_state_takes_the_place_of_any_other),
-        cmocka_unit_test(what_is_no_change_does_nothing),
-        cmocka_unit_test(the_form_is_for_ever),
-        cmocka_unit_test(there_is_room_for_many),
-        cmocka_unit_test(any_row_of_changes_makes_the_same_state),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,14 +13,9 @@
 
 #include "script_engine.h"
 #include "script_store.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 struct scripts_testing {
     struct script_engine *engine;
@@ -49,7 +44,6 @@ const char *scripts_run_arguments(struct scripts_testing *testing, const struct 
 #define expect_run(testing, words, reply)   assert_string_equal(scripts_run(testing, words), reply)
 #define expect_part(text, part)             assert_non_null(strstr(text, part))
 
-#define scripts_test(name)                                                                                   \
-    cmocka_unit_test_setup_teardown(name, scripts_testing_setup, scripts_testing_teardown)
+#define SCRIPTS_TEST(name) TEST_WITH(name, scripts_testing_setup, scripts_testing_teardown)
 
 #endif

@@ -2,6 +2,7 @@
  * answers them. */
 #include "script_commands.h"
 #include "scripts_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,7 +16,7 @@
     "#!lua name=libb\nredis.register_function('fb', function() return redis.call('set', 'a', 'b') end)"
 #define LIBRARY_X "#!lua name=libx\nredis.register_function('FA', function() return 1 end)"
 
-static void keys_and_arguments_are_counted(void **state)
+SCRIPTS_TEST(keys_and_arguments_are_counted)
 {
     struct scripts_testing *testing = *state;
     expect_run(testing, "EVAL|return {KEYS, ARGV}|1|k|a|b",
@@ -26,7 +27,7 @@ static void keys_and_arguments_are_counted(void **state)
     expect_run(testing, "EVAL|return 1", "-ERR wrong number of arguments for 'eval' command\r\n");
 }
 
-static void a_script_is_found_by_its_sha1(void **state)
+SCRIPTS_TEST(a_script_is_found_by_its_sha1)
 {
     struct scripts_testing *testing = *state;
     static const char NOSCRIPT[] = "-NOSCRIPT No matching script. Please use EVAL.\r\n";
@@ -39,7 +40,7 @@ static void a_script_is_found_by_its_sha1(void **state)
     expect_run(testing, "EVALSHA|e0e1f9fabfc9d4800c877a703b823ac0578ff8db|0", NOSCRIPT);
 }
 
-static void what_was_loaded_is_on_every_node(void **state)
+SCRIPTS_TEST(what_was_loaded_is_on_every_node)
 {
     struct scripts_testing *testing = *state;
     expect_run(testing, "SCRIPT|LOAD|return 2", "$40\r\n7f923f79fe76194c868d7e1d0820de36700eb649\r\n");
@@ -54,7 +55,7 @@ static void what_was_loaded_is_on_every_node(void **state)
                "-ERR Error compiling script (new function): user_script:1: '=' expected near 'y'\r\n");
 }
 
-static void subcommands_are_checked(void **state)
+SCRIPTS_TEST(subcommands_are_checked)
 {
     struct scripts_testing *testing = *state;
     expect_run(testing, "SCRIPT|NOPE", "-ERR unknown subcommand 'NOPE'. Try SCRIPT HELP.\r\n");
@@ -76,7 +77,7 @@ static void subcommands_are_checked(void **state)
     expect_part(scripts_run(testing, "FUNCTION|HELP"), "DUMP");
 }
 
-static void functions_are_called_by_name(void **state)
+SCRIPTS_TEST(functions_are_called_by_name)
 {
     struct scripts_testing *testing = *state;
     expect_run(testing, "FCALL|fa|0", "-ERR Function not found\r\n");
@@ -93,7 +94,7 @@ static void functions_are_called_by_name(void **state)
     expect_run(testing, "FCALL|fb|0", "-ERR Function not found\r\n");
 }
 
-static void libraries_do_not_take_names_from_each_other(void **state)
+SCRIPTS_TEST(libraries_do_not_take_names_from_each_other)
 {
     struct scripts_testing *testing = *state;
     expect_run(testing, "FUNCTION|LOAD|" LIBRARY_A, "$4\r\nliba\r\n");
@@ -105,7 +106,7 @@ static void libraries_do_not_take_names_from_each_other(void **state)
     expect_run(testing, "FUNCTION|LOAD|OTHER|" LIBRARY_A2, "-ERR Unknown option given: OTHER\r\n");
 }
 
-static void libraries_are_listed(void **state)
+SCRIPTS_TEST(libraries_are_listed)
 {
     struct scripts_testing *testing = *state;
     expect_run(testing, "FUNCTION|LIST", "*0\r\n");
@@ -139,7 +140,7 @@ static const char *restore(struct scripts_testing *testing, const void *payload,
     return scripts_run_arguments(testing, arguments, 4);
 }
 
-static void a_dump_is_restored(void **state)
+SCRIPTS_TEST(a_dump_is_restored)
 {
     struct scripts_testing *testing = *state;
     scripts_run(testing, "FUNCTION|LOAD|" LIBRARY_A);
@@ -172,7 +173,7 @@ static void a_dump_is_restored(void **state)
 }
 
 /* FUNCTION DUMP of redis-server 7.0.15, which presses long code together. */
-static void a_dump_of_redis_is_restored(void **state)
+SCRIPTS_TEST(a_dump_of_redis_is_restored)
 {
     struct scripts_testing *testing = *state;
     static const uint8_t PAYLOAD[] = {
@@ -202,7 +203,7 @@ static bool only_reads(struct scripts_testing *testing, const char *name, const 
     return script_commands_only_reads(&commands, &request);
 }
 
-static void it_is_known_before_whether_a_script_may_write(void **state)
+SCRIPTS_TEST(it_is_known_before_whether_a_script_may_write)
 {
     struct scripts_testing *testing = *state;
     scripts_run(testing, "FUNCTION|LOAD|" LIBRARY_A2);
@@ -217,7 +218,7 @@ static void it_is_known_before_whether_a_script_may_write(void **state)
     assert_false(only_reads(testing, "evalsha", "e0e1f9fabfc9d4800c877a703b823ac0578ff8db"));
 }
 
-static void first_lines_are_read_as_in_redis(void **state)
+SCRIPTS_TEST(first_lines_are_read_as_in_redis)
 {
     struct scripts_testing *testing = *state;
     static const char *const ROWS[][2] = {
@@ -257,7 +258,7 @@ static void first_lines_are_read_as_in_redis(void **state)
 }
 
 /* Texts of C end at a zero byte, those of clients do not. */
-static void functions_register_no_others(void **state)
+SCRIPTS_TEST(functions_register_no_others)
 {
     struct scripts_testing *testing = *state;
     expect_run(testing,
@@ -269,7 +270,7 @@ static void functions_register_no_others(void **state)
                 "FUNCTION LOAD timeout");
 }
 
-static void zero_bytes_are_in_no_name(void **state)
+SCRIPTS_TEST(zero_bytes_are_in_no_name)
 {
     struct scripts_testing *testing = *state;
     static const char HEADER[] = "#!lua name=a\0b\nredis.register_function('f', function() end)";
@@ -298,7 +299,7 @@ static const char *load(struct scripts_testing *testing, char *text, size_t size
 }
 
 /* Whoever needs it loads it again. Libraries stay, and so does what is run. */
-static void scripts_that_nobody_uses_are_forgotten_when_the_store_is_full(void **state)
+SCRIPTS_TEST(scripts_that_nobody_uses_are_forgotten_when_the_store_is_full)
 {
     struct scripts_testing *testing = *state;
     enum { TEXT_BYTES = 200 * 1024, TEXTS = 300 };
@@ -325,7 +326,7 @@ static void scripts_that_nobody_uses_are_forgotten_when_the_store_is_full(void *
     free(text);
 }
 
-static void libraries_have_a_limit(void **state)
+SCRIPTS_TEST(libraries_have_a_limit)
 {
     struct scripts_testing *testing = *state;
     enum { TEXT_BYTES = 5 * 1024 * 1024 };
@@ -344,26 +345,4 @@ static void libraries_have_a_limit(void **state)
     expect_part(scripts_run_arguments(testing, arguments, 3), "and 16777216 are possible");
     expect_run(testing, "EVAL|return 1|0", ":1\r\n");
     free(text);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        scripts_test(keys_and_arguments_are_counted),
-        scripts_test(a_script_is_found_by_its_sha1),
-        scripts_test(what_was_loaded_is_on_every_node),
-        scripts_test(subcommands_are_checked),
-        scripts_test(functions_are_called_by_name),
-        scripts_test(libraries_do_not_take_names_from_each_other),
-        scripts_test(libraries_are_listed),
-        scripts_test(a_dump_is_restored),
-        scripts_test(a_dump_of_redis_is_restored),
-        scripts_test(it_is_known_before_whether_a_script_may_write),
-        scripts_test(first_lines_are_read_as_in_redis),
-        scripts_test(functions_register_no_others),
-        scripts_test(zero_bytes_are_in_no_name),
-        scripts_test(scripts_that_nobody_uses_are_forgotten_when_the_store_is_full),
-        scripts_test(libraries_have_a_limit),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,6 +3,7 @@
 
 #include "commands_testing.h"
 #include "request_sizes.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -46,7 +47,7 @@ static void expect_no_trace(struct commands_testing *testing, const char *pop, u
     }
 }
 
-static void elements_return_to_their_end_in_their_order(void **state)
+COMMANDS_TEST(elements_return_to_their_end_in_their_order)
 {
     struct commands_testing *testing = *state;
     const char *read = "LRANGE jobs 0 -1";
@@ -59,7 +60,7 @@ static void elements_return_to_their_end_in_their_order(void **state)
     expect_no_trace(testing, "BRPOPLPUSH jobs done 0", 1, read);
 }
 
-static void members_return_with_their_scores(void **state)
+COMMANDS_TEST(members_return_with_their_scores)
 {
     struct commands_testing *testing = *state;
     const char *read = "ZRANGE jobs 0 -1 WITHSCORES";
@@ -70,7 +71,7 @@ static void members_return_with_their_scores(void **state)
     expect_no_trace(testing, "BZMPOP 0 2 none jobs MAX COUNT 9", 4, read);
 }
 
-static void more_items_than_one_push_takes_all_return(void **state)
+COMMANDS_TEST(more_items_than_one_push_takes_all_return)
 {
     struct commands_testing *testing = *state;
     for (int i = 0; i < 600; i++) {
@@ -84,20 +85,9 @@ static void more_items_than_one_push_takes_all_return(void **state)
     expect_no_trace(testing, "BZMPOP 0 1 set MAX COUNT 599", 599, "ZRANGE set 0 -1 WITHSCORES");
 }
 
-static void a_pop_that_found_nothing_gives_nothing_back(void **state)
+COMMANDS_TEST(a_pop_that_found_nothing_gives_nothing_back)
 {
     expect_no_trace(*state, "BLPOP none 1", 0, "DBSIZE");
     expect_no_trace(*state, "BLMOVE none done LEFT LEFT 1", 0, "DBSIZE");
     expect_no_trace(*state, "BZMPOP 1 1 none MIN", 0, "DBSIZE");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(elements_return_to_their_end_in_their_order),
-        commands_test(members_return_with_their_scores),
-        commands_test(more_items_than_one_push_takes_all_return),
-        commands_test(a_pop_that_found_nothing_gives_nothing_back),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

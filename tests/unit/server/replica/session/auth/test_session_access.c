@@ -1,13 +1,10 @@
 /* test_session_access.c: users are replicated, and their rights hold on every node, also for what is on its
  * way while they change. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define OK            "+OK\r\n"
 #define NIL           "$-1\r\n"
@@ -68,9 +65,8 @@ static void await_end(struct cluster *cluster, const struct cluster_client *clie
     assert_null(client->client);
 }
 
-static void test_rules_hold_for_every_way_of_a_command(void **state)
+TEST(test_rules_hold_for_every_way_of_a_command)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
     make_bob(cluster, "~b* +get +set +mget +multi +exec +eval +acl|whoami +watch");
@@ -110,9 +106,8 @@ static void test_rules_hold_for_every_way_of_a_command(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_users_are_changed_at_any_node(void **state)
+TEST(test_users_are_changed_at_any_node)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     struct cluster_client *plain = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -130,9 +125,8 @@ static void test_users_are_changed_at_any_node(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_users_outlive_restarts_and_travel_with_snapshots(void **state)
+TEST(test_users_outlive_restarts_and_travel_with_snapshots)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(4, 3);
     cluster->initial_count = 3;
     cluster->defaults.log_tail_bytes = 20 * 1000;
@@ -166,9 +160,8 @@ static void test_users_outlive_restarts_and_travel_with_snapshots(void **state)
 }
 
 /* The row of changes begins anew before it is long, and nobody notices. */
-static void test_many_changes_leave_the_newest_users_only(void **state)
+TEST(test_many_changes_leave_the_newest_users_only)
 {
-    (void)state;
     enum { CHANGES = 60, KEY_BYTES = 10000 };
     struct cluster *cluster = cluster_create_led(3, 3);
     make_bob(cluster, "+@all ~b");
@@ -197,9 +190,8 @@ static void test_many_changes_leave_the_newest_users_only(void **state)
 }
 
 /* Each is made for the users as the one before has left them. */
-static void test_changes_of_one_client_share_entries(void **state)
+TEST(test_changes_of_one_client_share_entries)
 {
-    (void)state;
     enum { USERS = 500 };
     static const char LAST_ANSWERS[] = OK OK ":2\r\n" OK ":0\r\n-ERR Error in ACL SETUSER";
     struct cluster *cluster = cluster_create_led(3, 12);
@@ -228,9 +220,8 @@ static void test_changes_of_one_client_share_entries(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_who_takes_a_right_from_himself_has_lost_it_for_the_next_command(void **state)
+TEST(test_who_takes_a_right_from_himself_has_lost_it_for_the_next_command)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 13);
     struct cluster_node *leader = cluster_find_leader(cluster);
     make_bob(cluster, "+acl +set ~k");
@@ -246,9 +237,8 @@ static void test_who_takes_a_right_from_himself_has_lost_it_for_the_next_command
 
 /* A follower's client has sent a write that the leader gets when its user is gone. Whether or not the
  * follower has heard of that. */
-static void test_a_write_that_travels_while_its_user_is_removed_is_not_carried_out(void **state)
+TEST(test_a_write_that_travels_while_its_user_is_removed_is_not_carried_out)
 {
-    (void)state;
     for (int follower_hears = 0; follower_hears <= 1; follower_hears++) {
         struct cluster *cluster = cluster_create_led(3, 4);
         struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
@@ -273,9 +263,8 @@ static void test_a_write_that_travels_while_its_user_is_removed_is_not_carried_o
 }
 
 /* Rights of others have changed: the write is sent again by itself, once. */
-static void test_writes_that_travel_while_users_change_happen_once(void **state)
+TEST(test_writes_that_travel_while_users_change_happen_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -299,9 +288,8 @@ static void test_writes_that_travel_while_users_change_happen_once(void **state)
 }
 
 /* It was gathered for the next entry when the change came, which goes first. */
-static void test_a_write_that_waits_on_the_leader_is_judged_anew(void **state)
+TEST(test_a_write_that_waits_on_the_leader_is_judged_anew)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *leader = cluster_find_leader(cluster);
     make_bob(cluster, "+set ~*");
@@ -325,9 +313,8 @@ static void test_a_write_that_waits_on_the_leader_is_judged_anew(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_exec_is_judged_by_the_users_of_then(void **state)
+TEST(test_exec_is_judged_by_the_users_of_then)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
     make_bob(cluster, "+set +incr +multi +exec ~*");
@@ -346,9 +333,8 @@ static void test_exec_is_judged_by_the_users_of_then(void **state)
 
 /* ---- logins -------------------------------------------------------------------------------------- */
 
-static void test_a_node_that_is_behind_lets_new_users_in(void **state)
+TEST(test_a_node_that_is_behind_lets_new_users_in)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *bob = cluster_connect(follower, 0);
@@ -370,9 +356,8 @@ static void test_a_node_that_is_behind_lets_new_users_in(void **state)
 }
 
 /* What comes behind AUTH is that user's, however it was sent. */
-static void test_a_pipeline_goes_on_as_the_new_user(void **state)
+TEST(test_a_pipeline_goes_on_as_the_new_user)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_node *leader = cluster_find_leader(cluster);
     make_bob(cluster, "+get +multi +exec ~*");
@@ -402,9 +387,8 @@ static void test_a_pipeline_goes_on_as_the_new_user(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_password_of_the_node_counts_until_the_default_user_has_one(void **state)
+TEST(test_a_password_of_the_node_counts_until_the_default_user_has_one)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 10);
     struct cluster_node *node = cluster_node(cluster, 1);
     (void)snprintf(cluster->defaults.default_password, sizeof cluster->defaults.default_password, "%s",
@@ -439,9 +423,8 @@ static void test_a_password_of_the_node_counts_until_the_default_user_has_one(vo
 
 /* Whoever came before is not let stay in without a password, wherever he is; the one who closed the door is.
  */
-static void test_a_password_for_the_default_user_shuts_out_only_those_who_come_later(void **state)
+TEST(test_a_password_for_the_default_user_shuts_out_only_those_who_come_later)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 16);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *owner = cluster_connect(follower, CLUSTER_PLAIN_LISTENER),
@@ -481,9 +464,8 @@ static void test_a_password_for_the_default_user_shuts_out_only_those_who_come_l
     cluster_destroy(cluster);
 }
 
-static void test_who_removes_himself_gets_the_answer(void **state)
+TEST(test_who_removes_himself_gets_the_answer)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 11);
     make_bob(cluster, "+acl");
     struct cluster_client *bob = log_in(cluster_follower(cluster, 0), "bob");
@@ -495,9 +477,8 @@ static void test_who_removes_himself_gets_the_answer(void **state)
 
 /* ---- who is cut off ------------------------------------------------------------------------------ */
 
-static void test_a_follower_that_hears_nothing_stops_to_answer(void **state)
+TEST(test_a_follower_that_hears_nothing_stops_to_answer)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 12);
     cluster->defaults.follower_reads_stale = true;
     cluster_start_all(cluster);
@@ -521,9 +502,8 @@ static void test_a_follower_that_hears_nothing_stops_to_answer(void **state)
 }
 
 /* While all is well nobody waits for that. */
-static void test_stale_reads_stay_quick(void **state)
+TEST(test_stale_reads_stay_quick)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 13);
     cluster->defaults.follower_reads_stale = true;
     cluster_start_all(cluster);
@@ -546,9 +526,8 @@ static void test_stale_reads_stay_quick(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_nobody_can_lock_the_administrator_out(void **state)
+TEST(test_nobody_can_lock_the_administrator_out)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 14);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *user = cluster_connect(leader, 0);
@@ -580,29 +559,4 @@ static void test_nobody_can_lock_the_administrator_out(void **state)
     cluster_send(administrator, "ACL LIST");
     cluster_expect(administrator, "*1\r\n$25\r\nuser default off &* -@all\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_rules_hold_for_every_way_of_a_command),
-        cmocka_unit_test(test_users_are_changed_at_any_node),
-        cmocka_unit_test(test_users_outlive_restarts_and_travel_with_snapshots),
-        cmocka_unit_test(test_many_changes_leave_the_newest_users_only),
-        cmocka_unit_test(test_changes_of_one_client_share_entries),
-        cmocka_unit_test(test_who_takes_a_right_from_himself_has_lost_it_for_the_next_command),
-        cmocka_unit_test(test_a_write_that_travels_while_its_user_is_removed_is_not_carried_out),
-        cmocka_unit_test(test_writes_that_travel_while_users_change_happen_once),
-        cmocka_unit_test(test_a_write_that_waits_on_the_leader_is_judged_anew),
-        cmocka_unit_test(test_exec_is_judged_by_the_users_of_then),
-        cmocka_unit_test(test_a_node_that_is_behind_lets_new_users_in),
-        cmocka_unit_test(test_a_pipeline_goes_on_as_the_new_user),
-        cmocka_unit_test(test_a_password_of_the_node_counts_until_the_default_user_has_one),
-        cmocka_unit_test(test_a_password_for_the_default_user_shuts_out_only_those_who_come_later),
-        cmocka_unit_test(test_who_removes_himself_gets_the_answer),
-        cmocka_unit_test(test_a_follower_that_hears_nothing_stops_to_answer),
-        cmocka_unit_test(test_stale_reads_stay_quick),
-        cmocka_unit_test(test_nobody_can_lock_the_administrator_out),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

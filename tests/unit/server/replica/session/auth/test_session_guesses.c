@@ -1,12 +1,8 @@
 /* test_session_guesses.c: who has to wait after wrong passwords, and for how long. */
 #include "guesses.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 enum { FORGET_MS = 1000 / GUESSES_PER_SECOND };
 
@@ -30,10 +26,9 @@ static void expect_wait(const struct guesses *guesses, struct guess guess, uint6
     assert_int_equal(guesses_due_ms(guesses, &guess, now_ms) - now_ms, wait_ms);
 }
 
-static void some_wrong_passwords_are_free_and_then_one_after_the_other(void **state)
+TEST(some_wrong_passwords_are_free_and_then_one_after_the_other)
 {
     struct guesses guesses;
-    (void)state;
     guesses_init(&guesses, 1);
     expect_wait(&guesses, guess_from("10.0.0.1:1", 99), NOW_MS, 0);
     guess_wrong(&guesses, "10.0.0.1:1", 100, GUESSES_AT_ONCE - 1);
@@ -49,11 +44,10 @@ static void some_wrong_passwords_are_free_and_then_one_after_the_other(void **st
 }
 
 /* Somebody who goes on guessing on one connection leaves room for others. */
-static void who_has_failed_goes_after_newcomers(void **state)
+TEST(who_has_failed_goes_after_newcomers)
 {
     struct guesses guesses;
     struct guess again = guess_from("10.0.0.1:1", 99);
-    (void)state;
     again.has_failed = true;
     guesses_init(&guesses, 1);
     guess_wrong(&guesses, "10.0.0.1:1", 100, GUESSES_AT_ONCE - GUESSES_FOR_NEWCOMERS);
@@ -62,10 +56,9 @@ static void who_has_failed_goes_after_newcomers(void **state)
     guesses_deinit(&guesses);
 }
 
-static void a_program_with_an_old_password_holds_up_nobody(void **state)
+TEST(a_program_with_an_old_password_holds_up_nobody)
 {
     struct guesses guesses;
-    (void)state;
     guesses_init(&guesses, 1);
     for (int i = 0; i < 1000; i++) {
         guess_wrong(&guesses, "10.0.0.1:1", 7, 1);
@@ -79,10 +72,9 @@ static void a_program_with_an_old_password_holds_up_nobody(void **state)
     guesses_deinit(&guesses);
 }
 
-static void right_passwords_do_not_count(void **state)
+TEST(right_passwords_do_not_count)
 {
     struct guesses guesses;
-    (void)state;
     guesses_init(&guesses, 1);
     const struct guess right = guess_from("10.0.0.1:1", 7), stranger = guess_from("10.0.0.1:1", 8);
     guesses_take_back(&guesses, &right); /* nobody was there yet */
@@ -98,10 +90,9 @@ static void right_passwords_do_not_count(void **state)
     guesses_deinit(&guesses);
 }
 
-static void an_ipv6_network_is_one_address(void **state)
+TEST(an_ipv6_network_is_one_address)
 {
     struct guesses guesses;
-    (void)state;
     guesses_init(&guesses, 1);
     guess_wrong(&guesses, "[fd00:1:2:3::1]:1000", 100, GUESSES_AT_ONCE);
     expect_wait(&guesses, guess_from("[fd00:1:2:3:4:5:6:7]:1", 99), NOW_MS, FORGET_MS);
@@ -113,12 +104,11 @@ static void an_ipv6_network_is_one_address(void **state)
 }
 
 /* Many addresses that guess make others wait seldom, and the memory does not grow. */
-static void addresses_share_places(void **state)
+TEST(addresses_share_places)
 {
     struct guesses guesses;
     char address[40];
     int waiting = 0;
-    (void)state;
     guesses_init(&guesses, 1);
     for (int i = 0; i < 400; i++) {
         (void)sprintf(address, "10.1.%d.%d:1", i / 256, i % 256);
@@ -131,18 +121,4 @@ static void addresses_share_places(void **state)
     }
     assert_in_range(waiting, 30, 200);
     guesses_deinit(&guesses);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(some_wrong_passwords_are_free_and_then_one_after_the_other),
-        cmocka_unit_test(who_has_failed_goes_after_newcomers),
-        cmocka_unit_test(a_program_with_an_old_password_holds_up_nobody),
-        cmocka_unit_test(right_passwords_do_not_count),
-        cmocka_unit_test(an_ipv6_network_is_one_address),
-        cmocka_unit_test(addresses_share_places),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "hidden_request.h"
 
 #include "rights_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -26,9 +27,8 @@ static const char *hide(const char *line)
     return text;
 }
 
-static void passwords_are_hashes_from_then_on(void **state)
+TEST(passwords_are_hashes_from_then_on)
 {
-    (void)state;
     assert_string_equal(hide("auth/pw"), "auth/" PW);
     assert_string_equal(hide("AUTH/alice/pw"), "AUTH/alice/" PW);
     assert_string_equal(hide("auth/alice/pw/pw"), "auth/alice/" PW "/" PW);
@@ -39,9 +39,8 @@ static void passwords_are_hashes_from_then_on(void **state)
     assert_string_equal(hide("acl/setuser/a/on/>pw"), "acl/setuser/a/on/#" PW);
 }
 
-static void others_go_on_as_they_came(void **state)
+TEST(others_go_on_as_they_came)
 {
-    (void)state;
     static const char *const LINES[] = {
         "auth", "hello", "hello/3", "hello/3/auth/bob", "config/get/requirepass", "acl/list",
     };
@@ -52,18 +51,7 @@ static void others_go_on_as_they_came(void **state)
 }
 
 /* It is no correct request, and takes no memory for each word. */
-static void of_many_passwords_few_are_looked_at(void **state)
+TEST(of_many_passwords_few_are_looked_at)
 {
-    (void)state;
     assert_string_equal(hide("auth/a/pw/pw/pw/pw/pw/pw"), "auth/a/" PW "/" PW "/" PW "/" PW "//");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(passwords_are_hashes_from_then_on),
-        cmocka_unit_test(others_go_on_as_they_came),
-        cmocka_unit_test(of_many_passwords_few_are_looked_at),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,9 @@
 /* test_session_login_log.c: few lines about many logins, and none is missing in their sum. */
 #include "login_log.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static const uint64_t NOW_MS = 1000;
 
@@ -34,10 +30,9 @@ static void expect_no_line(struct login_log *log, uint64_t now_ms)
     assert_false(login_log_next(log, &login, now_ms));
 }
 
-static void the_first_gets_a_line_and_the_others_are_counted(void **state)
+TEST(the_first_gets_a_line_and_the_others_are_counted)
 {
     struct login_log log = {0};
-    (void)state;
     assert_true(note(&log, "10.0.0.1:1000", "app", false, NOW_MS));
     for (int i = 0; i < 5000; i++) {
         assert_false(note(&log, "10.0.0.1:2000", "app", false, NOW_MS + 1));
@@ -52,10 +47,9 @@ static void the_first_gets_a_line_and_the_others_are_counted(void **state)
     assert_true(note(&log, "10.0.0.1:2000", "app", false, NOW_MS + 3 * LOGIN_LOG_INTERVAL_MS));
 }
 
-static void users_addresses_and_failures_have_lines_of_their_own(void **state)
+TEST(users_addresses_and_failures_have_lines_of_their_own)
 {
     struct login_log log = {0};
-    (void)state;
     assert_true(note(&log, "10.0.0.1:1000", "app", false, NOW_MS));
     assert_true(note(&log, "10.0.0.1:1000", "app", true, NOW_MS));
     assert_true(note(&log, "10.0.0.1:1000", "other", false, NOW_MS));
@@ -65,13 +59,12 @@ static void users_addresses_and_failures_have_lines_of_their_own(void **state)
 }
 
 /* Somebody tries a thousand names. */
-static void those_who_find_no_place_are_counted_together(void **state)
+TEST(those_who_find_no_place_are_counted_together)
 {
     struct login_log log = {0};
     struct login login;
     uint64_t told = 0, counted = 0;
     char user[20];
-    (void)state;
     for (int i = 0; i < 1000; i++) {
         (void)sprintf(user, "user%d", i);
         told += note(&log, "10.0.0.1:1000", user, true, NOW_MS);
@@ -86,23 +79,21 @@ static void those_who_find_no_place_are_counted_together(void **state)
     assert_int_equal(told + counted, 1001);
 }
 
-static void the_end_of_a_node_tells_all(void **state)
+TEST(the_end_of_a_node_tells_all)
 {
     struct login_log log = {0};
-    (void)state;
     assert_true(note(&log, "10.0.0.1:1000", "app", false, NOW_MS));
     assert_false(note(&log, "10.0.0.1:1000", "app", false, NOW_MS));
     expect_line(&log, UINT64_MAX - LOGIN_LOG_INTERVAL_MS, "10.0.0.1", "app", 1);
     expect_no_line(&log, UINT64_MAX - LOGIN_LOG_INTERVAL_MS);
 }
 
-static void names_that_differ_are_counted_apart(void **state)
+TEST(names_that_differ_are_counted_apart)
 {
     static const char *const NAMES[] = {"M\u00fcller", "M\u00f6ller", "M\u00fc", "M\xfc", "\u4e2d",
                                         "\u6587",      "a b",         "a\tb",    "a?b"};
     enum { NAMES_COUNT = sizeof NAMES / sizeof NAMES[0] };
     struct login_log log = {0};
-    (void)state;
     for (size_t i = 0; i < NAMES_COUNT; i++) {
         assert_true(note(&log, "?", NAMES[i], false, NOW_MS));
         assert_false(note(&log, "?", NAMES[i], false, NOW_MS));
@@ -110,29 +101,14 @@ static void names_that_differ_are_counted_apart(void **state)
     expect_line(&log, NOW_MS + LOGIN_LOG_INTERVAL_MS, "?", "M\u00fcller", 1);
 }
 
-static void long_names_are_counted_apart(void **state)
+TEST(long_names_are_counted_apart)
 {
     struct login_log log = {0};
     char name[500];
-    (void)state;
     memset(name, 'x', sizeof name - 1);
     name[sizeof name - 1] = '\0';
     assert_true(note(&log, "?", name, false, NOW_MS));
     name[sizeof name - 2] = 'y';
     assert_true(note(&log, "?", name, false, NOW_MS));
     assert_false(note(&log, "?", name, false, NOW_MS));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_first_gets_a_line_and_the_others_are_counted),
-        cmocka_unit_test(users_addresses_and_failures_have_lines_of_their_own),
-        cmocka_unit_test(those_who_find_no_place_are_counted_together),
-        cmocka_unit_test(the_end_of_a_node_tells_all),
-        cmocka_unit_test(names_that_differ_are_counted_apart),
-        cmocka_unit_test(long_names_are_counted_apart),
-    };
-
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

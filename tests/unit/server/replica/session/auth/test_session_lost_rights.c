@@ -2,6 +2,7 @@
  * reaches a client that has lost the right to it, at whichever node it waits. */
 #include "../blocking/held_jobs.h"
 #include "access.h"
+#include "unit_test.h"
 
 #define OK "+OK\r\n"
 
@@ -41,9 +42,8 @@ static const char *const POPS[] = {"BLPOP q 0", "BLMOVE q taken LEFT LEFT 0", "B
                                    "ONCE token 600 BLMOVE q taken LEFT LEFT 0"};
 enum { POPS_COUNT = sizeof POPS / sizeof *POPS };
 
-static void a_later_job_stays_in_its_queue(void **state)
+TEST(a_later_job_stays_in_its_queue)
 {
-    (void)state;
     static const char *const PUSHES[] = {"RPUSH q x", "EVAL \"return redis.call('rpush', 'q', 'x')\" 0"};
     struct cluster *cluster = create_with_bob(1, 0);
     for (uint32_t i = 0; i < 3 * 2 * POPS_COUNT; i++) {
@@ -56,9 +56,8 @@ static void a_later_job_stays_in_its_queue(void **state)
     end_with(cluster, "");
 }
 
-static void a_later_entry_stays_new_for_its_group(void **state)
+TEST(a_later_entry_stays_new_for_its_group)
 {
-    (void)state;
     struct cluster *cluster = create_with_bob(2, 0);
     cluster_tell_leader(cluster, "XGROUP CREATE s g $ MKSTREAM", OK);
     struct cluster_client *clients[6];
@@ -75,9 +74,8 @@ static void a_later_entry_stays_new_for_its_group(void **state)
     end_with(cluster, "");
 }
 
-static void a_worker_without_a_login_goes_on_when_a_password_is_set(void **state)
+TEST(a_worker_without_a_login_goes_on_when_a_password_is_set)
 {
-    (void)state;
     struct cluster *cluster = create_with_bob(3, 0);
     struct cluster_client *worker = waiting(cluster_follower(cluster, 0), "BLPOP q 0");
     pipeline(cluster, LINES("ACL SETUSER default >pw", "RPUSH q x"), "+OK\r\n:1\r\n");
@@ -85,9 +83,8 @@ static void a_worker_without_a_login_goes_on_when_a_password_is_set(void **state
     cluster_destroy(cluster);
 }
 
-static void other_workers_keep_their_places(void **state)
+TEST(other_workers_keep_their_places)
 {
-    (void)state;
     struct cluster *cluster = create_with_bob(4, 0);
     struct cluster_client *first = bob_waits(cluster_follower(cluster, 0), "BLPOP q 0");
     struct cluster_client *second = waiting(cluster_await_leader(cluster), "BLPOP q 0");
@@ -98,9 +95,8 @@ static void other_workers_keep_their_places(void **state)
 }
 
 /* Its node gets the push and the change together. */
-static void an_earlier_job_is_delivered(void **state)
+TEST(an_earlier_job_is_delivered)
 {
-    (void)state;
     struct cluster *cluster = create_with_bob(5, 0);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct cluster_client *worker = bob_waits(node, "BLPOP q 0");
@@ -114,9 +110,8 @@ static void an_earlier_job_is_delivered(void **state)
 }
 
 /* That job goes to another worker because the node is late. The next one is not for bob. */
-static void an_offer_that_is_passed_on_is_not_replaced(void **state)
+TEST(an_offer_that_is_passed_on_is_not_replaced)
 {
-    (void)state;
     struct cluster *cluster = create_with_bob(6, 0);
     struct cluster_node *node = cluster_follower(cluster, 0), *leader = cluster_await_leader(cluster);
     struct cluster_client *worker = bob_waits(node, "BLPOP q 0"), *other = waiting(leader, "BLPOP q 0");
@@ -130,9 +125,8 @@ static void an_offer_that_is_passed_on_is_not_replaced(void **state)
     end_with(cluster, "y");
 }
 
-static void a_job_in_a_snapshot_is_not_delivered(void **state)
+TEST(a_job_in_a_snapshot_is_not_delivered)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 8);
     cluster->defaults.log_tail_bytes = 2 * 1000;
     cluster->defaults.checkpoint_log_bytes = 1000;
@@ -172,9 +166,8 @@ static void change_behind_back_of(struct cluster_node *node, const char *change,
     cluster_expect(admin, reply);
 }
 
-static void a_subscriber_at_a_node_that_lags_gets_no_later_message(void **state)
+TEST(a_subscriber_at_a_node_that_lags_gets_no_later_message)
 {
-    (void)state;
     static const char *const SUBSCRIPTIONS[] = {"SUBSCRIBE c", "PSUBSCRIBE *", "SSUBSCRIBE c"};
     for (int removes = 0; removes < 2; removes++) {
         struct cluster *cluster = create_with_bob(9, 0);
@@ -203,9 +196,8 @@ static void a_subscriber_at_a_node_that_lags_gets_no_later_message(void **state)
     }
 }
 
-static void a_change_is_answered_when_all_members_have_heard_of_it(void **state)
+TEST(a_change_is_answered_when_all_members_have_heard_of_it)
 {
-    (void)state;
     struct cluster *cluster = create_with_bob(10, 0);
     struct cluster_client *admin = connect_plain(cluster_await_leader(cluster));
     cluster_hold_links_to(cluster, cluster_follower(cluster, 0)->id);
@@ -219,9 +211,8 @@ static void a_change_is_answered_when_all_members_have_heard_of_it(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_node_that_stays_behind_takes_no_new_subscriber(void **state)
+TEST(a_node_that_stays_behind_takes_no_new_subscriber)
 {
-    (void)state;
     for (int restarts = 0; restarts < 2; restarts++) {
         struct cluster *cluster = create_with_bob(11, 0);
         struct cluster_node *node = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
@@ -248,9 +239,8 @@ static void a_node_that_stays_behind_takes_no_new_subscriber(void **state)
 }
 
 /* So its library can try another node. */
-static void a_subscriber_does_not_wait_for_ever_at_a_node_that_stays_behind(void **state)
+TEST(a_subscriber_does_not_wait_for_ever_at_a_node_that_stays_behind)
 {
-    (void)state;
     struct cluster *cluster = create_with_bob(14, 0);
     struct cluster_node *node = cluster_follower(cluster, 0);
     cluster_cut(cluster, cluster_await_leader(cluster)->id, node->id);
@@ -266,9 +256,8 @@ static void a_subscriber_does_not_wait_for_ever_at_a_node_that_stays_behind(void
     cluster_destroy(cluster);
 }
 
-static void a_monitor_at_a_node_that_lags_sees_no_later_message(void **state)
+TEST(a_monitor_at_a_node_that_lags_sees_no_later_message)
 {
-    (void)state;
     struct cluster *cluster = create_with_bob(12, 0);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct cluster_client *monitor = bob_listens(node, "MONITOR"), *publisher = connect_plain(node);
@@ -282,9 +271,8 @@ static void a_monitor_at_a_node_that_lags_sees_no_later_message(void **state)
 }
 
 /* Its node gets the change and the write together. */
-static void later_changes_of_keys_are_not_told(void **state)
+TEST(later_changes_of_keys_are_not_told)
 {
-    (void)state;
     struct cluster *cluster = create_with_bob(13, 0);
     struct cluster_node *node = cluster_follower(cluster, 0);
     cluster_tell_leader(cluster, "CONFIG SET notify-keyspace-events KEA", OK);
@@ -302,9 +290,8 @@ static void later_changes_of_keys_are_not_told(void **state)
 }
 
 /* A request that is not judged yet has version 0. */
-static void rights_never_have_version_zero(void **state)
+TEST(rights_never_have_version_zero)
 {
-    (void)state;
     struct cluster *cluster = create_with_bob(3, 0);
     struct cluster_node *node = cluster_find_leader(cluster);
     for (uint32_t left = 0; left < 4; left++) {
@@ -312,25 +299,4 @@ static void rights_never_have_version_zero(void **state)
         assert_int_not_equal(connect_bob(node)->client->access->version, 0);
     }
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_later_job_stays_in_its_queue),
-        cmocka_unit_test(a_later_entry_stays_new_for_its_group),
-        cmocka_unit_test(a_worker_without_a_login_goes_on_when_a_password_is_set),
-        cmocka_unit_test(other_workers_keep_their_places),
-        cmocka_unit_test(an_earlier_job_is_delivered),
-        cmocka_unit_test(an_offer_that_is_passed_on_is_not_replaced),
-        cmocka_unit_test(a_job_in_a_snapshot_is_not_delivered),
-        cmocka_unit_test(a_subscriber_at_a_node_that_lags_gets_no_later_message),
-        cmocka_unit_test(a_change_is_answered_when_all_members_have_heard_of_it),
-        cmocka_unit_test(a_node_that_stays_behind_takes_no_new_subscriber),
-        cmocka_unit_test(a_subscriber_does_not_wait_for_ever_at_a_node_that_stays_behind),
-        cmocka_unit_test(a_monitor_at_a_node_that_lags_sees_no_later_message),
-        cmocka_unit_test(later_changes_of_keys_are_not_told),
-        cmocka_unit_test(rights_never_have_version_zero),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,10 @@
 /* test_session_old_rights.c: whoever was given a right has it at each node as soon as that was answered, also
  * where the change has not arrived. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define OK            "+OK\r\n"
 #define NIL           "$-1\r\n"
@@ -56,9 +53,8 @@ static void expect_later(struct behind *behind, const char *text)
     cluster_expect(behind->bob, text);
 }
 
-static void test_a_new_right_counts_for_every_kind_of_command(void **state)
+TEST(test_a_new_right_counts_for_every_kind_of_command)
 {
-    (void)state;
     static const struct {
         const char *right, *line, *answer;
     } cases[] = {
@@ -81,9 +77,8 @@ static void test_a_new_right_counts_for_every_kind_of_command(void **state)
 }
 
 /* All of it was sent at once: what comes behind the new right waits too. */
-static void test_a_new_right_counts_within_a_transaction(void **state)
+TEST(test_a_new_right_counts_within_a_transaction)
 {
-    (void)state;
     struct behind behind = begin(20, "~* +multi +exec +set");
     change(&behind, "ACL SETUSER bob +get");
     cluster_send_lines(behind.bob, (const char *const[]){"MULTI", "SET a 1", NULL});
@@ -98,9 +93,8 @@ static void test_a_new_right_counts_within_a_transaction(void **state)
 }
 
 /* The right to a command that was queued is gone, and given again. The node knows only the first. */
-static void test_exec_is_judged_by_the_newest_users(void **state)
+TEST(test_exec_is_judged_by_the_newest_users)
 {
-    (void)state;
     struct behind behind = begin(21, "~* +multi +exec +get");
     cluster_send_lines(behind.bob, (const char *const[]){"MULTI", "GET a", NULL});
     cluster_expect(behind.bob, OK QUEUED);
@@ -112,9 +106,8 @@ static void test_exec_is_judged_by_the_newest_users(void **state)
     cluster_destroy(behind.cluster);
 }
 
-static void test_a_door_that_was_opened_is_open_at_each_node(void **state)
+TEST(test_a_door_that_was_opened_is_open_at_each_node)
 {
-    (void)state;
     struct behind behind = begin(22, "~* +@all");
     cluster_tell_leader(behind.cluster, "ACL SETUSER default off", OK);
     cluster_run(behind.cluster, 50);
@@ -131,9 +124,8 @@ static void test_a_door_that_was_opened_is_open_at_each_node(void **state)
 }
 
 /* It may have been granted, and nobody can tell. Its transaction is not carried out without it. */
-static void test_nothing_is_called_forbidden_when_nobody_can_tell(void **state)
+TEST(test_nothing_is_called_forbidden_when_nobody_can_tell)
 {
-    (void)state;
     struct behind behind = begin(23, "~* +multi +exec +set");
     behind.bob = cluster_connect(behind.follower, 0);
     cluster_send(behind.bob, "AUTH bob pw");
@@ -146,9 +138,8 @@ static void test_nothing_is_called_forbidden_when_nobody_can_tell(void **state)
 }
 
 /* Answers that were turned off stay so, for the request that waits and for the next. */
-static void test_a_request_that_waits_stays_silent(void **state)
+TEST(test_a_request_that_waits_stays_silent)
 {
-    (void)state;
     struct behind behind = begin(24, "~* +client +get +ping");
     change(&behind, "ACL SETUSER bob +set");
     cluster_send_lines(behind.bob,
@@ -157,9 +148,8 @@ static void test_a_request_that_waits_stays_silent(void **state)
     cluster_destroy(behind.cluster);
 }
 
-static void test_what_was_taken_away_is_refused_at_once(void **state)
+TEST(test_what_was_taken_away_is_refused_at_once)
 {
-    (void)state;
     struct behind behind = begin(25, "~* +get +set");
     change(&behind, "ACL SETUSER bob -get -set");
     cluster_send(behind.bob, "GET a");
@@ -170,9 +160,8 @@ static void test_what_was_taken_away_is_refused_at_once(void **state)
 }
 
 /* Those who may do little ask the leader no more often the more they are, and the more they send. */
-static void test_refusals_share_their_questions(void **state)
+TEST(test_refusals_share_their_questions)
 {
-    (void)state;
     enum { CLIENTS = 100 };
     struct behind behind = begin(26, "~*");
     struct cluster_client *clients[CLIENTS];
@@ -197,9 +186,8 @@ static void test_refusals_share_their_questions(void **state)
 }
 
 /* The first answer is too old for the second client, whose own question is on its way by then. */
-static void test_refusals_that_overlap_are_both_answered(void **state)
+TEST(test_refusals_that_overlap_are_both_answered)
 {
-    (void)state;
     struct behind behind = begin(27, "~*");
     struct cluster_client *second = cluster_connect(behind.follower, CLUSTER_PLAIN_LISTENER);
     cluster_send(second, "AUTH bob pw");
@@ -215,9 +203,8 @@ static void test_refusals_that_overlap_are_both_answered(void **state)
 }
 
 /* The script's own question is answered while the request behind it waits for another. */
-static void test_a_refusal_behind_a_script_is_answered(void **state)
+TEST(test_a_refusal_behind_a_script_is_answered)
 {
-    (void)state;
     struct behind behind = begin(28, "~* +eval");
     struct cluster_client *bob = cluster_connect(cluster_find_leader(behind.cluster), CLUSTER_PLAIN_LISTENER);
     cluster_send(bob, "AUTH bob pw");
@@ -231,21 +218,4 @@ static void test_a_refusal_behind_a_script_is_answered(void **state)
         cluster_forget_received(bob);
     }
     cluster_destroy(behind.cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_new_right_counts_for_every_kind_of_command),
-        cmocka_unit_test(test_a_new_right_counts_within_a_transaction),
-        cmocka_unit_test(test_exec_is_judged_by_the_newest_users),
-        cmocka_unit_test(test_a_door_that_was_opened_is_open_at_each_node),
-        cmocka_unit_test(test_nothing_is_called_forbidden_when_nobody_can_tell),
-        cmocka_unit_test(test_a_request_that_waits_stays_silent),
-        cmocka_unit_test(test_what_was_taken_away_is_refused_at_once),
-        cmocka_unit_test(test_refusals_share_their_questions),
-        cmocka_unit_test(test_refusals_that_overlap_are_both_answered),
-        cmocka_unit_test(test_a_refusal_behind_a_script_is_answered),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

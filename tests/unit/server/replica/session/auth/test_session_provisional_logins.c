@@ -1,12 +1,9 @@
 /* test_session_provisional_logins.c: a login that was taken away does not get in at a node that has missed
  * that. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define OK    "+OK\r\n"
 #define VALUE "$1\r\nv\r\n"
@@ -53,7 +50,7 @@ static void change_without(struct cluster_node *node, const char *line)
     cluster_tell_leader(node->cluster, line, OK);
 }
 
-static void test_an_old_password_sees_only_the_status(void **state)
+TEST(test_an_old_password_sees_only_the_status)
 {
     static const char *const lines[] = {"GET k",
                                         "SET k w",
@@ -70,7 +67,6 @@ static void test_an_old_password_sees_only_the_status(void **state)
                                         "RAFT BACKUP"};
     struct cluster_client *clients[sizeof lines / sizeof *lines];
     struct cluster_node *node = begin(false);
-    (void)state;
     change_without(node, "ACL SETUSER bob <pw >new");
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         clients[i] = log_in(node, 0);
@@ -91,11 +87,10 @@ static void test_an_old_password_sees_only_the_status(void **state)
     cluster_destroy(node->cluster);
 }
 
-static void test_a_confirmed_login_outlives_its_password(void **state)
+TEST(test_a_confirmed_login_outlives_its_password)
 {
     struct cluster_node *node = begin(false);
     struct cluster_client *clients[] = {log_in(node, CLUSTER_PLAIN_LISTENER), NULL};
-    (void)state;
     cluster_isolate(node->cluster, node->id);
     clients[1] = log_in(node, CLUSTER_PLAIN_LISTENER);
     cluster_heal(node->cluster);
@@ -108,10 +103,9 @@ static void test_a_confirmed_login_outlives_its_password(void **state)
     cluster_destroy(node->cluster);
 }
 
-static void test_a_node_that_restarts_alone_has_its_newest_users(void **state)
+TEST(test_a_node_that_restarts_alone_has_its_newest_users)
 {
     struct cluster_node *node = begin(false);
-    (void)state;
     cluster_tell_leader(node->cluster, "ACL SETUSER bob <pw >new", OK);
     cluster_run(node->cluster, 200);
     cluster_crash(node);
@@ -122,10 +116,9 @@ static void test_a_node_that_restarts_alone_has_its_newest_users(void **state)
     cluster_destroy(node->cluster);
 }
 
-static void test_a_certificate_counts_by_the_current_users(void **state)
+TEST(test_a_certificate_counts_by_the_current_users)
 {
     struct cluster_node *node = begin(false);
-    (void)state;
     struct cluster_client *administrator = log_in(cluster_find_leader(node->cluster), 0);
     cluster_tell_leader(node->cluster, "ACL SETUSER default off", OK);
     cluster_run(node->cluster, 200);
@@ -149,9 +142,8 @@ static void test_a_certificate_counts_by_the_current_users(void **state)
 }
 
 /* Also to a client that repeats the change, at the leader or a follower. */
-static void test_stale_reads_end_before_a_change_is_answered(void **state)
+TEST(test_stale_reads_end_before_a_change_is_answered)
 {
-    (void)state;
     for (int repeats = 0; repeats < 3; repeats++) {
         struct cluster_node *node = begin(true), *leader = cluster_find_leader(node->cluster),
                             *other = cluster_follower(node->cluster, 1);
@@ -173,11 +165,10 @@ static void test_stale_reads_end_before_a_change_is_answered(void **state)
     }
 }
 
-static void test_a_node_that_has_missed_the_first_password_gives_no_data(void **state)
+TEST(test_a_node_that_has_missed_the_first_password_gives_no_data)
 {
     static const char *const lines[] = {"GET k", "EVAL \"return redis.call('GET', 'k')\" 0",
                                         "ACL SETUSER extra on"};
-    (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         struct cluster_node *node = begin_without_users(true);
         struct cluster_link *link =
@@ -196,12 +187,11 @@ static void test_a_node_that_has_missed_the_first_password_gives_no_data(void **
     }
 }
 
-static void test_old_rights_do_not_change_a_node_that_is_behind(void **state)
+TEST(test_old_rights_do_not_change_a_node_that_is_behind)
 {
     struct cluster_node *node = begin(false);
     struct cluster_link *link = cluster_link(node->cluster, cluster_find_leader(node->cluster)->id, node->id);
     struct cluster_client *bob = log_in(node, 0);
-    (void)state;
     link->held = true;
     cluster_pause(node);
     cluster_tell_leader(node->cluster, "ACL SETUSER bob -@admin", OK);
@@ -213,28 +203,12 @@ static void test_old_rights_do_not_change_a_node_that_is_behind(void **state)
     cluster_destroy(node->cluster);
 }
 
-static void test_a_short_parking_time_does_not_end_the_wait_for_the_newest_users(void **state)
+TEST(test_a_short_parking_time_does_not_end_the_wait_for_the_newest_users)
 {
     struct cluster_node *node = begin(false);
-    (void)state;
     replica_options(node->replica)->parking_ms = 0;
     struct cluster_client *client = cluster_connect(node, 0);
     cluster_send(client, "SLOWLOG GET");
     cluster_expect(client, "*0\r\n");
     cluster_destroy(node->cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_old_password_sees_only_the_status),
-        cmocka_unit_test(test_a_short_parking_time_does_not_end_the_wait_for_the_newest_users),
-        cmocka_unit_test(test_a_confirmed_login_outlives_its_password),
-        cmocka_unit_test(test_a_node_that_restarts_alone_has_its_newest_users),
-        cmocka_unit_test(test_a_certificate_counts_by_the_current_users),
-        cmocka_unit_test(test_stale_reads_end_before_a_change_is_answered),
-        cmocka_unit_test(test_a_node_that_has_missed_the_first_password_gives_no_data),
-        cmocka_unit_test(test_old_rights_do_not_change_a_node_that_is_behind),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,8 @@
 /* test_session_shown_text.c: what clients sent stays text, within its quotes and its line. */
 #include "shown_text.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static void expect(const char *text, const char *shown)
 {
@@ -14,18 +11,16 @@ static void expect(const char *text, const char *shown)
     assert_string_equal(to, shown);
 }
 
-static void visible_characters_stay(void **state)
+TEST(visible_characters_stay)
 {
-    (void)state;
     expect("user-1?%$", "user-1?%$");
     expect("M\u00fcller", "M\u00fcller");
     expect("\u4e2d\u6587", "\u4e2d\u6587");
     expect("\U0001f600", "\U0001f600");
 }
 
-static void what_could_end_a_field_or_a_line_is_escaped(void **state)
+TEST(what_could_end_a_field_or_a_line_is_escaped)
 {
-    (void)state;
     expect("a\" b=\n", "a\\u0022\\u0020b=\\u000a");
     expect("\\u0020", "\\u005cu0020");
     expect("\x7f", "\\u007f");
@@ -34,19 +29,17 @@ static void what_could_end_a_field_or_a_line_is_escaped(void **state)
     expect("\u202ex", "\\u00e2\\u0080\\u00aex"); /* what follows would run from right to left */
 }
 
-static void blanks_of_a_sentence_stay(void **state)
+TEST(blanks_of_a_sentence_stay)
 {
     char to[40];
-    (void)state;
     shown_text_sentence(to, sizeof to, "two  words\" x=\nand more", 14);
     assert_string_equal(to, "two  words\\u0022 x=");
     shown_text_sentence(to, 4, "a b c", 5);
     assert_string_equal(to, "a b");
 }
 
-static void what_is_no_utf8_is_escaped(void **state)
+TEST(what_is_no_utf8_is_escaped)
 {
-    (void)state;
     expect("\xff\xfe", "\\u00ff\\u00fe");
     expect("\xc3", "\\u00c3");
     expect("\xc0\xaf", "\\u00c0\\u00af");            /* longer than it has to be */
@@ -54,20 +47,18 @@ static void what_is_no_utf8_is_escaped(void **state)
     expect("\xf4\x90\x80\x80", "\\u00f4\\u0090\\u0080\\u0080");
 }
 
-static void characters_are_not_cut(void **state)
+TEST(characters_are_not_cut)
 {
     char to[6];
-    (void)state;
     assert_int_equal(shown_text_add(to, 0, sizeof to, "abcd\u00fc", 6), 4);
     assert_string_equal(to, "abcd");
     assert_int_equal(shown_text_add(to, 0, sizeof to, "\n", 1), 0);
     assert_string_equal(to, "");
 }
 
-static void a_long_name_ends_with_a_number_of_its_own(void **state)
+TEST(a_long_name_ends_with_a_number_of_its_own)
 {
     char name[300], one[SHOWN_NAME_BYTES_MAX], other[SHOWN_NAME_BYTES_MAX];
-    (void)state;
     memset(name, 'x', sizeof name);
     shown_text_name(one, name, SHOWN_NAME_BYTES_MAX - 1);
     assert_int_equal(strspn(one, "x"), SHOWN_NAME_BYTES_MAX - 1);
@@ -76,17 +67,4 @@ static void a_long_name_ends_with_a_number_of_its_own(void **state)
     assert_non_null(strstr(one, "xxx..."));
     assert_string_not_equal(one, other);
     assert_true(strlen(one) < sizeof one);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(visible_characters_stay),
-        cmocka_unit_test(what_could_end_a_field_or_a_line_is_escaped),
-        cmocka_unit_test(blanks_of_a_sentence_stay),
-        cmocka_unit_test(what_is_no_utf8_is_escaped),
-        cmocka_unit_test(characters_are_not_cut),
-        cmocka_unit_test(a_long_name_ends_with_a_number_of_its_own),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* test_session_blocked_streams.c: XREAD BLOCK and XREADGROUP BLOCK, at every node and beside dead ones. */
 #include "held_jobs.h"
+#include "unit_test.h"
 
 #define ID(n)        "$3\r\n" #n "-0\r\n"
 #define FIELDS       "*2\r\n$1\r\nf\r\n$1\r\nv\r\n"
@@ -18,7 +19,7 @@ static struct cluster *create_with_group(void **state, uint64_t seed)
     return cluster;
 }
 
-static void no_command_comes_between_an_entry_and_its_readers(void **state)
+TEST(no_command_comes_between_an_entry_and_its_readers)
 {
     struct cluster *cluster = create(state, 1);
     for (uint64_t id = 1; id <= 3; id++) {
@@ -34,7 +35,7 @@ static void no_command_comes_between_an_entry_and_its_readers(void **state)
 
 /* ---- XREAD ---- */
 
-static void readers_write_nothing_and_outlive_their_key_and_the_leader(void **state)
+TEST(readers_write_nothing_and_outlive_their_key_and_the_leader)
 {
     struct cluster *cluster = create(state, 2);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
@@ -51,7 +52,7 @@ static void readers_write_nothing_and_outlive_their_key_and_the_leader(void **st
     end_with(cluster, "");
 }
 
-static void a_reader_at_a_follower_does_not_wait_for_a_heartbeat(void **state)
+TEST(a_reader_at_a_follower_does_not_wait_for_a_heartbeat)
 {
     struct cluster *cluster = create(state, 3);
     struct cluster_client *reader = waiting(cluster_follower(cluster, 0), FOLLOW);
@@ -61,7 +62,7 @@ static void a_reader_at_a_follower_does_not_wait_for_a_heartbeat(void **state)
     end_with(cluster, "");
 }
 
-static void a_reader_that_meets_an_expiry_waits_from_there(void **state)
+TEST(a_reader_that_meets_an_expiry_waits_from_there)
 {
     struct cluster *cluster = create(state, 4);
     for (uint64_t i = 0; i < 30; i++) {
@@ -75,7 +76,7 @@ static void a_reader_that_meets_an_expiry_waits_from_there(void **state)
     end_with(cluster, "");
 }
 
-static void a_reader_hears_of_a_rename_a_swap_and_a_snapshot(void **state)
+TEST(a_reader_hears_of_a_rename_a_swap_and_a_snapshot)
 {
     struct cluster *cluster = create(state, 5);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -98,7 +99,7 @@ static void a_reader_hears_of_a_rename_a_swap_and_a_snapshot(void **state)
     end_with(cluster, "");
 }
 
-static void requests_behind_a_reader_wait_for_it(void **state)
+TEST(requests_behind_a_reader_wait_for_it)
 {
     struct cluster *cluster = create(state, 6);
     struct cluster_client *client = connect_plain(cluster_follower(cluster, 0));
@@ -112,7 +113,7 @@ static void requests_behind_a_reader_wait_for_it(void **state)
 
 /* ---- XREADGROUP ---- */
 
-static void each_group_serves_its_consumers_as_they_came(void **state)
+TEST(each_group_serves_its_consumers_as_they_came)
 {
     struct cluster *cluster = create_with_group(state, 7);
     cluster_tell_leader(cluster, "XGROUP CREATE s h $", "+OK");
@@ -131,7 +132,7 @@ static void each_group_serves_its_consumers_as_they_came(void **state)
     end_with(cluster, "");
 }
 
-static void a_consumer_hears_that_its_stream_or_group_is_gone(void **state)
+TEST(a_consumer_hears_that_its_stream_or_group_is_gone)
 {
     static const char *const ENDS[][2] = {{"DEL s", "-NOGROUP"},      {"PEXPIRE s 5", "-NOGROUP"},
                                           {"FLUSHDB", "-NOGROUP"},    {"RENAME s t", "-NOGROUP"},
@@ -147,7 +148,7 @@ static void a_consumer_hears_that_its_stream_or_group_is_gone(void **state)
     end_with(cluster, "");
 }
 
-static void consumers_of_a_dead_node_swallow_nothing(void **state)
+TEST(consumers_of_a_dead_node_swallow_nothing)
 {
     for (int leads = 0; leads < 2; leads++) {
         struct cluster *cluster = create_with_group(state, 9);
@@ -166,7 +167,7 @@ static void consumers_of_a_dead_node_swallow_nothing(void **state)
     }
 }
 
-static void an_entry_does_not_return_to_a_new_stream_of_the_same_name(void **state)
+TEST(an_entry_does_not_return_to_a_new_stream_of_the_same_name)
 {
     struct cluster *cluster = create_with_group(state, 14);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -178,7 +179,7 @@ static void an_entry_does_not_return_to_a_new_stream_of_the_same_name(void **sta
     end_with(cluster, "");
 }
 
-static void an_entry_that_its_consumer_has_read_meanwhile_does_not_come_again(void **state)
+TEST(an_entry_that_its_consumer_has_read_meanwhile_does_not_come_again)
 {
     struct cluster *cluster = create_with_group(state, 10);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -190,7 +191,7 @@ static void an_entry_that_its_consumer_has_read_meanwhile_does_not_come_again(vo
     end_with(cluster, "");
 }
 
-static void the_entry_of_a_frozen_node_goes_to_another_consumer(void **state)
+TEST(the_entry_of_a_frozen_node_goes_to_another_consumer)
 {
     struct cluster *cluster = create_with_group(state, 11);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -205,7 +206,7 @@ static void the_entry_of_a_frozen_node_goes_to_another_consumer(void **state)
     end_with(cluster, "");
 }
 
-static void a_consumer_that_finds_only_a_deleted_entry_holds_up_no_late_one(void **state)
+TEST(a_consumer_that_finds_only_a_deleted_entry_holds_up_no_late_one)
 {
     struct cluster *cluster = create_with_group(state, 14);
     struct cluster_node *node = cluster_follower(cluster, 0), *leader = cluster_find_leader(cluster);
@@ -226,7 +227,7 @@ static void a_consumer_that_finds_only_a_deleted_entry_holds_up_no_late_one(void
     cluster_destroy(cluster);
 }
 
-static void claim_waits_until_an_entry_is_idle_or_released(void **state)
+TEST(claim_waits_until_an_entry_is_idle_or_released)
 {
     struct cluster *cluster = create_with_group(state, 12);
     pipeline(cluster, LINES(ADD(1), WORK("a")), ID(1) READ(1));
@@ -244,7 +245,7 @@ static void claim_waits_until_an_entry_is_idle_or_released(void **state)
     end_with(cluster, "");
 }
 
-static void once_answers_again_in_the_protocol_of_who_asks(void **state)
+TEST(once_answers_again_in_the_protocol_of_who_asks)
 {
     struct cluster *cluster = create_with_group(state, 13);
     struct cluster_client *worker = waiting(cluster_follower(cluster, 0), "ONCE t 600 " WORK("a NOACK"));
@@ -255,26 +256,4 @@ static void once_answers_again_in_the_protocol_of_who_asks(void **state)
     cluster_send(worker, "ONCE t 600 " WORK("a NOACK"));
     cluster_expect(worker, "%1\r\n$1\r\ns\r\n*1\r\n" ENTRY(1));
     end_with(cluster, "");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_command_comes_between_an_entry_and_its_readers),
-        cmocka_unit_test(readers_write_nothing_and_outlive_their_key_and_the_leader),
-        cmocka_unit_test(a_reader_at_a_follower_does_not_wait_for_a_heartbeat),
-        cmocka_unit_test(a_reader_that_meets_an_expiry_waits_from_there),
-        cmocka_unit_test(a_reader_hears_of_a_rename_a_swap_and_a_snapshot),
-        cmocka_unit_test(requests_behind_a_reader_wait_for_it),
-        cmocka_unit_test(each_group_serves_its_consumers_as_they_came),
-        cmocka_unit_test(a_consumer_hears_that_its_stream_or_group_is_gone),
-        cmocka_unit_test(consumers_of_a_dead_node_swallow_nothing),
-        cmocka_unit_test(an_entry_does_not_return_to_a_new_stream_of_the_same_name),
-        cmocka_unit_test(an_entry_that_its_consumer_has_read_meanwhile_does_not_come_again),
-        cmocka_unit_test(the_entry_of_a_frozen_node_goes_to_another_consumer),
-        cmocka_unit_test(a_consumer_that_finds_only_a_deleted_entry_holds_up_no_late_one),
-        cmocka_unit_test(claim_waits_until_an_entry_is_idle_or_released),
-        cmocka_unit_test(once_answers_again_in_the_protocol_of_who_asks),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

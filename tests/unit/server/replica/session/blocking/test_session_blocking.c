@@ -1,13 +1,10 @@
 /* test_session_blocking.c: clients that wait for items, at all nodes and through failures. Each test runs. */
 #include "blocked_clients.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct cluster *create(void **state, uint32_t nodes_count, uint64_t seed)
 {
@@ -38,7 +35,7 @@ static uint64_t push_for(struct cluster *cluster, struct cluster_client *client)
     return cluster->now_ms - begun_ms;
 }
 
-static void the_longest_waiter_of_the_cluster_is_served_first(void **state)
+TEST(the_longest_waiter_of_the_cluster_is_served_first)
 {
     enum { CLIENTS = 7 };
     static const uint64_t NODES[CLIENTS] = {2, 3, 1, 1, 3, 2, 2};
@@ -62,7 +59,7 @@ static void the_longest_waiter_of_the_cluster_is_served_first(void **state)
     cluster_destroy(cluster);
 }
 
-static void waiting_writes_nothing_and_ends_at_its_time(void **state)
+TEST(waiting_writes_nothing_and_ends_at_its_time)
 {
     struct cluster *cluster = create(state, 3, 2);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -79,7 +76,7 @@ static void waiting_writes_nothing_and_ends_at_its_time(void **state)
     cluster_destroy(cluster);
 }
 
-static void nobody_waits_for_one_that_has_left(void **state)
+TEST(nobody_waits_for_one_that_has_left)
 {
     struct cluster *cluster = create(state, 3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster), *other = cluster_follower(cluster, 0);
@@ -92,7 +89,7 @@ static void nobody_waits_for_one_that_has_left(void **state)
     cluster_destroy(cluster);
 }
 
-static void waiters_of_a_dead_node_cost_one_moment(void **state)
+TEST(waiters_of_a_dead_node_cost_one_moment)
 {
     struct cluster *cluster = create(state, 3, 4);
     struct cluster_node *dies = cluster_follower(cluster, 0), *lives = cluster_follower(cluster, 1);
@@ -105,7 +102,7 @@ static void waiters_of_a_dead_node_cost_one_moment(void **state)
     cluster_destroy(cluster);
 }
 
-static void waiters_of_a_node_that_was_late_keep_their_places(void **state)
+TEST(waiters_of_a_node_that_was_late_keep_their_places)
 {
     struct cluster *cluster = create(state, 3, 21);
     struct cluster_node *leader = cluster_find_leader(cluster), *late = cluster_follower(cluster, 0);
@@ -120,7 +117,7 @@ static void waiters_of_a_node_that_was_late_keep_their_places(void **state)
     cluster_destroy(cluster);
 }
 
-static void whatever_fills_a_key_wakes_its_waiters(void **state)
+TEST(whatever_fills_a_key_wakes_its_waiters)
 {
     static const char *const WAYS[][5] = {
         {"RPUSH p x", "RENAME p q"},
@@ -144,7 +141,7 @@ static void whatever_fills_a_key_wakes_its_waiters(void **state)
     cluster_destroy(cluster);
 }
 
-static void another_type_or_database_wakes_nobody(void **state)
+TEST(another_type_or_database_wakes_nobody)
 {
     struct cluster *cluster = create(state, 1, 6);
     struct cluster_node *node = cluster_find_leader(cluster);
@@ -157,7 +154,7 @@ static void another_type_or_database_wakes_nobody(void **state)
     cluster_destroy(cluster);
 }
 
-static void who_has_pushed_does_not_find_the_item_again(void **state)
+TEST(who_has_pushed_does_not_find_the_item_again)
 {
     struct cluster *cluster = create(state, 3, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
@@ -169,7 +166,7 @@ static void who_has_pushed_does_not_find_the_item_again(void **state)
     cluster_destroy(cluster);
 }
 
-static void who_has_pushed_finds_the_item_where_it_is_moved_to(void **state)
+TEST(who_has_pushed_finds_the_item_where_it_is_moved_to)
 {
     struct cluster *cluster = create(state, 3, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
@@ -182,7 +179,7 @@ static void who_has_pushed_finds_the_item_where_it_is_moved_to(void **state)
     cluster_destroy(cluster);
 }
 
-static void an_exec_that_came_before_the_push_does_not_wait_for_the_move(void **state)
+TEST(an_exec_that_came_before_the_push_does_not_wait_for_the_move)
 {
     struct cluster *cluster = create(state, 3, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
@@ -197,7 +194,7 @@ static void an_exec_that_came_before_the_push_does_not_wait_for_the_move(void **
     cluster_destroy(cluster);
 }
 
-static void a_pop_counts_once_in_the_whole_cluster(void **state)
+TEST(a_pop_counts_once_in_the_whole_cluster)
 {
     struct cluster *cluster = create(state, 3, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
@@ -214,7 +211,7 @@ static void a_pop_counts_once_in_the_whole_cluster(void **state)
 
 /* ---- failures ---- */
 
-static void plain_clients_go_on_waiting_and_others_are_redirected(void **state)
+TEST(plain_clients_go_on_waiting_and_others_are_redirected)
 {
     struct cluster *cluster = create(state, 3, 8);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -230,7 +227,7 @@ static void plain_clients_go_on_waiting_and_others_are_redirected(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_pop_on_its_way_outlasts_a_long_failover(void **state)
+TEST(a_pop_on_its_way_outlasts_a_long_failover)
 {
     struct cluster *cluster = create(state, 3, 9);
     struct cluster_node *leader = cluster_find_leader(cluster), *slow = cluster_follower(cluster, 1);
@@ -254,7 +251,7 @@ static void hold_disks(struct cluster *cluster, bool hold)
     }
 }
 
-static void the_time_does_not_end_while_a_pop_is_on_its_way(void **state)
+TEST(the_time_does_not_end_while_a_pop_is_on_its_way)
 {
     struct cluster *cluster = create(state, 3, 10);
     struct cluster_client *client = connect_plain(cluster_follower(cluster, 0));
@@ -285,7 +282,7 @@ static void pop_for_nobody(struct cluster *cluster, struct cluster_node *node, c
     assert_true(is_reset || (client->ended_by_node && cluster_received(client)[0] == '\0'));
 }
 
-static void what_nobody_takes_goes_back_to_its_place(void **state)
+TEST(what_nobody_takes_goes_back_to_its_place)
 {
     static const char *const POPS[] = {"BLPOP p q 0",
                                        "BRPOP q 0",
@@ -310,7 +307,7 @@ static void what_nobody_takes_goes_back_to_its_place(void **state)
     cluster_destroy(cluster);
 }
 
-static void many_items_go_back_even_if_there_is_no_room(void **state)
+TEST(many_items_go_back_even_if_there_is_no_room)
 {
     struct cluster *cluster = create(state, 3, 12);
     cluster_tell_leader(cluster, "EVAL \"for i = 1, 1000 do redis.call('rpush', 'q', i) end\" 0", "$-1");
@@ -325,7 +322,7 @@ static void many_items_go_back_even_if_there_is_no_room(void **state)
     cluster_destroy(cluster);
 }
 
-static void an_item_goes_back_after_its_client_was_told_unknown(void **state)
+TEST(an_item_goes_back_after_its_client_was_told_unknown)
 {
     struct cluster *cluster = create(state, 3, 13);
     struct cluster_client *client = connect_plain(cluster_follower(cluster, 0));
@@ -351,7 +348,7 @@ static struct cluster *create_insured(void **state, uint64_t seed)
     return cluster;
 }
 
-static void insured_items_come_back_when_their_node_dies(void **state)
+TEST(insured_items_come_back_when_their_node_dies)
 {
     for (int leads = 0; leads < 2; leads++) {
         struct cluster *cluster = create_insured(state, 19);
@@ -383,7 +380,7 @@ static void insured_items_come_back_when_their_node_dies(void **state)
     }
 }
 
-static void insured_items_of_a_node_that_is_stopped_stay_out(void **state)
+TEST(insured_items_of_a_node_that_is_stopped_stay_out)
 {
     struct cluster *cluster = create_insured(state, 20);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -398,7 +395,7 @@ static void insured_items_of_a_node_that_is_stopped_stay_out(void **state)
     cluster_destroy(cluster);
 }
 
-static void once_gives_the_same_item_again(void **state)
+TEST(once_gives_the_same_item_again)
 {
     struct cluster *cluster = create(state, 3, 14);
     struct cluster_client *ends = waiting(cluster_node(cluster, 1), "ONCE t 60 BLPOP q 0.1");
@@ -418,7 +415,7 @@ static void once_gives_the_same_item_again(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_node_that_stops_or_is_cut_off_lets_its_waiters_go(void **state)
+TEST(a_node_that_stops_or_is_cut_off_lets_its_waiters_go)
 {
     struct cluster *cluster = create(state, 5, 15);
     struct cluster_node *stops = cluster_follower(cluster, 0), *alone = cluster_follower(cluster, 1);
@@ -433,7 +430,7 @@ static void a_node_that_stops_or_is_cut_off_lets_its_waiters_go(void **state)
     cluster_destroy(cluster);
 }
 
-static void waiters_cannot_take_all_memory_for_requests(void **state)
+TEST(waiters_cannot_take_all_memory_for_requests)
 {
     struct cluster *cluster = create(state, 1, 16);
     struct cluster_node *node = cluster_find_leader(cluster);
@@ -445,7 +442,7 @@ static void waiters_cannot_take_all_memory_for_requests(void **state)
     cluster_destroy(cluster);
 }
 
-static void waiters_of_a_dead_node_are_passed_over_in_all_their_lines(void **state)
+TEST(waiters_of_a_dead_node_are_passed_over_in_all_their_lines)
 {
     struct cluster *cluster = create(state, 3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster), *dies = cluster_follower(cluster, 0);
@@ -460,7 +457,7 @@ static void waiters_of_a_dead_node_are_passed_over_in_all_their_lines(void **sta
     cluster_destroy(cluster);
 }
 
-static void places_in_lines_count_as_memory_of_requests(void **state)
+TEST(places_in_lines_count_as_memory_of_requests)
 {
     struct cluster *cluster = create(state, 1, 3);
     struct cluster_node *node = cluster_find_leader(cluster);
@@ -477,7 +474,7 @@ static void places_in_lines_count_as_memory_of_requests(void **state)
 
 /* ---- CLIENT UNBLOCK, WAIT ---- */
 
-static void client_unblock_ends_the_waiting(void **state)
+TEST(client_unblock_ends_the_waiting)
 {
     struct cluster *cluster = create(state, 1, 17);
     struct cluster_node *node = cluster_find_leader(cluster);
@@ -496,7 +493,7 @@ static void client_unblock_ends_the_waiting(void **state)
     cluster_destroy(cluster);
 }
 
-static void wait_waits_for_more_than_a_majority(void **state)
+TEST(wait_waits_for_more_than_a_majority)
 {
     struct cluster *cluster = create(state, 3, 18);
     struct cluster_node *slow = cluster_follower(cluster, 1);
@@ -516,37 +513,4 @@ static void wait_waits_for_more_than_a_majority(void **state)
     cluster = create(state, 1, 18);
     assert_string_equal(ask_leader(cluster, "WAIT 1 0"), ":0\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_longest_waiter_of_the_cluster_is_served_first),
-        cmocka_unit_test(waiting_writes_nothing_and_ends_at_its_time),
-        cmocka_unit_test(nobody_waits_for_one_that_has_left),
-        cmocka_unit_test(waiters_of_a_dead_node_cost_one_moment),
-        cmocka_unit_test(whatever_fills_a_key_wakes_its_waiters),
-        cmocka_unit_test(another_type_or_database_wakes_nobody),
-        cmocka_unit_test(who_has_pushed_does_not_find_the_item_again),
-        cmocka_unit_test(who_has_pushed_finds_the_item_where_it_is_moved_to),
-        cmocka_unit_test(an_exec_that_came_before_the_push_does_not_wait_for_the_move),
-        cmocka_unit_test(a_pop_counts_once_in_the_whole_cluster),
-        cmocka_unit_test(plain_clients_go_on_waiting_and_others_are_redirected),
-        cmocka_unit_test(a_pop_on_its_way_outlasts_a_long_failover),
-        cmocka_unit_test(the_time_does_not_end_while_a_pop_is_on_its_way),
-        cmocka_unit_test(what_nobody_takes_goes_back_to_its_place),
-        cmocka_unit_test(many_items_go_back_even_if_there_is_no_room),
-        cmocka_unit_test(an_item_goes_back_after_its_client_was_told_unknown),
-        cmocka_unit_test(waiters_of_a_node_that_was_late_keep_their_places),
-        cmocka_unit_test(insured_items_come_back_when_their_node_dies),
-        cmocka_unit_test(insured_items_of_a_node_that_is_stopped_stay_out),
-        cmocka_unit_test(once_gives_the_same_item_again),
-        cmocka_unit_test(a_node_that_stops_or_is_cut_off_lets_its_waiters_go),
-        cmocka_unit_test(waiters_cannot_take_all_memory_for_requests),
-        cmocka_unit_test(waiters_of_a_dead_node_are_passed_over_in_all_their_lines),
-        cmocka_unit_test(places_in_lines_count_as_memory_of_requests),
-        cmocka_unit_test(client_unblock_ends_the_waiting),
-        cmocka_unit_test(wait_waits_for_more_than_a_majority),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

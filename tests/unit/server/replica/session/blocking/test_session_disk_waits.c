@@ -1,14 +1,11 @@
 /* test_session_disk_waits.c: WAITAOF and SAVE say what is on which disk, and wait for it. */
 #include "command.h"
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define COPIES(local, others) "*2\r\n:" #local "\r\n:" #others "\r\n"
 #define IN_SCRIPT             "EVAL \"return redis.call('WAITAOF', 1, 2, 0)\" 0"
@@ -31,9 +28,8 @@ static struct cluster_node *pick(struct cluster *cluster, int number)
     return number == 0 ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
 }
 
-static void test_a_write_that_the_own_disk_lacks_is_waited_for(void **state)
+TEST(test_a_write_that_the_own_disk_lacks_is_waited_for)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 50);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *earlier = connect_writer(leader);
@@ -52,9 +48,8 @@ static void test_a_write_that_the_own_disk_lacks_is_waited_for(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_other_disks_are_counted_and_waited_for_but_not_in_transactions_and_scripts(void **state)
+TEST(test_other_disks_are_counted_and_waited_for_but_not_in_transactions_and_scripts)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) {
         struct cluster *cluster = cluster_create_led(3, 51);
         struct cluster_node *slow = cluster_follower(cluster, 1);
@@ -78,9 +73,8 @@ static void test_other_disks_are_counted_and_waited_for_but_not_in_transactions_
     }
 }
 
-static void test_client_unblock_ends_the_waiting(void **state)
+TEST(test_client_unblock_ends_the_waiting)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 52);
     cluster_crash(cluster_follower(cluster, 0));
     struct cluster_client *client = connect_writer(cluster_find_leader(cluster));
@@ -122,9 +116,8 @@ static bool has_saved_all(struct cluster_node *node)
     return map_durable_index(replica_map(node->replica)) == cluster_meta(node)->applied_index;
 }
 
-static void test_save_waits_for_a_checkpoint_and_bgsave_begins_one(void **state)
+TEST(test_save_waits_for_a_checkpoint_and_bgsave_begins_one)
 {
-    (void)state;
     for (int i = 0; i < 2; i++) {
         struct cluster *cluster = create_without_checkpoints();
         struct cluster_node *node = pick(cluster, i);
@@ -154,9 +147,8 @@ static void test_save_waits_for_a_checkpoint_and_bgsave_begins_one(void **state)
     }
 }
 
-static void test_save_is_an_error_on_a_full_disk(void **state)
+TEST(test_save_is_an_error_on_a_full_disk)
 {
-    (void)state;
     struct cluster *cluster = create_without_checkpoints();
     struct cluster_client *client = connect_writer(cluster_follower(cluster, 0));
     client->node->room = CLUSTER_DISK_FULL;
@@ -165,9 +157,8 @@ static void test_save_is_an_error_on_a_full_disk(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_memory_tells_of_its_node_without_a_majority_and_is_not_kept(void **state)
+TEST(test_memory_tells_of_its_node_without_a_majority_and_is_not_kept)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 54);
     struct cluster_client *client = connect_writer(cluster_follower(cluster, 0));
     cluster_send_lines(client,
@@ -180,17 +171,4 @@ static void test_memory_tells_of_its_node_without_a_majority_and_is_not_kept(voi
     assert_non_null(strstr(cluster_ask(client->node, "MEMORY STATS"), "keys.count\r\n:2\r\n"));
     assert_string_equal(cluster_ask(client->node, "MEMORY PURGE"), "+OK\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_write_that_the_own_disk_lacks_is_waited_for),
-        cmocka_unit_test(test_other_disks_are_counted_and_waited_for_but_not_in_transactions_and_scripts),
-        cmocka_unit_test(test_client_unblock_ends_the_waiting),
-        cmocka_unit_test(test_save_waits_for_a_checkpoint_and_bgsave_begins_one),
-        cmocka_unit_test(test_save_is_an_error_on_a_full_disk),
-        cmocka_unit_test(test_memory_tells_of_its_node_without_a_majority_and_is_not_kept),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* test_session_polling.c: a worker that times out and asks again costs no write, and misses nothing. */
 #include "held_jobs.h"
 #include "statistics.h"
+#include "unit_test.h"
 
 #include <stdlib.h>
 
@@ -29,7 +30,7 @@ static struct cluster_client *polling(struct cluster_node *node, const char *lin
     return worker;
 }
 
-static void idle_workers_write_nothing_and_get_their_job_in_the_step_of_the_push(void **state)
+TEST(idle_workers_write_nothing_and_get_their_job_in_the_step_of_the_push)
 {
     struct cluster *cluster = create(state, 1);
     for (uint64_t id = 1; id <= 3; id++) {
@@ -48,7 +49,7 @@ static void idle_workers_write_nothing_and_get_their_job_in_the_step_of_the_push
     end_with(cluster, "");
 }
 
-static void a_single_timeout_leaves_nothing_in_line(void **state)
+TEST(a_single_timeout_leaves_nothing_in_line)
 {
     struct cluster *cluster = create(state, 2);
     time_out(connect_plain(cluster_follower(cluster, 0)), POLL);
@@ -56,7 +57,7 @@ static void a_single_timeout_leaves_nothing_in_line(void **state)
     end_with(cluster, "a");
 }
 
-static void a_worker_that_stops_asking_takes_no_job(void **state)
+TEST(a_worker_that_stops_asking_takes_no_job)
 {
     struct cluster *cluster = create(state, 3);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
@@ -73,7 +74,7 @@ static void a_worker_that_stops_asking_takes_no_job(void **state)
     end_with(cluster, "a");
 }
 
-static void a_move_that_feeds_a_waiter_does_not_outlast_its_timeout(void **state)
+TEST(a_move_that_feeds_a_waiter_does_not_outlast_its_timeout)
 {
     struct cluster *cluster = create(state, 12);
     struct cluster_client *next = waiting(cluster_find_leader(cluster), "BLPOP taken 0");
@@ -84,7 +85,7 @@ static void a_move_that_feeds_a_waiter_does_not_outlast_its_timeout(void **state
     end_with(cluster, "a");
 }
 
-static void a_worker_that_rotates_an_empty_list_writes_nothing(void **state)
+TEST(a_worker_that_rotates_an_empty_list_writes_nothing)
 {
     struct cluster *cluster = create(state, 15);
     struct cluster_client *worker = polling(cluster_follower(cluster, 0), "BRPOPLPUSH q q 0.3");
@@ -94,7 +95,7 @@ static void a_worker_that_rotates_an_empty_list_writes_nothing(void **state)
     end_with(cluster, "");
 }
 
-static void a_leader_that_dies_has_taken_nothing_for_a_worker_that_has_stopped(void **state)
+TEST(a_leader_that_dies_has_taken_nothing_for_a_worker_that_has_stopped)
 {
     struct cluster *cluster = create(state, 9);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -110,7 +111,7 @@ static void a_leader_that_dies_has_taken_nothing_for_a_worker_that_has_stopped(v
     end_with(cluster, "a");
 }
 
-static void a_move_at_its_node_serves_no_worker_that_has_stopped(void **state)
+TEST(a_move_at_its_node_serves_no_worker_that_has_stopped)
 {
     struct cluster *cluster = create(state, 10);
     cluster_tell_leader(cluster, "RPUSH source a", ":1");
@@ -119,7 +120,7 @@ static void a_move_at_its_node_serves_no_worker_that_has_stopped(void **state)
     end_with(cluster, "");
 }
 
-static void a_follower_that_lags_answers_no_nil_for_a_job_that_was_there_before(void **state)
+TEST(a_follower_that_lags_answers_no_nil_for_a_job_that_was_there_before)
 {
     static const char QUICK[] = "BLPOP q 0.005";
     struct cluster *cluster = create(state, 11);
@@ -138,7 +139,7 @@ static void a_follower_that_lags_answers_no_nil_for_a_job_that_was_there_before(
     end_with(cluster, "");
 }
 
-static void another_command_gets_its_own_answer(void **state)
+TEST(another_command_gets_its_own_answer)
 {
     struct cluster *cluster = create(state, 5);
     struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
@@ -149,7 +150,7 @@ static void another_command_gets_its_own_answer(void **state)
     end_with(cluster, "a");
 }
 
-static void a_key_of_another_type_is_noticed(void **state)
+TEST(a_key_of_another_type_is_noticed)
 {
     struct cluster *cluster = create(state, 6);
     struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
@@ -162,7 +163,7 @@ static void a_key_of_another_type_is_noticed(void **state)
     end_with(cluster, "");
 }
 
-static void a_consumer_that_polls_is_not_idle_and_comes_back_when_it_is_deleted(void **state)
+TEST(a_consumer_that_polls_is_not_idle_and_comes_back_when_it_is_deleted)
 {
     static const char READ[] = "XREADGROUP GROUP g c BLOCK 300 STREAMS s >";
     struct cluster *cluster = create(state, 7);
@@ -189,7 +190,7 @@ static void a_consumer_that_polls_is_not_idle_and_comes_back_when_it_is_deleted(
     end_with(cluster, "");
 }
 
-static void a_worker_polls_on_through_a_failover(void **state)
+TEST(a_worker_polls_on_through_a_failover)
 {
     struct cluster *cluster = create(state, 8);
     struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
@@ -202,7 +203,7 @@ static void a_worker_polls_on_through_a_failover(void **state)
     end_with(cluster, "");
 }
 
-static void no_kind_of_write_serves_a_move_that_has_timed_out(void **state)
+TEST(no_kind_of_write_serves_a_move_that_has_timed_out)
 {
     static const struct {
         const char *before[3], *write;
@@ -233,7 +234,7 @@ static void no_kind_of_write_serves_a_move_that_has_timed_out(void **state)
     end_with(cluster, "");
 }
 
-static void a_feed_serves_no_consumer_that_has_timed_out(void **state)
+TEST(a_feed_serves_no_consumer_that_has_timed_out)
 {
     struct cluster *cluster = create(state, 13);
     pipeline(cluster, LINES("FEED CREATE changes PREFIX k", "XGROUP CREATE changes g $"), "+OK\r\n+OK\r\n");
@@ -242,7 +243,7 @@ static void a_feed_serves_no_consumer_that_has_timed_out(void **state)
     end_with(cluster, "");
 }
 
-static void writes_to_other_keys_carry_nothing_for_idle_workers(void **state)
+TEST(writes_to_other_keys_carry_nothing_for_idle_workers)
 {
     static const char *const writes[] = {"SET k v", "RPUSH other a",
                                          "EVAL \"return redis.call('incr', 'n')\" 0"};
@@ -258,7 +259,7 @@ static void writes_to_other_keys_carry_nothing_for_idle_workers(void **state)
     end_with(cluster, "");
 }
 
-static void each_poll_begins_at_the_end_of_the_line_with_its_own_order_of_keys(void **state)
+TEST(each_poll_begins_at_the_end_of_the_line_with_its_own_order_of_keys)
 {
     struct cluster *cluster = create(state, 16);
     struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
@@ -276,7 +277,7 @@ static void each_poll_begins_at_the_end_of_the_line_with_its_own_order_of_keys(v
     end_with(cluster, "");
 }
 
-static void a_new_leader_keeps_the_promise_of_the_last_one(void **state)
+TEST(a_new_leader_keeps_the_promise_of_the_last_one)
 {
     struct cluster *cluster = create(state, 17);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -286,7 +287,7 @@ static void a_new_leader_keeps_the_promise_of_the_last_one(void **state)
     end_with(cluster, "a");
 }
 
-static void a_poll_keeps_its_place_if_its_node_hears_late_of_a_new_leader(void **state)
+TEST(a_poll_keeps_its_place_if_its_node_hears_late_of_a_new_leader)
 {
     struct cluster *cluster = create(state, 18);
     struct cluster_client *worker = connect_plain(cluster_follower(cluster, 0));
@@ -317,7 +318,7 @@ static void a_poll_keeps_its_place_if_its_node_hears_late_of_a_new_leader(void *
     end_with(cluster, "");
 }
 
-static void nil_waits_until_the_leader_has_heard_of_the_timeout(void **state)
+TEST(nil_waits_until_the_leader_has_heard_of_the_timeout)
 {
     for (int polls = 0; polls < 2; polls++) {
         struct cluster *cluster = create(state, 19);
@@ -334,7 +335,7 @@ static void nil_waits_until_the_leader_has_heard_of_the_timeout(void **state)
     }
 }
 
-static void a_follower_that_lags_notices_a_key_of_another_type(void **state)
+TEST(a_follower_that_lags_notices_a_key_of_another_type)
 {
     struct cluster *cluster = create(state, 20);
     struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
@@ -347,7 +348,7 @@ static void a_follower_that_lags_notices_a_key_of_another_type(void **state)
     end_with(cluster, "");
 }
 
-static void keys_that_expire_or_are_copied_carry_nothing_for_idle_consumers(void **state)
+TEST(keys_that_expire_or_are_copied_carry_nothing_for_idle_consumers)
 {
     static const char READ[] = "XREADGROUP GROUP g c BLOCK 300 STREAMS s >";
     struct cluster *cluster = create(state, 21);
@@ -360,31 +361,5 @@ static void keys_that_expire_or_are_copied_carry_nothing_for_idle_consumers(void
     end_with(cluster, "");
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(idle_workers_write_nothing_and_get_their_job_in_the_step_of_the_push),
-        cmocka_unit_test(a_single_timeout_leaves_nothing_in_line),
-        cmocka_unit_test(a_worker_that_stops_asking_takes_no_job),
-        cmocka_unit_test(a_move_that_feeds_a_waiter_does_not_outlast_its_timeout),
-        cmocka_unit_test(a_worker_that_rotates_an_empty_list_writes_nothing),
-        cmocka_unit_test(a_leader_that_dies_has_taken_nothing_for_a_worker_that_has_stopped),
-        cmocka_unit_test(a_move_at_its_node_serves_no_worker_that_has_stopped),
-        cmocka_unit_test(a_follower_that_lags_answers_no_nil_for_a_job_that_was_there_before),
-        cmocka_unit_test(another_command_gets_its_own_answer),
-        cmocka_unit_test(a_key_of_another_type_is_noticed),
-        cmocka_unit_test(a_consumer_that_polls_is_not_idle_and_comes_back_when_it_is_deleted),
-        cmocka_unit_test(a_worker_polls_on_through_a_failover),
-        cmocka_unit_test(no_kind_of_write_serves_a_move_that_has_timed_out),
-        cmocka_unit_test(a_feed_serves_no_consumer_that_has_timed_out),
-        cmocka_unit_test(writes_to_other_keys_carry_nothing_for_idle_workers),
-        cmocka_unit_test(each_poll_begins_at_the_end_of_the_line_with_its_own_order_of_keys),
-        cmocka_unit_test(a_new_leader_keeps_the_promise_of_the_last_one),
-        cmocka_unit_test(a_poll_keeps_its_place_if_its_node_hears_late_of_a_new_leader),
-        cmocka_unit_test(nil_waits_until_the_leader_has_heard_of_the_timeout),
-        cmocka_unit_test(a_follower_that_lags_notices_a_key_of_another_type),
-        cmocka_unit_test(keys_that_expire_or_are_copied_carry_nothing_for_idle_consumers),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL) +
-           cmocka_run_group_tests_name("put-back", tests, use_put_back, NULL);
-}
+TEST_GROUP("lose", NULL, NULL)
+TEST_GROUP("put-back", use_put_back, NULL)

@@ -2,6 +2,7 @@
 #include "held_jobs.h"
 
 #include "pop_room.h"
+#include "unit_test.h"
 
 enum { ROOM_BYTES = 10000, JOB_BYTES = 6000 };
 
@@ -23,7 +24,7 @@ static void push_jobs(struct cluster *cluster, const char *count)
     pipeline(cluster, LINES(line), "$-1\r\n");
 }
 
-static void all_groups_get_an_entry_one_after_the_other(void **state)
+TEST(all_groups_get_an_entry_one_after_the_other)
 {
     enum { GROUPS = 30 };
     struct cluster *cluster = create_tight(state, 1);
@@ -49,7 +50,7 @@ static void all_groups_get_an_entry_one_after_the_other(void **state)
     end_with(cluster, "");
 }
 
-static void a_worker_that_reads_nothing_holds_up_only_its_node_and_not_for_long(void **state)
+TEST(a_worker_that_reads_nothing_holds_up_only_its_node_and_not_for_long)
 {
     struct cluster *cluster = create_tight(state, 2);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -69,7 +70,7 @@ static void a_worker_that_reads_nothing_holds_up_only_its_node_and_not_for_long(
     end_with(cluster, "");
 }
 
-static void a_worker_that_reads_late_keeps_its_job_if_nobody_waits(void **state)
+TEST(a_worker_that_reads_late_keeps_its_job_if_nobody_waits)
 {
     struct cluster *cluster = create_tight(state, 3);
     struct cluster_client *worker = waiting(cluster_follower(cluster, 0), "BLMPOP 0 1 q LEFT COUNT 3");
@@ -80,7 +81,7 @@ static void a_worker_that_reads_late_keeps_its_job_if_nobody_waits(void **state)
     cluster_destroy(cluster);
 }
 
-static void waiting_commands_have_a_limit_too(void **state)
+TEST(waiting_commands_have_a_limit_too)
 {
     struct cluster *cluster = create_tight(state, 4);
     char line[2000] = "BLPOP";
@@ -96,7 +97,7 @@ static void waiting_commands_have_a_limit_too(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_worker_that_reads_slowly_does_not_hold_up_others_for_long(void **state)
+TEST(a_worker_that_reads_slowly_does_not_hold_up_others_for_long)
 {
     struct cluster *cluster = create_tight(state, 5);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -116,15 +117,5 @@ static void a_worker_that_reads_slowly_does_not_hold_up_others_for_long(void **s
     end_with(cluster, "");
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_groups_get_an_entry_one_after_the_other),
-        cmocka_unit_test(a_worker_that_reads_nothing_holds_up_only_its_node_and_not_for_long),
-        cmocka_unit_test(a_worker_that_reads_late_keeps_its_job_if_nobody_waits),
-        cmocka_unit_test(a_worker_that_reads_slowly_does_not_hold_up_others_for_long),
-        cmocka_unit_test(waiting_commands_have_a_limit_too),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL) +
-           cmocka_run_group_tests_name("put-back", tests, use_put_back, NULL);
-}
+TEST_GROUP("lose", NULL, NULL)
+TEST_GROUP("put-back", use_put_back, NULL)

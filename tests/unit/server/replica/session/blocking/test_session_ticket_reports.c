@@ -2,10 +2,11 @@
 #include "held_jobs.h"
 
 #include "batch.h"
+#include "unit_test.h"
 
 /* ---- replies ---- */
 
-static void replies_that_the_socket_has_not_taken_go_back(void **state)
+TEST(replies_that_the_socket_has_not_taken_go_back)
 {
     for (int is_deaf = 0; is_deaf < 2; is_deaf++) {
         struct cluster *cluster = create(state, 11);
@@ -20,7 +21,7 @@ static void replies_that_the_socket_has_not_taken_go_back(void **state)
     }
 }
 
-static void the_setting_decides_about_a_reply_that_an_io_thread_has(void **state)
+TEST(the_setting_decides_about_a_reply_that_an_io_thread_has)
 {
     struct cluster *cluster = create(state, 12);
     struct cluster_client *client = pop_unread(cluster, cluster_follower(cluster, 0));
@@ -29,7 +30,7 @@ static void the_setting_decides_about_a_reply_that_an_io_thread_has(void **state
     end_with(cluster, *state != NULL ? "bcd" : "cd");
 }
 
-static void what_is_held_outlasts_a_restart_of_all_nodes(void **state)
+TEST(what_is_held_outlasts_a_restart_of_all_nodes)
 {
     struct cluster *cluster = create(state, 13);
     (void)pop_unread(cluster, cluster_follower(cluster, 0));
@@ -43,7 +44,7 @@ static void what_is_held_outlasts_a_restart_of_all_nodes(void **state)
     end_with(cluster, *state != NULL ? "bcd" : "d");
 }
 
-static void a_stop_of_all_nodes_repeats_no_job(void **state)
+TEST(a_stop_of_all_nodes_repeats_no_job)
 {
     struct cluster *cluster = create(state, 22);
     pipeline(cluster, LINES("RPUSH q a b c"), ":3\r\n");
@@ -62,7 +63,7 @@ static void a_stop_of_all_nodes_repeats_no_job(void **state)
 
 /* ---- clients and nodes that leave ---- */
 
-static void a_push_passes_a_waiter_that_has_just_left(void **state)
+TEST(a_push_passes_a_waiter_that_has_just_left)
 {
     static const char *const WAYS[] = {"CLIENT UNBLOCK", "CLIENT KILL ID"};
     struct cluster *cluster = create(state, 24);
@@ -81,7 +82,7 @@ static void a_push_passes_a_waiter_that_has_just_left(void **state)
     end_with(cluster, "");
 }
 
-static void a_report_does_not_repeat_the_ones_before(void **state)
+TEST(a_report_does_not_repeat_the_ones_before)
 {
     enum { CLIENTS = 100, REPORT_BYTES_MAX = 100 };
     struct cluster *cluster = create(state, 28);
@@ -100,7 +101,7 @@ static void a_report_does_not_repeat_the_ones_before(void **state)
     end_with(cluster, "");
 }
 
-static void a_node_that_ends_in_order_returns_what_its_workers_have_not_read(void **state)
+TEST(a_node_that_ends_in_order_returns_what_its_workers_have_not_read)
 {
     for (int is_removed = 0; is_removed < 2; is_removed++) {
         struct cluster *cluster = create(state, 29);
@@ -116,7 +117,7 @@ static void a_node_that_ends_in_order_returns_what_its_workers_have_not_read(voi
     }
 }
 
-static void no_item_returns_to_a_database_that_was_flushed(void **state)
+TEST(no_item_returns_to_a_database_that_was_flushed)
 {
     static const char *const WAYS[][3] = {
         {"SELECT 0", "FLUSHDB", ""}, {"SELECT 1", "FLUSHALL", ""}, {"SELECT 1", "FLUSHDB", "bcd"}};
@@ -144,7 +145,7 @@ static void leave_behind(struct cluster *cluster)
     cluster_heal(cluster);
 }
 
-static void a_snapshot_hides_no_item(void **state)
+TEST(a_snapshot_hides_no_item)
 {
     struct cluster *cluster = create(state, 14);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -161,7 +162,7 @@ static void a_snapshot_hides_no_item(void **state)
     end_with(cluster, "bc");
 }
 
-static void a_node_that_loads_a_snapshot_takes_no_item(void **state)
+TEST(a_node_that_loads_a_snapshot_takes_no_item)
 {
     struct cluster *cluster = create(state, 15);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -208,7 +209,7 @@ static void remove_beside_workers(void **state, bool leads, uint64_t seed)
     end_with(cluster, left);
 }
 
-static void a_removal_loses_no_job_and_repeats_none(void **state)
+TEST(a_removal_loses_no_job_and_repeats_none)
 {
     remove_beside_workers(state, false, 16);
     remove_beside_workers(state, false, 17);
@@ -222,7 +223,7 @@ static bool is_removed(struct cluster *cluster, void *node)
 }
 
 /* The cluster fails a test in which a node asks for turn after turn. */
-static void a_removed_node_that_cannot_report_ends_quietly(void **state)
+TEST(a_removed_node_that_cannot_report_ends_quietly)
 {
     struct cluster *cluster = create(state, 2);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -254,7 +255,7 @@ static struct cluster_client *hold_with_expiry(struct cluster *cluster, bool wai
     return worker;
 }
 
-static void a_job_that_returns_keeps_the_expiry_of_its_key(void **state)
+TEST(a_job_that_returns_keeps_the_expiry_of_its_key)
 {
     for (int waits = 0; waits < 2; waits++) {
         struct cluster *cluster = create(state, 21);
@@ -272,7 +273,7 @@ static void a_job_that_returns_keeps_the_expiry_of_its_key(void **state)
     }
 }
 
-static void a_job_whose_key_has_expired_returns_only_to_a_waiter(void **state)
+TEST(a_job_whose_key_has_expired_returns_only_to_a_waiter)
 {
     struct cluster *cluster = create(state, 22);
     cluster_disconnect(hold_with_expiry(cluster, true, "PEXPIRE q 1"));
@@ -284,7 +285,7 @@ static void a_job_whose_key_has_expired_returns_only_to_a_waiter(void **state)
     end_with(cluster, "");
 }
 
-static void a_held_job_follows_later_changes_of_the_expiry(void **state)
+TEST(a_held_job_follows_later_changes_of_the_expiry)
 {
     for (int way = 0; way < 4; way++) {
         struct cluster *cluster = create(state, 23);
@@ -305,25 +306,5 @@ static void a_held_job_follows_later_changes_of_the_expiry(void **state)
     }
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(replies_that_the_socket_has_not_taken_go_back),
-        cmocka_unit_test(the_setting_decides_about_a_reply_that_an_io_thread_has),
-        cmocka_unit_test(what_is_held_outlasts_a_restart_of_all_nodes),
-        cmocka_unit_test(a_stop_of_all_nodes_repeats_no_job),
-        cmocka_unit_test(a_push_passes_a_waiter_that_has_just_left),
-        cmocka_unit_test(a_report_does_not_repeat_the_ones_before),
-        cmocka_unit_test(a_node_that_ends_in_order_returns_what_its_workers_have_not_read),
-        cmocka_unit_test(no_item_returns_to_a_database_that_was_flushed),
-        cmocka_unit_test(a_snapshot_hides_no_item),
-        cmocka_unit_test(a_node_that_loads_a_snapshot_takes_no_item),
-        cmocka_unit_test(a_removal_loses_no_job_and_repeats_none),
-        cmocka_unit_test(a_removed_node_that_cannot_report_ends_quietly),
-        cmocka_unit_test(a_job_that_returns_keeps_the_expiry_of_its_key),
-        cmocka_unit_test(a_job_whose_key_has_expired_returns_only_to_a_waiter),
-        cmocka_unit_test(a_held_job_follows_later_changes_of_the_expiry),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL) +
-           cmocka_run_group_tests_name("put-back", tests, use_put_back, NULL);
-}
+TEST_GROUP("lose", NULL, NULL)
+TEST_GROUP("put-back", use_put_back, NULL)

@@ -1,11 +1,12 @@
 /* test_session_tickets.c: a push and its pop are one step, also beside nodes that are dead or slow. */
 #include "held_jobs.h"
 
+#include "unit_test.h"
 #include "waiters_row.h"
 
 /* ---- one step ---- */
 
-static void no_command_comes_between_a_push_and_its_pop(void **state)
+TEST(no_command_comes_between_a_push_and_its_pop)
 {
     static const char *const LATER[][2] = {{"DEL q", ":1\r\n:0\r\n"},      {"LPOP q", ":1\r\n$-1\r\n"},
                                            {"LLEN q", ":1\r\n:0\r\n"},     {"PEXPIRE q 1", ":1\r\n:0\r\n"},
@@ -19,7 +20,7 @@ static void no_command_comes_between_a_push_and_its_pop(void **state)
     end_with(cluster, "");
 }
 
-static void a_transaction_serves_nobody_before_its_end(void **state)
+TEST(a_transaction_serves_nobody_before_its_end)
 {
     struct cluster *cluster = create(state, 2);
     struct cluster_client *client = waiting(cluster_follower(cluster, 0), "BLPOP q 1");
@@ -31,7 +32,7 @@ static void a_transaction_serves_nobody_before_its_end(void **state)
 
 #define PUSHES(item) "EVAL \"return redis.call('rpush', 'q', '" item "')\" 0"
 
-static void scripts_of_one_entry_see_the_pops_between_them(void **state)
+TEST(scripts_of_one_entry_see_the_pops_between_them)
 {
     struct cluster *cluster = create(state, 3);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -44,7 +45,7 @@ static void scripts_of_one_entry_see_the_pops_between_them(void **state)
     end_with(cluster, "cd");
 }
 
-static void a_pop_that_is_too_large_for_a_draft_ends_the_round(void **state)
+TEST(a_pop_that_is_too_large_for_a_draft_ends_the_round)
 {
     struct cluster *cluster = create(state, 4);
     struct cluster_client *client = waiting(cluster_follower(cluster, 0), "BLMPOP 0 1 q LEFT COUNT 100000");
@@ -53,9 +54,8 @@ static void a_pop_that_is_too_large_for_a_draft_ends_the_round(void **state)
     end_with(cluster, "b");
 }
 
-static void a_waiter_that_would_take_very_much_keeps_to_request_memory(void **state)
+TEST(a_waiter_that_would_take_very_much_keeps_to_request_memory)
 {
-    (void)state;
     struct cluster *cluster = create_with_rules(1, 31, 0);
     struct cluster_node *node = cluster_find_leader(cluster);
     pipeline(cluster, LINES("EVAL \"for i = 1, 18 do redis.call('rpush', 'p', string.rep('x', 1e6)) end\" 0"),
@@ -68,7 +68,7 @@ static void a_waiter_that_would_take_very_much_keeps_to_request_memory(void **st
     cluster_destroy(cluster);
 }
 
-static void a_waiter_that_gets_an_error_leaves_the_item_to_the_next(void **state)
+TEST(a_waiter_that_gets_an_error_leaves_the_item_to_the_next)
 {
     struct cluster *cluster = create(state, 5);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -81,7 +81,7 @@ static void a_waiter_that_gets_an_error_leaves_the_item_to_the_next(void **state
     end_with(cluster, "");
 }
 
-static void a_waiter_that_loses_its_permission_gets_no_item(void **state)
+TEST(a_waiter_that_loses_its_permission_gets_no_item)
 {
     struct cluster *cluster = create(state, 6);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -94,7 +94,7 @@ static void a_waiter_that_loses_its_permission_gets_no_item(void **state)
 
 /* ---- nodes that are dead or slow ---- */
 
-static void waiters_of_a_dead_node_swallow_nothing(void **state)
+TEST(waiters_of_a_dead_node_swallow_nothing)
 {
     for (int leads = 0; leads < 2; leads++) {
         struct cluster *cluster = create(state, 7);
@@ -110,7 +110,7 @@ static void waiters_of_a_dead_node_swallow_nothing(void **state)
     }
 }
 
-static void a_signal_that_expires_reaches_the_waiter_of_a_frozen_leader(void **state)
+TEST(a_signal_that_expires_reaches_the_waiter_of_a_frozen_leader)
 {
     for (uint64_t ms = 100; ms <= 10000; ms *= 10) {
         struct cluster *cluster = create(state, 8);
@@ -126,7 +126,7 @@ static void a_signal_that_expires_reaches_the_waiter_of_a_frozen_leader(void **s
     }
 }
 
-static void a_waiter_that_may_have_missed_its_signal_does_not_wait_for_ever(void **state)
+TEST(a_waiter_that_may_have_missed_its_signal_does_not_wait_for_ever)
 {
     struct cluster *cluster = create(state, 9);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -143,7 +143,7 @@ static void a_waiter_that_may_have_missed_its_signal_does_not_wait_for_ever(void
     end_with(cluster, "");
 }
 
-static void an_item_goes_back_if_the_timeout_could_not_wait_for_the_log(void **state)
+TEST(an_item_goes_back_if_the_timeout_could_not_wait_for_the_log)
 {
     struct cluster *cluster = create(state, 10);
     struct cluster_client *client = waiting(cluster_follower(cluster, 0), "BLMOVE q p LEFT LEFT 0.1");
@@ -154,7 +154,7 @@ static void an_item_goes_back_if_the_timeout_could_not_wait_for_the_log(void **s
     end_with(cluster, "x");
 }
 
-static void a_move_is_undone_that_was_claimed_unseen_after_its_error(void **state)
+TEST(a_move_is_undone_that_was_claimed_unseen_after_its_error)
 {
     struct cluster *cluster = create(state, 23);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -169,7 +169,7 @@ static void a_move_is_undone_that_was_claimed_unseen_after_its_error(void **stat
     end_with(cluster, "x");
 }
 
-static void a_move_whose_item_is_taken_is_answered_by_a_node_that_comes_back(void **state)
+TEST(a_move_whose_item_is_taken_is_answered_by_a_node_that_comes_back)
 {
     struct cluster *cluster = create(state, 27);
     struct cluster_client *client = waiting(cluster_follower(cluster, 0), "BLMOVE q p LEFT LEFT 0");
@@ -181,7 +181,7 @@ static void a_move_whose_item_is_taken_is_answered_by_a_node_that_comes_back(voi
     end_with(cluster, "y");
 }
 
-static void a_move_whose_item_is_taken_is_not_repeated_with_its_token(void **state)
+TEST(a_move_whose_item_is_taken_is_not_repeated_with_its_token)
 {
     static const char MOVE[] = "ONCE t 600 BLMOVE q p LEFT LEFT 0";
     for (uint64_t ms = 0; ms <= SILENCE_MS; ms += SILENCE_MS) {
@@ -196,7 +196,7 @@ static void a_move_whose_item_is_taken_is_not_repeated_with_its_token(void **sta
     }
 }
 
-static void two_moves_that_wait_with_one_token_take_one_item(void **state)
+TEST(two_moves_that_wait_with_one_token_take_one_item)
 {
     static const char MOVE[] = "ONCE t 600 BLMOVE q p LEFT LEFT 0";
     static const char *const PUSHES[] = {"RPUSH q x y",
@@ -215,7 +215,7 @@ static void two_moves_that_wait_with_one_token_take_one_item(void **state)
     }
 }
 
-static void a_move_that_has_happened_unseen_gets_no_nil(void **state)
+TEST(a_move_that_has_happened_unseen_gets_no_nil)
 {
     static const char MOVE[] = "BLMOVE q p LEFT LEFT 0.1";
     struct cluster *cluster = create(state, 31);
@@ -228,7 +228,7 @@ static void a_move_that_has_happened_unseen_gets_no_nil(void **state)
     end_with(cluster, "y");
 }
 
-static void the_timeout_of_a_move_that_feeds_a_waiter_waits_for_the_log(void **state)
+TEST(the_timeout_of_a_move_that_feeds_a_waiter_waits_for_the_log)
 {
     struct cluster *cluster = create(state, 29);
     struct cluster_client *next = waiting(cluster_find_leader(cluster), "BLPOP p 0");
@@ -242,7 +242,7 @@ static void the_timeout_of_a_move_that_feeds_a_waiter_waits_for_the_log(void **s
     end_with(cluster, "");
 }
 
-static void the_timeout_of_a_move_with_a_token_waits_for_the_log(void **state)
+TEST(the_timeout_of_a_move_with_a_token_waits_for_the_log)
 {
     struct cluster *cluster = create(state, 32);
     struct cluster_client *client =
@@ -255,7 +255,7 @@ static void the_timeout_of_a_move_with_a_token_waits_for_the_log(void **state)
     end_with(cluster, "");
 }
 
-static void a_node_that_is_disconnected_soon_gets_no_offers(void **state)
+TEST(a_node_that_is_disconnected_soon_gets_no_offers)
 {
     struct cluster *cluster = create(state, 25);
     cluster_crash(waiting(cluster_follower(cluster, 0), "BLPOP q 0")->node);
@@ -264,7 +264,7 @@ static void a_node_that_is_disconnected_soon_gets_no_offers(void **state)
     end_with(cluster, "");
 }
 
-static void an_offer_that_was_withdrawn_unseen_does_not_make_its_node_late(void **state)
+TEST(an_offer_that_was_withdrawn_unseen_does_not_make_its_node_late)
 {
     struct cluster *cluster = create(state, 26);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -291,7 +291,7 @@ static void an_offer_that_was_withdrawn_unseen_does_not_make_its_node_late(void 
     end_with(cluster, "x");
 }
 
-static void only_as_many_offers_are_passed_on_as_others_ask_for(void **state)
+TEST(only_as_many_offers_are_passed_on_as_others_ask_for)
 {
     struct cluster *cluster = create(state, 27);
     struct cluster_node *leader = cluster_find_leader(cluster), *frozen = cluster_follower(cluster, 0);
@@ -308,7 +308,7 @@ static void only_as_many_offers_are_passed_on_as_others_ask_for(void **state)
 
 /* ---- the table ---- */
 
-static void a_full_table_refuses_pops_and_keeps_the_items(void **state)
+TEST(a_full_table_refuses_pops_and_keeps_the_items)
 {
     struct cluster *cluster = create(state, 20);
     struct cluster_client *client = waiting(cluster_follower(cluster, 0), "BLPOP q 0");
@@ -340,7 +340,7 @@ static bool is_read_back(const uint8_t *row, size_t size)
     return is_read;
 }
 
-static void a_damaged_row_is_refused_or_read_as_it_is(void **state)
+TEST(a_damaged_row_is_refused_or_read_as_it_is)
 {
     struct cluster *cluster = create(state, 21);
     struct cluster_node *leader = cluster_find_leader(cluster), *frozen = cluster_follower(cluster, 0);
@@ -367,33 +367,5 @@ static void a_damaged_row_is_refused_or_read_as_it_is(void **state)
     cluster_destroy(cluster);
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_command_comes_between_a_push_and_its_pop),
-        cmocka_unit_test(a_transaction_serves_nobody_before_its_end),
-        cmocka_unit_test(scripts_of_one_entry_see_the_pops_between_them),
-        cmocka_unit_test(a_pop_that_is_too_large_for_a_draft_ends_the_round),
-        cmocka_unit_test(a_waiter_that_would_take_very_much_keeps_to_request_memory),
-        cmocka_unit_test(a_waiter_that_gets_an_error_leaves_the_item_to_the_next),
-        cmocka_unit_test(a_waiter_that_loses_its_permission_gets_no_item),
-        cmocka_unit_test(waiters_of_a_dead_node_swallow_nothing),
-        cmocka_unit_test(a_signal_that_expires_reaches_the_waiter_of_a_frozen_leader),
-        cmocka_unit_test(a_waiter_that_may_have_missed_its_signal_does_not_wait_for_ever),
-        cmocka_unit_test(an_item_goes_back_if_the_timeout_could_not_wait_for_the_log),
-        cmocka_unit_test(a_move_is_undone_that_was_claimed_unseen_after_its_error),
-        cmocka_unit_test(a_move_whose_item_is_taken_is_answered_by_a_node_that_comes_back),
-        cmocka_unit_test(a_move_whose_item_is_taken_is_not_repeated_with_its_token),
-        cmocka_unit_test(two_moves_that_wait_with_one_token_take_one_item),
-        cmocka_unit_test(a_move_that_has_happened_unseen_gets_no_nil),
-        cmocka_unit_test(the_timeout_of_a_move_that_feeds_a_waiter_waits_for_the_log),
-        cmocka_unit_test(the_timeout_of_a_move_with_a_token_waits_for_the_log),
-        cmocka_unit_test(a_node_that_is_disconnected_soon_gets_no_offers),
-        cmocka_unit_test(an_offer_that_was_withdrawn_unseen_does_not_make_its_node_late),
-        cmocka_unit_test(only_as_many_offers_are_passed_on_as_others_ask_for),
-        cmocka_unit_test(a_full_table_refuses_pops_and_keeps_the_items),
-        cmocka_unit_test(a_damaged_row_is_refused_or_read_as_it_is),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL) +
-           cmocka_run_group_tests_name("put-back", tests, use_put_back, NULL);
-}
+TEST_GROUP("lose", NULL, NULL)
+TEST_GROUP("put-back", use_put_back, NULL)

@@ -2,6 +2,7 @@
 #include "batch.h"
 #include "blocked.h"
 #include "held_jobs.h"
+#include "unit_test.h"
 
 static int at_follower(void **state)
 {
@@ -17,7 +18,7 @@ static struct cluster_client *begin(void **state)
     return connect_plain(*state == NULL ? cluster_find_leader(cluster) : cluster_follower(cluster, 0));
 }
 
-static void nothing_behind_a_pop_runs_while_it_waits(void **state)
+TEST(nothing_behind_a_pop_runs_while_it_waits)
 {
     struct cluster_client *client = begin(state);
     struct cluster *cluster = client->node->cluster;
@@ -31,7 +32,7 @@ static void nothing_behind_a_pop_runs_while_it_waits(void **state)
     end_with(cluster, "");
 }
 
-static void requests_behind_a_pop_are_judged_when_it_ends(void **state)
+TEST(requests_behind_a_pop_are_judged_when_it_ends)
 {
     struct cluster_client *client = begin(state);
     struct cluster *cluster = client->node->cluster;
@@ -42,7 +43,7 @@ static void requests_behind_a_pop_are_judged_when_it_ends(void **state)
     end_with(cluster, "");
 }
 
-static void a_pipeline_may_be_cut_at_any_place(void **state)
+TEST(a_pipeline_may_be_cut_at_any_place)
 {
     struct cluster_client *client = begin(state);
     struct cluster *cluster = client->node->cluster;
@@ -56,7 +57,7 @@ static void a_pipeline_may_be_cut_at_any_place(void **state)
     end_with(cluster, "");
 }
 
-static void items_go_back_in_order_if_the_client_leaves(void **state)
+TEST(items_go_back_in_order_if_the_client_leaves)
 {
     for (uint64_t ms = 1; ms < 40; ms += 12) {
         struct cluster_client *client = begin(state);
@@ -69,7 +70,7 @@ static void items_go_back_in_order_if_the_client_leaves(void **state)
     }
 }
 
-static void a_client_that_has_closed_its_side_gets_the_replies_before_its_pop(void **state)
+TEST(a_client_that_has_closed_its_side_gets_the_replies_before_its_pop)
 {
     struct cluster_client *client = begin(state);
     struct cluster *cluster = client->node->cluster;
@@ -82,7 +83,7 @@ static void a_client_that_has_closed_its_side_gets_the_replies_before_its_pop(vo
     end_with(cluster, "abc");
 }
 
-static void pops_that_often_wait_are_not_written_again_and_again(void **state)
+TEST(pops_that_often_wait_are_not_written_again_and_again)
 {
     enum { COUNT = 200 };
     struct cluster_client *client = begin(state);
@@ -97,7 +98,7 @@ static void pops_that_often_wait_are_not_written_again_and_again(void **state)
     end_with(cluster, "");
 }
 
-static void large_items_wait_for_a_client_that_reads_slowly(void **state)
+TEST(large_items_wait_for_a_client_that_reads_slowly)
 {
     enum { COUNT = 40, BYTES = 300000 };
     struct cluster_client *client = begin(state);
@@ -124,7 +125,7 @@ static void forward(struct cluster *cluster, const struct command_call *call, ui
                         (struct script_origin){7, number++, {.flags = flags}}, call);
 }
 
-static void chains_of_the_last_release_run_only_behind_a_pop_that_finds_an_item(void **state)
+TEST(chains_of_the_last_release_run_only_behind_a_pop_that_finds_an_item)
 {
     struct cluster *cluster = begin(state)->node->cluster;
     const struct argument of_pop[] = {argument_of_text("blpop"), argument_of_text("q"),
@@ -151,18 +152,5 @@ static void chains_of_the_last_release_run_only_behind_a_pop_that_finds_an_item(
     end_with(cluster, "");
 }
 
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(nothing_behind_a_pop_runs_while_it_waits),
-        cmocka_unit_test(requests_behind_a_pop_are_judged_when_it_ends),
-        cmocka_unit_test(a_pipeline_may_be_cut_at_any_place),
-        cmocka_unit_test(items_go_back_in_order_if_the_client_leaves),
-        cmocka_unit_test(a_client_that_has_closed_its_side_gets_the_replies_before_its_pop),
-        cmocka_unit_test(pops_that_often_wait_are_not_written_again_and_again),
-        cmocka_unit_test(large_items_wait_for_a_client_that_reads_slowly),
-        cmocka_unit_test(chains_of_the_last_release_run_only_behind_a_pop_that_finds_an_item),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL) +
-           cmocka_run_group_tests_name("follower", tests, at_follower, NULL);
-}
+TEST_GROUP("leader", NULL, NULL)
+TEST_GROUP("follower", at_follower, NULL)

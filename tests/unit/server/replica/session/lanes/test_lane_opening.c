@@ -1,13 +1,9 @@
 /* test_lane_opening.c: the frame with which a gateway brings a client. */
 #include "lane_opening.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* A whole frame has a token and watched keys behind its origin. `missing`: bytes cut from its end. */
 static bool read_frame(struct lane_opening *opening, const char *host, size_t missing)
@@ -23,10 +19,9 @@ static bool read_frame(struct lane_opening *opening, const char *host, size_t mi
                              (struct frame){.kind = FRAME_OPEN, .body = {bytes, sizeof bytes - 1 - missing}});
 }
 
-static void the_token_and_the_watched_keys_are_told_apart(void **state)
+TEST(the_token_and_the_watched_keys_are_told_apart)
 {
     struct lane_opening opening;
-    (void)state;
     assert_true(read_frame(&opening, "[::1]", 0));
     assert_int_equal(opening.open.port, 4711);
     assert_int_equal(opening.token.size, 5);
@@ -35,31 +30,19 @@ static void the_token_and_the_watched_keys_are_told_apart(void **state)
     assert_memory_equal(opening.watched.bytes, "keys", 4);
 }
 
-static void a_frame_that_ends_before_its_token_does_is_refused(void **state)
+TEST(a_frame_that_ends_before_its_token_does_is_refused)
 {
     const size_t all = sizeof(struct frame_open) + sizeof(struct lane_origin) + strlen("tokenkeys");
     struct lane_opening opening;
-    (void)state;
     for (size_t missing = 0; missing <= all; missing++) {
         assert_int_equal(read_frame(&opening, "10.0.0.1", missing), missing <= strlen("keys"));
     }
 }
 
-static void a_host_that_is_no_address_is_refused(void **state)
+TEST(a_host_that_is_no_address_is_refused)
 {
     struct lane_opening opening;
-    (void)state;
     assert_true(read_frame(&opening, "", 0));
     assert_false(read_frame(&opening, "10.0.0.1 user=x", 0));
     assert_false(read_frame(&opening, "10.0.0.1\n", 0));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_token_and_the_watched_keys_are_told_apart),
-        cmocka_unit_test(a_frame_that_ends_before_its_token_does_is_refused),
-        cmocka_unit_test(a_host_that_is_no_address_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

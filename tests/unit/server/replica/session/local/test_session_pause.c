@@ -1,17 +1,13 @@
 /* test_session_pause.c: CLIENT PAUSE holds what it is for, as long as it is for, and nothing else. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { LONG_MS = 20000 }; /* more than any command waits for a leader */
 
-static void all_wait_until_the_time_is_over(void **state)
+TEST(all_wait_until_the_time_is_over)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 1);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -23,9 +19,8 @@ static void all_wait_until_the_time_is_over(void **state)
     cluster_destroy(cluster);
 }
 
-static void only_writes_wait(void **state)
+TEST(only_writes_wait)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 2);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *writer = cluster_connect(node, 0), *script = cluster_connect(node, 0),
@@ -54,9 +49,8 @@ static void only_writes_wait(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_second_pause_makes_the_first_no_weaker(void **state)
+TEST(a_second_pause_makes_the_first_no_weaker)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 3);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0),
@@ -76,9 +70,8 @@ static void a_second_pause_makes_the_first_no_weaker(void **state)
 
 /* On the leader: its own clients wait, and those of the others do not. On a follower: its plain clients wait,
  * and the others are sent on. */
-static void it_is_about_the_clients_of_one_node(void **state)
+TEST(it_is_about_the_clients_of_one_node)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *here = cluster_connect(leader, 0),
@@ -99,9 +92,8 @@ static void it_is_about_the_clients_of_one_node(void **state)
 }
 
 /* The wait for the end of the pause is not one for a leader. */
-static void commands_have_all_their_time_after_it(void **state)
+TEST(commands_have_all_their_time_after_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -113,9 +105,8 @@ static void commands_have_all_their_time_after_it(void **state)
     cluster_destroy(cluster);
 }
 
-static void who_goes_meanwhile_is_forgotten(void **state)
+TEST(who_goes_meanwhile_is_forgotten)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 6);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -130,9 +121,8 @@ static void who_goes_meanwhile_is_forgotten(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_paused_leader_removes_no_keys_that_are_due(void **state)
+TEST(a_paused_leader_removes_no_keys_that_are_due)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *leader = cluster_find_leader(cluster);
     assert_string_equal(cluster_ask(leader, "SET k v PX 1000"), "+OK\r\n");
@@ -146,9 +136,8 @@ static void a_paused_leader_removes_no_keys_that_are_due(void **state)
     cluster_destroy(cluster);
 }
 
-static void reads_see_the_writes_that_were_on_their_way(void **state)
+TEST(reads_see_the_writes_that_were_on_their_way)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *writer = cluster_connect(leader, 0), *reader = cluster_connect(leader, 0);
@@ -167,27 +156,10 @@ static void reads_see_the_writes_that_were_on_their_way(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_pause_must_end_before_the_clock_does(void **state)
+TEST(a_pause_must_end_before_the_clock_does)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 9);
     assert_string_equal(cluster_ask(cluster_find_leader(cluster), "CLIENT PAUSE 9223372036854775807"),
                         "-ERR timeout is out of range\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_wait_until_the_time_is_over),
-        cmocka_unit_test(only_writes_wait),
-        cmocka_unit_test(a_second_pause_makes_the_first_no_weaker),
-        cmocka_unit_test(it_is_about_the_clients_of_one_node),
-        cmocka_unit_test(commands_have_all_their_time_after_it),
-        cmocka_unit_test(who_goes_meanwhile_is_forgotten),
-        cmocka_unit_test(a_paused_leader_removes_no_keys_that_are_due),
-        cmocka_unit_test(reads_see_the_writes_that_were_on_their_way),
-        cmocka_unit_test(a_pause_must_end_before_the_clock_does),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,22 +1,18 @@
 /* test_session_status.c: what whole replicas say about their health and their load. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static bool says(struct cluster_node *node, const char *line, const char *part)
 {
     return strstr(cluster_ask(node, line), part) != NULL;
 }
 
-static void all_nodes_know_of_an_entry_that_waits_until_it_is_applied(void **state)
+TEST(all_nodes_know_of_an_entry_that_waits_until_it_is_applied)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_await_leader(cluster),
                         *followers[] = {cluster_follower(cluster, 0), cluster_follower(cluster, 1)};
@@ -38,9 +34,8 @@ static void all_nodes_know_of_an_entry_that_waits_until_it_is_applied(void **sta
     cluster_destroy(cluster);
 }
 
-static void the_status_as_a_read_needs_a_majority_and_writes_nothing(void **state)
+TEST(the_status_as_a_read_needs_a_majority_and_writes_nothing)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_await_leader(cluster);
 
@@ -54,9 +49,8 @@ static void the_status_as_a_read_needs_a_majority_and_writes_nothing(void **stat
     cluster_destroy(cluster);
 }
 
-static void a_failover_is_a_cause_for_ten_seconds(void **state)
+TEST(a_failover_is_a_cause_for_ten_seconds)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *node = cluster_follower(cluster, 0);
 
@@ -69,9 +63,8 @@ static void a_failover_is_a_cause_for_ten_seconds(void **state)
     cluster_destroy(cluster);
 }
 
-static void samples_find_a_key_with_a_third_of_the_calls(void **state)
+TEST(samples_find_a_key_with_a_third_of_the_calls)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_client *client = cluster_connect(cluster_await_leader(cluster), 0);
     static const char ROW[] = "\"name\":\"hot\",\"database\":0,\"calls\":";
@@ -98,9 +91,8 @@ static void samples_find_a_key_with_a_third_of_the_calls(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_password_that_may_be_old_sees_no_names(void **state)
+TEST(a_password_that_may_be_old_sees_no_names)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *node = cluster_follower(cluster, 0);
 
@@ -117,16 +109,4 @@ static void a_password_that_may_be_old_sees_no_names(void **state)
         cluster_isolate(cluster, node->id);
     }
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_nodes_know_of_an_entry_that_waits_until_it_is_applied),
-        cmocka_unit_test(the_status_as_a_read_needs_a_majority_and_writes_nothing),
-        cmocka_unit_test(a_failover_is_a_cause_for_ten_seconds),
-        cmocka_unit_test(samples_find_a_key_with_a_third_of_the_calls),
-        cmocka_unit_test(a_password_that_may_be_old_sees_no_names),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,11 @@
 /* test_session_view.c: what INFO, CLUSTER and RAFT STATUS show. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 #include "view_queues.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static struct node_view view_of(struct cluster_node *node, uint32_t listener)
 {
@@ -17,9 +14,8 @@ static struct node_view view_of(struct cluster_node *node, uint32_t listener)
     return view;
 }
 
-static void test_the_leader_comes_first_and_nobody_is_missing(void **state)
+TEST(test_the_leader_comes_first_and_nobody_is_missing)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(5, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
     for (uint64_t id = 1; id <= 5; id++) {
@@ -45,9 +41,8 @@ static void test_the_leader_comes_first_and_nobody_is_missing(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_ids_are_the_same_on_every_node_and_differ_between_nodes(void **state)
+TEST(test_ids_are_the_same_on_every_node_and_differ_between_nodes)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct node_view first = view_of(cluster_node(cluster, 1), 0);
     for (uint64_t id = 2; id <= 3; id++) {
@@ -63,9 +58,8 @@ static void test_ids_are_the_same_on_every_node_and_differ_between_nodes(void **
 }
 
 /* Contract, rules 3 and 4: no holes without a leader; "ok" while an election is young. */
-static void test_ids_differ_however_large_the_numbers_of_nodes_are(void **state)
+TEST(test_ids_differ_however_large_the_numbers_of_nodes_are)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 3);
     struct cluster_node *node = cluster_node(cluster, 1);
     node->members_count = 2;
@@ -80,9 +74,8 @@ static void test_ids_differ_however_large_the_numbers_of_nodes_are(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_without_a_leader_the_last_one_comes_first(void **state)
+TEST(test_without_a_leader_the_last_one_comes_first)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *node = cluster_follower(cluster, 0);
@@ -106,9 +99,8 @@ static void test_without_a_leader_the_last_one_comes_first(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_node_that_is_still_forming_can_be_looked_at(void **state)
+TEST(test_a_node_that_is_still_forming_can_be_looked_at)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 4);
     assert_true(cluster_start_node(cluster_node(cluster, 2)));
     struct node_view view = view_of(cluster_node(cluster, 2), 0);
@@ -129,9 +121,8 @@ static void test_a_node_that_is_still_forming_can_be_looked_at(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_progress_and_counters_follow_what_happens(void **state)
+TEST(test_progress_and_counters_follow_what_happens)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *away = cluster_follower(cluster, 0);
@@ -181,9 +172,8 @@ static bool is_failed(struct cluster_node *node, uint64_t id)
 }
 
 /* Clients may ask any node. */
-static void test_all_nodes_tell_who_has_failed_and_not_at_a_short_silence(void **state)
+TEST(test_all_nodes_tell_who_has_failed_and_not_at_a_short_silence)
 {
-    (void)state;
     for (int is_silent = 0; is_silent < 2; is_silent++) {
         struct cluster *cluster = cluster_create_led(3, 7);
         struct cluster_node *leader = cluster_find_leader(cluster);
@@ -213,9 +203,8 @@ static void test_all_nodes_tell_who_has_failed_and_not_at_a_short_silence(void *
     }
 }
 
-static void test_waiting_commands_and_clients_are_counted(void **state)
+TEST(test_waiting_commands_and_clients_are_counted)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *writer = cluster_connect(leader, 0);
@@ -265,9 +254,8 @@ static uint64_t told_us(const char *reply, const char *before, const char *divid
 }
 
 /* Nothing that tells microseconds goes by the clock of the turn, which stands still. */
-static void test_time_is_told_to_the_microsecond(void **state)
+TEST(test_time_is_told_to_the_microsecond)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 1);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *monitor = cluster_connect(node, 0);
@@ -306,9 +294,8 @@ static const struct queue_state *expect_queue(struct cluster *cluster, const str
     return &queue;
 }
 
-static void test_a_queue_is_as_long_as_its_list_or_the_lag_of_its_slowest_group(void **state)
+TEST(test_a_queue_is_as_long_as_its_list_or_the_lag_of_its_slowest_group)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 10);
     cluster_tell_leader(cluster, "RPUSH list a b", ":2");
     cluster_tell_leader(cluster, "SADD set a b", ":2");
@@ -330,21 +317,4 @@ static void test_a_queue_is_as_long_as_its_list_or_the_lag_of_its_slowest_group(
     assert_in_range(queue->groups[0].idle_ms, 1000, 1100);
     assert_int_equal(queue->groups[1].idle_ms, 0);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_leader_comes_first_and_nobody_is_missing),
-        cmocka_unit_test(test_ids_are_the_same_on_every_node_and_differ_between_nodes),
-        cmocka_unit_test(test_ids_differ_however_large_the_numbers_of_nodes_are),
-        cmocka_unit_test(test_without_a_leader_the_last_one_comes_first),
-        cmocka_unit_test(test_a_node_that_is_still_forming_can_be_looked_at),
-        cmocka_unit_test(test_progress_and_counters_follow_what_happens),
-        cmocka_unit_test(test_all_nodes_tell_who_has_failed_and_not_at_a_short_silence),
-        cmocka_unit_test(test_waiting_commands_and_clients_are_counted),
-        cmocka_unit_test(test_time_is_told_to_the_microsecond),
-        cmocka_unit_test(test_a_queue_is_as_long_as_its_list_or_the_lag_of_its_slowest_group),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,8 @@
 /* test_session_wait_names.c: CLIENT LIST says why a request waits. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum trouble { NO_TROUBLE, SLOW_FOLLOWERS, PAUSED, OTHER_WRITER, NO_LEADER };
 
@@ -25,9 +22,8 @@ static const struct {
     {OTHER_WRITER, {"EVAL \"return 1\" 0"}, " wait=script\n"},
 };
 
-static void each_wait_has_its_name(void **state)
+TEST(each_wait_has_its_name)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
         struct cluster *cluster = cluster_create_led(3, 1);
         struct cluster_node *leader = cluster_find_leader(cluster);
@@ -52,10 +48,4 @@ static void each_wait_has_its_name(void **state)
         }
         cluster_destroy(cluster);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_wait_has_its_name)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,10 @@
 /* test_session_monitors.c: who monitors sees what runs on this node, and nothing that is secret. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* What has come since the last look: without times, and "me" for the address of a client. */
 static const char *seen(struct cluster *cluster, struct cluster_client *monitor)
@@ -42,9 +39,8 @@ static struct cluster_client *monitor(struct cluster_node *node)
     return client;
 }
 
-static void commands_are_shown_as_they_are_carried_out(void **state)
+TEST(commands_are_shown_as_they_are_carried_out)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 1);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0), *watcher = monitor(node);
@@ -59,9 +55,8 @@ static void commands_are_shown_as_they_are_carried_out(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_transaction_is_shown_whole(void **state)
+TEST(a_transaction_is_shown_whole)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 2);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0), *watcher = monitor(node);
@@ -84,9 +79,8 @@ static void a_transaction_is_shown_whole(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_script_is_shown_before_what_it_calls(void **state)
+TEST(a_script_is_shown_before_what_it_calls)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 3);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0), *watcher = monitor(node);
@@ -102,9 +96,8 @@ static void a_script_is_shown_before_what_it_calls(void **state)
 }
 
 /* The commands of a follower's plain client travel to the leader. */
-static void each_node_shows_its_own_clients_and_the_leader_all_scripts(void **state)
+TEST(each_node_shows_its_own_clients_and_the_leader_all_scripts)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -128,9 +121,8 @@ static void each_node_shows_its_own_clients_and_the_leader_all_scripts(void **st
     cluster_destroy(cluster);
 }
 
-static void a_follower_shows_reads_of_scripts_and_no_command_that_did_not_run(void **state)
+TEST(a_follower_shows_reads_of_scripts_and_no_command_that_did_not_run)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -146,9 +138,8 @@ static void a_follower_shows_reads_of_scripts_and_no_command_that_did_not_run(vo
 }
 
 /* The leader runs it once more when it has confirmed its role. */
-static void a_transaction_with_a_script_that_watch_stops_is_shown_once(void **state)
+TEST(a_transaction_with_a_script_that_watch_stops_is_shown_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, CLUSTER_PLAIN_LISTENER),
@@ -165,9 +156,8 @@ static void a_transaction_with_a_script_that_watch_stops_is_shown_once(void **st
     cluster_destroy(cluster);
 }
 
-static void the_calls_that_travel_to_a_follower_are_limited(void **state)
+TEST(the_calls_that_travel_to_a_follower_are_limited)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -180,9 +170,8 @@ static void the_calls_that_travel_to_a_follower_are_limited(void **state)
     cluster_destroy(cluster);
 }
 
-static void passwords_are_left_out(void **state)
+TEST(passwords_are_left_out)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 4);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0), *watcher = monitor(node);
@@ -196,9 +185,8 @@ static void passwords_are_left_out(void **state)
 }
 
 /* The script runs before the leader knows that it still leads. It writes nothing, and so runs again. */
-static void a_write_is_shown_that_only_the_second_run_of_a_script_makes(void **state)
+TEST(a_write_is_shown_that_only_the_second_run_of_a_script_makes)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -221,9 +209,8 @@ static void a_write_is_shown_that_only_the_second_run_of_a_script_makes(void **s
     cluster_destroy(cluster);
 }
 
-static void who_may_not_monitor_any_more_sees_nothing(void **state)
+TEST(who_may_not_monitor_any_more_sees_nothing)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 5);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0), *watcher = cluster_connect(node, 0);
@@ -241,9 +228,8 @@ static void who_may_not_monitor_any_more_sees_nothing(void **state)
     cluster_destroy(cluster);
 }
 
-static void reset_ends_it(void **state)
+TEST(reset_ends_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 6);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0), *watcher = monitor(node),
@@ -258,9 +244,8 @@ static void reset_ends_it(void **state)
 }
 
 /* The lines of one that takes nothing are limited, and nobody else waits for it. */
-static void a_monitor_that_does_not_read_is_cut_off(void **state)
+TEST(a_monitor_that_does_not_read_is_cut_off)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0), *watcher = monitor(node);
@@ -275,23 +260,4 @@ static void a_monitor_that_does_not_read_is_cut_off(void **state)
     assert_true(watcher->ended_by_node);
     assert_string_equal(cluster_ask(node, "PING"), "+PONG\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(commands_are_shown_as_they_are_carried_out),
-        cmocka_unit_test(a_transaction_is_shown_whole),
-        cmocka_unit_test(a_script_is_shown_before_what_it_calls),
-        cmocka_unit_test(each_node_shows_its_own_clients_and_the_leader_all_scripts),
-        cmocka_unit_test(a_follower_shows_reads_of_scripts_and_no_command_that_did_not_run),
-        cmocka_unit_test(a_transaction_with_a_script_that_watch_stops_is_shown_once),
-        cmocka_unit_test(the_calls_that_travel_to_a_follower_are_limited),
-        cmocka_unit_test(a_write_is_shown_that_only_the_second_run_of_a_script_makes),
-        cmocka_unit_test(passwords_are_left_out),
-        cmocka_unit_test(who_may_not_monitor_any_more_sees_nothing),
-        cmocka_unit_test(reset_ends_it),
-        cmocka_unit_test(a_monitor_that_does_not_read_is_cut_off),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

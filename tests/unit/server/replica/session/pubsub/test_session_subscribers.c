@@ -4,6 +4,7 @@
 
 #include "channels.h"
 #include "notifications.h"
+#include "unit_test.h"
 
 static void hold_logs(struct cluster *cluster, bool hold)
 {
@@ -12,7 +13,7 @@ static void hold_logs(struct cluster *cluster, bool hold)
     }
 }
 
-static void a_message_leaves_once_and_after_the_writes_before_it(void **state)
+TEST(a_message_leaves_once_and_after_the_writes_before_it)
 {
     static const struct {
         const char *lines[6], *replies;
@@ -26,7 +27,6 @@ static void a_message_leaves_once_and_after_the_writes_before_it(void **state)
         {{"MULTI", "EVAL \"return redis.call('PUBLISH', 'c', 'm')\" 0", "EXEC"},
          "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n"},
     };
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_client *subscriber = subscriber_at(cluster_follower(cluster, 0));
     for (size_t i = 0; i < 3 * sizeof WAYS / sizeof WAYS[0]; i++) {
@@ -44,9 +44,8 @@ static void a_message_leaves_once_and_after_the_writes_before_it(void **state)
     cluster_destroy(cluster);
 }
 
-static void what_is_not_carried_out_publishes_nothing(void **state)
+TEST(what_is_not_carried_out_publishes_nothing)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *subscriber = subscriber_at(leader), *client = plain_client(leader);
@@ -68,9 +67,8 @@ static void what_is_not_carried_out_publishes_nothing(void **state)
 }
 
 /* It meets a key whose time is over, and waits for the log. */
-static void a_transaction_that_runs_again_publishes_once(void **state)
+TEST(a_transaction_that_runs_again_publishes_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 3);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *subscriber = subscriber_at(node), *client = plain_client(node);
@@ -87,9 +85,8 @@ static void a_transaction_that_runs_again_publishes_once(void **state)
     cluster_destroy(cluster);
 }
 
-static void the_script_of_a_subscriber_is_none_itself(void **state)
+TEST(the_script_of_a_subscriber_is_none_itself)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 6);
     struct cluster_client *client = plain_client(cluster_find_leader(cluster));
     cluster_send_lines(client, LINES("HELLO 3", "SUBSCRIBE c"));
@@ -99,9 +96,8 @@ static void the_script_of_a_subscriber_is_none_itself(void **state)
     cluster_destroy(cluster);
 }
 
-static void requests_behind_subscribe_are_judged_by_it(void **state)
+TEST(requests_behind_subscribe_are_judged_by_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_client *client = plain_client(cluster_follower(cluster, 0));
     cluster_send_lines(client, LINES("SET k v", "SUBSCRIBE c", "MULTI", "UNSUBSCRIBE", "GET k"));
@@ -116,9 +112,8 @@ static void requests_behind_subscribe_are_judged_by_it(void **state)
     cluster_destroy(cluster);
 }
 
-static void own_messages_stand_between_whole_replies(void **state)
+TEST(own_messages_stand_between_whole_replies)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 6);
     struct cluster_client *client = plain_client(cluster_find_leader(cluster));
     cluster_send_lines(client, LINES("HELLO 3", "SUBSCRIBE c"));
@@ -133,9 +128,8 @@ static void own_messages_stand_between_whole_replies(void **state)
     cluster_destroy(cluster);
 }
 
-static void who_loses_the_right_to_a_channel_is_closed_at_every_node(void **state)
+TEST(who_loses_the_right_to_a_channel_is_closed_at_every_node)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_client *clients[2];
     cluster_tell_leader(cluster, "ACL SETUSER u on >p +@all &c &d", "+OK");
@@ -159,9 +153,8 @@ static void who_loses_the_right_to_a_channel_is_closed_at_every_node(void **stat
     cluster_destroy(cluster);
 }
 
-static void who_logs_in_as_somebody_without_the_right_is_closed(void **state)
+TEST(who_logs_in_as_somebody_without_the_right_is_closed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 8);
     struct cluster_client *client = plain_client(cluster_find_leader(cluster));
     cluster_tell_leader(cluster, "ACL SETUSER u on >p +@all", "+OK");
@@ -171,10 +164,9 @@ static void who_logs_in_as_somebody_without_the_right_is_closed(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_subscriber_that_does_not_read_is_closed_at_its_limit(void **state)
+TEST(a_subscriber_that_does_not_read_is_closed_at_its_limit)
 {
     enum { BYTES = 1 << 20, LIMIT = 16 }; /* times client_pending_bytes_max */
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 9);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *reader = subscriber_at(node), *publisher = plain_client(node), *deaf[300];
@@ -197,10 +189,9 @@ static void a_subscriber_that_does_not_read_is_closed_at_its_limit(void **state)
     cluster_destroy(cluster);
 }
 
-static void all_subscribers_together_have_a_limit(void **state)
+TEST(all_subscribers_together_have_a_limit)
 {
     enum { BYTES = 1 << 20, EACH = 10, COUNT = 4 };
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 10);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *reader = subscriber_at(node), *publisher = plain_client(node);
@@ -223,11 +214,10 @@ static void all_subscribers_together_have_a_limit(void **state)
     cluster_destroy(cluster);
 }
 
-static void slow_patterns_take_many_turns_and_lose_nothing(void **state)
+TEST(slow_patterns_take_many_turns_and_lose_nothing)
 {
     enum { PATTERNS = 200, NAME_BYTES = 30000 };
     static char line[NAME_BYTES + 100];
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 11);
     struct cluster_node *from = cluster_node(cluster, 1), *to = cluster_node(cluster, 2);
     struct cluster_client *subscriber = plain_client(to), *publisher = plain_client(from);
@@ -249,11 +239,10 @@ static void slow_patterns_take_many_turns_and_lose_nothing(void **state)
 }
 
 /* The events take many turns, and steady writes would never let them end. */
-static void publish_does_not_wait_for_events_that_meet_many_patterns(void **state)
+TEST(publish_does_not_wait_for_events_that_meet_many_patterns)
 {
     enum { PATTERNS = 2000, EVENTS = 1000 };
     char line[64];
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 13);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *subscriber = plain_client(node);
@@ -281,9 +270,8 @@ static void publish_does_not_wait_for_events_that_meet_many_patterns(void **stat
     cluster_destroy(cluster);
 }
 
-static void applying_does_not_wait_for_the_messages_of_the_bus(void **state)
+TEST(applying_does_not_wait_for_the_messages_of_the_bus)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 12);
     struct cluster_node *node = cluster_find_leader(cluster);
     ask(plain_client(node), "PSUBSCRIBE *", "*3\r\n$10\r\npsubscribe\r\n$1\r\n*\r\n:1\r\n");
@@ -297,10 +285,9 @@ static void applying_does_not_wait_for_the_messages_of_the_bus(void **state)
     cluster_destroy(cluster);
 }
 
-static void names_and_subscriptions_have_limits(void **state)
+TEST(names_and_subscriptions_have_limits)
 {
     static char line[COMMAND_PATTERN_BYTES_MAX + 100];
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 12);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = plain_client(node);
@@ -320,9 +307,8 @@ static void names_and_subscriptions_have_limits(void **state)
     cluster_destroy(cluster);
 }
 
-static void the_first_subscription_after_a_start_gets_the_message_behind_it(void **state)
+TEST(the_first_subscription_after_a_start_gets_the_message_behind_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *node = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
     const uint64_t leader = cluster_find_leader(cluster)->id;
@@ -345,9 +331,8 @@ static void the_first_subscription_after_a_start_gets_the_message_behind_it(void
     cluster_destroy(cluster);
 }
 
-static void plain_clients_see_the_channels_of_all_nodes_and_others_those_of_their_own(void **state)
+TEST(plain_clients_see_the_channels_of_all_nodes_and_others_those_of_their_own)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 20);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *far = subscriber_at(cluster_follower(cluster, 0));
@@ -363,9 +348,8 @@ static void plain_clients_see_the_channels_of_all_nodes_and_others_those_of_thei
     cluster_destroy(cluster);
 }
 
-static void the_idle_timeout_spares_subscribers_and_blocked_clients(void **state)
+TEST(the_idle_timeout_spares_subscribers_and_blocked_clients)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(1, 21);
     cluster->defaults.idle_timeout_ms = 1000;
     cluster_start_all(cluster);
@@ -381,28 +365,4 @@ static void the_idle_timeout_spares_subscribers_and_blocked_clients(void **state
     assert_false(subscriber->ended_by_node);
     assert_false(blocked->ended_by_node);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_message_leaves_once_and_after_the_writes_before_it),
-        cmocka_unit_test(what_is_not_carried_out_publishes_nothing),
-        cmocka_unit_test(a_transaction_that_runs_again_publishes_once),
-        cmocka_unit_test(the_script_of_a_subscriber_is_none_itself),
-        cmocka_unit_test(requests_behind_subscribe_are_judged_by_it),
-        cmocka_unit_test(own_messages_stand_between_whole_replies),
-        cmocka_unit_test(who_loses_the_right_to_a_channel_is_closed_at_every_node),
-        cmocka_unit_test(who_logs_in_as_somebody_without_the_right_is_closed),
-        cmocka_unit_test(a_subscriber_that_does_not_read_is_closed_at_its_limit),
-        cmocka_unit_test(all_subscribers_together_have_a_limit),
-        cmocka_unit_test(slow_patterns_take_many_turns_and_lose_nothing),
-        cmocka_unit_test(publish_does_not_wait_for_events_that_meet_many_patterns),
-        cmocka_unit_test(applying_does_not_wait_for_the_messages_of_the_bus),
-        cmocka_unit_test(names_and_subscriptions_have_limits),
-        cmocka_unit_test(the_first_subscription_after_a_start_gets_the_message_behind_it),
-        cmocka_unit_test(plain_clients_see_the_channels_of_all_nodes_and_others_those_of_their_own),
-        cmocka_unit_test(the_idle_timeout_spares_subscribers_and_blocked_clients),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,12 +2,9 @@
 #include "replica_cluster.h"
 #include "replica_state.h"
 #include "statistics.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static const struct statistics *statistics_of(const struct cluster_node *node)
 {
@@ -29,9 +26,8 @@ static uint64_t sum(const struct time_histogram *times)
     return total;
 }
 
-static void test_only_what_the_cluster_carried_out_counts(void **state)
+TEST(test_only_what_the_cluster_carried_out_counts)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     leader->clock_step_ns = follower->clock_step_ns = 1000;
@@ -50,9 +46,8 @@ static void test_only_what_the_cluster_carried_out_counts(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_request_that_travels_counts_where_its_client_is(void **state)
+TEST(test_a_request_that_travels_counts_where_its_client_is)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     leader->clock_step_ns = follower->clock_step_ns = 1000;
@@ -69,9 +64,8 @@ static void test_a_request_that_travels_counts_where_its_client_is(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_transaction_is_one_request(void **state)
+TEST(test_a_transaction_is_one_request)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 3);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -85,9 +79,8 @@ static void test_a_transaction_is_one_request(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_the_time_is_that_from_arrival_to_reply(void **state)
+TEST(test_the_time_is_that_from_arrival_to_reply)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -105,9 +98,8 @@ static void test_the_time_is_that_from_arrival_to_reply(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_of_a_pipeline_some_stand_for_all(void **state)
+TEST(test_of_a_pipeline_some_stand_for_all)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 5);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -126,9 +118,8 @@ static void test_of_a_pipeline_some_stand_for_all(void **state)
 }
 
 /* A client that takes its replies late is not one that was served late. */
-static void test_the_client_s_own_time_is_not_measured(void **state)
+TEST(test_the_client_s_own_time_is_not_measured)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -151,17 +142,4 @@ static void test_the_client_s_own_time_is_not_measured(void **state)
     expect_counts(leader, 2, 1);
     assert_in_range(time_histogram_percentile(&statistics_of(leader)->read_times, 1), 1, 100000);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_only_what_the_cluster_carried_out_counts),
-        cmocka_unit_test(test_a_request_that_travels_counts_where_its_client_is),
-        cmocka_unit_test(test_a_transaction_is_one_request),
-        cmocka_unit_test(test_the_time_is_that_from_arrival_to_reply),
-        cmocka_unit_test(test_of_a_pipeline_some_stand_for_all),
-        cmocka_unit_test(test_the_client_s_own_time_is_not_measured),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

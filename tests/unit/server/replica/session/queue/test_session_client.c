@@ -1,14 +1,11 @@
 /* test_session_client.c: a client's queue of requests, its limits, and its end. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
 #include <malloc.h>
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define CLUSTERDOWN "-CLUSTERDOWN The cluster is down\r\n"
 
@@ -54,9 +51,8 @@ static size_t heap_bytes(void)
     return info.uordblks + info.hblkhd;
 }
 
-static void test_a_long_pipeline_that_is_answered_takes_no_memory_any_more(void **state)
+TEST(test_a_long_pipeline_that_is_answered_takes_no_memory_any_more)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     size_t before = heap_bytes(), most = 0;
     for (int i = 0; i < 20; i++) {
@@ -73,9 +69,8 @@ static void test_a_long_pipeline_that_is_answered_takes_no_memory_any_more(void 
     cluster_destroy(cluster);
 }
 
-static void test_a_long_pipeline_is_answered_in_order(void **state)
+TEST(test_a_long_pipeline_is_answered_in_order)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     char line[64];
@@ -104,9 +99,8 @@ static void test_a_long_pipeline_is_answered_in_order(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_input_is_held_back_at_the_limit_of_a_client_and_goes_on_below_it(void **state)
+TEST(test_input_is_held_back_at_the_limit_of_a_client_and_goes_on_below_it)
 {
-    (void)state;
     struct cluster *cluster = create_with_limits(3, 20000, 1 << 30);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     struct cluster_client *other = cluster_connect(cluster_find_leader(cluster), 0);
@@ -123,9 +117,8 @@ static void test_input_is_held_back_at_the_limit_of_a_client_and_goes_on_below_i
     cluster_destroy(cluster);
 }
 
-static void test_input_of_all_clients_is_held_back_at_their_common_limit(void **state)
+TEST(test_input_of_all_clients_is_held_back_at_their_common_limit)
 {
-    (void)state;
     struct cluster *cluster = create_with_limits(3, 1 << 20, 50000);
     struct cluster_client *clients[20];
     for (int i = 0; i < 20; i++) {
@@ -150,9 +143,8 @@ static void test_input_of_all_clients_is_held_back_at_their_common_limit(void **
     cluster_destroy(cluster);
 }
 
-static void test_a_client_that_does_not_read_its_replies_is_not_read_from(void **state)
+TEST(test_a_client_that_does_not_read_its_replies_is_not_read_from)
 {
-    (void)state;
     static const char *const commands[] = {"GET k", "COMMAND DOCS get", "ECHO 0123456789", "FOO"};
     for (size_t c = 0; c < sizeof commands / sizeof commands[0]; c++) {
         struct cluster *cluster = create_with_limits(3, 5000, 1 << 30);
@@ -180,9 +172,8 @@ static void test_a_client_that_does_not_read_its_replies_is_not_read_from(void *
 }
 
 /* Behind a command that waits even what is refused at once costs memory. */
-static void test_replies_that_wait_for_earlier_ones_count(void **state)
+TEST(test_replies_that_wait_for_earlier_ones_count)
 {
-    (void)state;
     struct cluster *cluster = create_with_limits(3, 20000, 1 << 30);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     hold_all_disks(cluster, true);
@@ -222,9 +213,8 @@ static void assert_has_first_replies(struct cluster_client *client)
 
 /* Reads of fields that ride in an entry, and writes that answer with a value, are run whether the client has
  * room or not. */
-static void test_a_client_far_over_its_output_limit_is_cut_off_without_a_word(void **state)
+TEST(test_a_client_far_over_its_output_limit_is_cut_off_without_a_word)
 {
-    (void)state;
     static const char *const commands[] = {"HGET h f", "GETEX k"};
     for (size_t c = 0; c < 2; c++) {
         struct cluster *cluster = create_with_limits(3, 50000, 1 << 30);
@@ -251,9 +241,8 @@ static void test_a_client_far_over_its_output_limit_is_cut_off_without_a_word(vo
 }
 
 /* Only what is left of its replies counts towards the limits. */
-static void test_a_client_that_has_taken_most_of_its_replies_keeps_little_memory(void **state)
+TEST(test_a_client_that_has_taken_most_of_its_replies_keeps_little_memory)
 {
-    (void)state;
     struct cluster *cluster = create_with_limits(1, 1 << 20, 1 << 30);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -289,9 +278,8 @@ static struct cluster *create_with_full_output(struct cluster_client *clients[2]
     return cluster;
 }
 
-static void test_clients_that_take_nothing_while_others_wait_are_cut_off(void **state)
+TEST(test_clients_that_take_nothing_while_others_wait_are_cut_off)
 {
-    (void)state;
     struct cluster_client *clients[2];
     struct cluster *cluster = create_with_full_output(clients);
     struct cluster_client *other = cluster_connect(clients[0]->node, 0);
@@ -305,9 +293,8 @@ static void test_clients_that_take_nothing_while_others_wait_are_cut_off(void **
 }
 
 /* Nobody could take anything while the node did not get to run. */
-static void test_clients_are_not_cut_off_because_the_node_stood_still(void **state)
+TEST(test_clients_are_not_cut_off_because_the_node_stood_still)
 {
-    (void)state;
     struct cluster_client *clients[2];
     struct cluster *cluster = create_with_full_output(clients);
     cluster->now_ms += 3000;
@@ -324,9 +311,8 @@ static void test_clients_are_not_cut_off_because_the_node_stood_still(void **sta
 }
 
 /* They were taken in before the output was full, and are run one after the other when their turn comes. */
-static void test_local_commands_behind_one_that_waits_are_held_back_by_the_output_too(void **state)
+TEST(test_local_commands_behind_one_that_waits_are_held_back_by_the_output_too)
 {
-    (void)state;
     struct cluster *cluster = create_with_limits(3, 50000, 1 << 30);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send(client, "COMMAND");
@@ -346,9 +332,8 @@ static void test_local_commands_behind_one_that_waits_are_held_back_by_the_outpu
     cluster_destroy(cluster);
 }
 
-static void test_quit_answers_what_came_before_and_nothing_after(void **state)
+TEST(test_quit_answers_what_came_before_and_nothing_after)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -365,9 +350,8 @@ static void test_quit_answers_what_came_before_and_nothing_after(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_protocol_error_is_answered_after_what_came_before(void **state)
+TEST(test_a_protocol_error_is_answered_after_what_came_before)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send(client, "SET k 1");
@@ -381,9 +365,8 @@ static void test_a_protocol_error_is_answered_after_what_came_before(void **stat
 }
 
 /* In every state that a command can be in: the connection ends, and what it held counts no more. */
-static void test_clients_may_go_away_at_any_time(void **state)
+TEST(test_clients_may_go_away_at_any_time)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 40; seed++) {
         struct cluster *cluster = cluster_create(3, seed);
         cluster->defaults.pending_bytes_max = 5000;
@@ -424,9 +407,8 @@ static void test_clients_may_go_away_at_any_time(void **state)
     }
 }
 
-static void test_a_node_may_end_with_clients_in_every_state(void **state)
+TEST(test_a_node_may_end_with_clients_in_every_state)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct cluster *cluster = cluster_create(3, seed);
         cluster->disk_ms_max = 5;
@@ -446,9 +428,8 @@ static void test_a_node_may_end_with_clients_in_every_state(void **state)
     }
 }
 
-static void test_commands_parked_behind_each_other_are_refused_together(void **state)
+TEST(test_commands_parked_behind_each_other_are_refused_together)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     cluster_isolate(cluster, follower->id);
@@ -460,27 +441,4 @@ static void test_commands_parked_behind_each_other_are_refused_together(void **s
     cluster_run(cluster, 1001);
     expect_times(client, 100, CLUSTERDOWN);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_long_pipeline_that_is_answered_takes_no_memory_any_more),
-        cmocka_unit_test(test_a_long_pipeline_is_answered_in_order),
-        cmocka_unit_test(test_input_is_held_back_at_the_limit_of_a_client_and_goes_on_below_it),
-        cmocka_unit_test(test_input_of_all_clients_is_held_back_at_their_common_limit),
-        cmocka_unit_test(test_a_client_that_does_not_read_its_replies_is_not_read_from),
-        cmocka_unit_test(test_replies_that_wait_for_earlier_ones_count),
-        cmocka_unit_test(test_a_client_far_over_its_output_limit_is_cut_off_without_a_word),
-        cmocka_unit_test(test_a_client_that_has_taken_most_of_its_replies_keeps_little_memory),
-        cmocka_unit_test(test_clients_that_take_nothing_while_others_wait_are_cut_off),
-        cmocka_unit_test(test_clients_are_not_cut_off_because_the_node_stood_still),
-        cmocka_unit_test(test_local_commands_behind_one_that_waits_are_held_back_by_the_output_too),
-        cmocka_unit_test(test_quit_answers_what_came_before_and_nothing_after),
-        cmocka_unit_test(test_a_protocol_error_is_answered_after_what_came_before),
-        cmocka_unit_test(test_clients_may_go_away_at_any_time),
-        cmocka_unit_test(test_a_node_may_end_with_clients_in_every_state),
-        cmocka_unit_test(test_commands_parked_behind_each_other_are_refused_together),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,14 +3,11 @@
 #include "command.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 struct exchange {
     const char *lines[12]; /* sent at once */
@@ -38,9 +35,8 @@ static void expect_exchanges(const struct exchange *exchanges, size_t count)
 
 #define EXPECT_EXCHANGES(exchanges) expect_exchanges(exchanges, sizeof(exchanges) / sizeof(exchanges)[0])
 
-static void test_requests_in_a_queue_follow_the_select_in_front_of_them(void **state)
+TEST(test_requests_in_a_queue_follow_the_select_in_front_of_them)
 {
-    (void)state;
     static const struct exchange EXCHANGES[] = {
         {{"APPEND k a", "GET k", "SELECT 1", "APPEND k b", "GET k", "SELECT 2", "GET k"},
          ":2\r\n$2\r\n0a\r\n+OK\r\n:2\r\n$2\r\n1b\r\n+OK\r\n$1\r\n2\r\n"},
@@ -56,9 +52,8 @@ static void test_requests_in_a_queue_follow_the_select_in_front_of_them(void **s
     EXPECT_EXCHANGES(EXCHANGES);
 }
 
-static void test_select_inside_a_transaction_counts_for_what_is_behind_it(void **state)
+TEST(test_select_inside_a_transaction_counts_for_what_is_behind_it)
 {
-    (void)state;
     static const struct exchange EXCHANGES[] = {
         {{"SELECT 1", "MULTI", "INCR k", "SELECT 2", "INCR k", "EXEC", "INCR k"},
          "+OK\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n*3\r\n:2\r\n+OK\r\n:3\r\n:4\r\n"},
@@ -78,9 +73,8 @@ static const char DELETES_ELSEWHERE[] =
     "EVAL \"redis.call('INCR', KEYS[1]) redis.call('SELECT', 2) redis.call('DEL', KEYS[1]) "
     "redis.call('SELECT', 0) redis.call('DEL', KEYS[1]) return 7\" 1 k";
 
-static void test_the_select_of_a_script_ends_with_it(void **state)
+TEST(test_the_select_of_a_script_ends_with_it)
 {
-    (void)state;
     static const struct exchange EXCHANGES[] = {
         {{"EVAL \"redis.call('SELECT', 2) return redis.call('INCR', KEYS[1])\" 1 k", "INCR k"},
          ":3\r\n:1\r\n"},
@@ -93,9 +87,8 @@ static void test_the_select_of_a_script_ends_with_it(void **state)
     EXPECT_EXCHANGES(EXCHANGES);
 }
 
-static void test_a_watched_key_stays_in_its_database(void **state)
+TEST(test_a_watched_key_stays_in_its_database)
 {
-    (void)state;
     static const struct exchange EXCHANGES[] = {
         {{"WATCH k", "SELECT 1", "SET k x", "MULTI", "INCR n", "EXEC"},
          "+OK\r\n+OK\r\n+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n:1\r\n"},
@@ -112,9 +105,8 @@ static void test_a_watched_key_stays_in_its_database(void **state)
     EXPECT_EXCHANGES(EXCHANGES);
 }
 
-static void test_keys_travel_between_databases(void **state)
+TEST(test_keys_travel_between_databases)
 {
-    (void)state;
     static const struct exchange EXCHANGES[] = {
         {{"SET a x EX 100", "MOVE a 1", "EXISTS a", "SELECT 1", "GET a", "TTL a", "MOVE a 0", "MOVE k 0"},
          "+OK\r\n:1\r\n:0\r\n+OK\r\n$1\r\nx\r\n:100\r\n:1\r\n:0\r\n"},
@@ -130,9 +122,8 @@ static void test_keys_travel_between_databases(void **state)
 
 /* It has met a key that is due by the clock and not by log time, and there is no room on the way to the
  * leader. */
-static void test_a_transaction_that_runs_again_begins_where_it_did(void **state)
+TEST(test_a_transaction_that_runs_again_begins_where_it_did)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -158,9 +149,8 @@ static void test_a_transaction_that_runs_again_begins_where_it_did(void **state)
 }
 
 /* What was on its way when the leader vanished is sent again. */
-static void test_commands_that_come_back_keep_their_database(void **state)
+TEST(test_commands_that_come_back_keep_their_database)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct cluster *cluster = cluster_create_led(3, seed);
         struct cluster_node *leader = cluster_find_leader(cluster);
@@ -187,10 +177,9 @@ static void test_commands_that_come_back_keep_their_database(void **state)
 }
 
 /* The script and the EXEC share an entry, so the SWAPDB is only in the draft when the keys are compared. */
-static void test_a_pipeline_with_select_shares_entries_and_survives_their_loss(void **state)
+TEST(test_a_pipeline_with_select_shares_entries_and_survives_their_loss)
 {
     enum { PAIRS = 50 };
-    (void)state;
     for (int is_lost = 0; is_lost <= 1; is_lost++) {
         struct cluster *cluster = cluster_create_led(3, 21);
         struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
@@ -218,9 +207,8 @@ static void test_a_pipeline_with_select_shares_entries_and_survives_their_loss(v
     }
 }
 
-static void test_a_watched_key_changes_with_the_swap_of_a_script_just_before(void **state)
+TEST(test_a_watched_key_changes_with_the_swap_of_a_script_just_before)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *clients[] = {cluster_connect(leader, CLUSTER_PLAIN_LISTENER),
@@ -248,9 +236,8 @@ static void test_a_watched_key_changes_with_the_swap_of_a_script_just_before(voi
 #define FLUSHES "EVAL \"redis.call('FLUSHDB')\" 0"
 
 /* A new cluster has not written anything, so its rules are not in force yet. */
-static void test_a_new_cluster_has_databases_at_once(void **state)
+TEST(test_a_new_cluster_has_databases_at_once)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct cluster *cluster = cluster_create(3, seed);
         cluster_start_all(cluster);
@@ -261,9 +248,8 @@ static void test_a_new_cluster_has_databases_at_once(void **state)
     }
 }
 
-static void test_a_blocking_command_follows_the_select_in_front_of_it(void **state)
+TEST(test_a_blocking_command_follows_the_select_in_front_of_it)
 {
-    (void)state;
     static const struct exchange EXCHANGES[] = {
         {{"RPUSH q a", "SELECT 1", "RPUSH q b", "BLPOP q 0", "BLPOP q 0.01"},
          ":1\r\n+OK\r\n:1\r\n*2\r\n$1\r\nq\r\n$1\r\nb\r\n*-1\r\n"},
@@ -273,9 +259,8 @@ static void test_a_blocking_command_follows_the_select_in_front_of_it(void **sta
     EXPECT_EXCHANGES(EXCHANGES);
 }
 
-static void test_an_item_goes_back_into_its_database(void **state)
+TEST(test_an_item_goes_back_into_its_database)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct cluster_client *goes = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
@@ -291,23 +276,4 @@ static void test_an_item_goes_back_into_its_database(void **state)
     cluster_send_lines(looks, (const char *const[]){"LLEN q", "SELECT 3", "LLEN q", NULL});
     cluster_expect(looks, ":0\r\n+OK\r\n:1\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_requests_in_a_queue_follow_the_select_in_front_of_them),
-        cmocka_unit_test(test_select_inside_a_transaction_counts_for_what_is_behind_it),
-        cmocka_unit_test(test_the_select_of_a_script_ends_with_it),
-        cmocka_unit_test(test_a_watched_key_stays_in_its_database),
-        cmocka_unit_test(test_keys_travel_between_databases),
-        cmocka_unit_test(test_a_transaction_that_runs_again_begins_where_it_did),
-        cmocka_unit_test(test_commands_that_come_back_keep_their_database),
-        cmocka_unit_test(test_a_pipeline_with_select_shares_entries_and_survives_their_loss),
-        cmocka_unit_test(test_a_watched_key_changes_with_the_swap_of_a_script_just_before),
-        cmocka_unit_test(test_a_new_cluster_has_databases_at_once),
-        cmocka_unit_test(test_a_blocking_command_follows_the_select_in_front_of_it),
-        cmocka_unit_test(test_an_item_goes_back_into_its_database),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,11 +1,7 @@
 /* test_session_late_writes.c: writes of clients that have left while their node was out of touch. */
 #include "replica_cluster.h"
 #include "replica_state.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 #define DOWN    "-" REPLICA_CLUSTERDOWN_ERROR "\r\n"
 #define UNKNOWN "-" REPLICA_UNKNOWN_ERROR "\r\n"
@@ -38,9 +34,8 @@ static struct cluster_client *send_and_leave(struct cluster_node *node, const ch
     return client;
 }
 
-static void a_node_that_wakes_passes_on_only_the_writes_of_those_who_stayed(void **state)
+TEST(a_node_that_wakes_passes_on_only_the_writes_of_those_who_stayed)
 {
-    (void)state;
     for (uint64_t kind = 0; kind < 4; kind++) {
         struct cluster *cluster = cluster_create_led(3, kind + 1);
         struct cluster_node *node = kind < 2 ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
@@ -70,9 +65,8 @@ static void a_node_that_wakes_passes_on_only_the_writes_of_those_who_stayed(void
     }
 }
 
-static void a_connection_may_be_accepted_when_the_node_is_back(void **state)
+TEST(a_connection_may_be_accepted_when_the_node_is_back)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *node = cluster_follower(cluster, 0);
     cluster_pause(node);
@@ -84,9 +78,8 @@ static void a_connection_may_be_accepted_when_the_node_is_back(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_write_that_was_lost_on_its_way_is_not_sent_again(void **state)
+TEST(a_write_that_was_lost_on_its_way_is_not_sent_again)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *node = cluster_follower(cluster, 0);
     for (uint64_t away_ms = 700; away_ms < 7000; away_ms += 5000) { /* within its time, and beyond */
@@ -102,9 +95,8 @@ static void a_write_that_was_lost_on_its_way_is_not_sent_again(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_read_is_not_tried_again_after_a_later_write_was_left_unknown(void **state)
+TEST(a_read_is_not_tried_again_after_a_later_write_was_left_unknown)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 10);
     cluster->defaults.log_tail_bytes = cluster->defaults.checkpoint_log_bytes = 10000;
     cluster->defaults.command_timeout_ms = 60000;
@@ -123,9 +115,8 @@ static void a_read_is_not_tried_again_after_a_later_write_was_left_unknown(void 
     cluster_destroy(cluster);
 }
 
-static void a_leader_that_keeps_its_term_runs_all(void **state)
+TEST(a_leader_that_keeps_its_term_runs_all)
 {
-    (void)state;
     for (uint32_t count = 1; count <= 3; count += 2) {
         struct cluster *cluster = cluster_create_led(count, 7);
         struct cluster_client *client = send_and_leave(cluster_find_leader(cluster), "INCR n");
@@ -137,9 +128,8 @@ static void a_leader_that_keeps_its_term_runs_all(void **state)
     }
 }
 
-static void a_handover_drops_nothing(void **state)
+TEST(a_handover_drops_nothing)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster_run(cluster, 200);
@@ -148,9 +138,8 @@ static void a_handover_drops_nothing(void **state)
     cluster_destroy(cluster);
 }
 
-static void writes_wait_while_the_end_may_be_behind_a_long_pipeline(void **state)
+TEST(writes_wait_while_the_end_may_be_behind_a_long_pipeline)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct cluster_client *gone = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
@@ -166,18 +155,4 @@ static void writes_wait_while_the_end_may_be_behind_a_long_pipeline(void **state
     cluster_expect(gone, DOWN);
     cluster_expect(tireless, ":1\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_node_that_wakes_passes_on_only_the_writes_of_those_who_stayed),
-        cmocka_unit_test(a_connection_may_be_accepted_when_the_node_is_back),
-        cmocka_unit_test(a_write_that_was_lost_on_its_way_is_not_sent_again),
-        cmocka_unit_test(a_read_is_not_tried_again_after_a_later_write_was_left_unknown),
-        cmocka_unit_test(a_leader_that_keeps_its_term_runs_all),
-        cmocka_unit_test(a_handover_drops_nothing),
-        cmocka_unit_test(writes_wait_while_the_end_may_be_behind_a_long_pipeline),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,9 @@
 /* test_session_old_rules.c: rules that are older than the last release rise before a client is served. */
 #include "command_versions.h"
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { OLD = COMMAND_RULES_VERSION_SERVED - 1, SERVED = COMMAND_RULES_VERSION_SERVED };
 
@@ -25,9 +22,8 @@ static void restart(struct cluster_node *node)
     assert_true(cluster_start_node(node));
 }
 
-static void old_data_rises_unasked_and_no_further_even_if_a_member_is_away(void **state)
+TEST(old_data_rises_unasked_and_no_further_even_if_a_member_is_away)
 {
-    (void)state;
     for (uint32_t rules = 3; rules <= OLD; rules++) {
         struct cluster *cluster = create_old(3, rules);
         cluster_crash(cluster_node(cluster, 3));
@@ -46,9 +42,8 @@ static void old_data_rises_unasked_and_no_further_even_if_a_member_is_away(void 
 }
 
 /* Under version 8, the DEL could take the item before the worker got it. */
-static void the_first_requests_wait_for_the_rise(void **state)
+TEST(the_first_requests_wait_for_the_rise)
 {
-    (void)state;
     struct cluster *cluster = create_old(1, OLD);
     struct cluster_node *node = cluster_node(cluster, 1);
     cluster_run(cluster, 20000); /* a checkpoint */
@@ -64,9 +59,8 @@ static void the_first_requests_wait_for_the_rise(void **state)
 
 /* The map is empty when the script comes. The log then brings the old rules, and the script runs before they
  * rise. */
-static void a_script_that_overtakes_the_rise_pops_what_its_entry_pops(void **state)
+TEST(a_script_that_overtakes_the_rise_pops_what_its_entry_pops)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_with_rules(1, 8, OLD);
     struct cluster_node *node = cluster_node(cluster, 1);
     cluster_tell_leader(cluster, "EVAL \"for i = 1000, 1199 do redis.call('SADD', 's', i) end return 1\" 0",
@@ -81,9 +75,8 @@ static void a_script_that_overtakes_the_rise_pops_what_its_entry_pops(void **sta
     cluster_destroy(cluster);
 }
 
-static void a_follower_that_cannot_have_them_raised_says_so_and_leaves_the_leader_alone(void **state)
+TEST(a_follower_that_cannot_have_them_raised_says_so_and_leaves_the_leader_alone)
 {
-    (void)state;
     struct cluster *cluster = create_old(3, OLD);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     const uint64_t term = cluster_status(leader).term;
@@ -100,15 +93,4 @@ static void a_follower_that_cannot_have_them_raised_says_so_and_leaves_the_leade
     assert_int_equal(cluster_status(leader).term, term);
     assert_int_equal(cluster_meta(follower)->rules_version, OLD);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(old_data_rises_unasked_and_no_further_even_if_a_member_is_away),
-        cmocka_unit_test(the_first_requests_wait_for_the_rise),
-        cmocka_unit_test(a_script_that_overtakes_the_rise_pops_what_its_entry_pops),
-        cmocka_unit_test(a_follower_that_cannot_have_them_raised_says_so_and_leaves_the_leader_alone),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,11 @@
 /* test_session_patience.c: whatever a command waits for, its client hears something before it gives up and
  * sends the command again. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define UNKNOWN                                                                                              \
     "-UNKNOWN the write may or may not have happened: its outcome was not known in time; do not retry it "   \
@@ -28,9 +25,8 @@ static struct cluster *start(uint64_t seed)
 }
 
 /* The others have not been started yet. */
-static void test_a_node_whose_cluster_is_not_formed_says_so(void **state)
+TEST(test_a_node_whose_cluster_is_not_formed_says_so)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 2);
     assert_true(cluster_start_node(cluster_node(cluster, 1)));
     struct cluster_client *client = cluster_connect(cluster_node(cluster, 1), 0);
@@ -40,9 +36,8 @@ static void test_a_node_whose_cluster_is_not_formed_says_so(void **state)
 }
 
 /* A leader without a majority: what is on its way is not known; what came later was not appended. */
-static void test_all_of_a_pipeline_is_answered_when_the_time_of_its_first_command_is_over(void **state)
+TEST(test_all_of_a_pipeline_is_answered_when_the_time_of_its_first_command_is_over)
 {
-    (void)state;
     struct cluster *cluster = start(1);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(old, 0);
@@ -58,9 +53,8 @@ static void test_all_of_a_pipeline_is_answered_when_the_time_of_its_first_comman
 }
 
 /* The pipeline is older than the time limit when the disks stall for half of it. */
-static void test_a_write_behind_a_local_command_has_all_its_time(void **state)
+TEST(test_a_write_behind_a_local_command_has_all_its_time)
 {
-    (void)state;
     struct cluster *cluster = start(3);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_tell_leader(cluster, "SET other 1", "+OK");
@@ -79,9 +73,8 @@ static void test_a_write_behind_a_local_command_has_all_its_time(void **state)
 }
 
 /* What needs no cluster is answered in between; that gives the others no new time. */
-static void test_a_pipeline_with_local_commands_is_answered_as_soon(void **state)
+TEST(test_a_pipeline_with_local_commands_is_answered_as_soon)
 {
-    (void)state;
     struct cluster *cluster = start(3);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(old, 0);
@@ -96,9 +89,8 @@ static void test_a_pipeline_with_local_commands_is_answered_as_soon(void **state
     cluster_destroy(cluster);
 }
 
-static void test_a_local_command_that_asks_other_nodes_gives_no_new_time(void **state)
+TEST(test_a_local_command_that_asks_other_nodes_gives_no_new_time)
 {
-    (void)state;
     struct cluster *cluster = start(3);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
     cluster_tell_leader(cluster, "SET other 1", "+OK");
@@ -114,9 +106,8 @@ static void test_a_local_command_that_asks_other_nodes_gives_no_new_time(void **
 }
 
 /* Together they take longer than the time limit. An earlier timeout of the connection plays no part. */
-static void test_a_write_behind_commands_that_ask_other_nodes_has_all_its_time(void **state)
+TEST(test_a_write_behind_commands_that_ask_other_nodes_has_all_its_time)
 {
-    (void)state;
     struct cluster *cluster = start(3);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
     cluster_tell_leader(cluster, "SET other 1", "+OK");
@@ -135,9 +126,8 @@ static void test_a_write_behind_commands_that_ask_other_nodes_has_all_its_time(v
     cluster_destroy(cluster);
 }
 
-static void test_time_spent_waiting_for_a_leader_is_not_granted_again(void **state)
+TEST(test_time_spent_waiting_for_a_leader_is_not_granted_again)
 {
-    (void)state;
     struct cluster *cluster = start(2);
     struct cluster_node *old = cluster_find_leader(cluster);
     cluster_isolate(cluster, old->id);
@@ -152,9 +142,8 @@ static void test_time_spent_waiting_for_a_leader_is_not_granted_again(void **sta
 }
 
 /* The followers take long over a large entry, as they would on a slow link. */
-static void test_a_write_behind_a_large_one_is_not_given_up(void **state)
+TEST(test_a_write_behind_a_large_one_is_not_given_up)
 {
-    (void)state;
     struct cluster *cluster = start(4);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *large = cluster_connect(leader, 0), *small = cluster_connect(leader, 0);
@@ -202,9 +191,8 @@ static void run_slowly(struct cluster *cluster, uint64_t ms)
     }
 }
 
-static void test_clients_that_send_too_much_are_slowed_down(void **state)
+TEST(test_clients_that_send_too_much_are_slowed_down)
 {
-    (void)state;
     struct cluster *cluster = start(5);
     struct cluster_client *loaders[LOADERS], *small[3];
     begin_load(cluster, loaders);
@@ -232,9 +220,8 @@ static void test_clients_that_send_too_much_are_slowed_down(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_clients_that_send_too_much_hear_in_time_that_the_leader_died(void **state)
+TEST(test_clients_that_send_too_much_hear_in_time_that_the_leader_died)
 {
-    (void)state;
     struct cluster *cluster = start(6);
     struct cluster_client *loaders[LOADERS];
     begin_load(cluster, loaders);
@@ -318,9 +305,8 @@ static void make_trouble(struct cluster *cluster)
 
 /* Leaders change, entries are lost and their commands queued again, disks and links stand still: one after
  * the other. */
-static void test_every_command_is_answered_within_two_seconds_whatever_it_waited_for(void **state)
+TEST(test_every_command_is_answered_within_two_seconds_whatever_it_waited_for)
 {
-    (void)state;
     const char *seeds_text = getenv("PATIENCE_SEEDS");
     uint64_t seeds = seeds_text == NULL ? 20 : strtoull(seeds_text, NULL, 10);
     for (uint64_t seed = 1; seed <= seeds; seed++) {
@@ -345,22 +331,4 @@ static void test_every_command_is_answered_within_two_seconds_whatever_it_waited
         }
         cluster_destroy(cluster);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_node_whose_cluster_is_not_formed_says_so),
-        cmocka_unit_test(test_all_of_a_pipeline_is_answered_when_the_time_of_its_first_command_is_over),
-        cmocka_unit_test(test_a_write_behind_a_local_command_has_all_its_time),
-        cmocka_unit_test(test_a_pipeline_with_local_commands_is_answered_as_soon),
-        cmocka_unit_test(test_a_local_command_that_asks_other_nodes_gives_no_new_time),
-        cmocka_unit_test(test_a_write_behind_commands_that_ask_other_nodes_has_all_its_time),
-        cmocka_unit_test(test_time_spent_waiting_for_a_leader_is_not_granted_again),
-        cmocka_unit_test(test_a_write_behind_a_large_one_is_not_given_up),
-        cmocka_unit_test(test_clients_that_send_too_much_are_slowed_down),
-        cmocka_unit_test(test_clients_that_send_too_much_hear_in_time_that_the_leader_died),
-        cmocka_unit_test(test_every_command_is_answered_within_two_seconds_whatever_it_waited_for),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

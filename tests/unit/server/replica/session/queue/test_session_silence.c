@@ -1,17 +1,13 @@
 /* test_session_silence.c: who wants no answers gets none, and those that come are of the right commands. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-static void test_nothing_is_answered_between_off_and_on(void **state)
+TEST(test_nothing_is_answered_between_off_and_on)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send_lines(client, (const char *const[]){"SET a 1", "client reply OFF", "INCR a", "GET a", "PING",
@@ -21,9 +17,8 @@ static void test_nothing_is_answered_between_off_and_on(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_skip_is_about_the_next_command_only(void **state)
+TEST(test_skip_is_about_the_next_command_only)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send_lines(client,
@@ -34,9 +29,8 @@ static void test_skip_is_about_the_next_command_only(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_answers_that_are_awaited_one_by_one_are_left_out_too(void **state)
+TEST(test_answers_that_are_awaited_one_by_one_are_left_out_too)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     static const char *const silent[] = {"CLIENT REPLY OFF", "SET a 1",          "GET a", "PING",
@@ -53,9 +47,8 @@ static void test_answers_that_are_awaited_one_by_one_are_left_out_too(void **sta
 }
 
 /* What is refused is not done: the answers go on as they were. */
-static void test_a_transaction_that_is_given_up_changes_nothing_about_answers(void **state)
+TEST(test_a_transaction_that_is_given_up_changes_nothing_about_answers)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send_lines(client, (const char *const[]){"MULTI", "CLIENT REPLY OFF", "DISCARD", "PING", NULL});
@@ -64,15 +57,4 @@ static void test_a_transaction_that_is_given_up_changes_nothing_about_answers(vo
                                                      "CLIENT REPLY ON", "EXISTS a", NULL});
     cluster_expect(client, "+OK\r\n:1\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_nothing_is_answered_between_off_and_on),
-        cmocka_unit_test(test_skip_is_about_the_next_command_only),
-        cmocka_unit_test(test_answers_that_are_awaited_one_by_one_are_left_out_too),
-        cmocka_unit_test(test_a_transaction_that_is_given_up_changes_nothing_about_answers),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,19 +1,15 @@
 /* test_session_transaction.c: MULTI, EXEC, DISCARD, WATCH. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #define ABORTED "-EXECABORT Transaction discarded because of previous errors.\r\n"
 
-static void test_all_commands_are_carried_out_together(void **state)
+TEST(test_all_commands_are_carried_out_together)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send_lines(client, (const char *const[]){"SET a 1", "multi", "INCRBY a 100", "PING", "GET a",
@@ -25,9 +21,8 @@ static void test_all_commands_are_carried_out_together(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_nothing_is_carried_out_after_a_command_that_was_refused(void **state)
+TEST(test_nothing_is_carried_out_after_a_command_that_was_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send_lines(client, (const char *const[]){"MULTI", "INCR a", "SET a", "EXEC", "EXISTS a", NULL});
@@ -38,9 +33,8 @@ static void test_nothing_is_carried_out_after_a_command_that_was_refused(void **
     cluster_destroy(cluster);
 }
 
-static void test_a_wrong_subcommand_is_refused_when_it_comes(void **state)
+TEST(test_a_wrong_subcommand_is_refused_when_it_comes)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 21);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send_lines(client, (const char *const[]){"MULTI", "INCR a", "SCRIPT LAOD x", "EXEC", "MULTI",
@@ -55,9 +49,8 @@ static void test_a_wrong_subcommand_is_refused_when_it_comes(void **state)
 #define WRONG_EXEC                                                                                           \
     "-EXECABORT Transaction discarded because of: wrong number of arguments for 'exec' command\r\n"
 
-static void test_an_exec_that_is_refused_ends_the_transaction(void **state)
+TEST(test_an_exec_that_is_refused_ends_the_transaction)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 22);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -72,9 +65,8 @@ static void test_an_exec_that_is_refused_ends_the_transaction(void **state)
 }
 
 /* It comes while the one before it is on its way. */
-static void test_an_exec_that_is_refused_takes_no_watched_keys_from_others(void **state)
+TEST(test_an_exec_that_is_refused_takes_no_watched_keys_from_others)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 23);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -87,9 +79,8 @@ static void test_an_exec_that_is_refused_takes_no_watched_keys_from_others(void 
 }
 
 /* The second one is sent to the leader while the first one waits for its read index. */
-static void test_an_exec_that_is_answered_early_leaves_the_watched_keys_of_an_earlier_one(void **state)
+TEST(test_an_exec_that_is_answered_early_leaves_the_watched_keys_of_an_earlier_one)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 24);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), 0);
     cluster_send_lines(client, (const char *const[]){"READONLY", "WATCH a", NULL});
@@ -101,9 +92,8 @@ static void test_an_exec_that_is_answered_early_leaves_the_watched_keys_of_an_ea
     cluster_destroy(cluster);
 }
 
-static void test_reset_and_quit_end_what_multi_began(void **state)
+TEST(test_reset_and_quit_end_what_multi_began)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -115,9 +105,8 @@ static void test_reset_and_quit_end_what_multi_began(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_exec_does_nothing_when_a_watched_key_has_changed(void **state)
+TEST(test_exec_does_nothing_when_a_watched_key_has_changed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -134,9 +123,8 @@ static void test_exec_does_nothing_when_a_watched_key_has_changed(void **state)
 }
 
 /* A client may watch a key again and again without EXEC or UNWATCH. */
-static void test_a_key_that_is_watched_again_takes_no_more_room(void **state)
+TEST(test_a_key_that_is_watched_again_takes_no_more_room)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 18);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -178,9 +166,8 @@ static void test_a_key_that_is_watched_again_takes_no_more_room(void **state)
 }
 
 /* Sent at once, so that the first transaction waits while WATCH comes. */
-static void test_a_watch_behind_a_transaction_counts_for_the_next_one_only(void **state)
+TEST(test_a_watch_behind_a_transaction_counts_for_the_next_one_only)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -193,9 +180,8 @@ static void test_a_watch_behind_a_transaction_counts_for_the_next_one_only(void 
     cluster_destroy(cluster);
 }
 
-static void test_a_transaction_without_a_leader_is_refused_as_a_whole(void **state)
+TEST(test_a_transaction_without_a_leader_is_refused_as_a_whole)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     cluster_isolate(cluster, follower->id);
@@ -207,9 +193,8 @@ static void test_a_transaction_without_a_leader_is_refused_as_a_whole(void **sta
 }
 
 /* A script that changes what the commands behind it see, and sees what those before it did. */
-static void test_scripts_within_a_transaction_run_in_their_place(void **state)
+TEST(test_scripts_within_a_transaction_run_in_their_place)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
     for (int i = 0; i < 2; i++) {
@@ -228,9 +213,8 @@ static void test_scripts_within_a_transaction_run_in_their_place(void **state)
 }
 
 /* Nothing of a transaction happens if one of its scripts has to be stopped. */
-static void test_a_script_without_end_undoes_its_transaction(void **state)
+TEST(test_a_script_without_end_undoes_its_transaction)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *nodes[] = {leader, cluster_follower(cluster, 0)};
@@ -256,9 +240,8 @@ static void exec_must_answer(struct cluster_client *client, const char *answer)
 }
 
 /* On the leader and elsewhere, and whether checkpoints end meanwhile or not. */
-static void test_a_watched_key_that_came_and_went_counts_as_changed(void **state)
+TEST(test_a_watched_key_that_came_and_went_counts_as_changed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *nodes[] = {leader, cluster_follower(cluster, 0)};
@@ -289,9 +272,8 @@ static void test_a_watched_key_that_came_and_went_counts_as_changed(void **state
     cluster_destroy(cluster);
 }
 
-static void test_many_commands_for_small_values_are_one_transaction(void **state)
+TEST(test_many_commands_for_small_values_are_one_transaction)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 10);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
     cluster_send_lines(client, (const char *const[]){"CLIENT REPLY OFF", "MULTI", NULL});
@@ -303,9 +285,8 @@ static void test_many_commands_for_small_values_are_one_transaction(void **state
     cluster_destroy(cluster);
 }
 
-static void test_exec_carries_out_nothing_if_any_command_was_refused(void **state)
+TEST(test_exec_carries_out_nothing_if_any_command_was_refused)
 {
-    (void)state;
     static const char *const refused[][3] = {
         {"PING", "CLUSTER INFO",
          "+PONG\r\n+OK\r\n+QUEUED\r\n-ERR This instance has cluster support disabled"},
@@ -328,9 +309,8 @@ static void test_exec_carries_out_nothing_if_any_command_was_refused(void **stat
 }
 
 /* Few keys with a pattern that is much work stand for many keys. */
-static void test_a_transaction_searches_no_longer_than_one_command_may(void **state)
+TEST(test_a_transaction_searches_no_longer_than_one_command_may)
 {
-    (void)state;
     char line[600], b[508];
     struct cluster *cluster = cluster_create_led(1, 14);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
@@ -352,9 +332,8 @@ static void test_a_transaction_searches_no_longer_than_one_command_may(void **st
 }
 
 /* Alone and behind a write, which every node carries out. */
-static void test_a_transaction_tells_of_its_node_for_a_short_time_only(void **state)
+TEST(test_a_transaction_tells_of_its_node_for_a_short_time_only)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 19);
     struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
     for (int i = 0; i < 4; i++) {
@@ -372,9 +351,8 @@ static void test_a_transaction_tells_of_its_node_for_a_short_time_only(void **st
 }
 
 /* The EXEC has arrived before the keys are watched. */
-static void test_what_was_absent_all_the_time_has_not_changed(void **state)
+TEST(test_what_was_absent_all_the_time_has_not_changed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 9);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
     cluster_send_lines(client,
@@ -384,9 +362,8 @@ static void test_what_was_absent_all_the_time_has_not_changed(void **state)
 }
 
 /* The node that was asked does not know of the change when it sends the EXEC. */
-static void test_a_change_ahead_of_the_transaction_counts(void **state)
+TEST(test_a_change_ahead_of_the_transaction_counts)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -403,9 +380,8 @@ static void test_a_change_ahead_of_the_transaction_counts(void **state)
 }
 
 /* The node that was asked does not know yet that the leader has no room. */
-static void test_a_transaction_that_only_the_leader_refuses_is_answered(void **state)
+TEST(test_a_transaction_that_only_the_leader_refuses_is_answered)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 15);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -423,9 +399,8 @@ static void test_a_transaction_that_only_the_leader_refuses_is_answered(void **s
 }
 
 /* The second EXEC is refused at once, before the first one is carried out. */
-static void test_an_exec_that_is_refused_does_not_unwatch_for_the_one_before(void **state)
+TEST(test_an_exec_that_is_refused_does_not_unwatch_for_the_one_before)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 10);
     cluster_tell_leader(cluster, "SET a 1", "+OK");
     for (uint64_t id = 1; id <= 3; id++) {
@@ -446,9 +421,8 @@ static void test_an_exec_that_is_refused_does_not_unwatch_for_the_one_before(voi
     cluster_destroy(cluster);
 }
 
-static void a_deposed_leader_watches_no_old_version(void **state)
+TEST(a_deposed_leader_watches_no_old_version)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 11);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(old, CLUSTER_PLAIN_LISTENER);
@@ -464,34 +438,4 @@ static void a_deposed_leader_watches_no_old_version(void **state)
     cluster_heal(cluster);
     cluster_expect(client, "+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n:3\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_deposed_leader_watches_no_old_version),
-        cmocka_unit_test(test_all_commands_are_carried_out_together),
-        cmocka_unit_test(test_nothing_is_carried_out_after_a_command_that_was_refused),
-        cmocka_unit_test(test_a_wrong_subcommand_is_refused_when_it_comes),
-        cmocka_unit_test(test_an_exec_that_is_refused_ends_the_transaction),
-        cmocka_unit_test(test_an_exec_that_is_refused_takes_no_watched_keys_from_others),
-        cmocka_unit_test(test_reset_and_quit_end_what_multi_began),
-        cmocka_unit_test(test_exec_does_nothing_when_a_watched_key_has_changed),
-        cmocka_unit_test(test_a_key_that_is_watched_again_takes_no_more_room),
-        cmocka_unit_test(test_a_watch_behind_a_transaction_counts_for_the_next_one_only),
-        cmocka_unit_test(test_a_transaction_without_a_leader_is_refused_as_a_whole),
-        cmocka_unit_test(test_scripts_within_a_transaction_run_in_their_place),
-        cmocka_unit_test(test_a_script_without_end_undoes_its_transaction),
-        cmocka_unit_test(test_a_watched_key_that_came_and_went_counts_as_changed),
-        cmocka_unit_test(test_many_commands_for_small_values_are_one_transaction),
-        cmocka_unit_test(test_exec_carries_out_nothing_if_any_command_was_refused),
-        cmocka_unit_test(test_a_transaction_searches_no_longer_than_one_command_may),
-        cmocka_unit_test(test_a_transaction_tells_of_its_node_for_a_short_time_only),
-        cmocka_unit_test(test_what_was_absent_all_the_time_has_not_changed),
-        cmocka_unit_test(test_a_change_ahead_of_the_transaction_counts),
-        cmocka_unit_test(test_a_transaction_that_only_the_leader_refuses_is_answered),
-        cmocka_unit_test(test_an_exec_that_is_refused_does_not_unwatch_for_the_one_before),
-        cmocka_unit_test(test_an_exec_that_is_answered_early_leaves_the_watched_keys_of_an_earlier_one),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,12 @@
 #include "page_reads.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-
-#include <cmocka.h>
 
 #define FILL                                                                                                 \
     "EVAL \"for i = 1, 3000 do local m = string.format('%060d', i) redis.call('RPUSH', 'l', m) "             \
@@ -110,9 +107,8 @@ static void expect_same(struct cluster *warm, struct cluster *cold, const char *
     free(expected);
 }
 
-static void test_commands_answer_the_same_as_from_memory(void **state)
+TEST(test_commands_answer_the_same_as_from_memory)
 {
-    (void)state;
     struct cluster *warm = make(1, 1, false), *cold = make(3, 1, true);
     for (size_t i = 0; i < sizeof READS / sizeof READS[0]; i++) {
         const uint64_t jobs = cluster_find_leader(cold)->replica->page_reads->jobs_done;
@@ -127,9 +123,8 @@ static void test_commands_answer_the_same_as_from_memory(void **state)
     cluster_destroy(cold);
 }
 
-static void test_a_cold_read_holds_up_nobody_and_sees_what_was_written_meanwhile(void **state)
+TEST(test_a_cold_read_holds_up_nobody_and_sees_what_was_written_meanwhile)
 {
-    (void)state;
     struct cluster *cluster = make(3, 2, true);
     struct cluster_client *reader = send_and_hold(cluster, "MGET checkpoint k7");
     cluster_tell_leader(cluster, "SET checkpoint 2", "+OK");
@@ -140,9 +135,8 @@ static void test_a_cold_read_holds_up_nobody_and_sees_what_was_written_meanwhile
     cluster_destroy(cluster);
 }
 
-static void test_large_reads_and_pipelines_ask_for_many_pages_at_once(void **state)
+TEST(test_large_reads_and_pipelines_ask_for_many_pages_at_once)
 {
-    (void)state;
     static const char *const LINES[] = {
         "LRANGE l 0 -1",
         "HGETALL h",
@@ -197,16 +191,14 @@ static void expect_no_error_behind(const char *line, const char *reply)
     cluster_destroy(cluster);
 }
 
-static void test_nobody_gets_an_error_while_a_slow_disk_makes_progress(void **state)
+TEST(test_nobody_gets_an_error_while_a_slow_disk_makes_progress)
 {
-    (void)state;
     expect_no_error_behind("ZREMRANGEBYRANK z 0 999", ":1000\r\n");           /* is tried on a draft first */
     expect_no_error_behind("ZREM z 1 400 800 1200 1600 2000 2400", ":7\r\n"); /* is applied at once */
 }
 
-static void test_a_disk_that_hangs_ends_reads_and_the_leadership(void **state)
+TEST(test_a_disk_that_hangs_ends_reads_and_the_leadership)
 {
-    (void)state;
     struct cluster *cluster = make(3, 5, true);
     struct cluster_client *reader = send_and_hold(cluster, "GET k7");
     cluster_expect(reader, "-CLUSTERDOWN The cluster is down\r\n");
@@ -217,9 +209,8 @@ static void test_a_disk_that_hangs_ends_reads_and_the_leadership(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_checkpoint_ends_only_when_no_lookup_has_paused(void **state)
+TEST(test_a_checkpoint_ends_only_when_no_lookup_has_paused)
 {
-    (void)state;
     struct cluster *cluster = make(1, 6, true);
     struct cluster_node *node = cluster_find_leader(cluster);
     cluster_hold_disk(node, DISK_QUEUE_MAP, true);
@@ -236,9 +227,8 @@ static void test_a_checkpoint_ends_only_when_no_lookup_has_paused(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_writes_wait_without_an_error_for_a_checkpoint_that_gets_ahead(void **state)
+TEST(test_writes_wait_without_an_error_for_a_checkpoint_that_gets_ahead)
 {
-    (void)state;
     struct cluster *cluster = make(1, 11, false);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *writer = cluster_connect(node, 0);
@@ -257,9 +247,8 @@ static void test_writes_wait_without_an_error_for_a_checkpoint_that_gets_ahead(v
 }
 
 /* Its SETNAME must not run twice. */
-static void test_a_read_that_locks_the_map_lets_reads_pass_and_writes_wait(void **state)
+TEST(test_a_read_that_locks_the_map_lets_reads_pass_and_writes_wait)
 {
-    (void)state;
     struct cluster *cluster = make(1, 7, true);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *reader = cluster_connect(node, 0), *writer = cluster_connect(node, 0);
@@ -278,9 +267,8 @@ static void test_a_read_that_locks_the_map_lets_reads_pass_and_writes_wait(void 
     cluster_destroy(cluster);
 }
 
-static void test_a_read_whose_pages_would_not_fit_into_memory_locks_the_map(void **state)
+TEST(test_a_read_whose_pages_would_not_fit_into_memory_locks_the_map)
 {
-    (void)state;
     struct cluster *cluster = make(1, 8, true);
     struct cluster_node *node = cluster_find_leader(cluster);
     const uint64_t held_up_ms = node->replica->page_reads->held_up_ms;
@@ -290,9 +278,8 @@ static void test_a_read_whose_pages_would_not_fit_into_memory_locks_the_map(void
     cluster_destroy(cluster);
 }
 
-static void test_a_tenth_of_the_time_in_which_a_script_waits_for_the_disk_counts(void **state)
+TEST(test_a_tenth_of_the_time_in_which_a_script_waits_for_the_disk_counts)
 {
-    (void)state;
     struct cluster *cluster = make(1, 9, true);
     cluster_find_leader(cluster)->clock_step_ns = 1;
     struct cluster_client *client =
@@ -315,9 +302,8 @@ static void test_a_tenth_of_the_time_in_which_a_script_waits_for_the_disk_counts
 }
 
 /* The node ends in the middle of a lookup, after 0, 3, 6, ... reads of the disk. */
-static void test_a_watched_key_whose_page_comes_too_late_does_not_count_as_changed(void **state)
+TEST(test_a_watched_key_whose_page_comes_too_late_does_not_count_as_changed)
 {
-    (void)state;
     struct cluster *cluster = make(1, 12, true);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
     cluster_send(client, "WATCH k7\r\nMULTI\r\nSET a 1");
@@ -334,9 +320,8 @@ static void test_a_watched_key_whose_page_comes_too_late_does_not_count_as_chang
     cluster_destroy(cluster);
 }
 
-static void test_a_transaction_is_not_refused_because_its_values_might_be_large(void **state)
+TEST(test_a_transaction_is_not_refused_because_its_values_might_be_large)
 {
-    (void)state;
     struct cluster *cluster = make(1, 13, true);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
     char line[64];
@@ -351,9 +336,8 @@ static void test_a_transaction_is_not_refused_because_its_values_might_be_large(
     cluster_destroy(cluster);
 }
 
-static void test_a_command_may_be_given_up_at_any_page(void **state)
+TEST(test_a_command_may_be_given_up_at_any_page)
 {
-    (void)state;
     char line[200];
     struct cluster *cluster = make(1, 10, true);
     struct cluster_node *node = cluster_node(cluster, 1);
@@ -378,9 +362,8 @@ static void test_a_command_may_be_given_up_at_any_page(void **state)
 }
 
 /* Otherwise it would never run while such writes keep coming. */
-static void test_a_script_keeps_its_place_while_a_write_waits_for_the_disk(void **state)
+TEST(test_a_script_keeps_its_place_while_a_write_waits_for_the_disk)
 {
-    (void)state;
     struct cluster *cluster = make(1, 2, true);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *cold = cluster_connect(leader, 0), *script = cluster_connect(leader, 0),
@@ -404,25 +387,4 @@ static void test_a_script_keeps_its_place_while_a_write_waits_for_the_disk(void 
     cluster_expect(script, ":1\r\n");
     cluster_expect(later, ":2\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_commands_answer_the_same_as_from_memory),
-        cmocka_unit_test(test_a_cold_read_holds_up_nobody_and_sees_what_was_written_meanwhile),
-        cmocka_unit_test(test_a_script_keeps_its_place_while_a_write_waits_for_the_disk),
-        cmocka_unit_test(test_large_reads_and_pipelines_ask_for_many_pages_at_once),
-        cmocka_unit_test(test_nobody_gets_an_error_while_a_slow_disk_makes_progress),
-        cmocka_unit_test(test_a_disk_that_hangs_ends_reads_and_the_leadership),
-        cmocka_unit_test(test_a_checkpoint_ends_only_when_no_lookup_has_paused),
-        cmocka_unit_test(test_writes_wait_without_an_error_for_a_checkpoint_that_gets_ahead),
-        cmocka_unit_test(test_a_read_that_locks_the_map_lets_reads_pass_and_writes_wait),
-        cmocka_unit_test(test_a_read_whose_pages_would_not_fit_into_memory_locks_the_map),
-        cmocka_unit_test(test_a_tenth_of_the_time_in_which_a_script_waits_for_the_disk_counts),
-        cmocka_unit_test(test_a_watched_key_whose_page_comes_too_late_does_not_count_as_changed),
-        cmocka_unit_test(test_a_transaction_is_not_refused_because_its_values_might_be_large),
-        cmocka_unit_test(test_a_command_may_be_given_up_at_any_page),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,13 +2,10 @@
 #include "reads.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define CLUSTERDOWN "-CLUSTERDOWN The cluster is down\r\n"
 
@@ -26,9 +23,8 @@ static struct cluster_client *connect_readonly(struct cluster_node *node)
     return client;
 }
 
-static void test_keyless_reads_are_served_by_every_node_by_read_index(void **state)
+TEST(test_keyless_reads_are_served_by_every_node_by_read_index)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     char expected[32], line[32];
     for (int i = 1; i <= 10; i++) {
@@ -42,9 +38,8 @@ static void test_keyless_reads_are_served_by_every_node_by_read_index(void **sta
     cluster_destroy(cluster);
 }
 
-static void test_a_follower_reads_keys_only_after_readonly(void **state)
+TEST(test_a_follower_reads_keys_only_after_readonly)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     (void)cluster_ask(cluster_find_leader(cluster), "SET k v");
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), 0);
@@ -63,9 +58,8 @@ static void test_a_follower_reads_keys_only_after_readonly(void **state)
 }
 
 /* The follower lacks an entry that was acknowledged: it must not answer before it has it. */
-static void test_a_read_of_a_follower_waits_for_what_was_acknowledged_before(void **state)
+TEST(test_a_read_of_a_follower_waits_for_what_was_acknowledged_before)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -83,9 +77,8 @@ static void test_a_read_of_a_follower_waits_for_what_was_acknowledged_before(voi
 }
 
 /* Whom the leader asks for a round is one matter; whoever reads must have the commit with the answer. */
-static void test_a_read_of_a_follower_after_a_write_does_not_wait_for_a_heartbeat(void **state)
+TEST(test_a_read_of_a_follower_after_a_write_does_not_wait_for_a_heartbeat)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster->delay_ms_min = cluster->delay_ms_max = 1;
@@ -103,9 +96,8 @@ static void test_a_read_of_a_follower_after_a_write_does_not_wait_for_a_heartbea
     cluster_destroy(cluster);
 }
 
-static void test_a_read_does_not_wait_for_a_follower_that_was_killed(void **state)
+TEST(test_a_read_does_not_wait_for_a_follower_that_was_killed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster->delay_ms_min = cluster->delay_ms_max = 1;
@@ -124,9 +116,8 @@ static void test_a_read_does_not_wait_for_a_follower_that_was_killed(void **stat
 }
 
 /* Log time moves with entries only: in a quiet cluster it stands still. */
-static void test_a_follower_tells_what_is_left_of_a_time_to_live(void **state)
+TEST(test_a_follower_tells_what_is_left_of_a_time_to_live)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 13);
     struct cluster_client *reader = connect_readonly(cluster_follower(cluster, 0));
     (void)cluster_ask(cluster_find_leader(cluster), "SET k v EX 100");
@@ -172,9 +163,8 @@ static void expect_what_is_left(struct cluster *cluster)
 }
 
 /* The first entry of a new leader has no time, and log time has stood still since the last one. */
-static void test_a_key_whose_time_ended_while_nobody_led_is_gone_for_each_reader(void **state)
+TEST(test_a_key_whose_time_ended_while_nobody_led_is_gone_for_each_reader)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 20; seed++) {
         struct cluster *cluster = cluster_create_led(3, seed);
         struct cluster_node *leader = cluster_find_leader(cluster);
@@ -202,9 +192,8 @@ static void test_a_key_whose_time_ended_while_nobody_led_is_gone_for_each_reader
 }
 
 /* They wait for nobody, but know what time it is. */
-static void test_stale_reads_show_no_key_whose_time_has_ended(void **state)
+TEST(test_stale_reads_show_no_key_whose_time_has_ended)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 4);
     cluster->defaults.follower_reads_stale = true;
     cluster_start_all(cluster);
@@ -222,9 +211,8 @@ static void test_stale_reads_show_no_key_whose_time_has_ended(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_stale_reads_of_followers_are_answered_at_once_where_they_are_allowed(void **state)
+TEST(test_stale_reads_of_followers_are_answered_at_once_where_they_are_allowed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 4);
     cluster->defaults.follower_reads_stale = true;
     cluster_start_all(cluster);
@@ -242,9 +230,8 @@ static void test_stale_reads_of_followers_are_answered_at_once_where_they_are_al
 }
 
 /* Both sides of pitfall 1: the new leader has the entry, but cannot know yet that it is committed. */
-static void test_pitfall_01_a_new_leader_reads_only_after_an_entry_of_its_own_term(void **state)
+TEST(test_pitfall_01_a_new_leader_reads_only_after_an_entry_of_its_own_term)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_node *b = cluster_follower(cluster, 0);
@@ -276,9 +263,8 @@ static void test_pitfall_01_a_new_leader_reads_only_after_an_entry_of_its_own_te
 /* Design, section 5, "Why": an old leader wakes up, and finds in its sockets the acknowledgements of an entry
  * that it sealed before. A newer leader has written since. Reads that arrive now must not be answered with
  * that entry. */
-static void test_pitfalls_02_03_04_a_paused_leader_does_not_answer_new_reads_with_old_entries(void **state)
+TEST(test_pitfalls_02_03_04_a_paused_leader_does_not_answer_new_reads_with_old_entries)
 {
-    (void)state;
     for (int variant = 0; variant < 4; variant++) {
         struct cluster *cluster = cluster_create_led(3, 6);
         cluster->clients_first = variant % 2 == 1;
@@ -327,9 +313,8 @@ static void test_pitfalls_02_03_04_a_paused_leader_does_not_answer_new_reads_wit
 }
 
 /* An answer that was under way for so long that the read was tried again is not the answer to the new try. */
-static void test_pitfall_02_an_old_answer_does_not_confirm_a_new_try(void **state)
+TEST(test_pitfall_02_an_old_answer_does_not_confirm_a_new_try)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -354,9 +339,8 @@ static void test_pitfall_02_an_old_answer_does_not_confirm_a_new_try(void **stat
     cluster_destroy(cluster);
 }
 
-static void test_pitfall_04_a_partitioned_leader_holds_no_client_for_ever(void **state)
+TEST(test_pitfall_04_a_partitioned_leader_holds_no_client_for_ever)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_client *reader = cluster_connect(old, 0);
@@ -374,9 +358,8 @@ static void test_pitfall_04_a_partitioned_leader_holds_no_client_for_ever(void *
 }
 
 /* The follower hears its leader, but is not heard: every try fails. */
-static void test_pitfall_04_reads_of_a_follower_that_is_not_heard_end_with_an_error(void **state)
+TEST(test_pitfall_04_reads_of_a_follower_that_is_not_heard_end_with_an_error)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -393,9 +376,8 @@ static void test_pitfall_04_reads_of_a_follower_that_is_not_heard_end_with_an_er
 
 /* The read index is known, but the entries up to it are not applied: here because the disk does not take the
  * map. */
-static void test_a_confirmed_read_that_cannot_be_served_ends_with_an_error(void **state)
+TEST(test_a_confirmed_read_that_cannot_be_served_ends_with_an_error)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 10);
     cluster->map_buffer_bytes_max = 32 << 10;
     cluster->defaults.checkpoint_log_bytes = 1000;
@@ -428,9 +410,8 @@ static void test_a_confirmed_read_that_cannot_be_served_ends_with_an_error(void 
 }
 
 /* More tries than may be under way: the reads that gathered meanwhile are asked for as soon as one ends. */
-static void test_reads_that_had_to_gather_go_on_as_soon_as_a_round_is_free(void **state)
+TEST(test_reads_that_had_to_gather_go_on_as_soon_as_a_round_is_free)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 11);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -453,9 +434,8 @@ static void test_reads_that_had_to_gather_go_on_as_soon_as_a_round_is_free(void 
     cluster_destroy(cluster);
 }
 
-static void test_a_single_node_reads_by_itself(void **state)
+TEST(test_a_single_node_reads_by_itself)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 12);
     struct cluster_client *client = cluster_connect(cluster_node(cluster, 1), 0);
     for (int i = 0; i < 3; i++) {
@@ -470,9 +450,8 @@ static void test_a_single_node_reads_by_itself(void **state)
 
 /* Found by the simulator (seed 67 of its first day): the second read of a pipeline overtook the first, whose
  * round was lost, and showed an older value in its place. */
-static void test_pitfall_06_a_read_that_is_tried_again_is_not_overtaken_by_the_next_one(void **state)
+TEST(test_pitfall_06_a_read_that_is_tried_again_is_not_overtaken_by_the_next_one)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 19);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *reader = connect_readonly(cluster_follower(cluster, 0));
@@ -490,9 +469,8 @@ static void test_pitfall_06_a_read_that_is_tried_again_is_not_overtaken_by_the_n
 
 /* Found by the simulator (seed 64 of its first day). The first read meets a key that is due and rides in an
  * entry; the second waits for it; the third must not ride past the second. */
-static void test_pitfall_06_a_read_does_not_ride_past_one_that_waits(void **state)
+TEST(test_pitfall_06_a_read_does_not_ride_past_one_that_waits)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 20);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *reader = cluster_connect(leader, 0);
@@ -527,9 +505,8 @@ static void test_pitfall_06_a_read_does_not_ride_past_one_that_waits(void **stat
 }
 
 /* The links take no time, so a follower that asks again at once never ends its turn. */
-static void test_a_follower_pauses_when_a_leader_that_hands_over_refuses_it(void **state)
+TEST(test_a_follower_pauses_when_a_leader_that_hands_over_refuses_it)
 {
-    (void)state;
     static const char *const REQUESTS[][2] = {{"GET k", "$-1\r\n"},
                                               {"SET k v", "+OK\r\n"},
                                               {"SET k v XX", "$-1\r\n"},
@@ -553,9 +530,8 @@ static void test_a_follower_pauses_when_a_leader_that_hands_over_refuses_it(void
 }
 
 /* The read meets a key that is due while its leader hands over, in vain. Nobody else could take it. */
-static void test_a_read_at_a_leader_that_hands_over_is_not_overtaken_by_a_write(void **state)
+TEST(test_a_read_at_a_leader_that_hands_over_is_not_overtaken_by_a_write)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 21);
     struct cluster_node *leader = cluster_find_leader(cluster), *target = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
@@ -579,9 +555,8 @@ static void request_value(struct cluster_client *client)
 }
 
 /* In one turn a few of them are copied; whoever comes in between is not kept waiting. */
-static void test_large_reads_are_spread_over_turns(void **state)
+TEST(test_large_reads_are_spread_over_turns)
 {
-    (void)state;
     enum { CLIENTS = 12, VALUE_BYTES = 2 << 20, IN_A_TURN_MAX = READS_WORK_PER_TURN / VALUE_BYTES + 1 };
     struct cluster *cluster = cluster_create_led(1, 14);
     struct cluster_node *node = cluster_find_leader(cluster);
@@ -608,9 +583,8 @@ static void test_large_reads_are_spread_over_turns(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_quick_read_passes_slow_ones_of_other_clients(void **state)
+TEST(test_a_quick_read_passes_slow_ones_of_other_clients)
 {
-    (void)state;
     enum { CLIENTS = 12 };
     static const struct argument slow[] = {{(const uint8_t *)"BITCOUNT", 8}, {(const uint8_t *)"big", 3}};
     static const struct argument quick[] = {{(const uint8_t *)"GET", 3}, {(const uint8_t *)"none", 4}};
@@ -631,34 +605,4 @@ static void test_a_quick_read_passes_slow_ones_of_other_clients(void **state)
         cluster_forget_received(other);
     }
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_keyless_reads_are_served_by_every_node_by_read_index),
-        cmocka_unit_test(test_a_follower_reads_keys_only_after_readonly),
-        cmocka_unit_test(test_a_read_of_a_follower_waits_for_what_was_acknowledged_before),
-        cmocka_unit_test(test_a_read_of_a_follower_after_a_write_does_not_wait_for_a_heartbeat),
-        cmocka_unit_test(test_a_read_does_not_wait_for_a_follower_that_was_killed),
-        cmocka_unit_test(test_a_follower_tells_what_is_left_of_a_time_to_live),
-        cmocka_unit_test(test_a_key_whose_time_ended_while_nobody_led_is_gone_for_each_reader),
-        cmocka_unit_test(test_stale_reads_show_no_key_whose_time_has_ended),
-        cmocka_unit_test(test_stale_reads_of_followers_are_answered_at_once_where_they_are_allowed),
-        cmocka_unit_test(test_pitfall_01_a_new_leader_reads_only_after_an_entry_of_its_own_term),
-        cmocka_unit_test(test_pitfalls_02_03_04_a_paused_leader_does_not_answer_new_reads_with_old_entries),
-        cmocka_unit_test(test_pitfall_02_an_old_answer_does_not_confirm_a_new_try),
-        cmocka_unit_test(test_pitfall_04_a_partitioned_leader_holds_no_client_for_ever),
-        cmocka_unit_test(test_pitfall_04_reads_of_a_follower_that_is_not_heard_end_with_an_error),
-        cmocka_unit_test(test_a_confirmed_read_that_cannot_be_served_ends_with_an_error),
-        cmocka_unit_test(test_reads_that_had_to_gather_go_on_as_soon_as_a_round_is_free),
-        cmocka_unit_test(test_a_single_node_reads_by_itself),
-        cmocka_unit_test(test_pitfall_06_a_read_that_is_tried_again_is_not_overtaken_by_the_next_one),
-        cmocka_unit_test(test_pitfall_06_a_read_does_not_ride_past_one_that_waits),
-        cmocka_unit_test(test_a_follower_pauses_when_a_leader_that_hands_over_refuses_it),
-        cmocka_unit_test(test_a_read_at_a_leader_that_hands_over_is_not_overtaken_by_a_write),
-        cmocka_unit_test(test_large_reads_are_spread_over_turns),
-        cmocka_unit_test(test_a_quick_read_passes_slow_ones_of_other_clients),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

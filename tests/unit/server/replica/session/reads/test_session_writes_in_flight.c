@@ -2,17 +2,13 @@
 #include "batch.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
-static void a_read_waits_behind_thousands_of_other_keys(void **state)
+TEST(a_read_waits_behind_thousands_of_other_keys)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *reader = cluster_connect(leader, 0), *writer = cluster_connect(leader, 0);
@@ -53,9 +49,8 @@ static void expect_all(const struct step *steps, int count, struct cluster_clien
 #define YES ":1\r\n"
 #define NO  ":0\r\n"
 
-static void requests_run_in_the_order_of_their_arrival(void **state)
+TEST(requests_run_in_the_order_of_their_arrival)
 {
-    (void)state;
     static const struct step STORIES[][3] = {
         {{"SREM s m", YES}, {"SADD s m", YES}, {"SCARD s", YES}},
         {{"SREM s m", YES}, {"SADD s m", YES}, {"SREM s m", YES}},
@@ -83,9 +78,8 @@ static void requests_run_in_the_order_of_their_arrival(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_dry_run_that_meets_a_change_is_not_passed(void **state)
+TEST(a_dry_run_that_meets_a_change_is_not_passed)
 {
-    (void)state;
     static const struct step STORIES[][2] = {
         {{"SREM s m", YES}, {"SADD s m", YES}},
         {{"RPOPLPUSH l t", "$1\r\na\r\n"}, {"LPOP t", "$1\r\na\r\n"}},
@@ -107,9 +101,8 @@ static void a_dry_run_that_meets_a_change_is_not_passed(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_write_does_not_pass_one_that_takes_long(void **state)
+TEST(a_write_does_not_pass_one_that_takes_long)
 {
-    (void)state;
     static const struct step STORY[] = {{"SADD s m", YES}, {"SREM s m", YES}};
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_client *clients[2];
@@ -121,9 +114,8 @@ static void a_write_does_not_pass_one_that_takes_long(void **state)
     cluster_destroy(cluster);
 }
 
-static void clients_that_poll_one_key_leave_the_log_again(void **state)
+TEST(clients_that_poll_one_key_leave_the_log_again)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster->delay_ms_min = cluster->delay_ms_max = 3;
@@ -141,9 +133,8 @@ static void clients_that_poll_one_key_leave_the_log_again(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_write_waits_for_a_script_as_long_as_the_leader_stalls(void **state)
+TEST(a_write_waits_for_a_script_as_long_as_the_leader_stalls)
 {
-    (void)state;
     static const struct step STORY[] = {{"EVAL \"return redis.call('incr','k')\" 1 k", YES}, {"DEL k", YES}};
     struct cluster *cluster = cluster_create(3, 6);
     struct cluster_client *clients[2];
@@ -165,9 +156,8 @@ static void a_write_waits_for_a_script_as_long_as_the_leader_stalls(void **state
     cluster_destroy(cluster);
 }
 
-static void a_script_behind_a_blocked_read_lets_the_write_pass_that_serves_it(void **state)
+TEST(a_script_behind_a_blocked_read_lets_the_write_pass_that_serves_it)
 {
-    (void)state;
     static const struct step STORY[] = {
         {"GET k\r\nXREAD BLOCK 0 STREAMS s 0\r\nEVAL \"return redis.call('del','s')\" 1 s", "$-1\r\n*1"},
         {"XADD s 1-1 f v", "$3\r\n1-1\r\n"},
@@ -181,9 +171,8 @@ static void a_script_behind_a_blocked_read_lets_the_write_pass_that_serves_it(vo
     cluster_destroy(cluster);
 }
 
-static void a_message_waits_for_a_subscription_behind_a_write_but_not_behind_a_pop(void **state)
+TEST(a_message_waits_for_a_subscription_behind_a_write_but_not_behind_a_pop)
 {
-    (void)state;
     static const struct step STORIES[][2] = {
         {{"SET k v\r\nSUBSCRIBE a", NULL}, {"PUBLISH a 1", YES}},
         {{"GET k\r\nPSUBSCRIBE b*", NULL}, {"PUBLISH bb 1", YES}},
@@ -204,9 +193,8 @@ static void a_message_waits_for_a_subscription_behind_a_write_but_not_behind_a_p
     }
 }
 
-static void requests_keep_their_order_through_a_long_pause(void **state)
+TEST(requests_keep_their_order_through_a_long_pause)
 {
-    (void)state;
     static const struct step STORY[] = {
         {"EVAL \"return redis.call('incr','k')\" 1 k", YES},
         {"INCR k", ":2\r\n"},
@@ -224,9 +212,8 @@ static void requests_keep_their_order_through_a_long_pause(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_write_that_arrives_when_a_pause_ends_stays_behind_those_that_have_waited(void **state)
+TEST(a_write_that_arrives_when_a_pause_ends_stays_behind_those_that_have_waited)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 13);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *early = cluster_connect(leader, 0), *late = cluster_connect(leader, 0);
@@ -258,9 +245,8 @@ static void play(const struct step *steps, int count)
     }
 }
 
-static void a_request_waits_for_the_writes_to_all_its_keys(void **state)
+TEST(a_request_waits_for_the_writes_to_all_its_keys)
 {
-    (void)state;
     static const struct step LAST[] = {
         {"MGET a b", "*2\r\n$1\r\n4\r\n$1\r\n1\r\n"},
         {"EVAL \"return redis.call('incr','a')\" 2 a b", ":5\r\n"},
@@ -276,9 +262,8 @@ static void a_request_waits_for_the_writes_to_all_its_keys(void **state)
     }
 }
 
-static void a_write_stays_behind_a_script_while_both_wait_for_a_flush(void **state)
+TEST(a_write_stays_behind_a_script_while_both_wait_for_a_flush)
 {
-    (void)state;
     static const struct step STORY[] = {
         {SCRIPT("a"), YES}, {"INCR a", ":2\r\n"}, {"FLUSHDB", "+OK\r\n"},
         {SCRIPT("a"), YES}, {"INCR a", ":2\r\n"},
@@ -286,9 +271,8 @@ static void a_write_stays_behind_a_script_while_both_wait_for_a_flush(void **sta
     play(STORY, 5);
 }
 
-static void writes_that_begin_again_after_a_change_of_users_keep_their_order(void **state)
+TEST(writes_that_begin_again_after_a_change_of_users_keep_their_order)
 {
-    (void)state;
     /* The last client is waiting already when the writes to `a` come back, so it would begin first. */
     static const struct step STORY[] = {
         {SCRIPT("b"), YES}, {"INCR b", ":2\r\n"}, {"INCR a", YES}, {"INCR a\r\nINCR b", ":2\r\n:3\r\n"}};
@@ -306,9 +290,8 @@ static void writes_that_begin_again_after_a_change_of_users_keep_their_order(voi
     cluster_destroy(cluster);
 }
 
-static void a_write_that_is_dropped_lets_none_pass_the_one_before_it(void **state)
+TEST(a_write_that_is_dropped_lets_none_pass_the_one_before_it)
 {
-    (void)state;
     static const struct step STORY[] = {
         {SCRIPT("a"), YES}, {"INCR a", ":2\r\n"}, {"INCRBY a 0", NULL}, {"INCR a", ":3\r\n"}};
     struct cluster *cluster = cluster_create_led(3, 12);
@@ -321,9 +304,8 @@ static void a_write_that_is_dropped_lets_none_pass_the_one_before_it(void **stat
     cluster_destroy(cluster);
 }
 
-static void a_pop_that_is_sent_back_is_not_passed(void **state)
+TEST(a_pop_that_is_sent_back_is_not_passed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 11);
     struct cluster_node *behind = cluster_follower(cluster, 0);
     const uint64_t leader = cluster_find_leader(cluster)->id;
@@ -356,9 +338,8 @@ static void a_pop_that_is_sent_back_is_not_passed(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_dry_run_whose_read_index_is_lost_is_not_passed(void **state)
+TEST(a_dry_run_whose_read_index_is_lost_is_not_passed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 13);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     struct cluster_client *first = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -377,9 +358,8 @@ static void a_dry_run_whose_read_index_is_lost_is_not_passed(void **state)
 }
 
 /* The second client has waited for longer, so the node looks at it first. */
-static void a_write_that_waits_for_the_leader_is_not_passed(void **state)
+TEST(a_write_that_waits_for_the_leader_is_not_passed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 19);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     struct cluster_client *first = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -402,9 +382,8 @@ static void a_write_that_waits_for_the_leader_is_not_passed(void **state)
 }
 
 /* The leader's own clients get a share of its queue, so the writes of a follower make room for them. */
-static void a_write_that_waits_for_room_is_not_passed(void **state)
+TEST(a_write_that_waits_for_room_is_not_passed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 14);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *early = cluster_connect(leader, 0), *late = cluster_connect(leader, 0);
@@ -435,9 +414,8 @@ static void a_write_that_waits_for_room_is_not_passed(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_write_behind_one_that_waits_for_room_is_not_passed(void **state)
+TEST(a_write_behind_one_that_waits_for_room_is_not_passed)
 {
-    (void)state;
     static const char *const pipelines[] = {"INCR other\r\nINCR k", "INCR other\r\nSETNX k 1"};
     for (int way = 0; way < 2; way++) {
         struct cluster *cluster = cluster_create_led(3, 16);
@@ -465,18 +443,16 @@ static void a_write_behind_one_that_waits_for_room_is_not_passed(void **state)
     }
 }
 
-static void a_write_behind_one_that_waits_for_a_script_is_not_passed(void **state)
+TEST(a_write_behind_one_that_waits_for_a_script_is_not_passed)
 {
-    (void)state;
     static const struct step STORY[] = {
         {SCRIPT("a"), YES}, {"INCR a\r\nINCR b", ":2\r\n" YES}, {"INCR b", ":2\r\n"}};
     play(STORY, 3);
 }
 
 /* The pipeline waits for a write. Then its other requests take a round trip each. */
-static void a_write_passes_a_slow_pipeline_rather_than_time_out(void **state)
+TEST(a_write_passes_a_slow_pipeline_rather_than_time_out)
 {
-    (void)state;
     static const char *const WRITES[] = {"INCR b", SCRIPT("b")};
     static const char *const FILLERS[] = {"GET a\r\nSLOWLOG LEN", "CLIENT LIST ID 1"};
     for (int way = 0; way < 6; way++) {
@@ -504,9 +480,8 @@ static void a_write_passes_a_slow_pipeline_rather_than_time_out(void **state)
 }
 
 /* Only a few of the long writes may be in flight at a time. */
-static void a_write_passes_a_pipeline_of_long_writes(void **state)
+TEST(a_write_passes_a_pipeline_of_long_writes)
 {
-    (void)state;
     for (int at_leader = 0; at_leader < 2; at_leader++) {
         struct cluster *cluster = cluster_create_led(3, 1);
         struct cluster_node *node = at_leader ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
@@ -528,9 +503,8 @@ static void a_write_passes_a_pipeline_of_long_writes(void **state)
     }
 }
 
-static void a_short_pipeline_is_not_passed_after_a_long_wait(void **state)
+TEST(a_short_pipeline_is_not_passed_after_a_long_wait)
 {
-    (void)state;
     static const struct step STORY[] = {{"GET a\r\nSLOWLOG LEN\r\nINCR k", "$-1\r\n" NO YES},
                                         {"INCR k", ":2\r\n"}};
     struct cluster *cluster = cluster_create_led(3, 20);
@@ -548,9 +522,8 @@ static void a_short_pipeline_is_not_passed_after_a_long_wait(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_write_that_is_refused_lets_none_pass_the_one_before_it(void **state)
+TEST(a_write_that_is_refused_lets_none_pass_the_one_before_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 17);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct cluster_client *clients[3];
@@ -574,9 +547,8 @@ static void a_write_that_is_refused_lets_none_pass_the_one_before_it(void **stat
     cluster_destroy(cluster);
 }
 
-static void a_read_among_scripts_that_times_out_sees_no_later_write(void **state)
+TEST(a_read_among_scripts_that_times_out_sees_no_later_write)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 15);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -602,36 +574,4 @@ static void a_read_among_scripts_that_times_out_sees_no_later_write(void **state
     cluster_run(cluster, 100);
     assert_non_null(strstr(cluster_received(client), "blindly\r\n-CLUSTERDOWN "));
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_read_waits_behind_thousands_of_other_keys),
-        cmocka_unit_test(requests_run_in_the_order_of_their_arrival),
-        cmocka_unit_test(a_dry_run_that_meets_a_change_is_not_passed),
-        cmocka_unit_test(a_write_does_not_pass_one_that_takes_long),
-        cmocka_unit_test(clients_that_poll_one_key_leave_the_log_again),
-        cmocka_unit_test(a_write_waits_for_a_script_as_long_as_the_leader_stalls),
-        cmocka_unit_test(a_script_behind_a_blocked_read_lets_the_write_pass_that_serves_it),
-        cmocka_unit_test(a_message_waits_for_a_subscription_behind_a_write_but_not_behind_a_pop),
-        cmocka_unit_test(requests_keep_their_order_through_a_long_pause),
-        cmocka_unit_test(a_write_that_arrives_when_a_pause_ends_stays_behind_those_that_have_waited),
-        cmocka_unit_test(a_request_waits_for_the_writes_to_all_its_keys),
-        cmocka_unit_test(a_write_stays_behind_a_script_while_both_wait_for_a_flush),
-        cmocka_unit_test(writes_that_begin_again_after_a_change_of_users_keep_their_order),
-        cmocka_unit_test(a_write_that_is_dropped_lets_none_pass_the_one_before_it),
-        cmocka_unit_test(a_pop_that_is_sent_back_is_not_passed),
-        cmocka_unit_test(a_dry_run_whose_read_index_is_lost_is_not_passed),
-        cmocka_unit_test(a_write_that_waits_for_the_leader_is_not_passed),
-        cmocka_unit_test(a_write_that_waits_for_room_is_not_passed),
-        cmocka_unit_test(a_write_behind_one_that_waits_for_room_is_not_passed),
-        cmocka_unit_test(a_write_behind_one_that_waits_for_a_script_is_not_passed),
-        cmocka_unit_test(a_write_passes_a_slow_pipeline_rather_than_time_out),
-        cmocka_unit_test(a_write_passes_a_pipeline_of_long_writes),
-        cmocka_unit_test(a_short_pipeline_is_not_passed_after_a_long_wait),
-        cmocka_unit_test(a_write_that_is_refused_lets_none_pass_the_one_before_it),
-        cmocka_unit_test(a_read_among_scripts_that_times_out_sees_no_later_write),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,20 +3,16 @@
 #include "map_sizes.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 #define CLUSTERDOWN "-CLUSTERDOWN The cluster is down\r\n"
 
-static void test_three_nodes_elect_and_serve_through_the_leader(void **state)
+TEST(test_three_nodes_elect_and_serve_through_the_leader)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send(client, "SET k v");
@@ -29,9 +25,8 @@ static void test_three_nodes_elect_and_serve_through_the_leader(void **state)
 
 /* The slot is Redis' own; the address is the one that the leader announces for the listener that the client
  * came in by. */
-static void test_a_follower_redirects_with_the_slot_and_the_address_of_the_listener(void **state)
+TEST(test_a_follower_redirects_with_the_slot_and_the_address_of_the_listener)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     unsigned leader = (unsigned)cluster_find_leader(cluster)->id;
     for (uint32_t i = 0; i < 2; i++) {
@@ -51,9 +46,8 @@ static void test_a_follower_redirects_with_the_slot_and_the_address_of_the_liste
     cluster_destroy(cluster);
 }
 
-static void test_local_commands_are_answered_by_every_node_in_their_place(void **state)
+TEST(test_local_commands_are_answered_by_every_node_in_their_place)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), 0);
     cluster_send(client, "PING");
@@ -74,9 +68,8 @@ static void test_local_commands_are_answered_by_every_node_in_their_place(void *
     cluster_destroy(cluster);
 }
 
-static void test_commands_are_parked_for_about_a_second_and_then_refused(void **state)
+TEST(test_commands_are_parked_for_about_a_second_and_then_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     cluster_isolate(cluster, follower->id);
@@ -99,9 +92,8 @@ static void test_commands_are_parked_for_about_a_second_and_then_refused(void **
     cluster_destroy(cluster);
 }
 
-static void test_an_election_is_not_noticed_by_a_client_of_a_survivor(void **state)
+TEST(test_an_election_is_not_noticed_by_a_client_of_a_survivor)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct cluster *cluster = cluster_create_led(3, seed);
         struct cluster_client *clients[2];
@@ -124,9 +116,8 @@ static void test_an_election_is_not_noticed_by_a_client_of_a_survivor(void **sta
     }
 }
 
-static void test_nobody_is_redirected_to_oneself_or_by_an_old_hint(void **state)
+TEST(test_nobody_is_redirected_to_oneself_or_by_an_old_hint)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -161,9 +152,8 @@ static void test_nobody_is_redirected_to_oneself_or_by_an_old_hint(void **state)
 
 /* The leader is silent for less than an election timeout and then heard of again: what was parked goes on at
  * once. */
-static void test_parked_commands_go_on_when_the_leader_is_heard_of_again(void **state)
+TEST(test_parked_commands_go_on_when_the_leader_is_heard_of_again)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 6);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -179,9 +169,8 @@ static void test_parked_commands_go_on_when_the_leader_is_heard_of_again(void **
     cluster_destroy(cluster);
 }
 
-static void test_a_redirect_outlives_the_loss_of_one_of_the_two_connections(void **state)
+TEST(test_a_redirect_outlives_the_loss_of_one_of_the_two_connections)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_node *follower = cluster_follower(cluster, 0);
@@ -200,9 +189,8 @@ static void test_a_redirect_outlives_the_loss_of_one_of_the_two_connections(void
 }
 
 /* A write must not overtake a read of its connection that waits for a read index, nor a read a write. */
-static void test_reads_and_writes_of_a_connection_keep_their_order(void **state)
+TEST(test_reads_and_writes_of_a_connection_keep_their_order)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 8);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -227,9 +215,8 @@ static void test_reads_and_writes_of_a_connection_keep_their_order(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_protocol_3_begins_at_its_place_in_a_pipeline(void **state)
+TEST(test_protocol_3_begins_at_its_place_in_a_pipeline)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 9);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send(client, "GET k");
@@ -265,9 +252,8 @@ static void fill_map(struct cluster *cluster, struct cluster_client *client, siz
     fail_msg("never refused");
 }
 
-static void test_pitfall_19_what_grows_is_refused_before_the_map_is_full(void **state)
+TEST(test_pitfall_19_what_grows_is_refused_before_the_map_is_full)
 {
-    (void)state;
     for (size_t value_bytes = 10; value_bytes <= 100000; value_bytes *= 100) {
         struct cluster *cluster = cluster_create(3, 30);
         cluster->data_map_bytes = 8 << 20;
@@ -301,9 +287,8 @@ static void test_pitfall_19_what_grows_is_refused_before_the_map_is_full(void **
 
 /* Seeds 1795654620830 and 1795654628977 of the simulator: who waits for room writes so little that no
  * checkpoint was due, and so often that the node was never idle. What was deleted took its room for ever. */
-static void test_pitfall_19_deletions_make_room_though_no_checkpoint_is_due(void **state)
+TEST(test_pitfall_19_deletions_make_room_though_no_checkpoint_is_due)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 31);
     cluster->data_map_bytes = 8 << 20;
     cluster->defaults.checkpoint_log_bytes = 1 << 30;
@@ -326,9 +311,8 @@ static void test_pitfall_19_deletions_make_room_though_no_checkpoint_is_due(void
     cluster_destroy(cluster);
 }
 
-static void test_a_leader_that_compresses_leaves_room_for_followers_that_do_not(void **state)
+TEST(test_a_leader_that_compresses_leaves_room_for_followers_that_do_not)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 32);
     cluster->data_map_bytes = 8 << 20;
     cluster->defaults.checkpoint_log_bytes = 256 << 10;
@@ -342,24 +326,4 @@ static void test_a_leader_that_compresses_leaves_room_for_followers_that_do_not(
     assert_true(map_stored_bytes(leader->replica->map) < cluster->data_map_bytes / 2);
     cluster_assert_equal(cluster);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_three_nodes_elect_and_serve_through_the_leader),
-        cmocka_unit_test(test_a_follower_redirects_with_the_slot_and_the_address_of_the_listener),
-        cmocka_unit_test(test_local_commands_are_answered_by_every_node_in_their_place),
-        cmocka_unit_test(test_commands_are_parked_for_about_a_second_and_then_refused),
-        cmocka_unit_test(test_an_election_is_not_noticed_by_a_client_of_a_survivor),
-        cmocka_unit_test(test_nobody_is_redirected_to_oneself_or_by_an_old_hint),
-        cmocka_unit_test(test_parked_commands_go_on_when_the_leader_is_heard_of_again),
-        cmocka_unit_test(test_a_redirect_outlives_the_loss_of_one_of_the_two_connections),
-        cmocka_unit_test(test_reads_and_writes_of_a_connection_keep_their_order),
-        cmocka_unit_test(test_pitfall_19_what_grows_is_refused_before_the_map_is_full),
-        cmocka_unit_test(test_a_leader_that_compresses_leaves_room_for_followers_that_do_not),
-        cmocka_unit_test(test_pitfall_19_deletions_make_room_though_no_checkpoint_is_due),
-        cmocka_unit_test(test_protocol_3_begins_at_its_place_in_a_pipeline),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

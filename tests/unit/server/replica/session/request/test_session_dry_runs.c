@@ -2,11 +2,7 @@
 #include "replica_cluster.h"
 
 #include "map.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 static struct cluster *create_with_set(void)
 {
@@ -16,9 +12,8 @@ static struct cluster *create_with_set(void)
     return cluster;
 }
 
-static void test_writes_that_change_nothing_take_no_entry(void **state)
+TEST(test_writes_that_change_nothing_take_no_entry)
 {
-    (void)state;
     struct cluster *cluster = create_with_set();
     struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
     const uint64_t index = cluster_last_index(nodes[0]);
@@ -33,9 +28,8 @@ static void test_writes_that_change_nothing_take_no_entry(void **state)
 }
 
 /* The follower has not heard that the member is gone, so its first dry run finds nothing to change. */
-static void test_a_trial_that_meets_a_change_goes_into_the_log_and_keeps_its_place(void **state)
+TEST(test_a_trial_that_meets_a_change_goes_into_the_log_and_keeps_its_place)
 {
-    (void)state;
     struct cluster *cluster = create_with_set();
     struct cluster_node *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -50,9 +44,8 @@ static void test_a_trial_that_meets_a_change_goes_into_the_log_and_keeps_its_pla
     cluster_destroy(cluster);
 }
 
-static void test_a_leader_that_is_cut_off_answers_no_trial(void **state)
+TEST(test_a_leader_that_is_cut_off_answers_no_trial)
 {
-    (void)state;
     struct cluster *cluster = create_with_set();
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
@@ -62,9 +55,8 @@ static void test_a_leader_that_is_cut_off_answers_no_trial(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_member_that_has_expired_is_added_again(void **state)
+TEST(test_a_member_that_has_expired_is_added_again)
 {
-    (void)state;
     struct cluster *cluster = create_with_set();
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
     cluster_tell_leader(cluster, "PEXPIRE s 100", ":1");
@@ -94,9 +86,8 @@ static void assert_that_a_quick_read_passes(struct cluster_node *node, const str
 }
 
 /* SORT is a write by its flags. Without STORE it is a slow read. */
-static void test_a_quick_read_passes_slow_trials_of_other_clients(void **state)
+TEST(test_a_quick_read_passes_slow_trials_of_other_clients)
 {
-    (void)state;
     static const struct argument slow[] = {{(const uint8_t *)"SORT", 4},
                                            {(const uint8_t *)"s", 1},
                                            {(const uint8_t *)"BY", 2},
@@ -110,9 +101,8 @@ static void test_a_quick_read_passes_slow_trials_of_other_clients(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_quick_read_passes_reads_that_name_very_many_members(void **state)
+TEST(test_a_quick_read_passes_reads_that_name_very_many_members)
 {
-    (void)state;
     enum { COUNT = 25000 };
     static struct argument slow[COUNT] = {{(const uint8_t *)"SMISMEMBER", 10}};
     struct cluster *cluster = cluster_create_led(1, 15);
@@ -132,9 +122,8 @@ static uint64_t work_of(struct cluster_node *node, const char *line)
     return map_work_bytes(replica_map(node->replica)) - before;
 }
 
-static void test_without_store_a_command_does_what_its_twin_does_that_only_reads(void **state)
+TEST(test_without_store_a_command_does_what_its_twin_does_that_only_reads)
 {
-    (void)state;
     struct cluster *cluster = create_with_set();
     struct cluster_node *node = cluster_find_leader(cluster);
     cluster_tell_leader(cluster, "GEOADD g 1 1 a 2 2 b", ":2");
@@ -146,18 +135,4 @@ static void test_without_store_a_command_does_what_its_twin_does_that_only_reads
     cluster_tell_leader(cluster, "GEORADIUS g 1 1 900 km STORE z", ":2");
     cluster_tell_leader(cluster, "EXISTS l z", ":2");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_quick_read_passes_slow_trials_of_other_clients),
-        cmocka_unit_test(test_a_quick_read_passes_reads_that_name_very_many_members),
-        cmocka_unit_test(test_without_store_a_command_does_what_its_twin_does_that_only_reads),
-        cmocka_unit_test(test_writes_that_change_nothing_take_no_entry),
-        cmocka_unit_test(test_a_trial_that_meets_a_change_goes_into_the_log_and_keeps_its_place),
-        cmocka_unit_test(test_a_leader_that_is_cut_off_answers_no_trial),
-        cmocka_unit_test(test_a_member_that_has_expired_is_added_again),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

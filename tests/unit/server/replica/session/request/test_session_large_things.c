@@ -3,11 +3,8 @@
 #include "replica_cluster.h"
 #include "temp_directory.h"
 #include "torn_disk.h"
-#include <setjmp.h>
-#include <stdarg.h>
+#include "unit_test.h"
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { NODE_BYTES = 128, UPLOAD_BYTES = 512, PARTS = 200, WRITES = 9, STATE_BYTES = 200, CALLS_MAX = 3000 };
 
@@ -65,12 +62,11 @@ static const char *state_of(struct cluster *cluster)
         "all = all .. (redis.call('DUMP', key) or '') end return redis.sha1hex(all)\" 5 s l z c m");
 }
 
-static void test_a_power_cut_at_any_call_leaves_all_of_a_write_or_nothing(void **state)
+TEST(test_a_power_cut_at_any_call_leaves_all_of_a_write_or_nothing)
 {
     static const unsigned LOST_PERCENTS[] = {100, 50, 10, 0};
     char states[WRITES + 2][STATE_BYTES] = {{0}};
     struct cluster *cluster = start();
-    (void)state;
     for (int i = 0; i <= WRITES; i++) {
         (void)snprintf(states[i], STATE_BYTES, "%s", state_of(cluster));
         assert_true(i == 0 || strcmp(states[i], states[i - 1]) != 0);
@@ -104,11 +100,10 @@ static bool has_upload(struct cluster *cluster, void *context)
     return cluster_meta(cluster_node(cluster, 1))->key_count > 1;
 }
 
-static void test_the_pieces_of_a_dead_sender_expire(void **state)
+TEST(test_the_pieces_of_a_dead_sender_expire)
 {
     struct cluster *cluster = start();
     struct cluster_node *node = cluster_node(cluster, 1);
-    (void)state;
     cluster->disk_ms_max = 20;
     (void)send_write(cluster, 2);
     cluster_run_until(cluster, has_upload, NULL, 1000);
@@ -122,9 +117,8 @@ static void test_the_pieces_of_a_dead_sender_expire(void **state)
 }
 
 /* A flush just before the last command of an upload takes its pieces, and the upload begins again. */
-static void test_nothing_in_its_pipeline_passes_an_upload_that_begins_again(void **state)
+TEST(test_nothing_in_its_pipeline_passes_an_upload_that_begins_again)
 {
-    (void)state;
     for (uint64_t delay_ms = 0; delay_ms < 30; delay_ms++) {
         struct cluster *cluster = start();
         cluster->disk_ms_max = 5;
@@ -139,12 +133,11 @@ static void test_nothing_in_its_pipeline_passes_an_upload_that_begins_again(void
     }
 }
 
-static void test_readers_that_take_nothing_make_way_for_others(void **state)
+TEST(test_readers_that_take_nothing_make_way_for_others)
 {
     enum { RUNNING_MAX = 64 };
     struct cluster *cluster = start();
     struct cluster_client *clients[RUNNING_MAX + 1];
-    (void)state;
     write_one(cluster, 2);
     for (int i = 0; i <= RUNNING_MAX; i++) {
         clients[i] = cluster_connect(cluster_node(cluster, 1), CLUSTER_PLAIN_LISTENER);
@@ -158,11 +151,10 @@ static void test_readers_that_take_nothing_make_way_for_others(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_watch_ends_with_its_exec_behind_a_long_read(void **state)
+TEST(test_a_watch_ends_with_its_exec_behind_a_long_read)
 {
     struct cluster *cluster = start();
     struct cluster_client *client = cluster_connect(cluster_node(cluster, 1), CLUSTER_PLAIN_LISTENER);
-    (void)state;
     write_one(cluster, 2);
     cluster_send(client, "WATCH s");
     cluster_expect(client, "+OK\r\n");
@@ -173,15 +165,7 @@ static void test_a_watch_ends_with_its_exec_behind_a_long_read(void **state)
     cluster_destroy(cluster);
 }
 
-int main(void)
+BEFORE_TESTS()
 {
     temp_directory_prefer_memory();
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_watch_ends_with_its_exec_behind_a_long_read),
-        cmocka_unit_test(test_a_power_cut_at_any_call_leaves_all_of_a_write_or_nothing),
-        cmocka_unit_test(test_the_pieces_of_a_dead_sender_expire),
-        cmocka_unit_test(test_nothing_in_its_pipeline_passes_an_upload_that_begins_again),
-        cmocka_unit_test(test_readers_that_take_nothing_make_way_for_others),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,13 +3,10 @@
 #include "map_sizes.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define TOO_MUCH "-ERR the request needs more than 2 MiB of memory (request-memory)"
 
@@ -52,9 +49,8 @@ static void expect_everywhere(struct cluster *cluster, const char *lines, const 
     }
 }
 
-static void test_what_takes_too_much_is_refused_and_changes_nothing(void **state)
+TEST(test_what_takes_too_much_is_refused_and_changes_nothing)
 {
-    (void)state;
     static const char *const REQUESTS[] = {
         "MGET b1 b2 b3",
         "ZUNION 1 z",
@@ -87,9 +83,8 @@ static void test_what_takes_too_much_is_refused_and_changes_nothing(void **state
 }
 
 /* Its entries share their field, so its payload is small. */
-static void test_a_large_stream_is_read_and_trimmed_but_not_copied(void **state)
+TEST(test_a_large_stream_is_read_and_trimmed_but_not_copied)
 {
-    (void)state;
     struct cluster *cluster = make(9);
     for (int i = 0; i < 6; i++) {
         cluster_tell_leader(
@@ -116,9 +111,8 @@ static void test_a_large_stream_is_read_and_trimmed_but_not_copied(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_copies_of_what_a_transaction_has_just_written_count(void **state)
+TEST(test_copies_of_what_a_transaction_has_just_written_count)
 {
-    (void)state;
     static const char *const WRITES[] = {"SET", "APPEND", "GETSET", "RPUSH"};
     struct cluster *cluster = make(21);
     for (size_t i = 0; i < 7; i++) { /* a list has no bits */
@@ -134,9 +128,8 @@ static void test_copies_of_what_a_transaction_has_just_written_count(void **stat
     cluster_destroy(cluster);
 }
 
-static void test_transactions_whose_short_commands_make_large_values_are_refused(void **state)
+TEST(test_transactions_whose_short_commands_make_large_values_are_refused)
 {
-    (void)state;
     static const char *const FORMATS[] = {"PFMERGE h%d dense", "LMOVE fat m%d LEFT LEFT"};
     struct cluster *cluster = make(7);
     struct byte_buffer lines = {0};
@@ -191,9 +184,8 @@ static void add_fat_items(struct cluster *cluster, int count)
     }
 }
 
-static void test_short_commands_that_come_to_large_elements_are_refused(void **state)
+TEST(test_short_commands_that_come_to_large_elements_are_refused)
 {
-    (void)state;
     static const char *const REQUESTS[][3] = {
         {"MULTI\r\n", "ZPOPMIN fat-zset\r\n", "EXEC"},
         {"MULTI\r\nONCE token 10\r\n", "LPOP fat-list\r\n", "EXEC"},
@@ -212,9 +204,8 @@ static void test_short_commands_that_come_to_large_elements_are_refused(void **s
     cluster_destroy(cluster);
 }
 
-static void test_a_pipeline_that_moves_large_elements_takes_many_entries(void **state)
+TEST(test_a_pipeline_that_moves_large_elements_takes_many_entries)
 {
-    (void)state;
     struct cluster *cluster = make(13);
     add_fat_items(cluster, 20);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
@@ -227,9 +218,8 @@ static void test_a_pipeline_that_moves_large_elements_takes_many_entries(void **
     cluster_destroy(cluster);
 }
 
-static void test_large_elements_do_not_slow_down_writes_that_take_none(void **state)
+TEST(test_large_elements_do_not_slow_down_writes_that_take_none)
 {
-    (void)state;
     struct cluster *cluster = make(14);
     add_fat_items(cluster, 20);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
@@ -243,9 +233,8 @@ static void test_large_elements_do_not_slow_down_writes_that_take_none(void **st
     cluster_destroy(cluster);
 }
 
-static void test_few_commands_that_make_large_values_are_applied_in_parts(void **state)
+TEST(test_few_commands_that_make_large_values_are_applied_in_parts)
 {
-    (void)state;
     struct cluster *cluster = make(15);
     replica_options(cluster_find_leader(cluster)->replica)->request_bytes_max = 256 << 20;
     const struct application *application = cluster_follower(cluster, 0)->replica->application;
@@ -260,9 +249,8 @@ static void test_few_commands_that_make_large_values_are_applied_in_parts(void *
     cluster_destroy(cluster);
 }
 
-static void test_a_write_that_only_looks_large_gets_its_own_reply(void **state)
+TEST(test_a_write_that_only_looks_large_gets_its_own_reply)
 {
-    (void)state;
     struct cluster *cluster = make(2);
     expect_everywhere(cluster, "LREM l 0 none", ":0\r\n");
     expect_everywhere(cluster, "ZRANGESTORE c z 0 1499", ":1500\r\n");
@@ -275,9 +263,8 @@ static void test_a_write_that_only_looks_large_gets_its_own_reply(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_large_write_outside_a_transaction_ignores_watched_keys(void **state)
+TEST(test_a_large_write_outside_a_transaction_ignores_watched_keys)
 {
-    (void)state;
     struct cluster *cluster = make(8);
     expect_everywhere(cluster, "WATCH w\r\nSET w 1\r\nLREM l 0 none\r\nMULTI\r\nSET a 1\r\nEXEC",
                       ":0\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
@@ -286,9 +273,8 @@ static void test_a_large_write_outside_a_transaction_ignores_watched_keys(void *
     cluster_destroy(cluster);
 }
 
-static void test_a_large_write_outside_a_transaction_is_not_counted_as_exec(void **state)
+TEST(test_a_large_write_outside_a_transaction_is_not_counted_as_exec)
 {
-    (void)state;
     struct cluster *cluster = make(9);
     expect_everywhere(cluster, "LREM l 0 none", ":0\r\n");
     const char *counts = cluster_ask(cluster_find_leader(cluster), "INFO commandstats");
@@ -297,9 +283,8 @@ static void test_a_large_write_outside_a_transaction_is_not_counted_as_exec(void
     cluster_destroy(cluster);
 }
 
-static void test_script_kill_does_not_end_a_large_write(void **state)
+TEST(test_script_kill_does_not_end_a_large_write)
 {
-    (void)state;
     struct cluster *cluster = make(11);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *writer = cluster_connect(leader, 0), *killer = cluster_connect(leader, 0);
@@ -320,9 +305,8 @@ static void test_script_kill_does_not_end_a_large_write(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_commands_that_need_no_keys_have_the_limit_too(void **state)
+TEST(test_commands_that_need_no_keys_have_the_limit_too)
 {
-    (void)state;
     static const char *const REQUESTS[][3] = {
         {"COMMAND INFO", " acl", TOO_MUCH},
         {"COMMAND DOCS", " acl", TOO_MUCH},
@@ -342,9 +326,8 @@ static void test_commands_that_need_no_keys_have_the_limit_too(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_small_changes_of_large_keys_share_an_entry(void **state)
+TEST(test_small_changes_of_large_keys_share_an_entry)
 {
-    (void)state;
     struct cluster *cluster = make(3);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     const uint64_t before = cluster_last_index(client->node);
@@ -354,17 +337,15 @@ static void test_small_changes_of_large_keys_share_an_entry(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_write_is_judged_by_what_its_pipeline_has_moved(void **state)
+TEST(test_a_write_is_judged_by_what_its_pipeline_has_moved)
 {
-    (void)state;
     struct cluster *cluster = make(4);
     expect_everywhere(cluster, "RENAME l a\r\nCOPY a c\r\nRENAME a l", TOO_MUCH);
     cluster_destroy(cluster);
 }
 
-static void test_a_read_in_a_transaction_fails_alone(void **state)
+TEST(test_a_read_in_a_transaction_fails_alone)
 {
-    (void)state;
     struct cluster *cluster = make(5);
     expect_everywhere(cluster, "MULTI\r\nSET a 1\r\nLRANGE l 0 -1\r\nEXEC",
                       "*2\r\n+OK\r\n" TOO_MUCH " for this reply\r\n");
@@ -377,35 +358,10 @@ static void test_a_read_in_a_transaction_fails_alone(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_draft_is_freed_when_its_entry_has_left(void **state)
+TEST(test_a_draft_is_freed_when_its_entry_has_left)
 {
-    (void)state;
     struct cluster *cluster = make(6);
     cluster_tell_leader(cluster, "EVAL \"return redis.call('APPEND', 'b1', 'x')\" 0", ":1000001");
     assert_int_equal(map_draft_bytes(replica_map(cluster_find_leader(cluster)->replica)), 0);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_what_takes_too_much_is_refused_and_changes_nothing),
-        cmocka_unit_test(test_a_large_stream_is_read_and_trimmed_but_not_copied),
-        cmocka_unit_test(test_copies_of_what_a_transaction_has_just_written_count),
-        cmocka_unit_test(test_transactions_whose_short_commands_make_large_values_are_refused),
-        cmocka_unit_test(test_short_commands_that_come_to_large_elements_are_refused),
-        cmocka_unit_test(test_a_pipeline_that_moves_large_elements_takes_many_entries),
-        cmocka_unit_test(test_large_elements_do_not_slow_down_writes_that_take_none),
-        cmocka_unit_test(test_few_commands_that_make_large_values_are_applied_in_parts),
-        cmocka_unit_test(test_a_write_that_only_looks_large_gets_its_own_reply),
-        cmocka_unit_test(test_a_large_write_outside_a_transaction_ignores_watched_keys),
-        cmocka_unit_test(test_a_large_write_outside_a_transaction_is_not_counted_as_exec),
-        cmocka_unit_test(test_script_kill_does_not_end_a_large_write),
-        cmocka_unit_test(test_commands_that_need_no_keys_have_the_limit_too),
-        cmocka_unit_test(test_small_changes_of_large_keys_share_an_entry),
-        cmocka_unit_test(test_a_write_is_judged_by_what_its_pipeline_has_moved),
-        cmocka_unit_test(test_a_read_in_a_transaction_fails_alone),
-        cmocka_unit_test(test_a_draft_is_freed_when_its_entry_has_left),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,13 +1,10 @@
 /* test_session_long_writes.c: short writes pass long ones to other keys, and all long ones have a turn. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { CLIENTS = 8 };
 
@@ -58,9 +55,8 @@ static long count_stored_before_a_short_write(struct cluster_node *node, const c
     return CLIENTS - (all - seen);
 }
 
-static void test_a_short_write_waits_for_one_long_write_only(void **state)
+TEST(test_a_short_write_waits_for_one_long_write_only)
 {
-    (void)state;
     struct cluster *cluster = create_with_sets();
     struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
     for (size_t i = 0; i < 2; i++) {
@@ -78,9 +74,8 @@ static void test_a_short_write_waits_for_one_long_write_only(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_writes_that_copy_little_do_not_wait(void **state)
+TEST(test_writes_that_copy_little_do_not_wait)
 {
-    (void)state;
     struct cluster *cluster = create_with_sets();
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster_tell_leader(cluster, "SADD large a", ":1");
@@ -92,9 +87,8 @@ static void test_writes_that_copy_little_do_not_wait(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_long_write_that_is_lost_or_whose_client_goes_makes_room(void **state)
+TEST(test_a_long_write_that_is_lost_or_whose_client_goes_makes_room)
 {
-    (void)state;
     struct cluster *cluster = create_with_sets();
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *gone = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
@@ -107,14 +101,4 @@ static void test_a_long_write_that_is_lost_or_whose_client_goes_makes_room(void 
     cluster_send_lines(client, (const char *const[]){"COPY large c", "COPY large d", NULL});
     cluster_expect(client, ":1\r\n:1\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_short_write_waits_for_one_long_write_only),
-        cmocka_unit_test(test_writes_that_copy_little_do_not_wait),
-        cmocka_unit_test(test_a_long_write_that_is_lost_or_whose_client_goes_makes_room),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

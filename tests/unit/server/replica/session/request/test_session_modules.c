@@ -1,19 +1,15 @@
 /* test_session_modules.c: once JSON is turned on or off, that holds also at a follower that is behind. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define OK      "+OK\r\n"
 #define UNKNOWN "-ERR unknown command 'json."
 #define EVAL    "EVAL \"return redis.call('INCRBY', 'n', redis.call('EXISTS', 'k'))\" 0"
 
-static void test_a_follower_that_is_behind_goes_by_the_new_setting(void **state)
+TEST(test_a_follower_that_is_behind_goes_by_the_new_setting)
 {
-    (void)state;
     static const struct {
         const char *change, *requests, *part_of_reply;
     } cases[] = {
@@ -59,9 +55,8 @@ static void test_a_follower_that_is_behind_goes_by_the_new_setting(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_write_that_is_refused_in_the_log_counts_as_an_error_and_is_not_monitored(void **state)
+TEST(test_a_write_that_is_refused_in_the_log_counts_as_an_error_and_is_not_monitored)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     struct cluster_link *link = cluster_link(cluster, cluster_find_leader(cluster)->id, follower->id);
@@ -83,9 +78,8 @@ static void test_a_write_that_is_refused_in_the_log_counts_as_an_error_and_is_no
     cluster_destroy(cluster);
 }
 
-static void test_a_follower_that_is_cut_off_still_describes_itself(void **state)
+TEST(test_a_follower_that_is_cut_off_still_describes_itself)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_node *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
@@ -102,9 +96,8 @@ static void test_a_follower_that_is_cut_off_still_describes_itself(void **state)
 }
 
 /* If it waited, the node could win an election meanwhile, and close the connection. */
-static void test_hello_at_a_role_port_does_not_wait_for_a_lost_leader(void **state)
+TEST(test_hello_at_a_role_port_does_not_wait_for_a_lost_leader)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
     replica_client_info(client->client)->expects_role = true;
@@ -116,9 +109,8 @@ static void test_hello_at_a_role_port_does_not_wait_for_a_lost_leader(void **sta
 }
 
 /* A draft does not show the setting, so others must not share the draft with its change. */
-static void test_no_script_sees_a_write_that_is_then_refused(void **state)
+TEST(test_no_script_sees_a_write_that_is_then_refused)
 {
-    (void)state;
     static const char *const requests[] = {"SET a 1",
                                            "MULTI\nCONFIG SET json no\nJSON.SET j $ 1\n" EVAL "\nEXEC",
                                            "MULTI\nJSON.SET k $ 1\n" EVAL "\nEXEC", EVAL};
@@ -132,16 +124,4 @@ static void test_no_script_sees_a_write_that_is_then_refused(void **state)
     cluster_tell_leader(cluster, "EXISTS j k", ":1\r\n");
     cluster_tell_leader(cluster, "GET n", "$1\r\n0\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_follower_that_is_behind_goes_by_the_new_setting),
-        cmocka_unit_test(test_a_write_that_is_refused_in_the_log_counts_as_an_error_and_is_not_monitored),
-        cmocka_unit_test(test_a_follower_that_is_cut_off_still_describes_itself),
-        cmocka_unit_test(test_hello_at_a_role_port_does_not_wait_for_a_lost_leader),
-        cmocka_unit_test(test_no_script_sees_a_write_that_is_then_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

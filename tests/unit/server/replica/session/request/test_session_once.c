@@ -1,19 +1,15 @@
 /* test_session_once.c: ONCE, as clients send it. What it does to the map: test_commands_once.c. */
 #include "key_slot.h"
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include <cmocka.h>
-
 #define ABORTED "-EXECABORT Transaction discarded because of previous errors.\r\n"
 
-static void test_a_command_and_a_transaction_are_carried_out_once(void **state)
+TEST(test_a_command_and_a_transaction_are_carried_out_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_send_lines(client, (const char *const[]){"ONCE t 60 INCR a", "ONCE t 60 INCR a", "INCR a",
@@ -28,9 +24,8 @@ static void test_a_command_and_a_transaction_are_carried_out_once(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_what_it_cannot_cover_is_refused(void **state)
+TEST(test_what_it_cannot_cover_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     static const char *const REFUSED[][2] = {
@@ -56,9 +51,8 @@ static void test_what_it_cannot_cover_is_refused(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_another_node_answers_the_same_after_a_failover(void **state)
+TEST(test_another_node_answers_the_same_after_a_failover)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
@@ -76,9 +70,8 @@ static void test_another_node_answers_the_same_after_a_failover(void **state)
 #define COUNT               "redis.call('INCR', KEYS[1]);"
 #define COUNT_AND_SAY_FALSE ("EVAL \"" COUNT " return false\" 1 a")
 
-static void test_scripts_run_once(void **state)
+TEST(test_scripts_run_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     struct cluster_client *other = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
@@ -117,9 +110,8 @@ static void test_scripts_run_once(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_follower_redirects_by_the_token(void **state)
+TEST(test_a_follower_redirects_by_the_token)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), 0);
     char moved[32];
@@ -127,16 +119,4 @@ static void test_a_follower_redirects_by_the_token(void **state)
     cluster_send(client, "ONCE token 60 INCR a");
     cluster_expect_prefix(client, moved);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_command_and_a_transaction_are_carried_out_once),
-        cmocka_unit_test(test_what_it_cannot_cover_is_refused),
-        cmocka_unit_test(test_a_follower_redirects_by_the_token),
-        cmocka_unit_test(test_scripts_run_once),
-        cmocka_unit_test(test_another_node_answers_the_same_after_a_failover),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

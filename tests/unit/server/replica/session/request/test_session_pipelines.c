@@ -1,12 +1,9 @@
 /* test_session_pipelines.c: what stands behind reads and among scripts does not wait, and still does what it
  * would do alone. test_round_trips.c has the times. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define INCR_SCRIPT "EVAL \"return redis.call('INCR', KEYS[1])\" 1 n"
 
@@ -29,7 +26,16 @@ static struct cluster *create(uint64_t seed)
     return cluster;
 }
 
-static void commands_and_scripts_see_each_other_in_one_entry(void **state)
+static int choose_follower(void **state)
+{
+    static int at_follower;
+    *state = &at_follower;
+    return 0;
+}
+
+#define AT_BOTH(name) TEST_RUN(name, " at a follower", choose_follower, NULL) TEST(name)
+
+AT_BOTH(commands_and_scripts_see_each_other_in_one_entry)
 {
     struct cluster *cluster = create(1);
     struct cluster_client *client = plain_client(node_of(cluster, state));
@@ -47,7 +53,7 @@ static void commands_and_scripts_see_each_other_in_one_entry(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_second_exec_does_not_compare_what_the_first_has_watched(void **state)
+AT_BOTH(a_second_exec_does_not_compare_what_the_first_has_watched)
 {
     struct cluster *cluster = create(2);
     struct cluster_client *client = plain_client(node_of(cluster, state));
@@ -57,7 +63,7 @@ static void a_second_exec_does_not_compare_what_the_first_has_watched(void **sta
     cluster_destroy(cluster);
 }
 
-static void a_pipeline_keeps_its_order_when_its_entry_is_lost(void **state)
+AT_BOTH(a_pipeline_keeps_its_order_when_its_entry_is_lost)
 {
     struct cluster *cluster = create(3);
     struct cluster_node *old = cluster_find_leader(cluster);
@@ -72,7 +78,7 @@ static void a_pipeline_keeps_its_order_when_its_entry_is_lost(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_ping_does_not_pass_a_change_of_its_rights(void **state)
+AT_BOTH(a_ping_does_not_pass_a_change_of_its_rights)
 {
     struct cluster *cluster = create(4);
     struct cluster_client *client = plain_client(node_of(cluster, state));
@@ -81,7 +87,7 @@ static void a_ping_does_not_pass_a_change_of_its_rights(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_read_among_scripts_sees_the_write_of_another_connection(void **state)
+AT_BOTH(a_read_among_scripts_sees_the_write_of_another_connection)
 {
     struct cluster *cluster = create(5);
     struct cluster_node *node = node_of(cluster, state);
@@ -94,7 +100,7 @@ static void a_read_among_scripts_sees_the_write_of_another_connection(void **sta
 }
 
 /* Another entry is in flight, so the first write has not left when the second one comes. */
-static void writes_of_two_connections_keep_their_order(void **state)
+AT_BOTH(writes_of_two_connections_keep_their_order)
 {
     struct cluster *cluster = create(7);
     struct cluster_node *node = node_of(cluster, state);
@@ -118,7 +124,7 @@ static void writes_of_two_connections_keep_their_order(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_ping_comes_behind_the_invalidations_of_earlier_writes(void **state)
+AT_BOTH(a_ping_comes_behind_the_invalidations_of_earlier_writes)
 {
     struct cluster *cluster = create(8);
     struct cluster_client *client = plain_client(node_of(cluster, state));
@@ -131,7 +137,7 @@ static void a_ping_comes_behind_the_invalidations_of_earlier_writes(void **state
 }
 
 /* The log would give all replies at once, and the client would be cut off. */
-static void large_reads_beside_a_write_wait_for_their_client(void **state)
+AT_BOTH(large_reads_beside_a_write_wait_for_their_client)
 {
     enum { VALUE_BYTES = 90000, READS = 200 };
     static const char *const AROUND[][3] = {
@@ -164,15 +170,8 @@ static void large_reads_beside_a_write_wait_for_their_client(void **state)
     cluster_destroy(cluster);
 }
 
-#define AT_BOTH(test)                                                                                        \
-    cmocka_unit_test(test),                                                                                  \
-    {                                                                                                        \
-#test " at a follower", test, .initial_state = &at_follower                                          \
-    }
-
-static void a_script_behind_a_forwarded_one_is_redirected(void **state)
+TEST(a_script_behind_a_forwarded_one_is_redirected)
 {
-    (void)state;
     struct cluster *cluster = create(20);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), 0);
 
@@ -182,7 +181,7 @@ static void a_script_behind_a_forwarded_one_is_redirected(void **state)
     cluster_destroy(cluster);
 }
 
-static void client_caching_does_not_pass_a_pause(void **state)
+AT_BOTH(client_caching_does_not_pass_a_pause)
 {
     struct cluster *cluster = create(21);
     struct cluster_client *client = plain_client(node_of(cluster, state));
@@ -195,7 +194,7 @@ static void client_caching_does_not_pass_a_pause(void **state)
     cluster_destroy(cluster);
 }
 
-static void time_behind_a_script_needs_no_majority(void **state)
+TEST(time_behind_a_script_needs_no_majority)
 {
     struct cluster *cluster = create(22);
     struct cluster_client *client = plain_client(node_of(cluster, state));
@@ -207,7 +206,7 @@ static void time_behind_a_script_needs_no_majority(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_change_of_its_own_user_comes_before_the_rest_of_a_pipeline(void **state)
+AT_BOTH(a_change_of_its_own_user_comes_before_the_rest_of_a_pipeline)
 {
     struct cluster *cluster = create(23);
     struct cluster_client *client = plain_client(node_of(cluster, state));
@@ -219,24 +218,4 @@ static void a_change_of_its_own_user_comes_before_the_rest_of_a_pipeline(void **
     assert_non_null(strstr(cluster_received(client), "+OK\r\n-NOPERM"));
     assert_string_equal(strrchr(cluster_received(client), '+'), "+OK\r\n:1\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    static int at_follower;
-    const struct CMUnitTest tests[] = {
-        AT_BOTH(commands_and_scripts_see_each_other_in_one_entry),
-        AT_BOTH(a_second_exec_does_not_compare_what_the_first_has_watched),
-        AT_BOTH(a_pipeline_keeps_its_order_when_its_entry_is_lost),
-        AT_BOTH(a_ping_does_not_pass_a_change_of_its_rights),
-        AT_BOTH(a_read_among_scripts_sees_the_write_of_another_connection),
-        AT_BOTH(writes_of_two_connections_keep_their_order),
-        AT_BOTH(a_ping_comes_behind_the_invalidations_of_earlier_writes),
-        AT_BOTH(large_reads_beside_a_write_wait_for_their_client),
-        cmocka_unit_test(a_script_behind_a_forwarded_one_is_redirected),
-        AT_BOTH(client_caching_does_not_pass_a_pause),
-        cmocka_unit_test(time_behind_a_script_needs_no_majority),
-        AT_BOTH(a_change_of_its_own_user_comes_before_the_rest_of_a_pipeline),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

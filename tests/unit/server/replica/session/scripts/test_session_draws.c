@@ -2,14 +2,11 @@
  * a script is told what its entry will do. */
 #include "command.h"
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { NEWEST = COMMAND_RULES_VERSION };
 enum { DRAWS = 100, BY_CHANCE_MIN = 22, MEMBERS = 30, IN_LEAF_MAX = 6 }; /* chance leaves one member out */
@@ -58,9 +55,8 @@ static void try_way(struct cluster_node *node, const struct way *way)
     cluster_tell_leader(node->cluster, "DEL token", ":");
 }
 
-static void test_a_member_that_is_put_back_is_not_drawn_more_often(void **state)
+TEST(test_a_member_that_is_put_back_is_not_drawn_more_often)
 {
-    (void)state;
     static const struct way WAYS[] = {
         {.last = "EVAL \"" DRAW_OFTEN "\" 0"},
         {.last = "ONCE token 60 EVAL \"" DRAW_OFTEN "\" 0"},
@@ -96,9 +92,8 @@ static void expect_each_member_once(struct cluster *cluster, const char *taken)
     cluster_tell_leader(cluster, "SUNIONSTORE all s taken", ":30\r");
 }
 
-static void test_scripts_that_share_an_entry_are_told_what_it_takes(void **state)
+TEST(test_scripts_that_share_an_entry_are_told_what_it_takes)
 {
-    (void)state;
     static const char *const LINES[] = {
         "EVAL \"" POP_AND_NOTE "\" 0",
         "EVAL \"redis.call('SRANDMEMBER', 's') redis.pcall('SPOP', 's', -1) " POP_AND_NOTE
@@ -127,9 +122,8 @@ static void test_scripts_that_share_an_entry_are_told_what_it_takes(void **state
 }
 
 /* The entry of the first script leaves while the second one has paused. */
-static void test_a_long_script_is_told_what_its_entry_takes_although_another_one_comes_before(void **state)
+TEST(test_a_long_script_is_told_what_its_entry_takes_although_another_one_comes_before)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 44);
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster_tell_leader(cluster, FILL, ":1");
@@ -175,9 +169,8 @@ static int drawn_by_script(struct cluster *cluster)
         cluster_ask(cluster_await_leader(cluster), "EVAL \"" ALL_MEMBERS DRAW_OFTEN "\" 0"));
 }
 
-static void test_the_script_that_brings_the_first_set_draws_as_its_entry_does(void **state)
+TEST(test_the_script_that_brings_the_first_set_draws_as_its_entry_does)
 {
-    (void)state;
     struct cluster *cluster = create_upgraded(COMMAND_RULES_VERSION_MIN, 3);
     cluster_tell_leader(cluster, "EVAL \"" ALL_MEMBERS "for i = 1, 15 do " POP_AND_NOTE " end return 1\" 0",
                         ":1");
@@ -192,9 +185,8 @@ static void test_the_script_that_brings_the_first_set_draws_as_its_entry_does(vo
     "EVAL \"for i = 1, 9 do redis.call('XADD', 'x', '*', 'f', string.rep('v', 5000)) end "                   \
     "return redis.call('XTRIM', 'x', 'MAXLEN', '~', 2)\" 0"
 
-static void test_a_script_that_has_drawn_trims_as_its_entry_does(void **state)
+TEST(test_a_script_that_has_drawn_trims_as_its_entry_does)
 {
-    (void)state;
     struct cluster *cluster = create_upgraded(NEWEST, 0);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
     static const char SCRIPT[] = ADD_AND_TRIM;
@@ -203,16 +195,4 @@ static void test_a_script_that_has_drawn_trims_as_its_entry_does(void **state)
     cluster_run(cluster, 100);
     assert_non_null(strstr(cluster_received(client), ":7\r\n:2\r\n"));
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_member_that_is_put_back_is_not_drawn_more_often),
-        cmocka_unit_test(test_scripts_that_share_an_entry_are_told_what_it_takes),
-        cmocka_unit_test(test_a_long_script_is_told_what_its_entry_takes_although_another_one_comes_before),
-        cmocka_unit_test(test_the_script_that_brings_the_first_set_draws_as_its_entry_does),
-        cmocka_unit_test(test_a_script_that_has_drawn_trims_as_its_entry_does),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

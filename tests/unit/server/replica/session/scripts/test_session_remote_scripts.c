@@ -2,11 +2,7 @@
 #include "replica_cluster.h"
 #include "replica_state.h"
 #include "scripting.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 /* The handover stops the first script, and then fails. The leader begins that script again. */
 static void fail_to_hand_over(uint32_t timeout_ms)
@@ -34,23 +30,12 @@ static void fail_to_hand_over(uint32_t timeout_ms)
     cluster_destroy(cluster);
 }
 
-static void a_script_that_begins_again_is_not_passed(void **state)
+TEST(a_script_that_begins_again_is_not_passed)
 {
-    (void)state;
     fail_to_hand_over(5000);
 }
 
-static void only_the_node_of_its_client_gives_a_script_up(void **state)
+TEST(only_the_node_of_its_client_gives_a_script_up)
 {
-    (void)state;
     fail_to_hand_over(100);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_script_that_begins_again_is_not_passed),
-        cmocka_unit_test(only_the_node_of_its_client_gives_a_script_up),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

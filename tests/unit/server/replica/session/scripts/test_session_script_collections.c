@@ -1,12 +1,9 @@
 /* test_session_script_collections.c: large collections in scripts, and in transactions that run as scripts
  * do. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
-
-#include <cmocka.h>
 
 /* A thousand times so many elements. */
 static void fill(struct cluster *cluster, const char *name, const char *key, const char *words, int thousands)
@@ -21,9 +18,8 @@ static void fill(struct cluster *cluster, const char *name, const char *key, con
 
 #define COPIES(count) "EVAL \"for i = 1, " #count " do redis.pcall('COPY', 'l', i) end return 1\" 0"
 
-static void test_a_loop_of_copies_ends_before_it_takes_the_memory(void **state)
+TEST(test_a_loop_of_copies_ends_before_it_takes_the_memory)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 5);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_tell_leader(cluster, "EVAL \"return redis.call('RPUSH', 'l', string.rep('x', 8000000))\" 0",
@@ -52,9 +48,8 @@ static struct cluster_client *begin_slowly(struct cluster *cluster, const char *
     return client;
 }
 
-static void test_others_go_on_while_one_command_of_a_script_takes_long(void **state)
+TEST(test_others_go_on_while_one_command_of_a_script_takes_long)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     fill(cluster, "SADD", "s", "i", 2);
     struct cluster_client *client =
@@ -68,9 +63,8 @@ static void test_others_go_on_while_one_command_of_a_script_takes_long(void **st
 }
 
 /* The rest of the command, and what the script calls after it, must not reach the map. */
-static void test_a_leader_may_be_replaced_in_the_middle_of_a_command_of_a_script(void **state)
+TEST(test_a_leader_may_be_replaced_in_the_middle_of_a_command_of_a_script)
 {
-    (void)state;
     static const char *const CALLS[] = {
         "redis.pcall('MOVE', 'h', 1)",
         "redis.pcall('SPOP', 's', 900)",
@@ -105,9 +99,8 @@ static void test_a_leader_may_be_replaced_in_the_middle_of_a_command_of_a_script
 }
 
 /* Purges are busy with other keys, so the field is gone before it is removed. */
-static void test_a_watched_hash_has_changed_when_a_field_expires(void **state)
+TEST(test_a_watched_hash_has_changed_when_a_field_expires)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 4);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -121,15 +114,4 @@ static void test_a_watched_hash_has_changed_when_a_field_expires(void **state)
     cluster_send(client, "EXEC");
     cluster_expect(client, "*-1\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_loop_of_copies_ends_before_it_takes_the_memory),
-        cmocka_unit_test(test_others_go_on_while_one_command_of_a_script_takes_long),
-        cmocka_unit_test(test_a_leader_may_be_replaced_in_the_middle_of_a_command_of_a_script),
-        cmocka_unit_test(test_a_watched_hash_has_changed_when_a_field_expires),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,14 @@
 /* test_session_scripting.c: scripts as the leader runs them for clients. */
 #include "replica_cluster.h"
 #include "replica_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include <cmocka.h>
-
 /* Far from each other, too: many take one for a token, or to choose one of a few. */
-static void test_each_script_has_other_random_numbers(void **state)
+TEST(test_each_script_has_other_random_numbers)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 1);
     struct cluster_node *node = cluster_find_leader(cluster);
     char seen[101] = "";
@@ -32,9 +28,8 @@ static void test_each_script_has_other_random_numbers(void **state)
 }
 
 /* They wait for the log once, also if they travel to the leader. */
-static void test_scripts_that_a_connection_sends_at_once_share_an_entry(void **state)
+TEST(test_scripts_that_a_connection_sends_at_once_share_an_entry)
 {
-    (void)state;
     enum { SCRIPTS = 50 };
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
@@ -58,9 +53,8 @@ static bool has_more_entries(struct cluster *cluster, void *index)
 }
 
 /* Else it would wait for as long as more scripts come. */
-static void test_a_small_write_leaves_with_the_scripts_that_held_it_back(void **state)
+TEST(test_a_small_write_leaves_with_the_scripts_that_held_it_back)
 {
-    (void)state;
     static const char SCRIPT[] = "EVAL \"return redis.call('SET', 'a-longer-key', 'a-longer-value')\" 0";
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *node = cluster_find_leader(cluster);
@@ -80,9 +74,8 @@ static void test_a_small_write_leaves_with_the_scripts_that_held_it_back(void **
 }
 
 /* Once, whether or not they write. */
-static void test_scripts_are_counted_where_they_run(void **state)
+TEST(test_scripts_are_counted_where_they_run)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 1);
     struct cluster_node *node = cluster_find_leader(cluster);
     (void)cluster_ask(node, "EVAL \"return redis.error_reply('MINE x')\" 0");
@@ -100,9 +93,8 @@ static void test_scripts_are_counted_where_they_run(void **state)
 
 /* A script that is likely to write runs before the leader knows that it still leads. If it only reads, it is
  * not answered so. */
-static void test_a_leader_that_is_cut_off_answers_no_script_that_reads(void **state)
+TEST(test_a_leader_that_is_cut_off_answers_no_script_that_reads)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_node *old = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(old, 0);
@@ -115,9 +107,8 @@ static void test_a_leader_that_is_cut_off_answers_no_script_that_reads(void **st
     cluster_destroy(cluster);
 }
 
-static void test_a_connection_may_send_scripts_that_write_and_scripts_that_read(void **state)
+TEST(test_a_connection_may_send_scripts_that_write_and_scripts_that_read)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -131,9 +122,8 @@ static void test_a_connection_may_send_scripts_that_write_and_scripts_that_read(
     cluster_destroy(cluster);
 }
 
-static void test_a_script_may_follow_what_was_refused_at_once(void **state)
+TEST(test_a_script_may_follow_what_was_refused_at_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
     cluster_send(client, "INCR n");
@@ -144,9 +134,8 @@ static void test_a_script_may_follow_what_was_refused_at_once(void **state)
 }
 
 /* Else they would hold up the scripts of others, for a client that is gone. */
-static void test_few_scripts_of_a_client_that_went_run_on_the_leader(void **state)
+TEST(test_few_scripts_of_a_client_that_went_run_on_the_leader)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 31);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
     cluster_run(cluster, 10); /* its login is confirmed */
@@ -161,9 +150,8 @@ static void test_few_scripts_of_a_client_that_went_run_on_the_leader(void **stat
 }
 
 /* The log has them in a shorter form. */
-static void test_a_script_removes_one_key_after_the_other(void **state)
+TEST(test_a_script_removes_one_key_after_the_other)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 47);
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster_write_values(cluster, "some", 300);
@@ -193,9 +181,8 @@ static struct cluster_client *begin_long_script(struct cluster *cluster, struct 
     return client;
 }
 
-static void test_a_library_has_a_second_to_load(void **state)
+TEST(test_a_library_has_a_second_to_load)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_client *client = begin_long_script(cluster, cluster_follower(cluster, 0));
     cluster_expect(client, ":1\r\n");
@@ -221,9 +208,8 @@ static struct cluster_client *begin_small_entries(struct cluster *cluster, struc
     return client;
 }
 
-static void test_scripts_run_while_earlier_ones_are_committed(void **state)
+TEST(test_scripts_run_while_earlier_ones_are_committed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = begin_small_entries(cluster, leader);
@@ -240,9 +226,8 @@ static void test_scripts_run_while_earlier_ones_are_committed(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_script_waits_for_a_write_behind_earlier_scripts(void **state)
+TEST(test_a_script_waits_for_a_write_behind_earlier_scripts)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *second = cluster_connect(leader, 0), *writer = cluster_connect(leader, 0);
@@ -272,9 +257,8 @@ static void commit_next_entry(struct cluster *cluster)
 }
 
 /* The draft has another version of the key than the map, although nobody has changed it. */
-static void test_a_watched_transaction_does_not_join_a_round_that_is_partly_applied(void **state)
+TEST(test_a_watched_transaction_does_not_join_a_round_that_is_partly_applied)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *watcher = cluster_connect(leader, 0), *other = cluster_connect(leader, 0);
@@ -307,9 +291,8 @@ static void test_a_watched_transaction_does_not_join_a_round_that_is_partly_appl
     cluster_destroy(cluster);
 }
 
-static void test_scripts_overtake_a_write_only_once(void **state)
+TEST(test_scripts_overtake_a_write_only_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *writer = cluster_connect(leader, 0);
@@ -330,9 +313,8 @@ static void test_scripts_overtake_a_write_only_once(void **state)
 }
 
 /* The first script is applied below the draft while the second one runs. */
-static void test_a_long_script_counts_the_keys_of_an_earlier_one_once(void **state)
+TEST(test_a_long_script_counts_the_keys_of_an_earlier_one_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
@@ -345,9 +327,8 @@ static void test_a_long_script_counts_the_keys_of_an_earlier_one_once(void **sta
 }
 
 /* It takes longer than a command may, and than an election. */
-static void test_others_go_on_while_a_script_takes_long(void **state)
+TEST(test_others_go_on_while_a_script_takes_long)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 41);
     cluster->defaults.command_timeout_ms = 1000;
     cluster_start_all(cluster);
@@ -378,9 +359,8 @@ static void test_others_go_on_while_a_script_takes_long(void **state)
 }
 
 /* Nobody is told that his outcome is unknown because a script takes longer than a command may. */
-static void test_what_has_travelled_to_the_leader_waits_for_a_long_script(void **state)
+TEST(test_what_has_travelled_to_the_leader_waits_for_a_long_script)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 46);
     cluster->defaults.command_timeout_ms = 1000;
     cluster_start_all(cluster);
@@ -395,9 +375,8 @@ static void test_what_has_travelled_to_the_leader_waits_for_a_long_script(void *
 }
 
 /* Whether it was sent to the leader, or to another node. */
-static void test_a_long_script_can_be_killed(void **state)
+TEST(test_a_long_script_can_be_killed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 42);
     struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
     for (int i = 0; i < 2; i++) {
@@ -414,9 +393,8 @@ static void test_a_long_script_can_be_killed(void **state)
 }
 
 /* Then the next leader runs it, from its beginning. */
-static void test_a_script_whose_leader_is_replaced_runs_once(void **state)
+TEST(test_a_script_whose_leader_is_replaced_runs_once)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 43);
     struct cluster_node *old = cluster_find_leader(cluster);
     cluster_tell_leader(cluster, "SET n 1", "+OK");
@@ -433,9 +411,8 @@ static void test_a_script_whose_leader_is_replaced_runs_once(void **state)
 
 /* A leader tells others to wait with a message of commands. The next leader would take it for the first
  * command that this node sends on. */
-static void test_a_former_leader_does_not_tell_the_next_one_to_wait(void **state)
+TEST(test_a_former_leader_does_not_tell_the_next_one_to_wait)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 45);
     struct cluster_node *old = cluster_find_leader(cluster);
     cluster_disconnect(begin_long_script(cluster, old));
@@ -452,9 +429,8 @@ static void test_a_former_leader_does_not_tell_the_next_one_to_wait(void **state
 }
 
 /* As Redis does it: many clients have less patience than their scripts need. */
-static void test_a_script_whose_client_has_gone_runs_to_its_end(void **state)
+TEST(test_a_script_whose_client_has_gone_runs_to_its_end)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 44);
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster_tell_leader(cluster, "ACL SETUSER default -flushall", "+OK"); /* so each command is judged */
@@ -464,9 +440,8 @@ static void test_a_script_whose_client_has_gone_runs_to_its_end(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_node_may_end_in_the_middle_of_a_script(void **state)
+TEST(test_a_node_may_end_in_the_middle_of_a_script)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 45);
     struct cluster_node *node = cluster_find_leader(cluster);
     (void)begin_long_script(cluster, node);
@@ -478,9 +453,8 @@ static void test_a_node_may_end_in_the_middle_of_a_script(void **state)
 }
 
 /* That does not count for the time of a command. */
-static void test_scripts_wait_for_each_other_as_long_as_it_takes(void **state)
+TEST(test_scripts_wait_for_each_other_as_long_as_it_takes)
 {
-    (void)state;
     enum { CLIENTS = 4 };
     struct cluster *cluster = cluster_create_led(3, 32);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -498,9 +472,8 @@ static void test_scripts_wait_for_each_other_as_long_as_it_takes(void **state)
 }
 
 /* Nor do many that are far shorter than a command may take, at whichever node. */
-static void test_many_scripts_wait_for_each_other_as_long_as_it_takes(void **state)
+TEST(test_many_scripts_wait_for_each_other_as_long_as_it_takes)
 {
-    (void)state;
     enum { CLIENTS = 30 };
     struct cluster *cluster = cluster_create_led(3, 48);
     struct cluster_node *leader = cluster_find_leader(cluster);
@@ -522,9 +495,8 @@ static void test_many_scripts_wait_for_each_other_as_long_as_it_takes(void **sta
 }
 
 /* Else the key could come back: on a follower, or with the next leader, whose clock may be behind. */
-static void test_a_script_finds_no_key_gone_before_log_time_says_so(void **state)
+TEST(test_a_script_finds_no_key_gone_before_log_time_says_so)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 1);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(node, 0);
@@ -541,9 +513,8 @@ static void test_a_script_finds_no_key_gone_before_log_time_says_so(void **state
     cluster_destroy(cluster);
 }
 
-static void test_a_script_that_waited_at_a_former_leader_goes_to_the_new_one(void **state)
+TEST(test_a_script_that_waited_at_a_former_leader_goes_to_the_new_one)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 47);
     struct cluster_node *former = cluster_find_leader(cluster), *next = cluster_follower(cluster, 0);
     struct cluster_client *script = cluster_connect(former, CLUSTER_PLAIN_LISTENER);
@@ -562,37 +533,4 @@ static void test_a_script_that_waited_at_a_former_leader_goes_to_the_new_one(voi
     cluster_hold_disk(third, DISK_QUEUE_LOG, false);
     cluster_expect(script, ":1\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_small_write_leaves_with_the_scripts_that_held_it_back),
-        cmocka_unit_test(test_each_script_has_other_random_numbers),
-        cmocka_unit_test(test_scripts_that_a_connection_sends_at_once_share_an_entry),
-        cmocka_unit_test(test_scripts_are_counted_where_they_run),
-        cmocka_unit_test(test_a_leader_that_is_cut_off_answers_no_script_that_reads),
-        cmocka_unit_test(test_a_connection_may_send_scripts_that_write_and_scripts_that_read),
-        cmocka_unit_test(test_a_script_may_follow_what_was_refused_at_once),
-        cmocka_unit_test(test_few_scripts_of_a_client_that_went_run_on_the_leader),
-        cmocka_unit_test(test_a_script_removes_one_key_after_the_other),
-        cmocka_unit_test(test_scripts_run_while_earlier_ones_are_committed),
-        cmocka_unit_test(test_a_script_waits_for_a_write_behind_earlier_scripts),
-        cmocka_unit_test(test_a_long_script_counts_the_keys_of_an_earlier_one_once),
-        cmocka_unit_test(test_a_watched_transaction_does_not_join_a_round_that_is_partly_applied),
-        cmocka_unit_test(test_scripts_overtake_a_write_only_once),
-        cmocka_unit_test(test_others_go_on_while_a_script_takes_long),
-        cmocka_unit_test(test_what_has_travelled_to_the_leader_waits_for_a_long_script),
-        cmocka_unit_test(test_a_long_script_can_be_killed),
-        cmocka_unit_test(test_a_script_whose_leader_is_replaced_runs_once),
-        cmocka_unit_test(test_a_former_leader_does_not_tell_the_next_one_to_wait),
-        cmocka_unit_test(test_a_script_that_waited_at_a_former_leader_goes_to_the_new_one),
-        cmocka_unit_test(test_a_script_whose_client_has_gone_runs_to_its_end),
-        cmocka_unit_test(test_a_library_has_a_second_to_load),
-        cmocka_unit_test(test_a_node_may_end_in_the_middle_of_a_script),
-        cmocka_unit_test(test_scripts_wait_for_each_other_as_long_as_it_takes),
-        cmocka_unit_test(test_many_scripts_wait_for_each_other_as_long_as_it_takes),
-        cmocka_unit_test(test_a_script_finds_no_key_gone_before_log_time_says_so),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,14 +5,11 @@
 #include "script_limits.h"
 #include "script_row.h"
 #include "sha1.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static const char KNOWN[] = "*1\r\n:1\r\n", UNKNOWN[] = "*1\r\n:0\r\n";
 
@@ -34,9 +31,8 @@ static const char *ask_exists(struct cluster *cluster, const char *text)
     return cluster_ask(cluster_find_leader(cluster), line);
 }
 
-static void test_a_script_is_known_however_it_was_sent_and_has_ended(void **state)
+TEST(test_a_script_is_known_however_it_was_sent_and_has_ended)
 {
-    (void)state;
     static const struct {
         const char *text, *lines[5], *reply;
     } WAYS[] = {
@@ -69,9 +65,8 @@ static void test_a_script_is_known_however_it_was_sent_and_has_ended(void **stat
     }
 }
 
-static void test_a_flush_forgets_what_was_sent_before_it(void **state)
+TEST(test_a_flush_forgets_what_was_sent_before_it)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_tell_leader(cluster, "EVAL \"return 1\" 0", ":1");
@@ -87,9 +82,8 @@ static void test_a_flush_forgets_what_was_sent_before_it(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_a_read_needs_an_entry_only_while_its_text_is_new(void **state)
+TEST(test_a_read_needs_an_entry_only_while_its_text_is_new)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     cluster_tell_leader(cluster, "EVAL \"return 1\" 0", ":1");
     fail_over(cluster);
@@ -119,9 +113,8 @@ static void flood(struct cluster *cluster, const char *between)
     }
 }
 
-static void test_a_flood_of_texts_pushes_out_only_unused_ones_of_its_kind(void **state)
+TEST(test_a_flood_of_texts_pushes_out_only_unused_ones_of_its_kind)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     cluster_tell_leader(cluster, "EVAL \"return 2\" 0", ":2");
     cluster_tell_leader(cluster, "SCRIPT LOAD \"return 2\"", "$40");
@@ -147,9 +140,8 @@ static void set_room(struct cluster *cluster, enum cluster_disk_room room)
     cluster_tell_leader(cluster, "SET k v", room == CLUSTER_DISK_LOW ? "-" : "+OK");
 }
 
-static void test_a_few_texts_are_kept_on_full_disks(void **state)
+TEST(test_a_few_texts_are_kept_on_full_disks)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     set_room(cluster, CLUSTER_DISK_LOW);
     cluster_tell_leader(cluster, "EVAL \"return 1\" 0", ":");
@@ -158,9 +150,8 @@ static void test_a_few_texts_are_kept_on_full_disks(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_more_texts_that_met_full_disks_are_kept_when_there_is_room(void **state)
+TEST(test_more_texts_that_met_full_disks_are_kept_when_there_is_room)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     flood(cluster, "DBSIZE");
     set_room(cluster, CLUSTER_DISK_LOW);
@@ -172,17 +163,4 @@ static void test_more_texts_that_met_full_disks_are_kept_when_there_is_room(void
     fail_over(cluster);
     assert_string_equal(ask_exists(cluster, "return 1"), KNOWN);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_script_is_known_however_it_was_sent_and_has_ended),
-        cmocka_unit_test(test_a_flush_forgets_what_was_sent_before_it),
-        cmocka_unit_test(test_a_read_needs_an_entry_only_while_its_text_is_new),
-        cmocka_unit_test(test_a_flood_of_texts_pushes_out_only_unused_ones_of_its_kind),
-        cmocka_unit_test(test_a_few_texts_are_kept_on_full_disks),
-        cmocka_unit_test(test_more_texts_that_met_full_disks_are_kept_when_there_is_room),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,9 @@
 /* test_session_plain_clients.c: a node that is cut off sends its plain clients to others, and nobody else. */
 #include "plain_clients.h"
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define DOWN "-CLUSTERDOWN The cluster is down\r\n"
 
@@ -19,9 +16,8 @@ static struct cluster_node *cut_off(struct cluster *cluster)
     return node;
 }
 
-static void test_plain_clients_are_sent_away(void **state)
+TEST(test_plain_clients_are_sent_away)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
     struct cluster_node *nodes[] = {cluster_follower(cluster, 0), cluster_find_leader(cluster)};
     for (int i = 0; i < 2; i++) { /* a former leader, too */
@@ -55,9 +51,8 @@ static void test_plain_clients_are_sent_away(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_what_they_asked_is_answered_first(void **state)
+TEST(test_what_they_asked_is_answered_first)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_node *node = cut_off(cluster);
     cluster_run(cluster, 4500);
@@ -77,9 +72,8 @@ static void test_what_they_asked_is_answered_first(void **state)
 }
 
 /* Some were on their way in when the door was closed. */
-static void test_who_comes_later_is_sent_away_too(void **state)
+TEST(test_who_comes_later_is_sent_away_too)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
     struct cluster_node *node = cut_off(cluster);
     cluster_run(cluster, TIME_MS);
@@ -90,12 +84,11 @@ static void test_who_comes_later_is_sent_away_too(void **state)
 }
 
 /* Celery's worker ends for good at -CLUSTERDOWN and -UNKNOWN. */
-static void test_an_outage_can_close_connections_instead_of_giving_errors(void **state)
+TEST(test_an_outage_can_close_connections_instead_of_giving_errors)
 {
     static const char *const requests[][4] = {
         {"GET a", NULL}, {"INCR a", "PING", NULL}, {"BRPOP jobs 1", NULL}, {"EVAL \"return 1\" 0", NULL}};
     enum { COUNT = sizeof requests / sizeof *requests };
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 5);
     for (uint64_t round = 0; round < 4; round++) {
         struct cluster_node *node =
@@ -124,9 +117,8 @@ static void test_an_outage_can_close_connections_instead_of_giving_errors(void *
     cluster_destroy(cluster);
 }
 
-static void test_clients_stay_through_a_failover(void **state)
+TEST(test_clients_stay_through_a_failover)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 4);
     struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
     cluster_crash(cluster_find_leader(cluster));
@@ -136,16 +128,4 @@ static void test_clients_stay_through_a_failover(void **state)
     cluster_send(client, "GET a");
     cluster_expect(client, "$1\r\n1\r\n");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_plain_clients_are_sent_away),
-        cmocka_unit_test(test_what_they_asked_is_answered_first),
-        cmocka_unit_test(test_who_comes_later_is_sent_away_too),
-        cmocka_unit_test(test_an_outage_can_close_connections_instead_of_giving_errors),
-        cmocka_unit_test(test_clients_stay_through_a_failover),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* test_session_role_ports.c: a role port closes its connections when its node's role changes. */
 #include "sentinel_cluster.h"
+#include "unit_test.h"
 
 static struct cluster_client *connect_and_send(struct cluster_node *node, const char *line)
 {
@@ -16,9 +17,8 @@ static void expect_end(struct cluster_client *client, const char *replies)
     assert_string_equal(cluster_received(client), replies);
 }
 
-static void a_handover_answers_what_has_begun_and_runs_nothing_else(void **state)
+TEST(a_handover_answers_what_has_begun_and_runs_nothing_else)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 1, sentinel_listen);
     struct cluster_node *old = cluster_find_leader(cluster), *next = cluster_follower(cluster, 0);
     struct cluster_client *unchanged = connect_and_send(cluster_follower(cluster, 1), "PING");
@@ -42,9 +42,8 @@ static void a_handover_answers_what_has_begun_and_runs_nothing_else(void **state
     cluster_destroy(cluster);
 }
 
-static void a_deposed_leader_forwards_nothing_of_an_open_connection(void **state)
+TEST(a_deposed_leader_forwards_nothing_of_an_open_connection)
 {
-    (void)state;
     for (uint64_t seed = 0; seed < 2; seed++) {
         struct cluster *cluster = sentinel_cluster(3, seed + 2, sentinel_listen);
         struct cluster_client *client = connect_and_send(cluster_find_leader(cluster), "PING");
@@ -58,13 +57,4 @@ static void a_deposed_leader_forwards_nothing_of_an_open_connection(void **state
         cluster_tell_leader(cluster, "GET k", "$3\r\nnew");
         cluster_destroy(cluster);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_handover_answers_what_has_begun_and_runs_nothing_else),
-        cmocka_unit_test(a_deposed_leader_forwards_nothing_of_an_open_connection),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

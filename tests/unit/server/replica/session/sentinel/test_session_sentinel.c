@@ -1,6 +1,7 @@
 /* test_session_sentinel.c: which node Sentinel's clients are told to use, and what they may ask. */
 #include "plain_clients.h"
 #include "sentinel_cluster.h"
+#include "unit_test.h"
 
 #define ADDRESS "SENTINEL get-master-addr-by-name shop"
 #define NOAUTH  "-NOAUTH Authentication required."
@@ -12,7 +13,7 @@ static void assert_has(const char *reply, const char *part)
     }
 }
 
-static void every_node_names_the_leader_by_the_clients_network(void **state)
+TEST(every_node_names_the_leader_by_the_clients_network)
 {
     static const struct {
         uint32_t listener;
@@ -25,7 +26,6 @@ static void every_node_names_the_leader_by_the_clients_network(void **state)
                  {SENTINEL_OUTSIDE, "out", 6380, 26380},
                  {SENTINEL_TLS, "tls", 6381, 26381},
                  {CLUSTER_ADMIN_LISTENER, "in", 6379, 6379}};
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 1, sentinel_listen);
     const unsigned leader = (unsigned)cluster_find_leader(cluster)->id;
     for (unsigned id = 1; id <= 3; id++) {
@@ -47,9 +47,8 @@ static void every_node_names_the_leader_by_the_clients_network(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_node_names_itself_between_two_leaders(void **state)
+TEST(a_node_names_itself_between_two_leaders)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 2, sentinel_listen);
     struct cluster_node *old = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
     cluster_crash(old);
@@ -66,9 +65,8 @@ static void a_node_names_itself_between_two_leaders(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_node_that_is_cut_off_names_another(void **state)
+TEST(a_node_that_is_cut_off_names_another)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 3, sentinel_listen);
     for (uint64_t id = 1; id <= 3; id++) {
         struct cluster_node *node = cluster_node(cluster, id);
@@ -91,9 +89,8 @@ static void a_node_that_is_cut_off_names_another(void **state)
 }
 
 /* Redisson forgets those that are called down, and would have nobody left to ask. */
-static void a_node_that_is_cut_off_leaves_its_clients_another_sentinel(void **state)
+TEST(a_node_that_is_cut_off_leaves_its_clients_another_sentinel)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 3, sentinel_listen);
     struct cluster_client *asks = cluster_connect(cluster_node(cluster, 1), SENTINEL);
     cluster_isolate(cluster, 1);
@@ -104,9 +101,8 @@ static void a_node_that_is_cut_off_leaves_its_clients_another_sentinel(void **st
     cluster_destroy(cluster);
 }
 
-static void who_asks_again_finds_the_majority_whichever_two_of_five_are_cut_off(void **state)
+TEST(who_asks_again_finds_the_majority_whichever_two_of_five_are_cut_off)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(5, 4, sentinel_listen);
     for (uint64_t other = 2; other <= 5; other++) {
         cluster_isolate(cluster, 1);
@@ -123,9 +119,8 @@ static void who_asks_again_finds_the_majority_whichever_two_of_five_are_cut_off(
 }
 
 /* Its clients must ask the next one. */
-static void a_node_that_knows_no_other_address_answers_no_more(void **state)
+TEST(a_node_that_knows_no_other_address_answers_no_more)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 5, sentinel_listen);
     struct cluster_node *node = cluster_follower(cluster, 0);
     cluster_crash(node);
@@ -147,9 +142,8 @@ static void listen_but_for_node_1(struct cluster_node *node, struct replica_opti
     }
 }
 
-static void a_leader_without_a_plain_listener_is_not_named(void **state)
+TEST(a_leader_without_a_plain_listener_is_not_named)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 6, listen_but_for_node_1);
     (void)replica_transfer_leadership(cluster_find_leader(cluster)->replica, 1);
     cluster_run(cluster, 1000);
@@ -163,9 +157,8 @@ static void a_leader_without_a_plain_listener_is_not_named(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_listener_for_sentinels_has_no_data(void **state)
+TEST(a_listener_for_sentinels_has_no_data)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(1, 7, sentinel_listen);
     struct cluster_node *node = cluster_node(cluster, 1);
     static const char *const unknown[] = {"GET a",   "SET a 1",     "MULTI",          "EVAL x 0",
@@ -192,9 +185,8 @@ static void listen_with_password(struct cluster_node *node, struct replica_optio
     options->sentinel_is_open = node->id == 1;
 }
 
-static void questions_need_a_login_unless_they_are_opened(void **state)
+TEST(questions_need_a_login_unless_they_are_opened)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 8, listen_with_password);
     static const struct {
         const char *line;
@@ -244,9 +236,8 @@ static void assert_replicas(struct cluster_node *asked, unsigned ids)
     }
 }
 
-static void followers_are_named_by_ports_that_say_slave(void **state)
+TEST(followers_are_named_by_ports_that_say_slave)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 1, listen_for_readers);
     const unsigned leader = (unsigned)cluster_find_leader(cluster)->id;
     for (unsigned id = 1; id <= 3; id++) {
@@ -264,9 +255,8 @@ static void followers_are_named_by_ports_that_say_slave(void **state)
     cluster_destroy(cluster);
 }
 
-static void readers_are_sent_only_to_nodes_that_serve(void **state)
+TEST(readers_are_sent_only_to_nodes_that_serve)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 2, listen_for_readers);
     struct cluster_node *lost = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
     struct cluster_client *listens = cluster_connect(other, SENTINEL);
@@ -283,29 +273,9 @@ static void readers_are_sent_only_to_nodes_that_serve(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_single_node_is_its_own_replica(void **state)
+TEST(a_single_node_is_its_own_replica)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(1, 3, listen_for_readers);
     assert_replicas(cluster_node(cluster, 1), 1U << 1);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_node_names_the_leader_by_the_clients_network),
-        cmocka_unit_test(a_node_names_itself_between_two_leaders),
-        cmocka_unit_test(a_node_that_is_cut_off_names_another),
-        cmocka_unit_test(a_node_that_is_cut_off_leaves_its_clients_another_sentinel),
-        cmocka_unit_test(who_asks_again_finds_the_majority_whichever_two_of_five_are_cut_off),
-        cmocka_unit_test(a_node_that_knows_no_other_address_answers_no_more),
-        cmocka_unit_test(a_leader_without_a_plain_listener_is_not_named),
-        cmocka_unit_test(a_listener_for_sentinels_has_no_data),
-        cmocka_unit_test(questions_need_a_login_unless_they_are_opened),
-        cmocka_unit_test(followers_are_named_by_ports_that_say_slave),
-        cmocka_unit_test(readers_are_sent_only_to_nodes_that_serve),
-        cmocka_unit_test(a_single_node_is_its_own_replica),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

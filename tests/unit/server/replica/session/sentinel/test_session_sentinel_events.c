@@ -1,5 +1,6 @@
 /* test_session_sentinel_events.c: what Sentinel's clients hear of changes, and what they do not. */
 #include "sentinel_cluster.h"
+#include "unit_test.h"
 
 static struct cluster_client *subscribe(struct cluster_node *node, uint32_t listener, const char *line)
 {
@@ -15,9 +16,8 @@ static const char *switched(uint64_t from, uint64_t to)
     return sentinel_text("*3 message +switch-master shop in%u 6379 in%u 6379", (unsigned)from, (unsigned)to);
 }
 
-static void a_new_leader_is_told_once_with_the_addresses_of_each_listener(void **state)
+TEST(a_new_leader_is_told_once_with_the_addresses_of_each_listener)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 1, sentinel_listen);
     struct cluster_node *old = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
     struct cluster_client *sentinel = subscribe(node, SENTINEL, "SUBSCRIBE +switch-master");
@@ -36,9 +36,8 @@ static void a_new_leader_is_told_once_with_the_addresses_of_each_listener(void *
     cluster_destroy(cluster);
 }
 
-static void lettuce_hears_of_a_new_leader_by_its_pattern_at_a_plain_listener(void **state)
+TEST(lettuce_hears_of_a_new_leader_by_its_pattern_at_a_plain_listener)
 {
-    (void)state;
     static const char *const PATTERNS[] = {"*", "+*"}; /* the library's, and an application's */
     struct cluster *cluster = sentinel_cluster(3, 1, sentinel_listen);
     struct cluster_node *old = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
@@ -59,9 +58,8 @@ static void lettuce_hears_of_a_new_leader_by_its_pattern_at_a_plain_listener(voi
 }
 
 /* Else a client that follows nothing but events would stay here, also when this node dies. */
-static void who_was_told_this_node_hears_that_the_leader_is_back(void **state)
+TEST(who_was_told_this_node_hears_that_the_leader_is_back)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 2, sentinel_listen);
     struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
     struct cluster_client *client = subscribe(node, SENTINEL, "SUBSCRIBE +switch-master");
@@ -76,9 +74,8 @@ static void who_was_told_this_node_hears_that_the_leader_is_back(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_leader_that_is_cut_off_tells_of_another_and_closes(void **state)
+TEST(a_leader_that_is_cut_off_tells_of_another_and_closes)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 3, sentinel_listen);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *clients[] = {subscribe(node, SENTINEL, "SUBSCRIBE +switch-master"),
@@ -98,9 +95,8 @@ static void a_leader_that_is_cut_off_tells_of_another_and_closes(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_new_member_is_told(void **state)
+TEST(a_new_member_is_told)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(2, 4);
     cluster->initial_count = 1;
     cluster->nodes[0].adjust = cluster->nodes[1].adjust = sentinel_listen;
@@ -122,9 +118,8 @@ static void listen_openly(struct cluster_node *node, struct replica_options *opt
     options->sentinel_is_open = node->id == 1;
 }
 
-static void sentinels_and_applications_do_not_hear_each_other(void **state)
+TEST(sentinels_and_applications_do_not_hear_each_other)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(3, 5, listen_openly);
     struct cluster_node *open = cluster_node(cluster, 1), *closed = cluster_node(cluster, 2);
     struct cluster_client *stays = subscribe(open, SENTINEL, "PSUBSCRIBE *"),
@@ -149,9 +144,8 @@ static void sentinels_and_applications_do_not_hear_each_other(void **state)
     cluster_destroy(cluster);
 }
 
-static void subscriptions_at_a_sentinel_are_few_and_short(void **state)
+TEST(subscriptions_at_a_sentinel_are_few_and_short)
 {
-    (void)state;
     struct cluster *cluster = sentinel_cluster(1, 6, sentinel_listen);
     struct cluster_client *client = cluster_connect(cluster_node(cluster, 1), SENTINEL);
     assert_memory_equal(sentinel_say(client, sentinel_text("SUBSCRIBE %0257d", 1)), "-ERR a client of", 16);
@@ -162,18 +156,4 @@ static void subscriptions_at_a_sentinel_are_few_and_short(void **state)
     assert_non_null(strstr(sentinel_say(client, sentinel_text("UNSUBSCRIBE %0256d", 1)), " :63"));
     assert_string_equal(sentinel_say(client, "PSUBSCRIBE *"), "*3 psubscribe * :64");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_new_leader_is_told_once_with_the_addresses_of_each_listener),
-        cmocka_unit_test(lettuce_hears_of_a_new_leader_by_its_pattern_at_a_plain_listener),
-        cmocka_unit_test(who_was_told_this_node_hears_that_the_leader_is_back),
-        cmocka_unit_test(a_leader_that_is_cut_off_tells_of_another_and_closes),
-        cmocka_unit_test(a_new_member_is_told),
-        cmocka_unit_test(sentinels_and_applications_do_not_hear_each_other),
-        cmocka_unit_test(subscriptions_at_a_sentinel_are_few_and_short),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

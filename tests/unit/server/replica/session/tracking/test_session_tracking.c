@@ -1,14 +1,11 @@
 /* test_session_tracking.c: CLIENT TRACKING where a cluster makes it differ from one server. Its replies are
  * compared with those of redis-server in tests/cluster/messages/test_tracking.py. */
 #include "replica_cluster.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #define OK                "+OK\r\n"
 #define QUEUED            "+QUEUED\r\n"
@@ -53,22 +50,43 @@ static void expect_after(struct cluster_client *client, const char *line, const 
 
 /* ---- at the leader, and at a follower ---- */
 
-static void a_read_is_invalidated_once(void **node)
+static int choose_leader(void **node)
 {
-    struct cluster_client *client = track(*node, "");
+    *node = cluster_find_leader(cluster_create_led(3, 1));
+    return 0;
+}
+
+static int choose_follower(void **node)
+{
+    *node = cluster_follower(cluster_create_led(3, 1), 0);
+    return 0;
+}
+
+static int destroy(void **node)
+{
+    cluster_destroy(((struct cluster_node *)*node)->cluster);
+    return 0;
+}
+
+#define AT_BOTH(name)                                                                                        \
+    TEST_RUN(name, " at a follower", choose_follower, destroy) TEST_WITH(name, choose_leader, destroy)
+
+AT_BOTH(a_read_is_invalidated_once)
+{
+    struct cluster_client *client = track(*state, "");
     SEND(client, "GET a", "WATCH b", "SREM c x");
     cluster_expect(client, NIL OK ":0\r\n");
     expect_after(client, "MSET a 1 b 1 c 1", INVALID("a"));
     expect_after(client, "SET a 2", "");
     SEND(client, "GET a", "RESET");
     cluster_expect(client, TEXT("2") "+RESET\r\n");
-    assert_non_null(strstr(cluster_ask(*node, "INFO"), "tracking_clients:0\r"));
-    assert_non_null(strstr(cluster_ask(*node, "INFO"), "tracking_total_keys:0\r"));
+    assert_non_null(strstr(cluster_ask(*state, "INFO"), "tracking_clients:0\r"));
+    assert_non_null(strstr(cluster_ask(*state, "INFO"), "tracking_total_keys:0\r"));
 }
 
-static void reads_in_entries_are_tracked_and_answered_first(void **node)
+AT_BOTH(reads_in_entries_are_tracked_and_answered_first)
 {
-    struct cluster_client *client = track(*node, "");
+    struct cluster_client *client = track(*state, "");
     SEND(client, "SET a 1", "GET a", "SET a 2", "GET a");
     cluster_expect(client, OK TEXT("1") OK INVALID("a") TEXT("2"));
     expect_after(client, "DEL a", INVALID("a"));
@@ -77,26 +95,26 @@ static void reads_in_entries_are_tracked_and_answered_first(void **node)
     expect_after(client, "MSET b 2 c 2", INVALID("c"));
 }
 
-static void tracking_may_begin_within_exec(void **node)
+AT_BOTH(tracking_may_begin_within_exec)
 {
-    struct cluster_client *client = connect_resp3(*node, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *client = connect_resp3(*state, CLUSTER_PLAIN_LISTENER);
     SEND(client, "MULTI", "CLIENT TRACKING ON", "EVAL \"return redis.call('get', 'a')\" 0", "SET a 1",
          "EXEC");
     cluster_expect(client, OK QUEUED QUEUED QUEUED "*3\r\n" OK NIL OK INVALID("a"));
 }
 
-static void keys_and_fields_that_expire_are_invalidated(void **node)
+AT_BOTH(keys_and_fields_that_expire_are_invalidated)
 {
-    struct cluster_client *client = track(*node, "NOLOOP");
+    struct cluster_client *client = track(*state, "NOLOOP");
     SEND(client, "SET a 1 PX 500", "HSET h f 1 g 2", "HPEXPIRE h 1000 FIELDS 1 f", "GET a", "HLEN h");
     cluster_expect(client, OK ":2\r\n*1\r\n:1\r\n" TEXT("1") ":2\r\n");
     cluster_expect(client, INVALID("a"));
     cluster_expect(client, INVALID("h"));
 }
 
-static void what_scripts_read_is_tracked(void **node)
+AT_BOTH(what_scripts_read_is_tracked)
 {
-    struct cluster_client *client = track(*node, "");
+    struct cluster_client *client = track(*state, "");
     ask(client, "EVAL \"return redis.call('get', 'a')\" 1 b", NIL);
     ask(client, "EVAL \"redis.call('set', 'c', 1) return redis.call('get', 'c')\" 0", TEXT("1"));
     ask(client, "EVAL \"redis.call('set', 'd', 1)\" 1 d", NIL);
@@ -105,10 +123,10 @@ static void what_scripts_read_is_tracked(void **node)
     ask(client, "EVAL \"for i = 1, 200 do redis.call('get', string.rep('k', 9000)) end\" 0", NIL ALL_INVALID);
 }
 
-static void noloop_spares_only_own_writes(void **node)
+AT_BOTH(noloop_spares_only_own_writes)
 {
-    struct cluster_client *client = track(*node, "NOLOOP"),
-                          *worker = cluster_connect(*node, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *client = track(*state, "NOLOOP"),
+                          *worker = cluster_connect(*state, CLUSTER_PLAIN_LISTENER);
     SEND(client, "EXISTS a b q t", "SET a 1", "EVAL \"redis.call('set', 'b', 1)\" 0");
     cluster_expect(client, ":0\r\n" OK NIL);
     cluster_send(worker, "BLMOVE q t LEFT LEFT 0");
@@ -119,9 +137,9 @@ static void noloop_spares_only_own_writes(void **node)
     cluster_expect(client, ":1\r\n" OK INVALID("f"));
 }
 
-static void a_blocked_client_gets_its_invalidations(void **node)
+AT_BOTH(a_blocked_client_gets_its_invalidations)
 {
-    struct cluster_client *client = track(*node, "");
+    struct cluster_client *client = track(*state, "");
     SEND(client, "EXISTS a t", "BLMOVE q t LEFT LEFT 0");
     cluster_expect(client, ":0\r\n");
     cluster_expect_nothing(client, 100);
@@ -130,18 +148,18 @@ static void a_blocked_client_gets_its_invalidations(void **node)
 }
 
 /* It has changed the stream, by creating its consumer, and has no reply yet. */
-static void a_blocked_consumer_gets_its_invalidations(void **node)
+AT_BOTH(a_blocked_consumer_gets_its_invalidations)
 {
-    struct cluster_client *client = track(*node, "");
+    struct cluster_client *client = track(*state, "");
     SEND(client, "XGROUP CREATE s g 0 MKSTREAM", "GET a", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
     cluster_expect(client, OK NIL);
     cluster_expect_nothing(client, 100);
     expect_after(client, "SET a 1", INVALID("a"));
 }
 
-static void a_read_of_a_stream_is_tracked_after_its_wait(void **node)
+AT_BOTH(a_read_of_a_stream_is_tracked_after_its_wait)
 {
-    struct cluster_client *client = track(*node, "");
+    struct cluster_client *client = track(*state, "");
     SEND(client, "GET a", "XREAD BLOCK 0 STREAMS s 0");
     cluster_expect(client, NIL);
     expect_after(client, "SET a 1", INVALID("a"));
@@ -152,9 +170,9 @@ static void a_read_of_a_stream_is_tracked_after_its_wait(void **node)
     expect_after(client, "XDEL s 1-1", INVALID("s"));
 }
 
-static void broadcasts_name_only_keys_that_the_user_may_read(void **node)
+AT_BOTH(broadcasts_name_only_keys_that_the_user_may_read)
 {
-    struct cluster_client *client = track(*node, "BCAST NOLOOP");
+    struct cluster_client *client = track(*state, "BCAST NOLOOP");
     expect_after(client, "ACL SETUSER u on >p +@all %R~a %W~b (~c +get)", "");
     ask(client, "AUTH u p", OK);
     expect_after(client, "MSET a 1 a 2 b 1 c 1 d 1",
@@ -176,24 +194,24 @@ static uint64_t time_misses(struct cluster_client *client, int count)
     return client->node->cluster->now_ms - begun_ms;
 }
 
-static void a_pipeline_of_misses_shares_a_read_index(void **node)
+AT_BOTH(a_pipeline_of_misses_shares_a_read_index)
 {
-    struct cluster_client *client = track(*node, "OPTIN");
+    struct cluster_client *client = track(*state, "OPTIN");
     client->node->cluster->delay_ms_min = client->node->cluster->delay_ms_max = 10;
     const uint64_t one_ms = time_misses(client, 1);
     assert_in_range(time_misses(client, 100), 1, 2 * one_ms);
     expect_after(client, "MSET a 1 b 1", INVALID("a"));
 }
 
-static void flushes_and_swaps_invalidate_all(void **node)
+AT_BOTH(flushes_and_swaps_invalidate_all)
 {
-    struct cluster_client *client = track(*node, "");
+    struct cluster_client *client = track(*state, "");
     expect_after(client, "FLUSHDB", ALL_INVALID);
     expect_after(client, "FLUSHALL", ALL_INVALID);
     expect_after(client, "SWAPDB 0 1", ALL_INVALID ALL_INVALID);
 }
 
-static void a_node_that_is_cut_off_empties_caches_in_three_seconds(void **state)
+AT_BOTH(a_node_that_is_cut_off_empties_caches_in_three_seconds)
 {
     struct cluster_node *node = *state;
     struct cluster_client *client = connect_resp3(node, 0), *target = connect_resp3(node, 0),
@@ -212,33 +230,33 @@ static void a_node_that_is_cut_off_empties_caches_in_three_seconds(void **state)
     assert_false(other->ended_by_node);
 }
 
-static void closed_clients_do_not_pile_up(void **node)
+AT_BOTH(closed_clients_do_not_pile_up)
 {
-    struct cluster_client *client = track(*node, "");
+    struct cluster_client *client = track(*state, "");
     ask(client, "GET a", NIL);
     for (int i = 0; i < 40; i++) {
-        struct cluster_client *passing = track(*node, "");
+        struct cluster_client *passing = track(*state, "");
         ask(passing, "GET a", NIL);
         cluster_disconnect(passing);
     }
-    const char *items = strstr(cluster_ask(*node, "INFO stats"), "tracking_total_items:");
+    const char *items = strstr(cluster_ask(*state, "INFO stats"), "tracking_total_items:");
     assert_in_range(strtoul(strchr(items, ':') + 1, NULL, 10), 1, 16);
     expect_after(client, "SET a 1", INVALID("a"));
 }
 
-static void an_xread_with_an_unknown_option_is_not_tracked(void **node)
+AT_BOTH(an_xread_with_an_unknown_option_is_not_tracked)
 {
-    struct cluster_client *client = track(*node, "");
+    struct cluster_client *client = track(*state, "");
     SEND(client, "MULTI", "XREAD nonsense 3 STREAMS a 0", "XREAD COUNT x STREAMS b 0", "EXEC");
     cluster_expect(client, OK QUEUED QUEUED
                    "*2\r\n-ERR syntax error\r\n-ERR value is not an integer or out of range\r\n");
     expect_after(client, "MSET a 1 b 1", INVALID("b"));
 }
 
-static void keys_behind_a_malformed_count_are_tracked_as_in_redis(void **node)
+AT_BOTH(keys_behind_a_malformed_count_are_tracked_as_in_redis)
 {
 #define NO_INTEGER "-ERR value is not an integer or out of range\r\n"
-    struct cluster_client *client = track(*node, "");
+    struct cluster_client *client = track(*state, "");
     SEND(client, "ZUNION \" 1\" a b", "ZINTER x c", "ZDIFF 2.5 d",
          "ZUNION 00000000000000000000000000000000000000001 e");
     cluster_expect(client, NO_INTEGER NO_INTEGER NO_INTEGER NO_INTEGER);
@@ -248,9 +266,8 @@ static void keys_behind_a_malformed_count_are_tracked_as_in_redis(void **node)
 
 /* ---- with clusters of their own ---- */
 
-static void a_failover_keeps_caches(void **state)
+TEST(a_failover_keeps_caches)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(3, 2);
     struct cluster_client *client = track(cluster_follower(cluster, 0), "");
     ask(client, "GET a", NIL);
@@ -268,9 +285,8 @@ static struct cluster_client *start_and_track(struct cluster *cluster)
     return track(cluster_follower(cluster, 0), "");
 }
 
-static void a_full_table_invalidates_what_was_read_longest_ago(void **state)
+TEST(a_full_table_invalidates_what_was_read_longest_ago)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 3);
     cluster->defaults.tracked_keys_max = 2;
     struct cluster_client *client = start_and_track(cluster);
@@ -278,9 +294,8 @@ static void a_full_table_invalidates_what_was_read_longest_ago(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_client_that_does_not_read_is_closed(void **state)
+TEST(a_client_that_does_not_read_is_closed)
 {
-    (void)state;
     struct cluster *cluster = cluster_create(3, 5);
     cluster->defaults.client_pending_bytes_max = 1024;
     struct cluster_client *client = start_and_track(cluster);
@@ -291,31 +306,8 @@ static void a_client_that_does_not_read_is_closed(void **state)
     cluster_destroy(cluster);
 }
 
-static int choose_leader(void **node)
+TEST(invalidations_behind_an_unread_reply_have_a_limit)
 {
-    *node = cluster_find_leader(cluster_create_led(3, 1));
-    return 0;
-}
-
-static int choose_follower(void **node)
-{
-    *node = cluster_follower(cluster_create_led(3, 1), 0);
-    return 0;
-}
-
-static int destroy(void **node)
-{
-    cluster_destroy(((struct cluster_node *)*node)->cluster);
-    return 0;
-}
-
-#define AT_BOTH(test)                                                                                        \
-    cmocka_unit_test_setup_teardown(test, choose_leader, destroy),                                           \
-        cmocka_unit_test_setup_teardown(test, choose_follower, destroy)
-
-static void invalidations_behind_an_unread_reply_have_a_limit(void **state)
-{
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 31);
     struct cluster_node *node = cluster_find_leader(cluster);
     cluster_tell_leader(cluster,
@@ -333,31 +325,4 @@ static void invalidations_behind_an_unread_reply_have_a_limit(void **state)
     cluster_run(cluster, 10);
     assert_true(client->ended_by_node);
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        AT_BOTH(a_read_is_invalidated_once),
-        AT_BOTH(reads_in_entries_are_tracked_and_answered_first),
-        AT_BOTH(tracking_may_begin_within_exec),
-        AT_BOTH(keys_and_fields_that_expire_are_invalidated),
-        AT_BOTH(what_scripts_read_is_tracked),
-        AT_BOTH(noloop_spares_only_own_writes),
-        AT_BOTH(a_blocked_client_gets_its_invalidations),
-        AT_BOTH(a_blocked_consumer_gets_its_invalidations),
-        AT_BOTH(a_read_of_a_stream_is_tracked_after_its_wait),
-        AT_BOTH(broadcasts_name_only_keys_that_the_user_may_read),
-        AT_BOTH(a_pipeline_of_misses_shares_a_read_index),
-        AT_BOTH(flushes_and_swaps_invalidate_all),
-        AT_BOTH(a_node_that_is_cut_off_empties_caches_in_three_seconds),
-        AT_BOTH(closed_clients_do_not_pile_up),
-        AT_BOTH(an_xread_with_an_unknown_option_is_not_tracked),
-        AT_BOTH(keys_behind_a_malformed_count_are_tracked_as_in_redis),
-        cmocka_unit_test(a_failover_keeps_caches),
-        cmocka_unit_test(a_full_table_invalidates_what_was_read_longest_ago),
-        cmocka_unit_test(a_client_that_does_not_read_is_closed),
-        cmocka_unit_test(invalidations_behind_an_unread_reply_have_a_limit),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

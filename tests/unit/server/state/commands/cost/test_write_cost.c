@@ -1,6 +1,7 @@
 /* test_write_cost.c: what a write is guessed to cost, from its row, its arguments and its keys. */
 #include "commands_testing.h"
 #include "map_sizes.h"
+#include "unit_test.h"
 #include "write_cost.h"
 
 #include <stdio.h>
@@ -33,7 +34,7 @@ static void fill(struct commands_testing *testing)
     expect(testing, "ZADD small 1 m", ":1\r\n");
 }
 
-static void a_plain_write_costs_next_to_nothing(void **state)
+COMMANDS_TEST(a_plain_write_costs_next_to_nothing)
 {
     const struct write_cost cost = guess(*state, "SET k v", &BUDGET);
     assert_int_equal(cost.work + cost.reply + cost.copied + cost.largest + cost.copies_count, 0);
@@ -41,7 +42,7 @@ static void a_plain_write_costs_next_to_nothing(void **state)
     assert_false(cost.moves_much);
 }
 
-static void a_union_works_on_all_sources_and_an_intersection_on_the_smallest(void **state)
+COMMANDS_TEST(a_union_works_on_all_sources_and_an_intersection_on_the_smallest)
 {
     fill(*state);
     assert_in_range(guess(*state, "ZUNIONSTORE to 2 large small", NULL).work, MEMBERS * 100, MEGABYTE);
@@ -50,7 +51,7 @@ static void a_union_works_on_all_sources_and_an_intersection_on_the_smallest(voi
                     2 * MEGABYTE);
 }
 
-static void a_dry_run_tells_a_small_removal_from_a_large_one(void **state)
+COMMANDS_TEST(a_dry_run_tells_a_small_removal_from_a_large_one)
 {
     fill(*state);
     assert_true(guess(*state, "ZREMRANGEBYRANK large 0 9", &BUDGET).memory < MEGABYTE);
@@ -61,7 +62,7 @@ static void a_dry_run_tells_a_small_removal_from_a_large_one(void **state)
     expect((struct commands_testing *)*state, "ZCARD large", ":5000\r\n");
 }
 
-static void a_copy_counts_in_every_part(void **state)
+COMMANDS_TEST(a_copy_counts_in_every_part)
 {
     fill(*state);
     const struct write_cost cost = guess(*state, "COPY large to", &BUDGET);
@@ -70,7 +71,7 @@ static void a_copy_counts_in_every_part(void **state)
     assert_int_equal(cost.copies_count, 1);
 }
 
-static void each_key_is_looked_up_once(void **state)
+COMMANDS_TEST(each_key_is_looked_up_once)
 {
     struct commands_testing *testing = *state;
     uint32_t left = 0;
@@ -83,7 +84,7 @@ static void each_key_is_looked_up_once(void **state)
 }
 
 /* No guess is left, so the keys count as if only the disk had them. */
-static void a_cold_key_is_taken_for_a_large_one(void **state)
+COMMANDS_TEST(a_cold_key_is_taken_for_a_large_one)
 {
     struct commands_testing *testing = *state;
     const struct write_cost warm = guess(testing, "SUNIONSTORE to a", NULL);
@@ -94,7 +95,7 @@ static void a_cold_key_is_taken_for_a_large_one(void **state)
     assert_true(cold.work > 10000 && cold.copied > 100000);
 }
 
-static void paths_inside_filters_count(void **state)
+COMMANDS_TEST(paths_inside_filters_count)
 {
     enum { DIGITS = 6000 };
     static const char *const SLOW[] = {"JSON.DEL d $[?(@..*..*..*.x)]", "JSON.DEL d $[?@<$[*]]",
@@ -115,18 +116,4 @@ static void paths_inside_filters_count(void **state)
     for (size_t i = 0; i < sizeof USUAL / sizeof *USUAL; i++) {
         assert_false(guess(testing, USUAL[i], &BUDGET).may_fail_late);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(a_plain_write_costs_next_to_nothing),
-        commands_test(a_union_works_on_all_sources_and_an_intersection_on_the_smallest),
-        commands_test(a_dry_run_tells_a_small_removal_from_a_large_one),
-        commands_test(a_copy_counts_in_every_part),
-        commands_test(each_key_is_looked_up_once),
-        commands_test(a_cold_key_is_taken_for_a_large_one),
-        commands_test(paths_inside_filters_count),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,17 +1,12 @@
 /* test_feed_positions.c: a reader of a change feed is told when it has missed changes. */
 #include "replica_cluster.h"
-
-#include <setjmp.h>
-#include <stdarg.h>
-
-#include <cmocka.h>
+#include "unit_test.h"
 
 #define CREATE           "FEED CREATE changes PREFIX k"
 #define READ_FROM_BEFORE "XREAD STREAMS changes 1-0" /* a time, which needs no entry */
 
-static void a_position_from_before_a_new_or_flushed_feed_is_refused(void **state)
+TEST(a_position_from_before_a_new_or_flushed_feed_is_refused)
 {
-    (void)state;
     struct cluster *cluster = cluster_create_led(1, 1);
     cluster_tell_leader(cluster, CREATE, "+OK");
     cluster_tell_leader(cluster, READ_FROM_BEFORE, "-TRIMMED");
@@ -19,12 +14,4 @@ static void a_position_from_before_a_new_or_flushed_feed_is_refused(void **state
     cluster_tell_leader(cluster, "FLUSHDB", "+OK");
     cluster_tell_leader(cluster, READ_FROM_BEFORE, "-TRIMMED");
     cluster_destroy(cluster);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_position_from_before_a_new_or_flushed_feed_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

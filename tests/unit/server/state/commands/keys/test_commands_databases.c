@@ -1,13 +1,14 @@
 /* test_commands_databases.c: SELECT, MOVE, SWAPDB and COPY ... DB. The bytes are those of redis-server
  * 7.0.15, which has fewer databases. */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #define NOT_AN_INTEGER "-ERR value is not an integer or out of range\r\n"
 #define TOO_LARGE      "-ERR value is out of range, value must between -2147483648 and 2147483647\r\n"
 #define NOT_THERE      "-ERR DB index is out of range\r\n"
 #define SAME           "-ERR source and destination objects are the same\r\n"
 
-static void select_chooses_what_later_commands_see(void **state)
+COMMANDS_TEST(select_chooses_what_later_commands_see)
 {
     expect(*state, "SET k 0", "+OK\r\n");
     expect(*state, "SELECT 255", "+OK\r\n");
@@ -35,7 +36,7 @@ static void select_chooses_what_later_commands_see(void **state)
     expect(*state, "DBSIZE", ":0\r\n");
 }
 
-static void move_takes_a_key_to_where_it_is_not(void **state)
+COMMANDS_TEST(move_takes_a_key_to_where_it_is_not)
 {
     expect(*state, "SET k v EX 100", "+OK\r\n");
     expect(*state, "MOVE k 0", SAME);
@@ -54,7 +55,7 @@ static void move_takes_a_key_to_where_it_is_not(void **state)
     expect(*state, "TTL k", ":100\r\n");
 }
 
-static void swapdb_exchanges_two_databases(void **state)
+COMMANDS_TEST(swapdb_exchanges_two_databases)
 {
     expect(*state, "SET k 0", "+OK\r\n");
     expect(*state, "SWAPDB 0 1", "+OK\r\n");
@@ -71,7 +72,7 @@ static void swapdb_exchanges_two_databases(void **state)
     expect(*state, "SWAPDB -1 0", NOT_THERE);
 }
 
-static void copy_may_name_a_database(void **state)
+COMMANDS_TEST(copy_may_name_a_database)
 {
     expect(*state, "SET k v", "+OK\r\n");
     expect(*state, "COPY k k DB 0", SAME);
@@ -85,15 +86,4 @@ static void copy_may_name_a_database(void **state)
     expect(*state, "COPY k k DB 1", SAME);
     expect(*state, "SELECT 2", "+OK\r\n");
     expect(*state, "GET j", "$1\r\nv\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(select_chooses_what_later_commands_see),
-        commands_test(move_takes_a_key_to_where_it_is_not),
-        commands_test(swapdb_exchanges_two_databases),
-        commands_test(copy_may_name_a_database),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "commands_testing.h"
 #include "dump_payload.h"
 #include "rdb_string.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -21,7 +22,7 @@ static enum dump_payload_result read_payload(const uint8_t *bytes, size_t size, 
 
 #define BAR "\\x00\\x03bar\\x0a\\x00\\xe6\\xbe\\x49\\x60\\xee\\x66\\xfd\\x17"
 
-static void a_value_travels(void **state)
+COMMANDS_TEST(a_value_travels)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET k bar", "+OK\r\n");
@@ -37,7 +38,7 @@ static void a_value_travels(void **state)
     expect(testing, "TTL copy", ":-1\r\n");
 }
 
-static void every_form_of_redis_is_read(void **state)
+COMMANDS_TEST(every_form_of_redis_is_read)
 {
     expect(*state, "RESTORE a 0 \"\\x00\\xc0\\x0a\\x0a\\x00\\x6e\\x9f\\x57\\x45\\x0e\\xae\\x63\\xbb\"",
            "+OK\r\n");
@@ -55,7 +56,7 @@ static void every_form_of_redis_is_read(void **state)
     expect(*state, "GET e", "$50\r\nabcdefghijabcdefghijabcdefghijabcdefghijabcdefghij\r\n");
 }
 
-static void restore_sets_the_expiry(void **state)
+COMMANDS_TEST(restore_sets_the_expiry)
 {
     struct commands_testing *testing = *state;
     char line[200];
@@ -69,7 +70,7 @@ static void restore_sets_the_expiry(void **state)
     expect(testing, "EXISTS k", ":0\r\n"); /* it is past */
 }
 
-static void wrong_requests_change_nothing(void **state)
+COMMANDS_TEST(wrong_requests_change_nothing)
 {
     expect(*state, "SET k old", "+OK\r\n");
     expect(*state, "RESTORE k 0 ...", "-BUSYKEY Target key name already exists.\r\n");
@@ -129,9 +130,8 @@ static enum dump_payload_result read_sealed(const char *bytes, size_t size, cons
 #define reads(bytes, value) assert_int_equal(read_sealed(bytes, sizeof(bytes) - 1, value), DUMP_PAYLOAD_OK)
 #define refuses(bytes, why) assert_int_equal(read_sealed(bytes, sizeof(bytes) - 1, ""), why)
 
-static void what_is_cut_off_or_goes_too_far_is_refused(void **state)
+TEST(what_is_cut_off_or_goes_too_far_is_refused)
 {
-    (void)state;
     reads("\x00\x02"
           "ab",
           "ab");
@@ -184,9 +184,8 @@ static void what_is_cut_off_or_goes_too_far_is_refused(void **state)
             DUMP_PAYLOAD_TOO_LONG);
 }
 
-static void values_of_all_sizes_come_back(void **state)
+TEST(values_of_all_sizes_come_back)
 {
-    (void)state;
     static const size_t SIZES[] = {0, 1, 63, 64, 16383, 16384, 100003};
     for (size_t i = 0; i < sizeof SIZES / sizeof SIZES[0]; i++) {
         const size_t size = SIZES[i];
@@ -218,7 +217,7 @@ static void values_of_all_sizes_come_back(void **state)
 }
 
 /* Also within ONCE, which has it among its own arguments. */
-static void the_largest_value_travels_too(void **state)
+COMMANDS_TEST(the_largest_value_travels_too)
 {
     struct commands_testing *testing = *state;
     const size_t size = MAP_VALUE_BYTES_MAX;
@@ -243,18 +242,4 @@ static void the_largest_value_travels_too(void **state)
     assert_string_equal(commands_run_arguments(testing, words, 7), "+OK\r\n");
     byte_buffer_deinit(&payload);
     free(bytes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(a_value_travels),
-        commands_test(every_form_of_redis_is_read),
-        commands_test(restore_sets_the_expiry),
-        commands_test(the_largest_value_travels_too),
-        commands_test(wrong_requests_change_nothing),
-        cmocka_unit_test(what_is_cut_off_or_goes_too_far_is_refused),
-        cmocka_unit_test(values_of_all_sizes_come_back),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include "rdb_string.h"
 #include "reply_words.h"
 #include "types_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -98,7 +99,9 @@ static void expect_same(struct byte_buffer value, struct byte_buffer expected)
     byte_buffer_deinit(&expected);
 }
 
-static void every_form_is_read_and_the_plain_one_is_written(void **state)
+#define CASE(name) TEST_WITH(name, setup, commands_testing_teardown)
+
+CASE(every_form_is_read_and_the_plain_one_is_written)
 {
     for (size_t i = 0; i < FORMS_COUNT; i++) {
         assert_string_equal(restore(*state, from_hex(FORMS[i].hex), "0"), OK);
@@ -115,7 +118,7 @@ static void every_form_is_read_and_the_plain_one_is_written(void **state)
     expect(*state, "HSTRLEN k f", ":60\r\n");
 }
 
-static void what_is_malformed_changes_nothing(void **state)
+CASE(what_is_malformed_changes_nothing)
 {
     static const char *const WRONG[] = {
         "0100",                           /* empty */
@@ -156,7 +159,7 @@ static void what_is_malformed_changes_nothing(void **state)
     expect(*state, "GET k", "$3\r\nold\r\n");
 }
 
-static void older_rules_refuse_collections(void **state)
+CASE(older_rules_refuse_collections)
 {
     set_rules(*state, COMMAND_RULES_VERSION_OF_COLLECTIONS - 1);
     assert_string_equal(restore(*state, from_hex("01010161"), "0"),
@@ -164,7 +167,7 @@ static void older_rules_refuse_collections(void **state)
     expect(*state, "EXISTS k", ":0\r\n");
 }
 
-static void trees_travel_with_their_expiry(void **state)
+CASE(trees_travel_with_their_expiry)
 {
     types_run_many(*state, "HSET", "h", "f# v#", 0, 10000);
     assert_string_equal(restore(*state, dump(*state, "DUMP h"), "1000000100"), OK);
@@ -175,7 +178,7 @@ static void trees_travel_with_their_expiry(void **state)
     expect(*state, "DBSIZE", ":1\r\n");
 }
 
-static void dump_answers_only_what_restore_takes(void **state)
+CASE(dump_answers_only_what_restore_takes)
 {
     ((struct commands_testing *)*state)->keeps_reply = true;
     static const char TOO_LARGE[] = "-ERR the collection is too large for DUMP";
@@ -200,7 +203,7 @@ static void dump_answers_only_what_restore_takes(void **state)
 }
 
 /* One byte, and copies of it. */
-static void few_bytes_do_not_become_too_many(void **state)
+CASE(few_bytes_do_not_become_too_many)
 {
     enum { COPIES = MAP_VALUE_BYTES_MAX / 264 + 1 };
     static const char TOO_LONG[] =
@@ -215,19 +218,4 @@ static void few_bytes_do_not_become_too_many(void **state)
     }
     assert_string_equal(restore(*state, value, "0"), TOO_LONG);
     assert_string_equal(restore(*state, from_hex("10c30280040000010078"), "0"), TOO_LONG);
-}
-
-#define dump_test(name) cmocka_unit_test_setup_teardown(name, setup, commands_testing_teardown)
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        dump_test(every_form_is_read_and_the_plain_one_is_written),
-        dump_test(what_is_malformed_changes_nothing),
-        dump_test(older_rules_refuse_collections),
-        dump_test(trees_travel_with_their_expiry),
-        dump_test(dump_answers_only_what_restore_takes),
-        dump_test(few_bytes_do_not_become_too_many),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

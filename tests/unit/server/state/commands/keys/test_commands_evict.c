@@ -1,6 +1,7 @@
 /* test_commands_evict.c: kvd.evict takes a key only if nothing has changed since it was chosen. */
 #include "commands_testing.h"
 #include "evict.h"
+#include "unit_test.h"
 
 static void name_caches(struct commands_testing *testing, const char *list)
 {
@@ -30,7 +31,7 @@ static const char *evict(struct commands_testing *testing, const uint8_t *versio
     return commands_run_command(testing, command_by_opcode(COMMAND_OPCODE_EVICT), arguments, 4);
 }
 
-static void only_caches_lose_keys(void **state)
+COMMANDS_TEST(only_caches_lose_keys)
 {
     uint8_t versions[2 * MAP_VERSION_BYTES];
     choose(*state, versions);
@@ -43,7 +44,7 @@ static void only_caches_lose_keys(void **state)
     expect(*state, "DBSIZE", ":0\r\n");
 }
 
-static void a_key_that_was_written_or_has_expired_is_left(void **state)
+COMMANDS_TEST(a_key_that_was_written_or_has_expired_is_left)
 {
     struct commands_testing *testing = *state;
     uint8_t versions[2 * MAP_VERSION_BYTES];
@@ -53,13 +54,4 @@ static void a_key_that_was_written_or_has_expired_is_left(void **state)
     testing->log_time_ms += 100;
     assert_string_equal(evict(testing, versions, sizeof versions), ":0\r\n");
     expect(testing, "DBSIZE", ":2\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(only_caches_lose_keys),
-        commands_test(a_key_that_was_written_or_has_expired_is_left),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

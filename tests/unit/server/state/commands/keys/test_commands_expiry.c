@@ -1,9 +1,10 @@
 /* test_commands_expiry.c */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
-static void expire_counts_from_log_time(void **state)
+COMMANDS_TEST(expire_counts_from_log_time)
 {
     struct commands_testing *testing = *state;
     testing->log_time_ms = 1700000000000;
@@ -20,7 +21,7 @@ static void expire_counts_from_log_time(void **state)
     expect(testing, "GET k", "$1\r\nv\r\n");
 }
 
-static void seconds_are_rounded_to_the_nearest(void **state)
+COMMANDS_TEST(seconds_are_rounded_to_the_nearest)
 {
     struct commands_testing *testing = *state;
     testing->log_time_ms = 1700000000000;
@@ -44,7 +45,7 @@ static void seconds_are_rounded_to_the_nearest(void **state)
     assert_false(testing->met_due_key);
 }
 
-static void an_expiry_that_has_passed_removes_the_key_at_once(void **state)
+COMMANDS_TEST(an_expiry_that_has_passed_removes_the_key_at_once)
 {
     static const char *const LINES[] = {"EXPIRE k 0",
                                         "EXPIRE k -1",
@@ -61,7 +62,7 @@ static void an_expiry_that_has_passed_removes_the_key_at_once(void **state)
     }
 }
 
-static void conditions_compare_the_times(void **state)
+COMMANDS_TEST(conditions_compare_the_times)
 {
     expect(*state, "SET k v", "+OK\r\n");
     expect(*state, "EXPIRE k 100 XX", ":0\r\n");
@@ -81,7 +82,7 @@ static void conditions_compare_the_times(void **state)
     expect(*state, "DBSIZE", ":0\r\n");
 }
 
-static void wrong_words_and_times_are_refused(void **state)
+COMMANDS_TEST(wrong_words_and_times_are_refused)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET k v", "+OK\r\n");
@@ -107,7 +108,7 @@ static void wrong_words_and_times_are_refused(void **state)
     expect(testing, "PEXPIRETIME k", ":9223372036854775807\r\n");
 }
 
-static void persist_takes_the_expiry_away(void **state)
+COMMANDS_TEST(persist_takes_the_expiry_away)
 {
     struct commands_testing *testing = *state;
     expect(testing, "PERSIST k", ":0\r\n");
@@ -146,7 +147,7 @@ static void set_clock(struct commands_testing *testing, int64_t offset_ms)
     map_end_entry(testing->map, 1);
 }
 
-static void durations_take_as_long_as_they_say_when_the_clock_is_set(void **state)
+COMMANDS_TEST(durations_take_as_long_as_they_say_when_the_clock_is_set)
 {
     struct commands_testing *testing = *state;
     testing->log_time_ms = 1700000000000;
@@ -163,7 +164,7 @@ static void durations_take_as_long_as_they_say_when_the_clock_is_set(void **stat
     expect(testing, "GET k", "$-1\r\n");
 }
 
-static void moments_follow_the_clock(void **state)
+COMMANDS_TEST(moments_follow_the_clock)
 {
     static const char *const LINES[] = {"SET k v EXAT 1700000010", "SET k v PXAT 1700000010000",
                                         "EXPIREAT k 1700000010",   "PEXPIREAT k 1700000010000",
@@ -186,7 +187,7 @@ static void moments_follow_the_clock(void **state)
     }
 }
 
-static void what_was_gone_stays_gone_when_the_clock_is_set_back(void **state)
+COMMANDS_TEST(what_was_gone_stays_gone_when_the_clock_is_set_back)
 {
     struct commands_testing *testing = *state;
     testing->log_time_ms = 1700000000000;
@@ -208,7 +209,7 @@ static void what_was_gone_stays_gone_when_the_clock_is_set_back(void **state)
     assert_int_equal(map_get_meta(testing->map)->clock_offset_ms, -3600000);
 }
 
-static void a_moment_that_the_clock_has_passed_removes_the_key_at_once(void **state)
+COMMANDS_TEST(a_moment_that_the_clock_has_passed_removes_the_key_at_once)
 {
     struct commands_testing *testing = *state;
     testing->log_time_ms = 1700000000000;
@@ -219,7 +220,7 @@ static void a_moment_that_the_clock_has_passed_removes_the_key_at_once(void **st
     expect(testing, "DBSIZE", ":0\r\n");
 }
 
-static void conditions_compare_a_duration_with_a_moment(void **state)
+COMMANDS_TEST(conditions_compare_a_duration_with_a_moment)
 {
     struct commands_testing *testing = *state;
     testing->log_time_ms = 1700000000000;
@@ -237,22 +238,4 @@ static void conditions_compare_a_duration_with_a_moment(void **state)
     expect(testing, "PTTL k", ":9223370336858375807\r\n");
     expect(testing, "PEXPIREAT k 9223372036854775806 LT", ":1\r\n");
     expect(testing, "EXPIRE k 10 LT", ":1\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(expire_counts_from_log_time),
-        commands_test(seconds_are_rounded_to_the_nearest),
-        commands_test(an_expiry_that_has_passed_removes_the_key_at_once),
-        commands_test(conditions_compare_the_times),
-        commands_test(wrong_words_and_times_are_refused),
-        commands_test(persist_takes_the_expiry_away),
-        commands_test(durations_take_as_long_as_they_say_when_the_clock_is_set),
-        commands_test(moments_follow_the_clock),
-        commands_test(what_was_gone_stays_gone_when_the_clock_is_set_back),
-        commands_test(a_moment_that_the_clock_has_passed_removes_the_key_at_once),
-        commands_test(conditions_compare_a_duration_with_a_moment),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

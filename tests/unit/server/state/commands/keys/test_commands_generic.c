@@ -1,9 +1,10 @@
 /* test_commands_generic.c */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
-static void del_and_exists_count_keys(void **state)
+COMMANDS_TEST(del_and_exists_count_keys)
 {
     expect(*state, "MSET a 1 b 2 c 3", "+OK\r\n");
     expect(*state, "EXISTS a a x", ":2\r\n");
@@ -14,7 +15,7 @@ static void del_and_exists_count_keys(void **state)
     expect(*state, "DEL", "-ERR wrong number of arguments for 'del' command\r\n");
 }
 
-static void deleting_what_has_expired_counts_nothing(void **state)
+COMMANDS_TEST(deleting_what_has_expired_counts_nothing)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET k v PX 1", "+OK\r\n");
@@ -25,14 +26,14 @@ static void deleting_what_has_expired_counts_nothing(void **state)
     expect(testing, "DBSIZE", ":0\r\n");
 }
 
-static void type_names_the_kind(void **state)
+COMMANDS_TEST(type_names_the_kind)
 {
     expect(*state, "TYPE k", "+none\r\n");
     expect(*state, "SET k v", "+OK\r\n");
     expect(*state, "TYPE k", "+string\r\n");
 }
 
-static void flushing_removes_everything(void **state)
+COMMANDS_TEST(flushing_removes_everything)
 {
     static const char *const LINES[] = {"FLUSHALL", "flushall async", "FLUSHALL SYNC", "FLUSHDB",
                                         "FLUSHDB ASYNC"};
@@ -48,7 +49,7 @@ static void flushing_removes_everything(void **state)
     expect(*state, "DBSIZE", ":1\r\n");
 }
 
-static void pitfall_23_keys_over_the_limit_are_refused_before_the_log(void **state)
+COMMANDS_TEST(pitfall_23_keys_over_the_limit_are_refused_before_the_log)
 {
     struct commands_testing *testing = *state;
     static uint8_t key[65537];
@@ -107,7 +108,7 @@ static int64_t purge(struct commands_testing *testing, uint64_t until_ms)
     return purged;
 }
 
-static void a_purge_removes_what_is_due_and_only_so_much(void **state)
+COMMANDS_TEST(a_purge_removes_what_is_due_and_only_so_much)
 {
     struct commands_testing *testing = *state;
     for (int i = 0; i < 300; i++) {
@@ -129,7 +130,7 @@ static void a_purge_removes_what_is_due_and_only_so_much(void **state)
     expect(testing, "DBSIZE", ":1\r\n");
 }
 
-static void clients_cannot_purge(void **state)
+COMMANDS_TEST(clients_cannot_purge)
 {
     expect(*state, "kvd.purge 12345678",
            "-ERR unknown command 'kvd.purge', with args beginning with: '12345678' \r\n");
@@ -137,18 +138,4 @@ static void clients_cannot_purge(void **state)
     const struct command *table = command_table(&count);
     for (uint32_t i = 0; i < count; i++)
         assert_int_equal(table[i].flags & COMMAND_INTERNAL, 0);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(del_and_exists_count_keys),
-        commands_test(deleting_what_has_expired_counts_nothing),
-        commands_test(type_names_the_kind),
-        commands_test(flushing_removes_everything),
-        commands_test(pitfall_23_keys_over_the_limit_are_refused_before_the_log),
-        commands_test(a_purge_removes_what_is_due_and_only_so_much),
-        commands_test(clients_cannot_purge),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

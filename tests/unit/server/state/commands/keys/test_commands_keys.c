@@ -1,5 +1,6 @@
 /* test_commands_keys.c: KEYS and RANDOMKEY. */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -11,7 +12,7 @@ static void write_all_to_disk(struct commands_testing *testing)
     map_checkpoint_finish(testing->map, checkpoint);
 }
 
-static void keys_match_a_pattern(void **state)
+COMMANDS_TEST(keys_match_a_pattern)
 {
     for (int written = 0; written < 2; written++) {
         expect(*state, "MSET user:1 a user:2 b other c", "+OK\r\n");
@@ -30,7 +31,7 @@ static void keys_match_a_pattern(void **state)
     }
 }
 
-static void keys_that_are_due_are_not_there(void **state)
+COMMANDS_TEST(keys_that_are_due_are_not_there)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET a 1 PX 10", "+OK\r\n");
@@ -45,7 +46,7 @@ static void keys_that_are_due_are_not_there(void **state)
 }
 
 /* A million and one keys would take long to make: fewer keys with a pattern that is much work do as well. */
-static void only_the_length_of_a_pattern_is_limited(void **state)
+COMMANDS_TEST(only_the_length_of_a_pattern_is_limited)
 {
     char line[1100], key[600];
     memset(key, 'b', sizeof key);
@@ -63,7 +64,7 @@ static void only_the_length_of_a_pattern_is_limited(void **state)
     expect(*state, line, "-ERR pattern is too long: at most 1024 bytes are possible\r\n");
 }
 
-static void any_key_may_be_the_random_one(void **state)
+COMMANDS_TEST(any_key_may_be_the_random_one)
 {
     enum { KEYS_COUNT = 40, CALLS = 8000 };
     int seen[KEYS_COUNT] = {0};
@@ -86,7 +87,7 @@ static void any_key_may_be_the_random_one(void **state)
     }
 }
 
-static void a_random_key_may_have_any_size(void **state)
+COMMANDS_TEST(a_random_key_may_have_any_size)
 {
     char line[COMMAND_KEY_BYTES_MAX + 32];
     expect(*state, "SET \"\" v", "+OK\r\n");
@@ -98,7 +99,7 @@ static void a_random_key_may_have_any_size(void **state)
     expect(*state, "RANDOMKEY", line);
 }
 
-static void few_keys_are_all_as_likely(void **state)
+COMMANDS_TEST(few_keys_are_all_as_likely)
 {
     int first = 0;
     expect(*state, "MSET a 1 b 2", "+OK\r\n");
@@ -106,17 +107,4 @@ static void few_keys_are_all_as_likely(void **state)
         first += commands_run(*state, "RANDOMKEY")[4] == 'a' ? 1 : 0;
     }
     assert_in_range(first, 1850, 2150); /* five standard deviations */
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(keys_match_a_pattern),
-        commands_test(keys_that_are_due_are_not_there),
-        commands_test(only_the_length_of_a_pattern_is_limited),
-        commands_test(any_key_may_be_the_random_one),
-        commands_test(a_random_key_may_have_any_size),
-        commands_test(few_keys_are_all_as_likely),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

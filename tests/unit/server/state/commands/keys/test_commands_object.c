@@ -1,10 +1,11 @@
 /* test_commands_object.c */
 #include "reply_words.h"
 #include "types_testing.h"
+#include "unit_test.h"
 
 #define BYTES_64 "1234567890123456789012345678901234567890123456789012345678901234"
 
-static void encodings_are_those_that_redis_chooses(void **state)
+COMMANDS_TEST(encodings_are_those_that_redis_chooses)
 {
     static const struct {
         const char *value;
@@ -28,7 +29,7 @@ static void encodings_are_those_that_redis_chooses(void **state)
     }
 }
 
-static void what_is_not_counted_is_an_error(void **state)
+COMMANDS_TEST(what_is_not_counted_is_an_error)
 {
     expect(*state, "OBJECT FREQ k", "$-1\r\n");
     expect(*state, "OBJECT IDLETIME k", "$-1\r\n");
@@ -39,7 +40,7 @@ static void what_is_not_counted_is_an_error(void **state)
     expect(*state, "OBJECT ENCODING", "-ERR wrong number of arguments for 'object|encoding' command\r\n");
 }
 
-static void collections_are_named_by_what_they_hold(void **state)
+COMMANDS_TEST(collections_are_named_by_what_they_hold)
 {
     types_run_many(*state, "HSET", "h", "f# v", 0, 512);
     types_run_many(*state, "SADD", "s", "#", 0, 512);
@@ -65,21 +66,10 @@ static void collections_are_named_by_what_they_hold(void **state)
     expect(*state, "OBJECT REFCOUNT l", ":1\r\n");
 }
 
-static void memory_usage_counts_the_nodes(void **state)
+COMMANDS_TEST(memory_usage_counts_the_nodes)
 {
     types_run_many(*state, "RPUSH", "l", BYTES_64, 0, 10);
     assert_in_range(strtol(reply_words(*state, "MEMORY USAGE l"), NULL, 10), 640, 800);
     types_run_many(*state, "RPUSH", "l", BYTES_64, 0, 9990);
     assert_in_range(strtol(reply_words(*state, "MEMORY USAGE l SAMPLES 0"), NULL, 10), 640000, 720000);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(encodings_are_those_that_redis_chooses),
-        commands_test(collections_are_named_by_what_they_hold),
-        commands_test(memory_usage_counts_the_nodes),
-        commands_test(what_is_not_counted_is_an_error),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

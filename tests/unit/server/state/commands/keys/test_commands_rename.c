@@ -1,7 +1,8 @@
 /* test_commands_rename.c */
 #include "commands_testing.h"
+#include "unit_test.h"
 
-static void a_value_moves_with_its_expiry(void **state)
+COMMANDS_TEST(a_value_moves_with_its_expiry)
 {
     expect(*state, "SET a 1 EX 100", "+OK\r\n");
     expect(*state, "SET b 2", "+OK\r\n");
@@ -14,7 +15,7 @@ static void a_value_moves_with_its_expiry(void **state)
     expect(*state, "DBSIZE", ":1\r\n");
 }
 
-static void renamenx_replaces_nothing(void **state)
+COMMANDS_TEST(renamenx_replaces_nothing)
 {
     expect(*state, "MSET a 1 b 2", "+OK\r\n");
     expect(*state, "RENAMENX a b", ":0\r\n");
@@ -24,7 +25,7 @@ static void renamenx_replaces_nothing(void **state)
     expect(*state, "RENAMENX a c", "-ERR no such key\r\n");
 }
 
-static void copy_leaves_the_source(void **state)
+COMMANDS_TEST(copy_leaves_the_source)
 {
     expect(*state, "SET a 1 EX 100", "+OK\r\n");
     expect(*state, "COPY a b", ":1\r\n");
@@ -38,7 +39,7 @@ static void copy_leaves_the_source(void **state)
     expect(*state, "GET b", "$2\r\n11\r\n");
 }
 
-static void copies_within_one_database_only(void **state)
+COMMANDS_TEST(copies_within_one_database_only)
 {
     expect(*state, "COPY a a", "-ERR source and destination objects are the same\r\n");
     expect(*state, "COPY a b DB x", "-ERR value is not an integer or out of range\r\n");
@@ -48,7 +49,7 @@ static void copies_within_one_database_only(void **state)
     expect(*state, "COPY a a foo", "-ERR syntax error\r\n");
 }
 
-static void what_has_expired_is_neither_moved_nor_in_the_way(void **state)
+COMMANDS_TEST(what_has_expired_is_neither_moved_nor_in_the_way)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET a 1 PX 10", "+OK\r\n");
@@ -62,7 +63,7 @@ static void what_has_expired_is_neither_moved_nor_in_the_way(void **state)
 }
 
 /* The value that is copied lies in the very table, or on the page, that the copy changes. */
-static void large_values_survive_wherever_they_lie(void **state)
+COMMANDS_TEST(large_values_survive_wherever_they_lie)
 {
     struct commands_testing *testing = *state;
     struct storage_error error = {{0}};
@@ -76,17 +77,4 @@ static void large_values_survive_wherever_they_lie(void **state)
     expect(testing, "GETRANGE c 99999 -1", "$1\r\nx\r\n");
     expect(testing, "GETRANGE d 99999 -1", "$1\r\nx\r\n");
     expect(testing, "DBSIZE", ":2\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(a_value_moves_with_its_expiry),
-        commands_test(renamenx_replaces_nothing),
-        commands_test(copy_leaves_the_source),
-        commands_test(copies_within_one_database_only),
-        commands_test(what_has_expired_is_neither_moved_nor_in_the_way),
-        commands_test(large_values_survive_wherever_they_lie),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

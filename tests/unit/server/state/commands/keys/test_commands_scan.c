@@ -1,5 +1,6 @@
 /* test_commands_scan.c */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -31,7 +32,7 @@ static void scan_all(struct commands_testing *testing, const char *options, int 
     } while (strcmp(cursor, "0") != 0);
 }
 
-static void scan_sees_every_key(void **state)
+COMMANDS_TEST(scan_sees_every_key)
 {
     struct commands_testing *testing = *state;
     int seen[100];
@@ -57,7 +58,7 @@ static void scan_sees_every_key(void **state)
 }
 
 /* A thousand keys would take 25 ms to compare. */
-static void a_call_ends_when_matching_takes_long(void **state)
+COMMANDS_TEST(a_call_ends_when_matching_takes_long)
 {
     enum { KEYS = 1000, KEY_BYTES = 500, PATTERN_BYTES = 250 };
     struct commands_testing *testing = *state;
@@ -87,7 +88,7 @@ static void a_call_ends_when_matching_takes_long(void **state)
     assert_in_range(calls, 5, 100);
 }
 
-static void scan_has_the_form_of_redis(void **state)
+COMMANDS_TEST(scan_has_the_form_of_redis)
 {
     expect(*state, "SCAN 0", "*2\r\n$1\r\n0\r\n*0\r\n");
     expect(*state, "SET k v", "+OK\r\n");
@@ -102,7 +103,7 @@ static void scan_has_the_form_of_redis(void **state)
     expect(*state, "SCAN", "-ERR wrong number of arguments for 'scan' command\r\n");
 }
 
-static void scan_hides_what_has_expired(void **state)
+COMMANDS_TEST(scan_hides_what_has_expired)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET k v PX 10", "+OK\r\n");
@@ -112,7 +113,7 @@ static void scan_hides_what_has_expired(void **state)
 }
 
 /* What a client does that keeps cursors as doubles. */
-static void short_cursors_survive_a_client_that_rounds_them(void **state)
+COMMANDS_TEST(short_cursors_survive_a_client_that_rounds_them)
 {
     struct commands_testing *testing = *state;
     set_keys(testing, 2000);
@@ -132,7 +133,7 @@ static void short_cursors_survive_a_client_that_rounds_them(void **state)
 }
 
 /* The first version sent whole hashes. */
-static void a_cursor_that_is_a_whole_hash_is_taken(void **state)
+COMMANDS_TEST(a_cursor_that_is_a_whole_hash_is_taken)
 {
     struct commands_testing *testing = *state;
     set_keys(testing, 100);
@@ -149,7 +150,7 @@ static void a_cursor_that_is_a_whole_hash_is_taken(void **state)
     }
 }
 
-static void cursors_are_read_as_redis_reads_them(void **state)
+COMMANDS_TEST(cursors_are_read_as_redis_reads_them)
 {
     static const char *const GOOD[] = {"+0",
                                        "-0",
@@ -182,18 +183,4 @@ static void cursors_are_read_as_redis_reads_them(void **state)
         expect(*state, line, "-ERR invalid cursor\r\n");
     }
     expect(*state, "SCAN -1", "*2\r\n$1\r\n0\r\n*0\r\n"); /* the last hash */
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(scan_sees_every_key),
-        commands_test(a_call_ends_when_matching_takes_long),
-        commands_test(scan_has_the_form_of_redis),
-        commands_test(scan_hides_what_has_expired),
-        commands_test(short_cursors_survive_a_client_that_rounds_them),
-        commands_test(a_cursor_that_is_a_whole_hash_is_taken),
-        commands_test(cursors_are_read_as_redis_reads_them),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

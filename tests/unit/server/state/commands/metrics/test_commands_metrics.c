@@ -3,6 +3,7 @@
 #include "load_stage.h"
 #include "metrics.h"
 #include "prometheus_text.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -25,9 +26,9 @@ static int setup(void **state)
     return result;
 }
 
-#define metrics_test(name) cmocka_unit_test_setup_teardown(name, setup, commands_testing_teardown)
+#define CASE(name) TEST_WITH(name, setup, commands_testing_teardown)
 
-static void every_rule_of_the_format_is_kept(void **state)
+CASE(every_rule_of_the_format_is_kept)
 {
     struct commands_testing *testing = *state;
     static struct command_count get;
@@ -51,7 +52,7 @@ static void every_rule_of_the_format_is_kept(void **state)
 }
 
 /* PromQL's rates do not see the first ones of a series that begins with them. */
-static void counters_with_labels_begin_at_0(void **state)
+CASE(counters_with_labels_begin_at_0)
 {
     static const char *const SERIES[] = {
         "kvd_errors_total{code=\"UNKNOWN\"}",
@@ -75,7 +76,7 @@ static void counters_with_labels_begin_at_0(void **state)
     assert_true(prometheus_value(page, SERIES[0]) == 2);
 }
 
-static void text_of_others_stays_text(void **state)
+CASE(text_of_others_stays_text)
 {
     struct commands_testing *testing = *state;
     static const char *const CODES[] = {"A\"} 1", "A\\\"", "\xff\xfe", "\\xff\\xfe",
@@ -93,7 +94,7 @@ static void text_of_others_stays_text(void **state)
     assert_true(prometheus_value(page, "kvd_errors_total{code=\"\\\\x5cxff\\\\x5cxfe\"}") == 4);
 }
 
-static void numbers_are_in_base_units(void **state)
+CASE(numbers_are_in_base_units)
 {
     struct commands_testing *testing = *state;
     testing->node.usage.user_us = 1500002;
@@ -108,7 +109,7 @@ static void numbers_are_in_base_units(void **state)
     assert_non_null(strstr(write_page(testing), "\nkvd_clock_skew_seconds -0.004\n"));
 }
 
-static void histograms_have_buckets_that_people_use(void **state)
+CASE(histograms_have_buckets_that_people_use)
 {
     struct commands_testing *testing = *state;
     struct time_histogram times = {0};
@@ -379,7 +380,7 @@ static void fill_with_numbers(struct node_view *node)
     node->checkpoint_running = true;
 }
 
-static void info_shows_the_numbers_of_the_metrics(void **state)
+CASE(info_shows_the_numbers_of_the_metrics)
 {
     struct commands_testing *testing = *state;
     fill_with_numbers(&testing->node);
@@ -419,25 +420,11 @@ static void info_shows_the_numbers_of_the_metrics(void **state)
 
 /* INFO begins anew after CONFIG RESETSTAT; for Prometheus a counter that falls to something but 0 has made
  * leaps. */
-static void counters_go_on_over_resetstat(void **state)
+CASE(counters_go_on_over_resetstat)
 {
     struct commands_testing *testing = *state;
     testing->node.counts.commands_total = 100;
     testing->node.counts_before.commands_total = 90;
     assert_non_null(strstr(commands_run(testing, "INFO stats"), "\r\ntotal_commands_processed:10\r\n"));
     assert_true(prometheus_value(write_page(testing), "kvd_requests_total") == 100);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        metrics_test(every_rule_of_the_format_is_kept),
-        metrics_test(counters_with_labels_begin_at_0),
-        metrics_test(text_of_others_stays_text),
-        metrics_test(numbers_are_in_base_units),
-        metrics_test(histograms_have_buckets_that_people_use),
-        metrics_test(info_shows_the_numbers_of_the_metrics),
-        metrics_test(counters_go_on_over_resetstat),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* test_commands_client.c */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -10,7 +11,7 @@
     "cmd=NULL "                                                                                              \
     "user=default redir=-1 resp=2 lib-name= lib-ver= watch=0 queued=0\n"
 
-static void a_connection_has_a_number_and_a_name(void **state)
+COMMANDS_TEST(a_connection_has_a_number_and_a_name)
 {
     expect(*state, "CLIENT ID", ":7\r\n");
     expect(*state, "CLIENT GETNAME", "$-1\r\n");
@@ -20,7 +21,7 @@ static void a_connection_has_a_number_and_a_name(void **state)
     expect(*state, "CLIENT GETNAME", "$-1\r\n");
 }
 
-static void a_name_is_one_visible_word_that_fits(void **state)
+COMMANDS_TEST(a_name_is_one_visible_word_that_fits)
 {
     char line[300] = "CLIENT SETNAME ";
     expect(*state, "CLIENT SETNAME \"a b\"",
@@ -34,7 +35,7 @@ static void a_name_is_one_visible_word_that_fits(void **state)
     assert_int_equal(strlen(((struct commands_testing *)*state)->client.name), 127);
 }
 
-static void libraries_say_who_they_are(void **state)
+COMMANDS_TEST(libraries_say_who_they_are)
 {
     struct commands_testing *testing = *state;
     expect(testing, "CLIENT SETINFO LIB-NAME redis-py", "+OK\r\n");
@@ -47,7 +48,7 @@ static void libraries_say_who_they_are(void **state)
     assert_string_equal(testing->client.library_name, "redis-py");
 }
 
-static void info_is_one_line(void **state)
+COMMANDS_TEST(info_is_one_line)
 {
     char expected[600];
     snprintf(expected, sizeof expected, "$%zu\r\n%s\r\n", strlen(OWN_LINE), OWN_LINE);
@@ -59,7 +60,7 @@ static void info_is_one_line(void **state)
     assert_non_null(strstr((const char *)byte_buffer_front(&testing->out), "\r\ntxt:id=7 "));
 }
 
-static void list_selects(void **state)
+COMMANDS_TEST(list_selects)
 {
     char expected[600];
     snprintf(expected, sizeof expected, "$%zu\r\n%s\r\n", strlen(OWN_LINE), OWN_LINE);
@@ -75,14 +76,14 @@ static void list_selects(void **state)
     expect(*state, "CLIENT LIST foo", "-ERR syntax error\r\n");
 }
 
-static void eviction_never_happens(void **state)
+COMMANDS_TEST(eviction_never_happens)
 {
     expect(*state, "CLIENT NO-EVICT on", "+OK\r\n");
     expect(*state, "CLIENT NO-EVICT OFF", "+OK\r\n");
     expect(*state, "CLIENT NO-EVICT x", "-ERR syntax error\r\n");
 }
 
-static void sizes_are_true(void **state)
+COMMANDS_TEST(sizes_are_true)
 {
     struct commands_testing *testing = *state;
     testing->client.query_bytes = 10;
@@ -96,7 +97,7 @@ static void sizes_are_true(void **state)
         " qbuf=10 qbuf-free=20 argv-mem=30 multi-mem=0 rbs=64 rbp=64 obl=40 oll=0 omem=0 tot-mem=530 "));
 }
 
-static void info_tells_the_last_command_and_the_transaction(void **state)
+COMMANDS_TEST(info_tells_the_last_command_and_the_transaction)
 {
     struct commands_testing *testing = *state;
     const struct argument name = {(const uint8_t *)"client|list", 11};
@@ -110,7 +111,7 @@ static void info_tells_the_last_command_and_the_transaction(void **state)
     assert_non_null(strstr(line, " cmd=client|list "));
 }
 
-static void kill_closes_those_that_are_meant(void **state)
+COMMANDS_TEST(kill_closes_those_that_are_meant)
 {
     struct commands_testing *testing = *state;
     testing->others = 3;
@@ -135,7 +136,7 @@ static void kill_closes_those_that_are_meant(void **state)
     assert_false(testing->close_client);
 }
 
-static void kill_answers_before_it_closes_its_own_connection(void **state)
+COMMANDS_TEST(kill_answers_before_it_closes_its_own_connection)
 {
     struct commands_testing *testing = *state;
     expect(testing, "CLIENT KILL ID 7", ":0\r\n");
@@ -147,7 +148,7 @@ static void kill_answers_before_it_closes_its_own_connection(void **state)
     assert_int_equal(testing->closed_count, 0);
 }
 
-static void kill_is_as_strict_as_redis(void **state)
+COMMANDS_TEST(kill_is_as_strict_as_redis)
 {
     expect(*state, "CLIENT KILL", "-ERR wrong number of arguments for 'client|kill' command\r\n");
     expect(*state, "CLIENT KILL ID x", "-ERR client-id should be greater than 0\r\n");
@@ -157,22 +158,4 @@ static void kill_is_as_strict_as_redis(void **state)
     expect(*state, "CLIENT KILL SKIPME maybe", "-ERR syntax error\r\n");
     expect(*state, "CLIENT KILL FOO bar", "-ERR syntax error\r\n");
     expect(*state, "CLIENT KILL ID 7 SKIPME", "-ERR syntax error\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(info_tells_the_last_command_and_the_transaction),
-        commands_test(sizes_are_true),
-        commands_test(kill_closes_those_that_are_meant),
-        commands_test(kill_answers_before_it_closes_its_own_connection),
-        commands_test(kill_is_as_strict_as_redis),
-        commands_test(a_connection_has_a_number_and_a_name),
-        commands_test(a_name_is_one_visible_word_that_fits),
-        commands_test(libraries_say_who_they_are),
-        commands_test(info_is_one_line),
-        commands_test(list_selects),
-        commands_test(eviction_never_happens),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

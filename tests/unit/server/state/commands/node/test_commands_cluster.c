@@ -1,5 +1,6 @@
 /* test_commands_cluster.c: the forms of Redis Cluster for three members, of which the first leads. */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -8,7 +9,7 @@
 #define ID_C                       "cccccccccccccccccccccccccccccccccccccccc"
 #define SLOTS_NODE(host, port, id) "*3\r\n$8\r\n" host "\r\n:" port "\r\n$40\r\n" id "\r\n"
 
-static void slots_are_one_range_with_the_leader_first(void **state)
+COMMANDS_TEST(slots_are_one_range_with_the_leader_first)
 {
     expect(*state, "CLUSTER SLOTS",
            "*1\r\n*5\r\n:0\r\n:16383\r\n" SLOTS_NODE("10.0.0.1", "7000", ID_A)
@@ -23,7 +24,7 @@ static void slots_are_one_range_with_the_leader_first(void **state)
     assert_non_null(strstr(commands_run(testing, "CLUSTER SLOTS"), ID_A "\r\n*3\r\n"));
 }
 
-static void members_without_an_address_are_left_out(void **state)
+COMMANDS_TEST(members_without_an_address_are_left_out)
 {
     struct commands_testing *testing = *state;
     testing->node.members[1].port = 0;
@@ -44,7 +45,7 @@ static void members_without_an_address_are_left_out(void **state)
     "\r\n$8\r\nendpoint\r\n$8\r\n" host "\r\n$4\r\nrole\r\n" role                                            \
     "\r\n$18\r\nreplication-offset\r\n:" offset "\r\n$6\r\nhealth\r\n" health "\r\n"
 
-static void there_is_one_shard(void **state)
+COMMANDS_TEST(there_is_one_shard)
 {
     struct commands_testing *testing = *state;
     testing->node.members[2].has_failed = true;
@@ -61,7 +62,7 @@ static void there_is_one_shard(void **state)
 #define LINE_B ID_B " 10.0.0.2:7001@17001 myself,slave " ID_A " 0 0 5 connected"
 #define LINE_C ID_C " 10.0.0.3:7002@17002 slave " ID_A " 0 0 5 disconnected"
 
-static void nodes_are_lines_of_eight_fields_and_slots(void **state)
+COMMANDS_TEST(nodes_are_lines_of_eight_fields_and_slots)
 {
     struct commands_testing *testing = *state;
     testing->node.members[2].connected = false;
@@ -80,7 +81,7 @@ static void nodes_are_lines_of_eight_fields_and_slots(void **state)
 }
 
 /* As Redis does: clients read from every replica that SLOTS names. */
-static void who_cannot_answer_is_in_no_slot_and_is_marked(void **state)
+COMMANDS_TEST(who_cannot_answer_is_in_no_slot_and_is_marked)
 {
     struct commands_testing *testing = *state;
     struct node_view_member *members = testing->node.members;
@@ -106,7 +107,7 @@ static void who_cannot_answer_is_in_no_slot_and_is_marked(void **state)
     assert_non_null(strstr(commands_run(testing, "CLUSTER SHARDS"), "health\r\n$7\r\nloading\r\n"));
 }
 
-static void a_leader_names_itself(void **state)
+COMMANDS_TEST(a_leader_names_itself)
 {
     struct commands_testing *testing = *state;
     testing->node.members[0].is_self = true;
@@ -118,7 +119,7 @@ static void a_leader_names_itself(void **state)
     expect(testing, "CLUSTER MYID", "$40\r\n" ID_A "\r\n");
 }
 
-static void info_tells_whether_the_cluster_serves(void **state)
+COMMANDS_TEST(info_tells_whether_the_cluster_serves)
 {
     struct commands_testing *testing = *state;
     const char *ok =
@@ -134,7 +135,7 @@ static void info_tells_whether_the_cluster_serves(void **state)
     assert_non_null(strstr(reply, "cluster_slots_assigned:16384\r\n"));
 }
 
-static void ids_are_forty_digits(void **state)
+COMMANDS_TEST(ids_are_forty_digits)
 {
     struct commands_testing *testing = *state;
     expect(testing, "CLUSTER MYID", "$40\r\n" ID_B "\r\n");
@@ -144,35 +145,18 @@ static void ids_are_forty_digits(void **state)
     expect(testing, "CLUSTER MYID x", "-ERR wrong number of arguments for 'cluster|myid' command\r\n");
 }
 
-static void keyslot_is_that_of_redis(void **state)
+COMMANDS_TEST(keyslot_is_that_of_redis)
 {
     expect(*state, "CLUSTER KEYSLOT foo", ":12182\r\n");
     expect(*state, "CLUSTER KEYSLOT {foo}bar", ":12182\r\n");
     expect(*state, "CLUSTER KEYSLOT \"\"", ":0\r\n");
 }
 
-static void keys_by_slot_are_refused_rather_than_miscounted(void **state)
+COMMANDS_TEST(keys_by_slot_are_refused_rather_than_miscounted)
 {
     const char *error = "-ERR This instance keeps no keys by slot: use DBSIZE and SCAN\r\n";
     expect(*state, "CLUSTER COUNTKEYSINSLOT 1", error);
     expect(*state, "CLUSTER GETKEYSINSLOT 1 10", error);
     expect(*state, "CLUSTER COUNTKEYSINSLOT 16384", "-ERR Invalid slot\r\n");
     expect(*state, "CLUSTER COUNTKEYSINSLOT x", "-ERR value is not an integer or out of range\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(slots_are_one_range_with_the_leader_first),
-        commands_test(members_without_an_address_are_left_out),
-        commands_test(there_is_one_shard),
-        commands_test(nodes_are_lines_of_eight_fields_and_slots),
-        commands_test(who_cannot_answer_is_in_no_slot_and_is_marked),
-        commands_test(a_leader_names_itself),
-        commands_test(info_tells_whether_the_cluster_serves),
-        commands_test(ids_are_forty_digits),
-        commands_test(keyslot_is_that_of_redis),
-        commands_test(keys_by_slot_are_refused_rather_than_miscounted),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

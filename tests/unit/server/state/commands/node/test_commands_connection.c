@@ -1,5 +1,6 @@
 /* test_commands_connection.c */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #define MODULE(head, name)                                                                                   \
     head "\r\n$4\r\nname\r\n" name "\r\n$3\r\nver\r\n:20800\r\n$4\r\npath\r\n$0\r\n\r\n$4\r\nargs\r\n*0\r\n"
@@ -18,7 +19,7 @@
 
 #define WRONG_PASSWORD "-WRONGPASS invalid username-password pair or user is disabled.\r\n"
 
-static void ping_and_echo_answer(void **state)
+COMMANDS_TEST(ping_and_echo_answer)
 {
     expect(*state, "PING", "+PONG\r\n");
     expect(*state, "ping \"a b\"", "$3\r\na b\r\n");
@@ -27,7 +28,7 @@ static void ping_and_echo_answer(void **state)
     expect(*state, "ECHO", "-ERR wrong number of arguments for 'echo' command\r\n");
 }
 
-static void hello_changes_the_protocol(void **state)
+COMMANDS_TEST(hello_changes_the_protocol)
 {
     struct commands_testing *testing = *state;
     expect(testing, "HELLO", HELLO_2);
@@ -39,7 +40,7 @@ static void hello_changes_the_protocol(void **state)
     assert_string_equal(testing->client.name, "me");
 }
 
-static void hello_names_the_role(void **state)
+COMMANDS_TEST(hello_names_the_role)
 {
     struct commands_testing *testing = *state;
     testing->node.leader_id = testing->node.node_id;
@@ -48,7 +49,7 @@ static void hello_names_the_role(void **state)
     assert_non_null(strstr(commands_run(testing, "HELLO"), "$4\r\nrole\r\n$7\r\nreplica\r\n"));
 }
 
-static void a_wrong_hello_changes_nothing(void **state)
+COMMANDS_TEST(a_wrong_hello_changes_nothing)
 {
     struct commands_testing *testing = *state;
     expect(testing, "HELLO 4", "-NOPROTO unsupported protocol version\r\n");
@@ -74,7 +75,7 @@ static void a_wrong_hello_changes_nothing(void **state)
     assert_string_equal(testing->client.name, "");
 }
 
-static void clients_log_in(void **state)
+COMMANDS_TEST(clients_log_in)
 {
     struct commands_testing *testing = *state;
     expect(testing, "AUTH secret", "+OK\r\n");
@@ -90,7 +91,7 @@ static void clients_log_in(void **state)
     assert_string_equal(testing->user, "-");
 }
 
-static void a_wrong_login_is_an_error(void **state)
+COMMANDS_TEST(a_wrong_login_is_an_error)
 {
     struct commands_testing *testing = *state;
     testing->login = COMMAND_LOGIN_NEEDLESS;
@@ -103,7 +104,7 @@ static void a_wrong_login_is_an_error(void **state)
     expect(testing, "AUTH", "-ERR wrong number of arguments for 'auth' command\r\n");
 }
 
-static void reset_makes_a_connection_new(void **state)
+COMMANDS_TEST(reset_makes_a_connection_new)
 {
     struct commands_testing *testing = *state;
     commands_run(testing, "HELLO 3 SETNAME me");
@@ -119,7 +120,7 @@ static void reset_makes_a_connection_new(void **state)
     expect(testing, "CLIENT GETNAME", "$-1\r\n");
 }
 
-static void readonly_is_undone_by_readwrite(void **state)
+COMMANDS_TEST(readonly_is_undone_by_readwrite)
 {
     struct commands_testing *testing = *state;
     expect(testing, "READONLY", "+OK\r\n");
@@ -128,27 +129,11 @@ static void readonly_is_undone_by_readwrite(void **state)
     assert_false(testing->client.readonly);
 }
 
-static void quit_closes(void **state)
+COMMANDS_TEST(quit_closes)
 {
     struct commands_testing *testing = *state;
     expect(testing, "PING", "+PONG\r\n");
     assert_false(testing->close_client);
     expect(testing, "QUIT", "+OK\r\n");
     assert_true(testing->close_client);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(ping_and_echo_answer),
-        commands_test(hello_changes_the_protocol),
-        commands_test(hello_names_the_role),
-        commands_test(a_wrong_hello_changes_nothing),
-        commands_test(clients_log_in),
-        commands_test(a_wrong_login_is_an_error),
-        commands_test(reset_makes_a_connection_new),
-        commands_test(readonly_is_undone_by_readwrite),
-        commands_test(quit_closes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* test_commands_info.c */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -10,7 +11,7 @@ static bool has(const char *reply, const char *line)
     return strstr(reply, whole) != NULL;
 }
 
-static void what_clients_ask_for_is_there(void **state)
+COMMANDS_TEST(what_clients_ask_for_is_there)
 {
     const char *reply = commands_run(*state, "INFO");
     static const char *const LINES[] = {
@@ -52,7 +53,7 @@ static void what_clients_ask_for_is_there(void **state)
             fail_msg("no line '%s'", LINES[i]);
 }
 
-static void the_length_is_that_of_the_text(void **state)
+COMMANDS_TEST(the_length_is_that_of_the_text)
 {
     struct commands_testing *testing = *state;
     const char *reply = commands_run(testing, "INFO");
@@ -63,7 +64,7 @@ static void the_length_is_that_of_the_text(void **state)
     assert_memory_equal(strchr(commands_run(testing, "INFO"), '\n') + 1, "txt:# Server\r\n", 14);
 }
 
-static void the_leader_is_the_master(void **state)
+COMMANDS_TEST(the_leader_is_the_master)
 {
     struct commands_testing *testing = *state;
     testing->node.leader_id = 2;
@@ -78,7 +79,7 @@ static void the_leader_is_the_master(void **state)
     assert_null(strstr(reply, "master_link_status"));
 }
 
-static void without_a_leader_the_link_is_down(void **state)
+COMMANDS_TEST(without_a_leader_the_link_is_down)
 {
     struct commands_testing *testing = *state;
     testing->node.leader_id = 0;
@@ -90,7 +91,7 @@ static void without_a_leader_the_link_is_down(void **state)
     assert_true(has(commands_run(testing, "INFO replication"), "master_link_status:down"));
 }
 
-static void sections_are_chosen_by_name(void **state)
+COMMANDS_TEST(sections_are_chosen_by_name)
 {
     struct commands_testing *testing = *state;
     expect(testing, "INFO cluster", "$30\r\n# Cluster\r\ncluster_enabled:1\r\n\r\n");
@@ -117,7 +118,7 @@ static void sections_are_chosen_by_name(void **state)
     }
 }
 
-static void sizes_are_readable(void **state)
+COMMANDS_TEST(sizes_are_readable)
 {
     struct commands_testing *testing = *state;
     testing->node.memory_resident_bytes = 3 * 1024 * 1024 / 2;
@@ -126,7 +127,7 @@ static void sizes_are_readable(void **state)
     assert_true(has(commands_run(testing, "INFO memory"), "used_memory_human:1023B"));
 }
 
-static void what_monitoring_reads_is_there(void **state)
+COMMANDS_TEST(what_monitoring_reads_is_there)
 {
     struct commands_testing *testing = *state;
     testing->node.usage = (struct node_view_usage){.memory_peak_bytes = 4096,
@@ -177,7 +178,7 @@ static void what_monitoring_reads_is_there(void **state)
             fail_msg("no line '%s'", LINES[i]);
 }
 
-static void a_checkpoint_stands_for_an_rdb_file(void **state)
+COMMANDS_TEST(a_checkpoint_stands_for_an_rdb_file)
 {
     struct commands_testing *testing = *state;
     const char *reply = commands_run(testing, "INFO persistence");
@@ -197,7 +198,7 @@ static void a_checkpoint_stands_for_an_rdb_file(void **state)
     assert_true(has(reply, "rdb_last_bgsave_status:err"));
 }
 
-static void memory_is_that_of_the_start_of_clients_and_of_the_data(void **state)
+COMMANDS_TEST(memory_is_that_of_the_start_of_clients_and_of_the_data)
 {
     struct commands_testing *testing = *state;
     const struct node_view_process process = {.memory_bytes = 400};
@@ -213,20 +214,4 @@ static void memory_is_that_of_the_start_of_clients_and_of_the_data(void **state)
     reply = commands_run(testing, "INFO memory");
     assert_true(has(reply, "used_memory_overhead:350"));
     assert_true(has(reply, "used_memory_dataset_perc:0.00%"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(what_clients_ask_for_is_there),
-        commands_test(the_length_is_that_of_the_text),
-        commands_test(the_leader_is_the_master),
-        commands_test(without_a_leader_the_link_is_down),
-        commands_test(what_monitoring_reads_is_there),
-        commands_test(sections_are_chosen_by_name),
-        commands_test(sizes_are_readable),
-        commands_test(a_checkpoint_stands_for_an_rdb_file),
-        commands_test(memory_is_that_of_the_start_of_clients_and_of_the_data),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* test_commands_raft.c: the form of RAFT STATUS is stable: kvcli and scripts read it. */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -35,7 +36,7 @@ static const char STATUS[] =
     ",snapshot_keys=5,snapshot_keys_total=9,snapshot_bytes=700,bus_tls=no,bus_secret=old,loading=yes\n"
     "offsite_backup_ms:0\n";
 
-static void status_has_its_stable_form(void **state)
+COMMANDS_TEST(status_has_its_stable_form)
 {
     struct commands_testing *testing = *state;
     struct node_view_member *third = &testing->node.members[2];
@@ -60,7 +61,7 @@ static void status_has_its_stable_form(void **state)
     expect(testing, "raft status", expected);
 }
 
-static void a_learner_shows_what_is_to_become_of_it(void **state)
+COMMANDS_TEST(a_learner_shows_what_is_to_become_of_it)
 {
     struct commands_testing *testing = *state;
     struct node_view_member *third = &testing->node.members[2];
@@ -76,7 +77,7 @@ static void a_learner_shows_what_is_to_become_of_it(void **state)
     assert_non_null(strstr(commands_run(testing, "RAFT STATUS"), ",kind=learner,goal=,"));
 }
 
-static void why_a_member_is_not_connected_has_a_line_of_its_own(void **state)
+COMMANDS_TEST(why_a_member_is_not_connected_has_a_line_of_its_own)
 {
     struct commands_testing *testing = *state;
     testing->node.members[0].bus_problem = "it says:\nmember_9:host=x, and more";
@@ -84,7 +85,7 @@ static void why_a_member_is_not_connected_has_a_line_of_its_own(void **state)
     assert_non_null(strstr(reply, "bus_secret=\nproblem_1:it says: member_9:host=x, and more\nmember_2:"));
 }
 
-static void every_majority_that_was_given_up_has_a_line(void **state)
+COMMANDS_TEST(every_majority_that_was_given_up_has_a_line)
 {
     struct commands_testing *testing = *state;
     testing->node.forced_count = 2;
@@ -97,7 +98,7 @@ static void every_majority_that_was_given_up_has_a_line(void **state)
     assert_non_null(strstr(commands_run(testing, "RAFT STATUS"), lines));
 }
 
-static void an_unknown_leader_has_no_address(void **state)
+COMMANDS_TEST(an_unknown_leader_has_no_address)
 {
     struct commands_testing *testing = *state;
     testing->node.members[0].port = 0;
@@ -107,7 +108,7 @@ static void an_unknown_leader_has_no_address(void **state)
     assert_non_null(strstr(commands_run(testing, "RAFT STATUS"), "\nleader_id:0\nleader_address:\n"));
 }
 
-static void info_has_the_same_lines_with_a_prefix(void **state)
+COMMANDS_TEST(info_has_the_same_lines_with_a_prefix)
 {
     struct commands_testing *testing = *state;
     testing->node.members_count = 1;
@@ -116,7 +117,7 @@ static void info_has_the_same_lines_with_a_prefix(void **state)
     assert_non_null(strstr(reply, "\r\nraft_member_1:host=10.0.0.1,"));
 }
 
-static void members_that_are_in_trouble_are_named(void **state)
+COMMANDS_TEST(members_that_are_in_trouble_are_named)
 {
     struct commands_testing *testing = *state;
     testing->node.low_space = true;
@@ -134,7 +135,7 @@ static void members_that_are_in_trouble_are_named(void **state)
                                   "warnings:bus-unprotected,secret-is-odd\n"));
 }
 
-static void a_bucket_without_a_known_backup_has_a_line(void **state)
+COMMANDS_TEST(a_bucket_without_a_known_backup_has_a_line)
 {
     struct commands_testing *testing = *state;
     testing->node.offsite.newest_ms = ARCHIVE_LOST_MS;
@@ -142,19 +143,4 @@ static void a_bucket_without_a_known_backup_has_a_line(void **state)
         strstr(commands_run(testing, "RAFT STATUS"), "\noffsite_backup_ms:0\noffsite_unconfirmed:1\n"));
     testing->node.offsite.newest_ms = 5000;
     assert_null(strstr(commands_run(testing, "RAFT STATUS"), "offsite_unconfirmed"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(status_has_its_stable_form),
-        commands_test(a_learner_shows_what_is_to_become_of_it),
-        commands_test(why_a_member_is_not_connected_has_a_line_of_its_own),
-        commands_test(every_majority_that_was_given_up_has_a_line),
-        commands_test(an_unknown_leader_has_no_address),
-        commands_test(members_that_are_in_trouble_are_named),
-        commands_test(a_bucket_without_a_known_backup_has_a_line),
-        commands_test(info_has_the_same_lines_with_a_prefix),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,8 @@
 /* test_commands_replication.c */
 #include "commands_testing.h"
+#include "unit_test.h"
 
-static void role_names_the_leader_or_the_followers(void **state)
+COMMANDS_TEST(role_names_the_leader_or_the_followers)
 {
     struct commands_testing *testing = *state;
     struct node_view *node = &testing->node;
@@ -18,19 +19,10 @@ static void role_names_the_leader_or_the_followers(void **state)
     expect(testing, "ROLE", "*3\r\n$6\r\nmaster\r\n:75\r\n*0\r\n");
 }
 
-static void wait_checks_its_arguments(void **state)
+COMMANDS_TEST(wait_checks_its_arguments)
 {
     struct commands_testing *testing = *state;
     expect(testing, "WAIT x 0", "-ERR value is not an integer or out of range\r\n");
     expect(testing, "WAIT 0 x", "-ERR timeout is not an integer or out of range\r\n");
     expect(testing, "WAIT 0 -1", "-ERR timeout is negative\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(role_names_the_leader_or_the_followers),
-        commands_test(wait_checks_its_arguments),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

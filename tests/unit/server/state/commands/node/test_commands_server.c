@@ -1,9 +1,10 @@
 /* test_commands_server.c */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
-static void config_answers_what_redis_tools_ask(void **state)
+COMMANDS_TEST(config_answers_what_redis_tools_ask)
 {
     struct commands_testing *testing = *state;
     expect(testing, "CONFIG GET save", "*2\r\n$4\r\nsave\r\n$0\r\n\r\n");
@@ -17,7 +18,7 @@ static void config_answers_what_redis_tools_ask(void **state)
     expect(testing, "CONFIG GET save", "%1\r\n$4\r\nsave\r\n$0\r\n\r\n");
 }
 
-static void config_tells_what_is_true_of_this_node(void **state)
+COMMANDS_TEST(config_tells_what_is_true_of_this_node)
 {
     struct commands_testing *testing = *state;
     expect(testing, "CONFIG GET port bind",
@@ -58,7 +59,7 @@ static bool change_settings(void *context, const struct argument *pairs, uint32_
     return true;
 }
 
-static void config_set_changes_the_settings_of_the_node(void **state)
+COMMANDS_TEST(config_set_changes_the_settings_of_the_node)
 {
     struct commands_testing *testing = *state;
     char values[3][32] = {"7", "100", "1s"};
@@ -83,7 +84,7 @@ static bool get_renamed(void *context, uint32_t number, const char **name, const
     return number == 0;
 }
 
-static void config_knows_old_names(void **state)
+COMMANDS_TEST(config_knows_old_names)
 {
     struct commands_testing *testing = *state;
     testing->node.settings = (struct node_view_settings){.get = get_renamed};
@@ -93,7 +94,7 @@ static void config_knows_old_names(void **state)
     expect(testing, "CONFIG SET zset-max-ziplist-value 64", "+OK\r\n");
 }
 
-static void config_set_takes_what_is_in_force_and_nothing_else(void **state)
+COMMANDS_TEST(config_set_takes_what_is_in_force_and_nothing_else)
 {
     static const char *const LINES[][2] = {
         {"save \"\" appendonly YES appendfsync always maxmemory-clients 0", "+OK\r\n"},
@@ -120,7 +121,7 @@ static void config_set_takes_what_is_in_force_and_nothing_else(void **state)
     }
 }
 
-static void memory_usage_is_what_a_key_takes_of_the_file(void **state)
+COMMANDS_TEST(memory_usage_is_what_a_key_takes_of_the_file)
 {
     struct commands_testing *testing = *state;
     expect(testing, "MEMORY USAGE k", "$-1\r\n");
@@ -138,22 +139,8 @@ static void memory_usage_is_what_a_key_takes_of_the_file(void **state)
     expect(testing, "COMMAND GETKEYS MEMORY HELP", "-ERR The command has no key arguments\r\n");
 }
 
-static void time_is_seconds_and_microseconds(void **state)
+COMMANDS_TEST(time_is_seconds_and_microseconds)
 {
     expect(*state, "TIME", "*2\r\n$10\r\n1700000000\r\n$6\r\n123456\r\n");
     expect(*state, "TIME x", "-ERR wrong number of arguments for 'time' command\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(config_answers_what_redis_tools_ask),
-        commands_test(config_tells_what_is_true_of_this_node),
-        commands_test(config_set_changes_the_settings_of_the_node),
-        commands_test(config_knows_old_names),
-        commands_test(config_set_takes_what_is_in_force_and_nothing_else),
-        commands_test(memory_usage_is_what_a_key_takes_of_the_file),
-        commands_test(time_is_seconds_and_microseconds),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* test_commands_statistics.c: INFO's sections about commands, SLOWLOG and LATENCY; time_histogram.c. */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -22,9 +23,8 @@ static void count(struct commands_testing *testing, struct command_count *of, co
     time_histogram_add(&of->times, nanoseconds, calls);
 }
 
-static void commands_have_numbers_of_their_own(void **state)
+COMMANDS_TEST(commands_have_numbers_of_their_own)
 {
-    (void)state;
     static bool seen[COMMAND_NUMBERS_MAX];
     uint32_t commands_count;
     const struct command *table = command_table(&commands_count);
@@ -41,7 +41,7 @@ static void commands_have_numbers_of_their_own(void **state)
     }
 }
 
-static void info_shows_what_was_called(void **state)
+COMMANDS_TEST(info_shows_what_was_called)
 {
     struct commands_testing *testing = *state;
     struct command_count get = {.rejected = 2, .failed = 1}, list = {0}, set = {.rejected = 1};
@@ -63,7 +63,7 @@ static void info_shows_what_was_called(void **state)
     expect(testing, "INFO errorstats", "$39\r\n# Errorstats\r\nerrorstat_MOVED:count=7\r\n\r\n");
 }
 
-static void histograms_count_up_in_powers_of_two(void **state)
+COMMANDS_TEST(histograms_count_up_in_powers_of_two)
 {
     struct commands_testing *testing = *state;
     struct command_count get = {0}, list = {0};
@@ -118,7 +118,7 @@ static void forget_slow(struct commands_testing *testing)
 #define SLOW(id, time)                                                                                       \
     "*6\r\n:" id "\r\n:1700000000\r\n:" time "\r\n*1\r\n$4\r\nPING\r\n$11\r\n127.0.0.1:9\r\n$2\r\nme\r\n"
 
-static void slow_commands_are_told_newest_first(void **state)
+COMMANDS_TEST(slow_commands_are_told_newest_first)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SLOWLOG GET", "*0\r\n");
@@ -143,7 +143,7 @@ static void slow_commands_are_told_newest_first(void **state)
     forget_slow(testing);
 }
 
-static void each_is_forgotten_by_itself(void **state)
+COMMANDS_TEST(each_is_forgotten_by_itself)
 {
     struct commands_testing *testing = *state;
     expect(testing, "LATENCY RESET", ":0\r\n");
@@ -159,9 +159,8 @@ static void each_is_forgotten_by_itself(void **state)
     forget_slow(testing);
 }
 
-static void times_are_known_within_a_sixteenth(void **state)
+COMMANDS_TEST(times_are_known_within_a_sixteenth)
 {
-    (void)state;
     for (uint64_t time = 0; time < UINT64_C(60) * 1000000000; time = time * 9 / 8 + 1) {
         struct time_histogram histogram = {0};
         time_histogram_add(&histogram, time, 1);
@@ -177,17 +176,4 @@ static void times_are_known_within_a_sixteenth(void **state)
     time_histogram_add(&histogram, 10, 99);
     assert_int_equal(time_histogram_percentile(&histogram, 0.99), 10);
     assert_true(time_histogram_percentile(&histogram, 0.999) > 10);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(commands_have_numbers_of_their_own),
-        commands_test(info_shows_what_was_called),
-        commands_test(histograms_count_up_in_powers_of_two),
-        commands_test(slow_commands_are_told_newest_first),
-        commands_test(each_is_forgotten_by_itself),
-        commands_test(times_are_known_within_a_sixteenth),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

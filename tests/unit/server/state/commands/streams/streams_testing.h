@@ -3,6 +3,7 @@
 #define STREAMS_TESTING_H
 
 #include "reply_words.h"
+#include "unit_test.h"
 
 /* With the newest rules. The second has nodes so small that a few entries are a high tree. */
 int streams_testing_setup(void **state);
@@ -10,13 +11,11 @@ int streams_testing_setup_tiny(void **state);
 /* With the first rules that had streams. */
 int streams_testing_setup_old(void **state);
 
-#define streams_test(name)                                                                                   \
-    cmocka_unit_test_setup_teardown(name, streams_testing_setup, commands_testing_teardown)
-#define streams_test_old(name)                                                                               \
-    cmocka_unit_test_setup_teardown(name, streams_testing_setup_old, commands_testing_teardown)
-#define streams_test_twice(name)                                                                             \
-    streams_test(name),                                                                                      \
-        cmocka_unit_test_setup_teardown(name, streams_testing_setup_tiny, commands_testing_teardown)
+#define STREAMS_TEST(name)     TEST_WITH(name, streams_testing_setup, commands_testing_teardown)
+#define STREAMS_TEST_OLD(name) TEST_WITH(name, streams_testing_setup_old, commands_testing_teardown)
+#define STREAMS_TEST_TWICE(name)                                                                             \
+    TEST_RUN(name, " with tiny nodes", streams_testing_setup_tiny, commands_testing_teardown)                \
+    STREAMS_TEST(name)
 
 /* Adds the entries `first`-0 to `last`-0 to the key s, each with the field f and a value of so many v. */
 void streams_fill(struct commands_testing *testing, uint64_t first, uint64_t last, size_t value_bytes);

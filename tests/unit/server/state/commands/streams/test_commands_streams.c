@@ -4,6 +4,7 @@
 #include "group_delivery.h"
 #include "item_limits.h"
 #include "streams_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -11,7 +12,7 @@
 
 /* ---- KEEPREF, DELREF and ACKED ---- */
 
-static void xdelex_keeps_or_removes_pending_entries_or_spares_their_entries(void **state)
+STREAMS_TEST_TWICE(xdelex_keeps_or_removes_pending_entries_or_spares_their_entries)
 {
     expect_words(*state, "XDELEX s IDS 2 1 2", "-1 -1");
     streams_fill_pending(*state, 5);
@@ -25,7 +26,7 @@ static void xdelex_keeps_or_removes_pending_entries_or_spares_their_entries(void
     expect_words(*state, "XRANGE s - +", "3-0 f v 5-0 f v");
 }
 
-static void xackdel_removes_only_what_was_pending(void **state)
+STREAMS_TEST_TWICE(xackdel_removes_only_what_was_pending)
 {
     streams_fill_pending(*state, 4);
     expect_words(*state, "XACKDEL s h IDS 1 1", "-1");
@@ -39,7 +40,7 @@ static void xackdel_removes_only_what_was_pending(void **state)
     expect_words(*state, "XRANGE s - +", "4-0 f v");
 }
 
-static void trimming_knows_the_same_three(void **state)
+STREAMS_TEST_TWICE(trimming_knows_the_same_three)
 {
     streams_fill_pending(*state, 8);
     expect_words(*state, "XTRIM s MAXLEN 7 KEEPREF", "1");
@@ -52,7 +53,7 @@ static void trimming_knows_the_same_three(void **state)
     expect_words(*state, "XRANGE s - +", "3-0 f v 5-0 f v 9-0 f v");
 }
 
-static void delref_leaves_pending_entries_whose_entries_were_gone_before(void **state)
+STREAMS_TEST_TWICE(delref_leaves_pending_entries_whose_entries_were_gone_before)
 {
     streams_fill_pending(*state, 4);
     expect_words(*state, "XDEL s 2", "1");
@@ -62,7 +63,7 @@ static void delref_leaves_pending_entries_whose_entries_were_gone_before(void **
 
 /* ---- ~ ---- */
 
-static void a_tilde_trims_in_steps(void **state)
+STREAMS_TEST_TWICE(a_tilde_trims_in_steps)
 {
     streams_fill(*state, 1, 100, 1);
     expect_words(*state, "XTRIM s MAXLEN ~ 1", "0");
@@ -79,7 +80,7 @@ static void a_tilde_trims_in_steps(void **state)
     expect_words(*state, "XTRIM s MAXLEN ~ 0", "22");
 }
 
-static void a_tilde_leaves_no_more_bytes_than_a_block_of_redis_has(void **state)
+STREAMS_TEST_TWICE(a_tilde_leaves_no_more_bytes_than_a_block_of_redis_has)
 {
     streams_fill(*state, 1, 20, 1000);
     streams_fill(*state, 21, 40, 1);
@@ -91,13 +92,13 @@ static void a_tilde_leaves_no_more_bytes_than_a_block_of_redis_has(void **state)
     expect_words(*state, "XTRIM s MINID ~ 40", "0");
 }
 
-static void by_older_rules_a_tilde_counts_only_entries(void **state)
+STREAMS_TEST_OLD(by_older_rules_a_tilde_counts_only_entries)
 {
     streams_fill(*state, 1, 20, 5000);
     expect_words(*state, "XTRIM s MINID ~ 20", "0");
 }
 
-static void with_delref_or_acked_a_tilde_has_no_steps(void **state)
+STREAMS_TEST_TWICE(with_delref_or_acked_a_tilde_has_no_steps)
 {
     streams_fill_pending(*state, 9);
     expect_words(*state, "XTRIM s MAXLEN ~ 8 DELREF", "1");
@@ -111,7 +112,7 @@ static void with_delref_or_acked_a_tilde_has_no_steps(void **state)
 
 /* ---- CLAIM and XNACK ---- */
 
-static void claim_takes_the_longest_idle_first_and_then_new_entries(void **state)
+STREAMS_TEST_TWICE(claim_takes_the_longest_idle_first_and_then_new_entries)
 {
     struct commands_testing *testing = *state;
     streams_fill_pending(testing, 3);
@@ -134,7 +135,7 @@ static bool would_wake_a_claimer(struct commands_testing *testing)
     return group_delivery_is_due(&cause, 0, &key, &(struct stream_wish){argument_of_text("g"), 5});
 }
 
-static void claim_passes_over_deleted_entries_and_leaves_them_pending(void **state)
+STREAMS_TEST_TWICE(claim_passes_over_deleted_entries_and_leaves_them_pending)
 {
     struct commands_testing *testing = *state;
     streams_fill_pending(testing, 3);
@@ -149,7 +150,7 @@ static void claim_passes_over_deleted_entries_and_leaves_them_pending(void **sta
     expect_words(testing, "XAUTOCLAIM s g d 5 -", "0-0 2-0");
 }
 
-static void xnack_releases_entries_and_sets_their_deliveries(void **state)
+STREAMS_TEST_TWICE(xnack_releases_entries_and_sets_their_deliveries)
 {
     streams_fill_pending(*state, 4);
     streams_fill(*state, 5, 5, 1);
@@ -170,7 +171,7 @@ static void xnack_releases_entries_and_sets_their_deliveries(void **state)
 
 /* ---- tokens ---- */
 
-static void a_token_adds_one_entry_until_it_expires(void **state)
+STREAMS_TEST_TWICE(a_token_adds_one_entry_until_it_expires)
 {
     struct commands_testing *testing = *state;
     expect_words(testing, "XADD s IDMP p t * f v", "1000000000-0");
@@ -185,7 +186,7 @@ static void a_token_adds_one_entry_until_it_expires(void **state)
         "idmp-duration 100 idmp-maxsize 100 pids-tracked 1 iids-tracked 1 iids-added 3 iids-duplicates 1");
 }
 
-static void idmpauto_goes_by_the_fields_in_any_order(void **state)
+STREAMS_TEST_TWICE(idmpauto_goes_by_the_fields_in_any_order)
 {
     expect_words(*state, "XADD s IDMPAUTO p * a 1 b 2", "1000000000-0");
     expect_quietly(*state, "XADD s IDMPAUTO p * b 2 a 1", "1000000000-0");
@@ -194,7 +195,7 @@ static void idmpauto_goes_by_the_fields_in_any_order(void **state)
     expect_words(*state, "XADD s IDMPAUTO p * a 1 b 2 c 3 c 3", "1000000000-3");
 }
 
-static void xcfgset_limits_tokens_and_forgets_them_when_it_changes_a_limit(void **state)
+STREAMS_TEST_TWICE(xcfgset_limits_tokens_and_forgets_them_when_it_changes_a_limit)
 {
     streams_fill(*state, 1, 1, 1);
     expect_words(*state, "XCFGSET s IDMP-MAXSIZE 2", "+OK");
@@ -208,7 +209,7 @@ static void xcfgset_limits_tokens_and_forgets_them_when_it_changes_a_limit(void 
     expect_words(*state, "XADD s IDMP p a * f v", "1000000000-4");
 }
 
-static void xidmprecord_gives_a_token_to_an_entry_of_any_age(void **state)
+STREAMS_TEST_TWICE(xidmprecord_gives_a_token_to_an_entry_of_any_age)
 {
     streams_fill(*state, 1, 2, 1);
     expect_words(*state, "XIDMPRECORD s p t 1", "+OK");
@@ -217,7 +218,7 @@ static void xidmprecord_gives_a_token_to_an_entry_of_any_age(void **state)
     expect_quietly(*state, "XADD s IDMP p t * f v", "1-0");
 }
 
-static void wrong_arguments_change_nothing(void **state)
+STREAMS_TEST_TWICE(wrong_arguments_change_nothing)
 {
     static const char *const CASES[][2] = {
         {"XDELEX s IDS 0 1", "must be a positive integer"},
@@ -254,7 +255,7 @@ static void wrong_arguments_change_nothing(void **state)
 
 /* ---- clocks ---- */
 
-static void ids_follow_the_wall_clock_and_idle_times_do_not(void **state)
+STREAMS_TEST_TWICE(ids_follow_the_wall_clock_and_idle_times_do_not)
 {
     streams_fill_pending(*state, 2);
     streams_set_clock_offset(*state, 500000);
@@ -277,7 +278,7 @@ static long entries_in(struct commands_testing *testing, const char *line)
     return strtol(reply + strlen(HEAD), NULL, 10);
 }
 
-static void by_older_rules_a_reply_in_the_log_ends_at_50000_entries(void **state)
+STREAMS_TEST_OLD(by_older_rules_a_reply_in_the_log_ends_at_50000_entries)
 {
     struct commands_testing *testing = *state;
     streams_fill(testing, 1, 50003, 1);
@@ -295,7 +296,7 @@ static void by_older_rules_a_reply_in_the_log_ends_at_50000_entries(void **state
     expect_words(testing, "XTRIM s MAXLEN ~ 0 LIMIT 0", "40003");
 }
 
-static void by_older_rules_a_delivery_ends_at_32_mib_and_others_are_refused_at_64(void **state)
+STREAMS_TEST_OLD(by_older_rules_a_delivery_ends_at_32_mib_and_others_are_refused_at_64)
 {
     streams_fill(*state, 1, 34, 1 << 20);
     assert_int_equal(entries_in(*state, "XREAD STREAMS s 0"), 34);
@@ -312,7 +313,7 @@ static void by_older_rules_a_delivery_ends_at_32_mib_and_others_are_refused_at_6
 
 #define TOO_LARGE "250000 entries or 32 MiB"
 
-static void a_group_delivers_250000_entries_or_none(void **state)
+STREAMS_TEST(a_group_delivers_250000_entries_or_none)
 {
     struct commands_testing *testing = *state;
     streams_fill(testing, 1, 250001, 1);
@@ -323,7 +324,7 @@ static void a_group_delivers_250000_entries_or_none(void **state)
     assert_int_equal(entries_in(testing, "XREAD STREAMS s 0"), 250001);
 }
 
-static void a_group_delivers_32_mib_and_one_entry_or_nothing(void **state)
+STREAMS_TEST(a_group_delivers_32_mib_and_one_entry_or_nothing)
 {
     streams_fill(*state, 1, 34, 1 << 20);
     expect_words(*state, "XGROUP CREATE s g 0", "+OK");
@@ -338,7 +339,7 @@ static void a_group_delivers_32_mib_and_one_entry_or_nothing(void **state)
     expect_refusal(*state, "XREAD STREAMS s s 0 0", "more than 64 MiB");
 }
 
-static void claim_finds_an_entry_behind_any_number_of_deleted_ones(void **state)
+STREAMS_TEST(claim_finds_an_entry_behind_any_number_of_deleted_ones)
 {
     streams_fill_pending(*state, 50002);
     expect_words(*state, "XTRIM s MAXLEN 1", "50001");
@@ -361,17 +362,17 @@ static uint64_t trim_behind_scattered_pending_entries(struct commands_testing *t
     return 12002 - strtoull(reply_words(testing, "XLEN s"), NULL, 10);
 }
 
-static void acked_does_not_give_up(void **state)
+STREAMS_TEST(acked_does_not_give_up)
 {
     assert_int_equal(trim_behind_scattered_pending_entries(*state), 1);
 }
 
-static void by_older_rules_acked_gives_up(void **state)
+STREAMS_TEST_OLD(by_older_rules_acked_gives_up)
 {
     assert_int_equal(trim_behind_scattered_pending_entries(*state), 0);
 }
 
-static void many_groups_refuse_no_removal(void **state)
+STREAMS_TEST(many_groups_refuse_no_removal)
 {
     struct byte_buffer line = {0};
     streams_fill_pending(*state, 501);
@@ -393,42 +394,9 @@ static void many_groups_refuse_no_removal(void **state)
     byte_buffer_deinit(&line);
 }
 
-static void acked_finds_entries_behind_any_number_of_pending_ones(void **state)
+STREAMS_TEST(acked_finds_entries_behind_any_number_of_pending_ones)
 {
     streams_fill_pending(*state, 12000);
     expect_words(*state, "XACK s g 4097 11000 11002 12000", "4");
     expect_words(*state, "XTRIM s MAXLEN ~ 0 ACKED", "4");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        streams_test_twice(xdelex_keeps_or_removes_pending_entries_or_spares_their_entries),
-        streams_test_twice(xackdel_removes_only_what_was_pending),
-        streams_test_twice(trimming_knows_the_same_three),
-        streams_test_twice(delref_leaves_pending_entries_whose_entries_were_gone_before),
-        streams_test_twice(a_tilde_trims_in_steps),
-        streams_test_twice(with_delref_or_acked_a_tilde_has_no_steps),
-        streams_test_twice(claim_takes_the_longest_idle_first_and_then_new_entries),
-        streams_test_twice(claim_passes_over_deleted_entries_and_leaves_them_pending),
-        streams_test_twice(xnack_releases_entries_and_sets_their_deliveries),
-        streams_test_twice(a_token_adds_one_entry_until_it_expires),
-        streams_test_twice(idmpauto_goes_by_the_fields_in_any_order),
-        streams_test_twice(xcfgset_limits_tokens_and_forgets_them_when_it_changes_a_limit),
-        streams_test_twice(xidmprecord_gives_a_token_to_an_entry_of_any_age),
-        streams_test_twice(wrong_arguments_change_nothing),
-        streams_test_twice(ids_follow_the_wall_clock_and_idle_times_do_not),
-        streams_test_twice(a_tilde_leaves_no_more_bytes_than_a_block_of_redis_has),
-        streams_test_old(by_older_rules_a_tilde_counts_only_entries),
-        streams_test_old(by_older_rules_a_reply_in_the_log_ends_at_50000_entries),
-        streams_test_old(by_older_rules_a_delivery_ends_at_32_mib_and_others_are_refused_at_64),
-        streams_test(a_group_delivers_250000_entries_or_none),
-        streams_test(a_group_delivers_32_mib_and_one_entry_or_nothing),
-        streams_test(claim_finds_an_entry_behind_any_number_of_deleted_ones),
-        streams_test(acked_does_not_give_up),
-        streams_test_old(by_older_rules_acked_gives_up),
-        streams_test(many_groups_refuse_no_removal),
-        streams_test(acked_finds_entries_behind_any_number_of_pending_ones),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include "rdb_packed.h"
 #include "rdb_string.h"
 #include "streams_testing.h"
+#include "unit_test.h"
 #include "write_cost.h"
 
 #define OK         "+OK\r\n"
@@ -53,7 +54,7 @@ static int travel(struct commands_testing *testing, int64_t offset_ms)
     return type;
 }
 
-static void the_oldest_type_gets_its_counts(void **state)
+STREAMS_TEST_TWICE(the_oldest_type_gets_its_counts)
 {
     assert_string_equal(restore_text(*state, "\x0f" TWO_ENTRIES "\3\1a\0\0\0\0\1b\1\5\0\0\1c\2\0\0\0"), OK);
     expect_among_words(*state, "XINFO STREAM k", "entries-added 2");
@@ -62,7 +63,7 @@ static void the_oldest_type_gets_its_counts(void **state)
     expect_among_words(*state, "XINFO GROUPS k", "2-0 entries-read 2 lag 0");
 }
 
-static void the_newest_type_has_released_entries_in_their_order(void **state)
+STREAMS_TEST_TWICE(the_newest_type_has_released_entries_in_their_order)
 {
     assert_string_equal(restore_text(*state, NEWEST), OK);
     expect_among_words(*state, "XINFO STREAM k FULL", "recorded-first-entry-id 1-0 entries 1-0 f v 2-0 f v");
@@ -71,7 +72,7 @@ static void the_newest_type_has_released_entries_in_their_order(void **state)
                  "k 2-0 f v 1000000000 3 1-0 f v 1000000000 3");
 }
 
-static void returned_entries_are_delivered_as_new_ones_after_a_journey(void **state)
+STREAMS_TEST_TWICE(returned_entries_are_delivered_as_new_ones_after_a_journey)
 {
     assert_string_equal(restore_text(*state, "\x13" TWO_ENTRIES COUNTS "\1" GROUP "\2\1c" SEEN
                                              "\1" RAW("\1") "\x0ckvd:returned\0" ZEROS "\1" RAW("\2")),
@@ -82,7 +83,7 @@ static void returned_entries_are_delivered_as_new_ones_after_a_journey(void **st
     expect_words(*state, "XREADGROUP GROUP g c STREAMS k >", "k 2-0 f v");
 }
 
-static void a_payload_has_times_of_the_wall_clock(void **state)
+STREAMS_TEST_TWICE(a_payload_has_times_of_the_wall_clock)
 {
     streams_set_clock_offset(*state, 4000);
     streams_fill_pending(*state, 1);
@@ -91,7 +92,7 @@ static void a_payload_has_times_of_the_wall_clock(void **state)
     expect_words(*state, "XINFO CONSUMERS k g", "name c pending 1 idle 300 inactive 300");
 }
 
-static void tokens_travel_and_keep_their_age(void **state)
+STREAMS_TEST_TWICE(tokens_travel_and_keep_their_age)
 {
     struct commands_testing *testing = *state;
     streams_set_clock_offset(testing, 4000);
@@ -109,7 +110,7 @@ static void tokens_travel_and_keep_their_age(void **state)
     expect_words(testing, "XADD k IDMP p t * f v", "1000104000-0");
 }
 
-static void a_wrong_value_leaves_the_key_as_it_is(void **state)
+STREAMS_TEST_TWICE(a_wrong_value_leaves_the_key_as_it_is)
 {
 #define expect_bad(text) assert_string_equal(restore_text(*state, text), BAD_FORMAT)
     expect(*state, "SET k old", OK);
@@ -167,23 +168,9 @@ static const char *restore_shared(struct commands_testing *testing, uint64_t cou
     return reply;
 }
 
-static void a_large_stream_is_restored(void **state)
+STREAMS_TEST(a_large_stream_is_restored)
 {
     assert_string_equal(restore_shared(*state, 3, 1 << 20), OK);
     assert_string_equal(restore_shared(*state, 500000, 1), OK);
     expect_words(*state, "XLEN k", "500000");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        streams_test_twice(the_oldest_type_gets_its_counts),
-        streams_test_twice(the_newest_type_has_released_entries_in_their_order),
-        streams_test_twice(returned_entries_are_delivered_as_new_ones_after_a_journey),
-        streams_test_twice(a_payload_has_times_of_the_wall_clock),
-        streams_test_twice(tokens_travel_and_keep_their_age),
-        streams_test_twice(a_wrong_value_leaves_the_key_as_it_is),
-        streams_test(a_large_stream_is_restored),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

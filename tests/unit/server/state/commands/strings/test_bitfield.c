@@ -1,13 +1,10 @@
 /* test_bitfield.c: bitfield.c against single bits and numbers of 128 bits. */
 #include "bitfield.h"
 #include "bits.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { BYTES = 40 };
 
@@ -44,9 +41,8 @@ static __int128 wrap(struct bitfield_type type, __int128 number)
     return type.is_signed && rest >= all / 2 ? rest - all : rest;
 }
 
-static void what_was_set_is_read_and_nothing_else_changes(void **state)
+TEST(what_was_set_is_read_and_nothing_else_changes)
 {
-    (void)state;
     uint64_t random = 1;
     uint8_t bytes[BYTES] = {0}, before[BYTES];
     for (int round = 0; round < 200000; round++) {
@@ -65,9 +61,8 @@ static void what_was_set_is_read_and_nothing_else_changes(void **state)
     }
 }
 
-static void zeros_are_read_behind_the_end(void **state)
+TEST(zeros_are_read_behind_the_end)
 {
-    (void)state;
     const uint8_t byte = 0xff;
     assert_int_equal(bitfield_get((struct bitfield_type){false, 8}, &byte, 1, 4), 0xf0);
     assert_int_equal(bitfield_get((struct bitfield_type){true, 8}, &byte, 1, 4), -16);
@@ -75,9 +70,8 @@ static void zeros_are_read_behind_the_end(void **state)
     assert_int_equal(bitfield_get((struct bitfield_type){true, 64}, NULL, 0, UINT32_MAX), 0);
 }
 
-static void sums_that_do_not_fit_become_what_was_asked_for(void **state)
+TEST(sums_that_do_not_fit_become_what_was_asked_for)
 {
-    (void)state;
     uint64_t random = 1;
     for (int round = 0; round < 1000000; round++) {
         const struct bitfield_type type = random_type(&random);
@@ -97,9 +91,8 @@ static void sums_that_do_not_fit_become_what_was_asked_for(void **state)
     }
 }
 
-static void a_number_far_below_counts_as_too_large_as_in_redis(void **state)
+TEST(a_number_far_below_counts_as_too_large_as_in_redis)
 {
-    (void)state;
     const struct bitfield_type u8 = {false, 8}, i8 = {true, 8}, i64 = {true, 64};
     int64_t sum;
     assert_true(bitfield_add(u8, BITFIELD_SAT, -1, 0, &sum));
@@ -112,15 +105,4 @@ static void a_number_far_below_counts_as_too_large_as_in_redis(void **state)
     assert_int_equal(sum, 127);
     assert_true(bitfield_add(i64, BITFIELD_FAIL, INT64_MIN, 0, &sum));
     assert_true(sum == INT64_MIN);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_was_set_is_read_and_nothing_else_changes),
-        cmocka_unit_test(zeros_are_read_behind_the_end),
-        cmocka_unit_test(sums_that_do_not_fit_become_what_was_asked_for),
-        cmocka_unit_test(a_number_far_below_counts_as_too_large_as_in_redis),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

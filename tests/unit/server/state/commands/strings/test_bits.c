@@ -1,12 +1,9 @@
 /* test_bits.c: bits.c against an array with a place for each bit. */
 #include "bits.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { BYTES_MAX = 300, BITS_MAX = BYTES_MAX * 8 };
 
@@ -34,9 +31,8 @@ static uint8_t *random_bytes(uint64_t *random, size_t size, bool model[BITS_MAX]
     return realloc(bytes, size);
 }
 
-static void bits_are_numbered_from_the_highest(void **state)
+TEST(bits_are_numbered_from_the_highest)
 {
-    (void)state;
     uint8_t bytes[2] = {0x80, 0x01};
     assert_true(bits_get(bytes, 2, 0));
     assert_false(bits_get(bytes, 2, 1));
@@ -49,9 +45,8 @@ static void bits_are_numbered_from_the_highest(void **state)
     assert_int_equal(bytes[1], 0x40);
 }
 
-static void ranges_are_counted_and_searched_like_an_array(void **state)
+TEST(ranges_are_counted_and_searched_like_an_array)
 {
-    (void)state;
     uint64_t random = 1;
     for (int round = 0; round < 20000; round++) {
         bool model[BITS_MAX];
@@ -71,9 +66,8 @@ static void ranges_are_counted_and_searched_like_an_array(void **state)
     }
 }
 
-static void all_ones_are_counted(void **state)
+TEST(all_ones_are_counted)
 {
-    (void)state;
     enum { SIZE = 8 << 20 };
     uint8_t *bytes = malloc(SIZE);
     assert_non_null(bytes);
@@ -84,9 +78,8 @@ static void all_ones_are_counted(void **state)
     free(bytes);
 }
 
-static void operations_go_bit_by_bit(void **state)
+TEST(operations_go_bit_by_bit)
 {
-    (void)state;
     uint64_t random = 2;
     for (int round = 0; round < 3000; round++) {
         bool models[2][BITS_MAX];
@@ -105,15 +98,4 @@ static void operations_go_bit_by_bit(void **state)
         free(to);
         free(from);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(bits_are_numbered_from_the_highest),
-        cmocka_unit_test(ranges_are_counted_and_searched_like_an_array),
-        cmocka_unit_test(all_ones_are_counted),
-        cmocka_unit_test(operations_go_bit_by_bit),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,11 @@
 /* test_commands_bitfield.c: replies were taken from redis-server 7.0.15. */
 #include "command_text.h"
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
-static void operations_are_carried_out_in_order(void **state)
+COMMANDS_TEST(operations_are_carried_out_in_order)
 {
     expect(*state, "BITFIELD k SET u8 0 255 GET u4 0 GET i4 0 INCRBY u8 0 10 get U8 0",
            "-ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 "
@@ -19,7 +20,7 @@ static void operations_are_carried_out_in_order(void **state)
     expect(*state, "EXISTS none", ":0\r\n");
 }
 
-static void overflow_is_as_asked_for_from_there_on(void **state)
+COMMANDS_TEST(overflow_is_as_asked_for_from_there_on)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET k \"\\xff\\xff\"", "+OK\r\n");
@@ -31,7 +32,7 @@ static void overflow_is_as_asked_for_from_there_on(void **state)
     expect(testing, "BITFIELD k OVERFLOW FAIL INCRBY i1 0 -1", "*1\r\n_\r\n");
 }
 
-static void a_value_grows_even_if_nothing_is_written(void **state)
+COMMANDS_TEST(a_value_grows_even_if_nothing_is_written)
 {
     expect(*state, "BITFIELD k OVERFLOW FAIL INCRBY u2 30 9", "*1\r\n$-1\r\n");
     expect(*state, "STRLEN k", ":4\r\n");
@@ -44,7 +45,7 @@ static uint64_t version_of_k(const struct commands_testing *testing)
     return value.version.index;
 }
 
-static void growing_alone_is_no_change_from_rules_11_on(void **state)
+COMMANDS_TEST(growing_alone_is_no_change_from_rules_11_on)
 {
     struct commands_testing *testing = *state;
     commands_testing_use_rules(testing, 10);
@@ -67,14 +68,14 @@ static void growing_alone_is_no_change_from_rules_11_on(void **state)
     expect(testing, "STRLEN k", ":1\r\n");
 }
 
-static void the_expiry_stays(void **state)
+COMMANDS_TEST(the_expiry_stays)
 {
     expect(*state, "SET k v PX 5000", "+OK\r\n");
     expect(*state, "BITFIELD k SET u8 8 1", "*1\r\n:0\r\n");
     expect(*state, "PTTL k", ":5000\r\n");
 }
 
-static void wrong_words_are_refused_before_anything_is_done(void **state)
+COMMANDS_TEST(wrong_words_are_refused_before_anything_is_done)
 {
     struct commands_testing *testing = *state;
     static const struct {
@@ -106,7 +107,7 @@ static void wrong_words_are_refused_before_anything_is_done(void **state)
     }
 }
 
-static void all_types_are_checked(void **state)
+COMMANDS_TEST(all_types_are_checked)
 {
     static const char *const WRONG[] = {"u64", "i65", "u0",  "i0",  "i",  "\"\"",
                                         "8",   "x8",  "u-1", "u08", "u8x"};
@@ -121,14 +122,14 @@ static void all_types_are_checked(void **state)
            "*3\r\n:0\r\n:4611686018427387904\r\n:-9223372036854775808\r\n");
 }
 
-static void the_last_bit_of_the_largest_value_can_be_written(void **state)
+COMMANDS_TEST(the_last_bit_of_the_largest_value_can_be_written)
 {
     expect(*state, "BITFIELD k SET u8 67108856 255", "*1\r\n:0\r\n");
     expect(*state, "STRLEN k", ":8388608\r\n");
     expect(*state, "BITFIELD k GET u8 67108860", "*1\r\n:240\r\n");
 }
 
-static void bitfield_ro_only_reads(void **state)
+COMMANDS_TEST(bitfield_ro_only_reads)
 {
     expect(*state, "SET k a", "+OK\r\n");
     expect(*state, "BITFIELD_RO k GET u8 0 GET u8 4", "*2\r\n:97\r\n:16\r\n");
@@ -137,20 +138,4 @@ static void bitfield_ro_only_reads(void **state)
     expect(*state, "BITFIELD_RO k OVERFLOW SAT GET u8 0", "*1\r\n:97\r\n");
     expect(*state, "BITFIELD_RO k", "*0\r\n");
     expect(*state, "GET k", "$1\r\na\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(operations_are_carried_out_in_order),
-        commands_test(overflow_is_as_asked_for_from_there_on),
-        commands_test(a_value_grows_even_if_nothing_is_written),
-        commands_test(growing_alone_is_no_change_from_rules_11_on),
-        commands_test(the_expiry_stays),
-        commands_test(wrong_words_are_refused_before_anything_is_done),
-        commands_test(all_types_are_checked),
-        commands_test(the_last_bit_of_the_largest_value_can_be_written),
-        commands_test(bitfield_ro_only_reads),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,11 @@
 /* test_commands_bits.c: replies were taken from redis-server 7.0.15. */
 #include "command_text.h"
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
-static void setbit_grows_the_value_and_returns_the_old_bit(void **state)
+COMMANDS_TEST(setbit_grows_the_value_and_returns_the_old_bit)
 {
     expect(*state, "SETBIT k 7 1", ":0\r\n");
     expect(*state, "GET k", "$1\r\n\x01\r\n");
@@ -19,7 +20,7 @@ static void setbit_grows_the_value_and_returns_the_old_bit(void **state)
     expect(*state, "STRLEN zero", ":1\r\n");
 }
 
-static void setbit_keeps_the_expiry(void **state)
+COMMANDS_TEST(setbit_keeps_the_expiry)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET k v PX 5000", "+OK\r\n");
@@ -31,7 +32,7 @@ static void setbit_keeps_the_expiry(void **state)
     expect(testing, "PTTL k", ":-1\r\n");
 }
 
-static void a_bit_that_stays_changes_nothing(void **state)
+COMMANDS_TEST(a_bit_that_stays_changes_nothing)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SETBIT k 3 1", ":0\r\n");
@@ -43,7 +44,7 @@ static void a_bit_that_stays_changes_nothing(void **state)
     assert_int_equal(after.version.index, version);
 }
 
-static void wrong_offsets_and_bits_are_refused(void **state)
+COMMANDS_TEST(wrong_offsets_and_bits_are_refused)
 {
     struct commands_testing *testing = *state;
     for (int pass = 0; pass < 2; pass++) { /* before the log, and again when applied */
@@ -73,7 +74,7 @@ static void wrong_offsets_and_bits_are_refused(void **state)
     expect(testing, "BITPOS k 1", ":67108863\r\n");
 }
 
-static void bitcount_counts_bytes_or_bits(void **state)
+COMMANDS_TEST(bitcount_counts_bytes_or_bits)
 {
     expect(*state, "SET k foobar", "+OK\r\n");
     expect(*state, "BITCOUNT k", ":26\r\n");
@@ -88,7 +89,7 @@ static void bitcount_counts_bytes_or_bits(void **state)
     expect(*state, "BITCOUNT e 0 -1 BIT", ":0\r\n");
 }
 
-static void bitcount_looks_at_its_arguments_as_late_as_redis(void **state)
+COMMANDS_TEST(bitcount_looks_at_its_arguments_as_late_as_redis)
 {
     expect(*state, "BITCOUNT k x y z", ":0\r\n");
     expect(*state, "SET k v", "+OK\r\n");
@@ -99,7 +100,7 @@ static void bitcount_looks_at_its_arguments_as_late_as_redis(void **state)
     expect(*state, "BITCOUNT k 0 1 BIT 3", "-ERR syntax error\r\n");
 }
 
-static void bitpos_finds_the_first_bit(void **state)
+COMMANDS_TEST(bitpos_finds_the_first_bit)
 {
     expect(*state, "SET k \"\\xff\\xf0\\x00\"", "+OK\r\n");
     expect(*state, "BITPOS k 0", ":12\r\n");
@@ -111,7 +112,7 @@ static void bitpos_finds_the_first_bit(void **state)
     expect(*state, "BITPOS k 0 5 1", ":-1\r\n");
 }
 
-static void zeros_follow_a_value_unless_the_end_was_given(void **state)
+COMMANDS_TEST(zeros_follow_a_value_unless_the_end_was_given)
 {
     expect(*state, "SET k \"\\xff\\xff\"", "+OK\r\n");
     expect(*state, "BITPOS k 0", ":16\r\n");
@@ -122,7 +123,7 @@ static void zeros_follow_a_value_unless_the_end_was_given(void **state)
     expect(*state, "BITPOS none 1", ":-1\r\n");
 }
 
-static void bitpos_refuses_what_redis_refuses(void **state)
+COMMANDS_TEST(bitpos_refuses_what_redis_refuses)
 {
     expect(*state, "BITPOS k 2", "-ERR The bit argument must be 1 or 0.\r\n");
     expect(*state, "BITPOS k x", "-ERR value is not an integer or out of range\r\n");
@@ -134,7 +135,7 @@ static void bitpos_refuses_what_redis_refuses(void **state)
     expect(*state, "BITPOS k 0 0 1 BIT 1", "-ERR syntax error\r\n");
 }
 
-static void bitop_pads_with_zeros(void **state)
+COMMANDS_TEST(bitop_pads_with_zeros)
 {
     expect(*state, "SET a \"\\xf0\\xff\\x0f\"", "+OK\r\n");
     expect(*state, "SET b \"\\x3c\"", "+OK\r\n");
@@ -152,7 +153,7 @@ static void bitop_pads_with_zeros(void **state)
     expect(*state, "BITCOUNT a", ":2\r\n");
 }
 
-static void bitop_of_nothing_removes_the_target(void **state)
+COMMANDS_TEST(bitop_of_nothing_removes_the_target)
 {
     expect(*state, "SET to v EX 100", "+OK\r\n");
     expect(*state, "SET a w", "+OK\r\n");
@@ -164,7 +165,7 @@ static void bitop_of_nothing_removes_the_target(void **state)
     expect(*state, "DBSIZE", ":1\r\n");
 }
 
-static void bitop_refuses_what_redis_refuses(void **state)
+COMMANDS_TEST(bitop_refuses_what_redis_refuses)
 {
     struct commands_testing *testing = *state;
     for (int pass = 0; pass < 2; pass++) {
@@ -175,7 +176,7 @@ static void bitop_refuses_what_redis_refuses(void **state)
     }
 }
 
-static void bitop_reads_a_limited_number_of_bytes(void **state)
+COMMANDS_TEST(bitop_reads_a_limited_number_of_bytes)
 {
     expect(*state, "SETBIT k 67108863 1", ":0\r\n");
     expect(*state, "BITOP AND to k k k k k k k k", ":8388608\r\n");
@@ -183,24 +184,4 @@ static void bitop_reads_a_limited_number_of_bytes(void **state)
     expect(*state, "BITOP AND to k k k k k k k k k",
            "-ERR values are too long: at most 67108864 bytes together are possible\r\n");
     expect(*state, "GET to", "$1\r\nv\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(setbit_grows_the_value_and_returns_the_old_bit),
-        commands_test(setbit_keeps_the_expiry),
-        commands_test(a_bit_that_stays_changes_nothing),
-        commands_test(wrong_offsets_and_bits_are_refused),
-        commands_test(bitcount_counts_bytes_or_bits),
-        commands_test(bitcount_looks_at_its_arguments_as_late_as_redis),
-        commands_test(bitpos_finds_the_first_bit),
-        commands_test(zeros_follow_a_value_unless_the_end_was_given),
-        commands_test(bitpos_refuses_what_redis_refuses),
-        commands_test(bitop_pads_with_zeros),
-        commands_test(bitop_of_nothing_removes_the_target),
-        commands_test(bitop_refuses_what_redis_refuses),
-        commands_test(bitop_reads_a_limited_number_of_bytes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

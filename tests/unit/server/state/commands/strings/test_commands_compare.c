@@ -1,11 +1,12 @@
 /* test_commands_compare.c: SET, DELEX and DELIFEQ that look at the present value, and DIGEST. */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 /* XXH3 of "" and "hello", as other programs compute it. */
 #define DIGEST_OF_NOTHING "2d06800538d394c2"
 #define DIGEST_OF_HELLO   "9555e8555c62dcfd"
 
-static void digests_are_xxh3(void **state)
+COMMANDS_TEST(digests_are_xxh3)
 {
     expect(*state, "DIGEST k", "$-1\r\n");
     expect(*state, "SET k \"\"", "+OK\r\n");
@@ -20,7 +21,7 @@ static void digests_are_xxh3(void **state)
     expect(*state, "DIGEST k", "$16\r\n00006c38adf31777\r\n");
 }
 
-static void set_goes_by_the_present_value(void **state)
+COMMANDS_TEST(set_goes_by_the_present_value)
 {
     expect(*state, "SET k a IFEQ x", "$-1\r\n");
     expect(*state, "SET k a IFDEQ " DIGEST_OF_HELLO, "$-1\r\n");
@@ -39,7 +40,7 @@ static void set_goes_by_the_present_value(void **state)
     expect(*state, "SET l d IFDNE " DIGEST_OF_HELLO, "+OK\r\n");
 }
 
-static void one_condition_at_most(void **state)
+COMMANDS_TEST(one_condition_at_most)
 {
     static const char *const WRONG[] = {"IFEQ",           "IFEQ a NX",    "XX IFEQ a", "IFEQ a IFNE b",
                                         "IFDEQ a IFEQ b", "IFEQ EX IFNE", "NX XX"};
@@ -53,7 +54,7 @@ static void one_condition_at_most(void **state)
     expect(*state, "MSETEX 1 k v IFEQ a", "-ERR syntax error\r\n");
 }
 
-static void delex_removes_what_fits(void **state)
+COMMANDS_TEST(delex_removes_what_fits)
 {
     expect(*state, "MSET a hello b 2 c 3", "+OK\r\n");
     expect(*state, "DELEX a IFEQ x", ":0\r\n");
@@ -70,7 +71,7 @@ static void delex_removes_what_fits(void **state)
 }
 
 /* The replies are those of redis-server 8.6. */
-static void from_rules_11_on_the_key_comes_before_the_condition(void **state)
+COMMANDS_TEST(from_rules_11_on_the_key_comes_before_the_condition)
 {
     static const char NO_DIGEST[] = "-ERR must be exactly 16 hexadecimal characters\r\n";
     static const char NO_STRING[] = "-ERR Key should be of string type if conditions are specified\r\n";
@@ -95,7 +96,7 @@ static void from_rules_11_on_the_key_comes_before_the_condition(void **state)
     expect(*state, "DELEX a IFEQ 1", ":1\r\n");
 }
 
-static void delifeq_releases_a_lock_that_is_still_held(void **state)
+COMMANDS_TEST(delifeq_releases_a_lock_that_is_still_held)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET lock token NX PX 100", "+OK\r\n");
@@ -106,17 +107,4 @@ static void delifeq_releases_a_lock_that_is_still_held(void **state)
     testing->log_time_ms += 100;
     expect(testing, "DELIFEQ lock token", ":0\r\n");
     expect(testing, "SET lock token IFEQ token", "$-1\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(digests_are_xxh3),
-        commands_test(set_goes_by_the_present_value),
-        commands_test(one_condition_at_most),
-        commands_test(delex_removes_what_fits),
-        commands_test(from_rules_11_on_the_key_comes_before_the_condition),
-        commands_test(delifeq_releases_a_lock_that_is_still_held),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,8 @@
 /* test_commands_counter.c */
 #include "commands_testing.h"
+#include "unit_test.h"
 
-static void counters_count(void **state)
+COMMANDS_TEST(counters_count)
 {
     expect(*state, "INCR n", ":1\r\n");
     expect(*state, "INCRBY n 10", ":11\r\n");
@@ -13,7 +14,7 @@ static void counters_count(void **state)
     expect(*state, "DECR m", ":-1\r\n");
 }
 
-static void only_integers_in_their_one_form_count(void **state)
+COMMANDS_TEST(only_integers_in_their_one_form_count)
 {
     static const char *const VALUES[] = {"x",      "1.5",  "01", "+1",
                                          "\" 1\"", "\"\"", "-0", "9223372036854775808"};
@@ -32,7 +33,7 @@ static void only_integers_in_their_one_form_count(void **state)
     expect(*state, "DBSIZE", ":0\r\n");
 }
 
-static void nothing_overflows(void **state)
+COMMANDS_TEST(nothing_overflows)
 {
     expect(*state, "SET n 9223372036854775807", "+OK\r\n");
     expect(*state, "INCR n", "-ERR increment or decrement would overflow\r\n");
@@ -45,7 +46,7 @@ static void nothing_overflows(void **state)
     expect(*state, "INCRBY n -9223372036854775808", "-ERR increment or decrement would overflow\r\n");
 }
 
-static void what_is_wrong_is_wrong_when_applied_too(void **state)
+COMMANDS_TEST(what_is_wrong_is_wrong_when_applied_too)
 {
     struct commands_testing *testing = *state;
     testing->skip_validation = true;
@@ -55,7 +56,7 @@ static void what_is_wrong_is_wrong_when_applied_too(void **state)
     expect(testing, "DBSIZE", ":0\r\n");
 }
 
-static void a_counter_keeps_its_expiry_until_it_has_passed(void **state)
+COMMANDS_TEST(a_counter_keeps_its_expiry_until_it_has_passed)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET n 5 PX 100", "+OK\r\n");
@@ -66,7 +67,7 @@ static void a_counter_keeps_its_expiry_until_it_has_passed(void **state)
     expect(testing, "PTTL n", ":-1\r\n");
 }
 
-static void incrbyfloat_adds_any_numbers(void **state)
+COMMANDS_TEST(incrbyfloat_adds_any_numbers)
 {
     expect(*state, "INCRBYFLOAT n 10.50", "$4\r\n10.5\r\n");
     expect(*state, "INCRBYFLOAT n 0.1", "$4\r\n10.6\r\n");
@@ -79,7 +80,7 @@ static void incrbyfloat_adds_any_numbers(void **state)
     expect(*state, "INCR n", "-ERR value is not an integer or out of range\r\n");
 }
 
-static void incrbyfloat_refuses_what_is_no_number(void **state)
+COMMANDS_TEST(incrbyfloat_refuses_what_is_no_number)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET n \" 11\"", "+OK\r\n");
@@ -92,18 +93,4 @@ static void incrbyfloat_refuses_what_is_no_number(void **state)
     testing->skip_validation = true;
     expect(testing, "INCRBYFLOAT m x", "-ERR value is not a valid float\r\n");
     expect(testing, "EXISTS m", ":0\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(counters_count),
-        commands_test(only_integers_in_their_one_form_count),
-        commands_test(nothing_overflows),
-        commands_test(what_is_wrong_is_wrong_when_applied_too),
-        commands_test(a_counter_keeps_its_expiry_until_it_has_passed),
-        commands_test(incrbyfloat_adds_any_numbers),
-        commands_test(incrbyfloat_refuses_what_is_no_number),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

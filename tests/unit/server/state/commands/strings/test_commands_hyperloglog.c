@@ -1,12 +1,13 @@
 /* test_commands_hyperloglog.c: replies were taken from redis-server 7.0.15. */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
 #define NO_HYPERLOGLOG "-WRONGTYPE Key is not a valid HyperLogLog string value.\r\n"
 #define DAMAGED        "-INVALIDOBJ Corrupted HLL object detected\r\n"
 
-static void pfadd_says_whether_the_estimate_may_have_changed(void **state)
+COMMANDS_TEST(pfadd_says_whether_the_estimate_may_have_changed)
 {
     expect(*state, "PFADD h", ":1\r\n");
     expect(*state, "PFADD h", ":0\r\n");
@@ -19,7 +20,7 @@ static void pfadd_says_whether_the_estimate_may_have_changed(void **state)
     expect(*state, "TYPE h", "+string\r\n");
 }
 
-static void pfadd_keeps_the_expiry(void **state)
+COMMANDS_TEST(pfadd_keeps_the_expiry)
 {
     struct commands_testing *testing = *state;
     expect(testing, "PFADD h a", ":1\r\n");
@@ -33,7 +34,7 @@ static void pfadd_keeps_the_expiry(void **state)
     expect(testing, "PTTL h", ":-1\r\n");
 }
 
-static void a_count_changes_no_value(void **state)
+COMMANDS_TEST(a_count_changes_no_value)
 {
     struct commands_testing *testing = *state;
     expect(testing, "PFADD h a b c", ":1\r\n");
@@ -43,7 +44,7 @@ static void a_count_changes_no_value(void **state)
     assert_true(map_get_meta(testing->map)->digest == digest);
 }
 
-static void the_estimate_of_a_redis_holds_until_the_next_change(void **state)
+COMMANDS_TEST(the_estimate_of_a_redis_holds_until_the_next_change)
 {
     expect(*state, "SET h \"HYLL\\x01\\x00\\x00\\x00\\x07\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x7f\\xff\"",
            "+OK\r\n");
@@ -53,7 +54,7 @@ static void the_estimate_of_a_redis_holds_until_the_next_change(void **state)
     expect(*state, "PFCOUNT h", ":1\r\n");
 }
 
-static void unions_are_counted_and_stored(void **state)
+COMMANDS_TEST(unions_are_counted_and_stored)
 {
     expect(*state, "PFADD a 1 2 3", ":1\r\n");
     expect(*state, "PFADD b 3 4", ":1\r\n");
@@ -67,7 +68,7 @@ static void unions_are_counted_and_stored(void **state)
     expect(*state, "EXISTS empty", ":1\r\n");
 }
 
-static void a_union_is_dense_if_one_part_is(void **state)
+COMMANDS_TEST(a_union_is_dense_if_one_part_is)
 {
     expect(*state, "PFADD a 1 2 3", ":1\r\n");
     expect(*state, "PFADD b 3 4", ":1\r\n");
@@ -81,7 +82,7 @@ static void a_union_is_dense_if_one_part_is(void **state)
     expect(*state, "PFCOUNT to", ":4\r\n");
 }
 
-static void other_values_are_refused(void **state)
+COMMANDS_TEST(other_values_are_refused)
 {
     expect(*state, "SET k bar", "+OK\r\n");
     expect(*state, "PFADD h a", ":1\r\n");
@@ -94,7 +95,7 @@ static void other_values_are_refused(void **state)
     expect(*state, "EXISTS new", ":0\r\n");
 }
 
-static void damaged_values_are_refused(void **state)
+COMMANDS_TEST(damaged_values_are_refused)
 {
     expect(*state, "PFADD h a b c", ":1\r\n");
     expect(*state, "APPEND h hello", ":32\r\n");
@@ -106,7 +107,7 @@ static void damaged_values_are_refused(void **state)
     expect(*state, "STRLEN h", ":32\r\n");
 }
 
-static void a_million_names_of_large_values_are_refused(void **state)
+COMMANDS_TEST(a_million_names_of_large_values_are_refused)
 {
     enum { NAMES = 6000 };
     struct commands_testing *testing = *state;
@@ -126,7 +127,7 @@ static void a_million_names_of_large_values_are_refused(void **state)
     free(arguments);
 }
 
-static void registers_are_shown(void **state)
+COMMANDS_TEST(registers_are_shown)
 {
     struct commands_testing *testing = *state;
     expect(testing, "PFADD h a", ":1\r\n");
@@ -137,25 +138,7 @@ static void registers_are_shown(void **state)
     expect(testing, "PFDEBUG foo h", "-ERR Unknown PFDEBUG subcommand 'foo'\r\n");
 }
 
-static void the_self_test_passes(void **state)
+COMMANDS_TEST(the_self_test_passes)
 {
     expect(*state, "PFSELFTEST", "+OK\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(pfadd_says_whether_the_estimate_may_have_changed),
-        commands_test(pfadd_keeps_the_expiry),
-        commands_test(a_count_changes_no_value),
-        commands_test(the_estimate_of_a_redis_holds_until_the_next_change),
-        commands_test(unions_are_counted_and_stored),
-        commands_test(a_union_is_dense_if_one_part_is),
-        commands_test(other_values_are_refused),
-        commands_test(damaged_values_are_refused),
-        commands_test(a_million_names_of_large_values_are_refused),
-        commands_test(registers_are_shown),
-        commands_test(the_self_test_passes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,9 +1,10 @@
 /* test_commands_increx.c: INCREX. */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #define PAIR(value, step) "*2\r\n:" #value "\r\n:" #step "\r\n"
 
-static void it_stays_within_its_bounds(void **state)
+COMMANDS_TEST(it_stays_within_its_bounds)
 {
     expect(*state, "INCREX k UBOUND 0 EX 9", PAIR(0, 0));
     expect(*state, "INCREX k XX", PAIR(0, 0));
@@ -18,7 +19,7 @@ static void it_stays_within_its_bounds(void **state)
     expect(*state, "GET k", "$1\r\n0\r\n");
 }
 
-static void integers_are_exact_at_their_limits(void **state)
+COMMANDS_TEST(integers_are_exact_at_their_limits)
 {
     expect(*state, "INCREX k BYINT 9223372036854775806", PAIR(9223372036854775806, 9223372036854775806));
     expect(*state, "INCREX k BYINT 2", PAIR(9223372036854775806, 0));
@@ -28,7 +29,7 @@ static void integers_are_exact_at_their_limits(void **state)
     expect(*state, "INCREX k BYINT -9223372036854775808", PAIR(-1, 0));
 }
 
-static void it_adds_floats(void **state)
+COMMANDS_TEST(it_adds_floats)
 {
     expect(*state, "INCREX k BYFLOAT 0.1", "*2\r\n$3\r\n0.1\r\n$3\r\n0.1\r\n");
     expect(*state, "INCREX k BYFLOAT 1 UBOUND 0.5", "*2\r\n$3\r\n0.1\r\n$1\r\n0\r\n");
@@ -40,7 +41,7 @@ static void it_adds_floats(void **state)
     expect(*state, "INCREX i BYFLOAT 1", "-ERR value cannot be Infinity\r\n");
 }
 
-static void only_an_increment_changes_the_expiry(void **state)
+COMMANDS_TEST(only_an_increment_changes_the_expiry)
 {
     expect(*state, "INCREX k EX 100 ENX", PAIR(1, 1));
     expect(*state, "INCREX k EX 7 ENX", PAIR(2, 1));
@@ -55,7 +56,7 @@ static void only_an_increment_changes_the_expiry(void **state)
     expect(*state, "EXISTS k", ":0\r\n");
 }
 
-static void wrong_options_are_refused(void **state)
+COMMANDS_TEST(wrong_options_are_refused)
 {
     expect(*state, "INCREX k BYINT", "-ERR syntax error\r\n");
     expect(*state, "INCREX k BYINT 1 BYFLOAT 1", "-ERR syntax error\r\n");
@@ -68,16 +69,4 @@ static void wrong_options_are_refused(void **state)
     expect(*state, "RPUSH k a", ":1\r\n");
     expect(*state, "INCREX k", "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n");
     expect(*state, "LLEN k", ":1\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(it_stays_within_its_bounds),
-        commands_test(integers_are_exact_at_their_limits),
-        commands_test(it_adds_floats),
-        commands_test(only_an_increment_changes_the_expiry),
-        commands_test(wrong_options_are_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

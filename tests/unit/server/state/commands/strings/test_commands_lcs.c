@@ -1,8 +1,9 @@
 /* test_commands_lcs.c: LCS, and common_subsequence.c against the table of the textbook. */
 #include "commands_testing.h"
 #include "common_subsequence.h"
+#include "unit_test.h"
 
-static void lcs_answers_in_three_forms(void **state)
+COMMANDS_TEST(lcs_answers_in_three_forms)
 {
     expect(*state, "MSET a ohmytext b mynewtext", "+OK\r\n");
     expect(*state, "LCS a b", "$6\r\nmytext\r\n");
@@ -17,7 +18,7 @@ static void lcs_answers_in_three_forms(void **state)
     expect(*state, "LCS x y IDX", "*4\r\n$7\r\nmatches\r\n*0\r\n$3\r\nlen\r\n:0\r\n");
 }
 
-static void lcs_checks_its_arguments(void **state)
+COMMANDS_TEST(lcs_checks_its_arguments)
 {
     expect(*state, "LCS a b IDX LEN",
            "-ERR If you want both the length and indexes, please just use IDX.\r\n");
@@ -65,9 +66,8 @@ static size_t find_by_table(const uint8_t *a, size_t a_size, const uint8_t *b, s
     return count;
 }
 
-static void random_texts_have_the_pieces_of_the_table(void **state)
+TEST(random_texts_have_the_pieces_of_the_table)
 {
-    (void)state;
     uint32_t random = 1;
     for (int round = 0; round < 3000; round++) {
         uint8_t a[TEXT_BYTES_MAX], b[TEXT_BYTES_MAX];
@@ -97,14 +97,4 @@ static void random_texts_have_the_pieces_of_the_table(void **state)
         assert_int_equal(found, count);
         common_subsequence_deinit(&common);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(lcs_answers_in_three_forms),
-        commands_test(lcs_checks_its_arguments),
-        cmocka_unit_test(random_texts_have_the_pieces_of_the_table),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,11 @@
 /* test_commands_range.c */
 #include "command_text.h"
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
-static void getrange_counts_from_both_ends(void **state)
+COMMANDS_TEST(getrange_counts_from_both_ends)
 {
     expect(*state, "SET k \"Hello World\"", "+OK\r\n");
     expect(*state, "GETRANGE k 0 3", "$4\r\nHell\r\n");
@@ -19,7 +20,7 @@ static void getrange_counts_from_both_ends(void **state)
     expect(*state, "SUBSTR k 0", "-ERR wrong number of arguments for 'substr' command\r\n");
 }
 
-static void setrange_pads_with_zeros(void **state)
+COMMANDS_TEST(setrange_pads_with_zeros)
 {
     expect(*state, "SETRANGE k 0 \"\"", ":0\r\n");
     expect(*state, "EXISTS k", ":0\r\n");
@@ -35,7 +36,7 @@ static void setrange_pads_with_zeros(void **state)
     expect(*state, "SETRANGE k x \"\"", "-ERR value is not an integer or out of range\r\n");
 }
 
-static void no_value_grows_beyond_the_limit(void **state)
+COMMANDS_TEST(no_value_grows_beyond_the_limit)
 {
     expect(*state, "SETRANGE k 8388607 x", ":8388608\r\n");
     expect(*state, "SETRANGE k 8388608 x",
@@ -50,7 +51,7 @@ static void no_value_grows_beyond_the_limit(void **state)
 }
 
 /* A value that is an array, and the two commands on it. */
-static void random_parts_are_those_of_an_array(void **state)
+COMMANDS_TEST(random_parts_are_those_of_an_array)
 {
     enum { SIZE_MAX_ = 80 };
     char model[SIZE_MAX_ + 16] = {0};
@@ -84,15 +85,4 @@ static void random_parts_are_those_of_an_array(void **state)
         assert_int_equal(atoi(reply + 1), length);
         assert_memory_equal(strchr(reply, '\n') + 1, model + from, (size_t)length);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(getrange_counts_from_both_ends),
-        commands_test(setrange_pads_with_zeros),
-        commands_test(no_value_grows_beyond_the_limit),
-        commands_test(random_parts_are_those_of_an_array),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

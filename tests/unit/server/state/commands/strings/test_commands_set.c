@@ -1,9 +1,10 @@
 /* test_commands_set.c */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
-static void set_replaces_value_and_expiry(void **state)
+COMMANDS_TEST(set_replaces_value_and_expiry)
 {
     expect(*state, "SET k 1", "+OK\r\n");
     expect(*state, "SET k 2 EX 10", "+OK\r\n");
@@ -13,7 +14,7 @@ static void set_replaces_value_and_expiry(void **state)
     expect(*state, "GET k", "$1\r\n3\r\n");
 }
 
-static void every_kind_of_expiry_is_understood(void **state)
+COMMANDS_TEST(every_kind_of_expiry_is_understood)
 {
     struct commands_testing *testing = *state;
     testing->log_time_ms = 1700000000000;
@@ -33,7 +34,7 @@ static void every_kind_of_expiry_is_understood(void **state)
     expect(testing, "TTL k", ":6\r\n");
 }
 
-static void conditions_decide(void **state)
+COMMANDS_TEST(conditions_decide)
 {
     expect(*state, "SET k v XX", "$-1\r\n");
     expect(*state, "EXISTS k", ":0\r\n");
@@ -45,7 +46,7 @@ static void conditions_decide(void **state)
     expect(*state, "TTL k", ":10\r\n");
 }
 
-static void get_returns_the_old_value_set_or_not(void **state)
+COMMANDS_TEST(get_returns_the_old_value_set_or_not)
 {
     expect(*state, "SET k 1 GET", "$-1\r\n");
     expect(*state, "SET k 2 GET", "$1\r\n1\r\n");
@@ -58,7 +59,7 @@ static void get_returns_the_old_value_set_or_not(void **state)
     expect(*state, "GET new", "$1\r\n3\r\n");
 }
 
-static void words_that_exclude_each_other_are_refused(void **state)
+COMMANDS_TEST(words_that_exclude_each_other_are_refused)
 {
     static const char *const LINES[] = {
         "SET k v NX XX",
@@ -79,7 +80,7 @@ static void words_that_exclude_each_other_are_refused(void **state)
     expect(*state, "DBSIZE", ":0\r\n");
 }
 
-static void wrong_times_are_refused(void **state)
+COMMANDS_TEST(wrong_times_are_refused)
 {
     struct commands_testing *testing = *state;
     for (int pass = 0; pass < 2; pass++) { /* before the log, and again when applied */
@@ -103,7 +104,7 @@ static void wrong_times_are_refused(void **state)
     expect(testing, "PEXPIRETIME k", ":9223372036854775807\r\n");
 }
 
-static void an_expiry_that_has_passed_leaves_no_key(void **state)
+COMMANDS_TEST(an_expiry_that_has_passed_leaves_no_key)
 {
     expect(*state, "SET k v", "+OK\r\n");
     expect(*state, "SET k w PXAT 1", "+OK\r\n");
@@ -114,7 +115,7 @@ static void an_expiry_that_has_passed_leaves_no_key(void **state)
     expect(*state, "DBSIZE", ":0\r\n");
 }
 
-static void an_expired_key_counts_as_absent_and_is_replaced_wholly(void **state)
+COMMANDS_TEST(an_expired_key_counts_as_absent_and_is_replaced_wholly)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET k v PX 10", "+OK\r\n");
@@ -128,7 +129,7 @@ static void an_expired_key_counts_as_absent_and_is_replaced_wholly(void **state)
     expect(testing, "TTL l", ":-1\r\n");
 }
 
-static void older_forms_do_the_same(void **state)
+COMMANDS_TEST(older_forms_do_the_same)
 {
     expect(*state, "SETNX k 1", ":1\r\n");
     expect(*state, "SETNX k 2", ":0\r\n");
@@ -139,7 +140,7 @@ static void older_forms_do_the_same(void **state)
     expect(*state, "GET k", "$1\r\n4\r\n");
 }
 
-static void getex_changes_the_expiry(void **state)
+COMMANDS_TEST(getex_changes_the_expiry)
 {
     expect(*state, "GETEX k EX 10", "$-1\r\n");
     expect(*state, "SET k v", "+OK\r\n");
@@ -161,7 +162,7 @@ static void getex_changes_the_expiry(void **state)
     expect(*state, "GETEX k NX", "-ERR syntax error\r\n");
 }
 
-static void msetex_sets_all_or_none(void **state)
+COMMANDS_TEST(msetex_sets_all_or_none)
 {
     expect(*state, "MSETEX 2 a 1 b 2 EX 100", ":1\r\n");
     expect(*state, "TTL b", ":100\r\n");
@@ -180,7 +181,7 @@ static void msetex_sets_all_or_none(void **state)
     expect(*state, "EXISTS a", ":0\r\n");
 }
 
-static void msetex_checks_its_arguments(void **state)
+COMMANDS_TEST(msetex_checks_its_arguments)
 {
     static const char *const NUMBERS[] = {"0", "-1", "x", "2147483648"};
     for (size_t i = 0; i < sizeof NUMBERS / sizeof NUMBERS[0]; i++) {
@@ -197,23 +198,4 @@ static void msetex_checks_its_arguments(void **state)
     expect(*state, "MSETEX 1 a 1 EX 0", "-ERR invalid expire time in 'msetex' command\r\n");
     expect(*state, "MSETEX 1 a", "-ERR wrong number of arguments for 'msetex' command\r\n");
     expect(*state, "DBSIZE", ":0\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(set_replaces_value_and_expiry),
-        commands_test(every_kind_of_expiry_is_understood),
-        commands_test(conditions_decide),
-        commands_test(get_returns_the_old_value_set_or_not),
-        commands_test(words_that_exclude_each_other_are_refused),
-        commands_test(wrong_times_are_refused),
-        commands_test(an_expiry_that_has_passed_leaves_no_key),
-        commands_test(an_expired_key_counts_as_absent_and_is_replaced_wholly),
-        commands_test(older_forms_do_the_same),
-        commands_test(getex_changes_the_expiry),
-        commands_test(msetex_sets_all_or_none),
-        commands_test(msetex_checks_its_arguments),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,8 +1,9 @@
 /* test_commands_string.c */
 #include "command_text.h"
 #include "commands_testing.h"
+#include "unit_test.h"
 
-static void get_returns_what_is_there(void **state)
+COMMANDS_TEST(get_returns_what_is_there)
 {
     expect(*state, "GET k", "$-1\r\n");
     expect(*state, "SET k \"a\\r\\n\\x00b\"", "+OK\r\n");
@@ -17,7 +18,7 @@ static void get_returns_what_is_there(void **state)
     expect(*state, "get a b", "-ERR wrong number of arguments for 'get' command\r\n");
 }
 
-static void nothing_is_null_in_either_protocol(void **state)
+COMMANDS_TEST(nothing_is_null_in_either_protocol)
 {
     struct commands_testing *testing = *state;
     testing->client.protocol = 3;
@@ -25,7 +26,7 @@ static void nothing_is_null_in_either_protocol(void **state)
     expect(testing, "MGET k l", "*2\r\n_\r\n_\r\n");
 }
 
-static void mget_and_mset_take_many(void **state)
+COMMANDS_TEST(mget_and_mset_take_many)
 {
     expect(*state, "MSET a 1 b 2 a 3", "+OK\r\n");
     expect(*state, "MGET a b c a", "*4\r\n$1\r\n3\r\n$1\r\n2\r\n$-1\r\n$1\r\n3\r\n");
@@ -35,7 +36,7 @@ static void mget_and_mset_take_many(void **state)
     expect(*state, "GET b", "$1\r\n2\r\n");
 }
 
-static void msetnx_sets_all_or_nothing(void **state)
+COMMANDS_TEST(msetnx_sets_all_or_nothing)
 {
     expect(*state, "MSETNX a 1 b 2", ":1\r\n");
     expect(*state, "MSETNX c 1 b 3", ":0\r\n");
@@ -44,7 +45,7 @@ static void msetnx_sets_all_or_nothing(void **state)
     expect(*state, "MSETNX a 1 b", "-ERR wrong number of arguments for 'msetnx' command\r\n");
 }
 
-static void append_and_strlen_count_bytes(void **state)
+COMMANDS_TEST(append_and_strlen_count_bytes)
 {
     expect(*state, "STRLEN k", ":0\r\n");
     expect(*state, "APPEND k \"a\\x00\"", ":2\r\n");
@@ -56,14 +57,14 @@ static void append_and_strlen_count_bytes(void **state)
     expect(*state, "APPEND k", "-ERR wrong number of arguments for 'append' command\r\n");
 }
 
-static void append_keeps_the_expiry(void **state)
+COMMANDS_TEST(append_keeps_the_expiry)
 {
     expect(*state, "SET k v PX 5000", "+OK\r\n");
     expect(*state, "APPEND k w", ":2\r\n");
     expect(*state, "PTTL k", ":5000\r\n");
 }
 
-static void a_value_never_grows_over_the_limit(void **state)
+COMMANDS_TEST(a_value_never_grows_over_the_limit)
 {
     struct commands_testing *testing = *state;
     uint8_t *bytes = malloc(MAP_VALUE_BYTES_MAX + 1);
@@ -85,7 +86,7 @@ static void a_value_never_grows_over_the_limit(void **state)
     free(bytes);
 }
 
-static void one_mget_cannot_fill_the_memory(void **state)
+COMMANDS_TEST(one_mget_cannot_fill_the_memory)
 {
     ((struct commands_testing *)*state)->keeps_reply = true;
     struct commands_testing *testing = *state;
@@ -101,7 +102,7 @@ static void one_mget_cannot_fill_the_memory(void **state)
     free(bytes);
 }
 
-static void getset_and_getdel_return_the_old_value(void **state)
+COMMANDS_TEST(getset_and_getdel_return_the_old_value)
 {
     expect(*state, "GETSET k 1", "$-1\r\n");
     expect(*state, "EXPIRE k 100", ":1\r\n");
@@ -112,7 +113,7 @@ static void getset_and_getdel_return_the_old_value(void **state)
     expect(*state, "DBSIZE", ":0\r\n");
 }
 
-static void a_changed_value_carries_the_version_of_its_command(void **state)
+COMMANDS_TEST(a_changed_value_carries_the_version_of_its_command)
 {
     struct commands_testing *testing = *state;
     struct map_value value;
@@ -126,7 +127,7 @@ static void a_changed_value_carries_the_version_of_its_command(void **state)
     assert_int_equal(value.version.index, 1);
 }
 
-static void what_has_expired_is_not_there(void **state)
+COMMANDS_TEST(what_has_expired_is_not_there)
 {
     struct commands_testing *testing = *state;
     expect(testing, "MSET a 1 b 2 c 3 d 4", "+OK\r\n");
@@ -147,7 +148,7 @@ static void what_has_expired_is_not_there(void **state)
     expect(testing, "MGET a b c", "*3\r\n$1\r\nx\r\n$1\r\ny\r\n$1\r\nz\r\n");
 }
 
-static void a_read_of_a_key_that_is_due_waits(void **state)
+COMMANDS_TEST(a_read_of_a_key_that_is_due_waits)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET k v PX 100", "+OK\r\n");
@@ -172,23 +173,4 @@ static void a_read_of_a_key_that_is_due_waits(void **state)
     testing->log_time_ms += 100; /* an entry has brought log time up to it */
     expect(testing, "GET k", "$-1\r\n");
     assert_false(testing->met_due_key);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(get_returns_what_is_there),
-        commands_test(nothing_is_null_in_either_protocol),
-        commands_test(mget_and_mset_take_many),
-        commands_test(msetnx_sets_all_or_nothing),
-        commands_test(append_and_strlen_count_bytes),
-        commands_test(append_keeps_the_expiry),
-        commands_test(a_value_never_grows_over_the_limit),
-        commands_test(one_mget_cannot_fill_the_memory),
-        commands_test(getset_and_getdel_return_the_old_value),
-        commands_test(a_changed_value_carries_the_version_of_its_command),
-        commands_test(what_has_expired_is_not_there),
-        commands_test(a_read_of_a_key_that_is_due_waits),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,14 +1,11 @@
 /* test_hyperloglog.c: hyperloglog.c against registers in an array, and against values and estimates that
  * redis-server 7.0.15 made. */
 #include "hyperloglog.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static uint64_t next_random(uint64_t *state)
 {
@@ -38,9 +35,8 @@ static uint64_t count(const struct hyperloglog *sketch)
     return estimate;
 }
 
-static void values_and_estimates_are_those_of_redis(void **state)
+TEST(values_and_estimates_are_those_of_redis)
 {
-    (void)state;
     /* After PFADD key 0 1 2 ... in this order. */
     static const struct {
         uint32_t elements;
@@ -74,9 +70,8 @@ static void values_and_estimates_are_those_of_redis(void **state)
     }
 }
 
-static void elements_of_every_length_are_hashed_as_in_redis(void **state)
+TEST(elements_of_every_length_are_hashed_as_in_redis)
 {
-    (void)state;
     static const char WANTED[] = "HYLL\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x80"
                                  "B\xce\x80"
                                  "BN\x80@F\x80"
@@ -122,9 +117,8 @@ static void raise_some(uint64_t *random, uint8_t registers[HYPERLOGLOG_REGISTERS
     }
 }
 
-static void registers_are_raised_like_an_array(void **state)
+TEST(registers_are_raised_like_an_array)
 {
-    (void)state;
     uint64_t random = 1;
     for (int round = 0; round < 300; round++) {
         struct hyperloglog sketch;
@@ -155,9 +149,8 @@ static void registers_are_raised_like_an_array(void **state)
 }
 
 /* What an ascending order saves is only time. */
-static void the_order_of_raising_changes_no_register(void **state)
+TEST(the_order_of_raising_changes_no_register)
 {
-    (void)state;
     uint64_t random = 5;
     for (int round = 0; round < 20; round++) {
         struct hyperloglog ascending, single;
@@ -181,9 +174,8 @@ static void the_order_of_raising_changes_no_register(void **state)
     }
 }
 
-static void a_longer_sparse_value_becomes_dense(void **state)
+TEST(a_longer_sparse_value_becomes_dense)
 {
-    (void)state;
     /* Of a Redis with a higher hll-sparse-max-bytes: runs of 1 and 2 in turn. */
     uint8_t bytes[HYPERLOGLOG_HEAD_BYTES + HYPERLOGLOG_REGISTERS] = "HYLL\x01";
     uint8_t wanted[HYPERLOGLOG_REGISTERS], found[HYPERLOGLOG_REGISTERS] = {0};
@@ -198,9 +190,8 @@ static void a_longer_sparse_value_becomes_dense(void **state)
     assert_memory_equal(found, wanted, sizeof wanted);
 }
 
-static void damage_is_found_or_does_no_harm(void **state)
+TEST(damage_is_found_or_does_no_harm)
 {
-    (void)state;
     uint64_t random = 3;
     int damaged = 0;
     for (int round = 0; round < 5000; round++) {
@@ -230,9 +221,8 @@ static void damage_is_found_or_does_no_harm(void **state)
     assert_true(damaged > 200);
 }
 
-static void only_values_of_its_kind_have_its_head(void **state)
+TEST(only_values_of_its_kind_have_its_head)
 {
-    (void)state;
     uint8_t dense[HYPERLOGLOG_DENSE_BYTES + 1] = "HYLL";
     assert_true(hyperloglog_has_head(dense, HYPERLOGLOG_DENSE_BYTES));
     assert_false(hyperloglog_has_head(dense, HYPERLOGLOG_DENSE_BYTES - 1));
@@ -246,9 +236,8 @@ static void only_values_of_its_kind_have_its_head(void **state)
     assert_false(hyperloglog_has_head(dense, HYPERLOGLOG_DENSE_BYTES));
 }
 
-static void an_estimate_holds_until_a_change(void **state)
+TEST(an_estimate_holds_until_a_change)
 {
-    (void)state;
     struct hyperloglog sketch;
     uint64_t estimate;
     hyperloglog_create(&sketch);
@@ -260,9 +249,8 @@ static void an_estimate_holds_until_a_change(void **state)
     assert_int_equal(estimate, 0);
 }
 
-static void estimates_of_full_registers_are_finite(void **state)
+TEST(estimates_of_full_registers_are_finite)
 {
-    (void)state;
     uint8_t registers[HYPERLOGLOG_REGISTERS];
     uint64_t before = 0;
     for (int number = 0; number <= 51; number++) {
@@ -271,20 +259,4 @@ static void estimates_of_full_registers_are_finite(void **state)
         assert_true(estimate >= before && estimate <= INT64_MAX);
         before = estimate;
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(values_and_estimates_are_those_of_redis),
-        cmocka_unit_test(elements_of_every_length_are_hashed_as_in_redis),
-        cmocka_unit_test(registers_are_raised_like_an_array),
-        cmocka_unit_test(the_order_of_raising_changes_no_register),
-        cmocka_unit_test(a_longer_sparse_value_becomes_dense),
-        cmocka_unit_test(damage_is_found_or_does_no_harm),
-        cmocka_unit_test(only_values_of_its_kind_have_its_head),
-        cmocka_unit_test(an_estimate_holds_until_a_change),
-        cmocka_unit_test(estimates_of_full_registers_are_finite),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* test_commands_command.c: COMMAND and its subcommands; entries were compared with those of
  * redis-server 7.0.15. */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -16,7 +17,7 @@
     "fast\r\n"                                                                                               \
     "*0\r\n*1\r\n*6\r\n$5\r\nflags\r\n*2\r\n+RO\r\n+access\r\n" KEY_SPECIFICATION_2("0") "*0\r\n"
 
-static void an_entry_has_ten_elements(void **state)
+COMMANDS_TEST(an_entry_has_ten_elements)
 {
     expect(*state, "COMMAND INFO get", "*1\r\n" GET_ENTRY);
     expect(*state, "COMMAND INFO GET nosuch get", "*3\r\n" GET_ENTRY "$-1\r\n" GET_ENTRY);
@@ -27,7 +28,7 @@ static void an_entry_has_ten_elements(void **state)
            "*1\r\n*6\r\n$5\r\nflags\r\n*2\r\n+RM\r\n+delete\r\n" KEY_SPECIFICATION_2("-1") "*0\r\n");
 }
 
-static void other_keys_may_have_a_specification_of_their_own(void **state)
+COMMANDS_TEST(other_keys_may_have_a_specification_of_their_own)
 {
     expect(
         *state, "COMMAND INFO bitop",
@@ -39,7 +40,7 @@ static void other_keys_may_have_a_specification_of_their_own(void **state)
            "*2\r\n*2\r\n$1\r\na\r\n*2\r\n+OW\r\n+update\r\n*2\r\n$1\r\nb\r\n*2\r\n+RO\r\n+access\r\n");
 }
 
-static void resp3_has_sets_and_maps(void **state)
+COMMANDS_TEST(resp3_has_sets_and_maps)
 {
     struct commands_testing *testing = *state;
     testing->client.protocol = 3;
@@ -57,7 +58,7 @@ static void resp3_has_sets_and_maps(void **state)
                            "~0\r\n~0\r\n*4\r\n*10\r\n", 17));
 }
 
-static void subcommands_have_entries_of_their_own(void **state)
+COMMANDS_TEST(subcommands_have_entries_of_their_own)
 {
     expect(*state, "COMMAND INFO \"client|SETNAME\"",
            "*1\r\n*10\r\n$14\r\nclient|setname\r\n:3\r\n*3\r\n+noscript\r\n+loading\r\n+stale\r\n:0\r\n:"
@@ -100,7 +101,7 @@ static const char *skip_reply(const char *at)
     return next;
 }
 
-static void the_whole_table_is_well_formed(void **state)
+COMMANDS_TEST(the_whole_table_is_well_formed)
 {
     struct commands_testing *testing = *state;
     static const char *const LINES[] = {"COMMAND", "COMMAND INFO", "COMMAND DOCS", "COMMAND LIST",
@@ -114,7 +115,7 @@ static void the_whole_table_is_well_formed(void **state)
     }
 }
 
-static void all_commands_are_counted_and_listed(void **state)
+COMMANDS_TEST(all_commands_are_counted_and_listed)
 {
     uint32_t count;
     command_table(&count);
@@ -128,7 +129,7 @@ static void all_commands_are_counted_and_listed(void **state)
     assert_non_null(strstr(reply, "\r\n$14\r\nclient|setname\r\n"));
 }
 
-static void lists_are_filtered(void **state)
+COMMANDS_TEST(lists_are_filtered)
 {
     expect(*state, "COMMAND LIST FILTERBY PATTERN *getset*", "*1\r\n$6\r\ngetset\r\n");
     expect(*state, "command list filterby pattern RAFT|S*", "*1\r\n$11\r\nraft|status\r\n");
@@ -142,7 +143,7 @@ static void lists_are_filtered(void **state)
     expect(*state, "COMMAND LIST foo", "-ERR syntax error\r\n");
 }
 
-static void keys_are_picked_out(void **state)
+COMMANDS_TEST(keys_are_picked_out)
 {
     expect(*state, "COMMAND GETKEYS get k", "*1\r\n$1\r\nk\r\n");
     expect(*state, "COMMAND GETKEYS mset a 1 b 2", "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
@@ -163,19 +164,4 @@ static void keys_are_picked_out(void **state)
     expect(*state, "COMMAND GETKEYS ping a", "-ERR The command has no key arguments\r\n");
     expect(*state, "COMMAND GETKEYS get a b", "-ERR Invalid number of arguments specified for command\r\n");
     expect(*state, "COMMAND GETKEYS get", "-ERR wrong number of arguments for 'command|getkeys' command\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(an_entry_has_ten_elements),
-        commands_test(other_keys_may_have_a_specification_of_their_own),
-        commands_test(resp3_has_sets_and_maps),
-        commands_test(subcommands_have_entries_of_their_own),
-        commands_test(the_whole_table_is_well_formed),
-        commands_test(all_commands_are_counted_and_listed),
-        commands_test(lists_are_filtered),
-        commands_test(keys_are_picked_out),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

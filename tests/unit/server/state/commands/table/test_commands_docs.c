@@ -1,8 +1,9 @@
 /* test_commands_docs.c: command_docs.c. A wrong syntax line in the table fails an assertion in COMMAND DOCS
  * itself. */
 #include "commands_testing.h"
+#include "unit_test.h"
 
-static void a_command_is_documented(void **state)
+COMMANDS_TEST(a_command_is_documented)
 {
     expect(*state, "COMMAND DOCS strlen",
            "*2\r\n$6\r\nstrlen\r\n*10\r\n$7\r\nsummary\r\n$30\r\nTells a value's size in bytes.\r\n"
@@ -15,7 +16,7 @@ static void a_command_is_documented(void **state)
            "$5\r\ngroup\r\n$6\r\nserver\r\n$10\r\ncomplexity\r\n$4\r\nO(1)\r\n");
 }
 
-static void unknown_names_are_left_out(void **state)
+COMMANDS_TEST(unknown_names_are_left_out)
 {
     expect(*state, "COMMAND DOCS nosuch", "*0\r\n");
     struct commands_testing *testing = *state;
@@ -25,7 +26,7 @@ static void unknown_names_are_left_out(void **state)
                         13);
 }
 
-static void arguments_are_a_tree(void **state)
+COMMANDS_TEST(arguments_are_a_tree)
 {
     struct commands_testing *testing = *state;
     testing->client.protocol = 3;
@@ -68,29 +69,17 @@ static void arguments_are_a_tree(void **state)
                "$5\r\nflags\r\n~1\r\n+optional\r\n$9\r\narguments\r\n*2\r\n"));
 }
 
-static void containers_document_their_subcommands(void **state)
+COMMANDS_TEST(containers_document_their_subcommands)
 {
     const char *reply = commands_run(*state, "COMMAND DOCS raft");
     assert_non_null(strstr(reply, "$11\r\nsubcommands\r\n*28\r\n$8\r\nraft|add\r\n"));
     assert_non_null(strstr(reply, "$11\r\nraft|status\r\n*10\r\n$7\r\nsummary\r\n"));
 }
 
-static void without_names_all_are_documented(void **state)
+COMMANDS_TEST(without_names_all_are_documented)
 {
     uint32_t count;
     command_table(&count);
     const char *reply = commands_run(*state, "COMMAND DOCS");
     assert_int_equal(atoi(reply + 1), 2 * count);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(a_command_is_documented),
-        commands_test(unknown_names_are_left_out),
-        commands_test(arguments_are_a_tree),
-        commands_test(containers_document_their_subcommands),
-        commands_test(without_names_all_are_documented),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "command_rows.h"
 #include "command_text.h"
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -317,9 +318,8 @@ static const struct {
     {459, "unsubscribe"},
 };
 
-static void opcodes_are_for_ever(void **state)
+TEST(opcodes_are_for_ever)
 {
-    (void)state;
     uint32_t count;
     command_table(&count);
     assert_int_equal(sizeof OPCODES / sizeof OPCODES[0], count + 8); /* eight are internal */
@@ -337,9 +337,8 @@ static void opcodes_are_for_ever(void **state)
     assert_null(command_by_opcode(65535));
 }
 
-static void rows_are_whole(void **state)
+TEST(rows_are_whole)
 {
-    (void)state;
     uint32_t count;
     const struct command *table = command_table(&count);
     for (uint32_t i = 0; i < count; i++) {
@@ -372,9 +371,8 @@ static void rows_are_whole(void **state)
 }
 
 /* The session goes by the flag, and gives such a command what it needs to run. */
-static void those_that_run_scripts_say_so(void **state)
+TEST(those_that_run_scripts_say_so)
 {
-    (void)state;
     for (uint32_t opcode = 0; opcode <= COMMAND_OPCODE_LED_ACL; opcode++) {
         const struct command *row = command_by_opcode((uint16_t)opcode);
         if (row != NULL && row->opcode != COMMAND_OPCODE_LED_ACL) {
@@ -384,9 +382,8 @@ static void those_that_run_scripts_say_so(void **state)
     }
 }
 
-static void every_command_is_found_by_its_name(void **state)
+TEST(every_command_is_found_by_its_name)
 {
-    (void)state;
     uint32_t count;
     const struct command *table = command_table(&count);
     bool all = true;
@@ -402,9 +399,8 @@ static const struct command *find(const char *name)
     return command_find((const uint8_t *)name, strlen(name));
 }
 
-static void names_are_compared_wholly_and_in_any_case(void **state)
+TEST(names_are_compared_wholly_and_in_any_case)
 {
-    (void)state;
     assert_string_equal(find("gEt")->name, "get");
     assert_string_equal(find("PEXPIRETIME")->name, "pexpiretime");
     static const char *const UNKNOWN[] = {
@@ -418,7 +414,7 @@ static void names_are_compared_wholly_and_in_any_case(void **state)
     assert_null(command_find((const uint8_t *)"get\0\0\0\0\0\0\0\0\0\0\0\0", 15));
 }
 
-static void unknown_commands_are_quoted_as_in_redis(void **state)
+COMMANDS_TEST(unknown_commands_are_quoted_as_in_redis)
 {
     expect(*state, "foo", "-ERR unknown command 'foo', with args beginning with: \r\n");
     expect(*state, "FOO bar \"b z\"",
@@ -444,7 +440,7 @@ static void unknown_commands_are_quoted_as_in_redis(void **state)
     expect(*state, line, expected);
 }
 
-static void subcommands_are_looked_up(void **state)
+COMMANDS_TEST(subcommands_are_looked_up)
 {
     expect(*state, "CLIENT", "-ERR wrong number of arguments for 'client' command\r\n");
     expect(*state, "client foo bar", "-ERR unknown subcommand 'foo'. Try CLIENT HELP.\r\n");
@@ -455,7 +451,7 @@ static void subcommands_are_looked_up(void **state)
     expect(*state, "COMMAND foo", "-ERR unknown subcommand 'foo'. Try COMMAND HELP.\r\n");
 }
 
-static void every_container_explains_itself(void **state)
+COMMANDS_TEST(every_container_explains_itself)
 {
     uint32_t count;
     const struct command *table = command_table(&count);
@@ -481,9 +477,8 @@ static void every_container_explains_itself(void **state)
     }
 }
 
-static void the_first_key_is_where_the_row_says(void **state)
+TEST(the_first_key_is_where_the_row_says)
 {
-    (void)state;
     const struct argument words[3] = {{NULL, 0}, {NULL, 0}, {NULL, 0}};
     assert_int_equal(command_first_key(find("get"), words, 2), 1);
     assert_int_equal(command_first_key(find("del"), words, 3), 1);
@@ -492,9 +487,8 @@ static void the_first_key_is_where_the_row_says(void **state)
     assert_int_equal(command_first_key(find("client"), words, 2), 0);
 }
 
-static void keys_are_where_the_row_says(void **state)
+TEST(keys_are_where_the_row_says)
 {
-    (void)state;
     const struct argument words[6] = {{NULL, 0}};
     assert_int_equal(command_next_key(find("get"), words, 2, 0), 1);
     assert_int_equal(command_next_key(find("get"), words, 2, 1), 0);
@@ -509,9 +503,8 @@ static void keys_are_where_the_row_says(void **state)
     assert_int_equal(command_next_key(find("rename"), words, 3, 2), 0);
 }
 
-static void keys_may_be_counted_by_an_argument(void **state)
+TEST(keys_may_be_counted_by_an_argument)
 {
-    (void)state;
     struct argument words[8] = {{NULL, 0}};
     const struct command *msetex = find("msetex");
     words[1] = (struct argument){(const uint8_t *)"2", 1};
@@ -524,9 +517,8 @@ static void keys_may_be_counted_by_an_argument(void **state)
     assert_int_equal(command_next_key(msetex, words, 8, 0), 0);
 }
 
-static void commands_and_options_name_the_rules_that_they_need(void **state)
+TEST(commands_and_options_name_the_rules_that_they_need)
 {
-    (void)state;
     struct argument words[] = {argument_of_text("BITOP"), argument_of_text("OR"), argument_of_text("to"),
                                argument_of_text("from")};
     assert_int_equal(command_rules_needed(find("bitop"), words, 4), 0);
@@ -592,7 +584,7 @@ static void random_line(uint64_t *random, char line[128])
 #pragma GCC diagnostic pop
 }
 
-static void pitfall_30_nodes_that_apply_the_same_entries_are_equal(void **state)
+COMMANDS_TEST(pitfall_30_nodes_that_apply_the_same_entries_are_equal)
 {
     /* Pitfall 30: who listens, what was checked before, and when it was written to disk change nothing. */
     struct commands_testing *leader = *state;
@@ -628,9 +620,8 @@ static void pitfall_30_nodes_that_apply_the_same_entries_are_equal(void **state)
     commands_testing_teardown(&other_state);
 }
 
-static void only_what_looks_at_nothing_of_a_key_only_replaces(void **state)
+TEST(only_what_looks_at_nothing_of_a_key_only_replaces)
 {
-    (void)state;
     const struct {
         const char *name;
         uint32_t count;
@@ -644,25 +635,4 @@ static void only_what_looks_at_nothing_of_a_key_only_replaces(void **state)
         const struct command *command = command_find((const uint8_t *)cases[i].name, strlen(cases[i].name));
         assert_int_equal(command_only_replaces(command, cases[i].count), cases[i].only_replaces);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(opcodes_are_for_ever),
-        cmocka_unit_test(rows_are_whole),
-        cmocka_unit_test(those_that_run_scripts_say_so),
-        cmocka_unit_test(every_command_is_found_by_its_name),
-        cmocka_unit_test(names_are_compared_wholly_and_in_any_case),
-        commands_test(unknown_commands_are_quoted_as_in_redis),
-        commands_test(subcommands_are_looked_up),
-        commands_test(every_container_explains_itself),
-        cmocka_unit_test(the_first_key_is_where_the_row_says),
-        cmocka_unit_test(keys_are_where_the_row_says),
-        cmocka_unit_test(keys_may_be_counted_by_an_argument),
-        cmocka_unit_test(commands_and_options_name_the_rules_that_they_need),
-        cmocka_unit_test(only_what_looks_at_nothing_of_a_key_only_replaces),
-        commands_test(pitfall_30_nodes_that_apply_the_same_entries_are_equal),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

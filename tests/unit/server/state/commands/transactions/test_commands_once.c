@@ -2,6 +2,7 @@
 #include "command_codec.h"
 #include "commands_testing.h"
 #include "transaction_walk.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -42,7 +43,7 @@ static const char *apply(struct commands_testing *testing, const char *const *li
 #define expect_applied(testing, reply, ...)                                                                  \
     assert_string_equal(apply(testing, (const char *const[]){__VA_ARGS__, NULL}), reply)
 
-static void pairs_and_null_arrays_suit_both_protocols(void **state)
+COMMANDS_TEST(pairs_and_null_arrays_suit_both_protocols)
 {
     struct commands_testing *testing = *state;
     expect(testing, "ZADD z 1 a 2 b", ":2\r\n");
@@ -55,7 +56,7 @@ static void pairs_and_null_arrays_suit_both_protocols(void **state)
     expect_applied(testing, "_\r\n", "ONCE u 60 ", "ZMPOP 1 none MIN");
 }
 
-static void a_command_runs_once_for_each_token(void **state)
+COMMANDS_TEST(a_command_runs_once_for_each_token)
 {
     expect_applied(*state, ":1\r\n", "ONCE t 60 ", "INCR a");
     expect_applied(*state, ":1\r\n", "ONCE t 60 ", "INCR a");
@@ -66,7 +67,7 @@ static void a_command_runs_once_for_each_token(void **state)
     expect(*state, "TTL t", ":60\r\n");
 }
 
-static void an_answer_lives_as_long_as_its_key(void **state)
+COMMANDS_TEST(an_answer_lives_as_long_as_its_key)
 {
     struct commands_testing *testing = *state;
     expect_applied(testing, ":1\r\n", "ONCE t 60 ", "INCR a");
@@ -80,7 +81,7 @@ static void an_answer_lives_as_long_as_its_key(void **state)
     expect_applied(testing, ":1\r\n", "ONCE t 60 ", "INCR a");
 }
 
-static void a_transaction_runs_as_a_whole_or_not_at_all(void **state)
+COMMANDS_TEST(a_transaction_runs_as_a_whole_or_not_at_all)
 {
     struct commands_testing *testing = *state;
     for (int i = 0; i < 2; i++) {
@@ -91,7 +92,7 @@ static void a_transaction_runs_as_a_whole_or_not_at_all(void **state)
     expect(testing, "GET a", "$1\r\n1\r\n");
 }
 
-static void what_failed_runs_again(void **state)
+COMMANDS_TEST(what_failed_runs_again)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET a text", "+OK\r\n");
@@ -105,7 +106,7 @@ static void what_failed_runs_again(void **state)
     expect_applied(testing, "$-1\r\n", "ONCE u 60 ", "SET a 7 NX");
 }
 
-static void each_client_gets_its_protocol(void **state)
+COMMANDS_TEST(each_client_gets_its_protocol)
 {
     struct commands_testing *testing = *state;
     expect_applied(testing, "$-1\r\n", "ONCE t 60 ", "GETDEL a");
@@ -116,7 +117,7 @@ static void each_client_gets_its_protocol(void **state)
     expect_applied(testing, "$4\r\ntext\r\n", "ONCE u 60 ", "GETDEL a");
 }
 
-static void a_key_of_another_type_is_no_token(void **state)
+COMMANDS_TEST(a_key_of_another_type_is_no_token)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET t x", "+OK\r\n");
@@ -129,7 +130,7 @@ static void a_key_of_another_type_is_no_token(void **state)
     expect_applied(testing, ":1\r\n", "ONCE t 60 ", "INCR a");
 }
 
-static void a_large_answer_is_told_once(void **state)
+COMMANDS_TEST(a_large_answer_is_told_once)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SETRANGE a 65520 x", ":65521\r\n");
@@ -146,7 +147,7 @@ static void a_large_answer_is_told_once(void **state)
         "ONCE u 60 ", "GETDEL a");
 }
 
-static void every_node_keeps_the_same_answer(void **state)
+COMMANDS_TEST(every_node_keeps_the_same_answer)
 {
     struct commands_testing *testing = *state;
     testing->nobody_listens = true; /* as on a follower */
@@ -156,7 +157,7 @@ static void every_node_keeps_the_same_answer(void **state)
 }
 
 /* Members of earlier versions keep the same bytes: DUMP has one version here, and an older one elsewhere. */
-static void a_dump_that_is_kept_is_that_of_earlier_versions(void **state)
+COMMANDS_TEST(a_dump_that_is_kept_is_that_of_earlier_versions)
 {
     struct commands_testing *testing = *state;
     expect(testing, "SET k bar", "+OK\r\n");
@@ -167,7 +168,7 @@ static void a_dump_that_is_kept_is_that_of_earlier_versions(void **state)
     assert_memory_equal(byte_buffer_front(&testing->out) + size - (sizeof TAIL - 1), TAIL, sizeof TAIL - 1);
 }
 
-static void a_wrong_form_is_refused(void **state)
+COMMANDS_TEST(a_wrong_form_is_refused)
 {
     static const char *const WRONG[][2] = {
         {"ONCE t", "-ERR wrong number of arguments for 'once' command\r\n"},
@@ -187,22 +188,4 @@ static void a_wrong_form_is_refused(void **state)
     for (size_t i = 0; i < sizeof WRONG / sizeof WRONG[0]; i++) {
         expect(*state, WRONG[i][0], WRONG[i][1]);
     }
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(a_command_runs_once_for_each_token),
-        commands_test(pairs_and_null_arrays_suit_both_protocols),
-        commands_test(an_answer_lives_as_long_as_its_key),
-        commands_test(a_transaction_runs_as_a_whole_or_not_at_all),
-        commands_test(what_failed_runs_again),
-        commands_test(each_client_gets_its_protocol),
-        commands_test(a_key_of_another_type_is_no_token),
-        commands_test(a_large_answer_is_told_once),
-        commands_test(every_node_keeps_the_same_answer),
-        commands_test(a_dump_that_is_kept_is_that_of_earlier_versions),
-        commands_test(a_wrong_form_is_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "geo_area.h"
 #include "reply_shape.h"
 #include "types_testing.h"
+#include "unit_test.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -17,11 +18,10 @@ static bool is_near(double own, double exact)
     return own == exact || own == nextafter(exact, own);
 }
 
-static void own_functions_are_right_to_the_last_bit_or_next_to_it(void **state)
+COMMANDS_TEST(own_functions_are_right_to_the_last_bit_or_next_to_it)
 {
     uint64_t random = 1;
     int differences = 0;
-    (void)state;
     for (int i = 0; i < 20000; i++) {
         const double x = ldexp(draw(&random, -1, 1), i % 2 * -(i % 40)), angle = x * GEO_PI;
         assert_true(is_near(geo_sin(angle), sin(angle)) && is_near(geo_cos(angle), cos(angle)));
@@ -34,10 +34,9 @@ static void own_functions_are_right_to_the_last_bit_or_next_to_it(void **state)
 }
 
 /* Nodes store them. This number changes only with a new rules version. */
-static void distances_are_the_same_on_every_machine(void **state)
+COMMANDS_TEST(distances_are_the_same_on_every_machine)
 {
     uint64_t random = 1, digest = 0, bits;
-    (void)state;
     for (int i = 0; i < 20000; i++) {
         const double near = ldexp(1, -(i % 24)), longitude = draw(&random, -90, 90);
         const struct geo_place from = {longitude, draw(&random, -42, 42)};
@@ -51,11 +50,10 @@ static void distances_are_the_same_on_every_machine(void **state)
     assert_int_equal(digest, UINT64_C(0x78d374cb1c19ed65));
 }
 
-static void the_ranges_of_an_area_have_each_of_its_places_once(void **state)
+COMMANDS_TEST(the_ranges_of_an_area_have_each_of_its_places_once)
 {
     uint64_t random = 1;
     int inside = 0;
-    (void)state;
     for (int i = 0; i < 3000; i++) {
         struct geo_range ranges[GEO_AREA_RANGES_MAX];
         struct geo_area area = {.center.longitude = draw(&random, -180, 180), .is_box = i % 2 == 0};
@@ -89,7 +87,7 @@ static void add_cities(void **state)
                  ":4");
 }
 
-static void places_are_told_as_redis_tells_them(void **state)
+COMMANDS_TEST(places_are_told_as_redis_tells_them)
 {
     add_cities(state);
     expect_shape(*state, "ZSCORE g bern", "3662912627719653");
@@ -103,7 +101,7 @@ static void places_are_told_as_redis_tells_them(void **state)
     expect_shape(*state, "ZCARD g", ":4");
 }
 
-static void areas_are_searched_and_stored(void **state)
+COMMANDS_TEST(areas_are_searched_and_stored)
 {
     add_cities(state);
     expect_shape(*state, "GEORADIUS g 7 46.5 200 km", "*3 geneva bern zurich");
@@ -121,7 +119,7 @@ static void areas_are_searched_and_stored(void **state)
     expect_shape(*state, "EXISTS g", ":0");
 }
 
-static void a_large_set_is_searched_within_limits(void **state)
+COMMANDS_TEST(a_large_set_is_searched_within_limits)
 {
     for (uint32_t first = 0; first < 260000; first += 130000) {
         (void)types_run_many(*state, "GEOADD", "g", "1 1 m#", first, 130000);
@@ -133,7 +131,7 @@ static void a_large_set_is_searched_within_limits(void **state)
         strstr(commands_run(*state, "GEORADIUS g 1 1 1 km STORE s"), "look at more than 1000000"));
 }
 
-static void wrong_queries_are_refused(void **state)
+COMMANDS_TEST(wrong_queries_are_refused)
 {
     add_cities(state);
     expect_shape(*state, "GEORADIUS g 1 1 -1 x", "-ERR radius cannot be negative");
@@ -152,25 +150,10 @@ static void wrong_queries_are_refused(void **state)
     expect_shape(*state, "GEOSEARCH g FROMMEMBER bern BYRADIUS 1 m STOREDIST", "-ERR syntax error");
 }
 
-static void rights_are_asked_for_the_key_that_is_written(void **state)
+COMMANDS_TEST(rights_are_asked_for_the_key_that_is_written)
 {
     expect_shape(*state, "COMMAND GETKEYSANDFLAGS georadius g 1 1 1 m STORE store STOREDIST b ASC",
                  "*2 *2 g *2 +RO +access *2 b *2 +OW +update");
     expect_shape(*state, "COMMAND GETKEYS georadiusbymember g store 1 m STORE s", "*2 g s");
     expect_shape(*state, "COMMAND GETKEYS georadiusbymember g store 1 m STORE", "*1 g");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(own_functions_are_right_to_the_last_bit_or_next_to_it),
-        commands_test(distances_are_the_same_on_every_machine),
-        commands_test(the_ranges_of_an_area_have_each_of_its_places_once),
-        commands_test(places_are_told_as_redis_tells_them),
-        commands_test(areas_are_searched_and_stored),
-        commands_test(a_large_set_is_searched_within_limits),
-        commands_test(wrong_queries_are_refused),
-        commands_test(rights_are_asked_for_the_key_that_is_written),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

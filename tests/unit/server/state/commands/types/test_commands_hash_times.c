@@ -1,5 +1,6 @@
 /* test_commands_hash_times.c: fields of hashes that expire. */
 #include "types_testing.h"
+#include "unit_test.h"
 
 #include <endian.h>
 #include <stdio.h>
@@ -14,7 +15,7 @@ static long purge(struct commands_testing *testing)
     return strtol(commands_run_command(testing, command, arguments, 2) + 1, NULL, 10);
 }
 
-static void times_are_set_on_conditions_told_and_removed(void **state)
+COMMANDS_TEST(times_are_set_on_conditions_told_and_removed)
 {
     expect(*state, "HEXPIRE h 10 FIELDS 1 a", "*1\r\n:-2\r\n");
     expect(*state, "HSET h a 1 b 2 c 3", ":3\r\n");
@@ -33,7 +34,7 @@ static void times_are_set_on_conditions_told_and_removed(void **state)
     expect(*state, "EXISTS h", ":0\r\n");
 }
 
-static void wrong_words_are_named(void **state)
+COMMANDS_TEST(wrong_words_are_named)
 {
     expect(*state, "HEXPIRE h -1 FIELDS 1 a", "-ERR invalid expire time, must be >= 0\r\n");
     expect(*state, "HPEXPIREAT h 281474976710656 FIELDS 1 a",
@@ -52,7 +53,7 @@ static void wrong_words_are_named(void **state)
     expect(*state, "HSETEX text EX -1 FIELDS 1 a b", "-ERR invalid expire time, must be >= 0\r\n");
 }
 
-static void fields_are_set_and_read_with_their_times(void **state)
+COMMANDS_TEST(fields_are_set_and_read_with_their_times)
 {
     expect(*state, "HSETEX h FXX EX 10 FIELDS 1 a 1", ":0\r\n");
     expect(*state, "HSETEX h FNX EX 10 FIELDS 2 a 1 b 2", ":1\r\n");
@@ -70,7 +71,7 @@ static void fields_are_set_and_read_with_their_times(void **state)
     expect(*state, "EXISTS h", ":0\r\n");
 }
 
-static void the_key_has_an_expiry_of_its_own_and_ends_with_its_last_field(void **state)
+COMMANDS_TEST(the_key_has_an_expiry_of_its_own_and_ends_with_its_last_field)
 {
     struct commands_testing *testing = *state;
     testing->cannot_wait = true;
@@ -91,7 +92,7 @@ static void the_key_has_an_expiry_of_its_own_and_ends_with_its_last_field(void *
     assert_int_equal(purge(testing), 2);
 }
 
-static void a_purge_of_large_fields_ends_early_and_the_next_ones_go_on(void **state)
+COMMANDS_TEST(a_purge_of_large_fields_ends_early_and_the_next_ones_go_on)
 {
     enum { FIELDS = 60, VALUE_BYTES = 2 << 20 };
     struct commands_testing *testing = *state;
@@ -119,7 +120,7 @@ static void a_purge_of_large_fields_ends_early_and_the_next_ones_go_on(void **st
     expect(testing, "HKEYS h", "*1\r\n$5\r\nstays\r\n");
 }
 
-static void a_read_waits_for_the_log_when_a_field_is_due_by_the_clock(void **state)
+COMMANDS_TEST(a_read_waits_for_the_log_when_a_field_is_due_by_the_clock)
 {
     struct commands_testing *testing = *state;
     expect(testing, "HSET h a 1 b 2", ":2\r\n");
@@ -129,7 +130,7 @@ static void a_read_waits_for_the_log_when_a_field_is_due_by_the_clock(void **sta
     assert_true(testing->met_due_key);
 }
 
-static void times_travel_with_a_dump(void **state)
+COMMANDS_TEST(times_travel_with_a_dump)
 {
     struct commands_testing *testing = *state;
     uint8_t payload[128];
@@ -201,7 +202,7 @@ static void compare(struct commands_testing *testing, const int left[FIELDS])
     assert_int_equal(walked, count);
 }
 
-static void random_changes_agree_with_a_model_whenever_the_purge_comes(void **state)
+COMMANDS_TEST(random_changes_agree_with_a_model_whenever_the_purge_comes)
 {
     struct commands_testing *testing = *state;
     int left[FIELDS] = {ABSENT};
@@ -223,19 +224,4 @@ static void random_changes_agree_with_a_model_whenever_the_purge_comes(void **st
         compare(testing, left);
     }
     assert_null(map_error(testing->map));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(times_are_set_on_conditions_told_and_removed),
-        commands_test(wrong_words_are_named),
-        commands_test(fields_are_set_and_read_with_their_times),
-        commands_test(the_key_has_an_expiry_of_its_own_and_ends_with_its_last_field),
-        commands_test(a_read_waits_for_the_log_when_a_field_is_due_by_the_clock),
-        commands_test(times_travel_with_a_dump),
-        commands_test(a_purge_of_large_fields_ends_early_and_the_next_ones_go_on),
-        commands_test(random_changes_agree_with_a_model_whenever_the_purge_comes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

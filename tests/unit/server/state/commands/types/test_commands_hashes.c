@@ -1,11 +1,12 @@
 /* test_commands_hashes.c: hashes, and what commands about keys do with collections. */
 #include "types_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
 #define WRONG_TYPE "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n"
 
-static void fields_are_set_read_and_removed(void **state)
+COMMANDS_TEST(fields_are_set_read_and_removed)
 {
     expect(*state, "HSET h b 1 a 22 b 3", ":2\r\n");
     expect(*state, "HMSET h c \"\"", "+OK\r\n");
@@ -23,7 +24,7 @@ static void fields_are_set_read_and_removed(void **state)
     expect(*state, "HVALS h", "*0\r\n");
 }
 
-static void fields_count(void **state)
+COMMANDS_TEST(fields_count)
 {
     expect(*state, "HINCRBY h n 9223372036854775807", ":9223372036854775807\r\n");
     expect(*state, "HINCRBY h n 1", "-ERR increment or decrement would overflow\r\n");
@@ -34,7 +35,7 @@ static void fields_count(void **state)
     expect(*state, "EXISTS other", ":0\r\n");
 }
 
-static void types_do_not_mix(void **state)
+COMMANDS_TEST(types_do_not_mix)
 {
     expect(*state, "SET s v", "+OK\r\n");
     expect(*state, "HSET h f v", ":1\r\n");
@@ -47,7 +48,7 @@ static void types_do_not_mix(void **state)
     expect(*state, "GET h", "$1\r\nv\r\n");
 }
 
-static void a_change_keeps_the_expiry_and_what_has_expired_is_empty(void **state)
+COMMANDS_TEST(a_change_keeps_the_expiry_and_what_has_expired_is_empty)
 {
     struct commands_testing *testing = *state;
     assert_string_equal(types_run_many(testing, "HSET", "h", "f# v#", 0, 1000), ":1000\r\n");
@@ -60,7 +61,7 @@ static void a_change_keeps_the_expiry_and_what_has_expired_is_empty(void **state
     expect(testing, "PTTL h", ":-1\r\n");
 }
 
-static void a_copy_has_a_tree_of_its_own(void **state)
+COMMANDS_TEST(a_copy_has_a_tree_of_its_own)
 {
     assert_string_equal(types_run_many(*state, "HSET", "h", "f# v#", 0, 10000), ":10000\r\n");
     expect(*state, "EXPIRE h 100", ":1\r\n");
@@ -75,7 +76,7 @@ static void a_copy_has_a_tree_of_its_own(void **state)
     expect(*state, "TTL renamed", ":100\r\n");
 }
 
-static void of_many_equal_fields_the_last_counts(void **state)
+COMMANDS_TEST(of_many_equal_fields_the_last_counts)
 {
     assert_string_equal(types_run_many(*state, "HSET", "h", "same v# f# v", 0, 10000), ":10001\r\n");
     expect(*state, "HGET h same", "$5\r\nv9999\r\n");
@@ -83,7 +84,7 @@ static void of_many_equal_fields_the_last_counts(void **state)
     expect(*state, "HKEYS h", "*1\r\n$4\r\nsame\r\n");
 }
 
-static void a_scan_finds_all_that_stays_with_cursors_that_fit_into_a_double(void **state)
+COMMANDS_TEST(a_scan_finds_all_that_stays_with_cursors_that_fit_into_a_double)
 {
     enum { FIELDS = 3000 };
     bool seen[FIELDS] = {false};
@@ -105,7 +106,7 @@ static void a_scan_finds_all_that_stays_with_cursors_that_fit_into_a_double(void
     assert_null(memchr(seen, false, sizeof seen));
 }
 
-static void a_reply_has_a_limit_in_bytes(void **state)
+COMMANDS_TEST(a_reply_has_a_limit_in_bytes)
 {
     ((struct commands_testing *)*state)->keeps_reply = true;
     struct commands_testing *testing = *state;
@@ -121,19 +122,4 @@ static void a_reply_has_a_limit_in_bytes(void **state)
         strstr(commands_run(testing, "HMGET h f f f f f f f f f"), "more than 64 MiB of elements"));
     assert_non_null(
         strstr(commands_run(testing, "HRANDFIELD h -9 WITHVALUES"), "more than 64 MiB of elements"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(fields_are_set_read_and_removed),
-        commands_test(fields_count),
-        commands_test(types_do_not_mix),
-        commands_test(a_change_keeps_the_expiry_and_what_has_expired_is_empty),
-        commands_test(a_copy_has_a_tree_of_its_own),
-        commands_test(of_many_equal_fields_the_last_counts),
-        commands_test(a_scan_finds_all_that_stays_with_cursors_that_fit_into_a_double),
-        commands_test(a_reply_has_a_limit_in_bytes),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

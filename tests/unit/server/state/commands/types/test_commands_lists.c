@@ -1,6 +1,7 @@
 /* test_commands_lists.c: lists, small and as trees. */
 #include "reply_words.h"
 #include "types_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
@@ -8,7 +9,7 @@
 #define NOT_AN_INTEGER "-ERR value is not an integer or out of range\r\n"
 #define SYNTAX         "-ERR syntax error\r\n"
 
-static void elements_come_and_go_at_both_ends(void **state)
+COMMANDS_TEST(elements_come_and_go_at_both_ends)
 {
     struct commands_testing *testing = *state;
     expect(testing, "LPUSHX l a", ":0\r\n");
@@ -28,7 +29,7 @@ static void elements_come_and_go_at_both_ends(void **state)
     expect(testing, "LPOP l 1", "_\r\n");
 }
 
-static void elements_move(void **state)
+COMMANDS_TEST(elements_move)
 {
     expect(*state, "RPUSH l a b c", ":3\r\n");
     expect(*state, "SET s v", "+OK\r\n");
@@ -45,7 +46,7 @@ static void elements_move(void **state)
     expect(*state, "EXISTS l", ":0\r\n");
 }
 
-static void errors_come_in_the_order_of_redis(void **state)
+COMMANDS_TEST(errors_come_in_the_order_of_redis)
 {
     expect(*state, "SET s v", "+OK\r\n");
     expect(*state, "RPUSH l a", ":1\r\n");
@@ -71,7 +72,7 @@ static void errors_come_in_the_order_of_redis(void **state)
     expect(*state, "LLEN l", ":1\r\n");
 }
 
-static void elements_are_searched(void **state)
+COMMANDS_TEST(elements_are_searched)
 {
     expect(*state, "RPUSH l x a x x b x", ":6\r\n");
     expect(*state, "LPOS l x RANK 2", ":2\r\n");
@@ -145,7 +146,7 @@ static void change_both(struct commands_testing *testing, struct model *model)
     assert_int_not_equal(commands_run(testing, line)[0], '-');
 }
 
-static void trees_change_as_an_array_does(void **state)
+COMMANDS_TEST(trees_change_as_an_array_does)
 {
     struct model model = {.random = 1};
     for (int round = 0; round < 150; round++) {
@@ -170,7 +171,7 @@ static void trees_change_as_an_array_does(void **state)
 
 /* ---- long lists ---- */
 
-static void one_push_may_have_250000_elements(void **state)
+COMMANDS_TEST(one_push_may_have_250000_elements)
 {
     assert_string_equal(types_run_many(*state, "LPUSH", "l", "a#", 0, 250000), ":250000\r\n");
     assert_string_equal(types_run_many(*state, "RPUSH", "l", "b#", 0, 250000), ":500000\r\n");
@@ -181,7 +182,7 @@ static void one_push_may_have_250000_elements(void **state)
     expect_words(*state, "LRANGE l 0 -1", "a249998 a249997");
 }
 
-static void limits_count_what_is_done_and_not_what_is_there(void **state)
+COMMANDS_TEST(limits_count_what_is_done_and_not_what_is_there)
 {
     ((struct commands_testing *)*state)->keeps_reply = true;
     static const char TOO_FAR[] = "-ERR the command would look at more than 1000000 elements";
@@ -202,18 +203,4 @@ static void limits_count_what_is_done_and_not_what_is_there(void **state)
     expect(*state, "LTRIM l 999998 1000000", "+OK\r\n");
     expect_words(*state, "LRANGE l 0 -1", "x near next");
     expect(*state, "PTTL l", ":100\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(elements_come_and_go_at_both_ends),
-        commands_test(elements_move),
-        commands_test(errors_come_in_the_order_of_redis),
-        commands_test(elements_are_searched),
-        commands_test(trees_change_as_an_array_does),
-        commands_test(one_push_may_have_250000_elements),
-        commands_test(limits_count_what_is_done_and_not_what_is_there),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

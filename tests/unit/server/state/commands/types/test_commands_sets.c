@@ -1,7 +1,8 @@
 /* test_commands_sets.c: sets, random members, and the limits of commands for collections. */
 #include "types_testing.h"
+#include "unit_test.h"
 
-static void small_sets_keep_their_order_and_integers_are_sorted(void **state)
+COMMANDS_TEST(small_sets_keep_their_order_and_integers_are_sorted)
 {
     expect(*state, "SADD s b a b", ":2\r\n");
     expect(*state, "SMEMBERS s", "*2\r\n$1\r\nb\r\n$1\r\na\r\n");
@@ -10,7 +11,7 @@ static void small_sets_keep_their_order_and_integers_are_sorted(void **state)
     expect(*state, "SMEMBERS n", "*4\r\n$3\r\n-11\r\n$2\r\n-2\r\n$1\r\n9\r\n$2\r\n10\r\n");
 }
 
-static void a_member_moves(void **state)
+COMMANDS_TEST(a_member_moves)
 {
     expect(*state, "SADD s a b", ":2\r\n");
     expect(*state, "SET string v", "+OK\r\n");
@@ -24,7 +25,7 @@ static void a_member_moves(void **state)
     expect(*state, "SCARD t", ":2\r\n");
 }
 
-static void sets_are_intersected_united_and_subtracted(void **state)
+COMMANDS_TEST(sets_are_intersected_united_and_subtracted)
 {
     (void)types_run_many(*state, "SADD", "a", "m#", 0, 6000);
     (void)types_run_many(*state, "SADD", "b", "m#", 5000, 3000);
@@ -50,7 +51,7 @@ static void count_members(const char *reply, uint32_t *counts)
     }
 }
 
-static void each_member_is_popped_once(void **state)
+COMMANDS_TEST(each_member_is_popped_once)
 {
     uint32_t counts[2000] = {0};
     (void)types_run_many(*state, "SADD", "s", "m#", 0, 2000);
@@ -66,7 +67,7 @@ static void each_member_is_popped_once(void **state)
 }
 
 /* Each is expected 1000 times; 200 more or less are six standard deviations. */
-static void reads_in_the_same_moment_draw_evenly(void **state)
+COMMANDS_TEST(reads_in_the_same_moment_draw_evenly)
 {
     uint32_t counts[10] = {0};
     (void)types_run_many(*state, "SADD", "s", "m#", 0, 10);
@@ -87,7 +88,7 @@ static void expect_limit(struct commands_testing *testing, const char *line, con
     assert_non_null(strstr(reply, limit));
 }
 
-static void what_is_beyond_a_limit_is_refused_and_changes_nothing(void **state)
+COMMANDS_TEST(what_is_beyond_a_limit_is_refused_and_changes_nothing)
 {
     ((struct commands_testing *)*state)->keeps_reply = true;
     struct commands_testing *testing = *state;
@@ -103,17 +104,4 @@ static void what_is_beyond_a_limit_is_refused_and_changes_nothing(void **state)
     assert_int_equal(map_digest(testing->map), digest);
     expect(testing, "SINTERCARD 2 s s LIMIT 5", ":5\r\n");
     expect(testing, "RENAME s t", "+OK\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(small_sets_keep_their_order_and_integers_are_sorted),
-        commands_test(a_member_moves),
-        commands_test(sets_are_intersected_united_and_subtracted),
-        commands_test(each_member_is_popped_once),
-        commands_test(reads_in_the_same_moment_draw_evenly),
-        commands_test(what_is_beyond_a_limit_is_refused_and_changes_nothing),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

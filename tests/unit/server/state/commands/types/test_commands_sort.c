@@ -1,10 +1,11 @@
 /* test_commands_sort.c: SORT and SORT_RO. */
 #include "reply_words.h"
 #include "types_testing.h"
+#include "unit_test.h"
 
 #define NO_NUMBER "-ERR One or more scores can't be converted into double\r\n"
 
-static void numbers_and_bytes_are_sorted(void **state)
+COMMANDS_TEST(numbers_and_bytes_are_sorted)
 {
     expect(*state, "RPUSH l 10 9 1.0 -inf 1 +2e0", ":6\r\n");
     expect_words(*state, "SORT l", "-inf 1 1.0 +2e0 9 10");
@@ -22,7 +23,7 @@ static void numbers_and_bytes_are_sorted(void **state)
     expect(*state, "SCARD s", ":4\r\n");
 }
 
-static void patterns_name_keys_and_fields(void **state)
+COMMANDS_TEST(patterns_name_keys_and_fields)
 {
     struct commands_testing *testing = *state;
     expect(testing, "RPUSH l d c b a", ":4\r\n");
@@ -39,7 +40,7 @@ static void patterns_name_keys_and_fields(void **state)
     expect_words(testing, "SORT l BY none GET w:*", "nil 2 nil 2");
 }
 
-static void a_pattern_without_a_star_keeps_the_order(void **state)
+COMMANDS_TEST(a_pattern_without_a_star_keeps_the_order)
 {
     expect(*state, "RPUSH l b c a", ":3\r\n");
     expect_words(*state, "SORT l BY none", "b c a");
@@ -53,7 +54,7 @@ static void a_pattern_without_a_star_keeps_the_order(void **state)
     expect_words(*state, "LRANGE l 0 -1", "-1 10 9");
 }
 
-static void a_result_replaces_its_key(void **state)
+COMMANDS_TEST(a_result_replaces_its_key)
 {
     expect(*state, "RPUSH l 2 1", ":2\r\n");
     expect(*state, "SET to old PX 100", "+OK\r\n");
@@ -67,7 +68,7 @@ static void a_result_replaces_its_key(void **state)
     expect_words(*state, "COMMAND GETKEYS SORT l STORE a STORE b GET store LIMIT 0 1", "l b");
 }
 
-static void trees_are_sorted_within_the_limits(void **state)
+COMMANDS_TEST(trees_are_sorted_within_the_limits)
 {
     static const char TOO_MANY[] = "-ERR the command would look at more than 1000000 elements";
     types_run_many(*state, "SADD", "s", "#", 0, 5000);
@@ -76,16 +77,4 @@ static void trees_are_sorted_within_the_limits(void **state)
     types_run_many(*state, "RPUSH", "s", "#", 0, 200000);
     assert_memory_equal(commands_run(*state, "SORT s BY w* STORE s"), TOO_MANY, strlen(TOO_MANY));
     expect_words(*state, "SORT s BY none DESC LIMIT 0 1 GET w* GET #", "nil 199999");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(numbers_and_bytes_are_sorted),
-        commands_test(patterns_name_keys_and_fields),
-        commands_test(a_pattern_without_a_star_keeps_the_order),
-        commands_test(a_result_replaces_its_key),
-        commands_test(trees_are_sorted_within_the_limits),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

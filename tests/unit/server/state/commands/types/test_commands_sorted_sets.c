@@ -1,12 +1,13 @@
 /* test_commands_sorted_sets.c: types/sorted_set_*.c. */
 #include "reply_shape.h"
 #include "types_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 
 #define WRONG_TYPE "-WRONGTYPE Operation against a key holding the wrong kind of value"
 
-static void options_decide_who_gets_a_score(void **state)
+COMMANDS_TEST(options_decide_who_gets_a_score)
 {
     expect_shape(*state, "ZADD z XX 1 a", ":0");
     expect_shape(*state, "EXISTS z", ":0");
@@ -23,7 +24,7 @@ static void options_decide_who_gets_a_score(void **state)
     expect_shape(*state, "ZMSCORE z a b c d e", "*5 0.30000000000000004 2.5 3 inf $-1");
 }
 
-static void a_member_that_is_named_again_is_there_by_then(void **state)
+COMMANDS_TEST(a_member_that_is_named_again_is_there_by_then)
 {
     expect_shape(*state, "ZADD plain CH 1 a 3 a 2 a 2 a 1 b", ":4");
     expect_shape(*state, "ZADD first NX 1 a 3 a 2 a 2 a 1 b", ":2");
@@ -33,7 +34,7 @@ static void a_member_that_is_named_again_is_there_by_then(void **state)
     expect_shape(*state, "ZSCORE most a", "3");
 }
 
-static void what_changes_nothing_leaves_the_key_as_it_is(void **state)
+COMMANDS_TEST(what_changes_nothing_leaves_the_key_as_it_is)
 {
     struct commands_testing *testing = *state;
     expect_shape(testing, "ZADD z 1 a", ":1");
@@ -91,7 +92,7 @@ static void check_ranges_of_members(struct commands_testing *testing, uint32_t c
     expect_shape(testing, "DEL z", ":1");
 }
 
-static void ranges_are_the_same_in_both_forms(void **state)
+COMMANDS_TEST(ranges_are_the_same_in_both_forms)
 {
     check_ranges_of_scores(*state, 2);
     check_ranges_of_scores(*state, 5000);
@@ -99,7 +100,7 @@ static void ranges_are_the_same_in_both_forms(void **state)
     check_ranges_of_members(*state, 5000);
 }
 
-static void pairs_are_nested_in_resp3(void **state)
+COMMANDS_TEST(pairs_are_nested_in_resp3)
 {
     struct commands_testing *testing = *state;
     expect_shape(testing, "ZADD z 1 a 2 b 3 c 4 d 5 e", ":5");
@@ -115,7 +116,7 @@ static void pairs_are_nested_in_resp3(void **state)
     expect_shape(testing, "ZPOPMIN z", "*0");
 }
 
-static void sets_and_sorted_sets_are_combined(void **state)
+COMMANDS_TEST(sets_and_sorted_sets_are_combined)
 {
     expect_shape(*state, "ZADD a 1 x 2 y inf z", ":3");
     expect_shape(*state, "ZADD b 10 y -inf z", ":2");
@@ -131,7 +132,7 @@ static void sets_and_sorted_sets_are_combined(void **state)
     expect_shape(*state, "ZRANGE s 0 -1 WITHSCORES", "*2 z inf");
 }
 
-static void sums_begin_with_the_smallest_input(void **state)
+COMMANDS_TEST(sums_begin_with_the_smallest_input)
 {
     expect_shape(*state, "ZADD a 0.1 x 0 p 0 q", ":3");
     expect_shape(*state, "ZADD b 0.2 x 0 p", ":2");
@@ -140,7 +141,7 @@ static void sums_begin_with_the_smallest_input(void **state)
     expect_shape(*state, "ZUNION 3 a b c WITHSCORES", "*6 p 0 q 0 x 0.6");
 }
 
-static void large_sets_are_combined_within_limits(void **state)
+COMMANDS_TEST(large_sets_are_combined_within_limits)
 {
     assert_string_equal(types_run_many(*state, "ZADD", "a", "# m#", 0, 60000), ":60000\r\n");
     assert_string_equal(types_run_many(*state, "ZADD", "b", "1 m#", 58000, 3000), ":3000\r\n");
@@ -154,7 +155,7 @@ static void large_sets_are_combined_within_limits(void **state)
     expect_shape(*state, "ZCARD b", ":61000");
 }
 
-static void errors_come_in_the_order_of_redis(void **state)
+COMMANDS_TEST(errors_come_in_the_order_of_redis)
 {
     expect_shape(*state, "SET s v", "+OK");
     expect_shape(*state, "ZADD s NX XX 1", "-ERR syntax error");
@@ -178,7 +179,7 @@ static void errors_come_in_the_order_of_redis(void **state)
     expect_shape(*state, "ZRANK s a WITHSCORE x", "-ERR wrong number of arguments for 'zrank' command");
 }
 
-static void command_tells_the_destination_and_the_inputs(void **state)
+COMMANDS_TEST(command_tells_the_destination_and_the_inputs)
 {
     expect_shape(*state, "COMMAND GETKEYSANDFLAGS zunionstore d 1 a WEIGHTS 2",
                  "*2 *2 d *2 +OW +update *2 a *2 +RO +access");
@@ -186,21 +187,4 @@ static void command_tells_the_destination_and_the_inputs(void **state)
     assert_non_null(strstr(reply_shape(*state, "COMMAND INFO zunionstore"), "+movablekeys :1 :1 :1"));
     assert_non_null(
         strstr(reply_shape(*state, "COMMAND DOCS zunion"), "token WEIGHTS flags *2 +optional +multiple *"));
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(options_decide_who_gets_a_score),
-        commands_test(a_member_that_is_named_again_is_there_by_then),
-        commands_test(what_changes_nothing_leaves_the_key_as_it_is),
-        commands_test(ranges_are_the_same_in_both_forms),
-        commands_test(pairs_are_nested_in_resp3),
-        commands_test(sets_and_sorted_sets_are_combined),
-        commands_test(sums_begin_with_the_smallest_input),
-        commands_test(large_sets_are_combined_within_limits),
-        commands_test(errors_come_in_the_order_of_redis),
-        commands_test(command_tells_the_destination_and_the_inputs),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* test_commands_types.c: a key whose value is not a string, for all commands alike. */
 #include "commands_testing.h"
+#include "unit_test.h"
 
 #define WRONG_TYPE "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n"
 
@@ -15,7 +16,7 @@ static void put_other_type(struct commands_testing *testing)
     map_end_entry(testing->map, 1);
 }
 
-static void commands_for_strings_refuse_it_and_change_nothing(void **state)
+COMMANDS_TEST(commands_for_strings_refuse_it_and_change_nothing)
 {
     static const char *const LINES[] = {
         "GET t",
@@ -77,7 +78,7 @@ static void commands_for_strings_refuse_it_and_change_nothing(void **state)
     }
 }
 
-static void commands_for_all_keys_take_it_for_any_other(void **state)
+COMMANDS_TEST(commands_for_all_keys_take_it_for_any_other)
 {
     struct commands_testing *testing = *state;
     put_other_type(testing);
@@ -103,13 +104,4 @@ static void commands_for_all_keys_take_it_for_any_other(void **state)
     expect(testing, "SET u x KEEPTTL", "+OK\r\n");
     expect(testing, "TTL u", ":100\r\n");
     expect(testing, "GET u", "$1\r\nx\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        commands_test(commands_for_strings_refuse_it_and_change_nothing),
-        commands_test(commands_for_all_keys_take_it_for_any_other),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "script_cache.h"
 #include "scripts_testing.h"
 #include "sha1.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,9 +15,8 @@ static void expect_sha1(const char *text, size_t size, const char *expected)
 }
 
 /* The examples of FIPS 180, and sizes around the end of a block. */
-static void sha1_is_sha1(void **state)
+TEST(sha1_is_sha1)
 {
-    (void)state;
     expect_sha1("", 0, "da39a3ee5e6b4b0d3255bfef95601890afd80709");
     expect_sha1("abc", 3, "a9993e364706816aba3e25717850c26c9cd0d89d");
     expect_sha1("abcdbcdecdefdefgefghfghighijhijkijkljklmklmnlmnomnopnopq", 56,
@@ -38,9 +38,8 @@ static void fill(struct script *script, int number)
     sha1_hex(text, strlen(text), script->sha1);
 }
 
-static void those_not_used_for_longest_go_first(void **state)
+TEST(those_not_used_for_longest_go_first)
 {
-    (void)state;
     struct script_cache cache;
     struct script script;
     script_cache_init(&cache);
@@ -60,9 +59,8 @@ static void those_not_used_for_longest_go_first(void **state)
     assert_int_equal(cache.bytes, 0);
 }
 
-static void large_ones_take_the_place_of_many(void **state)
+TEST(large_ones_take_the_place_of_many)
 {
-    (void)state;
     struct script_cache cache;
     struct script script;
     enum { LARGE_BYTES = SCRIPT_COMPILED_BYTES_MAX - 1000 };
@@ -81,7 +79,7 @@ static void large_ones_take_the_place_of_many(void **state)
     free(code);
 }
 
-static void a_script_is_compiled_once(void **state)
+SCRIPTS_TEST(a_script_is_compiled_once)
 {
     struct scripts_testing *testing = *state;
     for (int i = 0; i < 3; i++) {
@@ -95,7 +93,7 @@ static void a_script_is_compiled_once(void **state)
 }
 
 /* Both have constants that are larger than a small block, and change what they can. */
-static void each_script_runs_in_a_fresh_copy_of_its_own_image(void **state)
+SCRIPTS_TEST(each_script_runs_in_a_fresh_copy_of_its_own_image)
 {
     struct scripts_testing *testing = *state;
     char texts[2][4000];
@@ -112,7 +110,7 @@ static void each_script_runs_in_a_fresh_copy_of_its_own_image(void **state)
 }
 
 /* A client may use EVALSHA after EVAL. */
-static void images_push_out_no_script(void **state)
+SCRIPTS_TEST(images_push_out_no_script)
 {
     struct scripts_testing *testing = *state;
     for (int i = 0; i < 500 * 40; i++) {
@@ -122,17 +120,4 @@ static void images_push_out_no_script(void **state)
     }
     assert_int_equal(script_engine_compiled_count(testing->engine), 500);
     expect_eval(testing, "return 1 --0", ":1\r\n"); /* its image is gone */
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sha1_is_sha1),
-        cmocka_unit_test(those_not_used_for_longest_go_first),
-        cmocka_unit_test(large_ones_take_the_place_of_many),
-        scripts_test(a_script_is_compiled_once),
-        scripts_test(images_push_out_no_script),
-        scripts_test(each_script_runs_in_a_fresh_copy_of_its_own_image),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,8 @@
 /* test_scripts_call.c: which of the server's commands scripts may call. */
 #include "script_call.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* The command's name, or the error. `words` are parted by blanks. */
 static void expect_call(const char *words, bool read_only, const char *expected)
@@ -30,12 +26,11 @@ static void expect_call(const char *words, bool read_only, const char *expected)
     byte_buffer_deinit(&out);
 }
 
-static void commands_are_found_or_refused(void **state)
+TEST(commands_are_found_or_refused)
 {
     static const char UNKNOWN[] = "ERR Unknown Redis command called from script";
     static const char ARITY[] = "ERR Wrong number of args calling Redis command from script";
     static const char FORBIDDEN[] = "ERR This Redis command is not allowed from script";
-    (void)state;
     expect_call("GET a", false, "get");
     expect_call("get a", true, "get");
     expect_call("Set a b", false, "set");
@@ -54,12 +49,4 @@ static void commands_are_found_or_refused(void **state)
     expect_call("memory usage a", false, "memory");
     expect_call("raft transfer", false, FORBIDDEN);
     expect_call("kvd.purge a", false, UNKNOWN);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(commands_are_found_or_refused),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

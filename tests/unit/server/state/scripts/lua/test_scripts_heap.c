@@ -1,14 +1,10 @@
 /* test_scripts_heap.c: an interpreter's memory: its blocks, its limit, and the way back. */
 #include "script_heap.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 enum { HEAP_BYTES = 4 * 1024 * 1024, BLOCKS_COUNT = 500 };
 
@@ -61,17 +57,16 @@ static void expect_sum(const struct script_heap *heap, const struct block *block
     assert_true(sum <= HEAP_BYTES);
 }
 
-static void blocks_keep_their_bytes(void **unused)
+TEST(blocks_keep_their_bytes)
 {
-    (void)unused;
     struct script_heap heap;
     static struct block blocks[BLOCKS_COUNT], saved[BLOCKS_COUNT];
-    uint32_t state = 3;
+    uint32_t random = 3;
     script_heap_init(&heap, HEAP_BYTES);
     struct byte_buffer image = {0};
     heap.is_for_image = true;
     for (int i = 0; i < BLOCKS_COUNT; i++) {
-        blocks[i].size = 1 + draw(&state, 1500);
+        blocks[i].size = 1 + draw(&random, 1500);
         blocks[i].bytes = script_heap_resize(&heap, NULL, 0, blocks[i].size);
         blocks[i].mark = (uint8_t)i;
         assert_non_null(blocks[i].bytes);
@@ -82,7 +77,7 @@ static void blocks_keep_their_bytes(void **unused)
     heap.is_for_image = false;
     for (int run = 0; run < 20; run++) {
         for (int i = 0; i < 5000; i++) {
-            change_block(&heap, &blocks[draw(&state, BLOCKS_COUNT)], &state);
+            change_block(&heap, &blocks[draw(&random, BLOCKS_COUNT)], &random);
         }
         expect_sum(&heap, blocks);
         script_heap_release(&heap);
@@ -97,9 +92,8 @@ static void blocks_keep_their_bytes(void **unused)
     script_heap_deinit(&heap);
 }
 
-static void the_limit_is_exact(void **unused)
+TEST(the_limit_is_exact)
 {
-    (void)unused;
     struct script_heap heap;
     script_heap_init(&heap, HEAP_BYTES);
     struct byte_buffer image = {0};
@@ -118,13 +112,4 @@ static void the_limit_is_exact(void **unused)
     assert_int_equal(heap.state.bytes, 0);
     byte_buffer_deinit(&image);
     script_heap_deinit(&heap);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(blocks_keep_their_bytes),
-        cmocka_unit_test(the_limit_is_exact),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,13 +2,9 @@
  * fails. */
 #include "script_compile.h"
 #include "script_interpreter.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 static enum script_verdict may_go_on(void *context, uint64_t steps)
 {
@@ -72,9 +68,8 @@ static size_t bytes_of_next_run(struct script_machine *machine)
     return bytes;
 }
 
-static void any_allocation_may_fail(void **state)
+TEST(any_allocation_may_fail)
 {
-    (void)state;
     struct script_machine machine;
     script_interpreter_init(&machine);
     const size_t base = bytes_of_next_run(&machine);
@@ -93,9 +88,8 @@ static void any_allocation_may_fail(void **state)
     script_interpreter_deinit(&machine);
 }
 
-static void any_limit_may_be_reached(void **state)
+TEST(any_limit_may_be_reached)
 {
-    (void)state;
     enum { STEP_BYTES = 64, MORE_BYTES_MAX = 4 * 1024 * 1024 };
     struct script_machine machine;
     script_interpreter_init(&machine);
@@ -113,13 +107,4 @@ static void any_limit_may_be_reached(void **state)
     }
     assert_true(more > 100 * STEP_BYTES);
     script_interpreter_deinit(&machine);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(any_allocation_may_fail),
-        cmocka_unit_test(any_limit_may_be_reached),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* test_scripts_limits.c: whatever a script does, it ends with a reply, and the next one runs as if nothing
  * had been. */
 #include "scripts_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +14,7 @@ static void expect_well(struct scripts_testing *testing)
 }
 
 /* Each of these would go on for ever, or for very long, if it were let. */
-static void nothing_goes_on_for_ever(void **state)
+SCRIPTS_TEST(nothing_goes_on_for_ever)
 {
     struct scripts_testing *testing = *state;
     testing->steps_max = 300 * 1000;
@@ -68,7 +69,7 @@ static void nothing_goes_on_for_ever(void **state)
 }
 
 /* A text whose compiling costs the square of its size. */
-static void compiling_has_a_limit_too(void **state)
+SCRIPTS_TEST(compiling_has_a_limit_too)
 {
     struct scripts_testing *testing = *state;
     testing->steps_max = 300 * 1000;
@@ -86,7 +87,7 @@ static void compiling_has_a_limit_too(void **state)
     expect_well(testing);
 }
 
-static void memory_has_a_limit(void **state)
+SCRIPTS_TEST(memory_has_a_limit)
 {
     struct scripts_testing *testing = *state;
     testing->steps_max = UINT64_C(1) << 40;
@@ -123,7 +124,7 @@ static void memory_has_a_limit(void **state)
                 "*3\r\n$-1\r\n$17\r\nnot enough memory\r\n:10000000\r\n");
 }
 
-static void depth_has_a_limit(void **state)
+SCRIPTS_TEST(depth_has_a_limit)
 {
     struct scripts_testing *testing = *state;
     static const char *const SCRIPTS[] = {
@@ -175,7 +176,7 @@ static void depth_has_a_limit(void **state)
     expect_part(reply, "*1\r\n-ERR reached lua stack limit\r\n");
 }
 
-static void a_broken_comparison_is_an_error(void **state)
+SCRIPTS_TEST(a_broken_comparison_is_an_error)
 {
     struct scripts_testing *testing = *state;
     expect_part(scripts_eval(testing, "local t = {} for i = 1, 100 do t[i] = i end "
@@ -185,7 +186,7 @@ static void a_broken_comparison_is_an_error(void **state)
     expect_part(scripts_eval(testing, "table.sort({1, 2, 3}, 5)"), "function expected");
 }
 
-static void any_value_can_be_an_error(void **state)
+SCRIPTS_TEST(any_value_can_be_an_error)
 {
     struct scripts_testing *testing = *state;
     static const char *const VALUES[] = {
@@ -215,7 +216,7 @@ static void any_value_can_be_an_error(void **state)
     }
 }
 
-static void a_killed_script_says_so(void **state)
+SCRIPTS_TEST(a_killed_script_says_so)
 {
     struct scripts_testing *testing = *state;
     testing->steps_max = 100 * 1000;
@@ -229,7 +230,7 @@ static void a_killed_script_says_so(void **state)
 
 /* To compare such strings takes milliseconds. A thousand instructions between two questions would take a
  * second. */
-static void the_host_is_asked_more_often_while_strings_are_large(void **state)
+SCRIPTS_TEST(the_host_is_asked_more_often_while_strings_are_large)
 {
     static const char *const SCRIPTS[] = {
         "local a = ('x'):rep(2e7) local b = a .. 'y' for i = 1, 2000 do local c = a < '' end return 1",
@@ -248,19 +249,4 @@ static void the_host_is_asked_more_often_while_strings_are_large(void **state)
     testing->questions = 0;
     expect_eval(testing, "for i = 1, 2000 do local c = 'x' < '' end return 1", ":1\r\n");
     assert_in_range(testing->questions, 1, 20);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        scripts_test(nothing_goes_on_for_ever),
-        scripts_test(compiling_has_a_limit_too),
-        scripts_test(memory_has_a_limit),
-        scripts_test(depth_has_a_limit),
-        scripts_test(a_broken_comparison_is_an_error),
-        scripts_test(any_value_can_be_an_error),
-        scripts_test(a_killed_script_says_so),
-        scripts_test(the_host_is_asked_more_often_while_strings_are_large),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,7 @@
 #include "command_rows.h"
 #include "script_libraries.h"
 #include "scripts_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +12,7 @@
         expect_eval(testing, (rows)[row][0], (rows)[row][1]);                                                \
     }
 
-static void replies_become_values(void **state)
+SCRIPTS_TEST(replies_become_values)
 {
     struct scripts_testing *testing = *state;
     static const char *const ROWS[][2] = {
@@ -42,7 +43,7 @@ static void replies_become_values(void **state)
     expect_rows_of(testing, ROWS);
 }
 
-static void an_error_of_a_command_ends_the_script(void **state)
+SCRIPTS_TEST(an_error_of_a_command_ends_the_script)
 {
     struct scripts_testing *testing = *state;
     expect_part(scripts_eval(testing, "redis.call('reply', '-CODE some text\\r\\n') return 1"),
@@ -50,7 +51,7 @@ static void an_error_of_a_command_ends_the_script(void **state)
     expect_eval(testing, "redis.pcall('reply', '-CODE some text\\r\\n') return 1", ":1\r\n");
 }
 
-static void arguments_are_bytes_and_numbers(void **state)
+SCRIPTS_TEST(arguments_are_bytes_and_numbers)
 {
     struct scripts_testing *testing = *state;
     static const char *const ROWS[][2] = {
@@ -69,7 +70,7 @@ static void arguments_are_bytes_and_numbers(void **state)
                 "+OK\r\n");
 }
 
-static void read_only_scripts_are_told_to_the_host(void **state)
+SCRIPTS_TEST(read_only_scripts_are_told_to_the_host)
 {
     struct scripts_testing *testing = *state;
     expect_part(scripts_run(testing, "EVAL_RO|return redis.call('set', 'a', 'b')|0"),
@@ -81,7 +82,7 @@ static void read_only_scripts_are_told_to_the_host(void **state)
                "-ERR Can not execute a script with write flag using *_ro command.\r\n");
 }
 
-static void the_log_gets_lines(void **state)
+SCRIPTS_TEST(the_log_gets_lines)
 {
     struct scripts_testing *testing = *state;
     expect_eval(testing, "redis.log(redis.LOG_WARNING, 'a', 1, {}, 'b') redis.log(redis.LOG_DEBUG, 'c')",
@@ -90,7 +91,7 @@ static void the_log_gets_lines(void **state)
     assert_memory_equal(byte_buffer_front(&testing->log), "3 a 1 b\n0 c\n", 12);
 }
 
-static void the_host_says_what_the_client_may_run(void **state)
+SCRIPTS_TEST(the_host_says_what_the_client_may_run)
 {
     struct scripts_testing *testing = *state;
     expect_eval(testing, "return redis.acl_check_cmd('get', 'a')", ":1\r\n");
@@ -103,7 +104,7 @@ static void the_host_says_what_the_client_may_run(void **state)
     }
 }
 
-static void the_seed_decides_random_numbers(void **state)
+SCRIPTS_TEST(the_seed_decides_random_numbers)
 {
     struct scripts_testing *testing = *state;
     char first[64];
@@ -115,7 +116,7 @@ static void the_seed_decides_random_numbers(void **state)
                 ":1\r\n");
 }
 
-static void nothing_of_a_run_is_left_for_the_next(void **state)
+SCRIPTS_TEST(nothing_of_a_run_is_left_for_the_next)
 {
     struct scripts_testing *testing = *state;
     static const char *const CHANGES[] = {
@@ -136,7 +137,7 @@ static void nothing_of_a_run_is_left_for_the_next(void **state)
     }
 }
 
-static void the_version_is_the_one_that_clients_are_told(void **state)
+SCRIPTS_TEST(the_version_is_the_one_that_clients_are_told)
 {
     struct scripts_testing *testing = *state;
     int parts[3];
@@ -145,20 +146,4 @@ static void the_version_is_the_one_that_clients_are_told(void **state)
     assert_int_equal(SCRIPT_REDIS_VERSION_NUMBER, parts[0] << 16 | parts[1] << 8 | parts[2]);
     expect_eval(testing, "return redis.REDIS_VERSION", "$5\r\n7.4.0\r\n");
     expect_eval(testing, "return redis.REDIS_VERSION_NUM", ":459776\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        scripts_test(replies_become_values),
-        scripts_test(an_error_of_a_command_ends_the_script),
-        scripts_test(arguments_are_bytes_and_numbers),
-        scripts_test(read_only_scripts_are_told_to_the_host),
-        scripts_test(the_log_gets_lines),
-        scripts_test(the_host_says_what_the_client_may_run),
-        scripts_test(the_seed_decides_random_numbers),
-        scripts_test(nothing_of_a_run_is_left_for_the_next),
-        scripts_test(the_version_is_the_one_that_clients_are_told),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

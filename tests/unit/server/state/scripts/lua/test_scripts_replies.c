@@ -2,6 +2,7 @@
  * again. */
 #include "scripts_replies.h"
 #include "scripts_testing.h"
+#include "unit_test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,17 +41,17 @@ static void expect_all(struct scripts_testing *testing, const struct expected *r
 
 #define expect_rows(state, rows) expect_all(*(state), rows, sizeof(rows) / sizeof((rows)[0]))
 
-static void the_language_is_that_of_redis(void **state)
+SCRIPTS_TEST(the_language_is_that_of_redis)
 {
     expect_rows(state, SCRIPTS_LANGUAGE);
 }
 
-static void patterns_match_what_they_match_in_redis(void **state)
+SCRIPTS_TEST(patterns_match_what_they_match_in_redis)
 {
     expect_rows(state, SCRIPTS_PATTERNS);
 }
 
-static void encoders_write_and_read_the_forms_of_redis(void **state)
+SCRIPTS_TEST(encoders_write_and_read_the_forms_of_redis)
 {
     expect_rows(state, SCRIPTS_ENCODERS);
 }
@@ -96,7 +97,7 @@ static void expect_for_seeds(struct scripts_testing *testing, const char *check)
     }
 }
 
-static void what_is_encoded_is_decoded_again(void **state)
+SCRIPTS_TEST(what_is_encoded_is_decoded_again)
 {
     expect_for_seeds(*state, "local v = draw(1) return same(v, cjson.decode(cjson.encode(v)), false)");
     expect_for_seeds(*state, "local v = draw(1) return same(v, cmsgpack.unpack(cmsgpack.pack(v)), true)");
@@ -114,7 +115,7 @@ static void what_is_encoded_is_decoded_again(void **state)
 }
 
 /* Cut short or changed anywhere, bytes give a value or an error. */
-static void broken_bytes_are_errors(void **state)
+SCRIPTS_TEST(broken_bytes_are_errors)
 {
     expect_for_seeds(*state,
                      "local v = draw(1) for _, c in ipairs({{cmsgpack.pack(v), cmsgpack.unpack}, "
@@ -128,16 +129,4 @@ static void broken_bytes_are_errors(void **state)
         "for i = 1, 50 do local f = '' for j = 1, math.random(6) do f = f .. options[math.random(13)] end "
         "pcall(struct.unpack, f, string.rep(string.char(math.random(0, 255)), math.random(0, 30)), "
         "math.random(-2, 40)) pcall(struct.size, f) pcall(struct.pack, f, 1, 'abcd', 2, 'a') end return 1");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        scripts_test(the_language_is_that_of_redis),
-        scripts_test(patterns_match_what_they_match_in_redis),
-        scripts_test(encoders_write_and_read_the_forms_of_redis),
-        scripts_test(what_is_encoded_is_decoded_again),
-        scripts_test(broken_bytes_are_errors),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,8 +1,9 @@
 /* test_scripts_strings.c: long strings that are nearly alike. */
 #include "scripts_testing.h"
+#include "unit_test.h"
 
 /* The keys differ in a byte that Lua's own hash skips. The order is that of redis-server 7.0.15. */
-static void long_keys_have_the_order_of_redis(void **state)
+SCRIPTS_TEST(long_keys_have_the_order_of_redis)
 {
     expect_eval(*state,
                 "local t = {} for i = 1, 9 do t[string.rep('k', 40) .. i .. string.rep('-', 30)] = i end "
@@ -11,7 +12,7 @@ static void long_keys_have_the_order_of_redis(void **state)
 }
 
 /* Each is garbage for a while, and is made again at any step of a collection. */
-static void equal_strings_stay_equal_through_collections(void **state)
+SCRIPTS_TEST(equal_strings_stay_equal_through_collections)
 {
     struct scripts_testing *testing = *state;
     testing->steps_max = UINT64_MAX;
@@ -23,13 +24,4 @@ static void equal_strings_stay_equal_through_collections(void **state)
         "  elseif kept[i] ~= nil and kept[i] ~= make(i) then return i else make(i) end "
         "end end return 0",
         ":0\r\n");
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        scripts_test(long_keys_have_the_order_of_redis),
-        scripts_test(equal_strings_stay_equal_through_collections),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,15 +3,11 @@
 #include "command.h"
 #include "script_change.h"
 #include "script_state.h"
+#include "unit_test.h"
 
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 /* What differs between two runs of a test is a fault: so the numbers are always the same. */
 static uint32_t draw(uint32_t *state, uint32_t below)
@@ -104,25 +100,24 @@ static void expect_all_found(const struct script_store *store)
     assert_int_equal(functions, store->functions_count);
 }
 
-static void two_nodes_with_the_same_changes_are_the_same(void **unused)
+TEST(two_nodes_with_the_same_changes_are_the_same)
 {
-    (void)unused;
-    uint32_t state = 1;
+    uint32_t random = 1;
     struct script_store one, other, late;
     script_store_init(&one);
     script_store_init(&other);
     script_store_init(&late);
     for (int i = 0; i < 2000; i++) {
         struct byte_buffer change = {0};
-        for (uint32_t steps = draw(&state, 4); steps > 0; steps--) {
-            add_random_step(&change, &state);
+        for (uint32_t steps = draw(&random, 4); steps > 0; steps--) {
+            add_random_step(&change, &random);
         }
         assert_true(script_store_apply(&one, byte_buffer_front(&change), byte_buffer_size(&change)));
         assert_true(script_store_apply(&other, byte_buffer_front(&change), byte_buffer_size(&change)));
         byte_buffer_deinit(&change);
         expect_all_found(&one);
         /* A node that gets all of it at once, over whatever it had. */
-        if (draw(&state, 10) == 0) {
+        if (draw(&random, 10) == 0) {
             struct byte_buffer whole = {0};
             script_store_write(&one, &whole);
             assert_true(script_store_apply(&late, byte_buffer_front(&whole), byte_buffer_size(&whole)));
@@ -136,16 +131,15 @@ static void two_nodes_with_the_same_changes_are_the_same(void **unused)
     script_store_deinit(&late);
 }
 
-static void broken_changes_do_nothing(void **unused)
+TEST(broken_changes_do_nothing)
 {
-    (void)unused;
-    uint32_t state = 7;
+    uint32_t random = 7;
     struct script_store store, before;
     script_store_init(&store);
     script_store_init(&before);
     struct byte_buffer change = {0};
     script_change_add_text(&change, "return 1", 8);
-    add_random_library(&change, &state);
+    add_random_library(&change, &random);
     script_change_remove_library(&change, "lib1");
     size_t size = byte_buffer_size(&change);
     uint32_t refused = 0;
@@ -194,9 +188,8 @@ static void apply_to_row(struct row *row, const struct byte_buffer *bytes, bool 
 }
 
 /* Leaders take turns, and some of their entries are lost. */
-static void every_leader_has_what_the_row_says(void **unused)
+TEST(every_leader_has_what_the_row_says)
 {
-    (void)unused;
     enum { NODES = 3, ROUNDS = 3000 };
     uint32_t random = 3, replaced = 0, lost = 0;
     struct script_state nodes[NODES], fresh;
@@ -235,14 +228,4 @@ static void every_leader_has_what_the_row_says(void **unused)
         script_state_deinit(&nodes[i]);
     }
     byte_buffer_deinit(&row.bytes);
-}
-
-int main(void)
-{
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(two_nodes_with_the_same_changes_are_the_same),
-        cmocka_unit_test(broken_changes_do_nothing),
-        cmocka_unit_test(every_leader_has_what_the_row_says),
-    };
-    return cmocka_run_group_tests(tests, NULL, NULL);
 }
