@@ -53,9 +53,10 @@
 #                   streams, migrations and fields that expire, beside Debian 13's Redis 8, or beside the server that NEWER_REDIS names
 #   make arm64      builds for arm64 in build-arm64/, and tries it in an emulator
 #   make pictures   the pictures of the manual
+#   make compile_commands.json     for editors
 #   make clean
 #
-# V=<variant>: release (default, in build/), asan, tsan, clang, coverage, fuzz, package, arm64 (each in build-<variant>/).
+# V=<variant>: release (default, in build/), debug (for gdb), asan, tsan, clang, coverage, fuzz, package, arm64 (each in build-<variant>/).
 
 # Otherwise make looks for a way to build each header, which takes most of its own time.
 MAKEFLAGS += --no-builtin-rules
@@ -68,12 +69,8 @@ else
 B := build-$(V)
 endif
 
-CC_release = gcc
-CC_asan = gcc
-CC_tsan = gcc
+$(foreach variant,release debug asan tsan coverage package,$(eval CC_$(variant) = gcc))
 CC_clang = clang
-CC_coverage = gcc
-CC_package = gcc
 CC_fuzz = clang
 CC_arm64 = aarch64-linux-gnu-gcc --sysroot=$(ARM64_ROOT)
 CC := $(CC_$(V))
@@ -86,6 +83,7 @@ WARNINGS := -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-pr
 WERROR ?= $(TESTS_STRICT)$(shell $(CC) --version 2>/dev/null | grep -E 'Debian (12|clang version 14)\.')
 WARNINGS += $(if $(WERROR),-Werror)
 OPTIMISE_release = -O2
+OPTIMISE_debug = -O0
 OPTIMISE_clang = -O2
 OPTIMISE_arm64 = -O2
 # Without PIE, the many unit programs link and start faster.
@@ -95,7 +93,7 @@ OPTIMISE_coverage = -O0 --coverage
 OPTIMISE_package = $(shell for kind in CFLAGS CPPFLAGS LDFLAGS; do DEB_BUILD_MAINT_OPTIONS=hardening=+all dpkg-buildflags --get $$kind; done)
 OPTIMISE_fuzz = -O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
 # Lines are enough for backtraces and sanitizers, and compile much faster. DEBUG=-g adds the variables.
-DEBUG := $(if $(UNIT_DEBUG)$(filter package,$(V)),-g,-g1)
+DEBUG := $(if $(UNIT_DEBUG)$(filter debug package,$(V)),-g,-g1)
 # Without -ffp-contract=off, a * b + c is rounded once on arm64 and twice on x86: members would differ.
 CFLAGS := -std=gnu11 -pipe -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread $(CPPFLAGS)
 LDFLAGS = $(OPTIMISE_$(V)) -pthread
@@ -132,122 +130,28 @@ another-version:
 $(patsubst %.c,$(B)/objects/%.o,$(VERSIONED)): another-version
 endif
 
-# The folders, from the bottom up (docs/internals/architecture.md). Each is a library, and names the folders whose headers it
-# includes, without their floor. All may include base. tests/check-structure keeps the lists exact.
-FLOORS := server/common server/state server/replica server/runtime server
-named = $(filter $(foreach name,base $(1),$(name) $(FLOORS:%=%/$(name))),$(FOLDERS))
-folder = $(eval SEES_$(1) := $(sort $(1) $(foreach other,$(call named,$(2)),$(SEES_$(other)))))$(eval FOLDERS += $(1))
+# The folders, from the bottom up (docs/internals/architecture.md). Each is a library. A folder may include the folders before it
+# in its layer, and those that the layer builds on, with all that they may include.
+#   $(call layer,PARENT,FOLDERS IN ORDER,WHAT IT BUILDS ON)     A dot stands for the parent itself.
+layer = $(eval SEEN := $(foreach below,$(3),$(SEES_$(below))))$(foreach name,$(2),$(call folder,$(patsubst %/.,%,$(1)/$(name))))
+folder = $(eval SEEN := $(sort $(1) $(SEEN)))$(eval SEES_$(1) := $(SEEN))$(eval FOLDERS += $(1))
 FOLDERS :=
-$(call folder,server/common/base,)
-$(call folder,raft,)
-$(call folder,storage/format,)
-$(call folder,storage/buffer,storage/format)
-$(call folder,storage/lmdb,storage/format)
-$(call folder,storage/log,storage/format storage/lmdb)
-$(call folder,storage/compression,storage/format storage/lmdb)
-$(call folder,storage/tables,storage/format storage/lmdb)
-$(call folder,storage/map,storage/format storage/buffer storage/lmdb storage/compression storage/tables)
-$(call folder,storage,storage/format storage/lmdb storage/log storage/map)
-$(call folder,storage/compaction,storage/format storage/lmdb storage/map)
-$(call folder,storage/salvage,storage/format storage/buffer storage/lmdb storage/log storage/compression storage/map \
-	storage)
-$(call folder,server/common/protocol,storage/format)
-$(call folder,server/common/collections,storage/format protocol)
-$(call folder,server/common/streams,protocol collections)
-$(call folder,server/common/json,storage/format protocol collections)
-$(call folder,server/common/rdb,storage/format protocol collections streams json)
-$(call folder,server/common/tls,protocol)
-$(call folder,server/common/view,protocol)
-$(call folder,server/common/load,storage/format protocol view)
-$(call folder,server/state/commands,storage/format storage/map protocol collections streams rdb view)
-$(call folder,server/state/commands/metrics,protocol view load commands)
-$(call folder,server/state/commands/strings,storage/format storage/map protocol commands)
-$(call folder,server/state/commands/bloom,protocol collections commands)
-$(call folder,server/state/commands/types,storage/format storage/map protocol collections streams view commands)
-$(call folder,server/state/commands/documents,storage/map protocol json commands commands/types)
-$(call folder,server/state/commands/keys,storage/format storage/map protocol collections rdb view commands commands/types)
-$(call folder,server/state/commands/node,storage/format protocol collections view load commands commands/metrics commands/types)
-$(call folder,server/state/commands/streams,storage/format storage/map collections streams commands commands/types)
-$(call folder,server/state/commands/feeds,storage/format storage/map collections streams commands commands/keys commands/streams)
-$(call folder,server/state/commands/cost,storage/map collections rdb commands commands/types commands/documents commands/keys commands/feeds)
-$(call folder,server/state/commands/transactions,storage/format storage/map protocol commands commands/keys commands/node \
-	commands/feeds)
-$(call folder,server/state/commands/table,commands commands/bloom commands/strings commands/types commands/keys commands/node commands/streams \
-	commands/documents commands/feeds commands/transactions)
-$(call folder,server/state/gateways,storage/format storage/map protocol)
-$(call folder,server/state/rights,storage/format protocol view commands commands/types commands/keys commands/node commands/feeds \
-	commands/transactions)
-$(call folder,server/state/scripts/store,storage/format protocol rdb commands)
-$(call folder,server/state/scripts/lua,storage/format protocol commands scripts/store)
-$(call folder,server/state/scripts,protocol commands commands/transactions scripts/store scripts/lua)
-$(call folder,server/state/waiters,storage/format storage/map protocol collections commands commands/types commands/streams commands/feeds \
-	commands/transactions gateways)
-$(call folder,server/state/plan,commands commands/keys commands/node commands/transactions waiters)
-$(call folder,server/replica/messages,raft protocol)
-$(call folder,server/replica/shared,raft storage/format storage/lmdb storage/log storage/map storage storage/compaction protocol \
-	view load commands commands/metrics gateways scripts/store waiters messages)
-$(call folder,server/replica/members,raft storage/format storage/log storage/map protocol view commands commands/metrics \
-	commands/keys gateways messages shared)
-$(call folder,server/replica/channels,raft storage/format storage/map protocol commands commands/node gateways messages shared members)
-$(call folder,server/replica/disk,raft storage/map storage view commands gateways shared members channels)
-$(call folder,server/replica/entries,raft storage/map protocol collections commands commands/keys commands/node commands/feeds \
-	commands/cost commands/streams commands/transactions gateways waiters messages shared members channels disk)
-$(call folder,server/replica/session/queue,protocol collections view commands commands/keys commands/transactions commands/table plan messages \
-	shared members channels entries)
-$(call folder,server/replica/session/pubsub,storage/format protocol commands commands/keys commands/node commands/transactions \
-	commands/table rights shared members channels session/queue)
-$(call folder,server/replica/session/blocking,storage/format storage/map commands commands/streams \
-	commands/table waiters shared members disk entries session/queue session/pubsub)
-$(call folder,server/replica/session/sentinel,storage view commands commands/table shared members session/queue session/pubsub)
-$(call folder,server/replica/session/auth,storage/format protocol view commands commands/keys commands/node commands/transactions \
-	commands/table rights waiters messages shared members channels disk entries session/queue session/pubsub session/sentinel)
-$(call folder,server/replica/session/tracking,storage/format protocol commands commands/node commands/streams commands/table waiters shared \
-	entries session/queue session/pubsub session/blocking session/auth)
-$(call folder,server/replica/session/lanes,storage/format protocol commands gateways shared members channels disk entries \
-	session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking)
-$(call folder,server/replica/session/scripts,storage/format storage/map protocol commands commands/keys commands/feeds commands/cost \
-	commands/transactions commands/table gateways rights scripts/store scripts/lua scripts waiters messages shared members disk entries \
-	session/queue session/pubsub session/auth session/tracking)
-$(call folder,server/replica/session/local,storage/map protocol streams view commands commands/node commands/table waiters shared \
-	members channels disk entries session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking \
-	session/lanes session/scripts)
-$(call folder,server/replica/session/reads,raft storage/format storage/map storage protocol commands commands/node commands/transactions \
-	gateways shared members channels disk entries session/queue session/pubsub session/blocking session/auth session/tracking \
-	session/scripts session/local)
-$(call folder,server/replica/session/request,storage/map protocol rdb commands commands/feeds commands/cost commands/transactions \
-	commands/table rights waiters shared members channels disk entries session/queue session/pubsub session/blocking session/sentinel \
-	session/auth session/tracking session/lanes session/scripts session/local session/reads)
-$(call folder,server/replica/turn,storage/format storage/map storage/salvage commands commands/keys commands/feeds commands/transactions \
-	gateways waiters shared members channels disk entries session/queue session/auth session/scripts session/local session/reads session/request)
-$(call folder,server/runtime/http,protocol view load commands commands/metrics shared members)
-$(call folder,server/runtime/system,view messages shared)
-$(call folder,server/runtime/bus,storage/format storage/map storage tls view messages shared system)
-$(call folder,server/runtime/clients,storage protocol collections rdb tls commands shared system)
-$(call folder,server/runtime/settings,storage/format storage/log protocol tls view commands shared system bus)
-$(call folder,server/runtime/node,storage/format storage/lmdb storage/log storage/map storage storage/salvage protocol tls view commands shared \
-	members http system bus clients settings)
-$(call folder,server/runtime/salvage,storage/format storage storage/salvage turn settings node)
-$(call folder,server/gateway/core,storage/format protocol collections view commands commands/types commands/keys commands/node \
-	commands/transactions waiters plan)
-$(call folder,server/gateway/process,storage/format protocol tls view http system clients settings gateway/core)
-$(call folder,server,storage/format system settings node salvage gateway/process)
-$(call folder,client/cluster,protocol tls)
-$(call folder,client/words,protocol tls client/cluster)
-$(call folder,client/commands,storage/format protocol collections view client/cluster client/words)
-$(call folder,client/bucket,storage/format client/cluster client/commands)
-$(call folder,client/archive,storage/format protocol view client/cluster client/words client/commands client/bucket)
-$(call folder,client/move/servers,storage/format protocol rdb client/cluster client/words client/commands)
-$(call folder,client/move/keys,storage/format protocol collections rdb client/cluster client/move/servers)
-$(call folder,client/move/files,protocol collections rdb client/cluster client/move/servers client/move/keys)
-$(call folder,client/move/live,storage/format protocol collections rdb client/cluster client/move/servers client/move/keys \
-	client/move/files)
-$(call folder,client/move,storage/format protocol collections view client/cluster client/words client/commands client/move/servers \
-	client/move/keys client/move/files client/move/live client/bucket)
-$(call folder,client,protocol client/cluster client/words client/commands client/archive client/move)
-$(call folder,tests/bench,protocol)
-$(call folder,tests/world,storage/format storage/map storage messages shared)
-$(call folder,tests/sim,storage/format storage/map protocol collections view commands gateways rights scripts/store waiters messages \
-	shared members channels disk entries session/queue session/request gateway/core client/cluster tests/world)
+$(call layer,server/common,base,)
+$(call layer,raft,.,server/common/base)
+$(call layer,storage,format buffer lmdb log compression tables map . compaction salvage,server/common/base)
+$(call layer,server/common,protocol collections streams json rdb tls view load,storage/format)
+$(call layer,server/state/commands,. metrics strings bloom types documents keys node streams feeds cost transactions table, \
+	storage/map server/common/load)
+$(call layer,server/state,gateways rights scripts/store scripts/lua scripts waiters plan,server/state/commands/table)
+$(call layer,server/replica,messages shared members channels disk entries,raft storage/salvage server/state/plan)
+$(call layer,server/replica/session,queue pubsub blocking sentinel auth tracking lanes scripts local reads request,server/replica/entries)
+$(call layer,server/replica,turn,server/replica/session/request)
+$(call layer,server/runtime,http system bus clients settings node salvage,server/replica/turn)
+$(call layer,server/gateway,core,server/state/plan)
+$(call layer,server,gateway/process .,server/gateway/core server/runtime/salvage)
+$(call layer,client,cluster words commands bucket archive move/servers move/keys move/files move/live move .,server/common/load)
+$(call layer,tests,bench,server/common/protocol)
+$(call layer,tests,world sim,server/replica/turn server/gateway/core client/cluster)
 
 libraries = $(foreach f,$(1),$(B)/lib$(subst /,_,$(f)).a)
 # The command table and the commands know each other, so the linker looks at all libraries together.
@@ -360,7 +264,7 @@ $(B)/kvcli-notes: $(B)/objects/client/main.o $(NOTES) $(call libraries,$(SEES_cl
 run:
 	@tests/install-packages build
 	@$(MAKE) --no-print-directory -j2 programs
-	@KVD_PROGRAM=$(CURDIR)/$(B)/kvd deploy/run-local-cluster
+	@KVD_PROGRAM="$$PWD/$(B)/kvd" deploy/run-local-cluster
 
 # ---- manual pages, completion, install (deploy/) ---------------------------------------------------
 
@@ -425,7 +329,7 @@ $(foreach main,$(UNIT_MAINS),$(eval $(B)/tests/$(basename $(notdir $(main))): $(
 $(B)/libhelpers.a: $(call objects,$(filter-out $(UNIT_MAINS),$(UNIT_SOURCES)))
 
 # There are hundreds of these programs. gold links them twice as fast, and faster still if it reads and writes its files instead of
-# mapping them. Leaving out the debug information halves the time again; UNIT_DEBUG=1 keeps it.
+# mapping them. Leaving out the debug information halves the time again. V=debug and UNIT_DEBUG=1 keep it.
 GOLD_FLAGS := -fuse-ld=gold -Wl,--no-map-whole-files,--no-mmap-output-file,--build-id=none
 GOLD := $(if $(findstring gold,$(shell $(CC) -fuse-ld=gold -Wl,--version 2>/dev/null)),$(GOLD_FLAGS))
 STRIP := $(if $(UNIT_DEBUG)$(filter-out release asan,$(V)),,-Xlinker --strip-debug)
@@ -448,6 +352,12 @@ program-warnings:
 	$(Q)$(call find_warnings,$(wildcard $(addsuffix /*.c,$(filter-out $(DETERMINISTIC) $(SEES_tests/sim) tests/%,$(FOLDERS)))))
 
 -include $(shell find $(B)/objects -name '*.d' 2>/dev/null)
+
+# The commands are those of V=debug, which has no flag that clangd lacks.
+.PHONY: compile_commands.json all-objects
+all-objects: $(patsubst %.c,$(B)/objects/%.o,$(wildcard $(FOLDERS:%=%/*.c) tests/fuzz/*.c) $(UNIT_SOURCES))
+compile_commands.json:
+	@$(MAKE) -snB V=debug VERBOSE=1 all-objects | tests/compile-commands > $@.part && mv $@.part $@
 
 clean:
 	rm -rf build build-*
@@ -571,7 +481,8 @@ unit:
 	@tests/run $(if $(filter asan,$(V)),unit-asan,unit)
 endif
 
-CHART_TOOLS ?= $(CURDIR)/build/chart-tools
+# A target cannot have a blank in its name.
+CHART_TOOLS ?= $(if $(word 2,$(CURDIR)),,$(CURDIR)/)build/chart-tools
 HELM ?= $(firstword $(wildcard $(addsuffix /helm,$(subst :, ,$(PATH)))) $(CHART_TOOLS)/helm)
 .PHONY: manifests test-chart
 $(CHART_TOOLS)/helm:

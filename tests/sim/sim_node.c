@@ -1,6 +1,7 @@
 /* sim_node.c: see sim_node.h. */
 #include "sim_node.h"
 
+#include "node_view.h"
 #include "sim_check.h"
 #include "sim_compactions.h"
 #include "sim_connection.h"

@@ -2,6 +2,7 @@
 #include "sim_settings.h"
 
 #include "command_versions.h"
+#include "node_view.h"
 #include "sim_client.h"
 #include "sim_node.h"
 #include "sim_routine.h"

@@ -62,13 +62,3 @@ for number in $(seq 29); do
     echo | plant "server/parts/file$number.c"
 done
 must_find 'parts: 31 .c files'
-sound
-echo | plant server/others/other.h
-# shellcheck disable=SC2016 # it is for make
-echo '$(call folder,server/parts,others)' | plant Makefile
-must_find 'includes nothing from others'
-echo '#include "other.h"' | plant server/parts/three.h
-"$check" "$tree"
-# shellcheck disable=SC2016
-echo '$(call folder,server/parts,)' | plant Makefile
-must_find 'includes from others, which its line'

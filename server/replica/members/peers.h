@@ -4,6 +4,7 @@
 
 #include "bus_message.h"
 #include "members.h"
+#include "node_view.h"
 #include "replica.h"
 
 #include <stdbool.h>

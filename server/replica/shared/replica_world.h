@@ -9,7 +9,6 @@
 #include "log_store.h"
 #include "map.h"
 #include "members.h"
-#include "node_view.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,6 +16,7 @@
 struct argument;
 struct byte_buffer;
 struct data_directory;
+struct node_view;
 struct replica_client;
 
 enum replica_log_level { REPLICA_LOG_DEBUG, REPLICA_LOG_INFO, REPLICA_LOG_WARNING, REPLICA_LOG_ERROR };

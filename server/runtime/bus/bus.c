@@ -1,6 +1,7 @@
 /* bus.c: the members and their connections, together. */
 #include "allocate.h"
 #include "bus_internal.h"
+#include "node_view.h"
 
 #include <assert.h>
 #include <stdarg.h>

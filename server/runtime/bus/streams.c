@@ -1,5 +1,6 @@
 /* streams.c: the threads of streams, and the way back of what they have to tell. */
 #include "allocate.h"
+#include "node_view.h"
 #include "repair_record.h"
 #include "streams_internal.h"
 #include "suspicion.h"

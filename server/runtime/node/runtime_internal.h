@@ -21,6 +21,7 @@
 #include "http_port.h"
 #include "listener.h"
 #include "loop.h"
+#include "node_view.h"
 #include "streams.h"
 #include "tls_check.h"
 #include "tls_renewal.h"

@@ -6,6 +6,7 @@
  * again and asks (server/replica/members/join.c).
  */
 #include "config_internal.h"
+#include "node_view.h"
 
 #include <inttypes.h>
 #include <string.h>

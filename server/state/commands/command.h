@@ -16,7 +16,6 @@
 #include "client_info.h"
 #include "command_versions.h"
 #include "map.h"
-#include "node_view.h"
 #include "reply.h"
 #include "resp_parser.h"
 

@@ -8,6 +8,7 @@
 #include "command.h"
 
 struct command_call;
+struct node_view;
 struct pubsub_functions;
 struct user_store;
 

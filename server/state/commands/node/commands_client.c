@@ -8,6 +8,7 @@
 #include "minimum.h"
 #include "node_bytes.h"
 #include "node_rows.h"
+#include "node_view.h"
 #include "number_parse.h"
 #include "shared_row.h"
 

@@ -12,6 +12,7 @@
 #include "command_text.h"
 #include "key_slot.h"
 #include "node_rows.h"
+#include "node_view.h"
 #include "number_parse.h"
 
 #include <assert.h>

@@ -15,6 +15,7 @@
 #include "key_events.h"
 #include "modules.h"
 #include "node_rows.h"
+#include "node_view.h"
 #include "number_parse.h"
 #include "renamed_settings.h"
 #include "shared_row.h"

@@ -5,6 +5,7 @@
 #include "commands_pubsub.h"
 #include "modules.h"
 #include "node_rows.h"
+#include "node_view.h"
 #include "number_parse.h"
 
 #include <stdio.h>

@@ -2,6 +2,7 @@
 #include "command_local.h"
 #include "command_text.h"
 #include "node_rows.h"
+#include "node_view.h"
 #include "number_parse.h"
 
 static void reply_copy(struct reply *reply, const char *host, uint16_t port, uint64_t offset)

@@ -6,6 +6,7 @@
 #include "command_local.h"
 #include "command_text.h"
 #include "node_rows.h"
+#include "node_view.h"
 
 /* The session has asked for the checkpoint, and has waited for it. If that was cut short, the log on this
  * node's disk is enough. */

@@ -6,6 +6,7 @@
 #include "memory_stats.h"
 #include "modules.h"
 #include "node_rows.h"
+#include "node_view.h"
 #include "number_parse.h"
 #include "open_key.h"
 

@@ -10,6 +10,7 @@
 #include "command_text.h"
 #include "minimum.h"
 #include "node_rows.h"
+#include "node_view.h"
 #include "number_parse.h"
 
 #include <stdlib.h>

@@ -7,6 +7,7 @@
 #include "command_local.h"
 #include "command_text.h"
 #include "node_rows.h"
+#include "node_view.h"
 #include "request_memory.h"
 
 #include <stdio.h>

@@ -5,6 +5,7 @@
 #define MEMORY_STATS_H
 
 #include "command.h"
+#include "node_view.h"
 
 struct memory_stats {
     uint64_t used, peak, at_start;

@@ -2,6 +2,7 @@
 #ifndef CHANNELS_TESTING_H
 #define CHANNELS_TESTING_H
 
+#include "node_view.h"
 #include "replica_cluster.h"
 
 #include <setjmp.h>

@@ -3,6 +3,7 @@
 #include "replica_cluster.h"
 
 #include "backup_source.h"
+#include "node_view.h"
 #include "unit_test.h"
 
 #include <inttypes.h>

@@ -3,6 +3,7 @@
  */
 #include "clocks.h"
 #include "command.h"
+#include "node_view.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
 #include "unit_test.h"

@@ -1,5 +1,6 @@
 /* test_members_membership.c: members that come and become voters, under way and after restarts; what is
  * refused, and what they know of each other. */
+#include "node_view.h"
 #include "replica_cluster_members.h"
 #include "unit_test.h"
 

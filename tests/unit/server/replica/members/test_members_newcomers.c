@@ -1,6 +1,7 @@
 /* test_members_newcomers.c: nodes whose place in the cluster not everybody knows of yet: they join, come back
  * under an old id, or were taken out by what may be undone. */
 #include "command.h"
+#include "node_view.h"
 #include "replica_cluster_members.h"
 #include "unit_test.h"
 

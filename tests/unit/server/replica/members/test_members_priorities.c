@@ -1,5 +1,6 @@
 /* test_members_priorities.c: the lead goes to the preferred voter, only when that is fit, and not to and fro.
  */
+#include "node_view.h"
 #include "replica_cluster.h"
 #include "replica_cluster_members.h"
 #include "replica_state.h"

@@ -1,4 +1,5 @@
 /* test_members_story.c: what each node tells of failovers, members and snapshots. */
+#include "node_view.h"
 #include "replica_cluster.h"
 #include "unit_test.h"
 

@@ -1,4 +1,5 @@
 /* test_members_vitals.c: each member knows how all are, and what they did in the last seconds. */
+#include "node_view.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
 #include "scrub.h"

@@ -2,6 +2,7 @@
  * have files of their own beside this one, and replica_cluster_turns.c makes time pass. */
 #include "replica_cluster_internal.h"
 
+#include "node_view.h"
 #include "temp_directory.h"
 
 #include <setjmp.h>

@@ -11,6 +11,7 @@
 #include "command_local.h"
 #include "command_statistics.h"
 #include "key_events.h"
+#include "node_view.h"
 #include "unit_test.h"
 
 #include <stdlib.h>

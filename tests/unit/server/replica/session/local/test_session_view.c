@@ -1,4 +1,5 @@
 /* test_session_view.c: what INFO, CLUSTER and RAFT STATUS show. */
+#include "node_view.h"
 #include "replica_cluster.h"
 #include "unit_test.h"
 #include "view_queues.h"
