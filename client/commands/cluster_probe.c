@@ -244,7 +244,7 @@ void cluster_probe_one(struct cluster_status_node *node, const struct endpoint *
     (void)probe_thread(&(struct probe){node, access, timeout_ms, false});
 }
 
-/* ERR is what 0.5.0 says, which does not know this form. */
+/* A node of 0.5.0 does not know this form, and says ERR. kvcli still shows its status. */
 void cluster_status_try_read(struct cluster_status *status, const struct node_access *access)
 {
     if (status->health != CLUSTER_HEALTHY || (status->leader->status.write_obstacles & WRITES_PAUSED) != 0) {

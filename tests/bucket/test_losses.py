@@ -13,7 +13,7 @@ from archives import Archive, MixedLoad, copy_data, files, position, put_back, r
 from backup_script import Installed
 from growing import Growing
 from kvcli import OK, SERVER_ERROR, kvcli
-from kvd_cluster import STEADY, Cluster, kvd_binary, wait_until
+from kvd_cluster import STEADY, Cluster, wait_until
 from object_store import BUCKET, download, restored, wait_for_upload
 from upgrades import restart_with
 
@@ -150,7 +150,7 @@ def test_nodes_of_0_5_0(store, tmp_path):
         with Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET, "--from", cluster.node(1).address) as archive:
             archive.wait_for(lambda: store.keys("backup-") and "older than 0.6.0" in archive.text(), "the upload")
             for node in cluster.nodes[:2]:
-                restart_with(cluster, node, kvd_binary())
+                restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
             last = write(cluster, "SET", "k", "v")
             wait_for_upload(cluster.nodes[:2], time.time())
             wait_until(lambda: state(cluster.node(3))[1] == last[1], 30, "the old node")

@@ -82,8 +82,7 @@ static void fail_over(struct world *world, uint32_t id, struct argument kept)
     if (kept.size > 0) {
         hear_frame(world, FRAME_KEPT, 0, kept);
     }
-    /* Some nodes run the last release. */
-    const uint32_t attached[] = {id, kept.size % 2 == 0 ? GATEWAY_LEVEL : GATEWAY_LEVEL - 1};
+    const uint32_t attached[] = {id, GATEWAY_LEVEL};
     hear_frame(world, FRAME_ATTACHED, 0, (struct argument){(const uint8_t *)attached, sizeof attached});
 }
 

@@ -3,8 +3,8 @@
  * The node sends frames back to back. The gateway packs whole frames into requests of one argument. All
  * structs travel as they are in memory.
  *
- * What is marked "3" needs that GATEWAY_LEVEL at both ends. The node says its level in FRAME_ATTACHED. Both
- * skip what follows the fields that they know.
+ * The node says its GATEWAY_LEVEL in FRAME_ATTACHED, and a gateway refuses a lower one. Both skip what
+ * follows the fields that they know.
  */
 #ifndef GATEWAY_FRAMES_H
 #define GATEWAY_FRAMES_H
@@ -26,8 +26,6 @@ enum { GATEWAY_LOCKOUT_LOGIN = 1, GATEWAY_LOCKOUT_CONNECTION = 2 };
 
 enum {
     GATEWAY_LEVEL = 3,
-    GATEWAY_LEVEL_OF_APPENDING = 3,
-    GATEWAY_LEVEL_OF_REFUSALS = 3,
     GATEWAY_LANES_MAX = UINT16_MAX + 1,
     GATEWAY_NAME_BYTES_MAX = 64, /* with its terminator */
     GATEWAY_SECRET_BYTES = 32,
@@ -72,7 +70,7 @@ enum frame_kind {
      * for the same bytes again. The frame's own lane is the publisher's, at its gateway */
     FRAME_MESSAGES,
     FRAME_RECEIPT, /* To the node: struct frame_receipt */
-    /* 3, to the node: one more request for a small flight with FLIGHT_ASKS_STATE, which stays small */
+    /* To the node: one more request for a small flight with FLIGHT_ASKS_STATE, which stays small */
     FRAME_APPEND,
 };
 
@@ -134,7 +132,7 @@ struct frame_receipt {
 struct frame_pong {
     uint8_t can_serve;     /* the node is in contact with a leader, or leads a majority */
     uint32_t logins;       /* another number whenever passwords may have changed */
-    uint8_t is_announcing; /* 3: some members have yet to hear of the messages whose replies were kept */
+    uint8_t is_announcing; /* some members have yet to hear of the messages whose replies were kept */
 } __attribute__((packed));
 
 enum {
@@ -143,13 +141,12 @@ enum {
     /* The node sends only GATEWAY_NARROW_BYTES more until the next FRAME_CREDIT or flight. That saves the
      * gateway memory, and nothing depends on it. */
     FLIGHT_IS_NARROW = 4,
-    FLIGHT_TAKES_MORE_STATE = 8, /* always with FLIGHT_ASKS_STATE: nodes of 0.5.0 need it */
-    FLIGHT_PUTS_BACK = 16,       /* it returns what was popped for an application that has left */
-    FLIGHT_ONLY_PUBLISHES = 32,  /* and it is no repeat. So it may take the shortcut */
-    /* 3: the struct wait_rank of its blocking command follows, and the gateway knows NOTE_RANK. Nodes use
-     * both from rules version 11 on. */
+    /* Older gateways set 8, which means nothing. */
+    FLIGHT_PUTS_BACK = 16,      /* it returns what was popped for an application that has left */
+    FLIGHT_ONLY_PUBLISHES = 32, /* and it is no repeat. So it may take the shortcut */
+    /* The struct wait_rank of its blocking command follows, and the gateway knows NOTE_RANK. */
     FLIGHT_HAS_RANK = 64,
-    FLIGHT_MAY_END_EARLY = 128, /* 3: with NOTE_REFUSED. The gateway sends the rest again */
+    FLIGHT_MAY_END_EARLY = 128, /* with NOTE_REFUSED. The gateway sends the rest again */
 };
 
 struct frame_flight {

@@ -125,13 +125,7 @@ static void take_pong(struct gateway *gateway, struct argument body)
 static bool take_frame(struct gateway *gateway, struct frame frame)
 {
     struct gateway_lane *lane = frame.lane < gateway->slots_count ? gateway->slots[frame.lane].lane : NULL;
-    uint32_t id;
     if (!gateway_is_attached(gateway)) {
-        if (frame.kind == FRAME_ATTACHED && frame_take_fixed(&frame.body, &id, sizeof id) &&
-            frame_take_fixed(&frame.body, &gateway->node->level, sizeof gateway->node->level)) {
-            nodes_note_attached(gateway, id);
-            return true;
-        }
         return frame.kind == FRAME_KEPT && (lane == NULL || failover_take_kept(lane, frame.body));
     }
     if (frame.kind == FRAME_PONG) {
@@ -150,11 +144,25 @@ static bool take_frame(struct gateway *gateway, struct frame frame)
     return true;
 }
 
+static const char BROKEN[] =
+    "what it sends cannot be read: is it a client port of kvd, and is TLS on at both ends?";
+
+static const char *take_attached(struct gateway *gateway, struct argument body)
+{
+    uint32_t id, level;
+    if (!frame_take_fixed(&body, &id, sizeof id)) {
+        return BROKEN;
+    }
+    if (!frame_take_fixed(&body, &level, sizeof level) || level < GATEWAY_LEVEL) {
+        return "this node is older than kvd 0.6.0: upgrade the nodes before the gateways";
+    }
+    nodes_note_attached(gateway, id);
+    return NULL;
+}
+
 /* NULL, or why the node cannot be used. */
 static const char *take_input(struct gateway_node *node)
 {
-    static const char BROKEN[] =
-        "what it sends cannot be read: is it a client port of kvd, and is TLS on at both ends?";
     while (node->stage < NODE_SENDS_KEPT) {
         char *line = (char *)node->input.bytes + node->input.start;
         char *end = memmem(line, byte_buffer_size(&node->input), "\r\n", 2);
@@ -171,8 +179,12 @@ static const char *take_input(struct gateway_node *node)
     struct argument rest = argument_of_buffer(&node->input);
     struct frame frame;
     while (frame_take(&rest, &frame)) {
-        if (!take_frame(node->gateway, frame)) {
-            return BROKEN;
+        const char *problem = frame.kind == FRAME_ATTACHED && !gateway_is_attached(node->gateway)
+                                  ? take_attached(node->gateway, frame.body)
+                              : take_frame(node->gateway, frame) ? NULL
+                                                                 : BROKEN;
+        if (problem != NULL) {
+            return problem;
         }
     }
     byte_buffer_consume(&node->input, byte_buffer_size(&node->input) - rest.size);

@@ -69,7 +69,7 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
     while (frame_take_kept(&body, &place, &reply)) {
         if (is_awaited && place < flight->head.count && flight->answered_count <= place &&
             (flight->requests[place].traits & REQUEST_IS_QUEUED) != 0) {
-            lane_drop(lane); /* a node of 0.5.0 has refused its MULTI, and gone on */
+            lane_drop(lane); /* the node has refused its MULTI, and gone on */
         }
         while (is_awaited && place < flight->head.count && flight->answered_count <= place &&
                !locals_are_asked(lane)) {

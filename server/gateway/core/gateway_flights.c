@@ -96,10 +96,9 @@ static void add(struct gateway_lane *lane, struct flight_request request)
     flight->requests = allocate_reserve(flight->requests, &flight->capacity, flight->head.count + 1,
                                         sizeof *flight->requests);
     flight->requests[flight->head.count++] = request;
-    flight->head.flags = (request.traits & REQUEST_CHANGES_STATE) != 0
-                             ? FLIGHT_ASKS_STATE | FLIGHT_TAKES_MORE_STATE
-                         : only_publishes ? FLIGHT_ONLY_PUBLISHES
-                                          : 0;
+    flight->head.flags = (request.traits & REQUEST_CHANGES_STATE) != 0 ? FLIGHT_ASKS_STATE
+                         : only_publishes                              ? FLIGHT_ONLY_PUBLISHES
+                                                                       : 0;
     flight->head.bytes += request.size;
     flight->unanswered_bytes += request.size;
     flight->unsent_bytes += request.size;
@@ -272,7 +271,7 @@ static void announce(struct gateway_lane *lane)
     flight->head.flags =
         (uint16_t)((flight->head.flags & ~FLIGHT_IS_NARROW) | (lane->is_narrow ? FLIGHT_IS_NARROW : 0) |
                    (lane->puts_back ? FLIGHT_PUTS_BACK : 0) | (flight_blocks(flight) ? FLIGHT_HAS_RANK : 0));
-    if (gateway->node->level >= GATEWAY_LEVEL_OF_REFUSALS && !repeats && !lane->puts_back &&
+    if (!repeats && !lane->puts_back &&
         (flight->head.flags & (FLIGHT_RESTORES | FLIGHT_ONLY_PUBLISHES)) == 0) {
         flight->head.flags |= FLIGHT_MAY_END_EARLY;
     }
@@ -308,8 +307,7 @@ static void append_subscriptions(struct gateway_lane *lane)
     size_t size;
     while (flight->subscriptions_count > 0 && flight->subscriptions_count < order_subscriptions_count(lane) &&
            order_lets_append(lane) && flight->unsent_bytes == 0 &&
-           flight->head.count < GATEWAY_FLIGHT_REQUESTS_MAX &&
-           lane->gateway->node->level >= GATEWAY_LEVEL_OF_APPENDING && (size = parse_next(lane)) > 0) {
+           flight->head.count < GATEWAY_FLIGHT_REQUESTS_MAX && (size = parse_next(lane)) > 0) {
         const struct flight_request request = describe(lane, size);
         if (!may_follow_subscription(flight, &request) || size > PACKED_BYTES ||
             flight->head.bytes + size > GATEWAY_SMALL_FLIGHT_BYTES) {

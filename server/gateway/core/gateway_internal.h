@@ -186,7 +186,6 @@ struct gateway_node {
     bool leads, is_in_contact, has_sent_login;
     bool is_doubted;                   /* see gateway_node_doubt() */
     bool refuses_login, has_no_leader; /* as its error says */
-    uint32_t level;                    /* see GATEWAY_LEVEL */
     char cluster_id[33];
     uint64_t heard_ms; /* or when its stage began */
     struct byte_buffer input, output;

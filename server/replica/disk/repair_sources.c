@@ -15,7 +15,7 @@ static bool is_healthy(const struct replica *replica, const struct peer *peer)
 
 static bool has_copy(const struct replica *replica, const struct peer *peer, uint64_t index)
 {
-    return is_healthy(replica, peer) && peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_REPAIRS &&
+    return is_healthy(replica, peer) &&
            (peer->member.node_id == raft_leader(replica->raft) || peer->state.index >= index);
 }
 

@@ -20,7 +20,6 @@
 #include "entry_commands.h"
 #include "minimum.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "senders.h"
 #include "users_mark.h"
 #include "versions.h"
@@ -39,16 +38,9 @@ enum {
 
 enum { PLACE_BYTES = COMMAND_CODEC_HEADER_BYTES + sizeof(uint32_t) };
 
-/* For a read, and for a command that need not be sent again. Older rules take kvd.origin for it. Both have
- * one empty argument. */
-static const uint8_t *encoded_place(const struct replica *replica)
-{
-    static const uint8_t FORMS[][PLACE_BYTES] = {
-        {12, 0, 0, 0, COMMAND_OPCODE_ORIGIN & 0xff, COMMAND_OPCODE_ORIGIN >> 8, 0, 0, 1},
-        {12, 0, 0, 0, COMMAND_OPCODE_PLACE & 0xff, COMMAND_OPCODE_PLACE >> 8, 0, 0, 1}};
-
-    return FORMS[rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_NOTES];
-}
+/* Stands for a read, and for a command that need not be sent again. It has one empty argument. */
+static const uint8_t ENCODED_PLACE[PLACE_BYTES] = {
+    12, 0, 0, 0, COMMAND_OPCODE_PLACE & 0xff, COMMAND_OPCODE_PLACE >> 8, 0, 0, 1};
 
 static struct forwarded *find_forwarded(const struct forwarding *forwarding, uint64_t number)
 {
@@ -69,9 +61,9 @@ static void grow(struct forwarding *forwarding)
 }
 
 /* What the leader gets. */
-static const uint8_t *form_to_send(const struct replica *replica, const struct forwarded *forwarded)
+static const uint8_t *form_to_send(const struct forwarded *forwarded)
 {
-    return forwarded->encoded == NULL || forwarded->is_read ? encoded_place(replica) : forwarded->encoded;
+    return forwarded->encoded == NULL || forwarded->is_read ? ENCODED_PLACE : forwarded->encoded;
 }
 
 /* ---- this node's commands ------------------------------------------------------------------------ */
@@ -129,7 +121,7 @@ static uint64_t send(struct replica *replica, uint64_t number)
     size_t size = 0;
     uint64_t end = number;
     while (end < forwarding->end && (end == number || size < MESSAGE_BYTES)) {
-        size += command_codec_whole_size(form_to_send(replica, find_forwarded(forwarding, end++)));
+        size += command_codec_whole_size(form_to_send(find_forwarded(forwarding, end++)));
     }
     *commands = (struct bus_commands){
         .process_id = replica->process_id,
@@ -140,7 +132,7 @@ static uint64_t send(struct replica *replica, uint64_t number)
         .payload = raft_payload_create((uint32_t)size),
     };
     for (uint64_t n = number; n < end; n++) {
-        const uint8_t *encoded = form_to_send(replica, find_forwarded(forwarding, n));
+        const uint8_t *encoded = form_to_send(find_forwarded(forwarding, n));
         const size_t bytes = command_codec_whole_size(encoded);
         memcpy(commands->payload->bytes + commands->payload->size, encoded, bytes);
         commands->payload->size += (uint32_t)bytes;
@@ -184,7 +176,7 @@ static void keep_only_place(struct replica *replica, struct forwarded *forwarded
     replica->forwarding->bytes -= forwarded->abandoned_bytes;
     replica->forwarding->bytes += PLACE_BYTES;
     free(forwarded->encoded);
-    forwarded->encoded = memcpy(allocate(PLACE_BYTES), encoded_place(replica), PLACE_BYTES);
+    forwarded->encoded = memcpy(allocate(PLACE_BYTES), ENCODED_PLACE, PLACE_BYTES);
     replica_wake(replica);
 }
 

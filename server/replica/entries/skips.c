@@ -217,7 +217,7 @@ static const char *maybe_propose(struct replica *replica, const struct skip_rule
     }
     const uint32_t rules = rules_of_decision(replica);
     if (rules == 0) {
-        return "the upgrade is not finalized, so all members must be connected and run kvd 0.5.0 or later";
+        return "the upgrade is not finalized, so all members must be connected and run kvd 0.6.0 or later";
     }
     if (are_all_heard && has_read_all(replica)) {
         propose(replica, MESSAGE_DECISION, wanted, rules);

@@ -73,11 +73,7 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
     if (hello->keeps_old_log && hello->formation == BUS_FORMATION_NONE) {
         memcpy(hello->cluster_id, replica->options.old_cluster_id, sizeof hello->cluster_id);
     }
-    if (hello->joining && replica->options.joins_as_standby != 0) {
-        hello->joins_as_standby = true;
-        hello->protocol_version_min =
-            BUS_PROTOCOL_VERSION_OF_JOIN_AS; /* an older leader would give it a vote */
-    }
+    hello->joins_as_standby = hello->joining && replica->options.joins_as_standby != 0;
     memcpy(hello->bus_host, self->bus_host, sizeof hello->bus_host);
     hello->bus_port = self->bus_port;
     hello->process_id = replica->process_id;
@@ -97,8 +93,7 @@ static bool check_replaced(const struct replica *replica, const struct bus_hello
     if (hello->formation != BUS_FORMATION_FORMED || forced == NULL) {
         return true;
     }
-    const bool takes_successor = hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_SUCCESSORS &&
-                                 !hello->joining && forced->node_id != replica->options.node_id;
+    const bool takes_successor = !hello->joining && forced->node_id != replica->options.node_id;
     const bool seeks_successor = hello->to == forced->node_id;
     (void)bus_message_refuse(
         refused, takes_successor || seeks_successor ? BUS_REFUSAL_TAKEN_OVER : BUS_REFUSAL_CLUSTER,

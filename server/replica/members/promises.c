@@ -121,7 +121,7 @@ bool promises_check_hello(struct replica *replica, const struct bus_hello *hello
         "), or its disk lost writes: it may have forgotten votes. Start it under a new id with "
         "--join and an empty data directory, then: kvcli replace %" PRIu64 " NEW-ID HOST:PORT",
         hello->from, hello->state.term, hello->state.index, promise->term, promise->index, hello->from);
-    refused->refused.has_lost_writes = hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_REPAIRS;
+    refused->refused.has_lost_writes = true;
     return false;
 }
 

@@ -76,15 +76,13 @@ void report_send(struct replica *replica, const struct peer *peer)
     }
     struct bus_message message = {.type = BUS_MESSAGE_REPORT};
     fill_report(replica, &message.report);
-    if (peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_REPAIRS) {
-        const struct report_of_repair *repair = &replica->reports->repair;
-        const bool knows_all = peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_TURNS;
+    const struct report_of_repair *repair = &replica->reports->repair;
+    const bool knows_all = peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_TURNS;
 
-        message.report.repair =
-            knows_all || repair->state <= BUS_REPAIR_IN_DOUBT ? repair->state : BUS_REPAIR_COPYING;
-        message.report.cannot_answer = knows_all && repair->cannot_answer;
-        message.report.wanted_index = repair->source == peer->member.node_id ? repair->wanted_index : 0;
-    }
+    message.report.repair =
+        knows_all || repair->state <= BUS_REPAIR_IN_DOUBT ? repair->state : BUS_REPAIR_COPYING;
+    message.report.cannot_answer = knows_all && repair->cannot_answer;
+    message.report.wanted_index = repair->source == peer->member.node_id ? repair->wanted_index : 0;
     replica->io.send(replica->io.context, peer->member.node_id, &message);
     send_state(replica, peer);
 }

@@ -86,7 +86,7 @@ static void tell_old_nodes(struct replica *replica, uint64_t successor)
     message.refused.successor = successor;
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
-        if (peer->dialled && peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_SUCCESSORS) {
+        if (peer->dialled) {
             replica->io.send(replica->io.context, peer->member.node_id, &message);
         }
     }

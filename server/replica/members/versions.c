@@ -10,7 +10,7 @@
  * in the map's meta, and so in snapshots. They never go back: a new leader that has not applied the raise yet
  * may still write the older number, but the newer rules apply.
  *
- * When. A node applies entries of all rules, but serves clients only under those of 0.5.0 and later
+ * When. A node applies entries of all rules, but serves clients only under those of 0.6.0 and later
  * (rules_served()). Older rules rise to these at once: see session/queue/old_rules.c. Newer ones wait for
  * an entry that needs them, and may be agreed but not in force for a long time. So whatever an older member
  * would refuse or do differently must say so: also a read within a transaction. A new cluster has no way back

@@ -13,7 +13,7 @@
 struct replica;
 
 #define VERSIONS_TOO_FAR_APART                                                                               \
-    "A cluster can mix only a release and the next one, such as 0.5.0 and 0.6.0. Upgrade all members one "   \
+    "A cluster can mix only a release and the next one, such as 0.6.0 and 0.7.0. Upgrade all members one "   \
     "release at a time, or stop them all and start them with the newest kvd"
 
 /* What the commands of an entry ask of its rules. */

@@ -16,12 +16,8 @@
 enum {
     /* docs/internals/formats.md says what each version adds. */
     BUS_PROTOCOL_VERSION = 15,
-    BUS_PROTOCOL_VERSION_OF_TURNS = 15,      /* nodes give up their logs in turn; more states of a repair */
-    BUS_PROTOCOL_VERSION_OF_REPAIRS = 14,    /* in reports and refusals */
-    BUS_PROTOCOL_VERSION_OF_SUCCESSORS = 14, /* a refusal names the node that has taken over */
-    BUS_PROTOCOL_VERSION_OF_SLOW_LOGS = 14,  /* CLIENTS may carry SLOWLOG */
-    BUS_PROTOCOL_VERSION_OF_JOIN_AS = 14,
-    BUS_PROTOCOL_VERSION_MIN = 13, /* of 0.5.0: older nodes are refused */
+    BUS_PROTOCOL_VERSION_OF_TURNS = 15, /* nodes give up their logs in turn; more states of a repair */
+    BUS_PROTOCOL_VERSION_MIN = 14,      /* of 0.6.0: older nodes are refused */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
     BUS_NAME_BYTES_MAX = 31,

@@ -98,9 +98,7 @@ void hello_codec_encode(struct byte_buffer *out, const struct bus_hello *hello)
     encode_plain(out, &hello->plain, LIST_OF_REPLICA_PORTS);
     put_number(out, hello->request_bytes_max, 8);
     encode_plain(out, &hello->plain, LIST_OF_ROLE_PORTS);
-    if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_JOIN_AS) {
-        put_number(out, hello->joins_as_standby, 1);
-    }
+    put_number(out, hello->joins_as_standby, 1);
     if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_TURNS) {
         put_number(out, hello->keeps_old_log, 1);
     }
@@ -190,8 +188,7 @@ bool hello_codec_decode(struct cursor *cursor, struct bus_hello *hello)
     if (!decode_plain(cursor, &hello->plain, LIST_OF_ROLE_PORTS)) {
         return false;
     }
-    const uint64_t role =
-        hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_JOIN_AS ? take_number(cursor, 1) : 0;
+    const uint64_t role = take_number(cursor, 1);
     const uint64_t old_log =
         hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_TURNS ? take_number(cursor, 1) : 0;
 

@@ -102,7 +102,6 @@ static bool take_answers(struct cursor *cursor, struct bus_answers *answers)
     return !cursor->failed;
 }
 
-/* 0.5.0 ends before this. */
 static bool take_state_of_node(struct cursor *cursor, struct bus_vitals *vitals)
 {
     const uint64_t has_stale_reads = take_number(cursor, 1), is_loading = take_number(cursor, 1);
@@ -156,9 +155,9 @@ bool vitals_codec_decode(struct cursor *cursor, struct bus_vitals *vitals)
         vitals->archive_heard_ms = take_number(cursor, 8);
         vitals->archive_complete_ms = take_number(cursor, 8);
         vitals->standby_lag_ms = take_number(cursor, 8);
-    }
-    if (cursor->left > 0 && !take_state_of_node(cursor, vitals)) {
-        return false;
+        if (!take_state_of_node(cursor, vitals)) {
+            return false;
+        }
     }
     cursor->left = 0; /* words of a later version */
     return !cursor->failed;

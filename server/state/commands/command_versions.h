@@ -32,17 +32,13 @@ enum {
     COMMAND_RULES_VERSION_OF_EXACT_TIMEOUTS = 11,   /* a pop that has answered nil takes nothing */
     COMMAND_RULES_VERSION_OF_KEPT_EXPIRIES = 11,    /* of a key whose last item goes back */
     COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES = 11, /* the limit of XREADGROUP follows the memory */
-    COMMAND_RULES_VERSION_OF_ENDED_SESSIONS = 11,   /* COMMAND_OPCODE_END_SESSION */
-    COMMAND_RULES_VERSION_OF_SECRET_KEYS = 11,      /* GATEWAY_GETS_SECRET_KEY */
-    COMMAND_RULES_VERSION_OF_NOTES = 11,            /* COMMAND_OPCODE_NOTE and COMMAND_OPCODE_PLACE */
-    COMMAND_RULES_VERSION_OF_CLIENT_NAMES = 11,     /* a forwarded script has its client's name */
     COMMAND_RULES_VERSION_OF_UNSET = 11,            /* CONFIG UNSET */
     COMMAND_RULES_VERSION_OF_MODULES = 11,          /* JSON and Bloom filters */
     COMMAND_RULES_VERSION_OF_EVENT_ORDER = 11,      /* a message follows earlier events of its EXEC */
     COMMAND_RULES_VERSION_OF_PADDING = 11,          /* a BITFIELD that only adds zeros is no change */
     COMMAND_RULES_VERSION_OF_LATE_CONDITIONS = 11,  /* SET and DELEX look at the key first */
     COMMAND_RULES_VERSION_OF_PAST_EXPIRIES = 11,    /* a SET with one has the event `expired` */
-    COMMAND_RULES_VERSION_SERVED = 10,              /* of 0.5.0: clients are not served under older ones */
+    COMMAND_RULES_VERSION_SERVED = 11,              /* of 0.6.0: clients are not served under older ones */
     COMMAND_RULES_VERSION_MIN = 1,                  /* the oldest whose entries this kvd can apply */
 };
 

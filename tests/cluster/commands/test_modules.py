@@ -4,13 +4,12 @@ from pathlib import Path
 
 import pytest
 
-import earlier
 from archives import Archive, position, restore, state
 from gateways import Gateway, lossy_gateway
 from kvcli import kvcli
 from kvd_cluster import Cluster, kvd_binary, wait_until
 from resp import encode_command
-from upgrades import end_cleanly, plain, rules
+from upgrades import end_cleanly, plain, rules, start_unfinalized
 
 WRITES = [("JSON.NUMINCRBY", "app:doc", "$.n", 1), ("BF.ADD", "app:seen", "a")]
 READS = [("JSON.GET", "app:doc", ".n"), ("BF.CARD", "app:seen")]
@@ -49,27 +48,12 @@ def test_both_stay_unknown_after_an_upgrade_until_they_are_set():
             cluster.wait_until_all_follow()
             expect_unknown(plain(node))
 
-        def ask(*request):
-            with plain(cluster.node(1)) as client:
-                return client.command(*request)
-
+        start_unfinalized(cluster)
         for node in cluster.nodes:
-            node.binary = earlier.released(earlier.FIFTH_RELEASE)
-        cluster.start()
-        assert ask("SET", "old", 1) == "OK"
-        upgrade(cluster.node(1))
-        upgrade(cluster.node(2))
-        for leader in 3, 1:
-            cluster.wait_for_leader().command("RAFT", "TRANSFER", leader)
-            wait_until(lambda: cluster.find_leader() is cluster.node(leader), 20, "the handover")
-            for request in "CONFIG SET json yes", "CONFIG SET bloom yes maxmemory 0", "ACL SETUSER app +@all -@BLOOM":
-                assert ask(*request.split()).startswith("ERR"), request
-        upgrade(cluster.node(3))
+            upgrade(node)
         with Gateway(cluster) as gateway:
             expect_unknown(gateway.connect())
-        assert rules(cluster) == [10] * 3  # the way back is open
-        wait_until(lambda: ask("SWAPDB", 0, 0) and rules(cluster) == [11] * 3, 20, "the new rules")
-        expect_unknown(plain(cluster.node(2)))
+        assert rules(cluster) == [11] * 3
         leader, late = cluster.wait_for_leader(), cluster.followers()[-1]
         with plain(late) as client:
             assert client.pipeline([("CONFIG", "SET", "json", "yes"), CREATE]) == ["OK", "OK"] and modules(client) == ["ReJSON"]

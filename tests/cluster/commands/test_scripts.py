@@ -8,16 +8,15 @@ import time
 
 import pytest
 
-import earlier
 from backups import Restored, backup
-from gateways import Gateway, stopped
+from gateways import Gateway
 from growing import Growing
-from kvd_cluster import STEADY, Cluster, free_ports, kvd_binary, release_ports, wait_until
+from kvd_cluster import STEADY, Cluster, free_ports, release_ports, wait_until
 from left_behind import SHORT_LOG, fill
 from redis_reference import RedisReference
 from resp import Connection, ErrorReply, encode_command
 from seeds import seeded_random
-from upgrades import plain, rules
+from upgrades import plain
 
 SCRIPT = "return {KEYS[1], redis.call('GET', KEYS[1])}"
 LIBRARY = """#!lua name=counters
@@ -134,31 +133,6 @@ def test_a_script_that_was_sent_is_known_while_its_connection_lives():
             gateway.node().kill9()
             senders[-1].run()
             assert behind.pipeline([("SCRIPT", "FLUSH"), ("SCRIPT", "EXISTS", sha1_of(senders[-1].text))]) == ["OK", [0]]
-
-
-@pytest.mark.oldest_releases
-def test_members_of_0_5_0_learn_sent_scripts_and_pass_on_calls_for_monitors():
-    released = earlier.released(earlier.FIFTH_RELEASE)
-    with Cluster(3, start=False, plain=True) as cluster:
-        for node in cluster.nodes:
-            node.binary = released
-        cluster.start()
-        cluster.wait_until_all_follow()
-        cluster.wait_for_leader().command("SET", "k", "v")
-        new, watched, old = cluster.nodes
-        for node in (new, watched):
-            with stopped(node):
-                node.binary = kvd_binary()
-            cluster.wait_until_all_follow()
-        let_lead(cluster, new)
-        with plain(watched) as connection, plain(watched) as monitor:
-            monitor.command("MONITOR")
-            sender = Sender(connection, "a")
-            assert [monitor.read_reply() for _ in range(4)][2].endswith('[0 lua] "INCR" "a"')
-            let_lead(cluster, old)
-            sender.run()
-        cluster.wait_until_equal()
-        assert rules(cluster) == [10, 10, 10]
 
 
 def test_a_monitor_behind_a_gateway_sees_the_calls_of_scripts():

@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+import earlier
 from catching_up import wait_until_caught_up
 from kvd_cluster import EXIT_OK, EXIT_START, chosen_binary, kvd_binary, wait_until
 from resp import Connection
@@ -23,8 +24,19 @@ def restart_with(cluster, node, binary):
     assert node.wait_exit() == EXIT_OK
     node.binary = binary
     node.start()
-    wait_until(cluster.leader, 40, "a leader")
+    cluster.wait_for_leader(40)
     wait_until_caught_up(cluster, node)
+
+
+def start_unfinalized(cluster):
+    """The cluster runs the last release, but still has the cluster version of the release before it."""
+    for node in cluster.nodes:
+        node.binary = earlier.released(earlier.FIFTH_RELEASE)
+    cluster.start()
+    wait_until(lambda: cluster.wait_for_leader().command("SET", "old", 1) == "OK" and set(rules(cluster)) == {10}, 40, "rules 10")
+    for node in cluster.nodes:
+        restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
+    assert set(rules(cluster)) == {10}
 
 
 def let_lead(cluster, node):

@@ -1,4 +1,4 @@
-"""The upgrade from the last two releases, the way back, and finalizing, while all kinds of clients work."""
+"""The upgrade from the last release, the way back, and finalizing, while all kinds of clients work."""
 
 import contextlib
 import itertools
@@ -17,7 +17,7 @@ from job_flow import Jobs
 from kvcli import command, kvcli
 from kvd_cluster import kvd_binary, wait_until
 from resp import Connection, ConnectionLost, encode_command
-from test_upgrade import LAST_RULES, SERVED_RULES, PlainLoad, check_all, finalize_with_a_member_down, roll, start_rolling, tell_gaps, wait_for_rules
+from test_upgrade import LAST_RULES, PlainLoad, check_all, finalize_with_a_member_down, roll, start_rolling, tell_gaps, wait_for_rules
 from upgrades import expect_no_way_back, let_lead, plain, restart_with, rules
 from workload import Workload
 
@@ -182,8 +182,7 @@ def begin_gateway(cluster, binary):
 
 
 @pytest.mark.seconds(400)
-@pytest.mark.parametrize("release, its_rules", [
-    (earlier.LAST_RELEASE, LAST_RULES), pytest.param(earlier.FIFTH_RELEASE, SERVED_RULES, marks=pytest.mark.oldest_releases)])
+@pytest.mark.parametrize("release, its_rules", [(earlier.LAST_RELEASE, LAST_RULES)])
 def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgrade_is_finalized(release, its_rules, capsys):
     """If the release has the same cluster version, there is nothing to finalize, and the way back stays open."""
     released, rises = earlier.released(release), its_rules < RULES_AFTER
@@ -270,30 +269,3 @@ def test_the_status_shows_mixed_releases_and_then_asks_for_nothing():
             restart_with(cluster, node, None)
         wait_until(lambda: (done := kvcli(cluster.nodes, "status")).returncode == 0 and not re.search("finalize|runs 0", done.stdout),
                    20, "a status without advice", 0.2)
-
-
-@pytest.mark.oldest_releases
-def test_status_top_and_the_slow_log_during_an_upgrade_from_0_5_0():
-    with Growing(3, 3, SETTINGS) as cluster:
-        for node in cluster.nodes:
-            node.binary = earlier.released(earlier.FIFTH_RELEASE)
-        cluster.start()
-        cluster.wait_for_leader().command("SET", "k", "v")
-
-        def status_says(words):
-            done = kvcli(cluster.nodes, "status")
-            return done.returncode == 0 and words in done.stdout
-
-        new, *old = cluster.nodes
-        restart_with(cluster, new, None)
-        let_lead(cluster, new)
-        with Gateway(cluster, nodes=new.address) as gateway:
-            assert gateway.command("SLOWLOG", "RESET") == "OK"
-        let_lead(cluster, old[0])
-        wait_until(lambda: status_says("and node 2 runs 0.5.0"), 20, "mixed releases", 0.2)
-        wait_until(lambda: kvcli([new], "top").stdout.count("is not counted") == 2, 10, "a report", 0.2)
-        assert "it needs kvd 0.6.0" in kvcli(old, "top").stderr
-        for node in old:
-            restart_with(cluster, node, None)
-        wait_until(lambda: status_says("kvcli finalize"), 20, "the advice", 0.2)
-        assert kvcli(cluster.nodes, "finalize").returncode == 0 and not status_says("finalize")

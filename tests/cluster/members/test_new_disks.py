@@ -2,10 +2,9 @@
 
 import pytest
 
-import earlier
 from growing import Growing
 from kvcli import Started, kvcli
-from kvd_cluster import EXIT_REFUSED, wait_until
+from kvd_cluster import wait_until
 
 
 def role(cluster, node_id):
@@ -31,13 +30,3 @@ def test_the_advice_of_status_works_at_the_same_address(wanted):
             code, said, errors = replace.end()
         assert code == 0 and "node 5 has taken the place of node 4" in said, errors
         assert role(cluster, 5) == wanted and sorted(cluster.kinds()) == [1, 2, 3, 5] and new.read("GET", "k") == b"v"
-
-
-@pytest.mark.seconds(900)
-@pytest.mark.oldest_releases
-def test_a_leader_of_0_5_0_gives_no_vote_to_one_that_joins_as_a_standby():
-    with Growing(2, 1) as cluster:
-        cluster.node(1).binary = earlier.released(earlier.FIFTH_RELEASE)
-        cluster.node(2).settings["join-as"] = "standby"
-        cluster.start().join(cluster.node(2), cluster.node(1))
-        assert cluster.node(2).wait_exit() == EXIT_REFUSED and cluster.kinds() == {1: "voter"}

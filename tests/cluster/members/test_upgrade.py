@@ -22,11 +22,11 @@ from growing import Growing
 from kvcli import kvcli
 from kvd_cluster import EXIT_OK, EXIT_REFUSED, EXIT_START, STEADY, free_ports, kvd_binary, wait_until
 from resp import ConnectionLost, ReplyTimeout
-from upgrades import end_cleanly, let_lead, plain, pretender, restart_with, rules
+from upgrades import end_cleanly, let_lead, plain, pretender, restart_with, rules, start_unfinalized
 from workload import WriterLoad, Workload, describe_times
 
 LAST_RULES = 11  # of the last release
-SERVED_RULES = 10  # of 0.5.0: older ones rise to these unasked
+SERVED_RULES = 11  # older ones rise to these unasked
 
 
 # ---- rolling ----------------------------------------------------------------------------------------
@@ -269,11 +269,11 @@ class DrawingLoad(PlainLoad):
 @pytest.mark.oldest_releases
 @pytest.mark.seconds(300)
 @pytest.mark.parametrize("first", ["leads", "follows"])
-def test_an_older_release_is_upgraded_by_way_of_0_5_0_which_was_never_finalized(first, capsys):
+def test_an_older_release_is_upgraded_by_way_of_the_last_one_which_was_never_finalized(first, capsys):
     """Under load, at all kinds of listeners. The first new node has the rules raised, and the way back stays open."""
-    last = earlier.released(earlier.FIFTH_RELEASE)
+    last = earlier.released(earlier.LAST_RELEASE)
     with Growing(3, 3, {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "64KiB"}, plain=True) as cluster:
-        with start_rolling(cluster, earlier.released(earlier.FOURTH_RELEASE)) as load:
+        with start_rolling(cluster, earlier.released(earlier.FIFTH_RELEASE)) as load:
             load.wait_for_success(0, wait_until)
             before = cluster.node(1).status()["rules_known"]
             wait_for_rules(cluster, before)
@@ -312,15 +312,10 @@ def test_an_older_release_is_upgraded_by_way_of_0_5_0_which_was_never_finalized(
 
 @pytest.mark.oldest_releases
 @pytest.mark.seconds(200)
-def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_0_5_0_alone():
+def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_the_last_release_alone():
     """That leader cannot raise the rules while a member is away. It would hand over at each command that needs them."""
     with Growing(5, 5, STEADY, plain=True) as cluster:
-        for node in cluster.nodes:
-            node.binary = earlier.released(earlier.FOURTH_RELEASE)
-        cluster.start()
-        wait_until(lambda: cluster.leader().command("SADD", "set", 1) in (0, 1) and rules(cluster) == [9] * 5, 40, "rules 9")
-        for node in cluster.nodes:
-            restart_with(cluster, node, earlier.released(earlier.FIFTH_RELEASE))
+        start_unfinalized(cluster)
         leader, (away, new, *_) = cluster.leader(), cluster.followers()
         term = leader.status()["term"]
         end_cleanly(away)
@@ -329,15 +324,34 @@ def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_0_5_0_al
         restart_with(cluster, new, kvd_binary())
         with Gateway(cluster, waits=False, nodes=new.address):
             with plain(new) as client:
-                assert "below cluster version 10" in client.command("GET", "k")
+                assert "below cluster version 11" in client.command("GET", "k")
             with pytest.raises(urllib.error.HTTPError, match="503"):
                 urllib.request.build_opener(urllib.request.ProxyHandler({})).open("http://127.0.0.1:%d/ready" % http_port, timeout=10)
-            assert leader.status()["term"] == term and rules(cluster) == [9] * 4
+            assert leader.status()["term"] == term and rules(cluster) == [10] * 4
             away.start()
             wait_until(away.status, 40, "the node")
             wait_for_rules(cluster, SERVED_RULES)
             with plain(new) as client:
-                assert client.command("SCARD", "set") == 1
+                assert client.command("GET", "old") == b"1"
+
+
+@pytest.mark.oldest_releases
+def test_nodes_and_gateways_refuse_a_node_of_0_5_0_and_say_why():
+    with Growing(3, 3) as cluster:
+        for node in cluster.nodes:
+            node.binary = earlier.released(earlier.FIFTH_RELEASE)
+        cluster.start()
+        assert cluster.wait_for_leader().command("SET", "k", "v") == "OK"
+        gateway = Gateway(cluster, waits=False)
+        gateway.binary = kvd_binary()
+        with gateway:
+            wait_until(lambda: "older than kvd 0.6.0: upgrade the nodes" in gateway.log_text(), 30, "the gateway's reason")
+            new = cluster.followers()[0]
+            end_cleanly(new)
+            new.binary = kvd_binary()
+            new.start()
+            wait_until(lambda: all("one release at a time" in node.last_log() for node in cluster.nodes), 40, "advice at all members")
+            assert "event=attached" not in gateway.log_text()
 
 
 @pytest.mark.oldest_releases

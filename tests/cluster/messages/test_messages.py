@@ -4,9 +4,9 @@ import threading
 
 import pytest
 
-import earlier
-from kvd_cluster import PATIENCE, STEADY, Cluster, runs_under_sanitizer, wait_until
+from kvd_cluster import PATIENCE, STEADY, Cluster, kvd_binary, runs_under_sanitizer, wait_until
 from resp import Connection, encode_command
+from upgrades import start_unfinalized
 
 SECONDS = 60 * PATIENCE
 
@@ -119,8 +119,7 @@ def test_a_client_that_ends_its_side_gets_the_confirmation(shared_cluster):
 
 
 @pytest.mark.oldest_releases
-def test_messages_of_scripts_arrive_once_through_an_upgrade_and_its_end():
-    released = earlier.released(earlier.FIFTH_RELEASE)
+def test_messages_of_scripts_arrive_once_through_an_upgrade_that_raises_the_rules():
     script = "return redis.call('PUBLISH', 'c', redis.call('INCR', 'n'))"
     is_over, errors = threading.Event(), []
 
@@ -158,24 +157,18 @@ def test_messages_of_scripts_arrive_once_through_an_upgrade_and_its_end():
     def upgrade(node):
         node.terminate()
         node.wait_exit()
-        node.binary = newest
+        node.binary = kvd_binary()
         node.start()
         cluster.wait_until_all_follow()
 
-    def configure(cluster):
-        nonlocal newest
-        newest = cluster.nodes[0].binary
-        for node in cluster.nodes:
-            node.binary = released
-
-    newest, first = None, [1]
-    with Cluster(settings=STEADY, plain=True, configure=configure) as cluster:
+    first = [1]
+    with Cluster(settings=STEADY, plain=True, start=False) as cluster:
+        start_unfinalized(cluster)
         cluster.wait_until_all_follow()
         one, two, three = *cluster.followers(), cluster.wait_for_leader()
         hear_through(lambda: upgrade(one), [two], three)
         hear_through(lambda: upgrade(two), [three], one)
         hear_through(lambda: None, [one, two], three)
         upgrade(three)
-        hear_through(lambda: cluster.wait_for_leader().command("SWAPDB", 0, 0), [one, two], three)
         numbers = hear_through(lambda: None, cluster.nodes, three)
         assert numbers == sorted(numbers)

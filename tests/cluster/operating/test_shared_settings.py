@@ -6,7 +6,6 @@ import signal
 
 import pytest
 
-import earlier
 from gateways import Gateway, Load
 from kvd_cluster import REPOSITORY, STEADY, Cluster, standalone, wait_until
 from resp import Connection, ConnectionLost
@@ -202,25 +201,3 @@ def test_after_unset_each_node_goes_by_its_own_file(tmp_path):
         away.settings["config"].write_text("timeout 777")
         away.process.send_signal(signal.SIGHUP)
         wait_for_values([away], "timeout", "777")
-
-
-@pytest.mark.seconds(900)
-@pytest.mark.without_tls
-@pytest.mark.oldest_releases
-def test_unset_waits_until_all_members_know_it():
-    with Cluster(3, STEADY, start=False, plain=True) as cluster:
-        old = cluster.node(3)
-        old.binary = earlier.released(earlier.FIFTH_RELEASE)
-        cluster.start()
-        with Gateway(cluster) as gateway, Load(gateway.address):
-            with standalone(cluster.node(1)) as client:
-                assert client.command("CONFIG", "SET", "timeout", 999) == "OK"
-                assert "member 3 does not know" in client.command("CONFIG", "UNSET", "timeout")
-            old.terminate()
-            old.wait_exit()
-            old.binary = None
-            old.start()
-            cluster.wait_until_all_follow()
-            assert gateway.command("CONFIG", "UNSET", "timeout") == "OK"
-        wait_for_values(cluster.nodes, "timeout", "0")
-        assert old.status()["rules_version"] == 11

@@ -16,7 +16,6 @@
 #include "peers.h"
 #include "replica_state.h"
 #include "resuming.h"
-#include "rules.h"
 #include "sentinel.h"
 #include "shortcut.h"
 #include "snapshot.h"
@@ -277,11 +276,7 @@ static void maybe_ask_for_key(struct replica *replica, struct gateway_link *link
     if (!known->has_key && !link->asks_for_key) {
         link->asks_for_key = true;
         replica->io.fill_random(replica->io.context, key, sizeof key);
-        link->writes_end = change_table(link,
-                                        rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_SECRET_KEYS
-                                            ? GATEWAY_GETS_SECRET_KEY
-                                            : GATEWAY_GETS_KEY,
-                                        (struct argument){key, sizeof key});
+        link->writes_end = change_table(link, GATEWAY_GETS_SECRET_KEY, (struct argument){key, sizeof key});
     }
 }
 

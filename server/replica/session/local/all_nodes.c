@@ -83,12 +83,10 @@ static void forget(struct replica *replica, struct replica_client *client)
     }
 }
 
-static bool may_answer(const struct replica *replica, const struct peer *peer,
-                       const struct command_call *call)
+static bool may_answer(const struct replica *replica, const struct peer *peer)
 {
     return !peer->is_self && peer->dialled && peer->hello_known &&
-           replica->now_ms - peer->heard_ms <= SILENT_MS_MAX &&
-           (!is_about_slow_log(call) || peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_SLOW_LOGS);
+           replica->now_ms - peer->heard_ms <= SILENT_MS_MAX;
 }
 
 static void ask(struct replica_client *client, const struct command_call *call)
@@ -106,7 +104,7 @@ static void ask(struct replica_client *client, const struct command_call *call)
     LIST_INSERT_HEAD(&all->asking, question, of_asking);
     command_call_append(&encoded, call);
     for (uint32_t i = 0; i < replica->peers->count; i++) {
-        if (may_answer(replica, &replica->peers->list[i], call)) {
+        if (may_answer(replica, &replica->peers->list[i])) {
             question->awaited_count++;
             send_to(replica, replica->peers->list[i].member.node_id,
                     (struct head){.process_id = replica->process_id,

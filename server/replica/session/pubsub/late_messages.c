@@ -3,7 +3,6 @@
 
 #include "internal_writes.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "transaction_walk.h"
 
 struct late_messages {
@@ -18,8 +17,7 @@ static bool may_publish_by_log(const struct command *command)
 bool late_messages_hold(struct replica *replica, const struct command *command, bool needs_log)
 {
     struct late_messages *late = replica->sessions->late_messages;
-    if ((!needs_log && !may_publish_by_log(command)) ||
-        rules_in_force(replica) < COMMAND_RULES_VERSION_OF_ENDED_SESSIONS) {
+    if (!needs_log && !may_publish_by_log(command)) {
         return false;
     }
     for (struct relay_session_id id; relay_take_abandoned(replica, &replica->channels->relay, &id);) {

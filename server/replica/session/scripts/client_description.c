@@ -4,8 +4,7 @@
  * - the protocol, which shapes the reply: '2' or '3';
  * - flags (1 byte), number of the account (u64, little-endian);
  * - the client's address (its size in 1 byte, then the text), name of the account;
- * - from COMMAND_RULES_VERSION_OF_CLIENT_NAMES on: a blank, the capitals of the command's name (u32), and
- *   the client's name.
+ * - a blank, the capitals of the command's name (u32), and the client's name.
  */
 #include "client_description.h"
 
@@ -14,7 +13,6 @@
 #include "client.h"
 #include "counted_calls.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "script_reads.h"
 #include "scripting.h"
 #include "scripting_internal.h"
@@ -29,7 +27,6 @@ enum {
     FLAG_LOGGED_IN = 4,
     FLAG_TRACKED = 8,    /* see script_reads.h */
     FLAG_MONITORED = 16, /* see shown_calls.c */
-    FLAG_COUNTED = 64,   /* always set: a leader of 0.5.0 needs it for counted_calls.h */
     FLAG_ALONE = 128,    /* see led_requests.h */
     ACCOUNT_AT = 2,      /* behind protocol and flags */
     ADDRESS_SIZE_AT = ACCOUNT_AT + sizeof(uint64_t),
@@ -44,11 +41,10 @@ void client_description_write(struct byte_buffer *to, const struct replica_clien
     const bool is_monitored = client->replica->has_monitors;
     byte_buffer_append(to, client->info.protocol == 3 ? "3" : "2", 1);
     const bool is_administrator = access_is_administrator(client);
-    const uint8_t flags =
-        (uint8_t)((is_administrator ? FLAG_ADMINISTRATOR : 0) |
-                  (client->access->has_logged_in ? FLAG_LOGGED_IN : 0) | (is_tracked ? FLAG_TRACKED : 0) |
-                  (is_monitored ? FLAG_MONITORED : 0) | FLAG_COUNTED |
-                  (client_slot(client, request)->replies_alone ? FLAG_ALONE : 0));
+    const uint8_t flags = (uint8_t)((is_administrator ? FLAG_ADMINISTRATOR : 0) |
+                                    (client->access->has_logged_in ? FLAG_LOGGED_IN : 0) |
+                                    (is_tracked ? FLAG_TRACKED : 0) | (is_monitored ? FLAG_MONITORED : 0) |
+                                    (client_slot(client, request)->replies_alone ? FLAG_ALONE : 0));
     const uint64_t number = account == NULL ? 0 : htole64(account->number);
     byte_buffer_append(to, &flags, sizeof flags);
     const uint8_t address_size = (uint8_t)strlen(client->info.address);
@@ -58,11 +54,9 @@ void client_description_write(struct byte_buffer *to, const struct replica_clien
     if (account != NULL) {
         byte_buffer_append(to, account->name, account->name_size);
     }
-    if (rules_in_force(client->replica) >= COMMAND_RULES_VERSION_OF_CLIENT_NAMES) {
-        byte_buffer_append(to, " ", 1);
-        put_number(to, client_slot(client, request)->capitals, 4);
-        byte_buffer_append(to, client->info.name, strlen(client->info.name));
-    }
+    byte_buffer_append(to, " ", 1);
+    put_number(to, client_slot(client, request)->capitals, 4);
+    byte_buffer_append(to, client->info.name, strlen(client->info.name));
 }
 
 static bool is_whole(struct argument description)

@@ -2,7 +2,6 @@
 #include "disk_space.h"
 #include "minimum.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "scripting_internal.h"
 #include <stdio.h>
 
@@ -51,7 +50,7 @@ size_t script_output_add_note(struct scripting *scripting, enum script_note_kind
 {
     const struct script_note note = {(uint8_t)kind, content};
     struct argument words[SCRIPT_NOTE_WORDS];
-    const struct command_call call = script_note_write(&note, rules_in_force(scripting->replica), words);
+    const struct command_call call = script_note_write(&note, words);
     const size_t before = script_output_size(&scripting->writes);
 
     script_output_add(&scripting->writes, &call);

@@ -1,20 +1,12 @@
 /* script_note.c: see script_note.h. */
 #include "script_note.h"
 
-#include "script_note_v10.h"
-
-struct command_call script_note_write(const struct script_note *note, uint32_t rules,
+struct command_call script_note_write(const struct script_note *note,
                                       struct argument words[SCRIPT_NOTE_WORDS])
 {
-    const bool is_v10 = rules < COMMAND_RULES_VERSION_OF_NOTES;
-    const struct command *command =
-        command_by_opcode(is_v10 ? SCRIPT_NOTE_V10_OPCODES[note->kind] : COMMAND_OPCODE_NOTE);
+    const struct command *command = command_by_opcode(COMMAND_OPCODE_NOTE);
 
     words[0] = command_name_argument(command);
-    if (is_v10) {
-        words[1] = note->content;
-        return (struct command_call){command, words, note->kind == SCRIPT_NOTE_READ_MORE ? 1 : 2, 0};
-    }
     words[1] = (struct argument){&note->kind, sizeof note->kind};
     words[2] = note->content;
     return (struct command_call){command, words, SCRIPT_NOTE_WORDS, 0};
@@ -26,6 +18,5 @@ struct script_note script_note_read(const struct command_call *call)
         call->arguments[1].size == 1) {
         return (struct script_note){call->arguments[1].bytes[0], call->arguments[2]};
     }
-    return (struct script_note){script_note_v10_kind(call->command),
-                                call->count > 1 ? call->arguments[1] : (struct argument){0}};
+    return (struct script_note){.kind = SCRIPT_NOTE_NONE};
 }

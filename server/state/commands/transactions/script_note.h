@@ -23,8 +23,8 @@ struct script_note {
 
 enum { SCRIPT_NOTE_WORDS = 3 };
 
-/* In the form of these rules. The call borrows the note and `words`. */
-struct command_call script_note_write(const struct script_note *note, uint32_t rules,
+/* The call borrows the note and `words`. */
+struct command_call script_note_write(const struct script_note *note,
                                       struct argument words[SCRIPT_NOTE_WORDS]);
 /* For a command inside COMMAND_OPCODE_EFFECTS. */
 struct script_note script_note_read(const struct command_call *call);

@@ -287,17 +287,11 @@ CASE(what_may_publish_waits_for_earlier_subscriptions_only)
     }
 }
 
-CASE(other_requests_wait_only_until_it_is_sent)
+CASE(a_node_of_an_older_level_gets_no_request)
 {
     struct scene *scene = *state;
-    fail_over(scene, GATEWAY_LEVEL_OF_APPENDING - 1);
-    ask(scene, FIRST, "SUBSCRIBE a\n");
-    ask(scene, FIRST, "SUBSCRIBE b\nSUBSCRIBE c\n");
-    ask(scene, SECOND, "LPUSH jobs j\n");
-    ask(scene, THIRD, "SCRIPT KILL\n");
-    assert_string_equal(sent(scene), "SUBSCRIBE a\nSCRIPT KILL\n");
-    answer(scene, FIRST, ".");
-    assert_string_equal(sent(scene), "SUBSCRIBE b\nSUBSCRIBE c\nLPUSH jobs j\n");
+    fail_over(scene, GATEWAY_LEVEL - 1);
+    assert_false(gateway_numbers(scene->gateway)->is_ready);
 }
 
 CASE(a_write_waits_for_a_subscription_to_events_and_is_not_passed)

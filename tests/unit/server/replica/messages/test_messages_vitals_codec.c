@@ -37,8 +37,8 @@ enum {
     AT_CLASSES = AT_READS + 8,
     AT_SECOND_CLASS = AT_CLASSES + 1 + 5,
     PRIORITY_BYTES = 4 + 1 + 8 + 8,
-    MEMORY_BYTES = 6 * 8,            /* with the archive and the standby */
-    STATE_BYTES = 1 + 1 + 4 * 8 + 4, /* which 0.5.0 lacks */
+    MEMORY_BYTES = 6 * 8, /* with the archive and the standby */
+    STATE_BYTES = 1 + 1 + 4 * 8 + 4,
 };
 
 TEST(vitals_come_back_whole)
@@ -107,8 +107,7 @@ TEST(a_body_cut_anywhere_is_refused)
         struct bus_message got;
 
         byte_buffer_append(&frame, byte_buffer_front(&whole), cut);
-        if (cut != end_of_older_ones && cut != end_of_warnings && cut != end_of_priority &&
-            cut != end_of_memory) {
+        if (cut != end_of_older_ones && cut != end_of_warnings && cut != end_of_priority) {
             bus_frame_expect_refused(&frame);
             continue;
         }
@@ -117,7 +116,7 @@ TEST(a_body_cut_anywhere_is_refused)
         assert_string_equal(got.vitals.warnings,
                             cut >= end_of_warnings ? vitals_message().vitals.warnings : "");
         assert_int_equal(got.vitals.priority.priority, cut >= end_of_priority ? UINT32_MAX : 0);
-        assert_int_equal(got.vitals.request_bytes_max, cut == end_of_memory ? 10 : 0);
+        assert_int_equal(got.vitals.request_bytes_max, 0);
         byte_buffer_deinit(&frame);
     }
     byte_buffer_deinit(&whole);
