@@ -78,6 +78,27 @@ TEST(requests_run_in_the_order_of_their_arrival)
     cluster_destroy(cluster);
 }
 
+/* CLIENT SETNAME waits for the reply of the write before it, so the second write stays in the queue. */
+TEST(a_write_that_is_queued_in_a_pipeline_is_not_passed)
+{
+    static const char *const LATER[][3] = {{"SET k later", "+OK\r\n", "$5\r\nlater"},
+                                           {"GETDEL k", "$5\r\nfirst\r\n", "$-1"},
+                                           {"GET k", "$5\r\nfirst\r\n", "$5\r\nfirst"}};
+    struct cluster *cluster = cluster_create_led(3, 3);
+    struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
+    for (size_t i = 0; i < 2 * (sizeof LATER / sizeof LATER[0]); i++) {
+        cluster_tell_leader(cluster, "SET k old", "+OK");
+        struct cluster_client *later = cluster_connect(nodes[i % 2], CLUSTER_PLAIN_LISTENER);
+        struct cluster_client *first = cluster_connect(nodes[i % 2], CLUSTER_PLAIN_LISTENER);
+        cluster_send_lines(first, (const char *const[]){"SET a 1", "CLIENT SETNAME n", "SET k first", NULL});
+        cluster_send(later, LATER[i / 2][0]);
+        cluster_expect(later, LATER[i / 2][1]);
+        cluster_expect(first, "+OK\r\n+OK\r\n+OK\r\n");
+        cluster_tell_leader(cluster, "GET k", LATER[i / 2][2]);
+    }
+    cluster_destroy(cluster);
+}
+
 TEST(a_dry_run_that_meets_a_change_is_not_passed)
 {
     static const struct step STORIES[][2] = {
