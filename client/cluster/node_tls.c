@@ -2,23 +2,23 @@
 #include "node_tls.h"
 
 #include "allocate.h"
+#include "byte_buffer.h"
+#include "minimum.h"
 #include "tls_authority.h"
 #include "tls_check.h"
 #include "tls_files.h"
 #include "tls_renewal.h"
 
-#include <assert.h>
 #include <errno.h>
-#include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 
 enum { RECORD_ALERT = 21, RECORD_HANDSHAKE = 22 }; /* the first byte of what a TLS server sends first */
 
@@ -27,8 +27,7 @@ struct node_tls_context {
     SSL_CTX *openssl;
     struct tls_renewal renewal;
     struct node_tls_settings settings;
-    char *key_password; /* the copy that `settings` has */
-    BIO_METHOD *socket;
+    char *key_password;                    /* the copy that `settings` has */
     char *server_name;                     /* NULL: the host's */
     bool has_certificate, has_authorities; /* that were given */
     bool is_for_redis;
@@ -36,62 +35,16 @@ struct node_tls_context {
 
 struct node_tls {
     struct node_tls_context *context;
-    SSL *openssl;
-    int fd;
-    char *name;        /* in the certificate */
-    int first_byte;    /* that came; -1: none yet */
-    int code;          /* errno of a failed read or write; 0: none failed */
-    bool ended;        /* by the other side */
-    bool was_heard;    /* something came behind the handshake */
-    bool half_written; /* a part of a record has left */
+    struct transport transport;
+    SSL *openssl;             /* the transport's */
+    char *name;               /* in the certificate */
+    struct byte_buffer early; /* what node_tls_is_idle() has read */
+    bool was_heard;           /* something came behind the handshake */
+    bool half_written;        /* a part of a record has left */
     bool was_asked_for_certificate;
     enum node_tls_result failure; /* DONE: none yet; the first one counts */
     char problem[NODE_TLS_PROBLEM_BYTES_MAX];
 };
-
-/* ---- the socket ------------------------------------------------------------------------------ */
-
-/* OpenSSL's own socket would raise SIGPIPE. */
-static int socket_result(BIO *bio, ssize_t done, int retry_flag)
-{
-    struct node_tls *tls = BIO_get_data(bio);
-    BIO_clear_retry_flags(bio);
-    if (done < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) {
-        BIO_set_flags(bio, retry_flag | BIO_FLAGS_SHOULD_RETRY);
-    } else if (done < 0) {
-        tls->code = errno;
-    }
-    return (int)done;
-}
-
-static int socket_read(BIO *bio, char *bytes, int size)
-{
-    struct node_tls *tls = BIO_get_data(bio);
-    ssize_t got = recv(tls->fd, bytes, (size_t)size, MSG_DONTWAIT);
-    tls->ended = tls->ended || (got == 0 && size > 0);
-    if (got > 0 && tls->first_byte < 0) {
-        tls->first_byte = (unsigned char)bytes[0];
-    }
-    return socket_result(bio, got, BIO_FLAGS_READ);
-}
-
-static int socket_write(BIO *bio, const char *bytes, int size)
-{
-    const struct node_tls *tls = BIO_get_data(bio);
-    return socket_result(bio, send(tls->fd, bytes, (size_t)size, MSG_NOSIGNAL | MSG_DONTWAIT),
-                         BIO_FLAGS_WRITE);
-}
-
-static long socket_control(BIO *bio, int command, long number, void *pointer)
-{
-    const struct node_tls *tls = BIO_get_data(bio);
-    (void)number;
-    (void)pointer;
-    if (command == BIO_CTRL_EOF) {
-        return tls->ended;
-    }
-    return command == BIO_CTRL_FLUSH;
-}
 
 /* ---- certificates ---------------------------------------------------------------------------- */
 
@@ -190,13 +143,9 @@ struct node_tls_context *node_tls_context_create(const struct node_tls_settings 
                                                  char error[TLS_PROBLEM_BYTES_MAX])
 {
     struct node_tls_context *context = allocate_zeroed(1, sizeof *context);
-    context->socket = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket");
-    if (context->socket == NULL || pthread_mutex_init(&context->mutex, NULL) != 0) {
+    if (pthread_mutex_init(&context->mutex, NULL) != 0) {
         abort(); /* out of memory */
     }
-    (void)BIO_meth_set_read(context->socket, socket_read);
-    (void)BIO_meth_set_write(context->socket, socket_write);
-    (void)BIO_meth_set_ctrl(context->socket, socket_control);
     context->settings = *settings;
     if (settings->key_password != NULL) {
         context->settings.key_password = context->key_password =
@@ -223,7 +172,6 @@ void node_tls_context_destroy(struct node_tls_context *context)
     if (context != NULL) {
         SSL_CTX_free(context->openssl);
         (void)pthread_mutex_destroy(&context->mutex);
-        BIO_meth_free(context->socket);
         free(context->server_name);
         if (context->key_password != NULL) {
             OPENSSL_cleanse(context->key_password, strlen(context->key_password));
@@ -239,16 +187,13 @@ struct node_tls *node_tls_begin(struct node_tls_context *context, int fd, const 
 {
     struct node_tls *tls = allocate_zeroed(1, sizeof *tls);
     const char *name = context->server_name != NULL ? context->server_name : host;
-    *tls = (struct node_tls){.context = context, .fd = fd, .first_byte = -1};
+    *tls = (struct node_tls){.context = context};
     tls->name = allocate_copy(name, strlen(name));
     tls->openssl = open_with_newest_files(context);
-    BIO *bio = BIO_new(context->socket);
-    if (tls->openssl == NULL || bio == NULL) {
+    if (tls->openssl == NULL) {
         abort(); /* out of memory */
     }
-    BIO_set_data(bio, tls);
-    BIO_set_init(bio, 1);
-    SSL_set_bio(tls->openssl, bio, bio);
+    tls->transport = transport_encrypted_with(fd, tls->openssl);
     SSL_set_app_data(tls->openssl, tls);
     SSL_set_connect_state(tls->openssl);
     (void)SSL_set1_host(tls->openssl, name); /* which may be an address */
@@ -265,11 +210,11 @@ void node_tls_end(struct node_tls *tls)
     if (tls == NULL) {
         return;
     }
-    if (tls->failure == NODE_TLS_DONE && !tls->half_written && SSL_is_init_finished(tls->openssl)) {
-        ERR_clear_error();
-        (void)SSL_shutdown(tls->openssl);
+    if (tls->failure != NODE_TLS_DONE || tls->half_written) {
+        SSL_set_shutdown(tls->openssl, SSL_SENT_SHUTDOWN); /* a goodbye would send the rest of the record */
     }
-    SSL_free(tls->openssl);
+    transport_strip(&tls->transport);
+    byte_buffer_deinit(&tls->early);
     free(tls->name);
     free(tls);
 }
@@ -313,15 +258,14 @@ static enum node_tls_result tls_take_alert(struct node_tls *tls, int alert)
     if (misses_certificate) {
         return tls_fail(tls, NODE_TLS_DENIED, "it wants a certificate: --cert and --key");
     }
-    bool is_plain_text;
-    return tls_fail(tls, NODE_TLS_DENIED, "%s", tls_problem_of_session(tls->openssl, &is_plain_text));
+    return tls_fail(tls, NODE_TLS_DENIED, "%s", transport_problem(&tls->transport));
 }
 
 /* A server that misses a certificate may close before its word arrives: in TLS 1.3 the handshake is over for
  * us by then. Or it has just died. */
 static const char *tls_hint(const struct node_tls *tls)
 {
-    if (tls->first_byte < 0) {
+    if (transport_get_fault(&tls->transport).first_byte < 0) {
         return " and did not answer in TLS";
     }
     bool may_miss_certificate =
@@ -329,89 +273,106 @@ static const char *tls_hint(const struct node_tls *tls)
     return may_miss_certificate ? " (if it wants a certificate: --cert and --key)" : "";
 }
 
-static enum node_tls_result tls_explain(struct node_tls *tls, int error)
+/* `code` is the errno of the call that has failed, or 0. The first failure counts. */
+static enum node_tls_result tls_explain(struct node_tls *tls, int code)
 {
-    int reason = ERR_GET_REASON(ERR_peek_error());
-    bool is_tls = tls->first_byte == RECORD_HANDSHAKE || tls->first_byte == RECORD_ALERT;
-    if (tls->first_byte >= 0 && !is_tls) {
-        return tls_fail(tls, NODE_TLS_DENIED, "it speaks no TLS at this port");
-    }
-    if (error == SSL_ERROR_SSL && reason == SSL_R_CERTIFICATE_VERIFY_FAILED) {
-        return tls_distrust(tls);
-    }
-    if (error == SSL_ERROR_SSL && reason >= SSL_AD_REASON_OFFSET) {
-        return tls_take_alert(tls, reason - SSL_AD_REASON_OFFSET);
-    }
-    if (tls->code != 0) {
-        return tls_fail(tls, NODE_TLS_LOST, "connection lost: %s%s", strerror(tls->code), tls_hint(tls));
-    }
-    if (tls->ended || error == SSL_ERROR_ZERO_RETURN) {
-        return tls_fail(tls, NODE_TLS_LOST, "the server closed the connection%s", tls_hint(tls));
-    }
-    bool is_plain_text;
-    return tls_fail(tls, NODE_TLS_DENIED, "TLS failed: %s",
-                    tls_problem_of_session(tls->openssl, &is_plain_text));
-}
-
-/* `done` is what the call of OpenSSL returned. */
-static enum node_tls_result tls_judge(struct node_tls *tls, int done)
-{
-    if (done > 0 || tls->failure != NODE_TLS_DONE) {
+    const struct transport_fault fault = transport_get_fault(&tls->transport);
+    if (tls->failure != NODE_TLS_DONE) {
         return tls->failure;
     }
-    int error = SSL_get_error(tls->openssl, done);
-    switch (error) {
-    case SSL_ERROR_WANT_READ:
-        return NODE_TLS_AWAITS_INPUT;
-    case SSL_ERROR_WANT_WRITE:
-        return NODE_TLS_AWAITS_ROOM;
-    default:
-        return tls_explain(tls, error);
+    if (fault.first_byte >= 0 && fault.first_byte != RECORD_HANDSHAKE && fault.first_byte != RECORD_ALERT) {
+        return tls_fail(tls, NODE_TLS_DENIED, "it speaks no TLS at this port");
     }
+    if (fault.reason == SSL_R_CERTIFICATE_VERIFY_FAILED) {
+        return tls_distrust(tls);
+    }
+    if (fault.reason >= SSL_AD_REASON_OFFSET) {
+        return tls_take_alert(tls, fault.reason - SSL_AD_REASON_OFFSET);
+    }
+    code = fault.system_error != 0 ? fault.system_error : code;
+    if (code != 0 && code != EPROTO) {
+        return tls_fail(tls, NODE_TLS_LOST, "connection lost: %s%s", strerror(code), tls_hint(tls));
+    }
+    if (fault.has_ended || code == 0) {
+        return tls_fail(tls, NODE_TLS_LOST, "the server closed the connection%s", tls_hint(tls));
+    }
+    return tls_fail(tls, NODE_TLS_DENIED, "TLS failed: %s", transport_problem(&tls->transport));
+}
+
+/* `done` is what the transport has returned for a read or a write. */
+static enum node_tls_result tls_judge(struct node_tls *tls, ssize_t done, enum node_tls_result waiting)
+{
+    if (done > 0) {
+        return NODE_TLS_DONE;
+    }
+    return done < 0 && (errno == EAGAIN || errno == EINTR) ? waiting : tls_explain(tls, done < 0 ? errno : 0);
 }
 
 enum node_tls_result node_tls_handshake(struct node_tls *tls)
 {
-    ERR_clear_error();
-    return tls_judge(tls, SSL_do_handshake(tls->openssl));
+    switch (transport_handshake(&tls->transport)) {
+    case TRANSPORT_READY:
+        return SSL_is_init_finished(tls->openssl) ? NODE_TLS_DONE : tls_explain(tls, 0);
+    case TRANSPORT_AWAITS_INPUT:
+        return NODE_TLS_AWAITS_INPUT;
+    case TRANSPORT_AWAITS_ROOM:
+        return NODE_TLS_AWAITS_ROOM;
+    case TRANSPORT_BROKEN:
+        break;
+    }
+    return tls_explain(tls, EPROTO);
 }
 
-/* Whole records only, so that OpenSSL keeps nothing back. */
+static bool is_readable(int file)
+{
+    return poll(&(struct pollfd){.fd = file, .events = POLLIN}, 1, 0) == 1;
+}
+
+/* Tickets and parts of a record give no bytes, so it reads on while the socket has more. */
+static enum node_tls_result tls_fetch(struct node_tls *tls, void *bytes, size_t size, size_t *got)
+{
+    enum node_tls_result result = tls->failure;
+    ssize_t done = 0;
+    if (result == NODE_TLS_DONE) {
+        do {
+            done = transport_read(&tls->transport, bytes, size);
+            result = tls_judge(tls, done, NODE_TLS_AWAITS_INPUT);
+        } while (result == NODE_TLS_AWAITS_INPUT && is_readable(tls->transport.file));
+    }
+    *got = done > 0 ? (size_t)done : 0;
+    tls->was_heard |= done > 0;
+    return result;
+}
+
 enum node_tls_result node_tls_read(struct node_tls *tls, void *bytes, size_t size, size_t *got)
 {
-    enum node_tls_result result = NODE_TLS_DONE;
-    assert(size >= NODE_TLS_READ_BYTES_MIN);
-    *got = 0;
-    while (result == NODE_TLS_DONE && size - *got >= NODE_TLS_READ_BYTES_MIN) {
-        size_t more = 0;
-        ERR_clear_error();
-        result = tls_judge(tls, SSL_read_ex(tls->openssl, (char *)bytes + *got, size - *got, &more));
-        *got += more;
+    *got = min_u64(size, byte_buffer_size(&tls->early));
+    if (*got == 0) {
+        return tls_fetch(tls, bytes, size, got);
     }
-    tls->was_heard = tls->was_heard || *got > 0;
-    return *got > 0 ? NODE_TLS_DONE : result; /* if it failed behind that, the next call fails again */
+    memcpy(bytes, byte_buffer_front(&tls->early), *got);
+    byte_buffer_consume(&tls->early, *got);
+    return NODE_TLS_DONE;
 }
 
+/* If it fails after some bytes have left, the next call says so. */
 enum node_tls_result node_tls_write(struct node_tls *tls, const void *bytes, size_t size, size_t *written)
 {
-    enum node_tls_result result = NODE_TLS_DONE;
     *written = 0;
-    while (result == NODE_TLS_DONE && *written < size) {
-        size_t more = 0;
-        ERR_clear_error();
-        result = tls_judge(
-            tls, SSL_write_ex(tls->openssl, (const char *)bytes + *written, size - *written, &more));
-        *written += more;
+    if (tls->failure != NODE_TLS_DONE || size == 0) {
+        return tls->failure;
     }
-    tls->half_written = result == NODE_TLS_AWAITS_ROOM;
-    bool failed = result == NODE_TLS_LOST || result == NODE_TLS_DENIED;
-    return failed && *written > 0 ? NODE_TLS_AWAITS_ROOM : result; /* the next call fails again */
+    const ssize_t done = transport_write(&tls->transport, bytes, size);
+    *written = done > 0 ? (size_t)done : 0;
+    tls->half_written = *written < size;
+    return done > 0 && tls->half_written ? NODE_TLS_AWAITS_ROOM : tls_judge(tls, done, NODE_TLS_AWAITS_ROOM);
 }
 
 bool node_tls_is_idle(struct node_tls *tls)
 {
-    char byte;
+    uint8_t bytes[NODE_TLS_READ_BYTES_MIN];
     size_t got = 0;
-    ERR_clear_error();
-    return tls_judge(tls, SSL_peek_ex(tls->openssl, &byte, 1, &got)) == NODE_TLS_AWAITS_INPUT;
+    const enum node_tls_result result = tls_fetch(tls, bytes, sizeof bytes, &got);
+    byte_buffer_append(&tls->early, bytes, got);
+    return result == NODE_TLS_AWAITS_INPUT && byte_buffer_size(&tls->early) == 0;
 }

@@ -1,4 +1,4 @@
-/* node_tls.h: TLS of one connection to a node, on OpenSSL.
+/* node_tls.h: TLS of one connection to a node: kvcli's settings and messages, around a transport.
  *
  * Nothing here waits: a call that would have to says for what, and is made again. Nothing that has arrived
  * waits in here either, so poll() of the socket alone tells when to go on.
@@ -10,6 +10,7 @@
 #define NODE_TLS_H
 
 #include "tls_problem.h"
+#include "transport.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -42,13 +43,13 @@ enum node_tls_result {
 };
 
 enum {
-    NODE_TLS_READ_BYTES_MIN = 16 * 1024, /* the room that node_tls_read() needs */
+    NODE_TLS_READ_BYTES_MIN = TRANSPORT_READ_BYTES_MIN, /* the room that node_tls_read() needs */
     NODE_TLS_PROBLEM_BYTES_MAX = 240,
 };
 
 struct node_tls;
 
-/* For a connected socket, which stays the caller's. `context` must outlive it. */
+/* For a connected, non-blocking socket, which stays the caller's. `context` must outlive it. */
 struct node_tls *node_tls_begin(struct node_tls_context *context, int fd, const char *host);
 /* Says goodbye if the connection is sound. What has not left whole is not sent. NULL is fine. */
 void node_tls_end(struct node_tls *tls);
@@ -62,7 +63,8 @@ enum node_tls_result node_tls_read(struct node_tls *tls, void *bytes, size_t siz
  * Else: nothing is. A server can read nothing of what is not counted. */
 enum node_tls_result node_tls_write(struct node_tls *tls, const void *bytes, size_t size, size_t *written)
     __attribute__((warn_unused_result));
-/* The connection stands, and has no bytes to be read. */
+/* The connection stands, and has no bytes to be read. If it has some, read them without waiting for the
+ * socket. */
 bool node_tls_is_idle(struct node_tls *tls);
 /* Why the last call was LOST or DENIED. */
 const char *node_tls_problem(const struct node_tls *tls);

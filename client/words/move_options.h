@@ -2,15 +2,51 @@
 #ifndef MOVE_OPTIONS_H
 #define MOVE_OPTIONS_H
 
-#include "option_table.h"
-
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
+
+enum option_code {
+    OPTION_CHECK,
+    OPTION_CONFIG,
+    OPTION_REPLACE,
+    OPTION_SALVAGE,
+    OPTION_UNTIL,
+    OPTION_BEFORE,
+    OPTION_LAST,
+    OPTION_NEWEST,
+    OPTION_SKIP,
+    OPTION_SKIP_UNFIT,
+    OPTION_BY_SCAN,
+    OPTION_PSYNC_AS,
+    OPTION_SPOOL,
+    OPTION_USERS,
+    OPTION_ABORT,
+    OPTION_ANYWAY,
+    OPTION_THEN,
+    OPTION_BACK,
+    OPTION_WRITERS_STOPPED,
+    OPTION_FOR,
+    OPTION_BACKUP,
+    OPTION_SLACK,
+    OPTION_SENTINEL,
+    OPTION_REDIS_PASSWORD_FILE,
+    OPTION_REDIS_CA_FILE,
+    OPTION_REDIS_CERTIFICATE,
+    OPTION_REDIS_KEY,
+    OPTION_REDIS_SERVER_NAME,
+    OPTION_SENTINEL_USER,
+    OPTION_SENTINEL_PASSWORD_FILE,
+    OPTION_DATABASE,
+    OPTION_INTO,
+    OPTION_CLOSE_ALL,
+    OPTION_MOVE_END,
+};
 
 enum { MOVE_SKIPS_MAX = 256 };
 
 struct move_options {
-    const char *values[OPTION_MOVE_END - OPTION_MOVE_FIRST]; /* NULL: not given; "": it takes no value */
+    const char *values[OPTION_MOVE_END]; /* NULL: not given; "": it takes no value */
     const char *skips[MOVE_SKIPS_MAX];
     size_t skips_count; /* may be too many */
 };
@@ -35,11 +71,9 @@ enum move_task {
 
 static inline const char *move_options_get(const struct move_options *options, enum option_code code)
 {
-    return options->values[code - OPTION_MOVE_FIRST];
+    return options->values[code];
 }
 
-/* False: it is another option. */
-bool move_options_take(struct move_options *options, int code, const char *value);
 bool move_options_is_url(const char *argument);
 /* `argument` may be NULL, here and below. */
 enum move_task move_options_task(const struct move_options *options, const char *word, const char *argument);

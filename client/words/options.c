@@ -129,7 +129,7 @@ static bool options_set_age(const char *name, const char *text, uint64_t *millis
         options_parse_time(text, 36500 * 86400e3, milliseconds)) {
         return true;
     }
-    snprintf(error, error_bytes, "%s: '%.40s' is not a time such as 7d, 12h or 30m", name, text);
+    snprintf(error, error_bytes, "--%s: '%.40s' is not a time such as 7d, 12h or 30m", name, text);
     return false;
 }
 
@@ -143,85 +143,6 @@ static bool options_set_from(struct options *options, const char *value, char *e
     return options->from_given;
 }
 
-/* How to get into a node. False: it is another option. */
-static bool options_apply_access(struct options *options, int option, char *value)
-{
-    switch (option) {
-    case OPTION_TLS:
-        options->uses_tls = true;
-        return true;
-    case OPTION_CA_FILE:
-        options->tls.ca_file = value;
-        return true;
-    case OPTION_CA_DIRECTORY:
-        options->tls.ca_directory = value;
-        return true;
-    case OPTION_CA_FINGERPRINT:
-        options->tls.ca_fingerprint = value;
-        options->uses_tls = true;
-        return true;
-    case OPTION_CERTIFICATE:
-        options->tls.certificate_file = value;
-        return true;
-    case OPTION_KEY:
-        options->tls.key_file = value;
-        return true;
-    case OPTION_SERVER_NAME:
-        options->tls.server_name = value;
-        return true;
-    case OPTION_INSECURE:
-        options->tls.trusts_everybody = true;
-        return true;
-    case OPTION_USER:
-        options->user = value;
-        return true;
-    case 'a':
-        options->password = value;
-        return true;
-    case OPTION_PASSWORD_FILE:
-        options->password_file = value;
-        return true;
-    case OPTION_ASK_PASSWORD:
-        options->asks_password = true;
-        return true;
-    case OPTION_NO_PASSWORD_WARNING:
-        options->hides_password_warning = true;
-        return true;
-    default:
-        return false;
-    }
-}
-
-/* What kvcli is to do, other than to send one command. */
-static bool options_choose_action(struct options *options, int option)
-{
-    switch (option) {
-    case OPTION_PIPE:
-        options->action = OPTIONS_PIPE;
-        return true;
-    case OPTION_SCAN:
-        options->action = OPTIONS_SCAN;
-        return true;
-    case OPTION_BIG_KEYS:
-        options->action = OPTIONS_BIG_KEYS;
-        return true;
-    case OPTION_MEMORY_KEYS:
-        options->action = OPTIONS_MEMORY_KEYS;
-        return true;
-    case OPTION_HELP:
-        options->action = OPTIONS_HELP;
-        return true;
-    case OPTION_VERSION:
-        options->action = OPTIONS_VERSION;
-        return true;
-    case OPTION_PRINT_TABLES:
-        options->action = OPTIONS_PRINT_TABLES;
-        return true;
-    default:
-        return false;
-    }
-}
-
 static bool options_set_database(struct options *options, const char *value, char *error, size_t error_bytes)
 {
     options->database_given = true;
@@ -233,85 +154,42 @@ static bool options_set_database(struct options *options, const char *value, cha
     return false;
 }
 
-static bool options_apply_archive(struct options *options, int option, const char *value, char *error,
-                                  size_t error_bytes)
+static bool options_apply(struct options *options, const struct option_row *row, const char *value,
+                          char *error, size_t error_bytes)
 {
-    switch (option) {
-    case OPTION_KEEP:
-        return options_set_age("--keep", value, &options->archive.keep_ms, error, error_bytes);
-    case OPTION_BACKUP_EVERY:
-        return options_set_age("--backup-every", value, &options->archive.backup_every_ms, error,
-                               error_bytes);
-    case OPTION_BUCKET:
-        options->archive.bucket = value[0] != '\0' ? value : NULL;
-        return true;
-    case OPTION_FIND:
-        options->archive.finds = true;
-        return true;
-    default:
-        return false;
-    }
-}
-
-static bool options_apply(struct options *options, int option, const char *value, char *error,
-                          size_t error_bytes)
-{
-    switch (option) {
-    case 's':
-        options->socket = value;
-        return true;
-    case 'h':
-        options->host = value;
-        return true;
-    case 'p':
-        options->port = value;
-        return true;
-    case 'n':
-        return options_set_database(options, value, error, error_bytes);
-    case OPTION_PATTERN:
-        options->pattern = value;
-        return true;
-    case OPTION_COUNT:
-        options->scan_count = value;
-        return true;
-    case 'c':
+    void *field = (char *)options + row->offset;
+    switch (row->kind) {
+    case OPTION_IS_SKIP:
+        if (options->move.skips_count++ < MOVE_SKIPS_MAX) {
+            options->move.skips[options->move.skips_count - 1] = value;
+        }
+        __attribute__((fallthrough));
+    case OPTION_IS_TEXT:
+        memcpy(field, &value, sizeof value);
+        break;
+    case OPTION_IS_FLAG:
+        *(bool *)field = true;
+        break;
+    case OPTION_IS_CHOICE:
+        memcpy(field, &row->choice, sizeof row->choice);
+        break;
+    case OPTION_IS_AGE:
+        return options_set_age(row->name, value, field, error, error_bytes);
+    case OPTION_IS_NODES:
         options->cluster_given = true;
         return options_set_nodes(options, value, "-c", error, error_bytes);
-    case 'x':
-        options->last_argument_from_stdin = true;
-        return true;
-    case '3':
-        options->protocol = 3;
-        return true;
-    case OPTION_JSON:
-        options->output = OUTPUT_JSON;
-        return true;
-    case OPTION_RAW:
-        options->output = OUTPUT_RAW;
-        return true;
-    case OPTION_HUMAN:
-        options->output = OUTPUT_HUMAN;
-        return true;
-    case OPTION_TIMEOUT:
+    case OPTION_IS_DATABASE:
+        return options_set_database(options, value, error, error_bytes);
+    case OPTION_IS_TIMEOUT:
         options->timeout_given = true;
         return options_set_duration("--timeout", value, &options->timeout_ms, error, error_bytes);
-    case OPTION_WATCH:
-        options->watch = true;
-        return true;
-    case OPTION_INTERVAL:
+    case OPTION_IS_INTERVAL:
         options->interval_given = true;
         return options_set_duration("--interval", value, &options->interval_ms, error, error_bytes);
-    case OPTION_FROM:
+    case OPTION_IS_FROM:
         return options_set_from(options, value, error, error_bytes);
-    case OPTION_STALE:
-        options->stale = true;
-        return true;
-    case OPTION_NO_WAIT:
-        options->no_wait = true;
-        return true;
-    default:
-        return options_apply_archive(options, option, value, error, error_bytes);
     }
+    return true;
 }
 
 /* The options from `optind` up to the first word that is none. */
@@ -336,9 +214,8 @@ static bool options_parse_run(struct options *options, int argc, char *const *ar
                      word);
             return false;
         }
-        if (!options_choose_action(options, option) && !options_apply_access(options, option, optarg) &&
-            !move_options_take(&options->move, option, optarg) &&
-            !options_apply(options, option, optarg, error, error_bytes)) {
+        if (!options_apply(options, option_table_find(option), optarg != NULL ? optarg : "", error,
+                           error_bytes)) {
             return false;
         }
     }
@@ -374,6 +251,19 @@ static enum options_action options_word_action(enum own_word_kind kind)
         break;
     }
     return OPTIONS_COMMAND;
+}
+
+static bool options_check_move(const struct options *options, char *error, size_t error_bytes)
+{
+    const enum move_task task = move_options_task(&options->move, options->word, options->arguments[0]);
+    for (const struct option_row *row = OPTION_ROWS; row < OPTION_ROWS + OPTION_ROWS_COUNT; row++) {
+        if (row->tasks != 0 && (row->tasks & task) == 0 &&
+            *(const char *const *)((const char *)options + row->offset) != NULL) {
+            snprintf(error, error_bytes, "--%s does not fit here. It is for %s", row->name, row->help);
+            return false;
+        }
+    }
+    return move_options_check(&options->move, options->word, options->arguments[0], error, error_bytes);
 }
 
 /* What stands behind one of our own words: arguments, and options between and behind them. */
@@ -413,8 +303,7 @@ static bool options_parse_word(struct options *options, const struct own_word *w
                  archives ? "" : ". import, diff and pull take --database");
         return false;
     }
-    return options->action != OPTIONS_MOVE ||
-           move_options_check(&options->move, word->name, options->arguments[0], error, error_bytes);
+    return options->action != OPTIONS_MOVE || options_check_move(options, error, error_bytes);
 }
 
 /* `kvcli import status` means the server's command. */
@@ -533,6 +422,10 @@ bool options_parse(struct options *options, int argc, char *const *argv, const c
         if (!options_parse_word(options, word, argc, argv, error, error_bytes)) {
             return false;
         }
+    }
+    options->uses_tls |= options->tls.ca_fingerprint != NULL;
+    if (options->archive.bucket != NULL && options->archive.bucket[0] == '\0') {
+        options->archive.bucket = NULL; /* a service passes an empty variable */
     }
     if (!options_check_place(options, error, error_bytes) ||
         !options_check_access(options, error, error_bytes) ||

@@ -33,11 +33,13 @@ struct tls_session {
     int file;
     enum tls_role role;
     enum tls_user_field user_field;
-    int hello_bytes;      /* which the socket was told to wait for; 0: none */
-    bool is_open;         /* the handshake is over */
-    bool has_ended;       /* the other side sends no more */
-    bool met_plain_text;  /* ... instead of a handshake */
-    const uint8_t *input; /* fetched from the socket, not taken by OpenSSL yet */
+    bool needs_own_key;     /* see has_own_key() */
+    int first_byte, reason; /* see struct transport_fault */
+    int hello_bytes;        /* which the socket was told to wait for; 0: none */
+    bool is_open;           /* the handshake is over */
+    bool has_ended;         /* the other side sends no more */
+    bool met_plain_text;    /* ... instead of a handshake */
+    const uint8_t *input;   /* fetched from the socket, not taken by OpenSSL yet */
     size_t input_bytes;
     int system_error;    /* errno of the last call that failed for good */
     int output_error;    /* the same of sending to a client, which can still be read */
@@ -67,6 +69,8 @@ static int take_input(BIO *bio, char *to, int size)
     } else if (got <= 0) {
         session->has_ended = got == 0;
         session->system_error = got == 0 ? 0 : errno;
+    } else if (session->first_byte < 0) {
+        session->first_byte = (unsigned char)to[0];
     }
     return (int)got;
 }
@@ -107,7 +111,7 @@ static void make_method(void)
     }
 }
 
-static void begin(struct tls_session *session)
+static void attach(struct tls_session *session, SSL *ssl)
 {
     (void)pthread_once(&method_once, make_method);
     BIO *bio = BIO_new(method);
@@ -116,8 +120,13 @@ static void begin(struct tls_session *session)
     }
     BIO_set_data(bio, session);
     BIO_set_init(bio, 1);
-    session->ssl = tls_context_open_session(session->context, session->role);
-    SSL_set_bio(session->ssl, bio, bio);
+    session->ssl = ssl;
+    SSL_set_bio(ssl, bio, bio);
+}
+
+static void begin(struct tls_session *session)
+{
+    attach(session, tls_context_open_session(session->context, session->role));
     tls_context_unref(session->context);
     session->context = NULL;
 }
@@ -162,6 +171,7 @@ static enum transport_state look(struct tls_session *session, int result)
         session->has_ended = true;
         return TRANSPORT_READY;
     default:
+        session->reason = ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_SSL ? ERR_GET_REASON(ERR_peek_error()) : 0;
         session->problem = session->has_ended
                                ? "closed by the other side during the handshake"
                                : tls_problem_of_session(session->ssl, &session->met_plain_text);
@@ -200,8 +210,7 @@ static bool has_own_key(SSL *ssl)
 
 static enum transport_state finish_handshake(struct tls_session *session)
 {
-    const bool is_member = session->role == TLS_DIAL || session->role == TLS_ACCEPT_MEMBER;
-    session->is_open = !is_member || has_own_key(session->ssl);
+    session->is_open = !session->needs_own_key || has_own_key(session->ssl);
     if (!session->is_open) {
         session->problem = "it has neither TLS 1.3 nor the extended master secret of TLS 1.2";
     }
@@ -304,7 +313,7 @@ static ssize_t write_encrypted(struct tls_session *session, const uint8_t *bytes
             return sent > 0 ? (ssize_t)sent : try_again();
         } else {
             look_for_last_words(session);
-            return fail(session);
+            return sent > 0 ? (ssize_t)sent : fail(session);
         }
     }
     return (ssize_t)sent;
@@ -334,6 +343,16 @@ struct transport transport_encrypted(int file, struct tls_context *context, enum
     session->user_field = tls_context_user_field(context);
     session->file = file;
     session->role = role;
+    session->needs_own_key = role == TLS_DIAL || role == TLS_ACCEPT_MEMBER;
+    session->first_byte = -1;
+    return (struct transport){.file = file, .tls = session};
+}
+
+struct transport transport_encrypted_with(int file, struct ssl_st *ssl)
+{
+    struct tls_session *session = allocate_zeroed(1, sizeof *session);
+    *session = (struct tls_session){.file = file, .role = TLS_DIAL, .first_byte = -1};
+    attach(session, ssl);
     return (struct transport){.file = file, .tls = session};
 }
 
@@ -397,6 +416,13 @@ const char *transport_problem(const struct transport *transport)
 bool transport_met_plain_text(const struct transport *transport)
 {
     return transport->tls != NULL && transport->tls->met_plain_text;
+}
+
+struct transport_fault transport_get_fault(const struct transport *transport)
+{
+    const struct tls_session *session = transport->tls;
+    return (struct transport_fault){session->system_error, session->reason, session->first_byte,
+                                    session->has_ended};
 }
 
 bool transport_peer_has_name(const struct transport *transport, const char *name)

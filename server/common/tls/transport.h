@@ -25,6 +25,7 @@ enum {
     TRANSPORT_BINDING_BYTES = 32,
 };
 
+struct ssl_st;
 struct tls_session;
 
 struct transport {
@@ -49,6 +50,9 @@ struct transport transport_encrypted(int file, struct tls_context *context, enum
 /* The same with TLS_DIAL. It tells the server this name (SNI), unless that is an address. */
 struct transport transport_encrypted_to(int file, struct tls_context *context, const char *host);
 
+/* For a client that has set up its own OpenSSL session, which the transport takes over. */
+struct transport transport_encrypted_with(int file, struct ssl_st *ssl);
+
 /* READY at once for plain bytes. */
 enum transport_state transport_handshake(struct transport *transport) __attribute__((warn_unused_result));
 
@@ -68,6 +72,15 @@ enum transport_state transport_end_output(struct transport *transport);
 const char *transport_problem(const struct transport *transport);
 /* The other side began with something that is no TLS. */
 bool transport_met_plain_text(const struct transport *transport);
+
+/* The causes of an encrypted connection's end, for a caller that has messages of its own. */
+struct transport_fault {
+    int system_error; /* errno; 0: none */
+    int reason;       /* of OpenSSL's first error; 0: none */
+    int first_byte;   /* that the other side has sent; -1: none */
+    bool has_ended;   /* the other side sends no more */
+};
+struct transport_fault transport_get_fault(const struct transport *transport);
 
 /* Between members, after the handshake. Whether the certificate of the other side has this name: as the
  * common name of its subject, or as a DNS name. No wildcards. */

@@ -287,12 +287,11 @@ TEST(every_option_of_the_table_is_understood)
     for (size_t i = 0; i < OPTION_ROWS_COUNT; i++) {
         const struct option_row *row = &OPTION_ROWS[i];
         char words[2][80];
-        const char *word = row->code < OPTION_MOVE_FIRST ? "archive " : "import ";
-        snprintf(words[0], sizeof words[0], "%s--%s%s", row->code < OPTION_ARCHIVE_FIRST ? "" : word,
-                 row->name == NULL ? "json" : row->name,
+        const char *word = row->is_for_archive ? "archive " : row->tasks != 0 ? "import " : "";
+        snprintf(words[0], sizeof words[0], "%s--%s%s", word, row->name == NULL ? "json" : row->name,
                  row->name == NULL || row->argument == NULL ? "" : " 1");
-        snprintf(words[1], sizeof words[1], "-%c%s", row->code, row->argument == NULL ? "" : " 1");
-        for (int form = 0; form < (row->code < 256 ? 2 : 1); form++) {
+        snprintf(words[1], sizeof words[1], "-%c%s", row->letter, row->argument == NULL ? "" : " 1");
+        for (int form = 0; form < (row->letter != 0 ? 2 : 1); form++) {
             struct parsed parsed = parse(NULL, words[form]);
             if (!parsed.valid && (parsed.error[0] == '\0' || strstr(parsed.error, "unknown") != NULL)) {
                 fail_msg("%s is in the table, and not understood", words[form]);
