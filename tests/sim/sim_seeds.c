@@ -191,7 +191,7 @@ static bool begin_one(struct batch *batch)
 static void show_progress(struct batch *batch)
 {
     double now_s = real_s();
-    if (now_s - batch->shown_s < PROGRESS_S) {
+    if (now_s - batch->shown_s < (double)PROGRESS_S) {
         return;
     }
     batch->shown_s = now_s;

@@ -103,7 +103,7 @@ static bool add_empty_part(struct bloom_filter *filter, double error, double cap
     }
     struct bloom_part part = {.error = error, .bits_per_item = negative_logarithm(error) / LN_2_SQUARED};
     const double bits = capacity * part.bits_per_item;
-    if (bits > 8.0 * PIECES_BYTES_MAX) {
+    if (bits > 8.0 * (double)PIECES_BYTES_MAX) {
         return false;
     }
     part.capacity = (uint64_t)capacity;

@@ -119,7 +119,7 @@ static bool find_large_values(const struct search *search, enum load_kind kind, 
             const struct load_label label = load_names_label(search->view, kind, &top.rows[i]->name);
 
             tell(search, "large-values", "%s %s moves %.1f MiB, and such calls %" PRIu64 " MiB a second.",
-                 words, label.text, (double)amount->large_bytes / (double)amount->large_calls / MIB,
+                 words, label.text, (double)amount->large_bytes / (double)amount->large_calls / (double)MIB,
                  rate / MIB);
             return true;
         }
@@ -182,7 +182,7 @@ static void find_waiting(const struct search *search, enum load_stage stage, con
     if (share >= WAITING_PERCENT) {
         tell(search, code,
              "%s: node %" PRIu64 " waits for its disk %" PRIu64 " %% of the time, %.1f ms at a time.", what,
-             worst->node_id, share, (double)time.ns / MS_NS / (double)max_u64(time.count, 1));
+             worst->node_id, share, (double)time.ns / (double)MS_NS / (double)max_u64(time.count, 1));
     }
 }
 

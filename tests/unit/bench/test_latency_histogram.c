@@ -52,7 +52,7 @@ CASE(quantiles_are_those_of_the_sorted_times_within_two_hundredths)
     qsort(times, COUNT, sizeof times[0], compare);
     const double shares[] = {0.01, 0.5, 0.9, 0.99, 0.999};
     for (size_t i = 0; i < sizeof shares / sizeof shares[0]; i++) {
-        uint64_t exact = times[(size_t)(shares[i] * COUNT) - 1];
+        uint64_t exact = times[(size_t)(shares[i] * (double)COUNT) - 1];
         uint64_t told = latency_histogram_quantile_us(&histogram, shares[i]);
         assert_true(told >= exact && told - exact <= exact / 50);
     }

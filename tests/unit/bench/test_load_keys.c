@@ -58,7 +58,7 @@ TEST(zipfian_ranks_come_as_often_as_the_law_says)
             sum += pow(rank, -exponents[e]);
         }
         for (int rank = 1; rank <= KEYS; rank++) {
-            double expected = DRAWS * pow(rank, -exponents[e]) / sum;
+            double expected = (double)DRAWS * pow(rank, -exponents[e]) / sum;
             assert_true(fabs((double)counts[rank] - expected) < 6 * sqrt(expected) + 1);
         }
     }
@@ -80,7 +80,8 @@ TEST(popular_keys_lie_scattered_and_each_rank_has_a_key_of_its_own)
 TEST(the_first_tenth_of_the_keys_is_hot)
 {
     draw(LOAD_HOT, 0.99);
-    const double others = DRAWS / 10.0 / KEYS, hot = others + DRAWS * 0.9 / (KEYS / 10.0);
+    const double others = (double)DRAWS / 10.0 / (double)KEYS,
+                 hot = others + (double)DRAWS * 0.9 / ((double)KEYS / 10.0);
     for (int key = 0; key < KEYS; key++) {
         const double expected = key < KEYS / 10 ? hot : others;
         assert_true(fabs((double)counts[key] - expected) < 6 * sqrt(expected));

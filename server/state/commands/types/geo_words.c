@@ -63,7 +63,7 @@ void geo_reply_distance(struct reply *reply, double distance)
 {
     enum { SCALE = 10000 };
     char text[2 * NUMBER_TEXT_BYTES_MAX];
-    const int64_t scaled = llrint(distance * SCALE);
+    const int64_t scaled = llrint(distance * (double)SCALE);
     const size_t point = number_write_int64(text, scaled / SCALE);
     const size_t size = point + number_write_int64(text + point, SCALE + scaled % SCALE);
     text[point] = '.'; /* in place of the 1 that has kept the zeros */

@@ -131,7 +131,7 @@ static void test_row(void **state)
         took_ms += i == 0 ? 0 : world.cluster->now_ms - begun_ms;
     }
     cluster_destroy(world.cluster);
-    judge(row->name, (double)took_ms / tries / UNIT_MS, row->units_max);
+    judge(row->name, (double)took_ms / tries / (double)UNIT_MS, row->units_max);
 }
 
 TEST(test_the_first_script_of_a_connection)
@@ -139,7 +139,7 @@ TEST(test_the_first_script_of_a_connection)
     struct world world = begin(false, NULL);
     const uint64_t begun_ms = world.cluster->now_ms;
     run_step(&world, (struct step){EVAL, 1}, 1);
-    judge("a first script", (double)(world.cluster->now_ms - begun_ms) / UNIT_MS, 1);
+    judge("a first script", (double)(world.cluster->now_ms - begun_ms) / (double)UNIT_MS, 1);
     cluster_destroy(world.cluster);
 }
 
@@ -150,7 +150,7 @@ static void judge_publisher(struct cluster *cluster, const char *name)
     const uint64_t begun_ms = cluster->now_ms;
 
     run_step(&world, (struct step){PUBLISHER, 6}, 1);
-    judge(name, (double)(cluster->now_ms - begun_ms) / UNIT_MS, 1);
+    judge(name, (double)(cluster->now_ms - begun_ms) / (double)UNIT_MS, 1);
     cluster_destroy(cluster);
 }
 
@@ -206,7 +206,7 @@ TEST(test_one_connection_with_commands_at_random_moments)
         cluster_forget_received(world.client);
     }
     cluster_destroy(world.cluster);
-    judge("one connection", (double)waited_ms / COUNT / UNIT_MS, 2);
+    judge("one connection", (double)waited_ms / (double)COUNT / (double)UNIT_MS, 2);
 }
 
 /* A rate limit, a login, ten cached parts, and the new time of the session. */
