@@ -38,8 +38,8 @@ def test_all_machines_are_lost_and_the_locked_store_has_each_moment(store, tmp_p
 
 @pytest.mark.seconds(1200)
 def test_an_idle_archive_makes_at_most_300_puts_a_day(store, tmp_path, monkeypatch):
-    """The wall clocks run through a day, by 200 s in each round. The bucket is never behind by more than that."""
-    clock = Clock(0)
+    """The clocks run through a day, by 200 s in each round. The bucket is never behind by more than that."""
+    clock = Clock(0, time_passes=True)
     with Cluster(1, configure=clock.configure) as cluster:
         with monkeypatch.context() as patch:
             for setting in cluster.nodes[0].prefix[1:]:

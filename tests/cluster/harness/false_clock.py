@@ -6,9 +6,12 @@ import time
 
 
 class Clock:
-    """The wall clock of all nodes of a cluster, by libfaketime; their monotonic clocks are the machine's."""
+    """The wall clock of all nodes of a cluster, by libfaketime; their monotonic clocks are the machine's.
 
-    def __init__(self, offset):
+    With `time_passes`, the monotonic clocks move too. A node then does not see a clock that was set, and writes nothing."""
+
+    def __init__(self, offset, time_passes=False):
+        self.keeps_monotonic = int(not time_passes)
         self.offset = offset
         self.path = None
 
@@ -18,7 +21,7 @@ class Clock:
         library = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
         for node in cluster.nodes:
             node.prefix = ["env", "LD_PRELOAD=" + library[0], "FAKETIME_TIMESTAMP_FILE=" + self.path, "FAKETIME_NO_CACHE=1",
-                           "DONT_FAKE_MONOTONIC=1", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
+                           "DONT_FAKE_MONOTONIC=%d" % self.keeps_monotonic, "FAKETIME_DONT_FAKE_MONOTONIC=%d" % self.keeps_monotonic]
 
     def set(self, offset):
         self.offset = offset
