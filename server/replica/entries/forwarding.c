@@ -268,12 +268,16 @@ static void return_forwarded(struct replica *replica, uint64_t number)
     free(lost.encoded);
 }
 
-void forwarding_note_term(struct replica *replica, uint64_t term)
+bool forwarding_has_term_before(const struct replica *replica, uint64_t term)
 {
     const struct forwarding *forwarding = replica->forwarding;
-    while (forwarding->first != forwarding->end &&
-           find_forwarded(forwarding, forwarding->first)->term < term) {
-        return_forwarded(replica, forwarding->first);
+    return forwarding->first != forwarding->end && find_forwarded(forwarding, forwarding->first)->term < term;
+}
+
+void forwarding_note_term(struct replica *replica, uint64_t term)
+{
+    while (forwarding_has_term_before(replica, term)) {
+        return_forwarded(replica, replica->forwarding->first);
     }
 }
 

@@ -42,6 +42,8 @@ struct forwarding {
 bool forwarding_has_room(const struct replica *replica);
 /* Most of what is on its way has timed out. */
 bool forwarding_is_stuck(const struct replica *replica);
+/* A command is undecided that went to a leader before this term. */
+bool forwarding_has_term_before(const struct replica *replica, uint64_t term);
 /* Sends a command with the end of the turn. */
 void forwarding_add(struct replica *replica, struct requester requester, const struct command_call *call,
                     bool is_read);

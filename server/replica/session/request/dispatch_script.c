@@ -80,6 +80,9 @@ enum wait_reason dispatch_script(struct replica *replica, const struct request *
     if (!request_may(request, STEP_SCRIPT)) {
         return WAIT_ORDER;
     }
+    if (writes_in_flight_hold_for_term(request->client)) {
+        return WAIT_LEADER;
+    }
     if (writes_in_flight_hold_script(request->client, request->number)) {
         return WAIT_OTHER_WRITE;
     }

@@ -524,6 +524,63 @@ TEST(a_write_passes_a_pipeline_of_long_writes)
     }
 }
 
+TEST(a_long_write_that_waits_for_those_of_others_is_not_passed)
+{
+    enum { OTHERS_COUNT = 10 };
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    char line[100];
+    for (int i = 0; i <= OTHERS_COUNT; i++) {
+        (void)snprintf(line, sizeof line, "EVAL \"for i = 1, 20000 do redis.call('SADD', 's%d', i) end\" 0",
+                       i);
+        cluster_tell_leader(cluster, line, "$-1");
+    }
+    cluster_assert_equal(cluster);
+    cluster->delay_ms_min = cluster->delay_ms_max = 100;
+    for (int i = 1; i <= OTHERS_COUNT; i++) {
+        (void)snprintf(line, sizeof line, "SUNIONSTORE d%d s%d s%d", i, i, i);
+        cluster_send(cluster_connect(leader, CLUSTER_PLAIN_LISTENER), line);
+    }
+    struct cluster_client *first = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *later = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
+    cluster_run(cluster, 10);
+    cluster_send(first, "SUNIONSTORE k s0 s0");
+    cluster_run(cluster, 10);
+    cluster_send(later, "DEL k");
+    cluster_expect_nothing(first, 1000);
+    cluster_run(cluster, 20000);
+    assert_string_equal(cluster_received(later), YES);
+    cluster_destroy(cluster);
+}
+
+/* The first writes get lost with the old leader, and come back only when the next one has an entry. */
+TEST(writes_keep_their_order_through_a_failover)
+{
+    enum { WRITES_COUNT = 60 };
+    static const char *const WRITES[] = {"INCR k", "EVAL \"return redis.call('INCR', KEYS[1])\" 1 k"};
+    for (uint32_t i = 0; i < 6; i++) {
+        struct cluster *cluster = cluster_create_led(3, 5);
+        struct cluster_node *leader = cluster_find_leader(cluster);
+        struct cluster_node *node = i % 3 == 2 ? leader : cluster_follower(cluster, i % 3);
+        struct cluster_client *clients[WRITES_COUNT];
+        cluster_tell_leader(cluster, "SET k 0", "+OK");
+        cluster_assert_equal(cluster);
+        cluster_isolate(cluster, leader->id);
+        for (int n = 0; n < WRITES_COUNT; n++) {
+            clients[n] = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+            cluster_send(clients[n], WRITES[i / 3]);
+            cluster_run(cluster, 15);
+        }
+        cluster_heal(cluster);
+        for (int n = 0; n < WRITES_COUNT; n++) {
+            char reply[16];
+            (void)snprintf(reply, sizeof reply, ":%d\r\n", n + 1);
+            cluster_expect(clients[n], reply);
+        }
+        cluster_destroy(cluster);
+    }
+}
+
 TEST(a_short_pipeline_is_not_passed_after_a_long_wait)
 {
     static const struct step STORY[] = {{"GET a\r\nSLOWLOG LEN\r\nINCR k", "$-1\r\n" NO YES},
