@@ -280,7 +280,8 @@ static void keep_owner(int file, const char *path)
 {
     struct stat old;
     char *copy = allocate_format("%s", path);
-    if (geteuid() == 0 && (stat(path, &old) == 0 || stat(dirname(copy), &old) == 0)) {
+    if (geteuid() == 0 && (stat(path, &old) == 0 || stat(dirname(copy), &old) == 0) &&
+        (old.st_uid != 0 || old.st_gid != getegid())) {
         (void)!fchown(file, old.st_uid, old.st_gid);
     }
     free(copy);
