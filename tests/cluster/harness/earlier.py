@@ -42,7 +42,9 @@ def build(commit, path):
         assert archive.wait() == 0
         environment = {name: value for name, value in os.environ.items()
                        if name not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "V", "B")}
-        together = ["-f", os.path.join(REPOSITORY, "tests", "together.mk"), "-f", "Makefile"] if commit.startswith((FIFTH_RELEASE, LAST_RELEASE)) else []
+        for name in "together.mk", "compile-together":  # the repository's path may have a blank, which make cannot take
+            shutil.copy(os.path.join(REPOSITORY, "tests", name), os.path.join(folder, "tests"))
+        together = ["-f", "tests/together.mk", "-f", "Makefile"] if commit.startswith((FIFTH_RELEASE, LAST_RELEASE)) else []
         done = subprocess.run(["make", "-j2", *together, "build/kvd", "build/kvcli", "BUILD_NAME=released", "OPTIMISE_release=-O0 -g0",
                                "LTO=", "say="],
                               cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
