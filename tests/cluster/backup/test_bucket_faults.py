@@ -42,10 +42,10 @@ def test_a_restore_stops_at_the_moment_of_its_download(store, cluster, tmp_path)
         flushed, idle = write(cluster, "FLUSHALL"), now()
         time.sleep(0.05)
         archive.stop()
-    for name, until, state in ("before", moment, wanted), ("idle", idle, flushed):
+    for name, until, right in ("before", moment, wanted), ("idle", idle, flushed):
         download(tmp_path / name, "--until", until)
-        assert position(restore(tmp_path / name, tmp_path / f"{name}-data")) == state
-        assert position(restore(tmp_path / name, tmp_path / f"{name}-again", "--until", until)) == state
+        assert position(restore(tmp_path / name, tmp_path / f"{name}-data")) == right
+        assert position(restore(tmp_path / name, tmp_path / f"{name}-again", "--until", until)) == right
     assert position(restore(tmp_path / "before", tmp_path / "named", "--before", flushed[0] + 1)) == flushed
     download(tmp_path / "all")
     os.remove(files(tmp_path / "all", "log")[-1])
