@@ -4,9 +4,9 @@
  * that was never finalized. It has them raised at once, with the write that `kvcli finalize` sends. Meanwhile
  * it applies the log, and answers only commands that need no data.
  *
- * A leader of this release raises the rules even if a member is away. A leader of 0.6.0 needs all members, and
- * one of them may still run 0.5.0. So a follower forwards nothing to it until all members have announced the
- * served rules.
+ * A leader of this release raises the rules even if a member is away. A leader of 0.6.0 needs all members,
+ * and one of them may still run 0.5.0. So a follower forwards nothing to it until all members have announced
+ * the served rules.
  */
 #include "old_rules.h"
 
