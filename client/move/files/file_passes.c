@@ -97,8 +97,8 @@ bool file_passes_check(struct input_files *files, struct findings *findings)
         is_well = is_well && check_commands(&replay, file, i + 1 == files->count, pass.damage);
         has_commands |= file->commands_end > file->keys_end + 1; /* more than an editor's line end */
         if (!is_well && !move_has(move, OPTION_SALVAGE)) {
-            MOVE_FAIL(move, "%s. Nothing was imported. kvcli import --salvage takes what comes before.",
-                      pass.damage);
+            MOVE_FAIL(move, "%s. Nothing was imported.%s", pass.damage,
+                      pass.is_unknown ? "" : " kvcli import --salvage takes what comes before.");
         }
         if (!is_well) {
             move_say(move, "salvaging", "%s. Importing what comes before.", pass.damage);

@@ -88,21 +88,39 @@ static bool has_right_checksum(struct walk *walk)
     return sum == walk->file.checksum;
 }
 
+static void describe_unknown(const struct walk *walk, enum rdb_record record, bool is_sound)
+{
+    struct rdb_pass *pass = walk->pass;
+    const struct rdb_file *file = &walk->file;
+    const bool has_key = record != RDB_RECORD_MALFORMED && file->text.size > 0;
+    char what[64] = "an encoding";
+    if (record == RDB_RECORD_UNKNOWN) {
+        (void)snprintf(what, sizeof what, "type %u%s", file->form & UINT8_MAX,
+                       file->form == RDB_FORM_OF_OLD_MODULE ? " (an old module)" : "");
+    }
+    (void)snprintf(pass->damage, sizeof pass->damage,
+                   "%s has %s at offset %zu%s%s, which kvcli cannot read or skip. %s. Import from a server "
+                   "that has this data, with --by-scan",
+                   pass->file->name, what,
+                   record == RDB_RECORD_UNKNOWN ? file->reader.offset - 1 : pass->file->keys_end,
+                   has_key ? ", in the key " : "", has_key ? QUOTED(file->text) : "",
+                   is_sound ? "Its checksum is right" : "It has no checksum");
+}
+
 static void describe_damage(struct walk *walk, enum rdb_record record)
 {
     struct rdb_pass *pass = walk->pass;
     const char *name = pass->file->name;
     const size_t at = pass->file->keys_end;
-    if (record == RDB_RECORD_END) {
+    const enum rdb_file_soundness soundness =
+        record == RDB_RECORD_END ? RDB_FILE_DAMAGED : rdb_file_check_sum(&walk->file);
+    pass->is_unknown =
+        soundness == RDB_FILE_SOUND || (soundness == RDB_FILE_WITHOUT_SUM && record == RDB_RECORD_UNKNOWN);
+    if (pass->is_unknown) {
+        describe_unknown(walk, record, soundness == RDB_FILE_SOUND);
+    } else if (record == RDB_RECORD_END) {
         (void)snprintf(pass->damage, sizeof pass->damage,
                        "%s has a wrong checksum: the damage may be anywhere before offset %zu", name, at);
-    } else if (record == RDB_RECORD_UNKNOWN) {
-        (void)snprintf(
-            pass->damage, sizeof pass->damage,
-            "%s has type %u at offset %zu: %s. If a server loads it, import from that server with --by-scan",
-            name, walk->file.form & UINT8_MAX, walk->file.reader.offset - 1,
-            walk->file.form == RDB_FORM_OF_OLD_MODULE ? "a key of a module that cannot be skipped"
-                                                      : "damage, or an unknown format");
     } else {
         (void)snprintf(pass->damage, sizeof pass->damage, "%s is damaged or cut short at offset %zu%s%s",
                        name, at, record == RDB_RECORD_KEY ? ", in the key " : "",

@@ -19,6 +19,7 @@ struct rdb_pass {
     /* Results: */
     uint64_t keys_count, strays_count, stream_database;
     char damage[DAMAGE_TEXT_BYTES];
+    bool is_unknown; /* `damage` names something that kvcli cannot read, in a file that may be sound */
 };
 
 /* Sets file->keys_end. False: `damage` names the place. */

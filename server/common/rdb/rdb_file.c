@@ -6,6 +6,7 @@
 #include "rdb_string.h"
 
 enum {
+    OPCODE_MIN = 224, /* opcodes count down from 255, and types up from 0 */
     OPCODE_SLOT_SIZES = 244,
     OPCODE_EARLY_FUNCTION = 246,
     OPCODE_MODULE_DATA = 247,
@@ -154,6 +155,10 @@ static enum rdb_record read_record(struct rdb_file *file, uint8_t opcode)
     default:
         file->form = rdb_form_of(opcode, file->is_of_valkey ? RDB_VERSION_OF_VALKEY : 0);
         if (!rdb_value_is_known(file->form)) {
+            struct storage_reader ahead = file->reader;
+            if (opcode >= OPCODE_MIN || !rdb_string_view(&ahead, &file->room, &file->text)) {
+                file->text = (struct argument){0};
+            }
             return RDB_RECORD_UNKNOWN;
         }
         (void)read_text(file);
@@ -173,4 +178,29 @@ enum rdb_record rdb_file_next(struct rdb_file *file)
         }
     }
     return RDB_RECORD_MALFORMED;
+}
+
+/* Commands may follow the end, so each byte that could be the end is tried. */
+enum rdb_file_soundness rdb_file_check_sum(const struct rdb_file *file)
+{
+    enum { TAIL_BYTES = 1 + sizeof(uint64_t) };
+    const uint8_t *const bytes = file->reader.bytes;
+    const size_t size = file->reader.size;
+    bool may_lack_sum = file->version < VERSION_OF_CHECKSUMS;
+    uint64_t sum = 0;
+    for (size_t at = 0, summed = 0; at + TAIL_BYTES <= size; at++) {
+        const size_t end = at + TAIL_BYTES;
+        if (bytes[at] != RDB_OPCODE_END || (end < size && bytes[end] != '*' && bytes[end] != '#' &&
+                                            bytes[end] != '\r' && bytes[end] != '\n')) {
+            continue;
+        }
+        const uint64_t stored = storage_get_u64(bytes + at + 1);
+        sum = rdb_checksum_add(sum, bytes + summed, at + 1 - summed);
+        summed = at + 1;
+        if (stored != 0 && stored == sum) {
+            return RDB_FILE_SOUND;
+        }
+        may_lack_sum |= stored == 0;
+    }
+    return may_lack_sum ? RDB_FILE_WITHOUT_SUM : RDB_FILE_DAMAGED;
 }

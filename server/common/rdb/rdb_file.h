@@ -23,7 +23,7 @@ enum rdb_record {
     RDB_RECORD_SCRIPT,      /* `text`, for SCRIPT LOAD */
     RDB_RECORD_MODULE_DATA, /* beside the keys: `module`, `module_count`. The rest was skipped */
     RDB_RECORD_END,         /* `checksum` */
-    RDB_RECORD_UNKNOWN,     /* `form` */
+    RDB_RECORD_UNKNOWN,     /* `form`. If that is a type, `text` is its key; else it is empty */
     RDB_RECORD_MALFORMED,
 };
 
@@ -52,5 +52,9 @@ void rdb_file_close(struct rdb_file *file);
 /* Its version is newer than this reader. It may still have only known types. */
 bool rdb_file_is_newer(const struct rdb_file *file);
 enum rdb_record rdb_file_next(struct rdb_file *file);
+
+enum rdb_file_soundness { RDB_FILE_SOUND, RDB_FILE_WITHOUT_SUM, RDB_FILE_DAMAGED };
+/* What the checksum says of a file whose records cannot be read to their end. */
+enum rdb_file_soundness rdb_file_check_sum(const struct rdb_file *file);
 
 #endif

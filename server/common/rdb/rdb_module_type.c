@@ -14,6 +14,7 @@ void rdb_module_refuse_type(struct rdb_module_value *value, const char *name)
                                            {"TDIS-TYPE", "a t-digest"},
                                            {"TSDB-TYPE", "a time series"},
                                            {"vectorset", "a vector set"},
+                                           {"array", "an array of Redis 8.8"},
                                            {"ft_index0", "a search index"}};
     const char *kind = "of a module's type";
     for (size_t i = 0; i < sizeof KINDS / sizeof KINDS[0]; i++) {

@@ -4,7 +4,7 @@
 #include "dump_payload.h"
 #include "rdb_string.h"
 
-enum { FORM_OF_STRING = 0 };
+enum { FORM_OF_STRING = 0, FORM_OF_ARRAY = 28 };
 
 static const struct rdb_collection_limits NO_LIMITS = {UINT64_MAX, UINT64_MAX, SIZE_MAX / 2, 0, NULL};
 
@@ -58,6 +58,38 @@ static bool read_module(struct storage_reader *reader, const struct visitor *vis
     return !reader->failed;
 }
 
+static bool skip_array_element(struct storage_reader *reader)
+{
+    enum { LONG_STRING, INTEGER, DOUBLE, SHORT_STRING };
+    uint64_t index, kind;
+    if (!rdb_length_read(reader, &index) || !rdb_length_read(reader, &kind)) {
+        return false;
+    }
+    return kind == INTEGER || kind == DOUBLE
+               ? storage_read_bytes(reader, sizeof(uint64_t)) != NULL
+               : (kind == LONG_STRING || kind == SHORT_STRING) && rdb_string_skip(reader);
+}
+
+/* kvd has no arrays, so it only finds the end of one. Redis 8.8 writes the number of elements, then 0, or 1
+ * and the index of the last insertion. Each element is an index, a kind and a value. */
+static bool read_array(struct storage_reader *reader, const struct visitor *visitor)
+{
+    struct rdb_module_value value;
+    uint64_t left, has_index;
+    if (!rdb_length_read(reader, &left) || !rdb_length_read(reader, &has_index) || has_index > 1 ||
+        (has_index == 1 && !rdb_length_read(reader, &(uint64_t){0}))) {
+        return false;
+    }
+    for (; left > 0; left--) {
+        if (!skip_array_element(reader)) {
+            return false;
+        }
+    }
+    rdb_module_refuse_type(&value, "array");
+    tell(visitor, &(struct rdb_element){.type = value.type, .refusal = value.refusal});
+    return true;
+}
+
 static bool is_stream(unsigned form)
 {
     return form <= UINT8_MAX && rdb_type_is_stream((uint8_t)form);
@@ -65,7 +97,7 @@ static bool is_stream(unsigned form)
 
 bool rdb_value_is_known(unsigned form)
 {
-    return form == FORM_OF_STRING || form == RDB_FORM_OF_MODULE || is_stream(form) ||
+    return form == FORM_OF_STRING || form == RDB_FORM_OF_MODULE || form == FORM_OF_ARRAY || is_stream(form) ||
            rdb_form_is_collection(form);
 }
 
@@ -79,6 +111,9 @@ enum rdb_value_result rdb_value_read(struct storage_reader *reader, unsigned for
     }
     if (form == RDB_FORM_OF_MODULE) {
         return read_module(reader, &visitor) ? RDB_VALUE_OK : RDB_VALUE_MALFORMED;
+    }
+    if (form == FORM_OF_ARRAY) {
+        return read_array(reader, &visitor) ? RDB_VALUE_OK : RDB_VALUE_MALFORMED;
     }
     if (!rdb_value_is_known(form)) {
         return RDB_VALUE_UNKNOWN_TYPE;

@@ -15,7 +15,7 @@ struct rdb_element {
     uint64_t moment_ms;            /* when a hash's field expires; 0: never */
     enum rdb_stream_part part;
     const struct rdb_stream_parts *stream;
-    /* A module's value is one element, with its content as item.a. */
+    /* A module's value is one element, with its content as item.a. An array is one with a refusal. */
     struct argument encoded; /* from its id to its end */
     const char *refusal;     /* why it has no content (rdb_module_type.h), or NULL */
 };

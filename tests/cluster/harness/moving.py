@@ -202,13 +202,17 @@ def aof(*lines):
     return b"".join(encode_command(*(line.split() if isinstance(line, str) else line)) for line in lines)
 
 
-def sealed(value, version):
-    value, total = value + struct.pack("<H", version), 0
+def with_checksum(value):
+    total = 0
     for byte in value:
         total ^= byte
         for _ in range(8):
             total = total >> 1 ^ 0x95ac9329ac4bc9b5 * (total & 1)
     return value + struct.pack("<Q", total)
+
+
+def sealed(value, version):
+    return with_checksum(value + struct.pack("<H", version))
 
 
 def string(value):

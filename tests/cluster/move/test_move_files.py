@@ -10,7 +10,7 @@ import time
 import pytest
 
 from kvd_cluster import wait_until
-from moving import FIXTURES, FUTURE_MS, NEWER_REDIS, SOURCE, aof, contents, fill, needs_redis_7, rdb, read, run_all, sealed, string
+from moving import FIXTURES, FUTURE_MS, NEWER_REDIS, SOURCE, aof, contents, fill, needs_redis_7, rdb, read, run_all, sealed, string, with_checksum
 from resp import Connection
 
 globals().update(FIXTURES)
@@ -80,6 +80,28 @@ def test_keys_that_do_not_fit_are_listed(move):
         text = move.run("import", path, *words, code=1)
         assert all(cause in text for cause in ("64 MiB", "65,535", "module", "above 255", "newer than kvcli"))
     assert "kvd has 1 keys" in move.run("import", path, "--skip-unfit")
+
+
+def test_an_array_is_named_and_left_out_when_told(move):
+    elements = b"\0\0" + string(b"a long string") + b"\1\1" + struct.pack("<q", -1) + b"\2\2" + struct.pack("<d", 0.5) + b"\x43\xe8\3\2ab"
+    path = move.file(rdb(b"\x1c\4ring\4\1\x43\xe8" + elements + b"\x1c\4rows\4\0" + elements + b"\0\1a\1b", b"REDIS0014"))
+    for words in (["--check"], [], ["--skip", "rows"]):
+        assert '"ring" in database 0 is an array' in move.run("import", path, *words, code=1)
+    for words in (["--skip", "r*"], ["--skip-unfit"]):
+        move.empty()
+        move.run("import", path, *words)
+        assert contents(move.kvd) == {(b"0", b"a"): (b"b", -1)}
+
+
+@pytest.mark.parametrize("record, said", [(b"\x63\3new\1x", 'type 99 at offset 14, in the key "new"'), (b"\xf0\1x", "type 240 at offset 14, which"),
+                                          (b"\x1c\3new\1\0\0\4\1x", 'an encoding at offset 14, in the key "new"')], ids=["type", "opcode", "encoding"])
+def test_what_kvcli_cannot_read_is_damage_only_by_the_checksum(move, record, said):
+    whole = with_checksum(b"REDIS0014\0\1a\1b" + record + b"\0\1c\1d\xff")
+    for content in (whole, whole + aof("SET e f")):
+        text = move.run("import", move.file(content), code=1)
+        assert said in text and "--by-scan" in text and "damage" not in text and "--salvage" not in text
+        assert "is damaged" in move.run("import", move.file(content.replace(b"\1c\1d", b"\1c\1e")), code=1)
+    assert contents(move.kvd) == {}
 
 
 def test_replace_keeps_other_keys(move):
