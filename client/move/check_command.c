@@ -99,7 +99,8 @@ static void check_library(struct check *check, const struct answer *library)
     free(trial);
 }
 
-static void check_setup(struct check *check)
+/* The users are copied from the first shard. */
+static void check_setup(struct check *check, bool is_first_shard)
 {
     const struct answer *answer = wire_ask(&check->source, "CONFIG GET *");
     redis_settings_check(&check->findings, check->kvd, answer);
@@ -114,6 +115,9 @@ static void check_setup(struct check *check)
     answer = ask(check, "ACL", "LIST");
     for (size_t i = 0; i < answer->count; i++) {
         redis_users_check(&check->findings, check->kvd, answer_text(&answer->elements[i]));
+        if (is_first_shard) {
+            redis_users_check_gateways(check->kvd, answer_text(&answer->elements[i]));
+        }
     }
     if (ask(check, "FUNCTION", "LIST")->count > 0) {
         answer = wire_ask(&check->source, "FUNCTION LIST WITHCODE");
@@ -240,7 +244,7 @@ static void check_server(struct check *check, struct move *move)
         shard_connect(&redis.shards[i], &check->source);
         check_state(check, &redis.shards[i]);
         check_commands(check);
-        check_setup(check);
+        check_setup(check, i == 0);
         redis_modules_check_source(findings, &check->source);
         check_keys(check,
                    (move->options->timeout_given ? move->options->timeout_ms : SCAN_MS) / redis.shards_count);

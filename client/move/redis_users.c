@@ -23,6 +23,86 @@ static void add_request(struct wire *kvd, struct argument name, const char *rule
     }
 }
 
+/* The copy never opens kvd to everybody, and never changes the user that kvcli is logged in as. */
+static bool is_skipped(const struct move *move, struct argument name, const char *rules)
+{
+    const char *own = move->options->access->user;
+    return argument_compare(name, argument_of_text("default")) == 0
+               ? strstr(rules, " on ") != NULL && strstr(rules, " nopass") != NULL
+               : own != NULL && argument_compare(name, argument_of_text(own)) == 0;
+}
+
+/* ---- gateways ---- */
+
+/* `user`: kvd's reply to ACL GETUSER. Both sides tell the same hashes. */
+static bool loses_password(const struct answer *user, const char *rules)
+{
+    const struct answer *hashes = answer_field(user, "passwords");
+    bool loses = hashes->count == 0;
+    for (size_t i = 0; i < hashes->count; i++) {
+        loses |= strstr(rules, answer_text(&hashes->elements[i])) == NULL;
+    }
+    return loses && strstr(rules, " nopass") == NULL;
+}
+
+/* Redis has no GATEWAY, so only its categories can allow it. */
+static bool keeps_gateway_command(const char *rules)
+{
+    return strstr(rules, " +@all") != NULL && strstr(rules, " -@all") == NULL &&
+           strstr(rules, " -@admin") == NULL && strstr(rules, " -@dangerous") == NULL &&
+           strstr(rules, " -@slow") == NULL;
+}
+
+/* What a gateway that logs in as this user needs once the user has these rules. NULL: nothing. */
+static const char *need_of_gateways(struct wire *kvd, struct argument name, const char *rules)
+{
+    if (is_skipped(kvd->move, name, rules) ||
+        wire_ask_kvd(kvd, "ACL DRYRUN %p GATEWAY NODES", &name)->type == ANSWER_STRING ||
+        wire_ask_kvd(kvd, "ACL GETUSER %p", &name)->count == 0) {
+        return NULL;
+    }
+    return strstr(rules, " off ") != NULL || !keeps_gateway_command(rules)
+               ? "a user that is on and has +gateway"
+           : loses_password(&kvd->answer, rules) ? "the new password in their password-file"
+                                                 : NULL;
+}
+
+/* A gateway stays logged in until its next failover, so nothing shows at first. kvd does not know which
+ * user each gateway has. */
+static void warn_of_gateways(struct wire *kvd, struct argument name, const char *rules)
+{
+    const char *need = need_of_gateways(kvd, name, rules);
+    if (need == NULL) {
+        return;
+    }
+    const struct answer *status = wire_ask_kvd(kvd, "RAFT STATUS");
+    const uint64_t count = info_number(status, "gateways:");
+    if (count > 0 || answer_failed(status)) {
+        move_say(kvd->move, "warning",
+                 "kvcli import --users changes %s. Gateways that log in as this user need %s, or all their "
+                 "commands hang after the next failover. %s",
+                 QUOTED(name), need, count > 0 ? "The gateways are:" : "kvcli status lists the gateways.");
+    }
+    for (uint64_t i = 0; i < count; i++) {
+        char line[48];
+        (void)snprintf(line, sizeof line, "gateway_%lu:name=", i);
+        const char *gateway = info_after(status, line);
+        if (gateway[0] == '\0') {
+            move_say(kvd->move, "gateway", "    and %lu more", count - i);
+            break;
+        }
+        move_say(kvd->move, "gateway", "    %.*s", (int)strcspn(gateway, ",\r\n"), gateway);
+    }
+}
+
+void redis_users_check_gateways(struct wire *kvd, const char *line)
+{
+    const struct argument name = name_in(&line);
+    warn_of_gateways(kvd, name, line);
+}
+
+/* ---- the check and the copy ---- */
+
 /* The last rule is wrong on purpose. The error names the first wrong one. */
 void redis_users_check(struct findings *findings, struct wire *kvd, const char *line)
 {
@@ -47,18 +127,16 @@ void redis_users_check(struct findings *findings, struct wire *kvd, const char *
     }
 }
 
-/* It never opens kvd to everybody, and never changes the user that kvcli is logged in as. */
 static bool copy_user(struct wire *kvd, struct argument name, const char *rules, bool is_default)
 {
-    const char *own = kvd->move->options->access->user;
-    if (is_default ? strstr(rules, " on ") != NULL && strstr(rules, " nopass") != NULL
-                   : own != NULL && argument_compare(name, argument_of_text(own)) == 0) {
+    if (is_skipped(kvd->move, name, rules)) {
         move_say(kvd->move, "skipped", "Skipped %s: %s%s", QUOTED(name),
                  is_default ? "it has no password in Redis. After the switch, set the rules that you need:"
                             : "kvcli is logged in as this user.",
                  is_default ? rules : "");
         return true;
     }
+    warn_of_gateways(kvd, name, rules); /* afterwards, kvcli's own login may be gone */
     add_request(kvd, name, rules);
     const bool has_failed = answer_failed(wire_ask_kvd_words(kvd));
     move_say(kvd->move, has_failed ? "error" : "user", "%s: %s", QUOTED(name),

@@ -1,12 +1,14 @@
 """Mistakes and bad luck during a migration destroy no data, and do not pass silently."""
 
 import os
+import re
 import signal
 
 import pytest
 
-from kvd_cluster import wait_until
-from moving import FIXTURES, LIBRARY, needs_redis_7, run_all
+from gateways import Gateway
+from kvd_cluster import Cluster, wait_until
+from moving import FIXTURES, LIBRARY, Move, needs_redis_7, run_all
 
 globals().update(FIXTURES)
 
@@ -72,6 +74,23 @@ def test_libraries_are_compared_and_renewed(move):
 def test_the_rules_of_a_default_user_without_a_password_are_reported(move):
     old = move.redis("user default on nopass ~* +@all -keys")
     assert "-keys" in move.run("import", "--check", old.url) and "-keys" in move.run("import", "--users", old.url)
+
+
+def test_gateways_are_listed_before_their_login_changes(scratch):
+    def warnings(*words):
+        text = move.run("import", *words, "redis://mover:secret@" + old.address)
+        found = re.findall(r'changes "(\w+)". Gateways that log in as this user need (the new password|a user)', text)
+        assert all(text.count("    %s\n" % name) == len(found) for name in ("first", "second"))
+        return found
+
+    with Cluster(1) as cluster, Move(cluster, scratch) as move:
+        old = move.redis("user mover on >secret ~* +@all", "user same on >a >b +@all", "user shop on >new +get", "user door on >a +@all -@admin")
+        run_all(move.kvd, ["ACL SETUSER same on >a +gateway", "ACL SETUSER shop on >old +get", "ACL SETUSER door on >a +gateway"])
+        assert warnings("--check") == []
+        with Gateway(cluster, name="first"), Gateway(cluster, name="second"):
+            assert warnings("--check") == [("door", "a user")]
+            old.command("CONFIG", "SET", "requirepass", "hush")
+            assert sorted(warnings("--check")) == sorted(warnings("--users")) == [("default", "the new password"), ("door", "a user")]
 
 
 def test_a_sort_by_skipped_keys_stops_the_import_and_by_scan_continues_it(move):
