@@ -1,6 +1,7 @@
 /* export_server.c: kvcli export URL. It makes sure that the target can take a copy, and runs the copier. */
 #include "copier.h"
 #include "key_reader.h"
+#include "key_tokens.h"
 #include "keyspace.h"
 #include "move_tasks.h"
 #include "redis_modules.h"
@@ -83,6 +84,7 @@ static void check_target(struct move *move, struct wire *kvd, const struct redis
             kvd, MAP_VALUE_BLOOM,
             (struct lack){&target, "BF.SCANDUMP", "Bloom filters need Redis 8 or Redis Stack, not Valkey"});
     }
+    key_tokens_move_settings(kvd, &target, true);
     wire_deinit(&target);
 }
 

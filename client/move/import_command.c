@@ -4,6 +4,7 @@
 #include "file_passes.h"
 #include "follower.h"
 #include "key_removal.h"
+#include "key_tokens.h"
 #include "keyspace.h"
 #include "move_tasks.h"
 #include "scratch_file.h"
@@ -198,6 +199,15 @@ static void try_source(struct shard_job *job, struct wire *primary)
     wire_require(primary);
 }
 
+/* If kvd has keys, their applications rely on its settings. */
+static void move_settings(const struct redis *redis, struct wire *kvd)
+{
+    struct wire source;
+    shard_connect(redis->shards, &source);
+    key_tokens_move_settings(&source, kvd, info_keys_count(wire_ask_kvd(kvd, "INFO keyspace")) == 0);
+    wire_deinit(&source);
+}
+
 /* kvd has fewer forms of the modules' commands than Redis, so more of these would fail. */
 static void tell_new_errors(struct move *move, const struct answer *status, uint64_t *shown_count)
 {
@@ -254,6 +264,7 @@ void import_from_server(struct move *move, struct wire *kvd)
                            modules},
           plan);
     note_database(move, kvd);
+    move_settings(&redis, kvd);
     if (scans && answer_number(answer_field(positions_ask(kvd), "errors")) > 0) {
         note_repair(&redis, kvd);
     }

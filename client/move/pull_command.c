@@ -92,8 +92,14 @@ static void on_begin(void *context, const struct moved_key *key)
 static void on_element(void *context, const struct rdb_element *element)
 {
     struct pull *pull = context;
+    struct rdb_element without_tokens = *element; /* or the warning would name the draft */
+    without_tokens.tokens.count = 0;
+    if (element->tokens.count > 0 && element->part == RDB_STREAM_END) {
+        move_say(pull->move, "warning", "The stream %s is large, so its tokens of XADD IDMP are not copied.",
+                 QUOTED(pull->key->name));
+    }
     pull->type = element->type;
-    key_pieces_sink(&pull->pieces).element(&pull->pieces, element);
+    key_pieces_sink(&pull->pieces).element(&pull->pieces, &without_tokens);
     move_show(pull->move, "copying", "Copying %s", QUOTED(pull->key->name));
 }
 

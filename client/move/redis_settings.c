@@ -13,6 +13,9 @@
 
 enum { INCLUDE_DEPTH_MAX = 8, LINE_WORDS_MAX = 1024 };
 
+static const char ADVICE_FOR_TOKENS[] = "An import of the server into an empty kvd copies them, unless kvd "
+                                        "has its own. Otherwise use CONFIG SET.";
+
 static const struct rule {
     const char *name;
     const char *harmless; /* values, beside the empty one */
@@ -24,6 +27,8 @@ static const struct rule {
     {"aclfile", "", "an ACL file", "Copy the users with kvcli import --users URL."},
     {"tls-port", "0", "TLS", "Set tls-plain-listen HOST:PORT, tls-cert-file and tls-key-file in kvd."},
     {"notify-keyspace-events", "", "keyspace notifications", "Set the same value in kvd with CONFIG SET."},
+    {"stream-idmp-duration", "", "the defaults for XADD IDMP", ADVICE_FOR_TOKENS},
+    {"stream-idmp-maxsize", "", "the defaults for XADD IDMP", ADVICE_FOR_TOKENS},
     {"rename-command", "", "renamed commands",
      "kvd knows only the usual names. Forbid commands with ACL SETUSER user -command."},
     {"cluster-enabled", "no", "Redis Cluster",

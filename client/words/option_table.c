@@ -139,7 +139,7 @@ const struct option_row OPTION_ROWS[] = {
      MOVE(OPTION_BACK, MOVE_SWITCH_BACK)},
     {0, "writers-stopped", NULL, "switch: you have stopped all writers, because the server refuses CONFIG",
      MOVE(OPTION_WRITERS_STOPPED, MOVE_SWITCH)},
-    {0, "for", "SERVER", "export of a file: redis-6, redis-7 (default), redis-7.4 or valkey-9",
+    {0, "for", "SERVER", "export of a file: redis-6, redis-7 (default), redis-7.4, redis-8.6 or valkey-9",
      MOVE(OPTION_FOR, MOVE_EXPORT_FILE)},
     {0, "backup", "FILE", "export of a file: read this backup instead of the cluster",
      MOVE(OPTION_BACKUP, MOVE_EXPORT_FILE)},

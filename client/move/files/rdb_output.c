@@ -15,7 +15,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { VERSION_OF_REDIS_6 = 9, VERSION_OF_REDIS_7 = 10, VERSION_OF_FIELD_TIMES = 12, BUFFER_BYTES = 1 << 20 };
+enum {
+    VERSION_OF_REDIS_6 = 9,
+    VERSION_OF_REDIS_7 = 10,
+    VERSION_OF_FIELD_TIMES = 12,
+    VERSION_OF_TOKENS = 13,
+    BUFFER_BYTES = 1 << 20
+};
 
 static void require(const struct rdb_output *output, bool has_worked)
 {
@@ -37,10 +43,11 @@ static unsigned version_for(struct move *move)
                              : word_is_among(server, "redis-7 redis-7.0 redis-7.2 valkey-7 valkey-8")
                                  ? VERSION_OF_REDIS_7
                              : word_is_among(server, "redis-7.4 redis-8") ? VERSION_OF_FIELD_TIMES
+                             : word_is_among(server, "redis-8.6")         ? VERSION_OF_TOKENS
                              : word_is_among(server, "valkey-9")          ? (unsigned)RDB_VERSION_OF_VALKEY
                                                                           : 0;
     if (version == 0) {
-        move_end(move, EXIT_CODE_USAGE, "--for takes redis-6, redis-7, redis-7.4 or valkey-9");
+        move_end(move, EXIT_CODE_USAGE, "--for takes redis-6, redis-7, redis-7.4, redis-8.6 or valkey-9");
     }
     return version;
 }
@@ -171,12 +178,40 @@ static bool on_stream_part(void *output, uint64_t bytes)
     return true;
 }
 
+static bool may_have_content_tokens(struct stream *stream)
+{
+    const struct stream_range producers = stream_producers(stream);
+    struct stream_token token;
+    for (uint64_t i = 0; i < producers.count; i++) {
+        const struct stream_range own = stream_producer_at(stream, producers.first + i, 0, &token.producer);
+        for (uint64_t k = 0; k < own.count && stream_token_at(stream, own.first + k, &token); k++) {
+            if (token.name.size == STREAM_CONTENT_TOKEN_BYTES) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void add_stream(struct rdb_output *output, const struct moved_key *key, struct collection *it,
                        int64_t clock_offset_ms)
 {
-    const uint8_t type = output->version == VERSION_OF_REDIS_6 ? RDB_STREAM_OLDEST : RDB_STREAM_WITH_COUNTS;
+    enum { NAMED_MAX = 10 };
     struct stream stream;
     stream_open(&stream, it);
+    const bool keeps_tokens = stream_uses_tokens(&stream) && output->version == VERSION_OF_TOKENS;
+    const uint8_t type = keeps_tokens                            ? RDB_STREAM_WITH_TOKENS
+                         : output->version == VERSION_OF_REDIS_6 ? RDB_STREAM_OLDEST
+                                                                 : RDB_STREAM_WITH_COUNTS;
+    if (stream_uses_tokens(&stream) && (!keeps_tokens || may_have_content_tokens(&stream)) &&
+        ++output->stripped_count <= NAMED_MAX) {
+        move_say(
+            output->move, "warning", "The stream %s %s.%s", QUOTED(key->name),
+            keeps_tokens
+                ? "may have tokens of XADD IDMPAUTO, which differ between Redis and kvd"
+                : "loses its tokens of XADD IDMP and its settings of XCFGSET, which need --for redis-8.6",
+            output->stripped_count == NAMED_MAX ? " Further such streams are not named." : "");
+    }
     begin_key(output, key, type);
     rdb_stream_write_value(
         &(struct rdb_stream_writing){&output->bytes, &stream, 0, clock_offset_ms, on_stream_part, output},

@@ -8,7 +8,8 @@
 struct rdb_output {
     struct move *move;
     unsigned version;
-    unsigned module_types; /* the bit 1 << type for each that was written */
+    uint64_t stripped_count; /* of streams that lose their tokens */
+    unsigned module_types;   /* the bit 1 << type for each that was written */
     char *part_path;
     FILE *file;
     struct byte_buffer bytes; /* not written yet */

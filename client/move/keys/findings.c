@@ -2,6 +2,7 @@
 #include "findings.h"
 
 #include "allocate.h"
+#include "key_tokens.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -60,11 +61,11 @@ static void on_element(void *context, const struct rdb_element *element)
     findings->bytes += element->item.a.size + element->item.b.size;
     if (element->type == MAP_VALUE_STREAM && element->part == RDB_STREAM_ENTRY) {
         findings->bytes += element->stream->entry.fields.size;
-    } else if (element->type == MAP_VALUE_STREAM && element->part == RDB_STREAM_TOKEN) {
-        findings_add(findings, DIFFERS, "streams with tokens of XADD IDMP",
-                     "Tokens from before the import do not move. Follow the server for IDMP-DURATION before "
-                     "you switch.",
-                     "%s", QUOTED(findings->key->name));
+    } else if (element->type == MAP_VALUE_STREAM && element->part == RDB_STREAM_END) {
+        const struct token_loss *loss = key_tokens_loss(&element->tokens);
+        if (loss != NULL) {
+            findings_add(findings, DIFFERS, loss->what, loss->advice, "%s", QUOTED(findings->key->name));
+        }
     }
 }
 

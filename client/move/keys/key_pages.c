@@ -16,6 +16,7 @@ struct pages {
     uint64_t count; /* to ask for */
     uint64_t bytes; /* of the last page */
     struct rdb_stream_parts parts;
+    uint64_t tokens_count;
 };
 
 static void tell(struct pages *pages, const struct rdb_element *element)
@@ -140,7 +141,10 @@ static void read_members(struct pages *pages, enum map_value_type type)
 
 static void tell_part(struct pages *pages, enum rdb_stream_part part)
 {
-    tell(pages, &(struct rdb_element){.type = MAP_VALUE_STREAM, .part = part, .stream = &pages->parts});
+    tell(pages, &(struct rdb_element){.type = MAP_VALUE_STREAM,
+                                      .part = part,
+                                      .stream = &pages->parts,
+                                      .tokens.count = pages->tokens_count});
 }
 
 static struct stream_id id_of(const struct answer *answer)
@@ -220,7 +224,8 @@ static void read_group(struct pages *pages, const struct answer *facts)
     read_pendings(pages);
 }
 
-static void read_after_entries(struct pages *pages)
+/* No command tells the tokens themselves. */
+static void read_after_entries(struct pages *pages, bool counts_tokens)
 {
     struct stream_head *head = &pages->parts.head;
     const struct answer *facts = checked(pages, wire_ask(pages->wire, "XINFO STREAM %p", &pages->name));
@@ -231,6 +236,9 @@ static void read_after_entries(struct pages *pages)
     head->added_count = max_u64(head->length, answer_number(answer_field(facts, "entries-added")));
     head->last_id = stream_id_higher(pages->parts.entry.id, id_of(answer_field(facts, "last-generated-id")));
     head->deleted_id = id_of(answer_field(facts, "max-deleted-entry-id"));
+    head->token_seconds = answer_number(answer_field(facts, "idmp-duration"));
+    head->tokens_max = answer_number(answer_field(facts, "idmp-maxsize"));
+    pages->tokens_count = counts_tokens ? answer_number(answer_field(facts, "iids-tracked")) : 0;
     (void)checked(pages, wire_ask(pages->wire, "XINFO GROUPS %p", &pages->name));
     struct answer groups = wire_keep(pages->wire);
     for (size_t i = 0; i < groups.count; i++) {
@@ -242,7 +250,7 @@ static void read_after_entries(struct pages *pages)
 
 void key_pages_read_groups(struct wire *wire, struct argument name, const struct key_sink *sink)
 {
-    read_after_entries(&(struct pages){.wire = wire, .name = name, .sink = sink});
+    read_after_entries(&(struct pages){.wire = wire, .name = name, .sink = sink}, false);
 }
 
 void key_pages_read(struct wire *wire, struct argument name, enum map_value_type type,
@@ -255,7 +263,7 @@ void key_pages_read(struct wire *wire, struct argument name, enum map_value_type
         read_list(&pages);
     } else if (type == MAP_VALUE_STREAM) {
         read_entries(&pages);
-        read_after_entries(&pages);
+        read_after_entries(&pages, true);
     } else {
         read_members(&pages, type);
     }

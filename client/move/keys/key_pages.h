@@ -10,7 +10,7 @@
 /* Only sink->element is called. The wire has selected the database. */
 void key_pages_read(struct wire *wire, struct argument name, enum map_value_type type,
                     const struct key_sink *sink);
-/* A stream without its entries. */
+/* A stream without its entries and tokens. */
 void key_pages_read_groups(struct wire *wire, struct argument name, const struct key_sink *sink);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "double_text.h"
 #include "dump_payload.h"
+#include "key_tokens.h"
 #include "minimum.h"
 
 enum { PIECE_WORDS = 10000, PIECE_BYTES = 256 << 10 };
@@ -49,12 +50,16 @@ static void add_pending(const struct key_pieces *pieces, const struct rdb_stream
     }
 }
 
-static void add_stream_part(struct key_pieces *pieces, enum rdb_stream_part part,
-                            const struct rdb_stream_parts *parts)
+static void add_stream_part(struct key_pieces *pieces, const struct rdb_element *element)
 {
+    const enum rdb_stream_part part = element->part;
+    const struct rdb_stream_parts *parts = element->stream;
     const struct argument *name = &pieces->key->name;
     struct words *words = &pieces->steps->words;
     struct argument fields = parts->entry.fields;
+    if (!pieces->exists) {
+        key_tokens_begin(pieces->steps, pieces->key, &element->tokens);
+    }
     if (part != RDB_STREAM_ENTRY && !pieces->has_head) {
         add_head(pieces, &parts->head);
         pieces->has_head = true;
@@ -85,7 +90,9 @@ static void add_stream_part(struct key_pieces *pieces, enum rdb_stream_part part
         add_pending(pieces, parts, argument_of_text(RDB_STREAM_PLACEHOLDERS[STREAM_RELEASED]));
         break;
     case RDB_STREAM_TOKEN:
+        break;
     case RDB_STREAM_END:
+        key_tokens_end(pieces->steps, pieces->key, element);
         break;
     }
     end_piece(pieces);
@@ -194,7 +201,7 @@ static void on_element(void *context, const struct rdb_element *element)
         steps_add(pieces->steps, pieces->key->database, "UNLINK %p", &pieces->key->name);
     }
     if (pieces->misfit == NULL && element->type == MAP_VALUE_STREAM) {
-        add_stream_part(pieces, element->part, element->stream);
+        add_stream_part(pieces, element);
     } else if (pieces->misfit == NULL && element->type == MAP_VALUE_STRING) {
         add_slice(pieces, element);
     } else if (pieces->misfit == NULL && value_type(element->type)->module != NULL) {
@@ -233,9 +240,10 @@ static bool on_payload(void *context, const struct moved_key *key, enum map_valu
                        struct argument payload)
 {
     const struct key_pieces *pieces = context;
-    const bool restores = !pieces->steps->wire.is_kvd && payload.bytes[0] == RDB_STREAM_WITH_COUNTS;
-    (void)type;
-    if (restores) {
+    const bool restores = !pieces->steps->wire.is_kvd && type == MAP_VALUE_STREAM;
+    if (restores && payload.bytes[0] == RDB_STREAM_WITH_TOKENS) {
+        key_tokens_restore(pieces->steps, key, payload);
+    } else if (restores) {
         steps_add(pieces->steps, key->database, "RESTORE %p %lu %p ABSTTL REPLACE", &key->name,
                   key->expiry_ms, &payload);
     }

@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "clock.h"
 #include "key_pages.h"
+#include "key_tokens.h"
 #include "keyspace.h"
 #include "minimum.h"
 #include "redis_shards.h"
@@ -133,6 +134,18 @@ static void find_sizes(struct key_reader *reader, struct wanted_key *keys, const
     }
 }
 
+static void find_tokens(struct key_reader *reader, struct wanted_key *keys, const struct wanted_key *end)
+{
+    for (struct wanted_key *one = keys; one < end && reader->wants_tokens; one++) {
+        if (one->state == NEEDS_PAGES && one->type == MAP_VALUE_STREAM &&
+            one->bytes <= KEY_TOKENS_STREAM_BYTES_MAX &&
+            answer_number(answer_field(wire_ask(reader->wire, "XINFO STREAM %p", &one->key.name),
+                                       "iids-tracked")) > 0) {
+            one->state = NEEDS_DUMP;
+        }
+    }
+}
+
 /* `asked_ms`: when the request was sent. False: the key is gone. */
 static bool take_expiry(struct key_reader *reader, struct wanted_key *one, uint64_t asked_ms)
 {
@@ -217,6 +230,7 @@ void key_reader_read(struct key_reader *reader, const struct key_batch *batch)
         take_type(reader, one);
     }
     find_sizes(reader, keys, end);
+    find_tokens(reader, keys, end);
     for (struct wanted_key *next = keys; next < end;) {
         next = read_dumps(reader, next, end);
     }

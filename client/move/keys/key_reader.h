@@ -31,6 +31,7 @@ struct key_reader {
     /* Asked for each key that exists. False: it is not read. May be NULL. */
     bool (*wants)(void *context, const struct moved_key *key, enum map_value_type type, bool is_large);
     void *context;
+    bool wants_tokens; /* a large stream that has some comes by DUMP too, if it is not too large for that */
     const char *expiry_command; /* private */
 };
 

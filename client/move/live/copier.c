@@ -407,6 +407,7 @@ static void begin_export(struct copier *copier)
                   "kvd has only %lu keys, and %s has %lu. To delete the rest there, use --replace --anyway.",
                   ours, target->name, theirs);
     }
+    copier->reader.wants_tokens = copier->steps.takes_tokens = redis_modules_knows(target, "XCFGSET");
     answer_deinit(&copier->functions);
     answer_deinit(&copier->write_commands);
     const bool tells = wire_ask(target, "ACL CAT write")->count > 0;
@@ -464,8 +465,11 @@ void *copier_run(void *context)
     copier.steps.position.id[0] = '\0';
     copier.pieces = (struct key_pieces){
         .steps = &copier.steps, .replaces = true, .drops_misfits = move_has(move, OPTION_SKIP_UNFIT)};
-    copier.reader = (struct key_reader){
-        .wire = &copier.source, .sink = key_pieces_sink(&copier.pieces), .wants = on_key, .context = &copier};
+    copier.reader = (struct key_reader){.wire = &copier.source,
+                                        .sink = key_pieces_sink(&copier.pieces),
+                                        .wants = on_key,
+                                        .context = &copier,
+                                        .wants_tokens = true};
     for (bool has_told = false;; move_sleep(RETRY_MS)) {
         struct wire *broken = open_wires(&copier);
         if (broken != NULL && broken->is_denied) {

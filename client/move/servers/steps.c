@@ -26,6 +26,10 @@ void steps_reach_kvd(struct steps *steps)
     (void)wire_ask_kvd(&steps->wire, "DBSIZE");
     steps->keeps_references =
         info_number(wire_ask_kvd(&steps->wire, "RAFT STATUS"), "rules_version:") >= VERSION_OF_KEEPREF;
+    const struct answer *settings = wire_ask_kvd(&steps->wire, "CONFIG GET stream-idmp-*");
+    steps->takes_tokens = true;
+    steps->token_seconds = answer_number(answer_field(settings, "stream-idmp-duration"));
+    steps->tokens_max = answer_number(answer_field(settings, "stream-idmp-maxsize"));
 }
 
 void steps_init(struct steps *steps, struct move *move, const char *source)

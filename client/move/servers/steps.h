@@ -22,11 +22,14 @@ struct step {
 struct steps {
     struct wire wire;
     const char *source;
-    struct position position; /* after the last command */
-    struct words words;       /* the command that is being built */
-    bool is_in_transaction;   /* of the source: a step ends here only if it has to */
-    uint64_t sent_count;      /* of commands to Redis */
-    bool keeps_references;    /* the target knows XCLAIM ... KEEPREF */
+    struct position position;           /* after the last command */
+    struct words words;                 /* the command that is being built */
+    bool is_in_transaction;             /* of the source: a step ends here only if it has to */
+    uint64_t sent_count;                /* of commands to Redis */
+    bool keeps_references;              /* the target knows XCLAIM ... KEEPREF */
+    bool takes_tokens;                  /* the target knows XADD IDMP */
+    uint64_t token_seconds, tokens_max; /* what its streams begin with; 0: unknown */
+    struct byte_buffer named_streams;   /* for key_tokens.c */
     /* private */
     bool has_told_of_claims;
     uint64_t dropped_until;
@@ -50,6 +53,11 @@ static inline bool steps_are_resuming(const struct steps *steps)
 /* Both add steps->words. Formats are those of words.h. */
 void steps_add_words(struct steps *steps, uint64_t database);
 void steps_add(struct steps *steps, uint64_t database, const char *format, ...) MOVE_FORMAT(3);
+/* In place of a command that is not needed now, but may be after a restart. */
+static inline void steps_add_nothing(struct steps *steps)
+{
+    steps->position.place.done_count++;
+}
 /* It does not count for the position, so it must be harmless to repeat. */
 void steps_delete(struct steps *steps, uint64_t database, struct argument key);
 /* Runs steps->words between two steps; it may run twice. For FUNCTION and SCRIPT. */

@@ -70,6 +70,9 @@ struct rdb_stream_reading {
     bool (*visit)(void *context, enum rdb_stream_part part, struct rdb_stream_parts *parts);
     void *context;
     uint64_t items_count, bytes; /* what it has read, as the limits count */
+    size_t tokens_at;            /* from type 26 on: the reader's offset at "seconds" */
+    struct byte_buffer
+        *as_type_19; /* gets the value without what later types add; may be NULL. Up to type 26 */
 };
 
 /* Reads the type and the value, and leaves the reader behind them. Parts are visited before the rest is
@@ -98,7 +101,7 @@ struct rdb_stream_writing {
 
 /* The type and the value. */
 void rdb_stream_write(const struct rdb_stream_writing *writing);
-/* For a file: the value alone, of type 15 or 19. may_go_on() may take what has been written so far. */
+/* For a file: the value alone, of type 15, 19 or 26. may_go_on() may take what has been written so far. */
 void rdb_stream_write_value(const struct rdb_stream_writing *writing, uint8_t type);
 
 #endif

@@ -14,6 +14,7 @@ struct input {
     struct rdb_stream_reading *reading;
     enum rdb_collection_result result;
     uint8_t type;
+    size_t copied_until; /* for as_type_19 */
     struct rdb_stream_parts parts;
     struct stream_id first_id;
     struct byte_buffer outer, inner; /* strings: of a node, group or producer; of what is in it */
@@ -49,6 +50,16 @@ static void visit(struct input *in, enum rdb_stream_part part)
     if (require(in, reading->items_count < reading->limits->items_max, RDB_COLLECTION_TOO_MANY_ITEMS)) {
         reading->items_count++;
         (void)is_well(in, reading->visit == NULL || reading->visit(reading->context, part, &in->parts));
+    }
+}
+
+/* What was read from this offset on is not part of type 19. */
+static void leave_out(struct input *in, size_t from)
+{
+    if (in->reading->as_type_19 != NULL && is_ok(in)) {
+        byte_buffer_append(in->reading->as_type_19, in->reader->bytes + in->copied_until,
+                           from - in->copied_until);
+        in->copied_until = in->reader->offset;
     }
 }
 
@@ -294,8 +305,10 @@ static void read_consumers(struct input *in)
     for (uint64_t left = read_length(in); left > 0 && is_ok(in); left--) {
         *consumer = (struct stream_consumer){.name = read_name(in, &in->inner, &names)};
         consumer->seen_ms = log_time_of(in, read_time(in));
+        const size_t active_at = in->reader->offset;
         consumer->active_ms =
             in->type >= RDB_STREAM_WITH_ACTIVE_TIMES ? log_time_of(in, read_time(in)) : consumer->seen_ms;
+        leave_out(in, active_at);
         const uint64_t owner = owner_of(consumer);
         if (owner == SOME_CONSUMER) {
             visit(in, RDB_STREAM_CONSUMER);
@@ -390,15 +403,17 @@ enum rdb_collection_result rdb_stream_read(struct storage_reader *reader, struct
 enum rdb_collection_result rdb_stream_read_value(struct storage_reader *reader, uint8_t type,
                                                  struct rdb_stream_reading *reading)
 {
-    struct input in = {.reader = reader, .reading = reading, .type = type};
+    struct input in = {.reader = reader, .reading = reading, .type = type, .copied_until = reader->offset};
     for (uint64_t left = read_length(&in); left > 0 && is_ok(&in); left--) {
         read_node(&in);
     }
     read_head(&in);
     read_groups(&in);
+    reading->tokens_at = reader->offset;
     if (in.type >= RDB_STREAM_WITH_TOKENS) {
         read_tokens(&in);
     }
+    leave_out(&in, reading->tokens_at);
     visit(&in, RDB_STREAM_END);
     byte_buffer_deinit(&in.outer);
     byte_buffer_deinit(&in.inner);

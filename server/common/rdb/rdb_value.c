@@ -11,6 +11,7 @@ static const struct rdb_collection_limits NO_LIMITS = {UINT64_MAX, UINT64_MAX, S
 struct visitor {
     rdb_element_visit *visit;
     void *context;
+    struct rdb_tokens tokens;
 };
 
 static void tell(const struct visitor *visitor, const struct rdb_element *element)
@@ -26,10 +27,34 @@ static void on_item(void *visitor, enum collection_type type, const struct item 
          &(struct rdb_element){.type = (enum map_value_type)type, .item = *item, .moment_ms = moment_ms});
 }
 
-static bool on_stream_part(void *visitor, enum rdb_stream_part part, struct rdb_stream_parts *parts)
+static bool on_stream_part(void *context, enum rdb_stream_part part, struct rdb_stream_parts *parts)
 {
-    tell(visitor, &(struct rdb_element){.type = MAP_VALUE_STREAM, .part = part, .stream = parts});
+    const struct visitor *visitor = context;
+    tell(visitor, &(struct rdb_element){
+                      .type = MAP_VALUE_STREAM, .part = part, .stream = parts, .tokens = visitor->tokens});
     return true;
+}
+
+static bool count_token(void *context, enum rdb_stream_part part, struct rdb_stream_parts *parts)
+{
+    struct rdb_tokens *tokens = context;
+    if (part == RDB_STREAM_TOKEN) {
+        tokens->count++;
+        tokens->bytes += parts->token.producer.size + parts->token.name.size;
+        tokens->may_be_of_content |= parts->token.name.size == STREAM_CONTENT_TOKEN_BYTES;
+    }
+    return true;
+}
+
+static struct rdb_tokens look_ahead_for_tokens(struct storage_reader reader, uint8_t type)
+{
+    struct rdb_tokens tokens = {0};
+    struct rdb_stream_reading reading = {.limits = &NO_LIMITS, .visit = count_token, .context = &tokens};
+    if (rdb_stream_read_value(&reader, type, &reading) == RDB_COLLECTION_OK) {
+        tokens.encoded =
+            (struct argument){reader.bytes + reading.tokens_at, reader.offset - reading.tokens_at};
+    }
+    return tokens;
 }
 
 static void on_slice(void *visitor, struct argument slice, uint64_t offset, uint64_t string_bytes)
@@ -104,7 +129,7 @@ bool rdb_value_is_known(unsigned form)
 enum rdb_value_result rdb_value_read(struct storage_reader *reader, unsigned form, rdb_element_visit *visit,
                                      void *context)
 {
-    struct visitor visitor = {visit, context};
+    struct visitor visitor = {.visit = visit, .context = context};
     struct rdb_stream_reading stream = {.limits = &NO_LIMITS, .visit = on_stream_part, .context = &visitor};
     if (form == FORM_OF_STRING) {
         return rdb_string_read_slices(reader, on_slice, &visitor) ? RDB_VALUE_OK : RDB_VALUE_MALFORMED;
@@ -117,6 +142,9 @@ enum rdb_value_result rdb_value_read(struct storage_reader *reader, unsigned for
     }
     if (!rdb_value_is_known(form)) {
         return RDB_VALUE_UNKNOWN_TYPE;
+    }
+    if (is_stream(form) && form >= RDB_STREAM_WITH_TOKENS && visit != NULL) {
+        visitor.tokens = look_ahead_for_tokens(*reader, (uint8_t)form);
     }
     const enum rdb_collection_result result =
         is_stream(form) ? rdb_stream_read_value(reader, (uint8_t)form, &stream)
@@ -134,4 +162,23 @@ enum rdb_value_result rdb_value_read_payload(struct argument payload, rdb_elemen
     const unsigned form = rdb_form_of(payload.bytes[0], dump_payload_version(payload.bytes, payload.size));
     const enum rdb_value_result result = rdb_value_read(&reader, form, visit, context);
     return result == RDB_VALUE_OK && !storage_reader_ended_well(&reader) ? RDB_VALUE_MALFORMED : result;
+}
+
+void rdb_value_write_tokens(const struct rdb_tokens *tokens, struct byte_buffer *to)
+{
+    /* Ten zeros: no nodes, no length, three IDs of 0-0, no entries added, and no groups. */
+    static const uint8_t EMPTY[1 + 10] = {RDB_STREAM_WITH_TOKENS};
+    byte_buffer_append(to, EMPTY, sizeof EMPTY);
+    byte_buffer_append(to, tokens->encoded.bytes, tokens->encoded.size);
+    dump_payload_seal(to, NULL, DUMP_PAYLOAD_VERSION_OF_TOKENS);
+}
+
+void rdb_value_write_without_tokens(struct argument payload, struct byte_buffer *to)
+{
+    struct storage_reader reader = storage_reader_init(payload.bytes, payload.size - DUMP_PAYLOAD_TAIL_BYTES);
+    struct rdb_stream_reading reading = {.limits = &NO_LIMITS, .as_type_19 = to};
+    byte_buffer_append(to, &(uint8_t){RDB_STREAM_WITH_COUNTS}, 1);
+    const enum rdb_collection_result result = rdb_stream_read(&reader, &reading);
+    assert(result == RDB_COLLECTION_OK && payload.bytes[0] == RDB_STREAM_WITH_TOKENS);
+    dump_payload_seal(to, NULL, DUMP_PAYLOAD_VERSION_OF_REDIS_7);
 }

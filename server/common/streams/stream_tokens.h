@@ -9,6 +9,7 @@
 #include "stream.h"
 
 enum { STREAM_TOKEN_SECONDS_MAX = 86400, STREAM_TOKENS_MAX = 10000 };
+enum { STREAM_CONTENT_TOKEN_BYTES = 16 }; /* of those that IDMPAUTO makes, here and in Redis */
 
 struct stream_token {
     struct argument producer, name;

@@ -76,6 +76,7 @@ def test_the_rules_of_a_default_user_without_a_password_are_reported(move):
     assert "-keys" in move.run("import", "--check", old.url) and "-keys" in move.run("import", "--users", old.url)
 
 
+@pytest.mark.without_tls
 def test_gateways_are_listed_before_their_login_changes(scratch):
     def warnings(*words):
         text = move.run("import", *words, "redis://mover:secret@" + old.address)
@@ -84,7 +85,8 @@ def test_gateways_are_listed_before_their_login_changes(scratch):
         return found
 
     with Cluster(1) as cluster, Move(cluster, scratch) as move:
-        old = move.redis("user mover on >secret ~* +@all", "user same on >a >b +@all", "user shop on >new +get", "user door on >a +@all -@admin")
+        old = move.redis("user mover on >secret ~* +@all", "user same on >a >b +@all", "user shop on >new +get", "user door on >a +@all -@admin",
+                         program=["redis-server"])
         run_all(move.kvd, ["ACL SETUSER same on >a +gateway", "ACL SETUSER shop on >old +get", "ACL SETUSER door on >a +gateway"])
         assert warnings("--check") == []
         with Gateway(cluster, name="first"), Gateway(cluster, name="second"):

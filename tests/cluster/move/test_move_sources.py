@@ -396,13 +396,14 @@ def test_keys_come_back_from_another_cluster(move):
     with Cluster(1) as other:
         restored = other.wait_for_leader()
         fill(restored, (3, 40000))
-        run_all(restored, [["SET", "long", bytes(9 << 20), "PXAT", FUTURE_MS], "SELECT 2", "XDEL stream 1"])
+        run_all(restored, [["SET", "long", bytes(9 << 20), "PXAT", FUTURE_MS], "SELECT 2", "XDEL stream 1", "XADD stream IDMP shop one * f v"])
         run_all(move.kvd, ["SET list newer", "SET mine 1", "SELECT 2", "SET set newer"])
         before = contents(move.kvd)
         assert "-c names" in move.run("pull", move.kvd.address.replace("127.0.0.1", "localhost"), code=2)
         assert "Copied 1 keys" in move.run("pull", restored.address, "--pattern", "h*", "--skip", "hll", "--database", 2, "--into", 5)
         assert run_all(move.kvd, ["SELECT 5", "HLEN hash", "DEL hash"])[1:] == [40000, 1]
-        assert "2 exist already" in move.run("pull", restored.address)
+        text = move.run("pull", restored.address)
+        assert "2 exist already" in text and '"stream" is large, so its tokens' in text
         assert contents(move.kvd) == {**contents(restored), **before}
         move.run("pull", restored.address, "--replace")
         assert contents(move.kvd) == {**before, **contents(restored)}

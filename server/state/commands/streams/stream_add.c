@@ -8,8 +8,6 @@
 #include "stream_tokens.h"
 #include "stream_trim.h"
 
-enum { CONTENT_TOKEN_BYTES = 16 };
-
 struct addition {
     struct stream_trim trim;
     bool needs_stream;
@@ -102,7 +100,7 @@ static void begin_tokens(struct open_stream *open)
 }
 
 /* For IDMPAUTO. It is a sum, because the order of the fields does not matter. */
-static struct argument token_of_content(struct argument fields, uint8_t room[CONTENT_TOKEN_BYTES])
+static struct argument token_of_content(struct argument fields, uint8_t room[STREAM_CONTENT_TOKEN_BYTES])
 {
     uint64_t sums[2] = {0}, hash[2];
     struct item field;
@@ -113,7 +111,7 @@ static struct argument token_of_content(struct argument fields, uint8_t room[CON
     }
     storage_put_u64(room, sums[0]);
     storage_put_u64(room + sizeof *sums, sums[1]);
-    return (struct argument){room, CONTENT_TOKEN_BYTES};
+    return (struct argument){room, STREAM_CONTENT_TOKEN_BYTES};
 }
 
 /* ---- XADD ---- */
@@ -142,7 +140,7 @@ static void add(struct open_stream *open, const struct addition *addition, struc
     struct command_context *context = open->context;
     struct stream_entry entry = {.fields = fields};
     struct stream_token token = addition->token;
-    uint8_t room[CONTENT_TOKEN_BYTES];
+    uint8_t room[STREAM_CONTENT_TOKEN_BYTES];
     if (token.producer.size > 0) {
         token.name = token.name.size > 0 ? token.name : token_of_content(fields, room);
         begin_tokens(open);
