@@ -18,6 +18,51 @@ static void check_kvd(struct move *move, struct wire *kvd)
     }
 }
 
+/* True: an import has given its database another number, which is *in_kvd. It must be the only import. */
+static bool find_renumbered(struct move *move, const struct left_out *record, uint64_t *in_kvd)
+{
+    for (int number = 0; number < MAP_DATABASES; number++) {
+        const int origin = record->origins[number];
+        if (origin == LEFT_OUT_NO_ORIGIN || origin == number) {
+            continue;
+        }
+        if (record->databases_count > 1) {
+            MOVE_FAIL(move,
+                      "several databases were imported one by one, such as database %d of Redis into "
+                      "database %d of "
+                      "kvd. Name the one of kvd that is to go back with --database.",
+                      origin, number);
+        }
+        *in_kvd = (uint64_t)number;
+        return true;
+    }
+    return false;
+}
+
+/* For an export, --database is kvd's and --into is Redis'. By default they reverse those of the import.
+ * Databases that have kept their numbers need neither: all of kvd goes back, and the record guards the rest
+ * of Redis. */
+static void choose_databases(struct move *move, const struct left_out *record)
+{
+    const uint64_t into = move->database_in_kvd;
+    uint64_t in_kvd = move->database;
+    if (!move->has_one_database &&
+        (move_has(move, OPTION_REPLACE_ALL) || !find_renumbered(move, record, &in_kvd))) {
+        return;
+    }
+    const int origin = record->origins[in_kvd];
+    move->has_one_database = true;
+    move->database_in_kvd = in_kvd;
+    move->database = move_has(move, OPTION_INTO)    ? into
+                     : origin == LEFT_OUT_NO_ORIGIN ? in_kvd
+                                                    : (uint64_t)origin;
+    move_say(
+        move, "database",
+        "Database %lu of kvd goes to database %lu of Redis. Function libraries belong to no database, so "
+        "they are not copied.",
+        in_kvd, move->database);
+}
+
 struct lack {
     struct wire *target;
     const char *probe; /* a read, because a server that refuses writes would seem to lack it */
@@ -49,7 +94,8 @@ static void check_type(struct wire *kvd, enum map_value_type type, struct lack l
     }
 }
 
-static void check_target(struct move *move, struct wire *kvd, const struct redis *redis)
+static void check_target(struct move *move, struct wire *kvd, const struct redis *redis,
+                         struct left_keys *left)
 {
     struct wire target;
     shard_connect(&redis->shards[0], &target);
@@ -65,8 +111,9 @@ static void check_target(struct move *move, struct wire *kvd, const struct redis
         problem = "is a Redis Cluster, or older than Redis 7.0. Export to a file.";
     } else if (info_is_of_replica(info)) {
         problem = "is a replica. Export to its primary.";
-    } else if (keys_count > 0 && !move_has(move, OPTION_REPLACE)) {
-        problem = "is not empty. --replace overwrites or deletes all its keys.";
+    } else if (keys_count > 0 && !move_replaces(move)) {
+        problem = "is not empty. --replace overwrites or deletes all its keys, except those that an import "
+                  "left out.";
     } else if (info_number(info, "maxmemory:") > 0 &&
                info_after(info, "maxmemory_policy:noeviction")[0] == '\0' && !move_has(move, OPTION_ANYWAY)) {
         problem = "may evict keys. Set its maxmemory-policy to noeviction, or add --anyway.";
@@ -84,17 +131,28 @@ static void check_target(struct move *move, struct wire *kvd, const struct redis
             kvd, MAP_VALUE_BLOOM,
             (struct lack){&target, "BF.SCANDUMP", "Bloom filters need Redis 8 or Redis Stack, not Valkey"});
     }
-    key_tokens_move_settings(kvd, &target, true);
+    left_keys_find_unfit(left, &target);
+    key_tokens_move_settings(kvd, &target, !move->has_one_database && left->record.databases_count == 0);
     wire_deinit(&target);
 }
 
 void export_to_server(struct move *move, struct wire *kvd)
 {
     struct redis redis;
+    struct shard_job job = {.exports = true, .scans = true};
+    left_out_read(&job.left.record, positions_ask(kvd));
+    choose_databases(move, &job.left.record);
+    if (move_has(move, OPTION_REPLACE_ALL)) {
+        job.left.record = (struct left_out){0};
+    }
     redis_find(&redis, move);
     check_kvd(move, kvd);
-    check_target(move, kvd, &redis);
-    struct shard_job job = {.shard = &redis.shards[0], .exports = true, .scans = true};
+    job.shard = &redis.shards[0];
+    job.refuses_other_databases = move->has_one_database && !move_has(move, OPTION_DATABASE);
+    if (move->has_one_database) {
+        copier_look_for_other_databases(kvd, job.refuses_other_databases);
+    }
+    check_target(move, kvd, &redis, &job.left);
     move->waits_for_kvd = true;
     (void)move_start_thread(move, copier_run, &job);
     for (;;) {

@@ -6,6 +6,7 @@
 #include "key_removal.h"
 #include "key_tokens.h"
 #include "keyspace.h"
+#include "left_out.h"
 #include "move_tasks.h"
 #include "scratch_file.h"
 #include "storage_hash.h"
@@ -72,11 +73,20 @@ static uint64_t count_keys(struct wire *kvd)
     return info_keys_count(&kvd->answer);
 }
 
+/* In all databases. */
+static bool is_empty(struct wire *kvd)
+{
+    do {
+        (void)wire_ask_kvd(kvd, "DBSIZE");
+        (void)wire_demand(kvd, "INFO keyspace");
+    } while (kvd->is_broken);
+    return info_keys_count(&kvd->answer) == 0;
+}
+
 /* An import that follows closes all of kvd. */
 static void spare_other_databases(struct move *move, struct wire *kvd)
 {
-    if (move->has_one_database && !move_has(move, OPTION_CLOSE_ALL) &&
-        info_keys_count(wire_ask_kvd(kvd, "INFO keyspace")) > 0) {
+    if (move->has_one_database && !move_has(move, OPTION_CLOSE_ALL) && !is_empty(kvd)) {
         MOVE_FAIL(
             move,
             "kvd has keys in other databases. Until this import ends, those take no writes either, "
@@ -107,6 +117,7 @@ static void begin(struct move *move, struct wire *kvd, const struct source *sour
     write_plan(move, source->identity, move->options->move.skips_count, plan);
     if (is_open && positions_get(status, "plan")[0] != '\0') {
         continue_plan(move, kvd, source, plan);
+        left_out_note_options(kvd);
         return;
     }
     if (is_open && positions_get(status, "switch")[0] != '\0') {
@@ -130,6 +141,10 @@ static void begin(struct move *move, struct wire *kvd, const struct source *sour
     if (!positions_set(kvd, "plan", "", plan)) {
         MOVE_FAIL(move, "another import has just begun");
     }
+    if (is_empty(kvd)) {
+        left_out_forget(kvd);
+    }
+    left_out_note_options(kvd);
 }
 
 void import_from_file(struct move *move, struct wire *kvd)
@@ -204,7 +219,7 @@ static void move_settings(const struct redis *redis, struct wire *kvd)
 {
     struct wire source;
     shard_connect(redis->shards, &source);
-    key_tokens_move_settings(&source, kvd, info_keys_count(wire_ask_kvd(kvd, "INFO keyspace")) == 0);
+    key_tokens_move_settings(&source, kvd, is_empty(kvd));
     wire_deinit(&source);
 }
 

@@ -40,6 +40,7 @@ enum option_code {
     OPTION_DATABASE,
     OPTION_INTO,
     OPTION_CLOSE_ALL,
+    OPTION_REPLACE_ALL,
     OPTION_MOVE_END,
 };
 

@@ -17,7 +17,7 @@ enum {
     SWITCHES = MOVE_SWITCH | MOVE_SWITCH_BACK,
     WITH_SERVER =
         MOVE_IMPORT_SERVER | MOVE_IMPORT_USERS | MOVE_CHECK | MOVE_EXPORT_SERVER | MOVE_DIFF | MOVE_SWITCH,
-    WITH_DATABASE = IMPORTS | MOVE_CHECK | MOVE_DIFF | MOVE_SWITCH | MOVE_PULL,
+    WITH_DATABASE = IMPORTS | MOVE_CHECK | MOVE_DIFF | MOVE_SWITCH | MOVE_PULL | MOVE_EXPORT_SERVER,
 };
 
 #define FIELD(field)          .offset = offsetof(struct options, field)
@@ -103,6 +103,8 @@ const struct option_row OPTION_ROWS[] = {
      "import of an RDB file, pull: overwrite keys that exist; export: overwrite the file, or all data of the "
      "server",
      MOVE(OPTION_REPLACE, MOVE_IMPORT_FILE | EXPORTS | MOVE_PULL)},
+    {0, "replace-all", NULL, "export to a server: as --replace, but also delete what an import left there",
+     MOVE(OPTION_REPLACE_ALL, MOVE_EXPORT_SERVER)},
     {0, "salvage", NULL,
      "import of a file: take what comes before the damage; download: take all files that are sound",
      MOVE(OPTION_SALVAGE, MOVE_IMPORT_FILE | MOVE_DOWNLOAD)},
@@ -160,9 +162,11 @@ const struct option_row OPTION_ROWS[] = {
      MOVE(OPTION_SENTINEL_USER, WITH_SERVER)},
     {0, "sentinel-passfile", "FILE", "--sentinel: the Sentinels' own password is in this file",
      MOVE(OPTION_SENTINEL_PASSWORD_FILE, WITH_SERVER)},
-    {0, "database", "NUMBER", "import, diff, pull: only this database of the source",
+    {0, "database", "NUMBER", "import, export to a server, diff, pull: only this database of the source",
      MOVE(OPTION_DATABASE, WITH_DATABASE)},
-    {0, "into", "NUMBER", "--database: its number in kvd; default: the same",
+    {0, "into", "NUMBER",
+     "--database: its number in the target; default: the same, or for an export the one that it was imported "
+     "from",
      MOVE(OPTION_INTO, WITH_DATABASE)},
     {0, "close-all", NULL, "import, switch of one database: the other databases may be closed for writes too",
      MOVE(OPTION_CLOSE_ALL, IMPORTS | MOVE_SWITCH)},

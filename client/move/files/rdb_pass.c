@@ -2,6 +2,7 @@
 #include "rdb_pass.h"
 
 #include "clock.h"
+#include "left_out.h"
 #include "minimum.h"
 #include "rdb_file.h"
 #include "rdb_string.h"
@@ -190,6 +191,7 @@ void rdb_pass_load_code(struct steps *steps)
         MOVE_FAIL(move, "%s refuses a script or library (an import leaves it out with --skip-unfit): %s",
                   steps->wire.name, answer->text);
     }
+    left_out_note_libraries(move);
     move_say(move, "skipped", "Skipped a script or library: %s", answer->text);
 }
 

@@ -4,6 +4,7 @@
 #include "double_text.h"
 #include "dump_payload.h"
 #include "key_tokens.h"
+#include "left_out.h"
 #include "minimum.h"
 
 enum { PIECE_WORDS = 10000, PIECE_BYTES = 256 << 10 };
@@ -214,7 +215,7 @@ static void on_element(void *context, const struct rdb_element *element)
 
 static void on_end(void *context)
 {
-    const struct key_pieces *pieces = context;
+    struct key_pieces *pieces = context;
     const struct moved_key *key = pieces->key;
     struct move *move = pieces->steps->wire.move;
     end_piece(pieces);
@@ -222,6 +223,10 @@ static void on_end(void *context)
         if (!pieces->drops_misfits) {
             MOVE_FAIL(move, "the key %s in database %lu %s. Leave it out with --skip PATTERN.",
                       QUOTED(key->name), key->database, pieces->misfit);
+        }
+        if (!pieces->has_noted_misfits) {
+            left_out_note_unfit_keys(move);
+            pieces->has_noted_misfits = true;
         }
         move_say(move, "skipped", "Skipped: %s %s.", QUOTED(key->name), pieces->misfit);
     }

@@ -15,7 +15,7 @@ struct key_pieces {
     const char *misfit;
     char misfit_room[RDB_MODULE_REFUSAL_BYTES];
     const char *add_command;
-    bool is_short_string, has_head;
+    bool is_short_string, has_head, has_noted_misfits;
 };
 
 struct key_sink key_pieces_sink(struct key_pieces *pieces);

@@ -5,6 +5,7 @@
 #include "key_pieces.h"
 #include "key_reader.h"
 #include "keyspace.h"
+#include "minimum.h"
 #include "rdb_pass.h"
 #include "server_error.h"
 
@@ -75,6 +76,15 @@ static bool on_key(void *context, const struct moved_key *key, enum map_value_ty
     return !is_large || copier->takes_large;
 }
 
+static void copy_batch(struct copier *copier, const struct key_batch *batch)
+{
+    struct item_list names = {0};
+    left_keys_sift(&copier->job->left, &copier->source, &copier->steps, batch, &names);
+    key_reader_read(&copier->reader,
+                    &(struct key_batch){batch->database, item_list_finish(&names), names.count});
+    item_list_deinit(&names);
+}
+
 static void copy_changed(struct copier *copier)
 {
     struct name_set *changed = &copier->listener.changed;
@@ -94,7 +104,7 @@ static void copy_changed(struct copier *copier)
         struct key_batch batch = {.names = item_list_finish(&names), .count = names.count};
         for (const struct named_key *one = copier->databases.first; one != NULL; one = one->next) {
             batch.database = one->database;
-            key_reader_read(&copier->reader, &batch);
+            copy_batch(copier, &batch);
         }
         item_list_deinit(&names);
         copier->job->behind = changed->table.count;
@@ -153,19 +163,29 @@ static void copy_functions(struct copier *copier)
 {
     const struct answer *dump = wire_ask(&copier->source, "FUNCTION DUMP");
     const struct argument payload = answer_bytes(dump);
+    const bool has_left_some = copier->job->left.record.has_libraries;
     if (argument_compare(payload, answer_bytes(&copier->functions)) == 0 || copier->source.is_broken) {
         return;
     }
-    if (!answer_failed(dump)) {
-        const bool adds = !copier->owns_functions || copier->job->shard->redis->is_cluster;
+    answer_deinit(&copier->functions);
+    copier->functions = wire_keep(&copier->source);
+    dump = &copier->functions;
+    if (has_left_some && !copier->move->has_one_database) {
+        left_keys_take_libraries(&copier->job->left, &copier->source, target_of(copier));
+    }
+    if (!is_connected(copier)) {
+        answer_deinit(&copier->functions);
+    } else if (!answer_failed(dump)) {
+        const bool adds = !copier->owns_functions || has_left_some || copier->job->shard->redis->is_cluster;
         words_format(&copier->steps.words, "FUNCTION RESTORE %p %s", &payload, adds ? "REPLACE" : "FLUSH");
         rdb_pass_load_code(&copier->steps);
         copier->owns_functions = true;
     } else if (!server_error_begins(dump, "ERR unknown command")) {
         move_say(copier->move, "skipped", "Function libraries are not copied: %s", dump->text);
+        if (!copier->job->exports) {
+            left_out_note_libraries(copier->move);
+        }
     }
-    answer_deinit(&copier->functions);
-    copier->functions = wire_keep(&copier->source);
 }
 
 /* ---- changes without a notification ---- */
@@ -243,29 +263,41 @@ static bool have_other_sizes(struct copier *copier)
     const struct answer *source = keyspace_ask(&copier->source);
     const struct answer *target = keyspace_ask(target_of(copier));
     return !copier->job->shard->redis->is_cluster && !move_has(copier->move, OPTION_SKIP) &&
-           !copier->pieces.drops_misfits && (lacks_keys(source, target) || lacks_keys(target, source));
+           !copier->pieces.drops_misfits &&
+           ((copier->job->left.count == 0 && lacks_keys(source, target)) || lacks_keys(target, source));
 }
 
 /* ---- a pass ---- */
 
+static bool may_remove(const struct copier *copier, uint64_t database, struct argument name)
+{
+    return shard_has_key(copier->job->shard, name) && !move_skips(copier->move, name) &&
+           !left_keys_has(&copier->job->left, database, name);
+}
+
 static bool remove_extra_keys(void *context, const struct key_batch *batch)
 {
     struct copier *copier = context;
-    const struct shard *shard = copier->job->shard;
-    (void)name_set_add(&copier->databases, batch->database, argument_of_text(""));
-    wire_select(&copier->source, batch->database);
+    struct item_list list = {0};
     for (size_t i = 0; i < batch->count; i++) {
-        if (shard_has_key(shard, batch->names[i].a)) {
-            wire_add(&copier->source, "EXISTS %p", &batch->names[i].a);
+        if (may_remove(copier, batch->database, batch->names[i].a)) {
+            item_list_add(&list, &batch->names[i]);
         }
     }
-    for (size_t i = 0; i < batch->count; i++) {
-        const struct argument name = batch->names[i].a;
-        if (shard_has_key(shard, name) && answer_number(wire_take(&copier->source)) == 0 &&
-            !copier->source.is_broken && !move_skips(copier->move, name)) {
-            steps_delete(&copier->steps, batch->database, name);
+    const struct item *names = item_list_finish(&list);
+    if (list.count > 0) {
+        (void)name_set_add(&copier->databases, batch->database, argument_of_text(""));
+        wire_select(&copier->source, batch->database);
+    }
+    for (size_t i = 0; i < list.count; i++) {
+        wire_add(&copier->source, "EXISTS %p", &names[i].a);
+    }
+    for (size_t i = 0; i < list.count; i++) {
+        if (answer_number(wire_take(&copier->source)) == 0 && !copier->source.is_broken) {
+            steps_delete(&copier->steps, batch->database, names[i].a);
         }
     }
+    item_list_deinit(&list);
     steps_finish(&copier->steps);
     change_listener_catch_up(&copier->listener);
     return is_well(copier);
@@ -276,7 +308,7 @@ static bool copy_found_keys(void *context, const struct key_batch *batch)
     enum { WAITING_BYTES_MAX = 16 << 20 }; /* until then, changed keys wait for the end of the pass */
     struct copier *copier = context;
     (void)name_set_add(&copier->databases, batch->database, argument_of_text(""));
-    key_reader_read(&copier->reader, batch);
+    copy_batch(copier, batch);
     copier->job->done += batch->count;
     change_listener_catch_up(&copier->listener);
     if (copier->listener.changed.bytes > WAITING_BYTES_MAX) {
@@ -354,11 +386,31 @@ static bool read_request(struct copier *copier, char request[POSITION_ID_BYTES])
     }
 }
 
+void copier_look_for_other_databases(struct wire *kvd, bool refuses)
+{
+    struct move *move = kvd->move;
+    const struct answer *info = wire_ask_kvd(kvd, "INFO keyspace");
+    FOR_EACH_DATABASE (database, info) {
+        if (database.number != move->database_in_kvd && refuses) {
+            MOVE_FAIL(
+                move,
+                "kvd has keys in database %lu, but the way back of the import leads only from its database "
+                "%lu to database %lu of Redis. To export only that one, add --database %lu.",
+                database.number, move->database_in_kvd, move->database, move->database_in_kvd);
+        } else if (database.number != move->database_in_kvd) {
+            move_say(move, "warning", "The keys in database %lu of kvd are not exported.", database.number);
+        }
+    }
+}
+
 static void run_round(struct copier *copier)
 {
     char request[POSITION_ID_BYTES];
     const bool is_asked = read_request(copier, request);
     const bool is_last = is_asked && position_begins_with(request, SWITCH_FENCED);
+    if (copier->job->refuses_other_databases) {
+        copier_look_for_other_databases(&copier->kvd, true);
+    }
     if (copier->listener.has_gap) {
         const uint64_t pass_began_ms = deadline_clock_ms();
         make_pass(copier);
@@ -400,8 +452,13 @@ static void begin_export(struct copier *copier)
     struct wire *source = &copier->source, *target = &copier->steps.wire;
     (void)wire_ask_kvd(source, "CLIENT SETNAME " COPIER_EXPORT_NAME);
     (void)wire_ask_kvd(source, "DBSIZE");
-    const uint64_t ours = info_keys_count(wire_ask_kvd(source, "INFO keyspace"));
-    const uint64_t theirs = info_keys_count(keyspace_ask(target));
+    const uint64_t ours = info_keys_count(keyspace_ask(source));
+    left_keys_survey(&copier->job->left, source, target);
+    const uint64_t all = info_keys_count(keyspace_ask(target)),
+                   theirs = all - min_u64(copier->job->left.count, all);
+    if (source->is_broken) {
+        return;
+    }
     if (2 * ours < theirs && !move_has(copier->move, OPTION_ANYWAY)) {
         MOVE_FAIL(copier->move,
                   "kvd has only %lu keys, and %s has %lu. To delete the rest there, use --replace --anyway.",
@@ -460,7 +517,7 @@ void *copier_run(void *context)
     wire_init(&copier.kvd, move);
     wire_init(&copier.listener.wire, move);
     steps_init(&copier.steps, move, job->exports ? NULL : job->shard->name);
-    copier.owns_functions = copier.steps.position.place.phase != PHASE_NONE || move_has(move, OPTION_REPLACE);
+    copier.owns_functions = copier.steps.position.place.phase != PHASE_NONE || move_replaces(move);
     steps_mark(&copier.steps, PHASE_BY_SCAN, move_random(), 0);
     copier.steps.position.id[0] = '\0';
     copier.pieces = (struct key_pieces){

@@ -13,6 +13,9 @@
 
 /* Ends kvcli if changes would go unheard. With --anyway, the switch makes another pass instead. */
 void copier_require_changes(const struct change_listener *listener);
+/* For an export of one database: names kvd's other databases that have keys. If it `refuses`, the first
+ * one ends kvcli. */
+void copier_look_for_other_databases(struct wire *kvd, bool refuses);
 /* A thread for a struct shard_job. It ends with kvcli. */
 void *copier_run(void *context);
 

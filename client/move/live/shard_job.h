@@ -2,6 +2,7 @@
 #ifndef SHARD_JOB_H
 #define SHARD_JOB_H
 
+#include "left_keys.h"
 #include "redis_modules.h"
 #include "replica_link.h"
 
@@ -12,8 +13,10 @@ struct shard_job {
     uint64_t version; /* of its primary, when the import began */
     struct dialect dialect;
     bool exports, scans, has_guarded;
-    _Atomic bool is_deaf;     /* the source tells of no changes */
-    struct replica_link link; /* unless it scans */
+    struct left_keys left;        /* of an export */
+    bool refuses_other_databases; /* an export has one database, and nobody has asked for only that */
+    _Atomic bool is_deaf;         /* the source tells of no changes */
+    struct replica_link link;     /* unless it scans */
     _Atomic enum job_phase phase;
     _Atomic uint64_t done, total; /* while it copies: bytes, or keys if it scans */
     _Atomic uint64_t behind;      /* while it follows: the same */

@@ -16,7 +16,7 @@
 struct move {
     const struct options *options;
     const char *argument; /* a file or URL; may be NULL */
-    /* --database and --into. All code goes by the source's number, and kvd's wires translate it. */
+    /* --database and --into. All code goes by the other side's number, and kvd's wires translate it. */
     bool has_one_database;
     uint64_t database, database_in_kvd;
     bool waits_for_kvd;          /* without a timeout */
@@ -35,6 +35,10 @@ static inline const char *move_option(const struct move *move, enum option_code 
 static inline bool move_has(const struct move *move, enum option_code code)
 {
     return move_option(move, code) != NULL;
+}
+static inline bool move_replaces(const struct move *move)
+{
+    return move_has(move, OPTION_REPLACE) || move_has(move, OPTION_REPLACE_ALL);
 }
 static inline bool move_takes_database(const struct move *move, uint64_t database)
 {

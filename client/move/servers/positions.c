@@ -57,13 +57,41 @@ bool positions_switch_is(const struct answer *status, const char *word)
     return position_begins_with(positions_get(status, "switch"), word);
 }
 
+/* IMPORT BEGIN drops all positions, and cannot be part of a transaction. So the lasting ones follow it in the
+ * same pipeline, where they arrive even if kvcli is killed. All of this may be repeated. */
+static void try_to_begin(struct wire *kvd, const struct answer *status, bool follows)
+{
+    const struct answer *positions = answer_field(status, "positions");
+    size_t steps_count = 0;
+    wire_add(kvd, follows ? "IMPORT BEGIN FOLLOW ENDED %lu" : "IMPORT BEGIN ENDED %lu",
+             answer_number(answer_field(status, "ended")));
+    for (size_t i = 0; i < positions->count; i += 2) {
+        const char *source = answer_text(&positions->elements[i]);
+        if (position_begins_with(source, POSITION_LASTING)) {
+            wire_add(kvd, "IMPORT STEP %s %s %s", source, "", answer_text(answer_at(positions, i + 1)));
+            steps_count++;
+        }
+    }
+    for (size_t i = 0; i <= steps_count; i++) {
+        const struct answer *reply = wire_take(kvd);
+        if (answer_failed(reply) && !kvd->is_broken && (i == 0 || !server_error_begins(reply, "STALE"))) {
+            MOVE_FAIL(kvd->move, "kvd refuses IMPORT: %s", reply->text);
+        }
+    }
+}
+
 void positions_begin(struct wire *kvd, bool follows)
 {
-    const uint64_t ended = answer_number(answer_field(positions_ask(kvd), "ended"));
-    if (answer_failed(
-            wire_ask_kvd(kvd, follows ? "IMPORT BEGIN FOLLOW ENDED %lu" : "IMPORT BEGIN ENDED %lu", ended))) {
-        MOVE_FAIL(kvd->move, "kvd refuses IMPORT: %s", kvd->answer.text);
-    }
+    (void)positions_ask(kvd);
+    struct answer status = wire_keep(kvd);
+    const struct deadline deadline = deadline_in(kvd->move->options->timeout_ms, -1);
+    do {
+        wire_reach_kvd(kvd);
+        try_to_begin(kvd, &status, follows);
+    } while (kvd->is_broken && !kvd->is_denied &&
+             (kvd->move->waits_for_kvd || deadline_remaining_ms(&deadline) > 0));
+    wire_require(kvd);
+    answer_deinit(&status);
 }
 
 bool positions_set(struct wire *kvd, const char *source, const char *from, const char *to)

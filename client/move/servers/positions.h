@@ -9,6 +9,7 @@
  * | database    | --database and --into, if they were given                           |
  * | repaired    | how many writes had failed when a scan began to replace all keys    |
  * | export      | the last position of `switch` that kvcli export has caught up with  |
+ * | left ...    | what imports have left in Redis: see left_out.h                     |
  */
 #ifndef POSITIONS_H
 #define POSITIONS_H
@@ -16,6 +17,8 @@
 #include "wire.h"
 
 enum { POSITION_TEXT_BYTES = 257, POSITION_ID_BYTES = 41 };
+
+#define POSITION_LASTING "left " /* begins the sources that outlast their import */
 
 #define SWITCH_ASKS    "asks" /* whether a copier is up to date */
 #define SWITCH_FENCING "fencing"
@@ -46,7 +49,7 @@ const struct answer *positions_ask(struct wire *kvd);
 const char *positions_get(const struct answer *status, const char *source);
 bool positions_state_is(const struct answer *status, const char *state);
 bool positions_switch_is(const struct answer *status, const char *word);
-/* Opens an import, or leaves it open. */
+/* Opens an import, or leaves it open. The lasting positions stay. */
 void positions_begin(struct wire *kvd, bool follows);
 /* False: it was not at `from`. `from` NULL: wherever it is. */
 bool positions_set(struct wire *kvd, const char *source, const char *from, const char *to);

@@ -24,9 +24,9 @@ static void read_hosts(struct move *move, char *rest, struct endpoint_list *addr
     require(move, strchr(rest, '?') == NULL,
             "the URL has a library's options after '?'. Leave them out; see --redis-cacert and --redis-sni.");
     char *hosts = strsep(&rest, "/");
-    require(move,
-            rest == NULL || rest[0] == '\0' ||
-                strcmp(rest, move->has_one_database ? move_option(move, OPTION_DATABASE) : "0") == 0,
+    char database[24];
+    (void)snprintf(database, sizeof database, "%lu", move->database);
+    require(move, rest == NULL || rest[0] == '\0' || strcmp(rest, database) == 0,
             "the URL must end after the port: all databases move together, unless --database names one");
     for (const char *host; (host = strsep(&hosts, ",")) != NULL;) {
         struct endpoint address;
