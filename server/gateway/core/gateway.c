@@ -94,7 +94,7 @@ static bool take_for_lane(struct gateway_lane *lane, struct frame frame)
     } else if (frame.kind == FRAME_GO) {
         lane->flight.stage = lane->flight.stage == FLIGHT_AWAITS_GO ? FLIGHT_HAS_LEFT : lane->flight.stage;
     } else if (frame.kind == FRAME_NEEDS_LOGIN) {
-        lane->needs_login = true;
+        lane->needs_login = lane->gateway->has_asked_for_login = true;
         if (!flight_is_on(&lane->flight)) {
             lane_drop_flight(lane);
         }
@@ -241,6 +241,7 @@ static void advance(struct gateway *gateway, struct gateway_lane *lane)
     }
     flights_maybe_begin(lane);
     waking_maybe_refuse(lane);
+    multi_maybe_answer(lane);
     lane_move_to(lane, NULL);
     if (gateway_is_attached(gateway)) {
         flights_advance(lane);
@@ -295,7 +296,11 @@ void gateway_end_turn(struct gateway *gateway)
     caches_shrink(gateway);
     memory_tick(gateway);
     waking_tick(gateway);
+    multi_tick(gateway);
     advance_all(gateway);
+    if (!gateway->numbers.is_ready) {
+        gateway->order.outage_number = gateway->order.last_number;
+    }
     shortcut_send_receipt(gateway);
     if (gateway->life == GATEWAY_STOPS && TAILQ_EMPTY(&gateway->all) &&
         (gateway->node == NULL || gateway_is_attached(gateway))) {

@@ -120,7 +120,7 @@ static void end_request(struct gateway_lane *lane)
     } else if ((request->traits & REQUEST_SELECTS) != 0) {
         lane_state_select(lane, request->database);
     }
-    lane->has_error = false;
+    lane->has_error = lane->has_answered_multi = false;
     if ((request->traits & REQUEST_BLOCKS) != 0) {
         lane->rank = (struct wait_rank){0};
     }
@@ -177,7 +177,7 @@ void answers_give(struct gateway_lane *lane, struct argument reply)
         lane_state_end_exec(lane, false);
     }
     lane->has_error = reply.bytes[0] == '-';
-    lane->whole_bytes = (traits & REQUEST_IS_SILENT) != 0 ? 0 : reply.size;
+    lane->whole_bytes = (traits & REQUEST_IS_SILENT) != 0 || lane->has_answered_multi ? 0 : reply.size;
     byte_buffer_append(&lane->replies, reply.bytes, lane->whole_bytes);
     end_request(lane);
     lane_mark_due(lane);
@@ -287,6 +287,14 @@ static void take_reply(struct gateway_lane *lane, struct argument reply)
     const bool is_message =
         lane->whole_bytes == 0 && (has_place || (reply.bytes[0] == '>' && !flight_restores(flight) &&
                                                  (flight_next_traits(flight) & REQUEST_CHANGES_STATE) == 0));
+    if (lane->has_answered_multi && !is_message && flight_is_on(flight) && !flight_restores(flight)) {
+        if (reply.bytes[0] == '-') {
+            lane_drop(lane);
+        } else {
+            cut_out(lane, reply.size);
+        }
+        return;
+    }
     lane->whole_bytes += reply.size;
     if (is_message || !flight_is_on(flight)) {
         pass_whole(lane);

@@ -35,7 +35,7 @@ static void check_flight(const struct gateway_lane *lane)
     assert(flight->stage == FLIGHT_HAS_LEFT || flight->unsent_bytes == flight->head.bytes);
     if (flight_restores(flight)) {
         assert(flight->head.bytes == byte_buffer_size(&lane->restore) && !flight->has_write);
-        assert(flight->setup_count + lane->prepared_count == flight->head.count);
+        assert(flight->setup_count + lane->prepared_count >= flight->head.count);
     } else {
         check_requests(lane);
     }
@@ -58,6 +58,7 @@ static void check_lane(const struct gateway_lane *lane)
         return;
     }
     assert((lane->prepared_count == 0) == (byte_buffer_size(&lane->prepared) == 0));
+    assert(!lane->has_answered_multi || lane->mode.of_exec == 0);
     assert(!locals_are_asked(lane) || (lane->mode.of_exec & REQUEST_HAS_LOCALS) != 0);
     /* No flight is forgotten. */
     assert(!gateway_is_attached(gateway) || !flight_is_on(&lane->flight) || lane->flight.unsent_bytes == 0 ||

@@ -130,7 +130,8 @@ void failover_refuse_rest(struct gateway_lane *lane)
     for (uint32_t i = 0; request_traits_try_parse(&gateway->parser, &rest, &call); i++) {
         const unsigned traits = request_traits_find(&mode, &call);
         const struct argument reply = argument_of_text(i < count ? REPLY_UNKNOWN : REPLY_DOWN);
-        byte_buffer_append(&lane->output, reply.bytes, (traits & REQUEST_IS_SILENT) != 0 ? 0 : reply.size);
+        const bool is_silent = (traits & REQUEST_IS_SILENT) != 0 || (i == 0 && lane->has_answered_multi);
+        byte_buffer_append(&lane->output, reply.bytes, is_silent ? 0 : reply.size);
         gateway->numbers.unknown_total += i < count && (traits & REQUEST_WRITES) != 0;
         gateway->numbers.refused_total += i >= count && (traits & REQUEST_PREPARES) == 0;
     }

@@ -134,6 +134,13 @@ static void gather(struct gateway_lane *lane)
              (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
             return;
         }
+        if (multi_is_late(lane, &request)) {
+            if (flight->head.count == 0) {
+                add(lane, request);
+                multi_await_exec(lane);
+            }
+            return;
+        }
         add(lane, request);
         if (request_ends_flight(request.traits) && !request.subscribes) {
             return;
@@ -154,7 +161,7 @@ static void gather_state(struct gateway_lane *lane)
     flight->head.count = lane_state_write(lane);
     flight->head.flags = flight->head.count > 0 ? FLIGHT_RESTORES : 0;
     flight->unsent_bytes = flight->head.bytes = (uint32_t)byte_buffer_size(&lane->restore);
-    flight->setup_count = flight->head.count - lane->prepared_count;
+    flight->setup_count = flight->head.count - lane_state_count_queued(lane);
 }
 
 /* Its remaining requests are dropped: they could undo what the application has written since. */

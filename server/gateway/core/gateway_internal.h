@@ -32,11 +32,14 @@ struct flight {
     uint32_t capacity;
     uint32_t answered_count;
     uint32_t unanswered_bytes, unsent_bytes; /* the last ones of the flight; the former begin `input` */
-    uint32_t setup_count;                    /* if it restores: so many requests must succeed */
+    uint32_t setup_count;                    /* if it restores: so many must succeed, up to its MULTI */
     enum { FLIGHT_IS_NEW, FLIGHT_AWAITS_GO, FLIGHT_HAS_LEFT } stage;
     bool is_held;                 /* until order_release() lets it leave */
     uint32_t subscriptions_count; /* among the unanswered requests, of which they are the last */
     bool has_write;               /* unless it is new, it is then the `kept_flight` of its slot */
+    /* It is a MULTI that is held until its EXEC comes: see gateway_multi.c. */
+    uint64_t exec_due_ms;  /* 0: it is not */
+    size_t searched_bytes; /* of the lane's input, for that EXEC */
 };
 
 /* How far a subscriber has come: see gateway_messages.c. */
@@ -95,6 +98,7 @@ struct gateway_lane {
     bool has_lost_state;  /* it has changed in a way that the gateway does not know */
     bool hears_of_caches; /* it gets invalidations */
     bool is_worker;       /* its last answered request had REQUEST_TAKES_JOB */
+    bool has_answered_multi; /* which is its first unanswered request: see gateway_multi.c */
 
     struct byte_buffer input;  /* unanswered requests, as they came */
     struct resp_parser parser; /* stands behind the flight */
@@ -202,6 +206,7 @@ struct cached_keys {
 struct gateway_order {
     struct lanes subscribing, line;
     uint64_t last_number;
+    uint64_t outage_number;     /* input up to this number was there while the gateway was not ready */
     uint64_t unsubscribing_max; /* up to this number, UNSUBSCRIBE may join a flight that has left */
     uint64_t resending_until_ms;
     bool needs_room; /* at the node, for the line to move */
@@ -219,7 +224,8 @@ struct gateway {
     struct gateway_io io;
     struct gateway_numbers numbers;
     uint64_t now_ms;
-    uint8_t lockout; /* why `is_locked_out` is set */
+    uint8_t lockout;          /* why `is_locked_out` is set */
+    bool has_asked_for_login; /* a node has, of some lane */
 
     struct gateway_node *node; /* that it attaches to, or is attached to; NULL: none */
     struct candidate {
@@ -333,6 +339,8 @@ void order_look_ahead(struct gateway_lane *lane);
 /* The first ones are answered. */
 void order_end_subscriptions(struct gateway_lane *lane, size_t count);
 void order_forget_input(struct gateway_lane *lane);
+/* The first `size` bytes of its input have waited in an outage. */
+bool order_has_seen_outage(const struct gateway_lane *lane, size_t size);
 /* Whether the request that the lane has just parsed may join its new flight. */
 bool order_lets_gather(const struct gateway_lane *lane, size_t size);
 /* Whether its next subscription may join the flight that has left. If not, the lane is due when it may. */
@@ -389,6 +397,8 @@ void lane_state_end_exec(struct gateway_lane *lane, bool has_run);
 bool lane_state_can_move(const struct gateway_lane *lane);
 /* Fills `restore`, and returns the number of its requests. The prepared ones are last. */
 uint32_t lane_state_write(struct gateway_lane *lane);
+/* How many of the prepared requests may fail again: those behind a MULTI, or all if there is none. */
+uint32_t lane_state_count_queued(struct gateway_lane *lane);
 
 /* ---- gateway_foreseen.c ---- */
 
@@ -420,6 +430,17 @@ void flights_open_lane(struct gateway_lane *lane);
 void flights_advance(struct gateway_lane *lane);
 /* Moves the frames to the node's output. */
 void flights_pack(struct gateway *gateway);
+
+/* ---- gateway_multi.c ---- */
+
+/* In an outage, answers a MULTI that is the lane's first request. */
+void multi_maybe_answer(struct gateway_lane *lane);
+/* The request that the lane has just parsed is a MULTI that has waited in an outage, and lacks its EXEC. */
+bool multi_is_late(struct gateway_lane *lane, const struct flight_request *request);
+/* The lane's new flight is such a MULTI. */
+void multi_await_exec(struct gateway_lane *lane);
+/* Lets those go whose EXEC has come, and closes those that have waited in vain. */
+void multi_tick(struct gateway *gateway);
 
 /* ---- gateway_waking.c ---- */
 

@@ -75,7 +75,8 @@ bool gateway_client_wants_input(const struct gateway_lane *lane)
         return !lane->has_left;
     }
     return !lane->is_in_line[LINE_OF_REQUESTS] &&
-           (!flight_is_on(&lane->flight) || byte_buffer_size(&lane->output) > 0 ||
+           (!flight_is_on(&lane->flight) || lane->flight.exec_due_ms != 0 ||
+            byte_buffer_size(&lane->output) > 0 ||
             byte_buffer_size(&lane->input) < (size_t)lane->flight.unanswered_bytes + INPUT_AHEAD_BYTES);
 }
 

@@ -340,6 +340,9 @@ static void watch_attached(struct gateway *gateway)
     } else if (was_ready) {
         close_candidates(gateway); /* what they have answered to a probe is old */
         caches_flush_all(gateway);
+        FOR_EACH_LANE (lane, gateway) {
+            lane_mark_due(lane); /* its MULTI may wait for this node */
+        }
     }
 }
 

@@ -55,6 +55,11 @@ static uint64_t number_of_input(const struct gateway_lane *lane, size_t size)
     return lane->puts_back ? 0 : arrival_at(lane, find_arrival(lane, size)).number;
 }
 
+bool order_has_seen_outage(const struct gateway_lane *lane, size_t size)
+{
+    return number_of_input(lane, size) <= lane->gateway->order.outage_number;
+}
+
 void order_note_input(struct gateway_lane *lane, size_t size)
 {
     struct lane_order *own = &lane->order;
@@ -286,7 +291,8 @@ static struct awaited find_awaited(const struct gateway *gateway)
     for (const struct gateway_lane *lane = TAILQ_FIRST(&gateway->order.subscribing); lane != NULL;
          lane = TAILQ_NEXT(lane, order.of_subscribing)) {
         const struct flight *flight = &lane->flight;
-        if (lane_is_stranger(lane) || flight_blocks(flight) || takes_no_replies(lane)) {
+        if (lane_is_stranger(lane) || flight_blocks(flight) || flight->exec_due_ms != 0 ||
+            takes_no_replies(lane)) {
             continue; /* its own client decides how long its subscriptions take */
         }
         first.by_messages = min_u64(first.by_messages, subscription_at(lane, 0).number);
@@ -374,7 +380,7 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
     for (struct gateway_lane *next; lane != NULL && flights_have_room(gateway); lane = next) {
         struct flight *flight = &lane->flight;
         next = TAILQ_NEXT(lane, order.of_line);
-        if (flight->is_held && !has_to_wait(lane, &ahead)) {
+        if (flight->is_held && flight->exec_due_ms == 0 && !has_to_wait(lane, &ahead)) {
             flight->is_held = false;
             has_released = true;
             send(lane);

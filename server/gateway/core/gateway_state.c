@@ -148,3 +148,15 @@ uint32_t lane_state_write(struct gateway_lane *lane)
     return (byte_buffer_size(&lane->login) > 0) + lane->state.commands_count + subscriptions_count +
            lane->prepared_count;
 }
+
+uint32_t lane_state_count_queued(struct gateway_lane *lane)
+{
+    struct argument rest = argument_of_buffer(&lane->prepared);
+    for (uint32_t left = lane->prepared_count; left > 0; left--) {
+        const struct command *command = request_traits_parse(&lane->gateway->parser, &rest).command;
+        if (command != NULL && command->opcode == OPCODE_multi) {
+            return left - 1;
+        }
+    }
+    return lane->prepared_count;
+}

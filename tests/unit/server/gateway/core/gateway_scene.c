@@ -61,6 +61,14 @@ void scene_ask(struct cluster_client *client, const char *lines, const char *rep
     cluster_expect(client, replies);
 }
 
+void scene_begin_outage(const struct gateway_scene *scene)
+{
+    cluster_pause(scene->wire->node);
+    scene->wire->is_cut = true;
+    cluster_run(scene->cluster, 100);
+    assert_false(gateway_numbers(scene->gateway->core)->is_ready);
+}
+
 void scene_expect_soon(const struct gateway_scene *scene, const char *line, const char *begin)
 {
     cluster_run(scene->cluster, SOON_MS);

@@ -25,6 +25,8 @@ void scene_send(struct cluster_client *client, const char *lines);
 /* The same for a new application of the gateway. */
 struct cluster_client *scene_connect(const struct gateway_scene *scene, const char *lines);
 void scene_ask(struct cluster_client *client, const char *lines, const char *replies);
+/* Pauses the node, and cuts the gateway off from it. cluster_resume() ends the outage. */
+void scene_begin_outage(const struct gateway_scene *scene);
 /* After a second, the leader's reply must begin so. */
 void scene_expect_soon(const struct gateway_scene *scene, const char *line, const char *begin);
 

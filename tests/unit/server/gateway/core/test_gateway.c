@@ -238,6 +238,20 @@ CASE(writes_in_flight_get_unknown_before_their_connection_closes)
     assert_int_equal(gateway_numbers(scene->gateway)->unknown_total, 1);
 }
 
+CASE(a_connection_closes_if_the_next_node_refuses_its_open_multi)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "MULTI\n");
+    answer(scene, FIRST, "+OK\r\n.");
+    fail_over(scene, GATEWAY_LEVEL);
+    ask(scene, FIRST, "INCR n\n");
+    assert_string_equal(sent(scene), "MULTI\n");
+    answer(scene, FIRST, "-NOPERM\r\n.");
+    assert_string_equal(sent(scene), "");
+    expect(scene, FIRST, "+OK");
+    assert_true(gateway_client_is_over(scene->clients[FIRST]));
+}
+
 CASE(no_second_reply_follows_unknown)
 {
     struct scene *scene = *state;

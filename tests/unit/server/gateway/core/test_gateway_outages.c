@@ -4,20 +4,12 @@
 
 #define DOWN "-CLUSTERDOWN The cluster is down, or the gateway cannot reach it: see its log\r\n"
 
-static void begin_outage(const struct gateway_scene *scene)
-{
-    cluster_pause(scene->wire->node);
-    scene->wire->is_cut = true;
-    cluster_run(scene->cluster, 100);
-    assert_false(gateway_numbers(scene->gateway->core)->is_ready);
-}
-
 /* The lines are in flight when the outage begins. Their client leaves, and another one sends `again`. */
 static struct cluster_client *give_up(const struct gateway_scene *scene, const char *lines, const char *again)
 {
     scene->wire->loses_replies = true;
     struct cluster_client *impatient = scene_connect(scene, lines);
-    begin_outage(scene);
+    scene_begin_outage(scene);
     cluster_disconnect(impatient);
     struct cluster_client *next = scene_connect(scene, again);
     cluster_resume(scene->wire->node);
@@ -53,7 +45,7 @@ SCENE(the_jobs_of_an_abandoned_pipeline_go_back, at_only_node)
     scene->wire->loses_replies = true;
     scene_send(worker, "RPUSH jobs a b\r\nBLPOP jobs 0");
     cluster_tell_leader(scene->cluster, "LLEN jobs", ":1");
-    begin_outage(scene);
+    scene_begin_outage(scene);
     cluster_disconnect(worker);
     cluster_resume(scene->wire->node);
     scene_expect_soon(scene, "LRANGE jobs 0 -1", "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
@@ -91,9 +83,9 @@ SCENE(an_outage_accepts_no_part_of_a_transaction, at_only_node)
     scene_ask(forbidden, "AUTH ann a", "+OK\r\n");
     scene_ask(inside, "MULTI\r\nINCR n", "+OK\r\n+QUEUED\r\n");
     gateway->attached->is_cut = true;
-    begin_outage(scene);
+    scene_begin_outage(scene);
 
-    scene_ask(forbidden, "MULTI\r\nINCR n", DOWN DOWN);
+    scene_ask(forbidden, "MULTI\r\nINCR n", "+OK\r\n" DOWN);
     scene_ask(whole, "CLIENT CACHING YES\r\nMULTI\r\nBLPOP l 0\r\nINCR n\r\nEXEC", DOWN DOWN DOWN DOWN DOWN);
     scene_ask(inside, "INCR n", DOWN);
     assert_true(forbidden->ended_by_node);
@@ -118,7 +110,7 @@ SCENE(workers_are_closed_with_the_subscriber_of_their_application, at_only_node)
     scene->wire->loses_replies = true;
     struct cluster_client *served = scene_connect(scene, "BRPOP jobs 1");
     cluster_tell_leader(scene->cluster, "LLEN jobs", ":0");
-    begin_outage(scene);
+    scene_begin_outage(scene);
     scene_send(writer, "RPUSH other second");
     scene_send(stranger, "BRPOP other 0");
     struct cluster_client *mover = scene_connect(scene, "BLMOVE source target LEFT LEFT 0");
