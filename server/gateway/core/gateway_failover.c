@@ -1,5 +1,6 @@
 /* gateway_failover.c: what becomes of the lanes and their requests when the node is lost. */
 #include "gateway_internal.h"
+#include "minimum.h"
 
 #include <string.h>
 
@@ -270,6 +271,21 @@ static void send_away(struct gateway_lane *lane)
     }
 }
 
+/* Its caller may have given up, and nobody would read the job that it takes after the outage. A nil in its
+ * place would claim that the queue was empty. */
+static bool has_blocked_too_long(struct gateway_lane *lane)
+{
+    enum { MINUTE_MS = 60 * 1000 };
+    struct gateway *gateway = lane->gateway;
+    const uint64_t in_outage_ms = gateway->now_ms - max_u64(lane->waiting_since_ms, gateway->ready_ms);
+    if ((flight_next_traits(&lane->flight) & REQUEST_BLOCKS) == 0 || in_outage_ms < MINUTE_MS) {
+        return false;
+    }
+    struct argument input = argument_of_buffer(&lane->input);
+    const struct command_call call = request_traits_parse(&gateway->parser, &input);
+    return gateway->now_ms - lane->waiting_since_ms >= request_timeout_ms(&call);
+}
+
 /* No library knows the errors of an outage, but all know a closed connection. */
 static void maybe_send_away(struct gateway_lane *lane)
 {
@@ -325,6 +341,9 @@ void failover_time_out(struct gateway *gateway)
         if (lane->puts_back ||
             gateway->now_ms - lane->waiting_since_ms < gateway->options.outage_timeout_ms) {
             continue;
+        }
+        if (has_blocked_too_long(lane)) {
+            send_away(lane);
         }
         if (gateway->options.close_after_ms != 0) {
             maybe_send_away(lane);

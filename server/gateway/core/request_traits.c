@@ -4,6 +4,8 @@
 #include "blocking_pop.h"
 #include "command_text.h"
 #include "node_rows.h"
+#include "number_parse.h"
+#include "pop_ticket.h"
 #include "request_plan.h"
 #include "request_sizes.h"
 #include "transaction_rows.h"
@@ -59,6 +61,18 @@ bool request_needs_its_node(const struct command_call *call)
 {
     return call->command != NULL && command_arity_fits(call->command->arity, call->count) &&
            (request_plan_make(call).needs & NEEDS_NODE) != 0;
+}
+
+uint64_t request_timeout_ms(const struct command_call *call)
+{
+    const struct command_call inner = once_unwrap(*call);
+    const struct argument last = inner.arguments[inner.count - 1];
+    struct pop_content content = {0};
+    const bool is_sound =
+        (inner.command->flags & COMMAND_BLOCKS) != 0 && !request_needs_its_node(&inner)
+            ? pop_content_read_command(&content, &inner) == NULL
+            : number_parse_uint64(last.bytes, last.size, &content.pop.timeout_ms); /* WAIT */
+    return !is_sound ? 0 : content.pop.timeout_ms == 0 ? UINT64_MAX : content.pop.timeout_ms;
 }
 
 static unsigned traits_inside(struct request_mode *mode, const struct command_call *call)

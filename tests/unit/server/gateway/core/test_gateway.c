@@ -238,6 +238,30 @@ CASE(writes_in_flight_get_unknown_before_their_connection_closes)
     assert_int_equal(gateway_numbers(scene->gateway)->unknown_total, 1);
 }
 
+CASE(a_blocking_command_is_closed_after_a_minute_of_the_outage_and_its_own_timeout)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "BRPOP jobs 40\n");
+    for (int i = 0; i < 300; i++) { /* half a minute before the outage does not count as a part of it */
+        pass_time(scene, TURN_MS);
+        send_frame(scene, FRAME_PONG, 0, &(struct frame_pong){.can_serve = 1}, sizeof(struct frame_pong));
+    }
+    gateway_node_broken(scene->node, "");
+    ask(scene, SECOND, "XREADGROUP GROUP g c BLOCK 70000 STREAMS s >\n");
+    ask(scene, THIRD, "ONCE token 60 BLMOVE a b LEFT LEFT 0\n");
+    ask(scene, FOURTH, "WAIT 1 80000\n");
+    static const uint16_t ORDER[] = {FIRST, SECOND, FOURTH};
+    pass_time(scene, MINUTE_MS - 10000 + 500);
+    for (size_t i = 0; i < sizeof ORDER / sizeof *ORDER; i++) {
+        pass_time(scene, 9000);
+        assert_false(gateway_client_is_over(scene->clients[ORDER[i]]));
+        pass_time(scene, 1000);
+        assert_true(gateway_client_is_over(scene->clients[ORDER[i]]));
+        expect(scene, ORDER[i], "");
+    }
+    assert_false(gateway_client_is_over(scene->clients[THIRD]));
+}
+
 CASE(a_connection_closes_if_the_next_node_refuses_its_open_multi)
 {
     struct scene *scene = *state;

@@ -96,6 +96,29 @@ SCENE(an_outage_accepts_no_part_of_a_transaction, at_only_node)
     scene_ask(whole, "INCR n", ":1\r\n");
 }
 
+SCENE(a_pop_whose_time_ran_out_in_a_long_outage_takes_no_job, at_only_node)
+{
+    const struct gateway_scene *scene = *state;
+    struct gateway_options options = cluster_gateway_options(scene->wire->node);
+    options.close_after_ms = 0;
+    struct cluster_gateway *with_errors = cluster_start_gateway(scene->cluster, options);
+    struct cluster_client *other = cluster_connect_to_gateway(with_errors);
+    cluster_tell_leader(scene->cluster, "RPUSH jobs a b", ":2");
+    scene->wire->loses_replies = with_errors->attached->loses_replies = true;
+    scene_send(other, "BLPOP jobs 1");
+    struct cluster_client *served = scene_connect(scene, "BLPOP jobs 1");
+    cluster_tell_leader(scene->cluster, "LLEN jobs", ":0");
+    with_errors->attached->is_cut = true;
+    scene_begin_outage(scene);
+    struct cluster_client *unsent = scene_connect(scene, "BLPOP jobs 1");
+
+    cluster_expect_nothing(unsent, 61000);
+    assert_true(other->ended_by_node && served->ended_by_node && unsent->ended_by_node);
+    cluster_resume(scene->wire->node);
+    cluster_run(scene->cluster, 5000);
+    scene_expect_soon(scene, "LLEN jobs", ":2");
+}
+
 /* Celery drops a job that comes after it has lost its subscriber. */
 SCENE(workers_are_closed_with_the_subscriber_of_their_application, at_only_node)
 {
