@@ -161,7 +161,7 @@ static void end_restoring_request(struct gateway_lane *lane)
     } else if (flight->answered_count == flight->head.count) {
         lane->messages.lost_ms = 0;
         lane_drop_flight(lane);
-        if (lane->hears_of_caches) {
+        if (lane->cache.listens) {
             caches_flush(lane);
         }
     }

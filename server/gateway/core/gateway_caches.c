@@ -1,16 +1,22 @@
 /* gateway_caches.c: at a failover, client-side caches are told to forget what they have.
  *
- * The next node tracks nothing yet. An invalidation with a null says "everything", but Lettuce drops only
- * keys that are named. So the gateway remembers the keys that tracking clients have read, and names them
- * first. When they take too much memory, the oldest one is invalidated at once.
+ * The next node tracks nothing yet. So the gateway remembers the keys that tracking clients have read, and
+ * invalidates them by name. When the names take too much memory, the oldest one is invalidated at once.
+ *
+ * An invalidation with a null says "everything". Redis sends it only after a flush. Lettuce ignores it, and
+ * rueidisaside deadlocks at it. So it follows the names only if the gateway cannot know all keys: under
+ * BCAST, or after a tracked script, which may read keys that it does not declare.
  */
 #include "allocate.h"
 #include "client_info.h"
 #include "command_key_use.h"
 #include "command_text.h"
 #include "gateway_internal.h"
+#include "node_rows.h"
+#include "once.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
+#include "transaction_rows.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +40,7 @@ struct cached_key {
 static struct gateway_lane *find_listener(struct gateway_lane *tracker)
 {
     const uint64_t serial = tracker->state.redirect_id % GATEWAY_SERIALS;
-    struct gateway_lane *lane = tracker->gateway->slots[tracker->listener_hint].lane;
+    struct gateway_lane *lane = tracker->gateway->slots[tracker->cache.listener_hint].lane;
     if (tracker->state.redirect_id == 0) {
         return tracker;
     }
@@ -45,7 +51,7 @@ static struct gateway_lane *find_listener(struct gateway_lane *tracker)
     while (lane != NULL && lane->open.serial != serial) {
         lane = serial < tracker->open.serial ? TAILQ_PREV(lane, lanes, of_all) : TAILQ_NEXT(lane, of_all);
     }
-    tracker->listener_hint = lane != NULL ? lane->number : 0;
+    tracker->cache.listener_hint = lane != NULL ? lane->number : 0;
     return lane;
 }
 
@@ -77,7 +83,7 @@ static void forget(struct cached_key *key)
     hash_chains_remove(&all->by_name, &key->link);
     TAILQ_REMOVE(&all->by_age, key, by_age);
     LIST_REMOVE(key, of_lane);
-    key->lane->cached_count--;
+    key->lane->cache.keys_count--;
     all->bytes -= sizeof *key + key->size;
     free(key);
 }
@@ -86,35 +92,43 @@ void caches_flush(struct gateway_lane *lane)
 {
     struct reply reply = {0};
     size_t left = 0; /* of the invalidation that is being written */
-    for (struct cached_key *key = LIST_FIRST(&lane->cached), *next; key != NULL; key = next, left--) {
+    for (struct cached_key *key = LIST_FIRST(&lane->cache.keys), *next; key != NULL; key = next, left--) {
         next = LIST_NEXT(key, of_lane);
         if (left == 0) {
-            left = lane->cached_count < NAMED_KEYS_MAX ? lane->cached_count : NAMED_KEYS_MAX;
+            left = lane->cache.keys_count < NAMED_KEYS_MAX ? lane->cache.keys_count : NAMED_KEYS_MAX;
             reply = begin_invalidation(lane, left);
         }
         reply_bulk(&reply, key->name, key->size);
         forget(key);
     }
-    (void)begin_invalidation(lane, 0);
+    if (lane->cache.hears_broadcasts || lane->cache.has_unnamed_keys) {
+        lane->cache.has_unnamed_keys = false;
+        (void)begin_invalidation(lane, 0);
+    }
 }
 
 void caches_flush_all(struct gateway *gateway)
 {
     FOR_EACH_LANE (lane, gateway) {
-        lane->hears_of_caches = false;
+        lane->cache.listens = lane->cache.hears_broadcasts = false;
     }
     FOR_EACH_LANE (lane, gateway) {
         struct gateway_lane *listener = lane->state.is_tracking ? find_listener(lane) : NULL;
-        if (listener != NULL && !listener->hears_of_caches) {
-            listener->hears_of_caches = true;
-            caches_flush(listener);
+        if (listener != NULL) {
+            listener->cache.listens = true;
+            listener->cache.hears_broadcasts |= lane->cache.is_bcast;
+        }
+    }
+    FOR_EACH_LANE (lane, gateway) {
+        if (lane->cache.listens) {
+            caches_flush(lane);
         }
     }
 }
 
 void caches_forget(struct gateway_lane *lane)
 {
-    for (struct cached_key *key = LIST_FIRST(&lane->cached), *next; key != NULL; key = next) {
+    for (struct cached_key *key = LIST_FIRST(&lane->cache.keys), *next; key != NULL; key = next) {
         next = LIST_NEXT(key, of_lane);
         forget(key);
     }
@@ -140,25 +154,100 @@ static void remember(struct gateway_lane *lane, struct argument name)
     memcpy(key->name, name.bytes, name.size);
     hash_chains_add(&all->by_name, &key->link, hash);
     TAILQ_INSERT_TAIL(&all->by_age, key, by_age);
-    LIST_INSERT_HEAD(&lane->cached, key, of_lane);
-    lane->cached_count++;
+    LIST_INSERT_HEAD(&lane->cache.keys, key, of_lane);
+    lane->cache.keys_count++;
     all->bytes += sizeof *key + name.size;
 }
 
-void caches_note_reads(struct gateway_lane *lane, struct argument requests)
+static bool is_client(const struct command_call *call, const char *subcommand)
 {
-    struct gateway_lane *listener = find_listener(lane);
-    while (listener != NULL && !listener->is_over && requests.size > 0) {
-        const struct command_call call = request_traits_parse(&lane->gateway->parser, &requests);
-        struct command room;
-        if (call.command == NULL || (call.command->flags & (COMMAND_READ | COMMAND_RUNS_SCRIPT)) == 0) {
-            continue;
+    return call->command != NULL && call->command->opcode == OPCODE_client && call->count > 2 &&
+           command_word_is(&call->arguments[1], subcommand);
+}
+
+/* The state has the CLIENT TRACKING that makes a new connection like this one. Its modes follow "on". */
+void caches_note_state(struct gateway_lane *lane)
+{
+    struct lane_cache *cache = &lane->cache;
+    struct argument rest = argument_of_buffer(&lane->state_bytes);
+    struct command_call call;
+    if (!lane->state.is_tracking) {
+        return;
+    }
+    rest = (struct argument){rest.bytes + lane->state.watched_bytes, rest.size - lane->state.watched_bytes};
+    while (request_traits_try_parse(&lane->gateway->parser, &rest, &call)) {
+        if (is_client(&call, "tracking")) {
+            cache->is_bcast = call.count > 3 && command_word_is(&call.arguments[3], "bcast");
+            cache->is_optin = call.count > 3 && command_word_is(&call.arguments[3], "optin");
+            cache->is_optout = call.count > 3 && command_word_is(&call.arguments[3], "optout");
         }
+    }
+}
+
+static void note_read(struct gateway_lane *listener, const struct lane_cache *tracker,
+                      struct command_call call)
+{
+    struct command room;
+    call = once_unwrap(call);
+    const bool is_script =
+        call.command != NULL && command_runs_script(call.command) && call.command->subcommands == NULL;
+    if (is_script && (!tracker->is_optin || tracker->said_yes) &&
+        (!tracker->is_optout || !tracker->said_no)) {
+        listener->cache.has_unnamed_keys = true;
+    }
+    if (is_script || (call.command != NULL && (call.command->flags & COMMAND_READ) != 0)) {
         const struct command *command = command_with_named_keys(call.command, &room);
         command = command_with_meant_keys(command, call.arguments, call.count, &room);
         for (uint32_t at = 0; (at = command_next_key(command, call.arguments, call.count, at)) != 0;) {
             remember(listener, call.arguments[at]);
         }
+    }
+}
+
+/* As at a node, the word of CLIENT CACHING lasts through a transaction and through other CLIENT commands. */
+static void note_reads(struct gateway_lane *listener, struct lane_cache *tracker, struct argument requests,
+                       struct request_mode *mode)
+{
+    struct command_call call;
+    while (request_traits_try_parse(&listener->gateway->parser, &requests, &call)) {
+        (void)request_traits_find(mode, &call);
+        if (is_client(&call, "caching")) {
+            tracker->said_yes |= command_word_is(&call.arguments[2], "yes");
+            tracker->said_no |= command_word_is(&call.arguments[2], "no");
+        } else if (call.command != NULL && call.command->opcode == OPCODE_client) {
+            tracker->said_no &= !is_client(&call, "tracking");
+        } else {
+            if (call.command != NULL && command_arity_fits(call.command->arity, call.count)) {
+                note_read(listener, tracker, call);
+            }
+            tracker->said_yes &= mode->of_exec != 0;
+            tracker->said_no &= mode->of_exec != 0;
+        }
+    }
+}
+
+void caches_note_answered(struct gateway_lane *lane, struct argument prepared, struct argument request)
+{
+    struct gateway_lane *listener = find_listener(lane);
+    struct request_mode mode = {0};
+    if (listener != NULL && !listener->is_over) {
+        note_reads(listener, &lane->cache, prepared, &mode);
+        note_reads(listener, &lane->cache, request, &mode);
+    }
+}
+
+/* An invalidation is lost while its listener is not restored yet. The reply to the read may come after that
+ * listener's flush, which must name the key all the same. */
+void caches_note_flight(struct gateway_lane *lane)
+{
+    struct gateway_lane *listener = find_listener(lane);
+    if (listener != NULL && (listener->needs_restore || flight_restores(&listener->flight))) {
+        struct lane_cache tracker = lane->cache;
+        struct request_mode mode = {0};
+        tracker.is_optout = false; /* its CLIENT CACHING may be refused */
+        note_reads(listener, &tracker, argument_of_buffer(&lane->prepared), &mode);
+        note_reads(listener, &tracker,
+                   (struct argument){byte_buffer_front(&lane->input), lane->flight.unanswered_bytes}, &mode);
     }
 }
 

@@ -268,6 +268,9 @@ static void announce(struct gateway_lane *lane)
     if ((flight_next_traits(flight) & REQUEST_BLOCKS) != 0) {
         flight->head.waited_ms = (uint32_t)min_u64(gateway->now_ms - lane->waiting_since_ms, UINT32_MAX);
     }
+    if (lane->state.is_tracking && !flight_restores(flight)) {
+        caches_note_flight(lane);
+    }
     if (flight->has_write) {
         gateway->slots[lane->number].kept_flight = flight->head.number;
         lane->open.has_written = true;

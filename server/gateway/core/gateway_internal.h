@@ -58,6 +58,19 @@ struct pending_subscription {
     bool unsubscribes;
 };
 
+/* See gateway_caches.c. */
+struct lane_cache {
+    /* Of a connection that tracks: */
+    bool is_bcast, is_optin, is_optout;
+    bool said_yes, said_no; /* CLIENT CACHING, about its next command */
+    uint16_t listener_hint; /* the lane to which its invalidations went last */
+    /* Of a connection that gets invalidations: */
+    bool listens, hears_broadcasts; /* as of the last failover */
+    bool has_unnamed_keys;          /* a script may have read them */
+    LIST_HEAD(, cached_key) keys;
+    size_t keys_count;
+};
+
 /* See gateway_order.c. */
 struct lane_order {
     uint64_t received_bytes;
@@ -84,20 +97,19 @@ struct gateway_lane {
         LANE_CLOSED,
         LANE_OPEN,
         LANE_CLOSING
-    } at_node;            /* closed without a node; closing only if it is over */
-    bool has_left;        /* nothing more comes from the application */
-    bool has_given_up;    /* ... because it has waited for a reply in vain */
-    bool has_hung_up;     /* ... and the node knows that */
-    bool puts_back;       /* ... and `input` returns what was popped for it */
-    bool is_late;         /* it had closed when the gateway woke: see gateway_waking.c */
-    bool is_over;         /* no request is carried out any more: it has no input and no flight */
-    bool is_sent_away;    /* it has waited too long, and its connection is to be closed. Its flight stays */
-    bool needs_login;     /* the node has said so, and has served no ordinary request since */
-    bool has_logged_in;   /* with a password */
-    bool needs_restore;   /* its state is not at the node yet */
-    bool has_lost_state;  /* it has changed in a way that the gateway does not know */
-    bool hears_of_caches; /* it gets invalidations */
-    bool is_worker;       /* its last answered request had REQUEST_TAKES_JOB */
+    } at_node;           /* closed without a node; closing only if it is over */
+    bool has_left;       /* nothing more comes from the application */
+    bool has_given_up;   /* ... because it has waited for a reply in vain */
+    bool has_hung_up;    /* ... and the node knows that */
+    bool puts_back;      /* ... and `input` returns what was popped for it */
+    bool is_late;        /* it had closed when the gateway woke: see gateway_waking.c */
+    bool is_over;        /* no request is carried out any more: it has no input and no flight */
+    bool is_sent_away;   /* it has waited too long, and its connection is to be closed. Its flight stays */
+    bool needs_login;    /* the node has said so, and has served no ordinary request since */
+    bool has_logged_in;  /* with a password */
+    bool needs_restore;  /* its state is not at the node yet */
+    bool has_lost_state; /* it has changed in a way that the gateway does not know */
+    bool is_worker;      /* its last answered request had REQUEST_TAKES_JOB */
     bool has_answered_multi; /* which is its first unanswered request: see gateway_multi.c */
 
     struct byte_buffer input;  /* unanswered requests, as they came */
@@ -138,9 +150,7 @@ struct gateway_lane {
     uint64_t login_hash;            /* 0: it has given no password */
     struct lane_messages messages;
     struct subscription_set subscriptions;
-    LIST_HEAD(, cached_key) cached; /* whose invalidations it gets */
-    size_t cached_count;
-    uint16_t listener_hint;      /* the lane to which its invalidations went last */
+    struct lane_cache cache;
     struct byte_buffer prepared; /* the last requests, if they have REQUEST_PREPARES */
     uint32_t prepared_count;
 
@@ -412,8 +422,12 @@ void foreseen_write_reply(struct gateway_lane *lane, struct byte_buffer *out);
 
 /* ---- gateway_caches.c ---- */
 
-/* These requests of a tracking client are answered. */
-void caches_note_reads(struct gateway_lane *lane, struct argument requests);
+/* The lane's state has come from its node. */
+void caches_note_state(struct gateway_lane *lane);
+/* The first request of a tracking client is answered. `prepared`: those that count together with it. */
+void caches_note_answered(struct gateway_lane *lane, struct argument prepared, struct argument request);
+/* The flight of a tracking client leaves. */
+void caches_note_flight(struct gateway_lane *lane);
 /* Between two replies. Invalidates the keys for which there is no room. */
 void caches_shrink(struct gateway *gateway);
 /* Of a lane that gets invalidations, and of all such lanes. */

@@ -55,9 +55,8 @@ void lane_state_follow(struct gateway_lane *lane, struct argument request, unsig
 {
     static const char ABORTS[] = "*1\r\n$0\r\n\r\n"; /* an unknown command */
     if ((traits & REQUEST_PREPARES) == 0) {
-        if (lane->state.is_tracking && !has_failed) {
-            caches_note_reads(lane, (traits & REQUEST_IS_EXEC) != 0 ? argument_of_buffer(&lane->prepared)
-                                                                    : request);
+        if (lane->state.is_tracking) {
+            caches_note_answered(lane, argument_of_buffer(&lane->prepared), request);
         }
         byte_buffer_consume(&lane->prepared, byte_buffer_size(&lane->prepared));
         lane->prepared_count = 0;
@@ -87,6 +86,7 @@ bool lane_state_take_note(struct gateway_lane *lane, struct argument note)
     lane->state.watched_bytes += kept_bytes;
     lane->state_bytes.end = lane->state_bytes.start + kept_bytes;
     byte_buffer_append(&lane->state_bytes, content.bytes, content.size);
+    caches_note_state(lane);
     return true;
 }
 

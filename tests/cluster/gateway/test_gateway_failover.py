@@ -134,8 +134,10 @@ def test_caches_are_flushed_and_subscribers_are_closed(lossy):
         assert old.command("CLIENT", "TRACKING", "ON", "REDIRECT", listener.command("CLIENT", "ID")) == "OK"
         listener.command("SUBSCRIBE", "__redis__:invalidate")
         subscriber.command("SUBSCRIBE", "news")
+        old.command("GET", "read")
         proxy.cut()
-        assert [one.read_reply()[-1] for one in (cache, cache, listener, listener)] == [None] * 4
+        assert [one.read_reply()[-1] for one in (cache, cache, listener)] == [None, None, [b"read"]]
+        assert listener.command("PING") == [b"pong", b""]
         old.command("GET", "k")
         leader.command("SET", "k", 1)
         assert [cache.read_reply()[-1], listener.read_reply()[-1], subscriber.read_until_closed()] == [[b"k"], [b"k"], b""]

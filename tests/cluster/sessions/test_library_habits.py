@@ -110,8 +110,11 @@ def test_a_worker_hears_of_a_change_before_the_job_that_follows_it(connect, wrap
         assert [worker.read_reply(), worker.read_reply()] == [[b"invalidate", [b"record"]], [b"jobs", b"work"]]
 
 
-def named_until_null(listener):
-    return [key for keys in iter(lambda: listener.read_reply()[-1], None) for key in keys]
+def named(listener, count):
+    keys = []
+    while len(keys) < count:
+        keys += listener.read_reply()[-1]
+    return sorted(keys)
 
 
 def test_a_failover_names_the_keys_of_caches(cluster):
@@ -124,7 +127,8 @@ def test_a_failover_names_the_keys_of_caches(cluster):
         reader.pipeline([("MGET", "a", "b"), ("SET", "written", 1), ("MULTI",), ("HGETALL", "c"), ("EXEC",),
                          ("EVAL", "return redis.call('GET', KEYS[1])", 1, "d")])
         proxy.cut()
-        assert sorted(named_until_null(own)) == sorted(keys) and sorted(named_until_null(listener)) == [b"a", b"b", b"c", b"d"]
+        assert named(own, len(keys)) == sorted(keys) and own.command("PING") == "PONG"
+        assert named(listener, 4) == [b"a", b"b", b"c", b"d"] and listener.read_reply()[-1] is None  # the script may have read more
 
 
 def test_the_names_of_keys_reach_no_other_client(cluster):
@@ -140,13 +144,13 @@ def test_the_names_of_keys_reach_no_other_client(cluster):
 def test_keys_that_a_gateway_has_no_room_for_are_invalidated(cluster):
     keys = [b"%01000d" % number for number in range(200)]
     with lossy_gateway(cluster, cluster.wait_for_leader(), client_memory="1MiB") as (gateway, proxy), tracking(gateway.connect()) as cache:
-        named = []
+        early = []
         for key in keys:
             cache.send("GET", key)
-            named += [push[1][0] for push in iter(cache.read_reply, None)]
-        assert len(named) > 100 and named == keys[:len(named)]
+            early += [push[1][0] for push in iter(cache.read_reply, None)]
+        assert len(early) > 100 and early == keys[:len(early)]
         proxy.cut()
-        assert sorted(named + named_until_null(cache)) == keys
+        assert early + named(cache, len(keys) - len(early)) == keys
 
 
 def test_questions_about_modules_and_primaries():
