@@ -42,6 +42,7 @@ enum {
     UNHANDED_BYTES_MAX = 1024 * 1024,     /* for one member: then publishers wait */
     STANDBY_BYTES_MAX = 16 * 1024 * 1024, /* the same for a standby: then its session ends */
     PROBE_MS = 100,                       /* after a message that went to nobody */
+    QUIET_HEARTBEATS = 2,
 };
 
 _Static_assert((int)CHANNEL_KINDS == (int)CHANNELS_RECORD_KINDS, "kinds travel as their numbers");
@@ -402,6 +403,23 @@ static void maybe_probe(const struct replica *replica, const struct relay *relay
     }
 }
 
+/* A leader and its followers hear each other with each heartbeat. One that falls quiet is asked at once, so
+ * the wait for its answer passes along with the election. It may go on hearing us, and relying on us. So if
+ * gateways stay there, they are awaited as long as without this question (relay_look_at_time()). */
+static void maybe_ask_quiet_member(const struct replica *replica, struct relay_link *link)
+{
+    const bool is_due = link->now.is_known && !link->is_standby && !relay_owes_answer(link) &&
+                        (replica_leads(replica) || link->node_id == replica->last_leader_known);
+    link->now.quiet_ms = is_due ? peers_find(replica, link->node_id)->heard_ms +
+                                      (uint64_t)QUIET_HEARTBEATS * replica->options.heartbeat_interval_ms
+                                : 0;
+    if (is_due && replica->now_ms >= link->now.quiet_ms) {
+        link->now.quiet_ms = 0;
+        relay_say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_OPEN});
+        link->needed_ms = UINT64_MAX;
+    }
+}
+
 /* The last change that need not wait for this member. */
 static uint64_t confirmed_by(const struct relay *relay, const struct relay_link *link)
 {
@@ -438,6 +456,7 @@ void relay_end_turn(struct replica *replica, struct relay *relay, bool is_handed
         struct relay_link *link = &relay->links[i];
         relay_look_at_time(replica, relay, link);
         maybe_probe(replica, relay, link);
+        maybe_ask_quiet_member(replica, link);
         if (link->now.is_open && !replica->stopping) {
             send_frames(replica, link, is_handed);
         }
@@ -459,6 +478,7 @@ uint64_t relay_deadline_ms(const struct relay *relay)
         deadline_ms =
             link->shortcuts_end_ms != 0 ? min_u64(deadline_ms, link->shortcuts_end_ms) : deadline_ms;
         deadline_ms = link->now.probe_ms != 0 ? min_u64(deadline_ms, link->now.probe_ms) : deadline_ms;
+        deadline_ms = link->now.quiet_ms != 0 ? min_u64(deadline_ms, link->now.quiet_ms) : deadline_ms;
         deadline_ms = answer_ms != 0 && answer_ms < deadline_ms ? answer_ms : deadline_ms;
     }
     return deadline_ms;

@@ -2,6 +2,7 @@
 #include "relay_links.h"
 
 #include "gateway_table.h"
+#include "minimum.h"
 #include "replica_state.h"
 #include "standby.h"
 #include "storage_bytes.h"
@@ -70,6 +71,7 @@ void relay_renew_patience(const struct replica *replica, struct relay_link *link
     link->asked_ms = replica->now_ms;
     link->due_ms = replica->now_ms + silence_ms(replica);
     link->is_overdue = false;
+    link->needed_ms = 0;
 }
 
 void relay_say(const struct replica *replica, struct relay_link *link, const struct channels_record *record)
@@ -77,6 +79,7 @@ void relay_say(const struct replica *replica, struct relay_link *link, const str
     if (!relay_owes_answer(link)) {
         relay_renew_patience(replica, link);
     }
+    link->needed_ms = min_u64(link->needed_ms, replica->now_ms);
     channels_codec_write_record(&link->now.stream.out, record);
 }
 
@@ -326,6 +329,9 @@ void relay_look_at_time(struct replica *replica, struct relay *relay, struct rel
         link->is_overdue = true;
         link->due_ms = replica->now_ms + GRACE_MS;
         return;
+    }
+    if (link->needed_ms != 0) { /* it may have heard us until then, and still take shortcuts */
+        link->shortcuts_end_ms = min_u64(link->needed_ms, replica->now_ms) + silence_ms(replica) + GRACE_MS;
     }
     give_up(replica, relay, link);
     follow_peer(replica, relay, link);

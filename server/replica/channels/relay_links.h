@@ -35,8 +35,11 @@ struct relay_link {
     uint64_t asked_ms;   /* since when it owes an answer, and says nothing */
     uint64_t due_ms;     /* when it is given up, if it owes an answer and says nothing */
     bool is_overdue;     /* that time has come once */
-    uint64_t safe;       /* its subscribers have missed no message up to this change, or it was told so */
-    bool is_standby;     /* no client waits for it, whatever `is_awaited` says */
+    /* If it was asked only because it had fallen quiet: when the next record for it was written, or
+     * UINT64_MAX before that. Otherwise 0. */
+    uint64_t needed_ms;
+    uint64_t safe;   /* its subscribers have missed no message up to this change, or it was told so */
+    bool is_standby; /* no client waits for it, whatever `is_awaited` says */
     uint64_t shortcuts_end_ms; /* when it must have noticed that we lost it; 0: it has */
     struct relay_session {
         bool is_open;
@@ -52,6 +55,7 @@ struct relay_link {
         uint64_t after;     /* the index of our last AFTER */
         uint64_t users_end; /* where the stream ended after the last one that was of users */
         uint64_t probe_ms;  /* when it is asked for an acknowledgement, so that `safe` rises; 0: never */
+        uint64_t quiet_ms;  /* the same, unless its next heartbeat comes before */
         struct relay_stream stream;
     } now;
 };

@@ -147,6 +147,24 @@ SCENE(workers_are_closed_with_the_subscriber_of_their_application, at_only_node)
     cluster_expect(mover, "$5\r\nthird\r\n");
 }
 
+/* The gateway's node falls quiet first, and goes deaf much later. */
+SCENE(subscribe_waits_while_a_quiet_node_may_take_shortcuts, at_follower)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster *cluster = scene->cluster;
+    struct cluster_node *quiet = scene->wire->node, *leader = cluster_find_leader(cluster);
+    struct cluster_client *subscriber = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *publisher = cluster_connect_to_gateway(scene->gateway);
+    cluster_run(cluster, 20000); /* from now on, PUBLISH needs no log */
+    cluster_cut(cluster, quiet->id, leader->id);
+    cluster_run(cluster, 1000);
+    cluster_isolate(cluster, quiet->id);
+    cluster_send(subscriber, "SUBSCRIBE c");
+    cluster_expect_prefix(subscriber, "*3");
+    scene_ask(publisher, "PUBLISH c m", ":1\r\n");
+    cluster_expect(subscriber, "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n");
+}
+
 SCENE(unsubscribe_follows_a_message_that_its_node_has_not_heard_of, at_follower)
 {
     const struct gateway_scene *scene = *state;

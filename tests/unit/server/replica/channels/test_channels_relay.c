@@ -123,6 +123,21 @@ TEST(a_silent_member_is_waited_for_once)
     cluster_destroy(cluster);
 }
 
+TEST(the_wait_for_a_frozen_leader_passes_along_with_the_election)
+{
+    struct cluster *cluster = cluster_create_led(3, 4);
+    struct cluster_node *leader = cluster_find_leader(cluster), *here = cluster_follower(cluster, 0);
+    (void)subscriber_at(leader);
+    cluster_run(cluster, 1000);
+    cluster_pause(leader);
+    cluster_run(cluster, 1500);
+    struct cluster_client *publisher = plain_client(here);
+    cluster_send(publisher, "PUBLISH c m");
+    cluster_run(cluster, 500);
+    assert_true(cluster_received(publisher)[0] == ':');
+    cluster_destroy(cluster);
+}
+
 TEST(a_restart_disturbs_no_subscriber_of_other_nodes)
 {
     struct cluster *cluster = cluster_create_led(3, 5);
@@ -468,8 +483,10 @@ TEST(publishers_wait_for_a_slow_member_and_entries_do_not)
     }
     cluster_run(cluster, 200);
     assert_in_range(messages_of(from).published_total, 1, 3);
+    /* The member hears no heartbeats and asks. The answer is one more frame, without a piece. */
     assert_in_range(cluster_count_frames(link, BUS_MESSAGE_CHANNELS), 1,
-                    RELAY_WINDOW_BYTES / RELAY_PIECE_BYTES_MAX);
+                    RELAY_WINDOW_BYTES / RELAY_PIECE_BYTES_MAX + 1);
+    assert_in_range(cluster_link_bytes(link), 1, RELAY_WINDOW_BYTES + RELAY_PIECE_BYTES_MAX / 16);
     assert_string_equal(cluster_ask(from, "SET k v"), "+OK\r\n");
     link->held = false;
     cluster_run(cluster, 2000);
