@@ -12,6 +12,13 @@ struct used_key {
     uint16_t hash, access;
 };
 
+static void add_name(struct footprint *footprint, struct argument name, uint8_t access)
+{
+    const struct used_key key = {(uint16_t)(storage_hash_key(0, name.bytes, name.size) % FOOTPRINT_HASHES),
+                                 access};
+    byte_buffer_append(&footprint->keys, &key, sizeof key);
+}
+
 static void add_keys(struct footprint *footprint, const struct command_call *call, uint8_t access)
 {
     struct command room;
@@ -22,10 +29,29 @@ static void add_keys(struct footprint *footprint, const struct command_call *cal
         footprint->all_keys |= at == 0 ? access : COMMAND_KEY_READ;
     }
     for (; at != 0; at = command_next_key(command, call->arguments, call->count, at)) {
-        const struct argument name = call->arguments[at];
-        const struct used_key key = {
-            (uint16_t)(storage_hash_key(0, name.bytes, name.size) % FOOTPRINT_HASHES), access};
-        byte_buffer_append(&footprint->keys, &key, sizeof key);
+        add_name(footprint, call->arguments[at], access);
+    }
+}
+
+/* Their channels begin with '_'. A pattern may match that. */
+bool footprint_names_events(const struct argument *words, uint32_t count)
+{
+    for (uint32_t i = 1; i < count; i++) {
+        if (words[i].size > 0 && strchr("_*?[\\", words[i].bytes[0]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The first `count` arguments name them. With none, any channel may be meant. */
+static void add_channels(struct footprint *footprint, const struct command_call *call, uint32_t count,
+                         uint8_t access)
+{
+    footprint->any_key |= access;
+    footprint->all_keys |= count == 0 ? access : 0;
+    for (uint32_t i = 1; i <= count; i++) {
+        add_name(footprint, call->arguments[i], access);
     }
 }
 
@@ -41,8 +67,14 @@ static void add_call(struct footprint *footprint, const struct command_call *cal
                            (command->flags & COMMAND_PUBSUB) == 0 && !manages_scripts &&
                            !command_is_local(command, call->arguments, call->count);
     footprint->uses_data |= uses_keys || request_may_publish(traits);
-    footprint->may_publish |= request_may_publish(traits);
-    footprint->unsubscribes |= command_unsubscribes(command);
+    if (request_may_publish(traits)) {
+        add_channels(footprint, call, request_is_publish(traits) ? 1 : 0, FOOTPRINT_PUBLISHES);
+    }
+    if (command_unsubscribes(command)) {
+        add_channels(footprint, call, command_channel_kind(command) == CHANNEL_PATTERN ? 0 : call->count - 1,
+                     FOOTPRINT_UNSUBSCRIBES);
+        footprint->leaves_events |= call->count == 1 || footprint_names_events(call->arguments, call->count);
+    }
     if (uses_keys) {
         const bool writes = (traits & REQUEST_WRITES) != 0 && (command->flags & COMMAND_ONLY_READS) == 0;
         add_keys(footprint, call, writes ? COMMAND_KEY_WRITE : COMMAND_KEY_READ);
@@ -69,6 +101,11 @@ bool footprint_writes(const struct footprint *footprint)
     return (footprint->any_key & COMMAND_KEY_WRITE) != 0;
 }
 
+bool footprint_may_publish(const struct footprint *footprint)
+{
+    return (footprint->any_key & FOOTPRINT_PUBLISHES) != 0;
+}
+
 static struct used_key key_at(const struct footprint *footprint, size_t offset)
 {
     struct used_key key;
@@ -78,7 +115,6 @@ static struct used_key key_at(const struct footprint *footprint, size_t offset)
 
 void footprint_sum_add(struct footprint_sum *sum, const struct footprint *footprint)
 {
-    sum->may_publish |= footprint->may_publish;
     sum->any_key |= footprint->any_key;
     sum->all_keys |= footprint->all_keys;
     for (size_t at = 0; at < byte_buffer_size(&footprint->keys); at += sizeof(struct used_key)) {
@@ -87,14 +123,18 @@ void footprint_sum_add(struct footprint_sum *sum, const struct footprint *footpr
     }
 }
 
-static bool accesses_conflict(unsigned one, unsigned other)
+static bool accesses_conflict(unsigned later, unsigned earlier)
 {
-    return one != 0 && other != 0 && ((one | other) & COMMAND_KEY_WRITE) != 0;
+    const unsigned of_keys = COMMAND_KEY_READ | COMMAND_KEY_WRITE;
+    return ((later & of_keys) != 0 && (earlier & of_keys) != 0 &&
+            ((later | earlier) & COMMAND_KEY_WRITE) != 0) ||
+           ((later & FOOTPRINT_UNSUBSCRIBES) != 0 && (earlier & FOOTPRINT_PUBLISHES) != 0);
 }
 
 bool footprint_conflicts(const struct footprint *later, const struct footprint_sum *earlier)
 {
-    bool conflicts = (later->may_publish && earlier->may_publish) ||
+    bool conflicts = (later->any_key & earlier->any_key & FOOTPRINT_PUBLISHES) != 0 ||
+                     (later->leaves_events && (earlier->any_key & COMMAND_KEY_WRITE) != 0) ||
                      accesses_conflict(later->any_key, earlier->all_keys) ||
                      accesses_conflict(later->all_keys, earlier->any_key);
     for (size_t at = 0; at < byte_buffer_size(&later->keys) && !conflicts; at += sizeof(struct used_key)) {

@@ -2,6 +2,7 @@
  *
  * Keys are known by a short hash, whatever their database. So two requests may seem to conflict and do not.
  * A script counts with the keys that it declares. A request that names no key counts with all.
+ * Channels count in the same way: UNSUBSCRIBE conflicts with an earlier request that may publish on its own.
  */
 #ifndef FOOTPRINT_H
 #define FOOTPRINT_H
@@ -10,16 +11,17 @@
 
 enum { FOOTPRINT_HASHES = 1 << 14 };
 
+enum footprint_channel_access { FOOTPRINT_PUBLISHES = 1 << 6, FOOTPRINT_UNSUBSCRIBES = 1 << 7 };
+
 struct footprint {
-    bool uses_data; /* or channels. SCRIPT KILL, CLIENT UNPAUSE and their like do not */
-    bool may_publish, unsubscribes;
-    uint8_t any_key, all_keys; /* bits of enum command_key_access */
+    bool uses_data;            /* or channels. SCRIPT KILL, CLIENT UNPAUSE and their like do not */
+    bool leaves_events;        /* it unsubscribes from a channel on which writes may be heard */
+    uint8_t any_key, all_keys; /* bits of enum command_key_access and enum footprint_channel_access */
     struct byte_buffer keys;
 };
 
 /* Of many footprints. */
 struct footprint_sum {
-    bool may_publish;
     uint8_t any_key, all_keys;
     uint8_t by_hash[FOOTPRINT_HASHES];
 };
@@ -27,6 +29,9 @@ struct footprint_sum {
 void footprint_add(struct footprint *footprint, const struct command_call *call);
 void footprint_clear(struct footprint *footprint);
 bool footprint_writes(const struct footprint *footprint);
+bool footprint_may_publish(const struct footprint *footprint);
+/* Of SUBSCRIBE or one of its like: writes may be heard on its channels, as events or invalidations. */
+bool footprint_names_events(const struct argument *words, uint32_t count);
 void footprint_sum_add(struct footprint_sum *sum, const struct footprint *footprint);
 bool footprint_conflicts(const struct footprint *later, const struct footprint_sum *earlier);
 

@@ -330,6 +330,7 @@ static void append_subscriptions(struct gateway_lane *lane)
         send_bytes(lane, FRAME_APPEND, byte_buffer_front(&lane->input) + flight->unanswered_bytes, size);
         add(lane, request);
         flight->unsent_bytes = 0;
+        flight->may_unsubscribe = false;
     }
 }
 

@@ -36,6 +36,7 @@ struct flight {
     enum { FLIGHT_IS_NEW, FLIGHT_AWAITS_GO, FLIGHT_HAS_LEFT } stage;
     bool is_held;                 /* until order_release() lets it leave */
     uint32_t subscriptions_count; /* among the unanswered requests, of which they are the last */
+    bool may_unsubscribe;         /* the next request may join it, though earlier flights wait */
     bool has_write;               /* unless it is new, it is then the `kept_flight` of its slot */
     /* It is a MULTI that is held until its EXEC comes: see gateway_multi.c. */
     uint64_t exec_due_ms;  /* 0: it is not */

@@ -6,7 +6,7 @@
  * Libraries do not wait for the reply to SUBSCRIBE. So these requests, and UNSUBSCRIBE too, count even while
  * they stand behind their lane's flight. A later flight that uses data waits until SUBSCRIBE is sent. One
  * that may publish waits until both are answered: only then would its message reach the subscriber through a
- * failover, too. UNSUBSCRIBE waits until the earlier flights are sent that may cause a message.
+ * failover, too. UNSUBSCRIBE waits until the earlier flights are sent that may publish on its channels.
  *
  * Everything waits only for lower numbers, so there is no deadlock.
  */
@@ -82,17 +82,6 @@ static struct pending_subscription subscription_at(const struct gateway_lane *la
     return pending;
 }
 
-/* The channels of keyspace events and invalidations begin with '_'. A pattern may match that. */
-static bool may_hear_of_writes(const struct argument *words, uint32_t count)
-{
-    for (uint32_t i = 1; i < count; i++) {
-        if (words[i].size > 0 && strchr("_*?[\\", words[i].bytes[0]) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void order_note_subscription(struct gateway_lane *lane, const struct resp_parser *parser, size_t end)
 {
     struct gateway_order *all = &lane->gateway->order;
@@ -100,7 +89,7 @@ void order_note_subscription(struct gateway_lane *lane, const struct resp_parser
         TAILQ_INSERT_TAIL(&all->subscribing, lane, order.of_subscribing);
         lane->order.may_hear_of_writes = false;
     }
-    lane->order.may_hear_of_writes |= may_hear_of_writes(parser->arguments, parser->arguments_count);
+    lane->order.may_hear_of_writes |= footprint_names_events(parser->arguments, parser->arguments_count);
     const struct pending_subscription pending = {
         number_of_input(lane, end),
         command_unsubscribes(command_find(parser->arguments[0].bytes, parser->arguments[0].size))};
@@ -326,8 +315,7 @@ static bool has_to_wait(struct gateway_lane *lane, const struct ahead *ahead)
     const struct footprint *own = footprint_of(lane);
     return (own->uses_data && first->by_all < number) ||
            (footprint_writes(own) && first->by_writes < number) ||
-           (own->may_publish && first->by_messages < number) ||
-           (own->unsubscribes && first->by_unsubscribing < number) ||
+           (footprint_may_publish(own) && first->by_messages < number) ||
            (ahead->flights != NULL && footprint_conflicts(own, ahead->flights));
 }
 
@@ -340,7 +328,7 @@ static void stay_ahead(struct gateway_lane *lane, struct ahead *ahead, bool is_r
         ahead->flights = allocate_zeroed(1, sizeof *ahead->flights);
     }
     footprint_sum_add(ahead->flights, own);
-    if (own->may_publish || footprint_writes(own)) {
+    if (footprint_may_publish(own) || footprint_writes(own)) {
         ahead->first.by_unsubscribing = min_u64(ahead->first.by_unsubscribing, lane->order.number);
     }
     if (is_resending && own->uses_data && !lane->flight.is_held) {
@@ -351,7 +339,8 @@ static void stay_ahead(struct gateway_lane *lane, struct ahead *ahead, bool is_r
 bool order_lets_append(const struct gateway_lane *lane)
 {
     const struct pending_subscription next = subscription_at(lane, lane->flight.subscriptions_count);
-    return !next.unsubscribes || next.number <= lane->gateway->order.unsubscribing_max;
+    return !next.unsubscribes || lane->flight.may_unsubscribe ||
+           next.number <= lane->gateway->order.unsubscribing_max;
 }
 
 /* False: no lane has waited for that. */
@@ -368,6 +357,67 @@ static bool let_unsubscribe(struct gateway *gateway, uint64_t number_max)
     }
     gateway->order.unsubscribing_max = number_max;
     return has_waited;
+}
+
+static bool stays_ahead(const struct gateway_lane *lane)
+{
+    return lane->flight.is_held || !takes_no_replies(lane);
+}
+
+/* Whether the request behind its flight conflicts with these. */
+static bool next_conflicts(struct gateway_lane *lane, const struct footprint_sum *earlier)
+{
+    const uint32_t at = lane->flight.unanswered_bytes;
+    struct argument rest = {byte_buffer_front(&lane->input) + at, byte_buffer_size(&lane->input) - at};
+    struct footprint own = {0};
+    struct command_call call;
+    if (!request_traits_try_parse(&lane->gateway->parser, &rest, &call) ||
+        !command_unsubscribes(call.command)) {
+        return true;
+    }
+    footprint_add(&own, &call);
+    const bool conflicts = footprint_conflicts(&own, earlier);
+    footprint_clear(&own);
+    return conflicts;
+}
+
+/* The UNSUBSCRIBEs up to this number that still wait pass the flights that cannot publish on their channels.
+ * Otherwise they would hold up the SUBSCRIBEs behind them, and these would hold up all reads. False: none
+ * passes. */
+static bool let_unsubscribe_pass(struct gateway *gateway, uint64_t number_max)
+{
+    struct byte_buffer waiting = {0};
+    for (struct gateway_lane *lane = TAILQ_FIRST(&gateway->order.subscribing); lane != NULL;
+         lane = TAILQ_NEXT(lane, order.of_subscribing)) {
+        const struct numbered_lane one = {subscription_at(lane, lane->flight.subscriptions_count).number,
+                                          lane};
+        if (!order_lets_append(lane) && one.number <= number_max && lane->flight.subscriptions_count > 0) {
+            byte_buffer_append(&waiting, &one, sizeof one);
+        }
+    }
+    const size_t count = byte_buffer_size(&waiting) / sizeof(struct numbered_lane);
+    if (count == 0) {
+        return false;
+    }
+    struct numbered_lane *lanes = (void *)waiting.bytes;
+    struct footprint_sum *earlier = allocate_zeroed(1, sizeof *earlier);
+    struct gateway_lane *next = TAILQ_FIRST(&gateway->order.line);
+    bool has_passed = false;
+    qsort(lanes, count, sizeof *lanes, compare_lanes);
+    for (size_t i = 0; i < count; i++) {
+        for (; next != NULL && next->order.number < lanes[i].number; next = TAILQ_NEXT(next, order.of_line)) {
+            if (stays_ahead(next)) {
+                footprint_sum_add(earlier, footprint_of(next));
+            }
+        }
+        if (!next_conflicts(lanes[i].lane, earlier)) {
+            lanes[i].lane->flight.may_unsubscribe = has_passed = true;
+            lane_mark_due(lanes[i].lane);
+        }
+    }
+    free(earlier);
+    byte_buffer_deinit(&waiting);
+    return has_passed;
 }
 
 bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *lane))
@@ -387,12 +437,13 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
         }
         if (!flight->is_held && !flight_restores(flight) && (flight->unsent_bytes == 0 || !is_resending)) {
             order_leave_line(lane);
-        } else if (flight->is_held || !takes_no_replies(lane)) {
+        } else if (stays_ahead(lane)) {
             stay_ahead(lane, &ahead, is_resending);
         }
     }
     free(ahead.flights);
     all->needs_room = lane != NULL;
     const uint64_t reached = lane != NULL ? lane->order.number : all->last_number;
-    return let_unsubscribe(gateway, min_u64(reached, ahead.first.by_unsubscribing)) || has_released;
+    has_released |= let_unsubscribe(gateway, min_u64(reached, ahead.first.by_unsubscribing));
+    return let_unsubscribe_pass(gateway, reached) || has_released;
 }

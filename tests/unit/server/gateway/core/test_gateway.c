@@ -4,6 +4,7 @@
 #include "request_sizes.h"
 #include "unit_test.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -434,6 +435,49 @@ CASE(unsubscribe_passes_no_message_that_waits)
     assert_string_equal(sent(scene), "SUBSCRIBE a\nGET k\n");
     answer(scene, FIRST, ".");
     assert_string_equal(sent(scene), "PUBLISH a m\nPUNSUBSCRIBE\nUNSUBSCRIBE a\n");
+}
+
+CASE(unsubscribe_passes_a_message_for_other_channels_and_so_holds_up_no_read)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "SUBSCRIBE a\n");
+    ask(scene, THIRD, "PUBLISH requests m\nSET k v\n");
+    ask(scene, FIRST, "UNSUBSCRIBE b c\nSUNSUBSCRIBE d\nSUBSCRIBE e\n");
+    ask(scene, SECOND, "UNSUBSCRIBE f\n");
+    ask(scene, FOURTH, "GET other\n");
+    assert_string_equal(
+        sent(scene), "SUBSCRIBE a\nUNSUBSCRIBE b c\nSUNSUBSCRIBE d\nSUBSCRIBE e\nUNSUBSCRIBE f\nGET other\n");
+}
+
+/* Celery subscribes, and then looks for its result. */
+CASE(no_read_passes_a_subscribe_behind_an_unsubscribe_that_waits)
+{
+    static const char *const PAIRS[][2] = {
+        {"PUBLISH c m\n", "UNSUBSCRIBE b c\n"},
+        {"PUBLISH c m\n", "UNSUBSCRIBE\n"},
+        {"PUBLISH c m\n", "PUNSUBSCRIBE c*\n"},
+        {"EVAL x 1 k\n", "UNSUBSCRIBE b\n"},
+        {"PUBLISH c m\nSET k v\n", "UNSUBSCRIBE __keyspace@0__:k\n"},
+    };
+    struct scene *scene = *state;
+    char rest[128];
+    for (size_t i = 0; i < sizeof PAIRS / sizeof *PAIRS; i++) {
+        ask(scene, FIRST, "SUBSCRIBE a\n");
+        ask(scene, THIRD, PAIRS[i][0]);
+        ask(scene, FIRST, "UNSUBSCRIBE other\n");
+        (void)sent(scene);
+        ask(scene, FIRST, PAIRS[i][1]);
+        ask(scene, FIRST, "SUBSCRIBE result\n");
+        ask(scene, FOURTH, "GET result\n");
+        assert_string_equal(sent(scene), "");
+
+        answer(scene, FIRST, ".");
+        (void)snprintf(rest, sizeof rest, "%sSUBSCRIBE result\nGET result\n", PAIRS[i][1]);
+        assert_non_null(strstr(sent(scene), rest));
+        answer(scene, FIRST, "...");
+        answer(scene, THIRD, strstr(PAIRS[i][0], "SET") != NULL ? ".." : ".");
+        answer(scene, FOURTH, ".");
+    }
 }
 
 CASE(a_script_that_waits_holds_up_only_the_keys_that_it_may_write)
