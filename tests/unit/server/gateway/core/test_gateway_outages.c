@@ -161,7 +161,8 @@ SCENE(subscribe_waits_while_a_quiet_node_may_take_shortcuts, at_follower)
     cluster_isolate(cluster, quiet->id);
     cluster_send(subscriber, "SUBSCRIBE c");
     cluster_expect_prefix(subscriber, "*3");
-    scene_ask(publisher, "PUBLISH c m", ":1\r\n");
+    scene_ask(publisher, "*3\r\n$7\r\nPUBLISH\r\n$1\r\nc\r\n$1\r\nm",
+              ":1\r\n"); /* inline takes no shortcut */
     cluster_expect(subscriber, "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n");
 }
 
