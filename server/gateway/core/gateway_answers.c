@@ -160,8 +160,11 @@ static void end_restoring_request(struct gateway_lane *lane)
         lane_drop(lane);
     } else if (flight->answered_count == flight->head.count) {
         lane->messages.lost_ms = 0;
+        if (flight->awaits_messages) {
+            own_messages_end_wait(lane);
+        }
         lane_drop_flight(lane);
-        if (lane->cache.listens) {
+        if (lane->cache.listens && !own_messages_are_awaited(lane)) { /* these may be replies to reads */
             caches_flush(lane);
         }
     }
@@ -285,8 +288,9 @@ static void take_reply(struct gateway_lane *lane, struct argument reply)
         return;
     }
     const bool is_message =
-        lane->whole_bytes == 0 && (has_place || (reply.bytes[0] == '>' && !flight_restores(flight) &&
-                                                 (flight_next_traits(flight) & REQUEST_CHANGES_STATE) == 0));
+        lane->whole_bytes == 0 &&
+        (has_place || (reply.bytes[0] == '>' && (!flight_restores(flight) || flight->awaits_messages) &&
+                       (flight_next_traits(flight) & REQUEST_CHANGES_STATE) == 0));
     if (lane->has_answered_multi && !is_message && flight_is_on(flight) && !flight_restores(flight)) {
         if (reply.bytes[0] == '-') {
             lane_drop(lane);

@@ -120,7 +120,7 @@ void caches_flush_all(struct gateway *gateway)
         }
     }
     FOR_EACH_LANE (lane, gateway) {
-        if (lane->cache.listens) {
+        if (lane->cache.listens && !own_messages_are_awaited(lane)) {
             caches_flush(lane);
         }
     }

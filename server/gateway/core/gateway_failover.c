@@ -41,6 +41,17 @@ static const char *deduce_reply(unsigned traits)
     return (traits & REQUEST_IS_QUEUED) != 0 ? "+QUEUED\r\n" : "+OK\r\n";
 }
 
+/* Answers the first request with a reply that the cluster has kept, or that follows from one. */
+static void give_kept(struct gateway_lane *lane, struct argument reply)
+{
+    const bool waits = own_messages_precede_next(lane);
+    const size_t before = byte_buffer_size(&lane->output);
+    answers_give(lane, reply);
+    if (waits) {
+        own_messages_hold_output(lane, before);
+    }
+}
+
 /* A later write has run, but no reply to this request is kept. If the node had refused it on arrival,
  * the flight would have ended there (NOTE_REFUSED). */
 static void answer_passed(struct gateway_lane *lane)
@@ -50,10 +61,10 @@ static void answer_passed(struct gateway_lane *lane)
     if ((traits & REQUEST_IS_FORESEEN) != 0) {
         foreseen_write_reply(lane, &reply);
     } else {
-        answers_give(lane, argument_of_text(deduce_reply(traits)));
+        give_kept(lane, argument_of_text(deduce_reply(traits)));
         return;
     }
-    answers_give(lane, argument_of_buffer(&reply));
+    give_kept(lane, argument_of_buffer(&reply));
     byte_buffer_deinit(&reply);
 }
 
@@ -82,7 +93,7 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
             if (flight->answered_count < place) {
                 answer_passed(lane);
             } else if (!locals_begin(lane, reply)) {
-                answers_give(lane, reply.size > 0 ? reply : argument_of_text(REPLY_DROPPED));
+                give_kept(lane, reply.size > 0 ? reply : argument_of_text(REPLY_DROPPED));
             }
         }
     }
@@ -121,6 +132,7 @@ void failover_refuse_rest(struct gateway_lane *lane)
 {
     struct gateway *gateway = lane->gateway;
     const uint32_t count = count_in_doubt(lane);
+    own_messages_end_wait(lane);
     if (lane->is_sent_away || lane->connection == NULL || lane->state.is_silent || lane->puts_back ||
         locals_are_asked(lane)) {
         return;
@@ -179,7 +191,8 @@ static bool fail_until_exec(struct gateway_lane *lane)
 /* Later requests must not run in a state that they do not expect, as in another database. */
 static void fail_request(struct gateway_lane *lane)
 {
-    if (locals_are_asked(lane)) {
+    if (locals_are_asked(lane) || own_messages_are_awaited(lane)) {
+        answer_doubts(lane);
         lane_drop(lane);
         return;
     }
@@ -261,6 +274,7 @@ static bool has_write_in_doubt(const struct gateway_lane *lane)
 /* A write in flight is kept until its outcome is known: its job may have to be put back. */
 static void send_away(struct gateway_lane *lane)
 {
+    own_messages_end_wait(lane);
     answer_doubts(lane);
     if (!has_write_in_doubt(lane) || locals_are_asked(lane) || lane->gateway->life != GATEWAY_RUNS) {
         lane_drop(lane);

@@ -6,7 +6,7 @@
  * the state of its connection, or blocks, or an EXEC that may have to be completed at the next
  * node (gateway_locals.c). But subscriptions follow each other, even into a flight that has left.
  *
- * A subscriber's flight also ends where it may publish: kept replies would overtake its own message.
+ * A subscriber's flight may end sooner: see gateway_own_messages.c.
  */
 #include "allocate.h"
 #include "gateway_internal.h"
@@ -65,6 +65,7 @@ static struct flight_request describe(const struct gateway_lane *lane, size_t si
         .mode = flight->head.count == 0 ? lane->mode : flight->requests[flight->head.count - 1].mode};
     request.traits = request_traits_find(&request.mode, &call);
     foreseen_describe(lane, &call, &request);
+    own_messages_describe(lane, &call, &request);
     if (lane->state.is_silent) {
         request.traits |= REQUEST_IS_SILENT;
     }
@@ -96,6 +97,9 @@ static void add(struct gateway_lane *lane, struct flight_request request)
     flight->requests = allocate_reserve(flight->requests, &flight->capacity, flight->head.count + 1,
                                         sizeof *flight->requests);
     flight->requests[flight->head.count++] = request;
+    if (request.own_message == OWN_MESSAGE_OF_SCRIPT && flight->script_end == 0) {
+        flight->script_end = flight->head.count;
+    }
     flight->head.flags = (request.traits & REQUEST_CHANGES_STATE) != 0 ? FLIGHT_ASKS_STATE
                          : only_publishes                              ? FLIGHT_ONLY_PUBLISHES
                                                                        : 0;
@@ -128,7 +132,7 @@ static void gather(struct gateway_lane *lane)
         const size_t bytes_max =
             (flight->head.flags & FLIGHT_ONLY_PUBLISHES) != 0 ? GATEWAY_SHORTCUT_BYTES_MAX : FLIGHT_BYTES_MAX;
         if ((flight->head.count > 0 && flight->head.bytes + size > bytes_max) ||
-            !order_lets_gather(lane, size) ||
+            !order_lets_gather(lane, size) || !own_messages_let_gather(lane, &request) ||
             (flight->subscriptions_count > 0 && !may_follow_subscription(flight, &request)) ||
             ((request.traits & REQUEST_WRITES) != 0 &&
              (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
@@ -145,9 +149,6 @@ static void gather(struct gateway_lane *lane)
         if (request_ends_flight(request.traits) && !request.subscribes) {
             return;
         }
-        if (request_may_publish(request.traits) && lane->subscriptions.by_name.count > 0) {
-            return;
-        }
         takes_writes =
             takes_writes &&
             (request.traits & (REQUEST_PREPARES | REQUEST_MAY_BE_LOGGED | REQUEST_IS_FORESEEN)) != 0;
@@ -157,8 +158,12 @@ static void gather(struct gateway_lane *lane)
 static void gather_state(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
+    flight->awaits_messages = !lane->needs_restore;
     lane->needs_restore = false;
-    flight->head.count = lane_state_write(lane);
+    if (flight->awaits_messages) {
+        own_messages_write_request(lane);
+    }
+    flight->head.count = flight->awaits_messages ? 1 : lane_state_write(lane);
     flight->head.flags = flight->head.count > 0 ? FLIGHT_RESTORES : 0;
     flight->unsent_bytes = flight->head.bytes = (uint32_t)byte_buffer_size(&lane->restore);
     flight->setup_count = flight->head.count - lane_state_count_queued(lane);
@@ -176,7 +181,7 @@ static void begin(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
     *flight = (struct flight){.requests = flight->requests, .capacity = flight->capacity};
-    if (lane->needs_restore) {
+    if (lane->needs_restore || (own_messages_are_awaited(lane) && lane->at_node == LANE_OPEN)) {
         gather_state(lane);
     }
     if (flight_is_on(flight)) {

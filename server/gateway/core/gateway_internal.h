@@ -23,6 +23,11 @@ struct flight_request {
     uint8_t database;         /* with REQUEST_SELECTS */
     bool subscribes;          /* see request_subscribes() */
     bool ends_watch;          /* an EXEC or a ONCE, while keys are watched */
+    enum {
+        OWN_MESSAGE_NONE,
+        OWN_MESSAGE_OF_SCRIPT,
+        OWN_MESSAGE_ENDS_FLIGHT
+    } __attribute__((packed)) own_message;
 };
 
 /* Requests that go to the node together. The next flight begins when all are answered. */
@@ -37,6 +42,8 @@ struct flight {
     bool is_held;                 /* until order_release() lets it leave */
     uint32_t subscriptions_count; /* among the unanswered requests, of which they are the last */
     bool may_unsubscribe;         /* the next request may join it, though earlier flights wait */
+    uint32_t script_end;          /* the place behind its first script, if it is a subscriber's; else 0 */
+    bool awaits_messages;         /* it counts as restoring: see own_messages_write_request() */
     bool has_write;               /* unless it is new, it is then the `kept_flight` of its slot */
     /* It is a MULTI that is held until its EXEC comes: see gateway_multi.c. */
     uint64_t exec_due_ms;  /* 0: it is not */
@@ -138,7 +145,8 @@ struct gateway_lane {
     bool is_narrow;        /* see FLIGHT_IS_NARROW */
     uint32_t narrow_bytes; /* that have come since */
     struct byte_buffer output;
-    bool holds_output; /* see failover_release_output() */
+    struct byte_buffer late_replies; /* see gateway_own_messages.c */
+    bool holds_output;               /* see failover_release_output() */
 
     /* What the answered requests have left: */
     struct request_mode mode;
@@ -490,6 +498,26 @@ void messages_begin_failover(struct gateway_lane *lane);
 /* It has been without a node for so long that it may have missed some. */
 bool messages_are_lost(const struct gateway_lane *lane);
 void messages_forget(struct gateway_lane *lane);
+
+/* ---- gateway_own_messages.c ---- */
+
+/* Sets `own_message` of the request. */
+void own_messages_describe(const struct gateway_lane *lane, const struct command_call *call,
+                           struct flight_request *request);
+/* Whether the request may join the lane's new flight. */
+bool own_messages_let_gather(const struct gateway_lane *lane, const struct flight_request *request);
+/* A script before its first unanswered request may have published to it. */
+bool own_messages_precede_next(const struct gateway_lane *lane);
+/* Its output from this offset on has to wait for such messages. */
+void own_messages_hold_output(struct gateway_lane *lane, size_t from);
+static inline bool own_messages_are_awaited(const struct gateway_lane *lane)
+{
+    return byte_buffer_size(&lane->late_replies) > 0;
+}
+/* Fills `restore` with one request, whose reply follows these messages. */
+void own_messages_write_request(struct gateway_lane *lane);
+/* That reply has come, or the lane cannot wait for it. Passes on the replies that have waited. */
+void own_messages_end_wait(struct gateway_lane *lane);
 
 /* ---- gateway_shortcut.c ---- */
 

@@ -155,6 +155,7 @@ void lane_drop_flight(struct gateway_lane *lane)
 
 void lane_end(struct gateway_lane *lane)
 {
+    own_messages_end_wait(lane);
     byte_buffer_move(&lane->output, &lane->kept_exec); /* as it is, for nobody will complete it */
     byte_buffer_deinit(&lane->kept_exec);
     byte_buffer_deinit(&lane->is_asked);
@@ -186,9 +187,10 @@ void lane_drop(struct gateway_lane *lane)
 
 void lane_count_memory(struct gateway_lane *lane)
 {
-    struct byte_buffer *const buffers[] = {
-        &lane->input,    &lane->restore,   &lane->replies,  &lane->output, &lane->state_bytes,   &lane->login,
-        &lane->prepared, &lane->kept_exec, &lane->is_asked, &lane->token,  &lane->order.arrivals};
+    struct byte_buffer *const buffers[] = {&lane->input,    &lane->restore,        &lane->replies,
+                                           &lane->output,   &lane->state_bytes,    &lane->login,
+                                           &lane->prepared, &lane->kept_exec,      &lane->is_asked,
+                                           &lane->token,    &lane->order.arrivals, &lane->late_replies};
     const bool is_idle = !flight_is_on(&lane->flight);
     if (is_idle && lane->flight.capacity > IDLE_REQUESTS) {
         free(lane->flight.requests);

@@ -33,7 +33,8 @@ void multi_maybe_answer(struct gateway_lane *lane)
     const struct flight *flight = &lane->flight;
     if (lane->gateway->numbers.is_ready || lane->has_answered_multi || !flight_is_on(flight) ||
         flight_restores(flight) || flight->answered_count > 0 || flight->exec_due_ms != 0 ||
-        lane->mode.of_exec != 0 || !is_logged_in(lane) || !awaits_ok(lane, &flight->requests[0])) {
+        lane->mode.of_exec != 0 || own_messages_are_awaited(lane) || !is_logged_in(lane) ||
+        !awaits_ok(lane, &flight->requests[0])) {
         return;
     }
     for (uint32_t i = 0; i < flight->head.count; i++) {

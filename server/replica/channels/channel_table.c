@@ -84,6 +84,19 @@ bool channel_matches(struct argument pattern, struct argument name, uint64_t *st
     return glob_match_counted(pattern.bytes, pattern.size, name.bytes, name.size, false, steps);
 }
 
+bool channel_table_may_reach(const struct channel_table *table, const struct subscriber *subscriber,
+                             enum channel_kind kind, struct argument name)
+{
+    uint64_t steps = 0;
+    for (const struct subscription *one = LIST_FIRST(&subscriber->subscriptions[CHANNEL_PATTERN]);
+         one != NULL && kind == CHANNEL_PLAIN; one = LIST_NEXT(one, of_subscriber)) {
+        if (command_pattern_may_match(channel_name(one->channel), name, &steps)) {
+            return true;
+        }
+    }
+    return channel_table_find_subscription(table, subscriber, kind, name) != NULL;
+}
+
 /* ---- interests ----------------------------------------------------------------------------------- */
 
 /* `interests_count`: there is none. */

@@ -88,6 +88,9 @@ struct channel *channel_table_find(const struct channel_table *table, enum chann
 struct subscription *channel_table_find_subscription(const struct channel_table *table,
                                                      const struct subscriber *subscriber,
                                                      enum channel_kind kind, struct argument name);
+/* False: it does not get a message on this channel. */
+bool channel_table_may_reach(const struct channel_table *table, const struct subscriber *subscriber,
+                             enum channel_kind kind, struct argument name);
 /* It has no such subscription yet. */
 struct subscription *channel_table_subscribe(struct channel_table *table, struct subscriber *subscriber,
                                              enum channel_kind kind, struct argument name);

@@ -358,12 +358,17 @@ bool channels_have_room(const struct replica *replica)
            relay_has_room(&channels->relay);
 }
 
-bool channels_next_handout(struct replica *replica, struct handout *handout)
+bool channels_next_handout(struct replica *replica, bool is_urgent, struct handout *handout)
 {
     struct channels *channels = replica->channels;
     const bool is_too_much = byte_buffer_size(&channels->delivery.queue) > replica->options.pending_bytes_max;
-    const uint64_t work_max = (is_too_much ? channels->delivery.work : 0) + CHANNELS_WORK_PER_TURN;
-    return delivery_next(&channels->delivery, &channels->table, work_max, handout);
+    const uint64_t before = channels->delivery.work;
+    const uint64_t work_max = is_urgent ? UINT64_MAX : (is_too_much ? before : 0) + CHANNELS_WORK_PER_TURN;
+    const bool has_one = delivery_next(&channels->delivery, &channels->table, work_max, handout);
+    if (is_urgent) {
+        map_add_work(replica->map, channels->delivery.work - before);
+    }
+    return has_one;
 }
 
 /* ---- the turn ------------------------------------------------------------------------------------ */

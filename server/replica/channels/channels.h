@@ -118,8 +118,9 @@ void channels_follow_log(struct replica *replica);
 bool channels_share_is_used(const struct replica *replica, const struct channels_share *share);
 /* False: all publishers should wait for a later turn. */
 bool channels_have_room(const struct replica *replica);
-/* False: there is none, or no more time in this turn. See delivery_next(). */
-bool channels_next_handout(struct replica *replica, struct handout *handout);
+/* False: there is none, or no more time in this turn. See delivery_next(). `is_urgent`: it takes the time
+ * from the entry that is being applied. */
+bool channels_next_handout(struct replica *replica, bool is_urgent, struct handout *handout);
 
 static inline bool channels_have_subscribers_here(const struct replica *replica)
 {

@@ -81,6 +81,11 @@ static uint8_t find_needs_of_once(const struct command_call *call)
     return NEEDS_DATA | NEEDS_SUBSCRIBERS | (blocks ? NEEDS_EVENT : 0);
 }
 
+bool request_plan_shares_commits(const struct command *command)
+{
+    return command_runs_script(command) && !transaction_is(command);
+}
+
 inline struct request_plan request_plan_make(const struct command_call *call)
 {
     const struct command *command = call->command;

@@ -48,6 +48,11 @@ static inline bool request_plan_may_publish(struct request_plan plan)
     return (plan.needs & NEEDS_SUBSCRIBERS) != 0;
 }
 
+/* A subscriber's own message comes before the replies to its later requests. So as a rule, these wait for a
+ * request that may publish. True: they do not wait for this one, a script, or a pipeline of scripts would
+ * take a commit for each. Its messages are put between the replies. */
+bool request_plan_shares_commits(const struct command *command);
+
 static inline bool request_plan_only_publishes(struct request_plan plan)
 {
     return (plan.changes & (CHANGES_DATA | CHANGES_CHANNELS)) == CHANGES_CHANNELS;

@@ -143,8 +143,8 @@ static void hand_to_all(struct replica *replica, const struct handout *handout)
     }
 }
 
-/* No command may be writing a reply. */
-static void hand_out(struct replica *replica)
+/* No command may be writing a reply. `is_urgent`: even if this turn has no time for messages. */
+static void hand_out_all(struct replica *replica, bool is_urgent)
 {
     struct handout handout;
     struct relay *relay = &replica->channels->relay;
@@ -152,7 +152,7 @@ static void hand_out(struct replica *replica)
     relay->has_gap = false;
     channels_follow_log(replica);
     dismissed += resuming_maybe_begin_round(replica);
-    while (channels_next_handout(replica, &handout)) {
+    while (channels_next_handout(replica, is_urgent, &handout)) {
         if (delivery_is_gap(handout.source) || handout.source == FROM_KEPT_GAP) {
             dismissed += dismiss_who_missed(replica, &handout);
         } else {
@@ -165,6 +165,20 @@ static void hand_out(struct replica *replica)
         replica_log(replica, REPLICA_LOG_WARNING, "subscribers-missed-messages", "peer=%llu closed=%u",
                     (unsigned long long)relay->missed_of, (unsigned)dismissed);
     }
+}
+
+static void hand_out(struct replica *replica)
+{
+    hand_out_all(replica, false);
+}
+
+/* The script that was just answered may have published, and the next reply cannot wait for a later turn. */
+static bool is_between_scripts(const struct replica_client *client)
+{
+    const struct replica *replica = client->replica;
+    return client->first_slot <= client->subscribers->scripts_end && client->first_slot < client->end_slot &&
+           replica->channels->delivery.logged_count > 0 &&
+           replica->channels->relay.message_index >= map_get_meta(replica->map)->applied_index;
 }
 
 void subscribers_follow_reply(struct replica_client *client)
@@ -180,10 +194,26 @@ void subscribers_follow_reply(struct replica_client *client)
             break;
         }
     }
-    hand_out(replica);
+    hand_out_all(replica, is_between_scripts(client));
 }
 
 /* ---- requests ------------------------------------------------------------------------------------ */
+
+void subscribers_note_slot(struct replica_client *client, uint64_t number, const struct command_call *call)
+{
+    struct client_subscribers *state = client->subscribers;
+    if (!client_info_is_subscriber(&client->info) ||
+        !request_plan_may_publish(client_slot(client, number)->plan)) {
+        return;
+    }
+    if (request_plan_shares_commits(call->command)) {
+        state->scripts_end = number + 1;
+    } else if ((call->command->flags & COMMAND_PUBLISHES) == 0 ||
+               channel_table_may_reach(&client->replica->channels->table, &state->subscriber,
+                                       command_channel_kind(call->command), call->arguments[1])) {
+        pipeline_order_note(client, number, MARK_INPUT);
+    }
+}
 
 const char *subscribers_refuse(const struct replica_client *client, const struct command *command,
                                const struct argument *arguments, uint32_t count,

@@ -29,6 +29,7 @@ struct client_subscribers {
     uint64_t awaited_index; /* ... and before that, until this entry is applied */
     uint64_t awaited_round; /* ... and before that, for this read round */
     uint64_t round_flight;  /* the first slot of the flight that has asked for it, plus 1 */
+    uint64_t scripts_end;   /* the number behind the last script that it has sent as a subscriber */
     bool has_messages;      /* it has got a message since it became a subscriber */
     bool has_relayed;       /* it has sent a message that other nodes may not have yet */
     struct channels_share published;
@@ -52,6 +53,8 @@ struct subscriber *subscribers_open(struct replica_client *client);
 /* After its subscriptions have changed. */
 void subscribers_count(struct replica_client *client);
 void subscribers_unsubscribe_all(struct replica_client *client);
+/* The request has got its slot and its plan. A plain read or write need not be told. */
+void subscribers_note_slot(struct replica_client *client, uint64_t number, const struct command_call *call);
 /* A request has just been answered. A subscriber gets the messages and keyspace events that it has caused,
  * before its next reply. */
 void subscribers_follow_reply(struct replica_client *client);

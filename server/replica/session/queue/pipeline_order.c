@@ -31,8 +31,8 @@
  *
  * A request is also checked when it arrives. So nothing is even read behind one that changes those checks: a
  * login, a subscription, a setting, or an EXEC that changes its connection. Nor is anything read behind a
- * subscriber's request that may publish: its own message must come before all later replies, and some of
- * those are made on arrival. Its writes need no such wait: their keyspace events are put between the replies
+ * subscriber's request that may publish to itself: its own message must come before all later replies. Its
+ * scripts and writes need no such wait: their messages and keyspace events are put between the replies
  * (subscribers_follow_reply()).
  *
  * To save the wait, a request may take the way of its neighbours: see riding_reads.h and joined_commands.h.
@@ -112,13 +112,6 @@ void pipeline_order_note_arrival(struct replica_client *client, const struct com
     if (!client->transaction.is_open || command->opcode == OPCODE_exec ||
         (command->flags & COMMAND_NO_AUTH) != 0) {
         pipeline_order_note(client, client->end_slot, MARK_INPUT);
-    }
-}
-
-void pipeline_order_note_slot(struct replica_client *client, uint64_t number, struct request_plan plan)
-{
-    if (request_plan_may_publish(plan) && client_info_is_subscriber(&client->info)) {
-        pipeline_order_note(client, number, MARK_INPUT);
     }
 }
 

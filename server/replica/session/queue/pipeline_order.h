@@ -28,8 +28,6 @@ bool pipeline_order_allows(const struct replica_client *client, uint64_t number,
 bool pipeline_order_allows_input(const struct replica_client *client);
 /* A known command is about to get its slot, or to be queued for EXEC. */
 void pipeline_order_note_arrival(struct replica_client *client, const struct command_call *call);
-/* It has got its slot and its plan. A plain read or write need not be told. */
-void pipeline_order_note_slot(struct replica_client *client, uint64_t number, struct request_plan plan);
 /* This request is the next to begin. Notes what its plan means for later ones. */
 void pipeline_order_note_plan(struct replica_client *client, uint64_t number, struct request_plan plan);
 /* The same for what turns out later. */

@@ -3,6 +3,7 @@
 
 #include "command_local.h"
 #include "command_text.h"
+#include "glob.h"
 #include "key_events.h"
 #include "number_parse.h"
 #include "pubsub_rows.h"
@@ -19,6 +20,14 @@ bool command_unsubscribes(const struct command *command)
     return command != NULL &&
            (command->opcode == OPCODE_unsubscribe || command->opcode == OPCODE_punsubscribe ||
             command->opcode == OPCODE_sunsubscribe);
+}
+
+bool command_pattern_may_match(struct argument pattern, struct argument channel, uint64_t *steps)
+{
+    enum { STEPS_MAX = 20 * 1000 };
+    *steps += 1 + pattern.size;
+    return *steps > STEPS_MAX || channel.size == 0 ||
+           glob_match_counted(pattern.bytes, pattern.size, channel.bytes, channel.size, false, steps);
 }
 
 uint32_t command_count_channels(const struct command *command, uint32_t arguments_count)

@@ -30,6 +30,9 @@ struct pubsub_functions {
 enum channel_kind command_channel_kind(const struct command *command);
 /* False for NULL. */
 bool command_unsubscribes(const struct command *command);
+/* False: the pattern does not match the channel. To bound the time, it does not look once *steps, which it
+ * increases, stands for some microseconds. */
+bool command_pattern_may_match(struct argument pattern, struct argument channel, uint64_t *steps);
 /* How many of its arguments, from the first on, are channels or patterns for which it takes a right. */
 uint32_t command_count_channels(const struct command *command, uint32_t arguments_count);
 /* Of a PUBLISH or SPUBLISH. True: the name of its channel is no reason to refuse it. */
