@@ -10,6 +10,7 @@ import statistics
 import time
 
 import charts
+import message_pauses
 from kvd_cluster import wait_until
 from measurements import quantile
 from resp import Connection
@@ -96,6 +97,11 @@ def measure(bench, cluster, plain_ports):
         gaps = hand_over(bench, cluster, load)
     load.verify_everywhere(cluster)
     freezes = freeze_leaders(bench, cluster, plain_ports)
+    for role in "leader", "follower":
+        pauses = message_pauses.measure(cluster, role, bench.level.faults)
+        for number, pause in enumerate(pauses, 1):
+            bench.book.note("failover", "messages, frozen " + role, "kvd", number, pause, "s")
+        bench.say(describe("SIGSTOP of the %s, longest time without a message at a gateway" % role, pauses))
     bench.book.note("failover", "longest gap of a calm second", "kvd", 1, calm_gap, "s")
     bench.say(describe("kill -9 of the leader to the next acknowledged write", kills))
     bench.say(describe("SIGSTOP of the leader to the next acknowledged write", freezes))

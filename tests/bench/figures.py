@@ -41,8 +41,11 @@ CELLS = {"set-1": "`SET`, 1 client", "set-256": "`SET`, 256 clients", "get-50": 
 WORKLOADS = {"set-x16": "`SET`, pipelines of 16", "lpush": "`LPUSH`", "lpush-x16": "`LPUSH`, pipelined",
              "zadd": "`ZADD` among a million members", "zadd-x16": "The same, pipelined", "script": "A script that adds a job",
              "script-x16": "The same, pipelined", "job": "A job that is added, taken and finished", "stream": "`XADD` with a consumer group"}
-FAILURES = {"SIGTERM, longest gap": "is stopped with SIGTERM, and hands over", "kill -9": "crashes (`kill -9`)",
-            "SIGSTOP": "freezes (SIGSTOP), as when its machine loses power"}
+FAILURES = {"SIGTERM, longest gap": ("The leader is stopped with SIGTERM, and hands over", "writes"),
+            "kill -9": ("The leader crashes (`kill -9`)", "writes"),
+            "SIGSTOP": ("The leader freezes (SIGSTOP), as when its machine loses power", "writes"),
+            "messages, frozen leader": ("The leader freezes", "messages at a gateway"),
+            "messages, frozen follower": ("A follower freezes", "messages at a gateway")}
 WAITS = {"SET": "`SET`", "GET": "`GET`", "a script that reads, among scripts": "A script that only reads, while other scripts write",
          "WATCH, GET, EXEC": "`WATCH`, then `GET`, then a transaction", "a transaction that publishes": "A transaction that publishes",
          "100 commands: SET, EVAL": "A pipeline of 100 writes and scripts",
@@ -82,10 +85,10 @@ def beside_valkey(bench: Bench) -> Rows:
 
 def failovers(bench: Bench) -> Rows:
     failover.run(bench)
-    yield f"the leader of {bench.options.release}", f"time without writes, median of {bench.level.faults}", "longest"
-    for name, title in FAILURES.items():
+    yield bench.options.release, "time without", f"median of {bench.level.faults}", "longest"
+    for name, titles in FAILURES.items():
         seconds = bench.book.values("failover", name)
-        yield title, *(f"{one * 1000:,.0f} ms" for one in (statistics.median(seconds), max(seconds)))
+        yield *titles, *(f"{one * 1000:,.0f} ms" for one in (statistics.median(seconds), max(seconds)))
 
 
 def gateway(bench: Bench) -> Rows:

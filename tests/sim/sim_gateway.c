@@ -253,12 +253,13 @@ void sim_gateway_on_fin(struct sim_connection *connection)
 static void note_flight(struct sim_gateway *gateway, struct sim_connection *connection)
 {
     const struct flight *flight = &connection->lane->flight;
+    const uint64_t answered_count = (uint64_t)flight->answered_count + connection->lane->has_answered_multi;
     if (flight_is_on(flight) && flight->stage != FLIGHT_IS_NEW && !flight_restores(flight) &&
-        count_answered(connection) >= flight->answered_count) {
+        count_answered(connection) >= answered_count) {
         gateway->flights = sim_grow_to(gateway->flights, flight->head.number, &gateway->flights_count,
                                        sizeof *gateway->flights);
         gateway->flights[flight->head.number] =
-            (struct sim_flight){connection, count_answered(connection) - flight->answered_count};
+            (struct sim_flight){connection, count_answered(connection) - answered_count};
     }
 }
 
