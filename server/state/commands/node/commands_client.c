@@ -378,7 +378,7 @@ static void client_list(struct command_context *context)
         }
         for (uint32_t i = 0; i < listing.ids_count; i++) {
             int64_t id;
-            if (!number_parse_int64(listing.ids[i].bytes, listing.ids[i].size, &id) || id < 1) {
+            if (!number_parse_int64(listing.ids[i].bytes, listing.ids[i].size, &id)) {
                 reply_error(context->reply, "ERR Invalid client ID");
                 return;
             }

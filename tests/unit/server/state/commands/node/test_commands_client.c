@@ -72,7 +72,8 @@ COMMANDS_TEST(list_selects)
     expect(*state, "CLIENT LIST TYPE", "-ERR syntax error\r\n");
     expect(*state, "CLIENT LIST ID", "-ERR syntax error\r\n");
     expect(*state, "CLIENT LIST ID x", "-ERR Invalid client ID\r\n");
-    expect(*state, "CLIENT LIST ID 0", "-ERR Invalid client ID\r\n");
+    expect(*state, "CLIENT LIST ID 0 -7 7", expected);
+    expect(*state, "CLIENT LIST ID -7", "$0\r\n\r\n");
     expect(*state, "CLIENT LIST foo", "-ERR syntax error\r\n");
 }
 
