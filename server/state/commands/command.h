@@ -240,6 +240,7 @@ struct command_context {
         bool (*is_polling)(const struct command_context *context, const struct argument *key,
                            struct argument group, struct argument consumer);
         bool touches_nothing; /* CLIENT NO-TOUCH */
+        bool is_in_script;    /* only its reply may depend on that, for the log does not tell it */
         bool is_ahead_of_map; /* out: it met a key that has expired by log_time_ms, but not for the map */
     } read;
 

@@ -211,6 +211,7 @@ static void run_call(void *context, const struct script_call *asked)
     if (command_is_local(command, call.arguments, call.count)) {
         scripting->replica->sessions->fill_local_command(scripting->client, &run, &local);
     }
+    run.read.is_in_script = true;
     run.counts.capitals = command_capitals(&call.arguments[0]);
     run_counted(scripting, &run);
     const bool was_refused = run.refusal != NULL; /* for a feed: it must not take others with it */

@@ -202,13 +202,18 @@ static bool are_integers(const struct item *items, size_t count)
     return i == count;
 }
 
-/* A set has no order that could be kept. Redis goes by bytes for STORE and in scripts, and has a small set of
- * integers sorted. */
+/* A set has no order that could be kept. Redis goes by bytes for STORE and in scripts. */
+static bool set_goes_by_bytes(const struct sort *sort)
+{
+    return sort->options.store != 0 || sort->context->read.is_in_script;
+}
+
+/* Elsewhere Redis has a small set of integers sorted. */
 static void order_set(struct sort *sort)
 {
     struct sort_options *options = &sort->options;
     set_order_sort(sort->items, sort->elements.count);
-    if (options->keeps_order && (options->store != 0 || !are_integers(sort->items, sort->elements.count))) {
+    if (options->keeps_order && (set_goes_by_bytes(sort) || !are_integers(sort->items, sort->elements.count))) {
         options->keeps_order = false;
         options->is_alpha = true;
         options->by = 0;
@@ -220,7 +225,7 @@ static void gather(struct sort *sort, struct open_key *open)
     const struct sort_options *options = &sort->options;
     const uint64_t all = open_key_count(open), offset = options->offset < 0 ? 0 : (uint64_t)options->offset;
     const bool is_set = open->it.type == COLLECTION_SET;
-    const bool orders_set = is_set && (all <= SET_ORDER_MEMBERS_MAX || options->store != 0);
+    const bool orders_set = is_set && (all <= SET_ORDER_MEMBERS_MAX || set_goes_by_bytes(sort));
     const uint64_t first = offset < all ? offset : all;
     sort->count =
         options->count < 0 || (uint64_t)options->count > all - first ? all - first : (uint64_t)options->count;

@@ -37,6 +37,22 @@ TEST(test_a_loop_of_copies_ends_before_it_takes_the_memory)
     cluster_destroy(cluster);
 }
 
+TEST(test_a_script_gets_an_unsorted_set_in_the_order_of_its_bytes)
+{
+    struct cluster *cluster = cluster_create_led(1, 5);
+    cluster_tell_leader(cluster, "SADD few 2 10 1", ":3");
+    fill(cluster, "SADD", "many", "i", 1);
+    cluster_tell_leader(cluster, "SORT few BY nosort LIMIT 1 1", "*1\r\n$1\r\n2\r\n");
+    cluster_tell_leader(cluster,
+                        "EVAL \"return table.concat(redis.call('SORT', 'few', 'BY', 'nosort'), ' ')\" 0",
+                        "$6\r\n1 10 2\r\n");
+    cluster_tell_leader(cluster,
+                        "EVAL_RO \"return table.concat(redis.call('SORT_RO', 'many', 'BY', 'nosort', 'DESC', "
+                        "'LIMIT', 9, 3), ' ')\" 0",
+                        "$10\r\n990 99 989\r\n");
+    cluster_destroy(cluster);
+}
+
 /* Each look at the clock takes a millisecond. */
 static struct cluster_client *begin_slowly(struct cluster *cluster, const char *const *lines)
 {
