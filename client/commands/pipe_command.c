@@ -18,6 +18,7 @@
 #include "runner.h"
 #include "server_error.h"
 #include "text.h"
+#include "typed_text.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -84,11 +85,33 @@ static uint64_t pipe_read_count(const struct pipe_run *run)
            (byte_buffer_size(&run->sizes) + byte_buffer_size(&run->refused_sizes)) / sizeof(size_t);
 }
 
+/* Drops byte-order marks before the next request. False: nothing has arrived, or only a part of a mark. */
+static bool pipe_skip_mark(struct byte_buffer *arrived)
+{
+    size_t size;
+    while ((size = typed_text_mark_size(byte_buffer_front(arrived), byte_buffer_size(arrived))) > 0) {
+        byte_buffer_consume(arrived, size);
+    }
+    size = byte_buffer_size(arrived);
+    return size >= strlen(TYPED_TEXT_MARK) ||
+           (size > 0 && memcmp(byte_buffer_front(arrived), TYPED_TEXT_MARK, size) != 0);
+}
+
+static bool pipe_refuse_input(const struct pipe_run *run, const char *why)
+{
+    fprintf(run->errors, "kvcli: the input is not understood after command %llu: %s\n",
+            (unsigned long long)pipe_read_count(run), why);
+    return false;
+}
+
 /* Takes the requests that have arrived whole. False: the input is not understood. */
 static bool pipe_parse(struct pipe_run *run)
 {
     size_t consumed = 0;
-    while (byte_buffer_size(&run->arrived) > 0) {
+    while (pipe_skip_mark(&run->arrived)) {
+        if (typed_text_is_utf16(byte_buffer_front(&run->arrived), byte_buffer_size(&run->arrived))) {
+            return pipe_refuse_input(run, RUNNER_ERROR_UTF16);
+        }
         switch (resp_parser_feed(&run->parser, byte_buffer_front(&run->arrived),
                                  byte_buffer_size(&run->arrived), &consumed)) {
         case RESP_PARSER_NEED_MORE:
@@ -101,10 +124,7 @@ static bool pipe_parse(struct pipe_run *run)
             break;
         case RESP_PARSER_ERROR:
         case RESP_PARSER_FORBIDDEN:
-            fprintf(run->errors, "kvcli: the input is not understood after command %llu: %s\n",
-                    (unsigned long long)pipe_read_count(run),
-                    run->parser.error[0] != '\0' ? run->parser.error : "this is HTTP");
-            return false;
+            return pipe_refuse_input(run, run->parser.error[0] != '\0' ? run->parser.error : "this is HTTP");
         }
     }
     return true;

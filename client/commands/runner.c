@@ -10,6 +10,7 @@
 #include "stream_print.h"
 #include "suggestion.h"
 #include "text.h"
+#include "typed_text.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -281,12 +282,14 @@ int runner_execute(const struct runner *runner, const struct command_argument *a
     return exit_code;
 }
 
-/* Returns the exit code for one line; a line without words is EXIT_CODE_OK. */
+/* Returns the exit code for one line; a line without words is EXIT_CODE_OK. Any line may have a byte-order
+ * mark, since files get joined. */
 static int runner_execute_line(const struct runner *runner, const char *text, size_t size, uint64_t number)
 {
     struct command_line line;
     int exit_code = EXIT_CODE_OK;
-    if (!command_line_parse(&line, text, size)) {
+    const size_t mark_size = typed_text_mark_size((const uint8_t *)text, size);
+    if (!command_line_parse(&line, text + mark_size, size - mark_size)) {
         fprintf(runner->error, "kvcli: line %llu: unbalanced quotes\n", (unsigned long long)number);
         exit_code = EXIT_CODE_USAGE;
     } else if (line.count > 0) {
@@ -308,6 +311,11 @@ int runner_execute_lines(const struct runner *runner, FILE *lines)
     ssize_t size;
     while (highest < EXIT_CODE_NOT_EXECUTED && (size = getline(&text, &capacity, lines)) >= 0) {
         number++;
+        if (typed_text_is_utf16((const uint8_t *)text, (size_t)size)) {
+            fprintf(runner->error, "kvcli: line %llu: " RUNNER_ERROR_UTF16 "\n", (unsigned long long)number);
+            highest = EXIT_CODE_USAGE;
+            break;
+        }
         int exit_code = runner_execute_line(runner, text, (size_t)size, number);
         highest = exit_code > highest ? exit_code : highest;
     }

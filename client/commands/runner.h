@@ -12,6 +12,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
+#define RUNNER_ERROR_UTF16 "this looks like UTF-16: save the commands as UTF-8"
+
 struct runner {
     struct cluster_client *client;
     enum output_form form; /* not OUTPUT_AUTOMATIC */

@@ -63,6 +63,19 @@ static size_t decode_utf16(const uint8_t *bytes, size_t size, size_t high, char 
     return written;
 }
 
+size_t typed_text_mark_size(const uint8_t *bytes, size_t size)
+{
+    const size_t mark_size = strlen(TYPED_TEXT_MARK);
+
+    return size >= mark_size && memcmp(bytes, TYPED_TEXT_MARK, mark_size) == 0 ? mark_size : 0;
+}
+
+bool typed_text_is_utf16(const uint8_t *bytes, size_t size)
+{
+    return size >= 2 && (memcmp(bytes, "\xff\xfe", 2) == 0 || memcmp(bytes, "\xfe\xff", 2) == 0 ||
+                         ((bytes[0] == 0) != (bytes[1] == 0) && (bytes[0] | bytes[1]) < 0x80));
+}
+
 char *typed_text_decode(const uint8_t *bytes, size_t size, const char **problem)
 {
     char *text = allocate_zeroed(1, size / 2 * UTF8_BYTES_MAX + 2);
@@ -72,11 +85,9 @@ char *typed_text_decode(const uint8_t *bytes, size_t size, const char **problem)
         text_size = decode_utf16(bytes + 2, size - 2, 1, text);
     } else if (size >= 2 && memcmp(bytes, "\xfe\xff", 2) == 0) {
         text_size = decode_utf16(bytes + 2, size - 2, 0, text);
-    } else if (size >= 3 && memcmp(bytes, "\xef\xbb\xbf", 3) == 0) {
-        text_size = size - 3;
-        memcpy(text, bytes + 3, text_size);
     } else if (size > 0) {
-        memcpy(text, bytes, size);
+        text_size -= typed_text_mark_size(bytes, size);
+        memcpy(text, bytes + (size - text_size), text_size);
     }
     if (memchr(text, '\0', text_size) != NULL) {
         *problem = "is not text, or in an encoding that cannot be told: save it as UTF-8";

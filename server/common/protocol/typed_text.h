@@ -14,6 +14,13 @@
  * */
 char *typed_text_decode(const uint8_t *bytes, size_t size, const char **problem);
 
+#define TYPED_TEXT_MARK "\xef\xbb\xbf" /* the byte-order mark of UTF-8 */
+
+/* The size of that mark, if the bytes begin with it; else 0. */
+size_t typed_text_mark_size(const uint8_t *bytes, size_t size);
+/* The bytes begin with a byte-order mark of UTF-16, or with an ASCII character in that encoding. */
+bool typed_text_is_utf16(const uint8_t *bytes, size_t size);
+
 /* The size of the character at `text` if nothing is to be seen of it: white space of all kinds, zero-width
  * characters, a byte-order mark. 0: something is. */
 size_t typed_text_blank_size(const char *text);

@@ -67,6 +67,26 @@ CASE(lines_and_resp_are_executed_in_one_input)
     assert_int_equal(fake_server_count(fixture->server, "GET"), 1);
 }
 
+CASE(byte_order_marks_are_skipped_also_between_two_reads)
+{
+    enum { FIRST_READ_BYTES = 64 * 1024 };
+    struct fixture *fixture = *state;
+    static char text[FIRST_READ_BYTES + 64];
+    (void)snprintf(text, sizeof text, "%-*s\n\ufeff*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$1\r\n2\r\n\ufeff",
+                   FIRST_READ_BYTES - 2, "\ufeffSET a 1");
+    assert_int_equal(run(fixture, text), 0);
+    assert_string_equal(fixture->out, "errors: 0, replies: 2\n");
+    assert_int_equal(fake_server_count(fixture->server, "SET"), 2);
+}
+
+CASE(utf16_is_refused_by_its_name)
+{
+    struct fixture *fixture = *state;
+    assert_int_equal(run(fixture, "\xff\xfeS\nSET a 1\n"), EXIT_CODE_USAGE);
+    assert_non_null(strstr(fixture->errors, "after command 0: this looks like UTF-16"));
+    assert_int_equal(fake_server_count(fixture->server, "SET"), 0);
+}
+
 CASE(errors_are_shown_with_their_place_and_do_not_stop_the_rest)
 {
     struct fixture *fixture = *state;
