@@ -217,6 +217,7 @@ int main(int argc, char **argv)
     if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
         setlocale(LC_CTYPE, "C.UTF-8");
     }
+    options_trim_environment(environ);
     const char *problem = options_parse(&options, argc, argv, getenv("KVCLI_CLUSTER"), error, sizeof error)
                               ? options_take_authority(&options, getenv("KVCLI_CACERT"))
                               : error;

@@ -363,6 +363,15 @@ static bool options_check_place(const struct options *options, char *error, size
     return true;
 }
 
+void options_trim_environment(char *const *variables)
+{
+    for (; *variables != NULL; variables++) {
+        if (strncmp(*variables, "KVCLI_", strlen("KVCLI_")) == 0 && typed_text_ends_with(*variables, "\r")) {
+            (*variables)[strlen(*variables) - 1] = '\0';
+        }
+    }
+}
+
 const char *options_take_authority(struct options *options, const char *environment_file)
 {
     struct node_tls_settings *tls = &options->tls;

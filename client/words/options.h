@@ -26,6 +26,9 @@ bool options_parse(struct options *options, int argc, char *const *argv, const c
                    char *error, size_t error_bytes) __attribute__((warn_unused_result));
 /* KVCLI_CACERT or NULL: TLS, and whom to believe unless an option says it. Returns a usage error, or NULL. */
 const char *options_take_authority(struct options *options, const char *environment_file);
+/* Cuts a carriage return off the end of each KVCLI_ variable. A shell leaves one there when it reads a file
+ * with Windows line ends. */
+void options_trim_environment(char *const *variables);
 /* No node is asked. */
 bool options_only_print(const struct options *options);
 /* "5s", "500ms", "2m", "1.5" (seconds): more than nothing, at most a day. */

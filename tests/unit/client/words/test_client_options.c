@@ -249,6 +249,15 @@ TEST(the_environment_names_whom_to_believe)
     assert_true(parsed.valid && options_take_authority(&parsed.options, "ca") == NULL);
 }
 
+TEST(the_environment_may_come_from_a_file_with_windows_line_ends)
+{
+    char password[] = "KVCLI_AUTH=a\rb \r", authority[] = "KVCLI_CACERT=ca", other[] = "OTHER=x\r";
+    options_trim_environment((char *[]){other, authority, password, NULL});
+    assert_string_equal(password, "KVCLI_AUTH=a\rb ");
+    assert_string_equal(authority, "KVCLI_CACERT=ca");
+    assert_string_equal(other, "OTHER=x\r");
+}
+
 TEST(scans_and_pipes_take_no_command)
 {
     struct parsed parsed = parse(NULL, "--scan --pattern user:* --count 10");
