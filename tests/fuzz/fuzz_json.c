@@ -28,7 +28,8 @@ static const char SOUND[] =
 /* It meets its limits early. */
 static struct json_work short_work(void)
 {
-    return (struct json_work){.memory_left = MEMORY_BYTES, .done = JSON_WORK_MAX - PACE_SLICE};
+    return (struct json_work){
+        .memory_left = MEMORY_BYTES, .done = JSON_WORK_MAX - PACE_SLICE, .has_newer_rules = true};
 }
 
 static void check_compact(struct argument text)

@@ -11,7 +11,10 @@
 
 #include <stdlib.h>
 
-enum { SKIP_WORK = 4 }; /* of a piece that is passed by its head */
+enum {
+    SKIP_WORK = 4,    /* of a piece that is passed by its head */
+    BLOCK_BYTES = 16, /* that are compared at once, for the work of one */
+};
 
 /* ---- pieces ---- */
 
@@ -19,6 +22,7 @@ void json_document_open_text(struct json_document *document, struct json_work *w
 {
     document->work = work;
     document->it = NULL;
+    document->cached = NULL;
     document->only = (struct json_piece){.bytes = text.bytes, .to = (uint32_t)text.size};
     document->current = document->pieces = &document->only;
     document->count = document->known = 1;
@@ -62,13 +66,26 @@ static uint32_t known_bytes(const struct json_document *document)
 
 static bool look_up_next(struct json_document *document)
 {
-    const uint32_t from = known_bytes(document);
+    const uint32_t from = known_bytes(document), position = document->known;
+    const struct json_cached_piece *cached = json_cache_get(document->cached, position);
     struct json_head head;
     struct item item;
-    if (!json_work_add(document->work, PACE_LOOKUP) || document->known == document->count ||
-        !collection_walk_next(&document->walk, &item) || !json_pieces_read_head(&item, &head)) {
+    document->work->saved += cached != NULL ? PACE_LOOKUP - 2 * SKIP_WORK : 0;
+    if (!json_work_add(document->work, PACE_LOOKUP) || position == document->count) {
         return fail_as_damaged(document);
     }
+    if (cached != NULL) {
+        document->pieces[document->known++] =
+            (struct json_piece){cached->bytes, from, from + cached->size, cached->head};
+        return true;
+    }
+    if (document->walk.walk.position != position) {
+        collection_walk_begin(&document->walk, document->it, position, false);
+    }
+    if (!collection_walk_next(&document->walk, &item) || !json_pieces_read_head(&item, &head)) {
+        return fail_as_damaged(document);
+    }
+    json_cache_maybe_keep(document->cached, position, item.a, head);
     document->pieces[document->known++] =
         (struct json_piece){item.a.bytes, from, from + (uint32_t)item.a.size, head};
     return true;
@@ -124,10 +141,29 @@ bool json_next_plain_part(struct json_document *document, uint32_t *from, uint32
     return size > 0 ? json_work_add(document->work, SKIP_WORK + size) : fail_as_damaged(document);
 }
 
+/* Each escape of compact text means one byte. */
+static uint32_t size_without_escapes(struct json_document *document, uint32_t from, uint32_t to)
+{
+    uint32_t size = to - from;
+    for (struct argument part; json_next_part(document, &from, to, &part);) {
+        const uint8_t *at = part.bytes, *const end = at + part.size;
+        while ((at = memchr(at, '\\', (size_t)(end - at))) != NULL && end - at >= 2 &&
+               json_work_add(document->work, SKIP_WORK + 2)) {
+            size -= at[1] == 'u' ? JSON_ESCAPE_BYTES_MAX - 1 : 1;
+            at += 2;
+        }
+        (void)json_work_add(document->work, SKIP_WORK + part.size / BLOCK_BYTES);
+    }
+    return size;
+}
+
 uint32_t json_plain_size(struct json_document *document, uint32_t from, uint32_t to)
 {
     uint32_t size = 0;
     uint8_t room;
+    if (document->work->has_newer_rules) {
+        return size_without_escapes(document, from, to);
+    }
     for (struct argument part; json_next_plain_part(document, &from, to, &part, &room);) {
         size += (uint32_t)part.size;
     }
@@ -160,6 +196,7 @@ struct search {
     uint32_t depth;        /* of the container's members */
     uint32_t commas;       /* it ends at the last of so many */
     struct argument label; /* if there is one, it also ends at a comma that this may follow */
+    size_t telling;        /* see find_telling_byte() */
 };
 
 /* From inside a string to behind it, or to `end`. */
@@ -176,6 +213,77 @@ static inline bool may_follow(struct argument label, const uint8_t *at, const ui
     return (size_t)(end - at) < label.size ||
            (at[label.size - 1] == ':' && at[label.size - 3] == label.bytes[label.size - 3] &&
             memcmp(at, label.bytes, label.size) == 0);
+}
+
+typedef uint8_t block __attribute__((vector_size(BLOCK_BYTES)));
+
+static inline block compare_block(const uint8_t *at, uint8_t byte)
+{
+    block bytes;
+    memcpy(&bytes, at, sizeof bytes);
+    return (block)(bytes == byte);
+}
+
+/* The label may go on in the next piece, which must exist. */
+static bool may_stand_at(struct json_document *document, const struct json_piece *piece, const uint8_t *at,
+                         struct argument label)
+{
+    const size_t size = min_u64(label.size, piece->to - piece->from - (size_t)(at - piece->bytes));
+    if (memcmp(at, label.bytes, size) != 0) {
+        return false;
+    }
+    const struct json_piece *next = size < label.size ? json_piece_at(document, piece->to) : NULL;
+    return next == NULL ||
+           memcmp(next->bytes, label.bytes + size, min_u64(label.size - size, next->to - next->from)) == 0;
+}
+
+/* Names that are alike mostly differ in their last digits. Returns a place in the label, at least 1. */
+static size_t find_telling_byte(struct argument label)
+{
+    const size_t last = max_u64(label.size - strlen("x\":"), 1);
+    for (size_t at = last; at > 0 && last - at < 2 * BLOCK_BYTES; at--) {
+        if (label.bytes[at] >= '0' && label.bytes[at] <= '9') {
+            return at;
+        }
+    }
+    return last;
+}
+
+/* False: the label follows no comma of the piece, at any depth. That is much quicker to see than which commas
+ * are the container's. A block is read byte by byte only if a comma, the colon and two more bytes fit. */
+static bool may_have_label(struct json_document *document, const struct json_piece *piece,
+                           const struct search *search)
+{
+    const struct argument label = search->label;
+    const size_t telling = search->telling;
+    const uint8_t *at = piece->bytes, *const end = at + (piece->to - piece->from);
+    uint64_t read_count = 0;
+    bool may_have = false;
+    while (at < end && !may_have) {
+        for (uint64_t fits[2]; (size_t)(end - at) >= label.size + BLOCK_BYTES; at += BLOCK_BYTES) {
+            const block all = compare_block(at, ',') & compare_block(at + label.size, ':') &
+                              compare_block(at + telling, label.bytes[telling - 1]) &
+                              compare_block(at + telling + 1, label.bytes[telling]);
+            memcpy(fits, &all, sizeof fits);
+            if ((fits[0] | fits[1]) != 0) {
+                break;
+            }
+        }
+        for (int i = 0; i < BLOCK_BYTES && at < end && !may_have; i++, read_count++) {
+            may_have = *at++ == ',' && may_stand_at(document, piece, at, label);
+        }
+    }
+    (void)json_work_add(document->work, (uint64_t)(at - piece->bytes) / BLOCK_BYTES + read_count);
+    return may_have;
+}
+
+/* The container goes on behind the piece, and has so many commas in it. */
+static bool may_end_in(struct json_document *document, const struct json_piece *piece,
+                       const struct search *search, uint32_t commas)
+{
+    return search->label.size == 0
+               ? commas >= search->commas
+               : commas > 0 && (!document->work->has_newer_rules || may_have_label(document, piece, search));
 }
 
 /* `nesting`: how much deeper than the members it begins. Returns `end` if the search goes on. */
@@ -214,8 +322,7 @@ static uint32_t pass(struct json_document *document, uint32_t from, struct searc
          at = piece->to) {
         const struct json_head head = piece->head;
         const uint32_t commas = head.lowest == search->depth ? head.commas : 0;
-        if (at > from && head.lowest >= search->depth &&
-            commas < (search->label.size > 0 ? 1 : search->commas)) {
+        if (at > from && head.lowest >= search->depth && !may_end_in(document, piece, search, commas)) {
             search->commas -= commas;
             continue;
         }
@@ -348,9 +455,10 @@ bool json_at_label(struct json_document *document, const struct json_value *obje
         label.size < strlen("\"\":")) {
         return false;
     }
+    const size_t telling = find_telling_byte(label);
     uint32_t at = object->from + 1;
     while (!stands_at(document, at, label)) {
-        at = pass(document, at, &(struct search){object->depth + 1, UINT32_MAX, label});
+        at = pass(document, at, &(struct search){object->depth + 1, UINT32_MAX, label, telling});
         if (document->work->error != NULL || json_byte(document, at++) != ',') {
             return false;
         }

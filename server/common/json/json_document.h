@@ -6,8 +6,8 @@
 #ifndef JSON_DOCUMENT_H
 #define JSON_DOCUMENT_H
 
+#include "json_cache.h"
 #include "json_number.h"
-#include "json_pieces.h"
 #include "json_work.h"
 
 enum json_type { JSON_ANY, JSON_NULL, JSON_BOOLEAN, JSON_NUMBER, JSON_STRING, JSON_ARRAY, JSON_OBJECT };
@@ -35,6 +35,7 @@ struct json_document {
     struct json_piece only;
     struct byte_buffer joined;
     struct collection_walk walk;
+    struct json_cached_document *cached; /* NULL, unless the caller sets it after opening */
 };
 
 void json_document_open(struct json_document *document, struct json_work *work, struct collection *it);

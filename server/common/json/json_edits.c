@@ -166,11 +166,15 @@ static void rewrite_run(struct rewrite *rewrite, struct json_document *document)
     uint32_t left = document->count - (uint32_t)(piece - document->pieces), to = rewrite->at = piece->from;
     rewrite->cutter =
         (struct json_cutter){.it = it, .position = collection_count(it) - left, .head = piece->head};
+    const uint64_t first = rewrite->cutter.position;
+    const uint32_t left_before = left;
     do {
         to = rewrite_piece(rewrite, to);
     } while (--left > 0 && collection_is_usable(it) &&
              (rewrite->at > to || byte_buffer_size(&rewrite->text) < json_pieces_size(it) / 4));
     store_gathered(rewrite, false);
+    json_cache_note_change(document->cached, (uint32_t)first, left_before - left,
+                           (uint32_t)(rewrite->cutter.position - first));
 }
 
 void json_edits_apply(const struct json_edits *edits, struct json_document *document)

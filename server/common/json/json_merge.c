@@ -77,9 +77,13 @@ static void merge_members(const struct merger *merger, struct json_value *target
     struct json_document *document = merger->document, *text = &merger->patch->text;
     struct json_value member;
     uint32_t missing = count;
-    bool keeps_any = false;
-    for (bool has = json_first(document, target, &member); has;
-         has = missing > 0 && json_advance(document, &member, 1)) {
+    /* A single name is found without a visit to each member before it. */
+    const bool seeks = count == 1 && document->work->has_newer_rules;
+    bool keeps_any = seeks && json_has_members(document, target);
+    for (bool has =
+             seeks ? json_at_label(document, target, (struct argument){sorted->label, sorted->size}, &member)
+                   : json_first(document, target, &member);
+         has; has = missing > 0 && json_advance(document, &member, 1)) {
         struct patch_member *found = find_label(document, &member, sorted, count);
         if (found != NULL) {
             const uint32_t at = (uint32_t)(found->label - text->only.bytes);

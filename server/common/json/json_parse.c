@@ -8,6 +8,7 @@
 #include "json_number.h"
 #include "json_string.h"
 #include "minimum.h"
+#include "typed_text.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -140,6 +141,11 @@ static uint8_t *join_equal_names(struct json_work *work, struct name *names, uin
 
 /* ---- tokens ---- */
 
+static bool refuse(const struct parser *parser, const uint8_t *at, const char *error)
+{
+    return json_work_fail_at(parser->work, error, at);
+}
+
 static inline bool keep_pace(struct parser *parser, const uint8_t *at)
 {
     if (at - parser->reported < PACE_SLICE) {
@@ -179,9 +185,10 @@ static struct cursor copy_character(struct parser *parser, struct cursor cursor)
     const size_t size = is_escape ? json_string_read_escape(cursor.at, parser->end, &character)
                                   : json_string_character_size(cursor.at, parser->end);
     if (size == 0 || *cursor.at < ' ') {
-        (void)json_work_fail(parser->work, is_escape   ? INVALID("a string has a wrong escape")
-                                           : size == 0 ? INVALID("a string is not UTF-8")
-                                                       : INVALID("a string has a control character"));
+        (void)refuse(parser, cursor.at,
+                     is_escape   ? INVALID("a string has a wrong escape")
+                     : size == 0 ? INVALID("a string is not UTF-8")
+                                 : INVALID("a string has a control character"));
         return (struct cursor){parser->end, cursor.out};
     }
     return (struct cursor){cursor.at + size, is_escape ? json_string_write_character(cursor.out, character)
@@ -213,7 +220,7 @@ static inline bool copy_string(struct parser *parser, struct cursor *cursor)
         }
         *cursor = copy_character(parser, *cursor);
     } while (keep_pace(parser, cursor->at));
-    return json_work_fail(parser->work, INVALID("a string has no end"));
+    return refuse(parser, cursor->at, INVALID("a string has no end"));
 }
 
 static inline bool try_copy_either(const struct parser *parser, struct cursor *cursor, uint8_t one,
@@ -248,19 +255,19 @@ static bool copy_number(struct parser *parser, struct cursor *cursor)
         exponent_digits = copy_digits(parser, cursor);
     }
     if (digits == 0 || lacks_fraction || exponent_digits == 0) {
-        return json_work_fail(parser->work, INVALID("expected a value"));
+        return refuse(parser, begin, INVALID("expected a value"));
     }
     return (digits <= SAFE_DIGITS && exponent_digits <= SAFE_EXPONENT_DIGITS) ||
            (json_work_add(parser->work, 2 * JSON_STEP_WORK) &&
             isfinite(json_number_read((struct argument){begin, (size_t)(cursor->at - begin)}).real)) ||
-           json_work_fail(parser->work, INVALID("a number is out of range"));
+           refuse(parser, begin, INVALID("a number is out of range"));
 }
 
 static inline bool copy_word(struct parser *parser, struct cursor *cursor, const char *word)
 {
     const size_t size = strlen(word);
     if ((size_t)(parser->end - cursor->at) < size || memcmp(cursor->at, word, size) != 0) {
-        return json_work_fail(parser->work, INVALID("expected a value"));
+        return refuse(parser, cursor->at, INVALID("expected a value"));
     }
     *cursor = (struct cursor){cursor->at + size, mempcpy(cursor->out, word, size)};
     return true;
@@ -285,7 +292,7 @@ static bool copy_name(struct parser *parser, struct cursor *cursor)
     enum { NAMES_AT_ONCE = 64 };
     const uint8_t *const begin = cursor->out;
     if (!try_copy(parser, cursor, '"') || !copy_string(parser, cursor)) {
-        return json_work_fail(parser->work, INVALID("expected a name in double quotes"));
+        return refuse(parser, cursor->at, INVALID("expected a name in double quotes"));
     }
     if (parser->names_count == parser->names_taken) {
         if (!json_work_take(parser->work, NAMES_AT_ONCE * sizeof *parser->names)) {
@@ -297,7 +304,7 @@ static bool copy_name(struct parser *parser, struct cursor *cursor)
     }
     parser->names[parser->names_count++] =
         (struct name){.bytes = begin, .size = (uint32_t)(cursor->out - begin)};
-    return try_copy(parser, cursor, ':') || json_work_fail(parser->work, INVALID("expected a colon"));
+    return try_copy(parser, cursor, ':') || refuse(parser, cursor->at, INVALID("expected a colon"));
 }
 
 /* Behind a value: closes containers, up to a comma. False: no value follows. */
@@ -314,11 +321,11 @@ static bool copy_ends(struct parser *parser, struct cursor *cursor)
         }
         parser->names_count -= count;
         if (parser->work->error != NULL || !try_copy(parser, cursor, first == IN_ARRAY ? ']' : '}')) {
-            return json_work_fail(parser->work, INVALID("expected a comma or a closing bracket"));
+            return refuse(parser, cursor->at, INVALID("expected a comma or a closing bracket"));
         }
     }
     (void)peek(parser, cursor);
-    return cursor->at != parser->end && json_work_fail(parser->work, INVALID("text follows the value"));
+    return cursor->at != parser->end && refuse(parser, cursor->at, INVALID("text follows the value"));
 }
 
 /* A scalar, or the start of a container. False: no value follows. */
@@ -345,10 +352,22 @@ static bool copy_next(struct parser *parser, struct cursor *cursor)
     return copy_ends(parser, cursor);
 }
 
+/* What the first bytes tell. No such text could be parsed. */
+static bool check_beginning(struct json_work *work, struct argument text)
+{
+    if (work->has_newer_rules && typed_text_mark_size(text.bytes, text.size) > 0) {
+        return json_work_fail(work, INVALID("it begins with a byte-order mark. Send UTF-8 without one"));
+    }
+    if (work->has_newer_rules && typed_text_is_utf16(text.bytes, text.size)) {
+        return json_work_fail(work, INVALID("it looks like UTF-16. Send UTF-8"));
+    }
+    return text.size > 0 || json_work_fail(work, INVALID("expected a value"));
+}
+
 bool json_parse(struct json_work *work, struct argument text, struct byte_buffer *to, uint32_t *depth)
 {
-    if (text.size == 0 || !json_work_take(work, text.size)) {
-        return json_work_fail(work, INVALID("expected a value"));
+    if (!check_beginning(work, text) || !json_work_take(work, text.size)) {
+        return false;
     }
     uint8_t *const begin =
         byte_buffer_reserve(to, text.size + WORD_BYTES); /* hash_name() reads whole words */
@@ -356,6 +375,7 @@ bool json_parse(struct json_work *work, struct argument text, struct byte_buffer
     struct cursor cursor = {text.bytes, begin};
     while (copy_next(&parser, &cursor)) {
     }
+    json_work_locate(work, text.bytes);
     free(parser.names);
     json_work_give_back(work, parser.names_taken * sizeof *parser.names);
     if (!json_work_add(work, 2 * (uint64_t)(cursor.at - parser.reported)) ||

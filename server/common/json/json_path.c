@@ -66,7 +66,7 @@ static inline bool try_take(struct reader *reader, const char *token)
 
 static void give_up(struct reader *reader, const char *error)
 {
-    (void)json_work_fail(reader->work, error);
+    (void)json_work_fail_at(reader->work, error, reader->at);
     reader->at = reader->end;
 }
 
@@ -100,21 +100,45 @@ static int32_t read_integer(struct reader *reader, int32_t absent)
     return sign == 1 ? -(int32_t)value : (int32_t)value;
 }
 
+/* Appends the next character or escape of a string, in the spelling of json_string.h. False: it is none.
+ * Older rules know only the escapes of the string's quote and of a backslash. */
+static bool try_copy_character(struct reader *reader, uint8_t quote)
+{
+    struct byte_buffer *texts = &reader->path->texts;
+    const bool has_all = reader->work->has_newer_rules, is_escape = *reader->at == '\\';
+    const uint8_t next = byte_ahead(reader, 1);
+    uint32_t character = *reader->at;
+    size_t size = json_string_character_size(reader->at, reader->end);
+    if (is_escape && (next == quote || next == '\\' || (has_all && next == '\''))) {
+        character = next;
+        size = 2;
+    } else if (is_escape && has_all) {
+        size = json_string_read_escape(reader->at, reader->end, &character);
+    }
+    if (size > 0) {
+        uint8_t *room = byte_buffer_reserve(texts, JSON_ESCAPE_BYTES_MAX);
+        const uint8_t *end = *reader->at < 0x80 ? json_string_write_character(room, character)
+                                                : mempcpy(room, reader->at, size);
+        byte_buffer_commit(texts, (size_t)(end - room));
+    }
+    reader->at += size;
+    return size > 0;
+}
+
 static void read_quoted(struct reader *reader)
 {
     const uint8_t quote = *reader->at++;
-    struct byte_buffer plain = {0};
-    for (; reader->at < reader->end && *reader->at != quote; reader->at++) {
-        reader->at +=
-            *reader->at == '\\' && (byte_ahead(reader, 1) == quote || byte_ahead(reader, 1) == '\\');
-        byte_buffer_append(&plain, reader->at, 1);
+    byte_buffer_append(&reader->path->texts, "\"", 1);
+    while (reader->at < reader->end && *reader->at != quote && try_copy_character(reader, quote)) {
     }
-    if (reader->at < reader->end && json_string_append(&reader->path->texts, argument_of_buffer(&plain))) {
+    byte_buffer_append(&reader->path->texts, "\"", 1);
+    if (byte_ahead(reader, 0) == quote) {
         reader->at++;
     } else {
-        give_up(reader, WRONG_PATH("a string has no end, or is not UTF-8"));
+        give_up(reader, byte_ahead(reader, 0) == '\\'
+                            ? WRONG_PATH("a string has a wrong escape. Write a backslash as \\\\")
+                            : WRONG_PATH("a string has no end, or is not UTF-8"));
     }
-    byte_buffer_deinit(&plain);
 }
 
 /* ---- nodes ---- */
@@ -334,12 +358,16 @@ bool json_path_parse(struct json_path *path, struct json_work *work, struct argu
         return json_work_fail(work, text.size == 0 ? WRONG_PATH("it is empty")
                                                    : "ERR the path has more than 64 KiB");
     }
+    const bool had_error = work->error != NULL;
     const bool is_legacy = json_path_is_legacy(text), has_dot = text.bytes[0] == '.';
     struct reader reader = {.path = path, .work = work, .at = text.bytes, .end = text.bytes + text.size};
     reader.at += !is_legacy || (has_dot && text.size == 1);
     (void)read_steps(&reader, JSON_FROM_ROOT, is_legacy && !has_dot);
     if (reader.at < reader.end) {
         refuse_token(&reader, WRONG_PATH("expected . or [. Write unusual names as ['name']"));
+    }
+    if (!had_error) {
+        json_work_locate(work, text.bytes);
     }
     return json_work_add(work, PACE_LOOKUP + text.size * JSON_STEP_WORK / 2);
 }

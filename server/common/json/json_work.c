@@ -4,11 +4,29 @@
 const char JSON_ERROR_STOPPED[] = "ERR the document cannot be read";
 const char JSON_ERROR_MEMORY[] = "ERR the document needs too much memory";
 
+void json_work_locate(struct json_work *work, const uint8_t *text)
+{
+    if (work->fault == NULL) {
+        return;
+    }
+    uint32_t line = 1, column = 1;
+    for (const uint8_t *at = text; at < work->fault; at++) {
+        line += *at == '\n';
+        column = *at == '\n' ? 1 : column + ((*at & 0xc0) != 0x80);
+        if ((at + 1 - text) % PACE_SLICE == 0) {
+            (void)pace_note(work->pace, PACE_SLICE);
+        }
+    }
+    work->line = line;
+    work->column = column;
+}
+
 bool json_work_report(struct json_work *work)
 {
-    const uint64_t bytes = work->unreported;
-    work->unreported = 0;
-    work->done += bytes;
+    const uint64_t bytes = work->unreported - work->saved;
+    work->done += work->unreported;
+    work->spent += bytes;
+    work->unreported = work->saved = 0;
     if (work->done > JSON_WORK_MAX) {
         return json_work_fail(work,
                               "ERR the command would scan more than 1 GiB of JSON: use a narrower path");

@@ -31,6 +31,13 @@ struct json_work {
     uint64_t memory_left; /* this limit is a node's own */
     uint64_t *kept_bytes; /* follows the memory that is taken; may be NULL */
     uint64_t done, unreported;
+    uint64_t saved; /* the part of `unreported` that json_cache.h has made needless */
+    uint64_t spent; /* all reported work that was not saved. Unlike `done`, it never begins anew */
+    /* Rules version 12: a path has all escapes of JSON, an error names the encoding, and searches cost
+     * less. */
+    bool has_newer_rules;
+    const uint8_t *fault;  /* where in a value or path the error is; NULL: it is no error of syntax */
+    uint32_t line, column; /* of `fault`, from 1. A column is a character */
 };
 
 /* `pace` may be NULL, and `memory_bytes` UINT64_MAX. */
@@ -46,6 +53,16 @@ static inline bool json_work_fail(struct json_work *work, const char *error)
     work->error = work->error != NULL ? work->error : error;
     return false;
 }
+
+/* For an error of syntax. Whoever has the whole text calls json_work_locate() afterwards. */
+static inline bool json_work_fail_at(struct json_work *work, const char *error, const uint8_t *fault)
+{
+    work->fault = work->error != NULL ? work->fault : fault;
+    return json_work_fail(work, error);
+}
+
+/* Finds line and column of the fault, if there is one. It must be in the text that begins here. */
+void json_work_locate(struct json_work *work, const uint8_t *text);
 
 bool json_work_report(struct json_work *work);
 

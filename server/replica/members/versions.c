@@ -124,6 +124,7 @@ struct command_draws versions_begin_draws(const struct replica *replica, uint32_
                                   .has_whole_streams =
                                       in_force >= COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES,
                                   .follows_memory = in_force >= COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES,
+                                  .has_newer_json = rules >= COMMAND_RULES_VERSION_OF_NEWER_JSON,
                                   .seed = map_digest(replica->map)};
 }
 
@@ -133,7 +134,7 @@ void versions_note_command(const struct replica *replica, struct entry_rules *en
     const uint32_t rules = versions_needed(replica, call);
     uint8_t pair[2];
     entry->needed = rules > entry->needed ? rules : entry->needed;
-    entry->wants_newest |= command_swaps(call, pair) && pair[0] == pair[1];
+    entry->wants_newest |= command_swaps(call, pair) && pair[0] == 0 && pair[1] == 0;
 }
 
 /* ---- commands ------------------------------------------------------------------------------------ */

@@ -150,6 +150,7 @@ struct command_draws {
     bool are_counted;       /* false: the entry draws as before COMMAND_RULES_VERSION_OF_DRAWS */
     bool has_whole_streams; /* the same for COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES */
     bool follows_memory;    /* the same for COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES */
+    bool has_newer_json;    /* the same for COMMAND_RULES_VERSION_OF_NEWER_JSON */
     uint64_t seed;          /* the map's digest before the entry, or that of COMMAND_OPCODE_SEED */
     uint64_t of_writes, of_kept_reads;
 };
@@ -190,6 +191,7 @@ struct replica;
 struct replica_client;
 struct reply_stream;
 struct encoding_settings;
+struct json_cache;
 struct key_events;
 struct request_memory;
 
@@ -214,6 +216,9 @@ struct command_context {
     /* Out: this error, a static text, takes the place of the reply: command_run() sees to it. The command
      * changes nothing from there on. A key of another type is one cause, a limit another. */
     const char *refusal;
+    struct {
+        uint32_t line, column;
+    } refused_at; /* out: where the refusal has its cause in an argument; zeros: that is not told */
 
     /* Whoever applies an entry, or runs a script. */
     struct {
@@ -222,6 +227,8 @@ struct command_context {
         struct key_events *events;           /* see key_events.h; NULL: nobody hears of them */
         const struct command_upload *upload; /* NULL: it has none */
         struct byte_buffer *deferred;        /* out: see large_replies.h; NULL: the reply must be whole */
+        struct json_cache *json_cache;       /* of its transaction or script; NULL: it has none */
+        uint64_t json_work;                  /* out: that it has really done, as json_work.h counts */
         bool may_block;                      /* its client can wait */
         bool has_waited;                     /* it has blocked before */
         bool passes_import;                  /* it may write while an import follows: import_row.h */
@@ -377,6 +384,13 @@ static inline bool command_may_be_large(const struct map *map)
 static inline bool command_knows_newer_forms(const struct map *map)
 {
     return map_get_meta(map)->rules_version >= COMMAND_RULES_VERSION_OF_NEWER_SERVERS;
+}
+
+/* For a command that begins now. A new cluster gets the newest rules with its first entry. */
+static inline bool command_has_newer_json(const struct map *map)
+{
+    const uint32_t rules = map_get_meta(map)->rules_version;
+    return rules == 0 || rules >= COMMAND_RULES_VERSION_OF_NEWER_JSON;
 }
 
 static inline bool command_has_keys(const struct command *command)

@@ -282,6 +282,9 @@ static void reply_refusal(struct command_context *context, size_t begin)
         reply_error_format(context->reply,
                            "ERR the reply would have more than %u MiB: name fewer fields or entries",
                            (unsigned)(max_u64(items_reply_room(context), ITEMS_BYTES_MAX) >> 20));
+    } else if (context->refused_at.line > 0) {
+        reply_error_format(context->reply, "%s (line %u, column %u)", context->refusal,
+                           (unsigned)context->refused_at.line, (unsigned)context->refused_at.column);
     } else {
         reply_error(context->reply, context->refusal);
     }

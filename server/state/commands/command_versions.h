@@ -6,7 +6,7 @@ enum {
     /* Of the state machine, and of what members have to understand alike. Entries carry the version that they
      * were made for (server/replica/members/versions.c). docs/internals/formats.md says what each one
      * adds. */
-    COMMAND_RULES_VERSION = 11,
+    COMMAND_RULES_VERSION = 12,
     COMMAND_RULES_VERSION_OF_MEMORY = 2,
     COMMAND_RULES_VERSION_OF_DURATIONS = 4,
     COMMAND_RULES_VERSION_OF_DATABASES = 7,
@@ -38,6 +38,7 @@ enum {
     COMMAND_RULES_VERSION_OF_PADDING = 11,          /* a BITFIELD that only adds zeros is no change */
     COMMAND_RULES_VERSION_OF_LATE_CONDITIONS = 11,  /* SET and DELEX look at the key first */
     COMMAND_RULES_VERSION_OF_PAST_EXPIRIES = 11,    /* a SET with one has the event `expired` */
+    COMMAND_RULES_VERSION_OF_NEWER_JSON = 12,       /* see `has_newer_rules` in json_work.h */
     COMMAND_RULES_VERSION_SERVED = 11,              /* of 0.6.0: clients are not served under older ones */
     COMMAND_RULES_VERSION_MIN = 1,                  /* the oldest whose entries this kvd can apply */
 };

@@ -33,9 +33,12 @@ def client(cluster):
 
 def compare_with_model(client, string_size):
     model = Model(seeded_random(), "d", string_size)
-    for _ in range(BATCHES):
+    for batch in range(BATCHES):
         steps = [draw() for _ in range(50) for draw in (model.next, model.whole)]
-        for i, ((command, wanted), reply) in enumerate(zip(steps, client.pipeline([command for command, _ in steps]))):
+        commands = [command for command, _ in steps]
+        replies = client.pipeline([("MULTI",), *commands, ("EXEC",)])[-1] if batch % 2 else client.pipeline(commands)  # a transaction has a cache
+        assert isinstance(replies, list), replies
+        for i, ((command, wanted), reply) in enumerate(zip(steps, replies, strict=True)):
             assert (REFUSED if isinstance(reply, ErrorReply) else reply) == wanted, (command, reply, steps[i - 2:i])
 
 

@@ -10,6 +10,7 @@ from data_damage import flip, stored_part_of, value_of
 from earlier import LAST_RELEASE, released
 from kvd_cluster import EXIT_CORRUPT, EXIT_OK, Cluster, runs_under_sanitizer, wait_until
 from salvaging import COMPLETE, SETTINGS, content_of, files_of, run_offline, salvage
+from upgrades import keep_way_back_open
 
 CONSENT = "--accept-data-loss"
 ASKS = 2
@@ -61,12 +62,14 @@ def serves(node, truth):
 @pytest.fixture
 def cluster():
     with Cluster(3, SETTINGS) as made:
+        keep_way_back_open(made)
         yield made
 
 
 @pytest.mark.parametrize("is_auto", [False, True])
 def test_sound_files_are_offered_and_taken_back(is_auto):
     with Cluster(3, {**SETTINGS, "id": "auto"} if is_auto else SETTINGS) as cluster:
+        keep_way_back_open(cluster)
         node, truth = fill(cluster)
         stop(cluster)
         folder = give_up_sound_files(node)
@@ -96,6 +99,7 @@ def test_sound_files_are_offered_and_taken_back(is_auto):
 
 def test_a_node_that_was_added_but_has_got_nothing_offers_its_old_files():
     with Cluster(3, {**SETTINGS, "snapshot-rate": "64KiB", "log-tail-bytes": "1MiB", "checkpoint-log-bytes": "64KiB"}) as cluster:
+        keep_way_back_open(cluster)
         leader = cluster.wait_for_leader()
         for _ in range(12):
             assert leader.command("SET", "ballast", "x" * 1_000_000) == "OK"

@@ -39,6 +39,16 @@ def start_unfinalized(cluster):
     assert set(rules(cluster)) == {10}
 
 
+def keep_way_back_open(cluster):
+    """A member of the last release takes part in a new cluster's first write. So that release can read all later data."""
+    node = cluster.followers()[0]
+    binary = node.binary
+    restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
+    assert cluster.wait_for_leader().command("SWAPDB", 0, 0) == "OK"
+    wait_until(lambda: (status := node.status())["rules_version"] == status["rules_known"], 40, "the rules of the last release")
+    restart_with(cluster, node, binary)
+
+
 def let_lead(cluster, node):
     if wait_until(cluster.leader, 40, "a leader") is not node:
         cluster.tell("TRANSFER", node.id)

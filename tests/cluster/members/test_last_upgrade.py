@@ -21,10 +21,13 @@ from test_upgrade import LAST_RULES, PlainLoad, check_all, finalize_with_a_membe
 from upgrades import expect_no_way_back, let_lead, plain, restart_with, rules
 from workload import Workload
 
-RULES_AFTER = 11
+RULES_AFTER = 12
 SETTINGS = {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "256KiB", "command-timeout": "10s"}
 LENGTHS = itertools.count(200)
 DOCUMENT = "d" * 5000
+ESCAPED = r'$["\u00fc"]'
+NAMES = {11: rb"\\u00fc", 12: "ü".encode()}  # what that path means, by cluster version
+ERRORS = {11: "ERR invalid JSON: expected a value", 12: "ERR invalid JSON: expected a value (line 1, column 4)"}
 ADD = "redis.call('INCR', KEYS[2]) return redis.call('XADD', KEYS[1], 'MINID', '~', ARGV[1], ARGV[2], 'body', ARGV[3])"
 
 
@@ -135,6 +138,25 @@ class PipelineLoad(QueueLoad):
         assert [worker.read_reply() for _ in range(4)] == [[late, b"far"], 3 * number + 2, None, 3 * number + 3]
 
 
+class DocumentLoad(QueueLoad):
+    """A script sets a member whose name has an escape, and sees what its entry stores. ONCE keeps an error on all nodes."""
+
+    SCRIPT = "redis.call('JSON.SET', KEYS[1], '$', '{}') redis.call('JSON.SET', KEYS[1], ARGV[1], ARGV[2]) return redis.call('JSON.GET', KEYS[1])"
+
+    def _round(self, worker, producer, queue, number):
+        seen = worker.command("EVAL", self.SCRIPT, 1, queue, ESCAPED, number)
+        assert seen in (b'{"%s":%d}' % (name, number) for name in NAMES.values()) and producer.command("JSON.GET", queue) == seen
+        assert worker.command("ONCE", queue + b"%d" % number, 60, "JSON.SET", queue, "$", "[1,]") in ERRORS.values()
+        time.sleep(0.01)
+
+
+def expect_json_of(version, node):
+    with plain(node) as client:
+        replies = client.pipeline([("JSON.SET", "names", "$", "{}"), ("JSON.SET", "names", ESCAPED, 1), ("JSON.GET", "names"),
+                                   ("JSON.GET", "names", ESCAPED), ("JSON.SET", "names", "$", "[1,]")])
+    assert replies[2:] == [b'{"%s":1}' % NAMES[version], b"[1]", ERRORS[version]]
+
+
 def expect_a_nil_to_take_nothing(of_producer, of_worker):
     with Connection(of_worker) as worker, Connection(of_producer) as producer:
         assert [worker.command("BLPOP", "polled", 0.02) for _ in range(3)] == [None] * 3
@@ -196,7 +218,7 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
             gateways = [stack.enter_context(begin_gateway(cluster, binary)) for binary in (released, kvd_binary())]
             addresses = ["%s:%d" % (node.host, node.plain_port) for node in cluster.nodes] + [gateway.address for gateway in gateways]
             loads = [stack.enter_context(one) for one in (PlainLoad(cluster), GatewayLoad(gateways), MessageLoad(addresses))]
-            loads += [stack.enter_context(kind(addresses, lasting=addresses[3:])) for kind in (PollingLoad, PipelineLoad)]
+            loads += [stack.enter_context(kind(addresses, lasting=addresses[3:])) for kind in (PollingLoad, PipelineLoad, DocumentLoad)]
             jobs = stack.enter_context(Jobs(cluster))
 
             def all_go_on():
@@ -215,6 +237,7 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
                 else:
                     assert done.returncode == 0 and "already" in done.stdout, done
                 assert try_streams(changed) == (7, 50001)
+                expect_json_of(its_rules, changed)
                 try_old_kvcli(released, cluster)
 
             moments = []
@@ -223,6 +246,7 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
                 all_go_on()
                 assert try_streams(cluster.followers()[0]) == (7, 50001)
                 assert binary == released or try_sharing(cluster, cluster.followers()[0]) == 3
+                expect_json_of(its_rules, cluster.followers()[0])
                 assert rules(cluster) == [its_rules] * 3
             if rises:
                 finalize_with_a_member_down(cluster)
@@ -233,6 +257,7 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
                 assert finalized.stdout == "the cluster version is %d now; it was %d\n" % (RULES_AFTER, its_rules)
                 assert "kvcli backup" in finalized.stderr
             wait_for_rules(cluster, RULES_AFTER)
+            expect_json_of(RULES_AFTER, cluster.followers()[0])
             assert try_streams(cluster.followers()[0]) == (7, 50001)
             assert try_new_forms(cluster.followers()[0]) == [[0, 0], "OK"]
             assert try_sharing(cluster, cluster.followers()[0]) == 3
@@ -256,7 +281,7 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
             check_all(cluster, load)
 
 
-def test_the_status_shows_mixed_releases_and_then_asks_for_nothing():
+def test_the_status_shows_mixed_releases_and_then_asks_to_finalize():
     with Growing(3, 3, SETTINGS) as cluster:
         for node in cluster.nodes:
             node.binary = earlier.released(earlier.LAST_RELEASE)
@@ -267,5 +292,7 @@ def test_the_status_shows_mixed_releases_and_then_asks_for_nothing():
         wait_until(lambda: "and node 2 runs 0.6.0" in kvcli(cluster.nodes, "status").stdout, 20, "mixed releases", 0.2)
         for node in old:
             restart_with(cluster, node, None)
+        wait_until(lambda: "finalize" in kvcli(cluster.nodes, "status").stdout, 20, "the advice to finalize", 0.2)
+        wait_until(lambda: kvcli(cluster.nodes, "finalize").returncode == 0, 20, "the upgrade is finalized", 0.2)
         wait_until(lambda: (done := kvcli(cluster.nodes, "status")).returncode == 0 and not re.search("finalize|runs 0", done.stdout),
                    20, "a status without advice", 0.2)

@@ -8,7 +8,7 @@ import earlier
 from data_damage import KEYS, SETTINGS, fill, flip, stored_part_of, value_of
 from disk_faults import is_whole
 from kvd_cluster import Cluster, kvd_binary, wait_until
-from upgrades import end_cleanly
+from upgrades import end_cleanly, keep_way_back_open
 
 EACH_WAY = pytest.mark.parametrize("is_new", [True, False], ids=["new-among-old", "old-among-new"])
 
@@ -20,6 +20,8 @@ def begin(cluster, is_new):
     for node in cluster.nodes:
         node.binary = other
     cluster.start()
+    if not is_new:
+        keep_way_back_open(cluster)
     fill(cluster)
     node = cluster.followers()[0]
     restart(node, own)

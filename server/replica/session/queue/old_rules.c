@@ -1,8 +1,8 @@
 /* old_rules.c: see old_rules.h.
  *
  * A node finds such rules in the data of an older release, in a restored backup, or in a cluster of 0.6.0
- * that was never finalized. It has them raised at once, with the write that `kvcli finalize` sends. Meanwhile
- * it applies the log, and answers only commands that need no data.
+ * that was never finalized. It has them raised at once, with a write that changes nothing. Meanwhile it
+ * applies the log, and answers only commands that need no data.
  *
  * A leader of this release raises the rules even if a member is away. A leader of 0.6.0 needs all members,
  * and one of them may still run 0.5.0. So a follower forwards nothing to it until all members have announced
@@ -56,12 +56,13 @@ bool old_rules_hold(const struct replica_client *client, const struct command_ca
            !command_is_local(call->command, call->arguments, call->count);
 }
 
-/* SWAPDB 0 0 changes no data, and asks for the newest rules that all members know. */
+/* A leader of 0.6.0 answers SWAPDB 1 1 with its newest rules, which are the served ones. A leader of this
+ * release brings those with any write, and goes further only for SWAPDB 0 0. So the way back stays open. */
 static void maybe_raise(struct replica *replica, struct old_rules *old)
 {
     const struct command *command = command_by_opcode(OPCODE_swapdb);
-    const struct argument zero = argument_of_text("0"),
-                          arguments[] = {command_name_argument(command), zero, zero};
+    const struct argument one = argument_of_text("1"),
+                          arguments[] = {command_name_argument(command), one, one};
     if (internal_writes_done_count(replica) >= old->raise_end && replica->now_ms >= old->again_ms) {
         old->raise_end = internal_writes_add(replica, &(struct command_call){command, arguments, 3, 0});
         old->again_ms = replica->now_ms + PAUSE_MS;

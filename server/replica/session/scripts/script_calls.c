@@ -19,6 +19,7 @@
 #include "command_local.h"
 #include "command_rows.h"
 #include "command_text.h"
+#include "json_work.h"
 #include "map_sizes.h"
 #include "request_sizes.h"
 #include "script_call.h"
@@ -30,6 +31,12 @@ enum {
     STEPS_MAX = 200 * 1000000, /* where there is no clock */
     SAID_BYTES_MAX = 1000,     /* of a text for the log */
 };
+
+#define ERROR_JSON_WORK                                                                                      \
+    "ERR The JSON writes of a transaction or script may scan 1 GiB together. Nothing of it was carried "     \
+    "out. "                                                                                                  \
+    "Send fewer at a time, or pipeline them without MULTI. One JSON.MERGE or JSON.ARRAPPEND can add many "   \
+    "values."
 
 /* ---- commands ------------------------------------------------------------------------------------ */
 
@@ -110,6 +117,7 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .write.version = {.index = map_get_meta(scripting->replica->map)->applied_index + 1,
                           .command = scripting->writes.count},
         .write.passes_import = scripting->is_step,
+        .write.json_cache = &scripting->json_cache,
         .write.draws = &scripting->round.draws,
         .write.events =
             (waiters_are_in_line(scripting->replica->waiters) || scripting->round.events.feeds != NULL) &&
@@ -123,8 +131,32 @@ struct command_context script_calls_context(struct scripting *scripting, const s
     };
 }
 
-void script_calls_check_memory(struct scripting *scripting, struct command_context *context)
+/* Each node scans the documents again when it applies the entry, and at a restart. Only here can that be
+ * refused: what is in the log runs whole, and so does a step of an import.
+ *
+ * Work that grows only with the size of the request is free, so any number of small documents can be loaded.
+ * The first write that needs more has its own limit, and its own error. */
+static void check_json_work(struct scripting *scripting, const struct command_context *context)
 {
+    enum { FREE_WORK = 4096, FREE_WORK_PER_BYTE = 8 };
+    if (context->write.json_work <= FREE_WORK || (context->command->flags & COMMAND_WRITE) == 0 ||
+        scripting->is_step || !scripting->round.draws.has_newer_json) {
+        return;
+    }
+    uint64_t free_work = FREE_WORK;
+    for (uint32_t i = 1; i < context->arguments_count; i++) {
+        free_work += FREE_WORK_PER_BYTE * context->arguments[i].size;
+    }
+    const uint64_t before = scripting->json_work;
+    scripting->json_work += max_u64(context->write.json_work, free_work) - free_work;
+    if (before > 0 && scripting->json_work > max_u64(before, JSON_WORK_MAX)) {
+        scripting->excess = ERROR_JSON_WORK;
+    }
+}
+
+void script_calls_check_limits(struct scripting *scripting, struct command_context *context)
+{
+    check_json_work(scripting, context);
     context->refusal = NULL;
     if (!request_memory_take(context, 0) || scripting->memory.is_exceeded) {
         scripting->excess = scripting->memory.error;
@@ -215,7 +247,7 @@ static void run_call(void *context, const struct script_call *asked)
     run.counts.capitals = command_capitals(&call.arguments[0]);
     run_counted(scripting, &run);
     const bool was_refused = run.refusal != NULL; /* for a feed: it must not take others with it */
-    script_calls_check_memory(scripting, &run);
+    script_calls_check_limits(scripting, &run);
     if (task_is_stopped(&scripting->task)) { /* the script is over, and the command did not get its pages */
         asked->reply->out->end = asked->reply->out->start + begin;
         reply_error(asked->reply, ERROR_ABANDONED);
@@ -291,6 +323,7 @@ void script_calls_begin(struct replica *replica, struct replica_client *client)
     scripting->client = client;
     scripting->was_stopped = scripting->has_written = scripting->is_once = scripting->is_step = false;
     scripting->excess = NULL;
+    scripting->json_work = 0;
     request_memory_init(&scripting->memory, replica_write_bytes_max(replica), 0);
     scripting->memory.draft_before = map_draft_bytes(replica->map);
     scripting->is_over_maxmemory = scripting->changes_users = scripting->changes_scripts = false;

@@ -192,6 +192,7 @@ void scripting_run_job(void *context)
     } else {
         run_command(scripting);
     }
+    json_cache_clear(&scripting->json_cache);
     if (replica_fails_task(scripting->replica, &scripting->task.map)) { /* it has not seen what is there */
         job->is_exec = false;
         scripting->was_stopped = true;

@@ -68,9 +68,9 @@ static void run_on_draft(struct scripting *scripting, const struct transaction_w
     struct command_context context = script_calls_context(scripting, &walk->call, &reply);
     const size_t begin = byte_buffer_size(replies);
     command_run(&context);
-    /* Newer rules, which the entry may bring, have other limits. An import keeps errors with their keys. */
+    /* The entry may replace older rules, and their limits. An import keeps errors with their keys. */
     if (is_write && context.write.met_limit && context.refusal != NULL && !scripting->is_step &&
-        rules_in_force(scripting->replica) == COMMAND_RULES_VERSION) {
+        rules_in_force(scripting->replica) >= COMMAND_RULES_VERSION_OF_LARGE_DELIVERIES) {
         replace_by_error(
             scripting, &walk->call,
             (struct argument){byte_buffer_front(replies) + begin, byte_buffer_size(replies) - begin});
@@ -78,7 +78,7 @@ static void run_on_draft(struct scripting *scripting, const struct transaction_w
             statistics_note_refusal(scripting->replica, walk->call.command, context.refusal);
         }
     }
-    script_calls_check_memory(scripting, &context);
+    script_calls_check_limits(scripting, &context);
     scripting->has_written = scripting->has_written || is_write;
 }
 

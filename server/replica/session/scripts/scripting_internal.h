@@ -6,6 +6,7 @@
 #include "client.h"
 #include "command_call.h"
 #include "hand_over.h"
+#include "json_cache.h"
 #include "request_memory.h"
 #include "script_engine.h"
 #include "script_note.h"
@@ -119,9 +120,11 @@ struct scripting {
     bool was_stopped;                  /* nothing of it is kept */
     const char *excess; /* the error of one that wrote more than the log or the memory takes; or NULL */
     struct request_memory memory;
-    bool is_over_maxmemory;   /* and so a script was refused before it ran */
-    const char *lack_of_room; /* the error that a write of the script has got for that; or NULL */
-    uint32_t script_flags;    /* of the one that runs */
+    struct json_cache json_cache; /* empty between two jobs */
+    uint64_t json_work;           /* that its writes share: see script_calls_check_limits() */
+    bool is_over_maxmemory;       /* and so a script was refused before it ran */
+    const char *lack_of_room;     /* the error that a write of the script has got for that; or NULL */
+    uint32_t script_flags;        /* of the one that runs */
     bool changes_users, changes_scripts;
     bool sets_caches; /* a command of its transaction has named cache-databases */
     bool has_shared;  /* a pause or a setting for all nodes: no job may follow before that is applied */
@@ -223,8 +226,9 @@ void script_calls_begin(struct replica *replica, struct replica_client *client);
 void script_calls_keep(struct scripting *scripting, const struct script_state_entry *entry);
 /* What a script may ask of the server: redis.call() and the like. */
 struct script_host script_calls_host(struct scripting *scripting);
-/* After a command on the draft: sets `excess` if the job has taken more than request-memory. */
-void script_calls_check_memory(struct scripting *scripting, struct command_context *context);
+/* After a command on the draft: sets `excess` if the job has taken more than request-memory, or its writes
+ * have scanned too much JSON. */
+void script_calls_check_limits(struct scripting *scripting, struct command_context *context);
 /* To run a command on the draft. */
 struct command_context script_calls_context(struct scripting *scripting, const struct command_call *call,
                                             struct reply *reply);

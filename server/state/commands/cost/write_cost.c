@@ -16,6 +16,7 @@
 #include "command_categories.h"
 #include "commands_databases.h"
 #include "feeds.h"
+#include "import_row.h"
 #include "item_limits.h"
 #include "json_cost.h"
 #include "map_pace.h"
@@ -84,6 +85,7 @@ struct guess {
     uint64_t worst_work;       /* in documents */
     bool has_reply_limit;      /* a transaction, whose replies are dropped if they are too large */
     bool is_pop;               /* a blocking one, which cannot be tried first */
+    bool shares_scans;         /* a transaction, whose JSON writes have one limit */
     bool is_once;              /* all nodes make the replies */
     bool copies_often;         /* so many commands that the strings which they copy may exceed the budget */
     bool has_keys;             /* `keys` are those of the command that is next */
@@ -435,7 +437,8 @@ static void add_documents(struct guess *guess, const struct command_call *call)
         const struct json_cost most =
             unknown == 0 || guess->budget == NULL ? likely : json_cost_guess(call, i, size.bytes + unknown);
         guess->cost.work += likely.work;
-        guess->worst_work += max_u64(most.worst_work, likely.work);
+        guess->worst_work +=
+            max_u64(most.worst_work + (guess->shares_scans ? most.worst_scan : 0), likely.work);
         guess->copied_items += likely.copied;
         guess->cost.memory += most.memory;
         guess->moved = min_u64(guess->moved + most.growth, ANY_COST);
@@ -471,6 +474,7 @@ static void add_transaction(struct guess *guess, const struct command_call *call
     struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
     guess->is_pop = call->command->opcode == COMMAND_OPCODE_POP;
     guess->has_reply_limit = !guess->is_pop;
+    guess->shares_scans = command_has_newer_json(guess->map) && !import_row_follows(guess->map);
     guess->cost.largest = command_call_size(call); /* it may copy what it has brought */
     guess->large_max = guess->budget != NULL ? map_large_nodes_bytes(guess->map) : 0;
     guess->copies_often = (uint64_t)walk.left * MAP_VALUE_BYTES_MAX > bytes_max;

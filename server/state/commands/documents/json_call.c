@@ -19,6 +19,9 @@ void json_call_begin(struct json_call *call, struct command_context *context)
     call->context = context;
     call->reply = context->reply;
     call->work = json_work_begin(map_pace(context->map), request_memory_left(context));
+    /* The entry of a script may raise the rules. It must still do what the script has seen. */
+    call->work.has_newer_rules = context->write.draws != NULL ? context->write.draws->has_newer_json
+                                                              : command_has_newer_json(context->map);
     if (context->read.stream != NULL && context->memory != NULL) { /* long reads share the memory */
         call->work.kept_bytes = &context->memory->kept_bytes;
     }
@@ -69,9 +72,14 @@ void json_call_end(struct json_call *call)
         context->refusal = error == JSON_ERROR_MEMORY    ? request_memory_exceed(context->memory)
                            : error == JSON_ERROR_STOPPED ? ERROR_ABANDONED
                                                          : error;
+        if (call->work.has_newer_rules) {
+            context->refused_at.line = call->work.line;
+            context->refused_at.column = call->work.column;
+        }
     }
     context->items.json_work = call->work.done + call->work.unreported;
-    map_add_work(context->map, call->work.unreported);
+    context->write.json_work = call->work.spent + call->work.unreported - call->work.saved;
+    map_add_work(context->map, call->work.unreported - call->work.saved);
     json_edits_deinit(&call->edits);
     free(call->matches.values);
 }
@@ -120,6 +128,9 @@ bool json_call_open(struct json_call *call, const struct argument *key)
         json_call_fail(call, JSON_ERROR_STOPPED);
     }
     json_document_open(&call->document, &call->work, &call->key.it);
+    if (call->context->write.json_cache != NULL && call->work.has_newer_rules) {
+        call->document.cached = json_cache_find(call->context->write.json_cache, &call->key.it);
+    }
     call->is_open = true;
     call->matches.count = 0;
     return is_there && call->work.error == NULL;

@@ -173,6 +173,8 @@ struct json_cost json_cost_guess(const struct command_call *call, uint32_t key_a
                   operands * OPERAND_BYTES + popped + copied * (merges && repeats > 0 ? COPIES_IN_MERGE : 1),
         .copied = copied,
         .growth = growth,
+        .worst_scan = 2 * (bytes / (merges ? MEMBER_BYTES_MIN : SCANNED_BYTES_PER_WORK) +
+                           growth / PARSED_BYTES_PER_WORK),
         .worst_work = search.work + matches * (command->run == command_json_compute
                                                    ? EXTREME_NUMBER_WORK
                                                    : 1 + values / PARSED_BYTES_PER_WORK),

@@ -14,6 +14,7 @@ struct json_cost {
     uint64_t work, memory, copied; /* as in struct write_cost */
     uint64_t growth;               /* of the document, beyond the arguments */
     uint64_t worst_work; /* with the slowest numbers. 0: each step of its path is one name or index */
+    uint64_t worst_scan; /* beside that, to pass the document. It matters where many writes add up */
 };
 
 /* `key_at`: the position of one of its keys. False: what that holds makes no difference. */

@@ -7,6 +7,7 @@
 #include "commands_import.h"
 #include "import_row.h"
 #include "item_limits.h"
+#include "json_cache.h"
 #include "key_access.h"
 #include "large_replies.h"
 #include "map_pace.h"
@@ -220,7 +221,17 @@ static enum opening read_opening(struct command_context *context, struct once *o
                                                                                             : opening;
 }
 
-void command_transaction(struct command_context *context)
+/* The scripts of a transaction share its cache. */
+static void run_with_cache(struct command_context *context, command_function run)
+{
+    struct json_cache cache = {0}, *outer = context->write.json_cache;
+    context->write.json_cache = outer != NULL ? outer : &cache;
+    run(context);
+    context->write.json_cache = outer;
+    json_cache_clear(&cache);
+}
+
+static void open_and_carry_out(struct command_context *context)
 {
     struct once once;
     context->write.deferred = NULL; /* a later command may change the value, or flush it */
@@ -237,6 +248,11 @@ void command_transaction(struct command_context *context)
     case IS_ANSWERED:
         break;
     }
+}
+
+void command_transaction(struct command_context *context)
+{
+    run_with_cache(context, open_and_carry_out);
 }
 
 /* One command alone has its own reply, without an array around it. */
@@ -271,15 +287,20 @@ void command_read_transaction(struct command_context *context)
 
 /* ---- scripts ------------------------------------------------------------------------------------- */
 
+static void run_effects(struct command_context *context)
+{
+    struct transaction_walk walk = transaction_begin_walk(context->arguments, context->arguments_count);
+    while (transaction_walk_next(&walk)) {
+        run_one(context, &walk, NULL);
+    }
+}
+
 /* The script ran before, and its reply is known. */
 void command_effects(struct command_context *context)
 {
     struct byte_buffer *out = context->reply->out;
-    struct transaction_walk walk = transaction_begin_walk(context->arguments, context->arguments_count);
     context->reply->out = NULL;
-    while (transaction_walk_next(&walk)) {
-        run_one(context, &walk, NULL);
-    }
+    run_with_cache(context, run_effects);
     context->reply->out = out;
     command_end_as(context, context->arguments[1].size == 0 ? COMMAND_GOES_BACK : COMMAND_DONE);
     if (out != NULL) {

@@ -213,7 +213,8 @@ static void order_set(struct sort *sort)
 {
     struct sort_options *options = &sort->options;
     set_order_sort(sort->items, sort->elements.count);
-    if (options->keeps_order && (set_goes_by_bytes(sort) || !are_integers(sort->items, sort->elements.count))) {
+    if (options->keeps_order &&
+        (set_goes_by_bytes(sort) || !are_integers(sort->items, sort->elements.count))) {
         options->keeps_order = false;
         options->is_alpha = true;
         options->by = 0;

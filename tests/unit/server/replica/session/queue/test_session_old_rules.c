@@ -41,6 +41,19 @@ TEST(old_data_rises_unasked_and_no_further_even_if_a_member_is_away)
     }
 }
 
+TEST(the_way_back_stays_open_although_all_members_know_newer_rules)
+{
+    struct cluster *cluster = create_old(3, OLD);
+    for (uint64_t id = 1; id <= 3; id++) {
+        restart(cluster_node(cluster, id));
+    }
+    (void)cluster_await_leader(cluster);
+    cluster_run(cluster, 3000);
+    cluster_tell_leader(cluster, "INCR a", ":2");
+    assert_int_equal(cluster_meta(cluster_find_leader(cluster))->rules_version, SERVED);
+    cluster_destroy(cluster);
+}
+
 /* Under version 8, the DEL could take the item before the worker got it. */
 TEST(the_first_requests_wait_for_the_rise)
 {

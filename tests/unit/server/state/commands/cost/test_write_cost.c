@@ -1,6 +1,8 @@
 /* test_write_cost.c: what a write is guessed to cost, from its row, its arguments and its keys. */
+#include "command_codec.h"
 #include "commands_testing.h"
 #include "map_sizes.h"
+#include "transaction_walk.h"
 #include "unit_test.h"
 #include "write_cost.h"
 
@@ -116,4 +118,35 @@ COMMANDS_TEST(paths_inside_filters_count)
     for (size_t i = 0; i < sizeof USUAL / sizeof *USUAL; i++) {
         assert_false(guess(testing, USUAL[i], &BUDGET).may_fail_late);
     }
+}
+
+static bool tries_appends(struct commands_testing *testing, uint32_t count)
+{
+    const struct argument words[] = {argument_of_text("d"), argument_of_text("$.list"),
+                                     argument_of_text("1234567890123456789012345678901234567890")};
+    const size_t size = command_codec_size(words, 3);
+    struct byte_buffer encoded = {0};
+    for (uint32_t i = 0; i < count; i++) {
+        command_codec_write(byte_buffer_reserve(&encoded, size),
+                            command_find((const uint8_t *)"json.arrappend", 14)->opcode, words, 3);
+        byte_buffer_commit(&encoded, size);
+    }
+    const struct command *command = command_by_opcode(COMMAND_OPCODE_TRANSACTION);
+    struct argument *arguments =
+        transaction_arguments(command, (struct argument){0}, byte_buffer_front(&encoded), count);
+    const struct write_cost cost = write_cost_guess(
+        testing->map, &(struct command_call){command, arguments, count + TRANSACTION_FIRST_COMMAND, 0},
+        &(struct write_budget){.bytes_max = 1000 * MEGABYTE});
+    free(arguments);
+    byte_buffer_deinit(&encoded);
+    return cost.may_fail_late;
+}
+
+COMMANDS_TEST(a_transaction_is_tried_if_it_may_scan_much_of_what_it_adds)
+{
+    commands_testing_use_rules(*state, COMMAND_RULES_VERSION_OF_NEWER_JSON - 1);
+    assert_false(tries_appends(*state, 5000));
+    commands_testing_use_rules(*state, COMMAND_RULES_VERSION_OF_NEWER_JSON);
+    assert_true(tries_appends(*state, 5000));
+    assert_false(tries_appends(*state, 500));
 }
