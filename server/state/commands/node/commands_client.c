@@ -301,13 +301,13 @@ void command_describe_client(struct byte_buffer *text, const struct client_info 
         (unsigned long long)client->query_room_bytes, (unsigned long long)client->pending_bytes,
         (unsigned long long)client->transaction_bytes, (unsigned long long)client->output_room_bytes,
         (unsigned long long)client->output_room_bytes, (unsigned long long)client->output_bytes);
-    command_text_append(
-        text, " oll=0 omem=0 tot-mem=%llu events=r cmd=%s%s%s user=%s redir=%lld resp=%d",
-        (unsigned long long)(client->query_bytes + client->query_room_bytes + client->memory_bytes),
-        client->last_command == NULL ? "NULL" : client->last_command->name,
-        client->last_subcommand == NULL ? "" : "|",
-        client->last_subcommand == NULL ? "" : client->last_subcommand->name, user_name(client),
-        (long long)client_info_redirect(client), client->protocol);
+    command_text_append(text, " oll=0 omem=0 tot-mem=%llu events=r cmd=%s%s%s user=%s redir=%lld resp=%d",
+                        (unsigned long long)client->query_bytes + client->query_room_bytes +
+                            client->memory_bytes,
+                        client->last_command == NULL ? "NULL" : client->last_command->name,
+                        client->last_subcommand == NULL ? "" : "|",
+                        client->last_subcommand == NULL ? "" : client->last_subcommand->name,
+                        user_name(client), (long long)client_info_redirect(client), client->protocol);
     command_text_append(text, " lib-name=%s lib-ver=%s watch=%u queued=%llu", client->library_name,
                         client->library_version, (unsigned)client->watched_keys,
                         (unsigned long long)client->queued_commands);
