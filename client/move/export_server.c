@@ -6,9 +6,12 @@
 #include "move_tasks.h"
 #include "redis_modules.h"
 
-static void check_kvd(struct move *move, struct wire *kvd)
+/* The record is whole only while no import is open. */
+static void check_kvd(struct move *move, struct wire *kvd, struct left_out *record)
 {
-    if (!positions_state_is(positions_ask(kvd), "closed")) {
+    const struct answer *status = positions_ask(kvd);
+    left_out_read(record, status);
+    if (!positions_state_is(status, "closed")) {
         MOVE_FAIL(move, "an import or a switch back is open in kvd, so Redis may have newer data. If it has "
                         "none, run kvcli import --abort first.");
     }
@@ -51,6 +54,12 @@ static void choose_databases(struct move *move, const struct left_out *record)
         return;
     }
     const int origin = record->origins[in_kvd];
+    if (origin == LEFT_OUT_NO_ORIGIN && record->is_imported[in_kvd] && !move_has(move, OPTION_ANYWAY)) {
+        MOVE_FAIL(move,
+                  "for an export, --database names a database of kvd, and the import gave database %lu of "
+                  "Redis another number there. Name that one, or add --anyway.",
+                  in_kvd);
+    }
     move->has_one_database = true;
     move->database_in_kvd = in_kvd;
     move->database = move_has(move, OPTION_INTO)    ? into
@@ -114,6 +123,10 @@ static void check_target(struct move *move, struct wire *kvd, const struct redis
     } else if (keys_count > 0 && !move_replaces(move)) {
         problem = "is not empty. --replace overwrites or deletes all its keys, except those that an import "
                   "left out.";
+    } else if (keys_count > 0 && left->record.was_cut_short && !move_has(move, OPTION_ANYWAY)) {
+        problem = "may have keys that kvd never got, because an import was cut short or had failed writes. "
+                  "--anyway keeps all keys that kvd lacks, even those that were deleted in kvd, and "
+                  "overwrites the others. --replace-all deletes all keys that kvd lacks.";
     } else if (info_number(info, "maxmemory:") > 0 &&
                info_after(info, "maxmemory_policy:noeviction")[0] == '\0' && !move_has(move, OPTION_ANYWAY)) {
         problem = "may evict keys. Set its maxmemory-policy to noeviction, or add --anyway.";
@@ -140,13 +153,12 @@ void export_to_server(struct move *move, struct wire *kvd)
 {
     struct redis redis;
     struct shard_job job = {.exports = true, .scans = true};
-    left_out_read(&job.left.record, positions_ask(kvd));
+    check_kvd(move, kvd, &job.left.record);
     choose_databases(move, &job.left.record);
     if (move_has(move, OPTION_REPLACE_ALL)) {
         job.left.record = (struct left_out){0};
     }
     redis_find(&redis, move);
-    check_kvd(move, kvd);
     job.shard = &redis.shards[0];
     job.refuses_other_databases = move->has_one_database && !move_has(move, OPTION_DATABASE);
     if (move->has_one_database) {

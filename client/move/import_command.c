@@ -117,6 +117,7 @@ static void begin(struct move *move, struct wire *kvd, const struct source *sour
     write_plan(move, source->identity, move->options->move.skips_count, plan);
     if (is_open && positions_get(status, "plan")[0] != '\0') {
         continue_plan(move, kvd, source, plan);
+        (void)positions_set(kvd, "copy", "", COPY_BEGUN); /* kvcli 0.6.0 may have begun it */
         left_out_note_options(kvd);
         return;
     }
@@ -138,6 +139,7 @@ static void begin(struct move *move, struct wire *kvd, const struct source *sour
         (void)wire_ask_kvd(kvd, "IMPORT END plan %s", "");
         MOVE_FAIL(move, "kvd is not empty: a client has just written to it");
     }
+    (void)positions_set(kvd, "copy", "", COPY_BEGUN);
     if (!positions_set(kvd, "plan", "", plan)) {
         MOVE_FAIL(move, "another import has just begun");
     }
@@ -176,6 +178,9 @@ void import_from_file(struct move *move, struct wire *kvd)
           &(struct source){.identity = identity, .follows = has_commands, .modules = findings.types}, plan);
     steps_init(&steps, move, "file");
     file_passes_import(&files, has_commands, &steps);
+    if (!files.is_salvaged) {
+        (void)positions_set(kvd, "copy", COPY_BEGUN, COPY_WHOLE);
+    }
     const uint64_t errors_count = positions_tell_errors(move, positions_ask(kvd));
     if (answer_failed(wire_ask_kvd(kvd, "IMPORT END plan %s", plan))) {
         MOVE_FAIL(move, "cannot end the import: %s", kvd->answer.text);
@@ -316,6 +321,9 @@ void import_abort(struct move *move, struct wire *kvd)
         !positions_switch_is(status, SWITCH_ASKS) && !move_has(move, OPTION_ANYWAY)) {
         MOVE_FAIL(move, "a switch is unfinished, so Redis may be closed. Run kvcli switch URL --abort first, "
                         "or add --anyway.");
+    }
+    if (positions_were_cut_short(status)) {
+        (void)positions_set(kvd, POSITION_REST, "", "1");
     }
     if (!positions_set(kvd, "switch", found, last) ||
         answer_failed(wire_ask_kvd(kvd, "IMPORT END switch %s", last))) {

@@ -103,6 +103,7 @@ bool file_passes_check(struct input_files *files, struct findings *findings)
         if (!is_well) {
             move_say(move, "salvaging", "%s. Importing what comes before.", pass.damage);
             files->count = i + 1;
+            files->is_salvaged = true;
         }
     }
     replay_deinit(&replay);

@@ -18,6 +18,7 @@ struct input_files {
     struct input_file *items;
     uint32_t count, capacity;
     bool has_manifest;
+    bool is_salvaged; /* the first pass has left out what comes after some damage */
 };
 
 void input_files_open(struct input_files *files, struct move *move);

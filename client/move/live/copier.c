@@ -461,8 +461,9 @@ static void begin_export(struct copier *copier)
     }
     if (2 * ours < theirs && !move_has(copier->move, OPTION_ANYWAY)) {
         MOVE_FAIL(copier->move,
-                  "kvd has only %lu keys, and %s has %lu. To delete the rest there, use --replace --anyway.",
-                  ours, target->name, theirs);
+                  "kvd has only %lu keys, and %s has %lu. To delete the rest there, use %s --anyway.", ours,
+                  target->name, theirs,
+                  move_has(copier->move, OPTION_REPLACE_ALL) ? "--replace-all" : "--replace");
     }
     copier->reader.wants_tokens = copier->steps.takes_tokens = redis_modules_knows(target, "XCFGSET");
     answer_deinit(&copier->functions);

@@ -122,21 +122,24 @@ static bool *ask_which_exist(struct wire *wire, uint64_t database, const struct 
     return exist;
 }
 
-/* Each of these is a left key if Redis has it, and exists on the side that is not asked. */
-static void refuse_those_that_exist(struct wire *asked, const struct wire *redis, uint64_t database,
-                                    struct item_list *list)
+static _Noreturn void refuse_key(const struct wire *redis, uint64_t database, struct argument name)
+{
+    MOVE_FAIL(redis->move,
+              "kvd and %s both have the key %s, in database %lu there. The import left such keys out, so "
+              "unless an earlier export wrote it, Redis has the only copy. To keep it, add --skip PATTERN. "
+              "To overwrite such keys, add --anyway.",
+              redis->name, QUOTED(name), database);
+}
+
+/* kvd has each of these, and it is a left key if Redis has it. */
+static void refuse_those_that_exist(struct wire *redis, uint64_t database, struct item_list *list)
 {
     const struct item *names = item_list_finish(list);
-    const size_t count = move_has(asked->move, OPTION_ANYWAY) ? 0 : list->count;
-    bool *exist = ask_which_exist(asked, database, names, count);
+    const size_t count = move_has(redis->move, OPTION_ANYWAY) ? 0 : list->count;
+    bool *exist = ask_which_exist(redis, database, names, count);
     for (size_t i = 0; i < count; i++) {
         if (exist[i]) {
-            MOVE_FAIL(
-                asked->move,
-                "kvd and %s both have the key %s, in database %lu there. The import left such keys out, so "
-                "unless an earlier export wrote it, Redis has the only copy. To keep it, add --skip PATTERN. "
-                "To overwrite such keys, add --anyway.",
-                redis->name, QUOTED(names[i].a), database);
+            refuse_key(redis, database, names[i].a);
         }
     }
     free(exist);
@@ -149,6 +152,14 @@ struct survey {
     uint64_t example_database;
 };
 
+static void count_kept(struct survey *survey, uint64_t database, struct argument name)
+{
+    if (survey->left->count++ == 0) {
+        (void)move_quote(name, survey->example);
+        survey->example_database = database;
+    }
+}
+
 static bool survey_batch(void *context, const struct key_batch *batch)
 {
     struct survey *survey = context;
@@ -158,15 +169,22 @@ static bool survey_batch(void *context, const struct key_batch *batch)
         if (!left_keys_has(survey->left, batch->database, name)) {
             continue;
         }
-        if (survey->left->count++ == 0) {
-            (void)move_quote(name, survey->example);
-            survey->example_database = batch->database;
-        }
-        if (!move_skips(survey->kvd->move, name)) {
+        if (move_skips(survey->kvd->move, name)) {
+            count_kept(survey, batch->database, name);
+        } else {
             item_list_add(&names, &batch->names[i]);
         }
     }
-    refuse_those_that_exist(survey->kvd, survey->redis, batch->database, &names);
+    const struct item *items = item_list_finish(&names);
+    bool *in_kvd = ask_which_exist(survey->kvd, batch->database, items, names.count);
+    for (size_t i = 0; i < names.count; i++) {
+        if (!in_kvd[i]) {
+            count_kept(survey, batch->database, items[i].a);
+        } else if (!move_has(survey->kvd->move, OPTION_ANYWAY)) {
+            refuse_key(survey->redis, batch->database, items[i].a);
+        }
+    }
+    free(in_kvd);
     item_list_deinit(&names);
     return true;
 }
@@ -176,7 +194,8 @@ void left_keys_survey(struct left_keys *left, struct wire *kvd, struct wire *red
     struct survey survey = {.left = left, .kvd = kvd, .redis = redis};
     const struct left_out *record = &left->record;
     left->count = 0;
-    if ((record->patterns_count > 0 || record->databases_count > 0 || record->unfit_memory > 0) &&
+    if ((record->patterns_count > 0 || record->databases_count > 0 || record->unfit_memory > 0 ||
+         record->was_cut_short) &&
         key_reader_scan(redis, survey_batch, &survey) && left->count > 0) {
         move_say(
             kvd->move, "kept",
@@ -202,7 +221,7 @@ static void sift_covered(struct left_keys *left, struct wire *kvd, struct steps 
         }
     }
     steps_finish(steps);
-    refuse_those_that_exist(&steps->wire, &steps->wire, database, &wanted);
+    refuse_those_that_exist(&steps->wire, database, &wanted);
     for (size_t i = 0; i < covered->count && !kvd->is_broken && !steps->wire.is_broken; i++) {
         if (in_kvd[i]) {
             add(&left->taken, database, covered->names[i].a);

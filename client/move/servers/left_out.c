@@ -110,11 +110,15 @@ void left_out_read(struct left_out *record, const struct answer *status)
     for (size_t i = 0; i < positions->count; i += 2) {
         read_note(record, answer_text(&positions->elements[i]), answer_number(answer_at(positions, i + 1)));
     }
+    record->was_cut_short =
+        positions_were_cut_short(status) || positions_get(status, POSITION_REST)[0] != '\0';
+    record->has_libraries |= record->was_cut_short;
 }
 
 bool left_out_has(const struct left_out *record, uint64_t database, struct argument key)
 {
-    bool has = record->databases_count > 0 && (database >= MAP_DATABASES || !record->is_imported[database]);
+    bool has = record->was_cut_short ||
+               (record->databases_count > 0 && (database >= MAP_DATABASES || !record->is_imported[database]));
     for (uint32_t i = 0; i < record->patterns_count && !has; i++) {
         const struct argument pattern = argument_of_text(record->patterns[i]);
         has = glob_match(pattern.bytes, pattern.size, key.bytes, key.size, false);

@@ -7,6 +7,7 @@
  * | left database INTO | the number of --database, which became this database of kvd         |
  * | left unfit BYTES   | 1. Keys did not fit, while the nodes had this much request-memory   |
  * | left libraries     | 1. Some or all function libraries were not copied                   |
+ * | left rest          | 1. An earlier import was cut short, so any key may be left          |
  */
 #ifndef LEFT_OUT_H
 #define LEFT_OUT_H
@@ -25,6 +26,7 @@ struct left_out {
     bool is_imported[MAP_DATABASES]; /* by Redis' number */
     uint64_t unfit_memory;           /* the least of those BYTES; 0: all keys did fit */
     bool has_libraries;
+    bool was_cut_short; /* so any key may be left */
 };
 
 /* ---- while an import is open ---- */

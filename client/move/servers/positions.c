@@ -57,14 +57,31 @@ bool positions_switch_is(const struct answer *status, const char *word)
     return position_begins_with(positions_get(status, "switch"), word);
 }
 
+/* If an open import has neither a plan nor a switch, kvcli has ended right after IMPORT BEGIN. Then the
+ * lasting positions may be lost. */
+bool positions_were_cut_short(const struct answer *status)
+{
+    const char *copy = positions_get(status, "copy");
+    if (!positions_state_is(status, "closed")) {
+        return positions_get(status, "plan")[0] == '\0' && positions_get(status, "switch")[0] == '\0';
+    }
+    const bool is_done = strcmp(copy, COPY_WHOLE) == 0 || positions_switch_is(status, SWITCH_FENCED);
+    return copy[0] != '\0' &&
+           (!is_done || answer_number(answer_field(status, "errors")) > positions_repaired_count(status));
+}
+
 /* IMPORT BEGIN drops all positions, and cannot be part of a transaction. So the lasting ones follow it in the
- * same pipeline, where they arrive even if kvcli is killed. All of this may be repeated. */
+ * same pipeline, where they usually arrive even if kvcli is killed. All of this may be repeated. */
 static void try_to_begin(struct wire *kvd, const struct answer *status, bool follows)
 {
     const struct answer *positions = answer_field(status, "positions");
     size_t steps_count = 0;
     wire_add(kvd, follows ? "IMPORT BEGIN FOLLOW ENDED %lu" : "IMPORT BEGIN ENDED %lu",
              answer_number(answer_field(status, "ended")));
+    if (positions_were_cut_short(status)) {
+        wire_add(kvd, "IMPORT STEP %s %s 1", POSITION_REST, "");
+        steps_count++;
+    }
     for (size_t i = 0; i < positions->count; i += 2) {
         const char *source = answer_text(&positions->elements[i]);
         if (position_begins_with(source, POSITION_LASTING)) {

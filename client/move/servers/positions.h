@@ -2,6 +2,7 @@
  *
  * | source      | position                                                            |
  * | plan        | what is imported: identity, number of --skip patterns, their hash   |
+ * | copy        | COPY_BEGUN, or COPY_WHOLE once all of a file is imported            |
  * | file, shard | struct position                                                     |
  * | switch      | a word of SWITCH_, and a random number for each attempt             |
  * | fence ADDR  | the two settings that a server had before the switch                |
@@ -19,6 +20,10 @@
 enum { POSITION_TEXT_BYTES = 257, POSITION_ID_BYTES = 41 };
 
 #define POSITION_LASTING "left " /* begins the sources that outlast their import */
+#define POSITION_REST    POSITION_LASTING "rest"
+
+#define COPY_BEGUN "begun"
+#define COPY_WHOLE "whole"
 
 #define SWITCH_ASKS    "asks" /* whether a copier is up to date */
 #define SWITCH_FENCING "fencing"
@@ -49,6 +54,8 @@ const struct answer *positions_ask(struct wire *kvd);
 const char *positions_get(const struct answer *status, const char *source);
 bool positions_state_is(const struct answer *status, const char *state);
 bool positions_switch_is(const struct answer *status, const char *word);
+/* The last import may have left keys in Redis that no position names. POSITION_REST keeps that in mind. */
+bool positions_were_cut_short(const struct answer *status);
 /* Opens an import, or leaves it open. The lasting positions stay. */
 void positions_begin(struct wire *kvd, bool follows);
 /* False: it was not at `from`. `from` NULL: wherever it is. */

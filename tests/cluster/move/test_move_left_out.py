@@ -1,7 +1,9 @@
 """The way back deletes nothing that an import left in Redis, and leaves no key of kvd behind."""
 
+import pytest
+
 from kvd_cluster import wait_until
-from moving import FIXTURES, LIBRARY, contents, run_all
+from moving import FIXTURES, LIBRARY, aof, contents, read, run_all
 
 globals().update(FIXTURES)
 
@@ -54,7 +56,9 @@ def test_a_key_on_both_sides_needs_a_decision(move):
     move.kvd.command("SET", "a", 2)
     assert 'both have the key "old:1"' in refusal(move, old)
     for words, values in [(["--replace", "--skip", "old:1"], [b"left", b"left"]), (["--replace", "--anyway"], [b"new", b"left"]), (["--replace-all"], [b"new", None])]:
-        go_back(move, move.follow("export", old.url, *words))
+        started = move.follow("export", old.url, *words)
+        assert ("keeps %d keys" % values.count(b"left") in started.text()) == (b"left" in values)
+        go_back(move, started)
         assert old.command("MGET", "a", "old:1", "old:2") == [b"2", *values]
 
 
@@ -69,6 +73,51 @@ def test_only_an_import_into_an_empty_kvd_forgets_the_record(move):
     move.kvd.command("DEL", "old")
     move.follow("export", old.url, "--replace")
     assert set(keys_of(old)) == {"0/a", "0/b"}
+
+
+def test_an_aborted_import_needs_a_decision(move):
+    old = redis_with(move, ["MSET a 1 brief 1"])
+    started = move.follow("import", old.url)
+    move.run("import", "--abort")
+    started.end()
+    run_all(old, ["SET late left", ["FUNCTION", "LOAD", LIBRARY]])
+    move.kvd.command("INCR", "a")
+    assert "cut short" in refusal(move, old)
+    move.run("import", redis_with(move, ["SET b 1"]).save(), "--replace")
+    assert "cut short" in refusal(move, old)
+    started = move.follow("export", old.url, "--replace", "--anyway")
+    move.kvd.command("DEL", "brief")
+    go_back(move, started)
+    assert keys_of(old) == {"0/a": b"2", "0/b": b"1", "0/late": b"left"} and old.command("FCALL", "seven", 0) == 7
+    go_back(move, move.follow("export", old.url, "--replace-all"))
+    move.expect_equal(old)
+    move.kvd.command("FLUSHALL")
+    move.run("import", old.save())
+    move.follow("export", old.url, "--replace")
+
+
+@pytest.mark.parametrize("way", ["salvage", "failed write", "lost record, abort", "lost record, import"])
+def test_other_imports_that_are_not_whole(move, way):
+    old = redis_with(move, ["MSET a 1 b 1 c 1"])
+    if way == "salvage":
+        move.run("import", move.file(read(old.save())[:-10]), "--salvage")
+    elif way == "failed write":
+        move.run("import", move.file(aof("MSET a 1 b 1", "RENAME none c")), code=1)
+    else:
+        move.run("import", old.save(), "--skip", "c")
+        move.kvd.command("IMPORT", "BEGIN")  # all that has arrived of a kvcli that was killed
+        move.run("import", *(["--abort"] if "abort" in way else [redis_with(move, ["SET d 1"]).save(), "--replace"]))
+    assert move.kvd.command("EXISTS", "a", "b", "c") == 2 and "cut short" in refusal(move, old)
+    move.follow("export", redis_with(move, ["PING"]).url)
+
+
+def test_a_refused_switch_back_does_not_cut_an_import_short(move):
+    old = redis_with(move, ["SET a 1"])
+    move.follow("import", old.url)
+    assert "nothing to switch back" in move.run("switch", "--back", code=1)
+    move.switch(old.url)
+    old.command("CONFIG", "SET", "min-replicas-to-write", 0)
+    move.follow("export", old.url, "--replace")
 
 
 def test_keys_that_did_not_fit_stay(move):
@@ -97,6 +146,24 @@ def test_one_database_goes_back_where_it_came_from(move):
     assert keys_of(old) == {**others, "3/a": b"2", "4/a": b"2"} and old.command("FCALL", "seven", 0) == 7
     move.run("import", old.save(), "--database", 4)
     assert "several databases" in refusal(move, old)
+
+
+def test_the_numbers_of_the_import_are_not_those_of_the_export(move):
+    old = redis_with(move, ["SELECT 3", "SET a 1"])
+    move.run("import", old.save(), "--database", 3, "--into", 7)
+    run_all(move.kvd, ["SELECT 3", "SET other 1"])
+    for words in [[], ["--into", 7]]:
+        assert "names a database of kvd" in refusal(move, old, "--database", 3, *words)
+    move.follow("export", old.url, "--replace", "--database", 3, "--anyway")
+    assert set(keys_of(old)) == {"3/other"}
+
+
+def test_the_advice_for_replace_all_deletes(move):
+    old = redis_with(move, ["MSET a 1 old:1 left old:2 left"])
+    move.run("import", old.save(), "--skip", "old:*")
+    assert "use --replace-all --anyway" in refusal(move, old, "--replace-all")
+    move.follow("export", old.url, "--replace-all", "--anyway")
+    move.expect_equal(old)
 
 
 def test_databases_with_their_own_numbers_go_back_together(move):
