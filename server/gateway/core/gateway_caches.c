@@ -5,7 +5,7 @@
  *
  * An invalidation with a null says "everything". Redis sends it only after a flush. Lettuce ignores it, and
  * rueidisaside deadlocks at it. So it follows the names only if the gateway cannot know all keys: under
- * BCAST, or after a tracked script, which may read keys that it does not declare.
+ * BCAST, after a change of REDIRECT, or after a tracked script, which may read keys that it does not declare.
  */
 #include "allocate.h"
 #include "client_info.h"
@@ -174,6 +174,12 @@ void caches_note_state(struct gateway_lane *lane)
     if (!lane->state.is_tracking) {
         return;
     }
+    struct gateway_lane *listener = find_listener(lane);
+    if (listener != NULL && cache->has_tracked && cache->redirect_id != lane->state.redirect_id) {
+        listener->cache.has_unnamed_keys = true;
+    }
+    cache->has_tracked = true;
+    cache->redirect_id = lane->state.redirect_id;
     rest = (struct argument){rest.bytes + lane->state.watched_bytes, rest.size - lane->state.watched_bytes};
     while (request_traits_try_parse(&lane->gateway->parser, &rest, &call)) {
         if (is_client(&call, "tracking")) {
@@ -211,7 +217,7 @@ static void note_reads(struct gateway_lane *listener, struct lane_cache *tracker
     struct command_call call;
     while (request_traits_try_parse(&listener->gateway->parser, &requests, &call)) {
         (void)request_traits_find(mode, &call);
-        if (is_client(&call, "caching")) {
+        if (is_client(&call, "caching") && call.count == 3) {
             tracker->said_yes |= command_word_is(&call.arguments[2], "yes");
             tracker->said_no |= command_word_is(&call.arguments[2], "no");
         } else if (call.command != NULL && call.command->opcode == OPCODE_client) {

@@ -138,7 +138,7 @@ static void gather(struct gateway_lane *lane)
              (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
             return;
         }
-        if (multi_is_late(lane, &request)) {
+        if (multi_has_to_wait(lane, &request)) {
             if (flight->head.count == 0) {
                 add(lane, request);
                 multi_await_exec(lane);

@@ -71,10 +71,12 @@ struct lane_cache {
     /* Of a connection that tracks: */
     bool is_bcast, is_optin, is_optout;
     bool said_yes, said_no; /* CLIENT CACHING, about its next command */
+    bool has_tracked;
+    uint64_t redirect_id;   /* with which it did so last */
     uint16_t listener_hint; /* the lane to which its invalidations went last */
     /* Of a connection that gets invalidations: */
     bool listens, hears_broadcasts; /* as of the last failover */
-    bool has_unnamed_keys;          /* a script may have read them */
+    bool has_unnamed_keys;          /* a script may have read them, or another listener has their names */
     LIST_HEAD(, cached_key) keys;
     size_t keys_count;
 };
@@ -458,8 +460,9 @@ void flights_pack(struct gateway *gateway);
 
 /* In an outage, answers a MULTI that is the lane's first request. */
 void multi_maybe_answer(struct gateway_lane *lane);
-/* The request that the lane has just parsed is a MULTI that has waited in an outage, and lacks its EXEC. */
-bool multi_is_late(struct gateway_lane *lane, const struct flight_request *request);
+/* The request that the lane has just parsed is a MULTI without its EXEC. It has waited in an outage, or may
+ * have to, behind the rest of its flight. */
+bool multi_has_to_wait(struct gateway_lane *lane, const struct flight_request *request);
 /* The lane's new flight is such a MULTI. */
 void multi_await_exec(struct gateway_lane *lane);
 /* Lets those go whose EXEC has come, and closes those that have waited in vain. */

@@ -6,7 +6,8 @@
  * - In an outage, the gateway answers a MULTI at once. The request stays in its flight, and the node's reply
  *   is dropped. If the node refuses it, the flight ends there (NOTE_REFUSED), and so does the connection.
  * - A MULTI that has waited in an outage without a reply runs only if its EXEC (or DISCARD) has come. Then
- *   the transaction ends. Otherwise the connection is closed.
+ *   the transaction ends. Otherwise the connection is closed. To be stopped then, a MULTI without its EXEC
+ *   never leaves behind another request.
  */
 #include "gateway_internal.h"
 
@@ -33,8 +34,8 @@ void multi_maybe_answer(struct gateway_lane *lane)
     const struct flight *flight = &lane->flight;
     if (lane->gateway->numbers.is_ready || lane->has_answered_multi || !flight_is_on(flight) ||
         flight_restores(flight) || flight->answered_count > 0 || flight->exec_due_ms != 0 ||
-        lane->mode.of_exec != 0 || own_messages_are_awaited(lane) || !is_logged_in(lane) ||
-        !awaits_ok(lane, &flight->requests[0])) {
+        lane->whole_bytes > 0 || lane->mode.of_exec != 0 || own_messages_are_awaited(lane) ||
+        !is_logged_in(lane) || !awaits_ok(lane, &flight->requests[0])) {
         return;
     }
     for (uint32_t i = 0; i < flight->head.count; i++) {
@@ -64,7 +65,7 @@ static bool finds_exec(struct gateway_lane *lane, size_t *at)
     return false;
 }
 
-bool multi_is_late(struct gateway_lane *lane, const struct flight_request *request)
+bool multi_has_to_wait(struct gateway_lane *lane, const struct flight_request *request)
 {
     const struct flight *flight = &lane->flight;
     const bool is_first = flight->head.count == 0;
@@ -73,8 +74,8 @@ bool multi_is_late(struct gateway_lane *lane, const struct flight_request *reque
     if (before.of_exec != 0 || request->mode.of_exec == 0 || (is_first && lane->has_answered_multi)) {
         return false;
     }
-    const bool waits = order_has_seen_outage(lane, end) || (!is_first && !lane->gateway->numbers.is_ready);
-    return waits && awaits_ok(lane, request) && !finds_exec(lane, &end);
+    return (!is_first || order_has_seen_outage(lane, end)) && awaits_ok(lane, request) &&
+           !finds_exec(lane, &end);
 }
 
 void multi_await_exec(struct gateway_lane *lane)

@@ -7,6 +7,9 @@
  * first script wait until the next node has sent the missed messages. That node answers no request of the
  * lane before them, so the gateway sends one of its own. Nothing that changes the connection's state follows
  * a script in its flight, so this request cannot land in a transaction.
+ *
+ * A message does not tell which script has sent it. So that of a later script comes before that script's
+ * reply, as in Redis 7.0.
  */
 #include "gateway_internal.h"
 #include "request_plan.h"
@@ -33,7 +36,8 @@ bool own_messages_let_gather(const struct gateway_lane *lane, const struct fligh
     const unsigned of_state = REQUEST_PREPARES | REQUEST_CHANGES_STATE | REQUEST_BLOCKS;
     return flight->head.count == 0 ||
            (flight->requests[flight->head.count - 1].own_message != OWN_MESSAGE_ENDS_FLIGHT &&
-            (flight->script_end == 0 || (request->traits & of_state) == 0));
+            (flight->script_end == 0 ||
+             ((request->traits & of_state) == 0 && request->own_message != OWN_MESSAGE_ENDS_FLIGHT)));
 }
 
 bool own_messages_precede_next(const struct gateway_lane *lane)

@@ -277,6 +277,17 @@ CASE(a_connection_closes_if_the_next_node_refuses_its_open_multi)
     assert_true(gateway_client_is_over(scene->clients[FIRST]));
 }
 
+CASE(a_multi_whose_reply_has_come_without_its_note_gets_no_second_one)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "MULTI\n");
+    (void)sent(scene);
+    answer(scene, FIRST, "+OK\r\n");
+    send_frame(scene, FRAME_PONG, 0, &(struct frame_pong){0}, sizeof(struct frame_pong));
+    answer(scene, FIRST, ".");
+    expect(scene, FIRST, "+OK");
+}
+
 CASE(no_second_reply_follows_unknown)
 {
     struct scene *scene = *state;
@@ -487,8 +498,10 @@ CASE(a_script_that_waits_holds_up_only_the_keys_that_it_may_write)
     ask(scene, SECOND, "EVAL_RO x 0\n");
     ask(scene, THIRD, "ONCE t 1 EVAL x 1 k\n");
     ask(scene, FOURTH, "GET other\nMULTI\n");
-    assert_string_equal(sent(scene), "SUBSCRIBE a\nGET other\nMULTI\n");
-    answer(scene, FOURTH, "..");
+    assert_string_equal(sent(scene), "SUBSCRIBE a\nGET other\n");
+    answer(scene, FOURTH, ".");
+    assert_string_equal(sent(scene), "MULTI\n");
+    answer(scene, FOURTH, ".");
     ask(scene, FOURTH, "GET k\nEXEC\n");
     assert_string_equal(sent(scene), "");
     answer(scene, FIRST, ".");

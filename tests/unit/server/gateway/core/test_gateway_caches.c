@@ -3,6 +3,7 @@
 #include "unit_test.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define INVALIDATE ">2\r\n$10\r\ninvalidate\r\n"
 #define NAMED      INVALIDATE "*1\r\n$1\r\nk\r\n"
@@ -27,6 +28,7 @@ static const struct {
     {"OPTIN", "CLIENT CACHING YES\r\nMULTI\r\nGET k\r\n" SCRIPT "\r\nEXEC", NAMED ALL},
     {"OPTIN", "MULTI\r\nCLIENT CACHING YES\r\n" SCRIPT "\r\nEXEC", NAMED ALL},
     {"OPTOUT", "CLIENT CACHING NO\r\n" SCRIPT, NAMED},
+    {"OPTOUT", "CLIENT CACHING NO x\r\n" SCRIPT, NAMED ALL},
     {"OPTOUT", "CLIENT CACHING NO\r\nGET k\r\n" SCRIPT, NAMED ALL},
 };
 
@@ -78,4 +80,19 @@ SCENE(a_read_whose_reply_was_kept_is_invalidated_behind_that_reply, at_only_node
     scene_send(client, "GET k\r\nSET other 1");
     scene->wire->is_cut = true;
     cluster_expect(client, "_\r\n+OK\r\n" NAMED);
+}
+
+SCENE(a_new_listener_hears_of_what_was_read_before, at_only_node)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *client = track(scene, "", "GET k"), *listener = scene_connect(scene, "HELLO 3");
+    char line[64];
+    cluster_forget_received(listener);
+    scene_send(listener, "CLIENT ID");
+    const char *id = cluster_received(listener) + 1;
+    (void)snprintf(line, sizeof line, "CLIENT TRACKING ON REDIRECT %.*s", (int)strcspn(id, "\r"), id);
+    scene_send(client, line);
+    cluster_forget_received(listener);
+    scene->wire->is_cut = true;
+    cluster_expect(listener, ALL);
 }

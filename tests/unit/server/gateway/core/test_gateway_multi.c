@@ -123,6 +123,20 @@ SCENE(a_multi_that_has_waited_behind_a_request_ends_its_connection, at_only_node
     cluster_tell_leader(scene->cluster, "GET lost", "$1\r\n1");
 }
 
+SCENE(so_does_one_that_came_with_that_request_before_its_node_froze, at_only_node)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *client = cluster_connect_to_gateway(
+        cluster_start_gateway(scene->cluster, cluster_gateway_options(scene->wire->node)));
+    cluster_pause(scene->wire->node);
+    cluster_send(client, "INCR n\r\nMULTI");
+    cluster_run(scene->cluster, 2000);
+    cluster_resume(scene->wire->node);
+    cluster_run(scene->cluster, UINT64_C(2) * EXEC_WAIT_MS);
+    assert_string_equal(cluster_received(client), ":1\r\n");
+    assert_true(client->ended_by_node);
+}
+
 SCENE(a_multi_that_has_waited_runs_if_its_exec_follows_the_earlier_replies, at_only_node)
 {
     const struct gateway_scene *scene = *state;

@@ -144,6 +144,18 @@ SCENE_AT_BOTH(kept_replies_wait_for_the_messages_of_earlier_scripts)
     cluster_expect(client, ":1\r\n:1\r\n" MESSAGE ":2\r\n+PONG\r\n:3\r\n+OK\r\n+QUEUED\r\n*1\r\n:4\r\n");
 }
 
+SCENE_AT_BOTH(a_message_behind_a_script_follows_its_own_reply_in_a_failover)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *client = subscribe(scene, cluster_connect_to_gateway(scene->gateway));
+
+    scene->wire->loses_replies = true;
+    cluster_send(client, QUIET "\r\nPUBLISH c m");
+    cluster_run(scene->cluster, 500);
+    scene->wire->is_cut = true;
+    cluster_expect(client, ":1\r\n:1\r\n" MESSAGE);
+}
+
 static bool has_a_reply(struct cluster *cluster, void *client)
 {
     (void)cluster;
@@ -157,7 +169,7 @@ static bool is_attached_anew(struct cluster *cluster, void *context)
     return gateway_numbers(scene->gateway->core)->failovers_total > 0;
 }
 
-SCENE(they_wait_through_a_second_failover_and_come_before_invalidations, at_only_node)
+SCENE(they_wait_through_a_second_failover_and_come_before_invalidations, at_follower)
 {
     const struct gateway_scene *scene = *state;
     struct cluster_client *client = subscribe(scene, cluster_connect_to_gateway(scene->gateway));
