@@ -282,14 +282,17 @@ int runner_execute(const struct runner *runner, const struct command_argument *a
     return exit_code;
 }
 
-/* Returns the exit code for one line; a line without words is EXIT_CODE_OK. Any line may have a byte-order
- * mark, since files get joined. */
+/* Returns the exit code for one line; a line without words is EXIT_CODE_OK. Any line may begin with
+ * byte-order marks, since files get joined, also empty ones. */
 static int runner_execute_line(const struct runner *runner, const char *text, size_t size, uint64_t number)
 {
     struct command_line line;
     int exit_code = EXIT_CODE_OK;
-    const size_t mark_size = typed_text_mark_size((const uint8_t *)text, size);
-    if (!command_line_parse(&line, text + mark_size, size - mark_size)) {
+    for (size_t mark_size; (mark_size = typed_text_mark_size((const uint8_t *)text, size)) > 0;) {
+        text += mark_size;
+        size -= mark_size;
+    }
+    if (!command_line_parse(&line, text, size)) {
         fprintf(runner->error, "kvcli: line %llu: unbalanced quotes\n", (unsigned long long)number);
         exit_code = EXIT_CODE_USAGE;
     } else if (line.count > 0) {

@@ -95,7 +95,7 @@ CASE(replies_go_to_one_stream_and_errors_to_the_other)
 CASE(byte_order_marks_are_skipped_and_utf16_ends_the_input)
 {
     struct fixture *fixture = *state;
-    assert_int_equal(run(fixture, OUTPUT_RAW, "\ufeffget k\r\n\ufeffget k\r\n"), EXIT_CODE_OK);
+    assert_int_equal(run(fixture, OUTPUT_RAW, "\ufeffget k\r\n\ufeff\ufeffget k\r\n"), EXIT_CODE_OK);
     assert_string_equal(fixture->out, "a\"b\na\"b\n");
     assert_int_equal(run(fixture, OUTPUT_RAW, "\xff\xfeg\nget k\n"), EXIT_CODE_USAGE);
     assert_string_equal(fixture->out, "");
