@@ -133,7 +133,7 @@ static const struct scenario scenarios[] = {
      0,
      false,
      60000,
-     12,
+     7,
      {{ELECTIONS, 1, 1}, {RIVAL_TERMS, 1, 5}, {TERMS, 2, 6}},
      {{SAY, WORLD, 0, "the leader is cut off: four followers wait for their time-outs"},
       {CUT_OFF, LEADER, 0, NULL},
