@@ -145,6 +145,8 @@ class Cache:
         else:
             assert not reference - mine, f"kvd has not invalidated {short(reference - mine)}"
             ours.invalidated = mine - reference
+            if self.may_forget:  # a gateway that loses its node names the keys that were read
+                self.loose |= self.named & set(ours.invalidated)
             assert set(ours.invalidated) <= self.loose, f"only kvd has invalidated {short(set(ours.invalidated) - self.loose)}"
         if self.is_broadcast:
             ours.invalidated.clear()
