@@ -129,7 +129,7 @@ def describe(client, key, items):
             "bitmaps_sha256": hashlib.sha256(chunks_of(client, key)[1]).hexdigest()}
 
 
-@pytest.mark.parametrize("listing", sorted(MODULE_SAMPLES.glob("*.json")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("listing", sorted(MODULE_SAMPLES.glob("*.json")), ids=lambda path: getattr(path, "stem", None))
 def test_a_file_of_the_real_modules(move, listing):
     path, out = str(listing.with_suffix("" if listing.stem.endswith("aof") else ".rdb")), os.path.join(move.directory, "out.rdb")
     if listing.stem.startswith("refused"):
