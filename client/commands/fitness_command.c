@@ -25,7 +25,7 @@ static void add_node(struct fitness *fitness, const struct cluster_status *statu
         fitness->nodes[fitness->count++] = (struct fitness_node){
             node->id, is_voter(node_status_find_member(&node->status, node->id)), node->status.machine};
     } else if (!node->is_behind_firewall && (node->id != 0 || status->leader == NULL)) {
-        judgement_note(&fitness->findings, "not-checked", node->id, "", "%s cannot be asked: %s.",
+        judgement_note(&fitness->findings, "not-checked", node->id, ADVICE_NONE, "%s cannot be asked: %s.",
                        endpoint_format(&node->address, address), node->error);
     }
 }
@@ -40,7 +40,7 @@ static void judge(struct fitness *fitness, const struct cluster_status *status)
         add_node(fitness, status, &status->nodes[i]);
     }
     if (status->health != CLUSTER_HEALTHY && fitness->findings.problems_count == 0) {
-        judgement_note(&fitness->findings, "not-healthy", 0, "Run kvcli status.",
+        judgement_note(&fitness->findings, "not-healthy", 0, ADVICE_RUN_STATUS,
                        "The cluster is not healthy.");
     }
     fitness_judge_machines(fitness);

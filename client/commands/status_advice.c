@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { LINE_BYTES_MAX = JUDGEMENT_TEXT_BYTES_MAX + JUDGEMENT_ADVICE_BYTES_MAX };
+enum { LINE_BYTES_MAX = JUDGEMENT_TEXT_BYTES_MAX + ADVICE_BYTES_MAX };
 
 struct adviser {
     const struct cluster_status *status;
@@ -18,10 +18,9 @@ struct adviser {
     void *context;
 };
 
-static void advise(const struct adviser *adviser, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+static void say(const struct adviser *adviser, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-static void advise(const struct adviser *adviser, const char *format, ...)
+static void say(const struct adviser *adviser, const char *format, ...)
 {
     char line[LINE_BYTES_MAX];
     va_list arguments;
@@ -29,6 +28,16 @@ static void advise(const struct adviser *adviser, const char *format, ...)
     vsnprintf(line, sizeof line, format, arguments);
     va_end(arguments);
     adviser->take(adviser->context, line);
+}
+
+/* A line of `intro`, and a row about the nodes with these ids. */
+static void advise(const struct adviser *adviser, const char *intro, enum advice advice, const char *ids,
+                   struct advice_places places)
+{
+    char nodes[LINE_BYTES_MAX], text[ADVICE_BYTES_MAX];
+    snprintf(nodes, sizeof nodes, "node%s %s", strchr(ids, ',') != NULL ? "s" : "", ids);
+    places.nodes = nodes;
+    say(adviser, "%s%s", intro, advice_format(advice, places, text));
 }
 
 static void add_node(const struct cluster_status_node *node, char *names, size_t names_bytes)
@@ -43,8 +52,8 @@ static void advise_about_problems(const struct adviser *adviser)
     const struct judgement *judgement = &adviser->status->judgement;
     for (uint32_t i = 0; i < judgement->problems_count; i++) {
         const struct judgement_problem *problem = &judgement->problems[i];
-        advise(adviser, "%c%s%s%s", tolower((unsigned char)problem->text[0]), problem->text + 1,
-               problem->advice[0] != '\0' ? " " : "", problem->advice);
+        say(adviser, "%c%s%s%s", tolower((unsigned char)problem->text[0]), problem->text + 1,
+            problem->advice[0] != '\0' ? " " : "", problem->advice);
     }
 }
 
@@ -76,8 +85,8 @@ static void advise_about_connections(const struct adviser *adviser)
                 }
             }
             if (!is_said) {
-                advise(adviser, "node%s %s cannot connect to node %" PRIu64 ": %s",
-                       strchr(names, ',') != NULL ? "s" : "", names, other_id, problem);
+                say(adviser, "node%s %s cannot connect to node %" PRIu64 ": %s",
+                    strchr(names, ',') != NULL ? "s" : "", names, other_id, problem);
             }
         }
     }
@@ -100,10 +109,10 @@ static void advise_to_join(const struct adviser *adviser)
         }
     }
     if (names[0] != '\0') {
-        advise(adviser,
-               "node %" PRIu64
-               " has a cluster already. Start node%s %s with the setting join %s, in place of cluster.",
-               leader->id, strchr(names, ',') != NULL ? "s" : "", names, endpoint_format(&own->bus, bus));
+        char intro[LINE_BYTES_MAX / 2];
+        snprintf(intro, sizeof intro, "node %" PRIu64 " has a cluster already. ", leader->id);
+        advise(adviser, intro, ADVICE_JOIN_NODES, names,
+               (struct advice_places){.address = endpoint_format(&own->bus, bus)});
     }
 }
 
@@ -123,8 +132,8 @@ static void advise_about_files(const struct adviser *adviser)
         }
     }
     if (gain > 0) {
-        advise(adviser, "kvcli compact would free up to %s of disk space on node%s %s",
-               progress_format_size(gain, size), strchr(names, ',') != NULL ? "s" : "", names);
+        advise(adviser, "", ADVICE_COMPACT, names,
+               (struct advice_places){.size = progress_format_size(gain, size)});
     }
 }
 

@@ -351,7 +351,7 @@ void status_print_table(struct byte_buffer *text, const struct cluster_status *s
     }
     if (status->leader != NULL && status->leader->status.offsite_unconfirmed != 0) {
         table_append_advice(&table, "object storage: no backup is known to have arrived");
-        table_append_advice(&table, OFFSITE_UNCONFIRMED_ADVICE);
+        table_append_advice(&table, advice_rows[ADVICE_CHECK_UPLOADS].text);
     }
     if (status->leader != NULL && status->leader->status.preferred_id != 0) {
         table_append_preferred(&table, status);

@@ -72,6 +72,4 @@ static inline bool offsite_is_unconfirmed(struct offsite_state offsite)
     return offsite.newest_ms == ARCHIVE_LOST_MS;
 }
 
-#define OFFSITE_UNCONFIRMED_ADVICE "Look at the output of kvcli archive, kvcli upload or kvd-backup."
-
 #endif

@@ -54,14 +54,13 @@ static void judge_speed(struct judgement *findings, const struct fitness_node *n
         (ELECTION_ROUND_TRIPS * facts->round_trip_us + ELECTION_SYNCS * facts->sync_us) / 1000;
 
     if (facts->sync_us > SYNC_US_MAX) {
-        judgement_note(findings, "slow-disk", node->id, "Give it a local SSD of its own.",
+        judgement_note(findings, "slow-disk", node->id, ADVICE_USE_SSD,
                        "A sync takes %.1f ms on %s, and should take less than %d.", in_ms(facts->sync_us),
                        name, SYNC_US_MAX / 1000);
     }
     if (node->is_voter && facts->round_trip_us > facts->sync_us &&
         election_ms > facts->election_timeout_ms * ELECTION_PERCENT / 100) {
-        judgement_note(findings, "slow-link", node->id,
-                       "Move it closer, or raise election-timeout, command-timeout and parking-time.",
+        judgement_note(findings, "slow-link", node->id, ADVICE_RAISE_TIMEOUTS,
                        "A round trip takes %.1f ms from %s, which needs an election-timeout of %" PRIu64
                        " ms.",
                        in_ms(facts->round_trip_us), name, election_ms * 100 / ELECTION_PERCENT);
@@ -75,31 +74,29 @@ static void judge_machine(struct judgement *findings, const struct fitness_node 
     const char *name = name_node(node, buffer);
 
     if (facts->memory_bytes == 0) {
-        judgement_note(findings, "not-checked", node->id, "Upgrade it.",
+        judgement_note(findings, "not-checked", node->id, ADVICE_UPGRADE_NODE,
                        "The kvd of %s is too old to be checked.", name);
         return;
     }
     judge_speed(findings, node, name);
     if (!is_local_disk(facts->filesystem)) {
-        judgement_note(findings, "unsafe-filesystem", node->id, "Use ext4 or XFS on a local disk.",
+        judgement_note(findings, "unsafe-filesystem", node->id, ADVICE_USE_LOCAL_DISK,
                        "The data directory of %s is on a filesystem that may lose writes (%s).", name,
                        facts->filesystem);
     }
     if (facts->clients_possible < facts->clients_wanted) {
-        judgement_note(findings, "few-files", node->id,
-                       "Raise it (ulimit -n, LimitNOFILE), or lower max-clients.",
+        judgement_note(findings, "few-files", node->id, ADVICE_RAISE_FILE_LIMIT,
                        "The limit of open files allows %s only %" PRIu64 " of %" PRIu64 " clients.", name,
                        facts->clients_possible, facts->clients_wanted);
     }
     if (facts->clear_ports > 0) {
-        judgement_note(findings, "no-tls", node->id,
-                       "Use tls-replication, tls-listen and the other TLS ports.",
+        judgement_note(findings, "no-tls", node->id, ADVICE_USE_TLS,
                        "%" PRIu64 " of the ports of %s can be reached from the network without TLS.",
                        facts->clear_ports, name);
     }
     if (facts->lacks_role_port != 0) {
         judgement_note(
-            findings, "no-role-port", node->id, "Set role-listen or tls-role-listen.",
+            findings, "no-role-port", node->id, ADVICE_SET_ROLE_PORT,
             "There is a Sentinel port on %s, but no role port. StackExchange.Redis then leaks sockets.",
             name);
     }
@@ -135,13 +132,12 @@ static void compare_with_others(struct fitness *fitness, const struct fitness_no
         }
     }
     if (neighbour != NULL && node->is_voter) {
-        judgement_note(&fitness->findings, "shared-machine", node->id, "Move one of them: kvcli replace.",
+        judgement_note(&fitness->findings, "shared-machine", node->id, ADVICE_MOVE_VOTER,
                        "The voters %" PRIu64 " and %" PRIu64 " run on one machine, and will fail together.",
                        neighbour->id, node->id);
     }
     if (node->facts.memory_bytes != 0 && node->facts.memory_bytes < most_bytes / 4 * 3) {
-        judgement_note(&fitness->findings, "less-memory", node->id,
-                       "Give all the same: the smallest limits the size of writes.",
+        judgement_note(&fitness->findings, "less-memory", node->id, ADVICE_EVEN_OUT_MEMORY,
                        "Node %" PRIu64 " has %" PRIu64 " MiB of memory, and another one has %" PRIu64 ".",
                        node->id, node->facts.memory_bytes >> 20, most_bytes >> 20);
     }
@@ -156,16 +152,13 @@ void fitness_judge_cluster(struct fitness *fitness, uint32_t voters_count, uint6
         compare_with_others(fitness, &fitness->nodes[i]);
     }
     if (voters_count < VOTERS_MIN) {
-        judgement_note(findings, "few-voters", 0, "Add nodes until there are three.",
-                       "The cluster stops if one voter fails.");
+        judgement_note(findings, "few-voters", 0, ADVICE_ADD_VOTERS, "The cluster stops if one voter fails.");
     }
     if (backup_age_ms == UINT64_MAX) {
-        judgement_note(findings, "no-backup", 0,
-                       has_bucket ? OFFSITE_UNCONFIRMED_ADVICE
-                                  : "Send backups or the archive to object storage: man kvd-backup.",
+        judgement_note(findings, "no-backup", 0, has_bucket ? ADVICE_CHECK_UPLOADS : ADVICE_SEND_BACKUPS,
                        "No backup is known to have left its machine.");
     } else if (backup_age_ms > (uint64_t)BACKUP_HOURS_MAX * HOUR_MS) {
-        judgement_note(findings, "old-backup", 0, "Look at the output of kvd-backup or kvcli archive.",
+        judgement_note(findings, "old-backup", 0, ADVICE_CHECK_BACKUPS,
                        "The last backup that has left its machine is %" PRIu64 " hours old.",
                        backup_age_ms / HOUR_MS);
     }

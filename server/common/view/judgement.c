@@ -2,7 +2,6 @@
 #include "judgement.h"
 
 #include "repair_words.h"
-#include "setting_warning.h"
 #include "votes.h"
 
 #include <assert.h>
@@ -64,26 +63,15 @@ static struct judgement_problem *complain(struct judgement *judgement, bool is_c
     return problem;
 }
 
-static void advise(struct judgement_problem *problem, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static void advise(struct judgement_problem *problem, const char *format, ...)
+static void advise(struct judgement_problem *problem, enum advice advice)
 {
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(problem->advice, sizeof problem->advice, format, arguments);
-    va_end(arguments);
+    (void)advice_format(advice, (struct advice_places){.node = problem->node_id}, problem->advice);
 }
 
 /* It takes a majority to change the members. */
 static void advise_to_replace(struct judgement_problem *problem, const struct node_view *view)
 {
-    if (has_majority(view)) {
-        advise(problem, "Replace node %" PRIu64 ": kvcli replace %" PRIu64 " NEW-ID HOST:PORT.",
-               problem->node_id, problem->node_id);
-    } else {
-        advise(problem, "It can be replaced when a majority answers.");
-    }
+    advise(problem, has_majority(view) ? ADVICE_REPLACE : ADVICE_REPLACE_LATER);
 }
 
 /* Those whose disks lost something vote no more: when too many have, nobody could take a replacement in. */
@@ -96,10 +84,6 @@ static bool too_few_remember(const struct node_view *view, const struct votes *v
     return votes->all_voters < votes_quorum(votes) + forgetful;
 }
 
-#define ADVICE_TO_FORCE                                                                                      \
-    "save the data of the node whose log reaches furthest (kvcli backup --stale FILE), and make a new "      \
-    "cluster of it (kvd force-new-cluster): acknowledged writes that it lacks are lost then."
-
 static void judge_majority(struct judgement *judgement, const struct node_view *view)
 {
     const struct votes votes = votes_count(view);
@@ -110,14 +94,7 @@ static void judge_majority(struct judgement *judgement, const struct node_view *
                  votes.reached_all, votes.all_voters, votes.all_voters < view->members_count ? "voting " : "",
                  votes.all_voters == 1 ? "" : "s", votes.reached_all == 1 ? "s" : "", quorum,
                  quorum == 1 ? "is" : "are");
-    if (too_few_remember(view, &votes)) {
-        advise(problem,
-               "Too many came back with an older copy of their data. Put newer data back if it is still "
-               "there; else " ADVICE_TO_FORCE);
-    } else {
-        advise(problem, "Start the others, or mend the network between them. Only if a majority is lost for "
-                        "good, " ADVICE_TO_FORCE);
-    }
+    advise(problem, too_few_remember(view, &votes) ? ADVICE_TOO_FEW_REMEMBER : ADVICE_REGAIN_MAJORITY);
 }
 
 static void judge_leader(struct judgement *judgement, const struct node_view *view)
@@ -127,12 +104,12 @@ static void judge_leader(struct judgement *judgement, const struct node_view *vi
     } else if (view->read_error != NULL) {
         advise(complain(judgement, true, "read-failed", view->leader_id,
                         "A read through the leader has failed: %s.", view->read_error),
-               "Look at its log, and for the cause: kvcli top.");
+               ADVICE_LOOK_FOR_CAUSE);
     } else if (view->leader_id == 0) {
         struct judgement_problem *problem =
             complain(judgement, !view->state_ok, "no-leader", 0, "No node leads: an election is under way.");
         if (!view->state_ok) {
-            advise(problem, "If this lasts, look into the logs of the nodes.");
+            advise(problem, ADVICE_READ_LOGS);
         }
     }
 }
@@ -149,35 +126,26 @@ static void judge_presence(struct judgement *judgement, const struct node_view *
         return;
     }
     if (!view->formed && strstr(reason, JUDGEMENT_NO_MEMBER) != NULL) {
-        advise(complain(judgement, true, "join-needed", id,
-                        "Node %" PRIu64 " runs, and has a cluster without this node.", id),
-               "Start this node with the setting join %s:%u, in place of cluster.", member->bus_host,
-               member->bus_port);
+        char bus[ADVICE_BYTES_MAX];
+        struct judgement_problem *problem =
+            complain(judgement, true, "join-needed", id,
+                     "Node %" PRIu64 " runs, and has a cluster without this node.", id);
+        (void)snprintf(bus, sizeof bus, "%s:%u", member->bus_host, member->bus_port);
+        (void)advice_format(ADVICE_JOIN_THIS_NODE, (struct advice_places){.address = bus}, problem->advice);
     } else if (!view->formed) {
         advise(complain(judgement, false, "node-awaited", id, "Node %" PRIu64 " is not there yet%s%s.", id,
                         colon, reason),
-               "Start node %" PRIu64 ". All members have to be there once.", id);
+               ADVICE_START_FOUNDER);
     } else if (!member->disk_known) {
         advise(complain(judgement, false, "node-awaited", id,
                         "Node %" PRIu64 " was added, and has not come yet%s%s.", id, colon, reason),
-               "Start node %" PRIu64 ", with the setting join.", id);
+               ADVICE_START_ADDED);
     } else if (!member->is_forgetful) { /* such a node is refused: starting it again is no help */
         struct judgement_problem *problem = complain(
             judgement, false, "node-lost", id, "Node %" PRIu64 " does not answer%s%s.", id, colon, reason);
-        if (member->is_standby) {
-            advise(
-                problem,
-                "Check the link between the sites. If the standby is lost, replace it: kvcli replace %" PRIu64
-                " NEW-ID HOST:PORT.",
-                id);
-        } else if (has_majority(view)) {
-            advise(problem,
-                   "Start node %" PRIu64 " again. If its disk is lost, replace it: kvcli replace %" PRIu64
-                   " NEW-ID HOST:PORT.",
-                   id, id);
-        } else {
-            advise(problem, "Start node %" PRIu64 " again.", id);
-        }
+        advise(problem, member->is_standby   ? ADVICE_REACH_STANDBY
+                        : has_majority(view) ? ADVICE_START_OR_REPLACE
+                                             : ADVICE_START_AGAIN);
     }
 }
 
@@ -214,7 +182,7 @@ static void judge_repair(struct judgement *judgement, const struct node_view *vi
     }
     advise(complain(judgement, words->is_critical, words->code, member->node_id, "%s %s%s%s.", name,
                     words->what, found[0] == '\0' ? "" : ". Found: ", found),
-           "%s", words->advice);
+           words->advice);
 }
 
 static void judge_damage(struct judgement *judgement, const struct node_view *view,
@@ -236,8 +204,7 @@ static void judge_damage(struct judgement *judgement, const struct node_view *vi
         return;
     }
     if (view->members_count == 1) {
-        advise(problem, "No other node has the data: stop it, and save the sound keys (kvd salvage), or make "
-                        "it anew from a backup (kvd restore).");
+        advise(problem, ADVICE_SALVAGE_ONLY_NODE);
     } else {
         advise_to_replace(problem, view);
     }
@@ -250,7 +217,7 @@ static void judge_data(struct judgement *judgement, const struct node_view *view
     if (member->differs && majority_differs(view)) {
         advise(complain(judgement, true, "data-differs", id,
                         "Node %" PRIu64 " and others hold different data, and none of them is outvoted.", id),
-               "Find out which one is right, and replace the other: kvcli replace ID NEW-ID HOST:PORT.");
+               ADVICE_REPLACE_WRONG_ONE);
     } else if (member->differs) {
         advise_to_replace(complain(judgement, true, "data-differs", id,
                                    "Node %" PRIu64 " holds other data than the others.", id),
@@ -267,7 +234,7 @@ static void judge_data(struct judgement *judgement, const struct node_view *view
         advise(complain(judgement, member->is_leader, "low-space", id, "Node %" PRIu64 " is low on space%s.",
                         id,
                         member->is_leader ? ", and leads: commands that make the data grow are refused" : ""),
-               "Remove keys, or free space on the disk of node %" PRIu64 ".", id);
+               ADVICE_FREE_SPACE);
     }
 }
 
@@ -280,7 +247,7 @@ static void judge_clock(struct judgement *judgement, const struct node_view *vie
         advise(complain(judgement, false, "clock-skew", member->node_id,
                         "The clock of node %" PRIu64 " is %lld ms away from those of the others.",
                         member->node_id, llabs(skew_ms)),
-               "Set the clock of node %" PRIu64 ".", member->node_id);
+               ADVICE_SET_CLOCK);
     }
 }
 
@@ -290,7 +257,7 @@ static void judge_standby(struct judgement *judgement, const struct node_view_me
         advise(complain(judgement, false, "standby-behind", member->node_id,
                         "The standby, node %" PRIu64 ", is %" PRIu64 " s behind.", member->node_id,
                         member->standby_lag_ms / 1000),
-               "Check its disk, and the link between the sites.");
+               ADVICE_CHECK_STANDBY);
     }
 }
 
@@ -310,7 +277,7 @@ static void judge_progress(struct judgement *judgement, const struct node_view *
         advise(complain(judgement, member->is_leader, "stalled", id,
                         "Writes have been waiting at node %" PRIu64 " for %d s or more.", id,
                         JUDGEMENT_STALLED_MS / 1000),
-               "Look at its log, and for the cause: kvcli top.");
+               ADVICE_LOOK_FOR_CAUSE);
     }
 }
 
@@ -319,26 +286,25 @@ static void judge_import(struct judgement *judgement, const struct node_view *vi
     if (view->import_state == IMPORT_FOLLOWING) {
         advise(complain(judgement, false, "import-open", 0,
                         "An import is open: clients cannot write, and nothing expires."),
-               "Finish it with kvcli switch, or end it with kvcli import --abort.");
+               ADVICE_FINISH_SWITCH);
     } else if (view->import_state == IMPORT_OPEN) {
         advise(complain(judgement, false, "import-open", 0,
                         "An import is open: keys may be missing or incomplete."),
-               "If kvcli import has stopped, run it again, or end it with kvcli import --abort.");
+               ADVICE_FINISH_IMPORT);
     }
 }
 
 static void judge_writes(struct judgement *judgement, const struct node_view *view)
 {
     if ((view->write_obstacles & WRITES_OVER_MAXMEMORY) != 0) {
-        advise(
-            complain(judgement, true, "over-maxmemory", 0,
-                     "The data is above maxmemory: commands that make it grow get -OOM."),
-            "Remove keys, raise maxmemory, or name databases whose keys may be evicted (cache-databases).");
+        advise(complain(judgement, true, "over-maxmemory", 0,
+                        "The data is above maxmemory: commands that make it grow get -OOM."),
+               ADVICE_LOWER_MEMORY);
     }
     if ((view->write_obstacles & WRITES_LACK_ROOM) != 0) {
         advise(complain(judgement, true, "no-room", 0,
                         "There is no room: commands that make the data grow are refused."),
-               "Their error says whether the disks are full, or data-map-size or log-map-size is reached.");
+               ADVICE_READ_ERROR);
     }
 }
 
@@ -362,7 +328,7 @@ static void judge_archive(struct judgement *judgement, const struct node_view *v
             complain(judgement, false, "archive-behind", 0, "The archive is more than five minutes behind.");
     }
     if (problem != NULL) {
-        advise(problem, "Look at the output of kvcli archive, and at its disk.");
+        advise(problem, ADVICE_CHECK_ARCHIVE);
     }
 }
 
@@ -383,13 +349,13 @@ static void judge_releases(struct judgement *judgement, const struct node_view *
             advise(complain(judgement, false, "mixed-releases", 0,
                             "Node %" PRIu64 " runs kvd %s, and node %" PRIu64 " runs %s.", first->node_id,
                             first->vitals.version, member->node_id, member->vitals.version),
-                   "Finish the upgrade.");
+                   ADVICE_FINISH_UPGRADE);
             return;
         }
     }
     if (may_finalize) {
         advise(complain(judgement, false, "finalize-due", 0, "The upgrade is not finalized."),
-               "When you no longer need the way back: kvcli finalize.");
+               ADVICE_FINALIZE);
     }
 }
 
@@ -398,7 +364,7 @@ static void judge_gateways(struct judgement *judgement, const struct node_view *
     for (uint32_t i = 0; i < view->lost_gateways_count; i++) {
         advise(complain(judgement, false, "gateway-lost", 0, "The gateway %s is gone, and was not stopped.",
                         view->lost_gateways[i]),
-               "Check its process, and its network.");
+               ADVICE_CHECK_GATEWAY);
     }
 }
 
@@ -423,8 +389,8 @@ static bool warns_of(const struct node_view *view, const struct node_view_member
  * is lost is to be noticed also where ports are left open. */
 static void judge_settings(struct judgement *judgement, const struct node_view *view)
 {
-    for (size_t i = 0; i < setting_warnings_count; i++) {
-        const struct setting_warning *warning = &setting_warnings[i];
+    for (size_t i = ADVICE_FIRST_WARNING; i < advice_rows_count; i++) {
+        const struct advice_row *warning = &advice_rows[i];
         char ids[NODE_VIEW_MEMBERS_MAX * 22] = "";
         size_t used = 0, count = 0;
         const struct node_view_member *member = node_view_next_member(view, 0);
@@ -436,7 +402,7 @@ static void judge_settings(struct judgement *judgement, const struct node_view *
         }
         if (count > 0) {
             (void)complain(judgement, false, warning->name, count == 1 ? strtoull(ids, NULL, 10) : 0,
-                           "Node%s %s: %s.", count == 1 ? "" : "s", ids, warning->advice);
+                           "Node%s %s: %s.", count == 1 ? "" : "s", ids, warning->text);
         }
     }
 }
@@ -506,12 +472,12 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
     judge_releases(judgement, view);
     judge_settings(judgement, view);
     if ((view->write_obstacles & WRITES_PAUSED) != 0) { /* somebody wants that, so it is no trouble */
-        (void)complain(judgement, false, "paused", 0,
-                       "Writes are held by CLIENT PAUSE: CLIENT UNPAUSE ends that.");
+        (void)complain(judgement, false, "paused", 0, "Writes are held by CLIENT PAUSE: %s.",
+                       advice_rows[ADVICE_UNPAUSE].text);
     }
 }
 
-void judgement_note(struct judgement *judgement, const char *code, uint64_t node_id, const char *advice,
+void judgement_note(struct judgement *judgement, const char *code, uint64_t node_id, enum advice advice,
                     const char *format, ...)
 {
     char text[JUDGEMENT_TEXT_BYTES_MAX];
@@ -519,14 +485,13 @@ void judgement_note(struct judgement *judgement, const char *code, uint64_t node
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    advise(complain(judgement, false, code, node_id, "%s", text), "%s", advice);
+    advise(complain(judgement, false, code, node_id, "%s", text), advice);
 }
 
 void judgement_note_setting(struct judgement *judgement, const char *name, const char *values)
 {
-    (void)complain(judgement, false, "setting-differs", 0,
-                   "%s differs between the nodes (%s): CONFIG SET at a standalone port sets it for all.",
-                   name, values);
+    (void)complain(judgement, false, "setting-differs", 0, "%s differs between the nodes (%s): %s.", name,
+                   values, advice_rows[ADVICE_SET_FOR_ALL].text);
 }
 
 const char *judgement_state_name(enum judgement_state state)

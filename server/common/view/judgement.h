@@ -6,6 +6,7 @@
 #ifndef JUDGEMENT_H
 #define JUDGEMENT_H
 
+#include "advice.h"
 #include "json_text.h"
 #include "node_view.h"
 
@@ -15,7 +16,6 @@
 enum {
     JUDGEMENT_PROBLEMS_MAX = 64,
     JUDGEMENT_TEXT_BYTES_MAX = 640,
-    JUDGEMENT_ADVICE_BYTES_MAX = 384,
     JUDGEMENT_STANDBY_LAG_MS_MAX = 60 * 1000,
     JUDGEMENT_CLOCK_SKEW_MS_MAX = 1000,
     JUDGEMENT_STALLED_MS = 5000,
@@ -33,10 +33,10 @@ enum judgement_state {
 
 struct judgement_problem {
     bool is_critical;
-    const char *code;                        /* a word for programs */
-    uint64_t node_id;                        /* whom it is about; 0: several, or all */
-    char text[JUDGEMENT_TEXT_BYTES_MAX];     /* a sentence */
-    char advice[JUDGEMENT_ADVICE_BYTES_MAX]; /* a sentence; "": nothing can be done */
+    const char *code;                    /* a word for programs */
+    uint64_t node_id;                    /* whom it is about; 0: several, or all */
+    char text[JUDGEMENT_TEXT_BYTES_MAX]; /* a sentence */
+    char advice[ADVICE_BYTES_MAX];       /* a sentence; "": nothing can be done */
 };
 
 struct judgement {
@@ -50,7 +50,7 @@ struct judgement {
 
 void judgement_make(struct judgement *judgement, const struct node_view *view);
 /* Afterwards. They do not change the state. `code` must be a constant. */
-void judgement_note(struct judgement *judgement, const char *code, uint64_t node_id, const char *advice,
+void judgement_note(struct judgement *judgement, const char *code, uint64_t node_id, enum advice advice,
                     const char *format, ...) __attribute__((format(printf, 5, 6)));
 void judgement_note_setting(struct judgement *judgement, const char *name, const char *values);
 const char *judgement_state_name(enum judgement_state state); /* "ok", "warning", "critical", "forming" */

@@ -2,6 +2,8 @@
 #ifndef REPAIR_WORDS_H
 #define REPAIR_WORDS_H
 
+#include "advice.h"
+
 #include <stdbool.h>
 
 struct repair_words {
@@ -9,7 +11,7 @@ struct repair_words {
     bool is_critical;
     bool tells_damage; /* what was found follows */
     const char *what;  /* behind "Node 2 " */
-    const char *advice;
+    enum advice advice;
 };
 
 /* By enum node_view_repair. */

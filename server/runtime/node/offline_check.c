@@ -76,8 +76,7 @@ static void examine_disk(struct fitness *fitness, const char *data)
 
     facts->sync_us = file >= 0 && unlink(path) == 0 ? time_syncs(file) : 0;
     if (facts->sync_us == 0) {
-        judgement_note(&fitness->findings, "cannot-write", 0,
-                       "Run this as the user that will run kvd, or change the setting data.",
+        judgement_note(&fitness->findings, "cannot-write", 0, ADVICE_CHANGE_DATA_DIRECTORY,
                        "Nothing can be written in %s: %s.", directory, strerror(errno));
     }
     if (file >= 0) {
@@ -120,14 +119,14 @@ static void examine_link(struct fitness *fitness, const struct replica_member *m
             return;
         }
     }
-    judgement_note(&fitness->findings, "member-unreachable", 0, "Check its address, and the firewall.",
+    judgement_note(&fitness->findings, "member-unreachable", 0, ADVICE_CHECK_ADDRESS,
                    "%s:%u cannot be reached: %s.", member->bus_host, (unsigned)member->bus_port,
                    resolved.problem != 0 ? gai_strerror(resolved.problem) : strerror(error));
 }
 
 static void note_warning(void *findings, const char *event, const char *reason)
 {
-    judgement_note(findings, event, 0, "", "%s.", reason);
+    judgement_note(findings, event, 0, ADVICE_NONE, "%s.", reason);
 }
 
 static void examine(struct fitness *fitness, struct config *config)
@@ -148,8 +147,7 @@ static void examine(struct fitness *fitness, struct config *config)
         }
     }
     if (ntp_adjtime(&(struct timex){0}) == TIME_ERROR) {
-        judgement_note(&fitness->findings, "clock-not-set", 0,
-                       "Run a time service, such as chrony or systemd-timesyncd.",
+        judgement_note(&fitness->findings, "clock-not-set", 0, ADVICE_RUN_TIME_SERVICE,
                        "The clock of this machine is not synchronized.");
     }
     config_find_warnings(config, &(struct config_facts){0}, note_warning, &fitness->findings);

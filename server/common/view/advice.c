@@ -1,0 +1,211 @@
+/* advice.c: see advice.h. */
+#include "advice.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define TO_FORCE                                                                                             \
+    "save the data of the node whose log reaches furthest (kvcli backup --stale FILE), and make a new "      \
+    "cluster of it (kvd force-new-cluster): acknowledged writes that it lacks are lost then."
+
+const struct advice_row advice_rows[] = {
+    [ADVICE_NONE] = {"none", ""},
+
+    /* The cluster as a whole */
+    [ADVICE_TOO_FEW_REMEMBER] =
+        {"too-few-remember",
+         "Too many came back with an older copy of their data. Put newer data back if it is still there; "
+         "else " TO_FORCE},
+    [ADVICE_REGAIN_MAJORITY] = {"regain-majority", "Start the others, or mend the network between them. Only "
+                                                   "if a majority is lost for good, " TO_FORCE},
+    [ADVICE_LOOK_FOR_CAUSE] = {"look-for-cause", "Look at its log, and for the cause: kvcli top."},
+    [ADVICE_READ_LOGS] = {"read-logs", "If this lasts, look into the logs of the nodes."},
+    [ADVICE_FINISH_SWITCH] = {"finish-switch",
+                              "Finish it with kvcli switch, or end it with kvcli import --abort."},
+    [ADVICE_FINISH_IMPORT] =
+        {"finish-import", "If kvcli import has stopped, run it again, or end it with kvcli import --abort."},
+    [ADVICE_LOWER_MEMORY] =
+        {"lower-memory",
+         "Remove keys, raise maxmemory, or name databases whose keys may be evicted (cache-databases)."},
+    [ADVICE_READ_ERROR] =
+        {"read-error",
+         "Their error says whether the disks are full, or data-map-size or log-map-size is reached."},
+    [ADVICE_CHECK_ARCHIVE] = {"check-archive", "Look at the output of kvcli archive, and at its disk."},
+    [ADVICE_CHECK_UPLOADS] = {"check-uploads",
+                              "Look at the output of kvcli archive, kvcli upload or kvd-backup."},
+    [ADVICE_CHECK_GATEWAY] = {"check-gateway", "Check its process, and its network."},
+    [ADVICE_FINISH_UPGRADE] = {"finish-upgrade", "Finish the upgrade."},
+    [ADVICE_FINALIZE] = {"finalize", "When you no longer need the way back: kvcli finalize."},
+    [ADVICE_UNPAUSE] = {"unpause", "CLIENT UNPAUSE ends that"},
+    [ADVICE_SET_FOR_ALL] = {"set-for-all", "CONFIG SET at a standalone port sets it for all"},
+    [ADVICE_COMPACT] = {"compact", "kvcli compact would free up to {size} of disk space on {nodes}"},
+
+    /* One member */
+    [ADVICE_JOIN_THIS_NODE] = {"join-this-node",
+                               "Start this node with the setting join {address}, in place of cluster."},
+    [ADVICE_JOIN_NODES] = {"join-nodes",
+                           "Start {nodes} with the setting join {address}, in place of cluster."},
+    [ADVICE_START_FOUNDER] = {"start-founder", "Start node {node}. All members have to be there once."},
+    [ADVICE_START_ADDED] = {"start-added", "Start node {node}, with the setting join."},
+    [ADVICE_START_AGAIN] = {"start-again", "Start node {node} again."},
+    [ADVICE_START_OR_REPLACE] =
+        {"start-or-replace",
+         "Start node {node} again. If its disk is lost, replace it: kvcli replace {node} NEW-ID HOST:PORT."},
+    [ADVICE_REACH_STANDBY] =
+        {"reach-standby",
+         "Check the link between the sites. If the standby is lost, replace it: kvcli replace {node} "
+         "NEW-ID HOST:PORT."},
+    [ADVICE_CHECK_STANDBY] = {"check-standby", "Check its disk, and the link between the sites."},
+    [ADVICE_REPLACE] = {"replace", "Replace node {node}: kvcli replace {node} NEW-ID HOST:PORT."},
+    [ADVICE_REPLACE_LATER] = {"replace-later", "It can be replaced when a majority answers."},
+    [ADVICE_REPLACE_WRONG_ONE] =
+        {"replace-wrong-one",
+         "Find out which one is right, and replace the other: kvcli replace ID NEW-ID HOST:PORT."},
+    [ADVICE_FREE_SPACE] = {"free-space", "Remove keys, or free space on the disk of node {node}."},
+    [ADVICE_SET_CLOCK] = {"set-clock", "Set the clock of node {node}."},
+
+    /* Damage */
+    [ADVICE_SALVAGE_ONLY_NODE] =
+        {"salvage-only-node",
+         "No other node has the data: stop it, and save the sound keys (kvd salvage), or make it anew from"
+         " a backup (kvd restore)."},
+    [ADVICE_CHECK_DISK] = {"check-disk", "Check its disk."},
+    [ADVICE_FIND_HEALTHY_COPY] =
+        {"find-healthy-copy",
+         "Start the other nodes. If no healthy one is left, save the sound keys (kvd salvage), or restore "
+         "a backup (kvd restore)."},
+    [ADVICE_FREE_SPACE_FOR_REPAIR] = {"free-space-for-repair",
+                                      "Free space on its disk. The repair then goes on by itself."},
+    [ADVICE_TRUST_LOG] =
+        {"trust-log",
+         "Start all nodes. If one is lost for good, send RAFT TRUST to the admin socket of the node in "
+         "doubt: kvcli -s DATA/admin.sock RAFT TRUST. That write may be lost then."},
+    [ADVICE_FIND_LEADER_FOR_REPAIR] =
+        {"find-leader-for-repair",
+         "Start the other nodes. If no majority is left, run kvd force-new-cluster on a healthy node. If "
+         "none is healthy, save the sound keys (kvd salvage)."},
+    [ADVICE_FIND_MAJORITY_TO_REJOIN] =
+        {"find-majority-to-rejoin",
+         "That needs a majority without it. If none is left, run kvd force-new-cluster on a healthy node. "
+         "If all have moved their files, it checks them, and offers them."},
+
+    /* kvcli check and kvd check */
+    [ADVICE_RUN_STATUS] = {"run-status", "Run kvcli status."},
+    [ADVICE_UPGRADE_NODE] = {"upgrade-node", "Upgrade it."},
+    [ADVICE_USE_SSD] = {"use-ssd", "Give it a local SSD of its own."},
+    [ADVICE_RAISE_TIMEOUTS] =
+        {"raise-timeouts", "Move it closer, or raise election-timeout, command-timeout and parking-time."},
+    [ADVICE_USE_LOCAL_DISK] = {"use-local-disk", "Use ext4 or XFS on a local disk."},
+    [ADVICE_RAISE_FILE_LIMIT] = {"raise-file-limit",
+                                 "Raise it (ulimit -n, LimitNOFILE), or lower max-clients."},
+    [ADVICE_USE_TLS] = {"use-tls", "Use tls-replication, tls-listen and the other TLS ports."},
+    [ADVICE_SET_ROLE_PORT] = {"set-role-port", "Set role-listen or tls-role-listen."},
+    [ADVICE_MOVE_VOTER] = {"move-voter", "Move one of them: kvcli replace."},
+    [ADVICE_EVEN_OUT_MEMORY] = {"even-out-memory",
+                                "Give all the same: the smallest limits the size of writes."},
+    [ADVICE_ADD_VOTERS] = {"add-voters", "Add nodes until there are three."},
+    [ADVICE_SEND_BACKUPS] = {"send-backups",
+                             "Send backups or the archive to object storage: man kvd-backup."},
+    [ADVICE_CHECK_BACKUPS] = {"check-backups", "Look at the output of kvd-backup or kvcli archive."},
+    [ADVICE_CHANGE_DATA_DIRECTORY] = {"change-data-directory",
+                                      "Run this as the user that will run kvd, or change the setting data."},
+    [ADVICE_CHECK_ADDRESS] = {"check-address", "Check its address, and the firewall."},
+    [ADVICE_RUN_TIME_SERVICE] = {"run-time-service",
+                                 "Run a time service, such as chrony or systemd-timesyncd."},
+
+    /* What nodes warn of */
+    [ADVICE_FIRST_WARNING] =
+        {"secret-is-public",
+         "every user of the machine can read the members' secret: keep it in a file that only kvd can read"
+         " (secret-file, chmod o-r)"},
+    {"secret-is-odd",
+     "the members' secret has quotes, blanks or a variable's name in it, which may not be meant: the "
+     "log of the node says more"},
+    {"password-is-odd", "requirepass has quotes, blanks or a variable's name in it, which may not be meant"},
+    {"password-is-old",
+     "requirepass is no password of the user default any more: write the one that he has into the "
+     "settings, and send the node SIGHUP"},
+    {"gateway-locked-out",
+     "a gateway that uses the node could not log in again, so its clients will be down after the next "
+     "failover: check its password and its user (its log says more)"},
+    {"gateway-cannot-connect",
+     "a gateway that uses the node could not connect again, so its clients will be down after the next"
+     " failover: check its CA, its certificate and the firewall (its log says more)"},
+    {"policy-without-cache",
+     "maxmemory-policy evicts nothing, because no database is a cache: CONFIG SET cache-databases 0, "
+     "or writes will get -OOM"},
+    {"old-secret-accepted",
+     "the members' secret is being changed: when all members have the new one, CONFIG SET "
+     "old-secret-file '' on each"},
+    {"tls-is-optional",
+     "members without TLS are accepted still: when all members have a certificate, CONFIG SET "
+     "tls-replication yes on each"},
+    {"no-login-by-certificate",
+     "tls-auth-clients-user does nothing, because clients are not asked for a certificate: set "
+     "tls-auth-clients optional"},
+    {"clients-unprotected",
+     "the port of clients is open to the network, and there is no password: set one, or see that only "
+     "your programs reach it"},
+    {"bus-unprotected",
+     "the port of the bus is open to the network, and members need no secret: set secret-file"},
+    {"only-this-machine",
+     "only its own machine reaches the node at the name or address in its settings: the log of the "
+     "node says more"},
+    {"certificate-is-not-valid",
+     "the certificate has expired, is not good yet, or cannot be read: put another one into its file"},
+    {"certificate-is-refused",
+     "members refuse the certificate in its file: its authority is not in tls-ca-cert-file, or it is "
+     "not made for members (kvd --check-config says more)"},
+    {"certificate-may-be-refused",
+     "clients may refuse the certificate: that of whoever signed it is not behind it in tls-cert-file,"
+     " or it is not made for servers"},
+    {"certificate-is-not-loaded",
+     "another certificate is in the file than the one that the node shows: its log says why"},
+    {"certificate-expires-soon", "the certificate expires soon: put a new one into its file"},
+    {"file-size-limited",
+     "no file may grow beyond a limit (ulimit -f), and all data is in one file: lift it, or writes "
+     "will be refused"},
+    {"little-memory",
+     "it may take less than 256 MiB of memory: with so little, the system may kill it under load"},
+};
+const size_t advice_rows_count = sizeof advice_rows / sizeof *advice_rows;
+
+/* `place` points at its opening brace. */
+static const char *find_value(const char *place, const struct advice_places *places, const char *node)
+{
+    const struct {
+        const char *place, *value;
+    } values[] = {
+        {"{node}", node},
+        {"{nodes}", places->nodes},
+        {"{address}", places->address},
+        {"{size}", places->size},
+    };
+
+    for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+        if (strncmp(place, values[i].place, strlen(values[i].place)) == 0) {
+            return values[i].value;
+        }
+    }
+    return NULL;
+}
+
+const char *advice_format(enum advice advice, struct advice_places places, char to[ADVICE_BYTES_MAX])
+{
+    char node[sizeof "18446744073709551615"];
+
+    assert((size_t)advice < advice_rows_count);
+    (void)snprintf(node, sizeof node, "%" PRIu64, places.node);
+    to[0] = '\0';
+    for (const char *rest = advice_rows[advice].text; *rest != '\0';) {
+        const size_t used = strlen(to), plain = strcspn(rest, "{");
+        const char *value = rest[plain] == '{' ? find_value(rest + plain, &places, node) : "";
+
+        assert(value != NULL);
+        (void)snprintf(to + used, ADVICE_BYTES_MAX - used, "%.*s%s", (int)plain, rest, value);
+        rest += rest[plain] == '{' ? strcspn(rest, "}") + 1 : plain;
+    }
+    return to;
+}
