@@ -117,7 +117,7 @@ enum raft_message_type {
  *                    |                        |             | reject; hint (rejected: where to look next)
  * HEARTBEAT          | the last entry on every member's disk; hint: on every voter's, if that is later
  *                    |                        | min(match of the receiver, commit) | round
- * HEARTBEAT_RESPONSE | -                      | -           | round, echoed
+ * HEARTBEAT_RESPONSE | -                      | -           | round, echoed; 0: to a leader of an older term
  * TIMEOUT_NOW        | -                      | -           |
  * READ_INDEX         | -                      | -           | round: the asker's id of this try
  * READ_INDEX_RESPONSE| log.index: read index  | -           | round, echoed; reject
@@ -474,7 +474,7 @@ struct raft_peer_status {
     uint32_t inflight_messages;
     uint64_t inflight_bytes;
     bool snapshot_under_way; /* a stream was asked for, and its end has not been told */
-    /* It refuses, again and again, what it had acknowledged: its disk has lost entries. It gets nothing more,
+    /* Its log lacks entries that it had acknowledged: raft_loss.h says how that is proven. It gets nothing more,
      * for what it has counted for may be lost with it (thesis 3.8); the caller has to say so. */
     bool denies;
 };

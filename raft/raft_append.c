@@ -130,8 +130,7 @@ void raft_append_on_heartbeat(struct raft *raft, const struct raft_message *mess
 void raft_append_refuse_old_leader(struct raft *raft, const struct raft_message *message)
 {
     raft_assert(message->term < raft->hard_state.term);
-    struct raft_message response = raft_new_message(raft, RAFT_MESSAGE_APPEND_RESPONSE, message->from);
-    response.log = message->log;
-    response.reject = true;
+    /* The sender may lead again when this arrives. So it tells the term only, and nothing about the log. */
+    struct raft_message response = raft_new_message(raft, RAFT_MESSAGE_HEARTBEAT_RESPONSE, message->from);
     raft_send(raft, &response);
 }

@@ -43,7 +43,7 @@ void raft_progress_reset(struct raft_progress *progress, uint64_t next, uint64_t
     progress->lease_until_ms = 0;
     progress->answer = 0;
     progress->is_cut_off = false;
-    progress->denials = 0;
+    progress->loss = (struct raft_loss){0};
     progress->stream = (struct raft_stream){0};
     raft_progress_become_probe(progress, next);
 }
@@ -123,7 +123,7 @@ bool raft_progress_acknowledge(struct raft_progress *progress, uint64_t index, u
     }
     bool rose = index > progress->match;
     progress->match = index;
-    progress->denials = 0;
+    raft_loss_forget(&progress->loss);
     if (progress->next <= index) {
         progress->next = index + 1;
     }
@@ -138,9 +138,8 @@ bool raft_progress_acknowledge(struct raft_progress *progress, uint64_t index, u
 bool raft_progress_refuse(struct raft_progress *progress, uint64_t rejected, uint64_t hint)
 {
     /* What was acknowledged cannot be refused later but by a message that was overtaken; or the follower has
-     * lost it, and then refuses it whenever it is asked. */
+     * lost it, which raft_loss.c finds out. */
     if (rejected <= progress->match) {
-        progress->denials++;
         return false;
     }
     if (progress->state == RAFT_PROGRESS_REPLICATE) {

@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #include "raft.h"
+#include "raft_loss.h"
 
 struct raft_inflight {
     uint64_t last_index;
@@ -54,7 +55,7 @@ struct raft_progress {
     uint64_t lease_until_ms; /* of the leases that it has given in this term */
     uint64_t answer;         /* ... as which answer of all (raft_reads.answers): the lower, the earlier */
     bool is_cut_off;         /* its connection broke, and it has answered no round since */
-    uint32_t denials;        /* refusals of what it had acknowledged, since it acknowledged anything */
+    struct raft_loss loss;
     struct raft_stream stream;
 
     /* raft_change.c: a node that is no member any more, and is to hear of it. */

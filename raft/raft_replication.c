@@ -17,6 +17,7 @@
 #include "raft_change.h"
 #include "raft_election.h"
 #include "raft_internal.h"
+#include "raft_loss.h"
 #include "raft_role.h"
 #include "raft_snapshot.h"
 #include "raft_transfer.h"
@@ -414,6 +415,7 @@ static void on_refused(struct raft *raft, uint32_t slot, const struct raft_messa
     } else if (raft_log_find_at_most(&raft->log, hint.index, hint.term, &found)) {
         may_match = found.index;
     }
+    raft_loss_on_refused(raft, progress, message->log, may_match);
     if (may_match < raft->log.base.index &&
         (progress->state == RAFT_PROGRESS_SNAPSHOT || raft_snapshot_is_expected(raft, slot))) {
         return;
@@ -486,6 +488,7 @@ void raft_replication_on_unreachable(struct raft *raft, uint32_t slot)
     raft_assert(raft->role == RAFT_LEADER && slot != RAFT_SLOT_SELF);
     struct raft_progress *progress = &raft->progress[slot];
     progress->is_cut_off = true;
+    raft_loss_forget(&progress->loss);
     raft->heartbeat_due = raft->heartbeat_due || raft->reads.assigned > 0; /* if they asked only this one */
     if (progress->state != RAFT_PROGRESS_REPLICATE) {
         return;

@@ -5,9 +5,6 @@
 #include "raft_read_index.h"
 #include "raft_snapshot.h"
 
-/* One may be an old message, and so many are not. */
-enum { DENIALS_MIN = 5 };
-
 const char *raft_role_name(enum raft_role role)
 {
     switch (role) {
@@ -41,7 +38,7 @@ static void get_peer_status(const struct raft *raft, uint32_t slot, struct raft_
         .inflight_messages = progress->inflights_count,
         .inflight_bytes = progress->inflight_bytes,
         .snapshot_under_way = progress->stream.under_way,
-        .denies = progress->denials >= DENIALS_MIN,
+        .denies = progress->loss.is_proven,
     };
 }
 

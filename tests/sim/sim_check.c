@@ -9,6 +9,7 @@
 #include "sim_promise.h"
 #include "sim_wrong_data.h"
 
+#include "peers.h"
 #include "replica_state.h"
 #include "sessions.h"
 #include "storage_hash.h"
@@ -523,6 +524,39 @@ static void check_map(struct sim_node *node, struct seen *seen, const struct raf
     }
 }
 
+/* True: a node runs from this disk, and neither it nor a copy of it was ever put back. */
+static bool has_lost_nothing(const struct sim *sim, const struct replica_member *member)
+{
+    bool is_known = false;
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        const struct sim_node *node = sim->nodes[i];
+        if (node->id == member->node_id && node->disk_id == member->disk_id && !node->is_new) {
+            if (node->may_be_old) {
+                return false;
+            }
+            is_known = true;
+        }
+    }
+    return is_known;
+}
+
+static void check_blame(const struct sim_node *node, const struct raft_status *status)
+{
+    const struct peers *peers = node->replica->peers;
+    for (uint32_t i = 0; i < peers->count; i++) {
+        const struct peer *peer = &peers->list[i];
+        bool is_blamed = peer->has_forgotten;
+        for (uint32_t k = 0; k < status->peers_count; k++) {
+            is_blamed = is_blamed || (status->peers[k].id == peer->member.node_id && status->peers[k].denies);
+        }
+        if (is_blamed && has_lost_nothing(node->sim, &peer->member)) {
+            sim_fail(node->sim, SIM_CORRECTNESS,
+                     "node %" PRIu64 " says that node %" PRIu64 " has lost writes, but its disk is sound",
+                     node->id, peer->member.node_id);
+        }
+    }
+}
+
 /* ---- turns --------------------------------------------------------------------------------------- */
 
 void sim_check_turn(struct sim_node *node)
@@ -543,6 +577,7 @@ void sim_check_turn(struct sim_node *node)
     check_candidate(node, seen, &status);
     check_leader(node, seen, &status);
     check_durable(node, &status);
+    check_blame(node, &status);
     if (!node->replica->lacks_map) {
         check_map(node, seen, &status);
     }

@@ -226,7 +226,8 @@ static bool check_promises(struct replica *replica, const struct bus_hello *hell
         return true;
     }
     bool kept = promises_check_hello(replica, hello, refused);
-    if (!kept && peer != NULL && !is_rival(peer, hello)) {
+    /* The hello may be the late one of a process that has ended, and whose successor is connected. */
+    if (!kept && peer != NULL && !peer->dialled && !peer->accepted) {
         peer->has_forgotten = true;
     }
     return kept;

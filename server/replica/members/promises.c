@@ -74,8 +74,8 @@ void promises_note(struct replica *replica, uint64_t node_id, uint64_t disk_id, 
     }
 }
 
-/* A node of an old version does not tell what its disk has. It is found because it refuses entries that it
- * had acknowledged. */
+/* A hello cannot show the loss of entries that were not committed yet, and old versions do not tell what
+ * their disk has. The leader finds such a loss when the node refuses what it had acknowledged. */
 static void say_denial(struct replica *replica, uint64_t node_id)
 {
     struct peer *peer = peers_find(replica, node_id);

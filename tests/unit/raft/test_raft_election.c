@@ -111,9 +111,10 @@ TEST(pitfall_15_a_stuck_node_of_a_higher_term_tells_the_old_leader)
     struct fixture f = fixture_restart(3, 9, 5, 1, 0);
     fixture_heartbeat(&f, 2, 6);
     fixture_turn(&f);
-    const struct raft_message *answer = fixture_now(&f, RAFT_MESSAGE_APPEND_RESPONSE, 2);
+    const struct raft_message *answer = fixture_now(&f, RAFT_MESSAGE_HEARTBEAT_RESPONSE, 2);
     assert_int_equal(answer->term, 9);
-    assert_true(answer->reject);
+    assert_int_equal(answer->round, 0);
+    assert_null(fixture_now(&f, RAFT_MESSAGE_APPEND_RESPONSE, 2)); /* a leader of 0.6.0 would count it */
     assert_int_equal(raft_leader(f.raft), RAFT_NODE_NONE);
     fixture_destroy(&f);
 

@@ -46,7 +46,8 @@ TEST(thesis_3_3_an_old_term_is_refused)
     fixture_turn(&f);
     assert_true(fixture_now(&f, RAFT_MESSAGE_VOTE_RESPONSE, 2)->reject);
     assert_int_equal(fixture_now(&f, RAFT_MESSAGE_VOTE_RESPONSE, 2)->term, 5);
-    assert_true(fixture_now(&f, RAFT_MESSAGE_APPEND_RESPONSE, 3)->reject);
+    assert_int_equal(fixture_now(&f, RAFT_MESSAGE_HEARTBEAT_RESPONSE, 3)->term, 5);
+    assert_null(fixture_now(&f, RAFT_MESSAGE_APPEND_RESPONSE, 3));
     assert_int_equal(fixture_status(&f)->last.index, 3);
     fixture_destroy(&f);
 }
@@ -177,8 +178,8 @@ TEST(thesis_3_4_a_candidate_refuses_a_leader_of_an_old_term)
     fixture_append(&f, 3, 5, fixture_id(5, 3), 5, 1, 0);
     assert_int_equal(raft_get_role(f.raft), RAFT_CANDIDATE);
     fixture_turn(&f);
-    assert_true(fixture_now(&f, RAFT_MESSAGE_APPEND_RESPONSE, 3)->reject);
-    assert_int_equal(fixture_now(&f, RAFT_MESSAGE_APPEND_RESPONSE, 3)->term, 6);
+    assert_null(fixture_now(&f, RAFT_MESSAGE_APPEND_RESPONSE, 3));
+    assert_int_equal(fixture_now(&f, RAFT_MESSAGE_HEARTBEAT_RESPONSE, 3)->term, 6);
     assert_int_equal(fixture_status(&f)->last.index, 3);
     fixture_destroy(&f);
 }

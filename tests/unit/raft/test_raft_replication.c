@@ -109,33 +109,6 @@ TEST(stale_refusals_are_ignored)
     fixture_destroy(&f);
 }
 
-/* It came back with an older copy of its disk. */
-TEST(pitfall_28_a_follower_that_refuses_what_it_acknowledged_is_named)
-{
-    struct fixture f = fixture_create_leader_of(3);
-    for (int i = 0; i < 5; i++)
-        (void)fixture_propose(&f, 10);
-    fixture_turn(&f);
-    fixture_acknowledge(&f, 2, 6);
-    raft_peer_unreachable(f.raft, 2);
-    fixture_refuse(&f, 2, fixture_id(1, 3), fixture_id(1, 1)); /* an old one */
-    assert_false(fixture_peer(&f, 2)->denies);
-    for (int i = 0; i < 10; i++) {
-        fixture_tick(&f, FIXTURE_HEARTBEAT_MS);
-        fixture_turn(&f);
-        fixture_answer_round(&f, 2, fixture_now(&f, RAFT_MESSAGE_HEARTBEAT, 2)->round);
-        fixture_turn(&f);
-        const struct raft_message *question = fixture_now(&f, RAFT_MESSAGE_APPEND, 2);
-        if (question != NULL)
-            fixture_refuse(&f, 2, question->log, fixture_id(1, 1));
-    }
-    assert_true(fixture_peer(&f, 2)->denies);
-    assert_false(fixture_peer(&f, 3)->denies);
-    fixture_acknowledge(&f, 2, 6);
-    assert_false(fixture_peer(&f, 2)->denies);
-    fixture_destroy(&f);
-}
-
 TEST(acknowledgements_that_cannot_be_are_ignored)
 {
     struct fixture f = fixture_create_leader_of(3);
