@@ -120,11 +120,41 @@ static bool check_cluster(const struct replica *replica, const struct bus_hello 
                               hello->from, hello->cluster_id[0], identity->cluster_id[0]);
 }
 
-static bool check_disk(const struct replica_member *member, const struct bus_hello *hello,
+/* A member may spell its own address in another way than the address book does. */
+static bool has_address_of(const struct peer *peer, const struct bus_hello *hello)
+{
+    return (hello->bus_port == peer->member.bus_port && strcmp(hello->bus_host, peer->member.bus_host) == 0) ||
+           (hello->bus_port == peer->hello.bus_port && strcmp(hello->bus_host, peer->hello.bus_host) == 0);
+}
+
+/* An operator who adds a node may not know that a member has taken its id, in a repair. A member that is
+ * silent may have lost its machine, but only the operator can tell. */
+static bool refuse_taken_id(const struct replica *replica, const struct peer *owner, struct bus_message *refused)
+{
+    const struct replica_member *member = &owner->member;
+    const uint64_t free_id = members_next_id(&replica->membership->members);
+    char otherwise[160] = "";
+    if (peers_has_failed(replica, owner)) {
+        (void)snprintf(otherwise, sizeof otherwise,
+                       ". Node %" PRIu64 " is down. If this node is to take its place, first run: kvcli replace %" PRIu64
+                       " %" PRIu64 " HOST:PORT",
+                       member->node_id, member->node_id, free_id);
+    }
+    return bus_message_refuse(refused, BUS_REFUSAL_DISK,
+                              "the id %" PRIu64 " belongs to another node, at %s:%u. Start this one with --id %" PRIu64
+                              ", --join and an empty data directory%s",
+                              member->node_id, member->bus_host, (unsigned)member->bus_port, free_id, otherwise);
+}
+
+static bool check_disk(const struct replica *replica, const struct peer *peer, const struct bus_hello *hello,
                        struct bus_message *refused)
 {
+    const struct replica_member *member = &peer->member;
     if (member->disk_id == hello->disk_id) {
         return true;
+    }
+    if (hello->bus_port != 0 && member->bus_port != 0 && !has_address_of(peer, hello)) {
+        return refuse_taken_id(replica, peer, refused);
     }
     return bus_message_refuse(
         refused, BUS_REFUSAL_DISK,
@@ -252,7 +282,7 @@ static bool check_against_formed(struct replica *replica, const struct bus_hello
                                   "node %" PRIu64 " has not asked to join yet: start it with --join",
                                   hello->from);
     }
-    return check_disk(&peer->member, hello, refused);
+    return check_disk(replica, peer, hello, refused);
 }
 
 /* Whether a node may ask to join. join.c decides what it is told. */
@@ -283,7 +313,7 @@ static bool check_joining(struct replica *replica, const struct bus_hello *hello
     const struct peer *peer = peers_find(replica, hello->from);
     return check_cluster(replica, hello, refused) &&
            (peer == NULL || peer->standing != PEER_MEMBER || peer->member.disk_id == 0 ||
-            !replica_leads(replica) || check_disk(&peer->member, hello, refused));
+            !replica_leads(replica) || check_disk(replica, peer, hello, refused));
 }
 
 /* It has no id yet, or has not heard that it was added: whoever looks for it will find it soon. */

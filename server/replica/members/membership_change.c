@@ -65,6 +65,21 @@ static bool check_is_gone(const struct replica *replica, struct plan *plan, cons
                 old->bus_host, (unsigned)old->bus_port);
 }
 
+/* True: this node reaches the member at its address, with its disk. */
+static bool is_running(const struct replica *replica, const struct replica_member *member)
+{
+    const struct peer *peer = peers_find(replica, member->node_id);
+    return peer != NULL && member->disk_id != 0 &&
+           (peer->is_self || (peer->dialled && !peers_has_failed(replica, peer)));
+}
+
+/* The operator may not know of that member: a node that repairs itself takes the next id. */
+static bool refuse_taken_id(struct plan *plan, const struct replica_member *owner, const char *what)
+{
+    return fail(plan, "ERR node %" PRIu64 " is a %s already, at %s:%u. For a new node, use the id %" PRIu64,
+                owner->node_id, what, owner->bus_host, (unsigned)owner->bus_port, members_next_id(&plan->members));
+}
+
 static bool check_address(const struct replica *replica, struct plan *plan,
                           const struct replica_member *member)
 {
@@ -76,9 +91,10 @@ static bool check_address(const struct replica *replica, struct plan *plan,
             continue;
         }
         if (other->node_id != member->replaces) {
-            return fail(plan,
-                        "ERR node %" PRIu64 " has the address %s:%u. If its disk is lost, use kvcli replace",
-                        other->node_id, other->bus_host, (unsigned)other->bus_port);
+            return fail(plan, "ERR node %" PRIu64 " has the address %s:%u%s", other->node_id, other->bus_host,
+                        (unsigned)other->bus_port,
+                        is_running(replica, other) ? ", and runs there: choose another address"
+                                                   : ". If its disk is lost, use kvcli replace");
         }
         if (!check_is_gone(replica, plan, other)) {
             return false;
@@ -194,13 +210,20 @@ static bool plan_add(const struct replica *replica, struct plan *plan, const str
         return fail(plan, "ERR a standby needs cluster version %d: run kvcli finalize first",
                     COMMAND_RULES_VERSION_OF_STANDBYS);
     }
-    if (members_find_const(&plan->members, change->node_id) != NULL) {
+    if (!parse_address(plan, change, &member)) {
+        return false;
+    }
+    const struct replica_member *known = members_find_const(&plan->members, change->node_id);
+    if (known != NULL && known->disk_id != 0 && known->bus_port != 0 && !have_one_address(known, &member)) {
+        return refuse_taken_id(plan, known, "member");
+    }
+    if (known != NULL) {
         return fail(plan,
                     "ERR node %" PRIu64 " is a member already: see RAFT STATUS; PROMOTE makes a learner a "
                     "voter, ADDRESS changes where it is",
                     change->node_id);
     }
-    if (!parse_address(plan, change, &member) || !check_id(replica, plan, member.node_id, member.disk_id) ||
+    if (!check_id(replica, plan, member.node_id, member.disk_id) ||
         !check_address(replica, plan, &member) || !add_learner(plan, &member)) {
         return false;
     }
@@ -334,12 +357,27 @@ static bool choose_role(const struct replica *replica, struct plan *plan, struct
     return true;
 }
 
+/* A member may take another's place, but only where it is. At another address, another node is meant. */
+static bool check_new_id(const struct replica *replica, struct plan *plan, const struct command_change *change)
+{
+    const struct replica_member *known = members_find_const(&plan->members, change->other_id);
+    struct replica_member meant = {0};
+    if (known == NULL || change->node_id == change->other_id) {
+        return true;
+    }
+    const bool is_voter = raft_membership_find(&plan->membership, known->node_id) == RAFT_MEMBER_VOTER;
+    return parse_address(plan, change, &meant) &&
+           (have_one_address(known, &meant) || (!is_voter && !is_running(replica, known)) ||
+            refuse_taken_id(plan, known, is_voter ? "voter" : "member"));
+}
+
 static bool plan_replace(const struct replica *replica, struct plan *plan,
                          const struct command_change *change)
 {
     struct replica_member member = {.node_id = change->other_id};
     const struct replica_member *known = members_find_const(&plan->members, change->other_id);
-    if (!check_replaced(replica, plan, change)) {
+    if (!check_known(plan, change->node_id, plan) || !check_new_id(replica, plan, change) ||
+        !check_replaced(replica, plan, change)) {
         return false;
     }
     if (known != NULL) {
