@@ -474,7 +474,7 @@ struct raft_peer_status {
     uint32_t inflight_messages;
     uint64_t inflight_bytes;
     bool snapshot_under_way; /* a stream was asked for, and its end has not been told */
-    /* Its log lacks entries that it had acknowledged: raft_loss.h says how that is proven. It gets nothing more,
+    /* It is proven (raft_loss.h) that its log lacks entries that it had acknowledged. It gets nothing more,
      * for what it has counted for may be lost with it (thesis 3.8); the caller has to say so. */
     bool denies;
 };

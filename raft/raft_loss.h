@@ -19,7 +19,7 @@ struct raft_progress;
 
 struct raft_loss {
     uint64_t question_index; /* of the entry that the latest question followed; never falls in a term */
-    uint64_t match; /* acknowledged before that was first asked; 0: none is open */
+    uint64_t match;          /* acknowledged before that was first asked; 0: none is open */
     bool is_proven;
 };
 

@@ -123,27 +123,31 @@ static bool check_cluster(const struct replica *replica, const struct bus_hello 
 /* A member may spell its own address in another way than the address book does. */
 static bool has_address_of(const struct peer *peer, const struct bus_hello *hello)
 {
-    return (hello->bus_port == peer->member.bus_port && strcmp(hello->bus_host, peer->member.bus_host) == 0) ||
+    return (hello->bus_port == peer->member.bus_port &&
+            strcmp(hello->bus_host, peer->member.bus_host) == 0) ||
            (hello->bus_port == peer->hello.bus_port && strcmp(hello->bus_host, peer->hello.bus_host) == 0);
 }
 
 /* An operator who adds a node may not know that a member has taken its id, in a repair. A member that is
  * silent may have lost its machine, but only the operator can tell. */
-static bool refuse_taken_id(const struct replica *replica, const struct peer *owner, struct bus_message *refused)
+static bool refuse_taken_id(const struct replica *replica, const struct peer *owner,
+                            struct bus_message *refused)
 {
     const struct replica_member *member = &owner->member;
     const uint64_t free_id = members_next_id(&replica->membership->members);
     char otherwise[160] = "";
     if (peers_has_failed(replica, owner)) {
         (void)snprintf(otherwise, sizeof otherwise,
-                       ". Node %" PRIu64 " is down. If this node is to take its place, first run: kvcli replace %" PRIu64
+                       ". Node %" PRIu64
+                       " is down. If this node is to take its place, first run: kvcli replace %" PRIu64
                        " %" PRIu64 " HOST:PORT",
                        member->node_id, member->node_id, free_id);
     }
-    return bus_message_refuse(refused, BUS_REFUSAL_DISK,
-                              "the id %" PRIu64 " belongs to another node, at %s:%u. Start this one with --id %" PRIu64
-                              ", --join and an empty data directory%s",
-                              member->node_id, member->bus_host, (unsigned)member->bus_port, free_id, otherwise);
+    return bus_message_refuse(
+        refused, BUS_REFUSAL_DISK,
+        "the id %" PRIu64 " belongs to another node, at %s:%u. Start this one with --id %" PRIu64
+        ", --join and an empty data directory%s",
+        member->node_id, member->bus_host, (unsigned)member->bus_port, free_id, otherwise);
 }
 
 static bool check_disk(const struct replica *replica, const struct peer *peer, const struct bus_hello *hello,

@@ -77,7 +77,8 @@ static bool is_running(const struct replica *replica, const struct replica_membe
 static bool refuse_taken_id(struct plan *plan, const struct replica_member *owner, const char *what)
 {
     return fail(plan, "ERR node %" PRIu64 " is a %s already, at %s:%u. For a new node, use the id %" PRIu64,
-                owner->node_id, what, owner->bus_host, (unsigned)owner->bus_port, members_next_id(&plan->members));
+                owner->node_id, what, owner->bus_host, (unsigned)owner->bus_port,
+                members_next_id(&plan->members));
 }
 
 static bool check_address(const struct replica *replica, struct plan *plan,
@@ -223,8 +224,8 @@ static bool plan_add(const struct replica *replica, struct plan *plan, const str
                     "voter, ADDRESS changes where it is",
                     change->node_id);
     }
-    if (!check_id(replica, plan, member.node_id, member.disk_id) ||
-        !check_address(replica, plan, &member) || !add_learner(plan, &member)) {
+    if (!check_id(replica, plan, member.node_id, member.disk_id) || !check_address(replica, plan, &member) ||
+        !add_learner(plan, &member)) {
         return false;
     }
     (void)snprintf(plan->text, sizeof plan->text,
@@ -358,7 +359,8 @@ static bool choose_role(const struct replica *replica, struct plan *plan, struct
 }
 
 /* A member may take another's place, but only where it is. At another address, another node is meant. */
-static bool check_new_id(const struct replica *replica, struct plan *plan, const struct command_change *change)
+static bool check_new_id(const struct replica *replica, struct plan *plan,
+                         const struct command_change *change)
 {
     const struct replica_member *known = members_find_const(&plan->members, change->other_id);
     struct replica_member meant = {0};

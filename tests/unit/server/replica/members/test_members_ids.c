@@ -70,7 +70,8 @@ TEST(test_a_taken_id_is_refused_without_blaming_the_member_that_has_it)
                         "-ERR node 4 is a member already, at node2:17000. For a new node, use the id 5\r\n");
     cluster_tell_leader(cluster, "RAFT REPLACE 3 4 node5:17000",
                         "-ERR node 4 is a voter already, at node2:17000. For a new node, use the id 5\r\n");
-    cluster_tell_leader(cluster, "RAFT ADD 2 node2:17000", "-ERR node 4 has the address node2:17000, and runs there");
+    cluster_tell_leader(cluster, "RAFT ADD 5 node2:17000",
+                        "-ERR node 4 has the address node2:17000, and runs there");
     struct cluster_node *leader = cluster_await_leader(cluster);
     for (uint64_t to = 0; to <= leader->id; to += leader->id) { /* started with join, and with cluster */
         replica_fill_hello(repaired->replica, to, &hello);
@@ -79,14 +80,17 @@ TEST(test_a_taken_id_is_refused_without_blaming_the_member_that_has_it)
         strcpy(hello.bus_host, "node5");
         assert_false(replica_check_hello(leader->replica, &hello, &refused));
         assert_int_equal(refused.refused.code, BUS_REFUSAL_DISK);
-        assert_string_equal(refused.refused.reason, "the id 4 belongs to another node, at node2:17000. Start this one "
-                                                    "with --id 5, --join and an empty data directory");
+        assert_string_equal(refused.refused.reason,
+                            "the id 4 belongs to another node, at node2:17000. Start this one "
+                            "with --id 5, --join and an empty data directory");
     }
 
     cluster_crash(repaired);
     cluster_run(cluster, 10000);
     assert_false(replica_check_hello(leader->replica, &hello, &refused));
-    assert_non_null(strstr(refused.refused.reason, "Node 4 is down. If this node is to take its place, first run: kvcli replace 4 5 "));
+    assert_non_null(
+        strstr(refused.refused.reason,
+               "Node 4 is down. If this node is to take its place, first run: kvcli replace 4 5 "));
     assert_true(cluster_start_node(repaired));
     cluster_start_joining(cluster, 5, 1);
     cluster_await_members(cluster, "1,3,4,5", NULL);
@@ -99,7 +103,8 @@ TEST(test_a_replacement_does_not_take_the_id_of_a_learner_that_runs_elsewhere)
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000 LEARNER", "+OK");
     cluster_start_joining(cluster, 4, 1);
     cluster_run(cluster, 3000);
-    cluster_tell_leader(cluster, "RAFT REPLACE 3 4 node5:17000", "-ERR node 4 is a member already, at node4:17000");
+    cluster_tell_leader(cluster, "RAFT REPLACE 3 4 node5:17000",
+                        "-ERR node 4 is a member already, at node4:17000");
     cluster_tell_leader(cluster, "RAFT REPLACE 3 4 node4:17000", "+OK");
     cluster_await_members(cluster, "1,2,4", NULL);
     cluster_destroy(cluster);

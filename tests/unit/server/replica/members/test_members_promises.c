@@ -248,6 +248,23 @@ TEST(test_a_hello_that_comes_late_is_no_sign_of_loss)
     cluster_destroy(cluster);
 }
 
+/* A stalled link delivers it when the next process has connected, and has confirmed more. */
+TEST(test_the_late_hello_of_an_ended_process_does_not_blame_the_next)
+{
+    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster_node *node = cluster_follower(cluster, 0), *leader = cluster_find_leader(cluster);
+    struct bus_hello late = hello_of(node, leader);
+    late.process_id++;
+    cluster_write_some(cluster, "k", 5);
+    cluster_run(cluster, 3000);
+    const struct bus_hello next = hello_of(node, leader);
+    replica_on_peer_unreachable(leader->replica, node->id);
+    replica_on_peer_hello(leader->replica, node->id, &next);
+    assert_false(is_welcome(leader, &late, BUS_REFUSAL_REMOVED));
+    assert_false(peers_find(leader->replica, node->id)->has_forgotten);
+    cluster_destroy(cluster);
+}
+
 TEST(test_of_two_processes_with_one_disk_the_second_is_refused)
 {
     struct cluster *cluster = cluster_create_led(3, 8);
