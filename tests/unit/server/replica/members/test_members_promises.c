@@ -1,5 +1,6 @@
 /* test_members_promises.c: a disk that has less than it had confirmed is found out (pitfall 28), and no
  * other; and so are two processes with one disk. */
+#include "peers.h"
 #include "replica_cluster.h"
 #include "replica_cluster_members.h"
 #include "unit_test.h"
