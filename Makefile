@@ -37,6 +37,7 @@
 #                   10,000 faults in the files of one node, and 300 with real servers that repair themselves; each kind of
 #                   system call fails; as root, full disks with Btrfs
 #   make troubles   planted troubles, which kvcli top and the web UI have to name; 5 minutes, as root
+#   make advice     provokes each trouble for which the status or kvcli check advises a command, and runs it; as root
 #   make large      large values, reads and results on nodes of 2 GiB, beside Redis; 40 minutes
 #   make migration  imports at full size, and Sidekiq there and back; 15 minutes, 50 GB. SAMPLES=DIRECTORY adds RDB files
 #   make upgrades   upgrades from every release, not only the last one
@@ -165,7 +166,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lzstd -lssl -lcrypto -lm
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications report demo queues stream-suites module-suites proofs disk-faults troubles large upgrades migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications report demo queues stream-suites module-suites proofs disk-faults troubles advice large upgrades migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
 
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
@@ -450,7 +451,7 @@ pictures:
 	tests/bench/headline.py
 
 # What CI leaves out: tests/long_runs.py.
-report demo queues stream-suites module-suites proofs disk-faults troubles large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
+report demo queues stream-suites module-suites proofs disk-faults troubles advice large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
 .PHONY: bucket figures restore-model test-docker
 bucket figures restore-model test-docker:

@@ -115,6 +115,12 @@ def troubles() -> None:
     pytest("-vs", TROUBLES)
 
 
+def advice() -> None:
+    """the advice of kvcli status and kvcli check ends the trouble"""
+    prepare("test", "programs", "bench-programs", "build/kvd-newer")
+    pytest("-v", "tests/advice")
+
+
 def report() -> None:
     """kvd, Valkey and etcd under faults; writes docs/fault-report.md"""
     prepare("report")
@@ -265,7 +271,7 @@ def kubernetes() -> None:
 LONG_RUNS: dict[str, Callable[[], None]] = {
     "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
     "disk-faults": disk_faults, "troubles": troubles, "upgrades": upgrades, "migration": migration, "report": report, "demo": demo,
-    "module-suites": module_suites, "restore-model": restore_model,
+    "module-suites": module_suites, "restore-model": restore_model, "advice": advice,
     "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis, "bucket": bucket, "figures": figures,
     "monitoring": monitoring, "test-package": package, "test-docker": docker, "test-chart": chart, "test-kubernetes": kubernetes}
 

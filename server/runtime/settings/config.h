@@ -264,7 +264,8 @@ void config_print_table(const struct config *config, FILE *to); /* Markdown */
  *   setting  GROUP  NAME  VALUE  RANGE  DEFAULT  CHANGEABLE (yes, no)  CHOICES (a|b)  HELP
  *   flag     NAME  VALUE  HELP
  *   offline  NAME  SYNTAX  HELP
- *   command  GROUP  NAME  SYNTAX  SUMMARY      "config set" is a name, too */
+ *   command  GROUP  NAME  SYNTAX  SUMMARY      "config set" is a name, too
+ *   advice   NAME  KIND (problem, warning)  TEXT */
 void config_print_lines(config_print_offline *offline, FILE *to);
 /* The effective settings as a configuration file; the secret is not shown. */
 void config_print_effective(const struct config *config, FILE *to);

@@ -1,4 +1,5 @@
 /* config_print.c: the table of settings for people: help, Markdown, and the effective values as a file. */
+#include "advice.h"
 #include "command.h"
 #include "command_categories.h"
 #include "config_internal.h"
@@ -216,6 +217,10 @@ void config_print_lines(config_print_offline *offline, FILE *to)
     offline(to);
     for (uint32_t i = 0; i < commands_count; i++) {
         print_command_lines(&commands[i], to);
+    }
+    for (size_t i = ADVICE_NONE + 1; i < advice_rows_count; i++) {
+        (void)fprintf(to, "advice\t%s\t%s\t%s\n", advice_rows[i].name,
+                      i < ADVICE_FIRST_WARNING ? "problem" : "warning", advice_rows[i].text);
     }
 }
 
