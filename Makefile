@@ -36,7 +36,7 @@
 #   make disk-faults
 #                   10,000 faults in the files of one node, and 300 with real servers that repair themselves; each kind of
 #                   system call fails; as root, full disks with Btrfs
-#   make troubles   planted troubles, which kvcli top and the web UI have to name; 5 minutes, as root
+#   make troubles   planted troubles, which kvcli top and the web UI have to name; 8 minutes, as root
 #   make advice     provokes each trouble for which the status or kvcli check advises a command, and runs it; as root
 #   make large      large values, reads and results on nodes of 2 GiB, beside Redis; 40 minutes
 #   make migration  imports at full size, and Sidekiq there and back; 15 minutes, 50 GB. SAMPLES=DIRECTORY adds RDB files

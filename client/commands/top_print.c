@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { LISTS_COUNT = 4, ROWS_MAX = 10 };
+enum { LISTS_COUNT = 4, ROWS_MAX = 10, GATEWAYS_ON_SCREEN_MAX = 3 };
 
 static const struct {
     const char *field, *title;
@@ -118,6 +118,60 @@ static void print_nodes(struct page *page, const cJSON *nodes)
     }
 }
 
+static void print_figure(struct page *page, int width, int decimals, const cJSON *figure, double unit)
+{
+    if (cJSON_IsNumber(figure)) {
+        text_append_format(&page->line, " %*.*f", width, decimals, figure->valuedouble / unit);
+    } else {
+        text_append_format(&page->line, " %*s", width, "-");
+    }
+}
+
+static void print_process(struct page *page, const cJSON *process)
+{
+    char size[PROGRESS_SIZE_BYTES_MAX];
+
+    print_figure(page, 4, 0, field(process, "cpu_percent"), 1);
+    print_figure(page, 5, 0, field(process, "cpu_wait_percent"), 1);
+    text_append_format(&page->line, " %10s",
+                       progress_format_size((uint64_t)number(process, "memory_bytes"), size));
+    print_figure(page, 7, 0, field(process, "connections_per_second"), 1);
+}
+
+/* Nodes and gateways of 0.6.0 do not tell these figures. */
+static void print_processes(struct page *page, const cJSON *top)
+{
+    static const char *const TIMES[] = {"read", "write", "queue", "network"};
+    const cJSON *gateway = cJSON_GetArrayItem(field(top, "gateways"), 0);
+    const int gateways_max = page->layout->lines == 0 ? ROWS_MAX : GATEWAYS_ON_SCREEN_MAX;
+    bool has_title = false;
+
+    for (const cJSON *node = cJSON_GetArrayItem(field(top, "nodes"), 0); node != NULL; node = node->next) {
+        if (!cJSON_IsNumber(field(node, "cpu_percent"))) {
+            continue;
+        }
+        if (!has_title) {
+            has_title = true;
+            text_append(&page->line, " CPU% WAIT%     MEMORY CONNS/s");
+            text_append(&page->line, gateway == NULL ? "" : "    read   write   queue network");
+            end_line(page, false);
+        }
+        print_process(page, node);
+        text_append_format(&page->line, "%*s  node %.0f", gateway == NULL ? 0 : 32, "", number(node, "id"));
+        end_line(page, false);
+    }
+    for (int i = 0; gateway != NULL && i < gateways_max; i++, gateway = gateway->next) {
+        print_process(page, gateway);
+        for (size_t k = 0; k < sizeof TIMES / sizeof *TIMES; k++) {
+            const cJSON *times = field(gateway, "times_us");
+
+            print_figure(page, 7, number(times, TIMES[k]) < 1e5 ? 2 : 0, field(times, TIMES[k]), 1000);
+        }
+        text_append_format(&page->line, "  gateway %s", words(gateway, "name"));
+        end_line(page, false);
+    }
+}
+
 static const cJSON *find_rows(const struct page *page, const cJSON *top, unsigned list)
 {
     char order[16];
@@ -164,6 +218,7 @@ void top_print(struct byte_buffer *text, const cJSON *top, const struct top_layo
 
     print_causes(&page, top);
     print_nodes(&page, cJSON_GetArrayItem(field(top, "nodes"), 0));
+    print_processes(&page, top);
     end_line(&page, false);
     text_append_format(&page.line, "Top by %s, last %.0f s%s", layout->order, number(top, "span_ms") / 1000,
                        layout->lines == 0 ? "" : "; c, t, b: by calls, time, bytes; q ends");

@@ -6,6 +6,7 @@
 
 Three nodes run under callgrind (Debian package: valgrind), which counts what they execute outside the kernel. The figure is their
 sum, for 50 clients. It depends a little on how many requests share a turn, so it is the median of several rounds.
+With --gateway, the requests go through a gateway, and only that is counted.
 """
 import argparse
 import contextlib
@@ -20,8 +21,10 @@ import loads
 from loads import BenchError, Load
 from systems import Kvd, ask, end_on_sigterm
 
+from gateways import Gateway
+
 KEY = "key:000000000000"  # bench/load puts one of its keys here
-KEYS, STORED_KEYS = 1000, 50000
+KEYS, STORED_KEYS, FEW_REQUESTS = 1000, 50000, 500
 SCRIPT = "redis.call('HSET', KEYS[1] .. ':job', 'a', ARGV[1], 'b', ARGV[1]) return redis.call('LPUSH', KEYS[1] .. ':queue', ARGV[1])"
 SLOW_NODES = {"election-timeout": "5s", "command-timeout": "30s", "parking-time": "10s", "scrub-rate": "0"}
 
@@ -78,6 +81,39 @@ class CountedKvd(Kvd):
         return total / done
 
 
+def count_at_gateway(system: Kvd, build: str, load: Load, options: argparse.Namespace) -> float:
+    """A gateway runs no commands that could begin and end a count. So it is one that has served many, less one that has served few."""
+    def run(requests: int) -> int:
+        wrapper, counts = os.path.join(system.directory, "counted"), os.path.join(system.directory, "counts")
+        with open(wrapper, "w", encoding="utf-8") as file:
+            file.write('#!/bin/sh\nexec valgrind -q --tool=callgrind --callgrind-out-file="%s" "%s/kvd" "$@"\n' % (counts, build))
+        os.chmod(wrapper, 0o755)
+        gateway = Gateway(system.cluster, node_timeout="20s")
+        gateway.binary = wrapper
+        with gateway:
+            loads.own_load(options.build, gateway.client_port, load, requests=requests, seed=1)
+        with open(counts, encoding="utf-8") as file:
+            return sum(map(int, re.findall(r"^totals: (\d+)", file.read(), re.MULTILINE)))
+
+    return (run(FEW_REQUESTS + options.requests) - run(FEW_REQUESTS)) / int(options.requests)
+
+
+def measure_gateway(build: str, options: argparse.Namespace) -> list[float]:
+    with contextlib.ExitStack() as stack:
+        directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="kvd-bench-"))
+        system = Kvd(directory, argparse.Namespace(build=os.path.abspath(build), kvd_option=[]), SLOW_NODES, nodes=1)
+        stack.callback(system.stop)
+        system.start()
+        loads.fill(options.build, system.port(), options.cells(1)[0].keys)
+        counts = [statistics.median(count_at_gateway(system, os.path.abspath(build), load, options) for _ in range(options.rounds))
+                  for load in chosen_cells(options)]
+    return counts
+
+
+def chosen_cells(options: argparse.Namespace) -> list[Load]:
+    return [load for load in options.cells(options.pipeline) if not options.only or load.operation in options.only]
+
+
 def measure(build: str, options: argparse.Namespace) -> list[float]:
     with contextlib.ExitStack() as stack:
         system = CountedKvd(stack.enter_context(tempfile.TemporaryDirectory(prefix="kvd-bench-")), os.path.abspath(build))
@@ -87,7 +123,7 @@ def measure(build: str, options: argparse.Namespace) -> list[float]:
         if options.cells is stored_cells:
             system.save()
         counts = [statistics.median(system.count(load, options.requests, options.build) for _ in range(options.rounds))
-                  for load in options.cells(options.pipeline)]
+                  for load in chosen_cells(options)]
     return counts
 
 
@@ -99,14 +135,16 @@ def main() -> int:
     parser.add_argument("--requests", type=int, default=10000, help="of a round (10000)")
     parser.add_argument("--pipeline", type=int, default=1, help="requests that a client sends at once (1)")
     parser.add_argument("--stored", dest="cells", action="store_const", const=stored_cells, default=cells, help="keys in the data file")
+    parser.add_argument("--gateway", action="store_true", help="count a gateway")
+    parser.add_argument("--only", nargs="+", metavar="CELL", help="such as: set get")
     options = parser.parse_args()
     end_on_sigterm()
     try:
-        figures = [measure(build, options) for build in (options.build, options.other)]
+        figures = [(measure_gateway if options.gateway else measure)(build, options) for build in (options.build, options.other)]
     except BenchError as error:
         print("instructions: %s" % error, file=sys.stderr)
         return 1
-    for load, ours, theirs in zip(options.cells(options.pipeline), *figures):
+    for load, ours, theirs in zip(chosen_cells(options), *figures):
         print("%-7s %6.0f instructions, beside %6.0f: %.3f" % (load.operation.upper(), ours, theirs, ours / theirs))
     return 0
 

@@ -182,3 +182,10 @@ def test_a_hot_key_is_named_and_stays_text(browser: Browser) -> None:
                    30, "the sentence", 0.2)
         assert browser.text("#cause") and "<b>sale</b>" in browser.text("#top-keys")
         browser.get("about:blank")
+
+
+def test_it_shows_the_processor_time_and_memory_of_a_node(browser: Browser) -> None:
+    with Cluster(1, configure=open_http_ports) as cluster:
+        browser.get(f"http://127.0.0.1:{cluster.wait_for_leader().http_port}/")
+        wait_until(lambda: re.search(r"Processor\s+\d+ %\s+Memory\s+[\d.]+ MiB", browser.text("#nodes")), 20, "the figures")
+        browser.get("about:blank")

@@ -2,9 +2,11 @@
 
 import contextlib
 import hashlib
+import os
 import pathlib
 import random
 import re
+import socket
 import subprocess
 import sys
 import threading
@@ -43,12 +45,12 @@ class Scene(contextlib.ExitStack):
         self.browser, self.errors = browser, []
         self.cluster = Cluster(3, {**STEADY, "checkpoint-idle": "1s", "scrub-rate": "0", "busy-reply-threshold": 5000}, configure=open_http_ports)
 
-    def start(self, prepare=None):
+    def start(self, prepare=None, **gateway_settings):
         self.enter_context(self.cluster)
         self.cluster.wait_for_leader().command("ACL", "SETUSER", "shop", "on", ">secret", "~*", "+@all")
         if prepare:
             prepare()
-        self.gateway = self.enter_context(Gateway(self.cluster))
+        self.gateway = self.enter_context(Gateway(self.cluster, name="shop", **gateway_settings))
         for name in ("web-1", "web-2", "web-3"):
             self.send(name, lambda: [("GET", any_key()), ("GET", any_key()), ("GET", any_key()), ("SET", any_key(), "v" * 200)], 0.02)
         self.browser.get("http://127.0.0.1:%d/" % self.cluster.nodes[0].http_port)
@@ -72,6 +74,24 @@ class Scene(contextlib.ExitStack):
         thread.start()
         self.callback(thread.join)
         self.callback(over.set)
+
+    def delay(self, ports):
+        """What comes to one of these ports takes 20 ms to its target, and 20 ms back."""
+        links = ["%d:%d" % pair for pair in ports.items()]
+        relay = self.enter_context(subprocess.Popen([TESTS.parent / "build/bench/long_link", "20000", *links], stdout=subprocess.PIPE))
+        self.callback(relay.kill)
+        assert relay.stdout.readline() == b"ready\n"
+
+    def starve(self, node):
+        """It gets what two busy programs leave of one processor."""
+        processor = {max(os.sched_getaffinity(0))}
+        for _ in range(2):
+            busy = self.enter_context(subprocess.Popen(["sh", "-c", "while :; do :; done"]))
+            self.callback(busy.kill)
+            os.sched_setaffinity(busy.pid, processor)
+        for thread in map(int, os.listdir("/proc/%d/task" % node.process.pid)):
+            os.sched_setaffinity(thread, processor)
+            os.setpriority(os.PRIO_PROCESS, thread, 15)
 
     def sentences(self):
         return kvcli(self.cluster.nodes, "top").stdout.partition("\n")[0], self.browser.text("#top-summary")
@@ -116,12 +136,53 @@ def test_a_slow_link(scene):
     scene.callback(release_ports, ports)
     for node, port in zip(scene.cluster.nodes, ports):
         node.settings["bus-listen"] = "127.0.0.1:%d" % port
-    links = ["%d:%d" % (node.bus_port, port) for node, port in zip(scene.cluster.nodes, ports)]
-    relay = scene.enter_context(subprocess.Popen([TESTS.parent / "build/bench/long_link", "20000", *links], stdout=subprocess.PIPE))
-    scene.callback(relay.kill)
-    assert relay.stdout.readline() == b"ready\n"
+    scene.delay({node.bus_port: port for node, port in zip(scene.cluster.nodes, ports)})
     scene.start()
     scene.expect(r"Requests wait for the network between the leader and nodes \d and \d: a round trip takes [45]\d ms")
+
+
+@pytest.mark.parametrize("why", ["neighbour", "limit"])
+@pytest.mark.parametrize("who", ["leader", "gateway"])
+def test_a_process_that_waits_for_a_processor(scene, who, why):
+    limits = scene.enter_context(Limits())
+    scene.start_well()
+    victim = scene.cluster.wait_for_leader() if who == "leader" else scene.gateway
+    if why == "limit":
+        limits.limit_processor(victim, 1)
+    else:
+        scene.starve(victim)
+    scene.send("busy", lambda: [("SET", any_key(), "v")], 0.001)
+    scene.expect(("Node %d, the leader," % victim.id if who == "leader" else "The gateway shop") + r" waits for a processor \d+ % of the time"
+                 + (": it has reached its CPU limit" if why == "limit" else r", [\d.]+ ms at a time: its machine is busy")
+                 + (r"\." if who == "leader" else r"\. Its applications wait \d+ ms for a write"))
+    assert not re.search("disk|network", scene.browser.text("#top-summary"))
+
+
+def test_a_gateway_that_is_far_from_its_node(scene):
+    ports = free_ports(1)
+    scene.callback(release_ports, ports)
+    scene.start(lambda: scene.delay({ports[0]: scene.cluster.wait_for_leader().client_port}), nodes="127.0.0.1:%d" % ports[0])
+    scene.expect(r"The gateway shop is slow: a request waits \d ms to be read, and a round trip to node \d takes [45]\d ms\. "
+                 r"Its applications wait [4-7]\d ms for a write")
+    assert re.search(r"shop\s+\S+\s+(ms\s+)?[4-7]\d ms", scene.browser.text("#top-gateways"))
+
+
+@pytest.mark.parametrize("where", ["node", "gateway"])
+def test_a_storm_of_connections(scene, where):
+    scene.start_well()
+    target = scene.cluster.wait_for_leader() if where == "node" else scene.gateway
+    over = threading.Event()
+
+    def storm():
+        while not over.wait(0.02):
+            for connection in [socket.create_connection(("127.0.0.1", target.client_port)) for _ in range(40)]:
+                connection.close()
+
+    thread = threading.Thread(target=storm)
+    thread.start()
+    scene.callback(thread.join)
+    scene.callback(over.set)
+    scene.expect(r"Clients open \d+ connections a second at " + ("node %d" % target.id if where == "node" else "the gateway shop"))
 
 
 @pytest.mark.parametrize("steps", [10 ** 7, 10 ** 12], ids=["often", "endless"])

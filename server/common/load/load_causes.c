@@ -165,6 +165,168 @@ static void find_flood(const struct search *search)
     }
 }
 
+/* ---- processors, connections and gateways ---- */
+
+struct words {
+    char text[160];
+};
+
+/* What such a node has measured says nothing about its disk or its network. */
+static bool is_starved(const struct search *search, uint64_t node_id)
+{
+    const struct load_of_node *node = load_summary_find(search->recent, node_id);
+
+    return node != NULL && load_process_is_starved(&node->sum.process);
+}
+
+static bool is_slow(const struct load_means *means)
+{
+    return means->count >= SLOW_SECONDS_MIN && means->ns[means->count / 4] >= SLOW_NS;
+}
+
+static double mean_ms(struct load_time time)
+{
+    return (double)load_time_mean_ns(time) / (double)MS_NS;
+}
+
+static struct words say_waiting(const struct load_process *process)
+{
+    const uint64_t share = percent(process->waits.ns / MS_NS, process->span_ms);
+    struct words words;
+
+    if (load_process_is_throttled(process)) {
+        (void)snprintf(words.text, sizeof words.text,
+                       "waits for a processor %" PRIu64 " %% of the time: it has reached its CPU limit",
+                       share);
+    } else {
+        (void)snprintf(words.text, sizeof words.text,
+                       "waits for a processor %" PRIu64
+                       " %% of the time, %.1f ms at a time: its machine is busy",
+                       share, mean_ms(process->waits));
+    }
+    return words;
+}
+
+static struct words say_others(uint32_t count, const char *kind)
+{
+    struct words words = {""};
+
+    if (count > 0) {
+        (void)snprintf(words.text, sizeof words.text, " So %s %" PRIu32 " more %s%s.",
+                       count == 1 ? "does" : "do", count, kind, count == 1 ? "" : "s");
+    }
+    return words;
+}
+
+static struct words say_gateway_time(const struct load_gateway *gateway)
+{
+    const bool has_writes = gateway->times[LOAD_GATEWAY_WRITE].count > 0;
+    const struct load_time time = gateway->times[has_writes ? LOAD_GATEWAY_WRITE : LOAD_GATEWAY_READ];
+    struct words words = {""};
+
+    if (time.count > 0) {
+        (void)snprintf(words.text, sizeof words.text, " Its applications wait %.0f ms for a %s.",
+                       mean_ms(time), has_writes ? "write" : "read");
+    }
+    return words;
+}
+
+/* `needed`: only if requests wait for one of them; else only if none does. */
+static void find_starved_nodes(const struct search *search, bool needed)
+{
+    const struct votes votes = votes_count(search->view);
+    const struct load_of_node *worst = NULL;
+    uint32_t count = 0, voters_count = 0;
+    bool has_leader = false, has_requests = false;
+
+    for (uint32_t i = 0; i < search->view->members_count; i++) {
+        const struct node_view_member *member = &search->view->members[i];
+        const struct load_of_node *node = load_summary_find(search->recent, member->node_id);
+
+        if (node == NULL || !votes_reaches(member) || !load_process_is_starved(&node->sum.process)) {
+            continue;
+        }
+        if (worst == NULL || member->is_leader ||
+            (!has_leader && node->sum.process.waits.ns > worst->sum.process.waits.ns)) {
+            worst = node;
+        }
+        count++;
+        voters_count += strcmp(member->kind, "voter") == 0;
+        has_leader |= member->is_leader;
+        has_requests |=
+            node->sum.stages[STAGE_WRITE_QUEUE].count + node->sum.stages[STAGE_READ_QUEUE].count > 0;
+    }
+    if (worst != NULL &&
+        needed == (has_leader || has_requests || votes.reached_all < votes_quorum(&votes) + voters_count)) {
+        tell(search, "processor", "Node %" PRIu64 "%s %s.%s", worst->node_id,
+             has_leader ? ", the leader," : "", say_waiting(&worst->sum.process).text,
+             say_others(count - 1, "node").text);
+    }
+}
+
+static void find_starved_gateways(const struct search *search)
+{
+    const struct load_gateway *worst = NULL;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < search->recent->gateways_count; i++) {
+        const struct load_gateway *gateway = &search->recent->gateways[i].sum;
+
+        if (load_process_is_starved(&gateway->process) && count++ == 0) {
+            worst = gateway;
+        }
+    }
+    if (worst != NULL) {
+        tell(search, "processor", "The gateway %s %s.%s%s", worst->name, say_waiting(&worst->process).text,
+             say_others(count - 1, "gateway").text, say_gateway_time(worst).text);
+    }
+}
+
+static void find_slow_gateway(const struct search *search)
+{
+    for (uint32_t i = 0; i < search->recent->gateways_count; i++) {
+        const struct load_of_gateway *gateway = &search->recent->gateways[i];
+
+        if (is_slow(&gateway->delays) && !load_process_is_starved(&gateway->sum.process) &&
+            !is_starved(search, gateway->node_id)) {
+            tell(search, "gateway",
+                 "The gateway %s is slow: a request waits %.0f ms to be read, and a round trip to node "
+                 "%" PRIu64 " takes %.0f ms.%s",
+                 gateway->sum.name, mean_ms(gateway->sum.times[LOAD_GATEWAY_QUEUE]), gateway->node_id,
+                 mean_ms(gateway->sum.times[LOAD_GATEWAY_NETWORK]), say_gateway_time(&gateway->sum).text);
+            return;
+        }
+    }
+}
+
+static void find_storm(const struct search *search)
+{
+    struct words place;
+    uint64_t most = 0;
+
+    for (uint32_t i = 0; i < search->recent->nodes_count; i++) {
+        const struct load_of_node *node = &search->recent->nodes[i];
+        const uint64_t rate = load_process_connections_per_second(&node->sum.process);
+
+        if (load_process_has_storm(&node->sum.process) && rate > most) {
+            most = rate;
+            (void)snprintf(place.text, sizeof place.text, "node %" PRIu64, node->node_id);
+        }
+    }
+    for (uint32_t i = 0; i < search->recent->gateways_count; i++) {
+        const struct load_gateway *gateway = &search->recent->gateways[i].sum;
+        const uint64_t rate = load_process_connections_per_second(&gateway->process);
+
+        if (load_process_has_storm(&gateway->process) && rate > most) {
+            most = rate;
+            (void)snprintf(place.text, sizeof place.text, "the gateway %s", gateway->name);
+        }
+    }
+    if (most > 0) {
+        tell(search, "connections", "Clients open %" PRIu64 " connections a second at %s.", most, place.text);
+    }
+}
+
 /* ---- where ---- */
 
 static void find_waiting(const struct search *search, enum load_stage stage, const char *code,
@@ -179,7 +341,7 @@ static void find_waiting(const struct search *search, enum load_stage stage, con
     }
     const struct load_time time = worst->sum.stages[stage];
     const uint64_t share = percent(time.ns / MS_NS, search->recent->span_ms);
-    if (share >= WAITING_PERCENT) {
+    if (share >= WAITING_PERCENT && !is_starved(search, worst->node_id)) {
         tell(search, code,
              "%s: node %" PRIu64 " waits for its disk %" PRIu64 " %% of the time, %.1f ms at a time.", what,
              worst->node_id, share, (double)time.ns / (double)MS_NS / (double)max_u64(time.count, 1));
@@ -205,11 +367,12 @@ static struct slow_voters find_slow_voters(const struct search *search, enum loa
         const struct load_of_node *node = load_summary_find(search->recent, member->node_id);
 
         if (node == NULL || !votes_reaches(member) || strcmp(member->kind, "voter") != 0 ||
-            (stage == STAGE_NETWORK && member->is_leader)) {
+            is_starved(search, member->node_id) ||
+            (stage == STAGE_NETWORK && (member->is_leader || is_starved(search, search->view->leader_id)))) {
             continue;
         }
         const struct load_means *means = &node->means[stage];
-        if (means->count >= SLOW_SECONDS_MIN && means->ns[means->count / 4] >= SLOW_NS) {
+        if (is_slow(means)) {
             ids[slow.count++] = member->node_id;
             slow.ms = min_u64(slow.ms, means->ns[means->count / 2] / MS_NS);
             slow.has_leader |= member->is_leader;
@@ -271,7 +434,8 @@ static void find_leader_trouble(const struct search *search)
 
     if (leader == NULL) {
         tell(search, "no-leader", "Requests wait for a leader: node %" PRIu64 " knows none.", view->node_id);
-    } else if (leader->silent_ms >= SILENT_MS) {
+    } else if (leader->silent_ms >= SILENT_MS &&
+               (!votes_reaches(leader) || !is_starved(search, leader->node_id))) {
         tell(search, "no-leader",
              "Requests wait for the leader: node %" PRIu64 " has been silent for %" PRIu64 " s.",
              leader->node_id, leader->silent_ms / 1000);
@@ -297,6 +461,8 @@ void load_causes_find(struct load_causes *causes, const struct node_view *view)
     if ((view->write_obstacles & WRITES_PAUSED) != 0) {
         tell(&search, "paused", "Writes are held by CLIENT PAUSE.");
     }
+    find_starved_nodes(&search, true);
+    find_starved_gateways(&search);
     const bool has_script = find_script(&search);
     if (!find_large_values(&search, LOAD_KEYS, "Values are very large: a call on the key")) {
         (void)find_large_values(&search, LOAD_COMMANDS, "Requests or replies are very large: a call of");
@@ -306,10 +472,13 @@ void load_causes_find(struct load_causes *causes, const struct node_view *view)
     if (!has_script) {
         find_long_command(&search);
     }
+    find_storm(&search);
     find_slow_parts(&search, true);
     find_stalls(&search);
     find_hot_key(&search);
     find_flood(&search);
+    find_slow_gateway(&search);
+    find_starved_nodes(&search, false);
     find_slow_parts(&search, false);
     if (causes->count == 0) {
         (void)snprintf(causes->list[0].text, sizeof causes->list[0].text,

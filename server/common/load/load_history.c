@@ -22,6 +22,9 @@ static void drop_summaries(struct load_history *history)
         for (int kind = 0; history->summaries[window] != NULL && kind < LOAD_KINDS_COUNT; kind++) {
             load_table_clear(&history->summaries[window]->tables[kind]);
         }
+        if (history->summaries[window] != NULL) {
+            free(history->summaries[window]->gateways);
+        }
         free(history->summaries[window]);
         history->summaries[window] = NULL;
     }
@@ -99,32 +102,75 @@ static void add_mean(struct load_means *means, struct load_time time)
     }
 }
 
+static void add_gateway(struct load_summary *summary, uint64_t node_id, const struct load_gateway *gateway)
+{
+    const uint64_t delay_ns = load_gateway_delay_ns(gateway);
+    uint32_t place = 0;
+
+    while (place < summary->gateways_count && summary->gateways[place].sum.id != gateway->id) {
+        place++;
+    }
+    if (place == LOAD_SUMMARY_GATEWAYS_MAX) {
+        return;
+    }
+    if (place < summary->gateways_count) {
+        load_gateway_add(&summary->gateways[place].sum, gateway);
+    } else {
+        summary->gateways = allocate_reserve(summary->gateways, &summary->gateways_capacity, place + 1,
+                                             sizeof *summary->gateways);
+        summary->gateways[summary->gateways_count++] =
+            (struct load_of_gateway){.node_id = node_id, .sum = *gateway};
+    }
+    add_mean(&summary->gateways[place].delays, (struct load_time){delay_ns > 0, delay_ns});
+}
+
+static void sort_gateways(struct load_summary *summary)
+{
+    for (uint32_t i = 1; i < summary->gateways_count; i++) {
+        const struct load_of_gateway next = summary->gateways[i];
+        uint32_t at = i;
+
+        for (; at > 0 && load_gateway_is_worse(&next.sum, &summary->gateways[at - 1].sum); at--) {
+            summary->gateways[at] = summary->gateways[at - 1];
+        }
+        summary->gateways[at] = next;
+    }
+}
+
+static uint64_t length_ms(enum load_window window)
+{
+    return (uint64_t)SECOND_MS * (window == LOAD_RECENT ? LOAD_RECENT_SECONDS : LOAD_MINUTE_SECONDS);
+}
+
 /* Reports that were held up arrive together. So each node's own count of time limits them too. */
-static void add_report(struct load_summary *summary, const struct load_heard *heard, uint64_t window_ms)
+static void add_report(struct load_summary *summary, const struct load_heard *heard, enum load_window window)
 {
     const uint32_t place = find_place(summary, heard->node_id);
 
-    if (place == NODE_VIEW_MEMBERS_MAX || summary->nodes[place].sum.span_ms + SECOND_MS / 2 >= window_ms) {
+    if (place == NODE_VIEW_MEMBERS_MAX ||
+        summary->nodes[place].sum.span_ms + SECOND_MS / 2 >= length_ms(window)) {
         return;
     }
     struct load_of_node *node = &summary->nodes[place];
+    struct load_gateways gateways = {0};
     const struct load_times times =
-        load_report_read((struct argument){heard->bytes, heard->size}, summary->tables);
+        load_report_read((struct argument){heard->bytes, heard->size}, summary->tables, &gateways);
     summary->nodes_count += place == summary->nodes_count;
     node->node_id = heard->node_id;
     node->sum.span_ms += times.span_ms;
     summary->span_ms = max_u64(summary->span_ms, node->sum.span_ms);
     for (int i = 0; i < STAGES_COUNT; i++) {
-        node->sum.stages[i].count += times.stages[i].count;
-        node->sum.stages[i].ns += times.stages[i].ns;
+        load_time_add(&node->sum.stages[i], times.stages[i]);
         add_mean(&node->means[i], times.stages[i]);
+    }
+    load_process_add(&node->sum.process, &times.process);
+    for (uint32_t i = 0; i < gateways.count && window == LOAD_RECENT; i++) {
+        add_gateway(summary, heard->node_id, &gateways.list[i]);
     }
 }
 
 const struct load_summary *load_history_sum(struct load_history *history, enum load_window window)
 {
-    const uint64_t window_ms =
-        (uint64_t)SECOND_MS * (window == LOAD_RECENT ? LOAD_RECENT_SECONDS : LOAD_MINUTE_SECONDS);
     const uint64_t since_ms = window == LOAD_SINCE_RESET ? history->reset_ms : 0;
 
     if (history->summaries[window] != NULL) {
@@ -134,10 +180,11 @@ const struct load_summary *load_history_sum(struct load_history *history, enum l
     summary->span_ms = 1;
     for (const struct load_heard *heard = history->newest;
          heard != NULL && heard->heard_ms > since_ms &&
-         history->newest->heard_ms - heard->heard_ms < window_ms;
+         history->newest->heard_ms - heard->heard_ms < length_ms(window);
          heard = heard->older) {
-        add_report(summary, heard, window_ms);
+        add_report(summary, heard, window);
     }
+    sort_gateways(summary);
     for (int kind = 0; kind < LOAD_KINDS_COUNT; kind++) {
         load_table_drop_uncertain(&summary->tables[kind]);
         load_table_keep_top(&summary->tables[kind]);

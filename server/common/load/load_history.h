@@ -25,11 +25,21 @@ struct load_of_node {
     } means[STAGES_COUNT];
 };
 
+struct load_of_gateway {
+    uint64_t node_id; /* that has reported it last */
+    struct load_gateway sum;
+    struct load_means delays; /* see load_gateway_delay_ns() */
+};
+
+enum { LOAD_SUMMARY_GATEWAYS_MAX = NODE_VIEW_MEMBERS_MAX * LOAD_GATEWAYS_MAX };
+
 struct load_summary {
     uint64_t span_ms;                           /* at least 1 */
     struct load_table tables[LOAD_KINDS_COUNT]; /* only their top rows */
     uint32_t nodes_count;
     struct load_of_node nodes[NODE_VIEW_MEMBERS_MAX];
+    uint32_t gateways_count, gateways_capacity; /* only for LOAD_RECENT */
+    struct load_of_gateway *gateways;           /* the worst first */
 };
 
 /* {0} is empty. */

@@ -26,6 +26,46 @@ static void write_causes(struct json_text *json, const struct node_view *view)
     free(causes);
 }
 
+static void write_time(struct json_text *json, const char *name, struct load_time time)
+{
+    json_text_add_known(json, name, time.count > 0, load_time_mean_ns(time) / 1000);
+}
+
+static void write_process(struct json_text *json, const struct load_process *process)
+{
+    const bool is_known = process->span_ms > 0;
+
+    json_text_add_known(json, "cpu_percent", is_known, load_process_percent(process, process->used_ns));
+    json_text_add_known(json, "cpu_wait_percent", is_known && process->waits.count > 0,
+                        min_u64(100, load_process_percent(process, process->waits.ns)));
+    json_text_add_known(json, "memory_bytes", is_known, process->memory_bytes);
+    json_text_add_known(json, "connections_per_second", is_known,
+                        load_process_connections_per_second(process));
+}
+
+static void write_gateways(struct json_text *json, const struct node_view *view)
+{
+    static const char *const TIMES[LOAD_GATEWAY_TIMES] = {"read", "write", "queue", "network"};
+    const struct load_summary *recent = load_history_sum(view->load, LOAD_RECENT);
+
+    json_text_open(json, "gateways", '[');
+    for (uint32_t i = 0; i < recent->gateways_count && i < LOAD_TOP; i++) {
+        const struct load_of_gateway *gateway = &recent->gateways[i];
+
+        json_text_open(json, NULL, '{');
+        json_text_add_text(json, "name", gateway->sum.name);
+        json_text_add_number(json, "node", gateway->node_id);
+        json_text_open(json, "times_us", '{');
+        for (int time = 0; time < LOAD_GATEWAY_TIMES; time++) {
+            write_time(json, TIMES[time], gateway->sum.times[time]);
+        }
+        json_text_close(json, '}');
+        write_process(json, &gateway->sum.process);
+        json_text_close(json, '}');
+    }
+    json_text_close(json, ']');
+}
+
 static void write_nodes(struct json_text *json, const struct node_view *view)
 {
     const struct load_summary *recent = load_history_sum(view->load, LOAD_RECENT);
@@ -41,12 +81,11 @@ static void write_nodes(struct json_text *json, const struct node_view *view)
         json_text_add_bool(json, "reports", node != NULL);
         json_text_open(json, "stages_us", '{');
         for (enum load_stage stage = 0; stage < STAGES_COUNT; stage++) {
-            const struct load_time time = node == NULL ? (struct load_time){0} : node->sum.stages[stage];
-
-            json_text_add_known(json, load_stage_name(stage), time.count > 0,
-                                time.ns / max_u64(time.count, 1) / 1000);
+            write_time(json, load_stage_name(stage),
+                       node == NULL ? (struct load_time){0} : node->sum.stages[stage]);
         }
         json_text_close(json, '}');
+        write_process(json, node == NULL ? &(struct load_process){0} : &node->sum.process);
         json_text_close(json, '}');
     }
     json_text_close(json, ']');
@@ -93,6 +132,7 @@ void load_json_write(struct json_text *json, const char *name, const struct node
     json_text_open(json, name, '{');
     write_causes(json, view);
     write_nodes(json, view);
+    write_gateways(json, view);
     json_text_add_number(json, "span_ms", minute->span_ms);
     for (enum load_kind kind = 0; kind < LOAD_KINDS_COUNT; kind++) {
         json_text_open(json, KINDS[kind], '{');

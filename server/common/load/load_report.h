@@ -1,7 +1,13 @@
 /* load_report.h: what a node has measured in about one second, as bytes:
  *
- *   milliseconds | stages | { count | nanoseconds }* | for each kind: total | rows | row* | later additions
+ *   milliseconds | stages | { count | nanoseconds }* | for each kind: total | rows | row* |
+ *   process | gateways | { id | size | name | size | gateway's report }* | later additions
  *
+ * A node of 0.6.0 ends before the process. A gateway sends its node this:
+ *
+ *   process | times | { count | nanoseconds }* | later additions
+ *
+ * A process is: milliseconds | used ns | waits | their ns | throttled ns | connections | bytes of memory.
  * An amount is: calls | nanoseconds | bytes | samples | large calls | their bytes.
  * A row is: u64 hash | u8 database | u8 cut | size | name | amount.
  * Numbers without a type are LEB128, so the report of an idle node is tiny.
@@ -10,6 +16,7 @@
 #define LOAD_REPORT_H
 
 #include "byte_buffer.h"
+#include "load_process.h"
 #include "load_stage.h"
 #include "load_table.h"
 
@@ -17,15 +24,20 @@ enum { LOAD_REPORT_BYTES_MAX = 64 * 1024 };
 
 struct load_times {
     uint64_t span_ms;
-    struct load_time {
-        uint64_t count, ns;
-    } stages[STAGES_COUNT];
+    struct load_time stages[STAGES_COUNT];
+    struct load_process process;
 };
 
 /* The tables have only their top rows. */
 void load_report_write(struct byte_buffer *out, const struct load_times *times,
-                       const struct load_table tables[LOAD_KINDS_COUNT]);
-/* Adds to the tables, and returns the times. It stops where it does not understand the bytes. */
-struct load_times load_report_read(struct argument report, struct load_table tables[LOAD_KINDS_COUNT]);
+                       const struct load_table tables[LOAD_KINDS_COUNT],
+                       const struct load_gateways *gateways);
+/* Adds to the tables and the gateways, and returns the times. It stops at bytes that make no sense. */
+struct load_times load_report_read(struct argument report, struct load_table tables[LOAD_KINDS_COUNT],
+                                   struct load_gateways *gateways);
+
+/* Without its id and name. False: the report is broken. */
+void load_report_write_gateway(struct byte_buffer *out, const struct load_gateway *gateway);
+bool load_report_read_gateway(struct argument report, struct load_gateway *gateway);
 
 #endif

@@ -51,14 +51,14 @@ enum frame_kind {
     FRAME_FLIGHT,   /* struct frame_flight */
     FRAME_CREDIT,   /* u32: so many more bytes may come */
     FRAME_HANG_UP,  /* the application has left: its blocking command ends */
-    FRAME_PING,     /* u8: the gateway could not log in again */
-    FRAME_RELEASE,  /* struct frame_release for each lane */
-    FRAME_LEAVE,    /* the gateway stops for good */
+    FRAME_PING, /* u8 lockout. A u64 of the gateway's clock may follow, and then its load (load_report.h) */
+    FRAME_RELEASE, /* struct frame_release for each lane */
+    FRAME_LEAVE,   /* the gateway stops for good */
     /* To the gateway: */
     FRAME_KEPT,     /* u64 flight, then each struct kept_reply with its bytes */
     FRAME_ATTACHED, /* u32 the gateway's id, u32 the node's level. No FRAME_KEPT follows */
     FRAME_GO,
-    FRAME_PONG,        /* struct frame_pong */
+    FRAME_PONG,        /* struct frame_pong. If pings have a clock: that u64, plus the ns since it came */
     FRAME_NODES,       /* the answer of GATEWAY NODES */
     FRAME_NEEDS_LOGIN, /* the lane may send only small requests until then */
     /* To the node: struct frame_open, struct lane_origin, the lane's token, then the watched keys */

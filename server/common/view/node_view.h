@@ -81,7 +81,7 @@ struct node_view_vitals {
 
 /* What all members together did in one second. */
 struct node_view_second {
-    bool known;       /* false: this node did not run, or stood still */
+    bool known;       /* false: this node did not run, or lacks the word of a member that counts */
     uint32_t members; /* that are counted here; the others said nothing */
     uint64_t reads, writes;
     uint64_t read_p99_us, write_p99_us; /* 0: there were none */

@@ -112,6 +112,9 @@ static void take_pong(struct gateway *gateway, struct argument body)
 {
     struct frame_pong pong = {0};
     memcpy(&pong, body.bytes, min_u64(body.size, sizeof pong));
+    if (frame_take_fixed(&body, &pong, sizeof pong)) {
+        meter_take_echo(gateway, body);
+    }
     gateway->node->is_in_contact = pong.can_serve != 0;
     if (gateway->now_ms - gateway->woken_ms > BACKLOG_MS) {
         gateway->linked_ms = gateway->now_ms;

@@ -7,6 +7,7 @@
 #define GATEWAY_H
 
 #include "gateway_frames.h"
+#include "load_process.h"
 #include "replaced_clusters.h"
 
 enum { GATEWAY_NODES_MAX = 32, GATEWAY_HOST_BYTES_MAX = 256 };
@@ -59,6 +60,10 @@ struct gateway_io {
     bool (*has_hung_up)(void *connection); /* an application, even if not all its input is read */
     bool (*has_unaccepted)(void *context);
     void (*keep_replaced)(void *context, const struct replaced_clusters *replaced); /* there are more */
+    /* For `kvcli top`. Nothing else depends on them. All are NULL, or none. */
+    uint64_t (*clock_ns)(void *context);
+    uint64_t (*input_age_ns)(void *connection); /* since the bytes that were just read have arrived */
+    void (*measure_process)(void *context, struct load_process *process); /* since the last call */
 };
 
 struct gateway_numbers {

@@ -142,6 +142,9 @@ static void end_request(struct gateway_lane *lane)
     lane->waiting_since_ms = flight_is_on(flight) ? lane->gateway->now_ms : 0;
     if (!flight_is_on(flight)) {
         order_leave_line(lane);
+        if (lane->timing.arrived_ns != 0) {
+            meter_note_flight(lane);
+        }
     }
 }
 

@@ -8,6 +8,7 @@
 #include "request_traits.h"
 #include "seen_flights.h"
 #include "subscription_set.h"
+#include "timings.h"
 
 #include <assert.h>
 #include <sys/queue.h>
@@ -137,7 +138,8 @@ struct gateway_lane {
     } repeat;
     uint64_t given_up_wait_ms; /* what waiting_since_ms was when it gave up; 0: it has not, or gets errors */
     uint64_t waiting_since_ms; /* of its first unanswered request; 0: it has none */
-    struct wait_rank rank;     /* of its request that blocks */
+    struct lane_timing timing;
+    struct wait_rank rank; /* of its request that blocks */
 
     struct byte_buffer replies; /* from the node, and not passed on yet */
     struct reply_scanner scanner;
@@ -264,6 +266,7 @@ struct gateway {
     uint64_t woken_ms;        /* when this process last went on after it stood still */
     uint64_t waking_since_ms; /* see gateway_waking.c; 0: it is awake */
     struct gateway_probe probe;
+    struct gateway_meter meter;
     struct gateway_order order;
     bool holds_output;                       /* of some lane */
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
@@ -539,6 +542,19 @@ enum probe_step probe_tick(struct gateway *gateway);
 void probe_note_failure(struct gateway_node *node, const char *reason);
 void probe_note_logins(struct gateway *gateway, uint64_t logins);
 void probe_note_attached(struct gateway *gateway);
+
+/* ---- gateway_meter.c ---- */
+
+/* Before the lane's new input is added. */
+void meter_time_input(struct gateway_lane *lane);
+/* The flight of a lane that is timed has been answered. */
+void meter_note_flight(struct gateway_lane *lane);
+/* ... and its replies have left. */
+void meter_note_sent(struct gateway_lane *lane);
+/* Appends what follows the first byte of a ping. */
+void meter_write_ping(struct gateway *gateway, struct byte_buffer *ping);
+/* What follows the struct of a pong. */
+void meter_take_echo(struct gateway *gateway, struct argument rest);
 
 /* ---- gateway_locals.c ---- */
 

@@ -88,6 +88,9 @@ bool gateway_client_drops_input(const struct gateway_lane *lane)
 void gateway_client_input(struct gateway_lane *lane, const uint8_t *bytes, size_t size)
 {
     if (!gateway_client_drops_input(lane)) {
+        if (meter_wants_input(&lane->gateway->meter, &lane->timing)) {
+            meter_time_input(lane);
+        }
         byte_buffer_append(&lane->input, bytes, size);
         order_note_input(lane, size);
         lane->arrival_ms = lane->client_moved_ms = lane->gateway->now_ms;
@@ -115,6 +118,9 @@ struct argument gateway_client_output(const struct gateway_lane *lane)
 void gateway_client_sent(struct gateway_lane *lane, size_t size)
 {
     byte_buffer_consume(&lane->output, size);
+    if (lane->timing.is_answered) {
+        meter_note_sent(lane);
+    }
     lane->client_moved_ms = lane->gateway->now_ms;
     lane_count_memory(lane);
     if (lane_needs_credit(lane)) {

@@ -323,14 +323,22 @@ static void follow_probe(struct gateway *gateway)
     }
 }
 
+static void send_ping(struct gateway *gateway)
+{
+    struct byte_buffer ping = {0};
+    gateway->ping_ms = gateway->now_ms + PING_MS;
+    byte_buffer_append(&ping, &(uint8_t){gateway->numbers.is_locked_out ? gateway->lockout : 0}, 1);
+    meter_write_ping(gateway, &ping);
+    frame_write(&gateway->frames, FRAME_PING, 0, byte_buffer_front(&ping), byte_buffer_size(&ping));
+    byte_buffer_deinit(&ping);
+}
+
 static void watch_attached(struct gateway *gateway)
 {
     const bool was_ready = gateway->numbers.is_ready;
     gateway->numbers.is_ready = gateway->node->is_in_contact && !is_silent(gateway->node);
     if (gateway->now_ms >= gateway->ping_ms) {
-        gateway->ping_ms = gateway->now_ms + PING_MS;
-        frame_write(&gateway->frames, FRAME_PING, 0,
-                    &(uint8_t){gateway->numbers.is_locked_out ? gateway->lockout : 0}, 1);
+        send_ping(gateway);
     }
     if (gateway->numbers.is_ready) {
         gateway->ready_ms = gateway->node->heard_ms;

@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "client_info.h"
+#include "clock.h"
 #include "log_line.h"
 #include "minimum.h"
 #include "socket.h"
@@ -234,6 +235,7 @@ void gateway_sockets_accept(struct gateway_sockets *sockets, int file, bool is_e
     struct gateway_socket *socket = create_socket(sockets);
     const struct gateway_peer peer = describe_peer(sockets, file, is_encrypted);
     begin_turn(sockets);
+    sockets->accepted_total++;
     socket_prepare_client(file);
     socket->transport =
         is_encrypted ? transport_encrypted(file, sockets->tls, TLS_ACCEPT_CLIENT) : transport_plain(file);
@@ -436,6 +438,23 @@ static void keep_replaced(void *context, const struct replaced_clusters *replace
     }
 }
 
+static uint64_t read_clock_ns(void *context)
+{
+    (void)context;
+    return clock_read_ns(CLOCK_BOOTTIME);
+}
+
+static uint64_t input_age_ns(void *connection)
+{
+    return socket_input_age_ms(((const struct gateway_socket *)connection)->transport.file) * 1000000;
+}
+
+static void measure_process(void *context, struct load_process *process)
+{
+    struct gateway_sockets *sockets = context;
+    *process = process_load_look(&sockets->load, sockets->accepted_total);
+}
+
 void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway_options *options)
 {
     const struct gateway_io io = {.context = sockets,
@@ -446,7 +465,10 @@ void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway
                                   .log = write_log,
                                   .has_hung_up = has_hung_up,
                                   .has_unaccepted = has_unaccepted,
-                                  .keep_replaced = keep_replaced};
+                                  .keep_replaced = keep_replaced,
+                                  .clock_ns = read_clock_ns,
+                                  .input_age_ns = input_age_ns,
+                                  .measure_process = measure_process};
     TAILQ_INIT(&sockets->all);
     TAILQ_INIT(&sockets->ready);
     loop_read_clocks(&sockets->loop);

@@ -7,6 +7,7 @@
 #include "gateway_settings.h"
 #include "listener.h"
 #include "loop.h"
+#include "process_load.h"
 #include "resolver.h"
 #include "strangers.h"
 
@@ -22,6 +23,8 @@ struct gateway_sockets {
     struct tls_context *tls; /* NULL: nothing uses it */
     TAILQ_HEAD(, gateway_socket) all, ready;
     struct strangers strangers; /* whose handshakes have failed */
+    struct process_load load;
+    uint64_t accepted_total; /* refused ones included */
 
     uint8_t scratch[256 * 1024];
 };

@@ -112,6 +112,9 @@ static struct raft_payload *report_load(struct replica *replica)
     struct load_meter *meter = &replica->statistics->load;
     struct byte_buffer report = {0};
 
+    if (replica->io.measure_process != NULL) {
+        replica->io.measure_process(replica->io.context, &meter->times.process);
+    }
     load_meter_end_second(meter, replica->now_ms - max_u64(replica->vitals->told_ms, replica->started_ms),
                           &report);
     load_history_add(&meter->history, replica->options.node_id, replica->now_ms, argument_of_buffer(&report));
@@ -158,8 +161,8 @@ void vitals_tick(struct replica *replica, uint64_t clients)
     gateway_story_follow(replica);
     uint64_t second = replica->vitals->own.second;
     uint64_t late_ms = (replica->now_ms - replica->started_ms) % HISTORY_SECOND_MS;
-    history_add(replica->history, second, &replica->vitals->own);
-    history_show(replica->history, second, replica->wall_clock_ms - late_ms - HISTORY_SECOND_MS);
+    history_add(replica->history, second, replica->options.node_id, &replica->vitals->own);
+    history_show(replica, second, replica->wall_clock_ms - late_ms - HISTORY_SECOND_MS);
 }
 
 /* ---- hearing ------------------------------------------------------------------------------------- */
@@ -243,7 +246,7 @@ void vitals_on_message(struct replica *replica, uint64_t node_id, const struct b
     }
     uint64_t second;
     if (find_second(replica, &peer->vitals, vitals->second, &second) && peer->standing == PEER_MEMBER) {
-        history_add(replica->history, second, vitals);
+        history_add(replica->history, second, node_id, vitals);
     }
     uint64_t *last_backup_ms = &replica->statistics->last_backup_ms;
     if (vitals->last_backup_ms > *last_backup_ms && vitals->last_backup_ms <= replica->wall_clock_ms) {

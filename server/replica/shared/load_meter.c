@@ -1,6 +1,7 @@
 /* load_meter.c: see load_meter.h. */
 #include "load_meter.h"
 
+#include "key_rows.h"
 #include "minimum.h"
 #include "sha1.h"
 #include "upload.h"
@@ -48,6 +49,12 @@ static void add_row(struct load_table *table, const struct name *name, const str
 {
     load_amount_add(&table->total, amount);
     load_table_add(table, load_name_make(0, (struct argument){name->bytes, name->size - 1}), amount);
+}
+
+/* They use no keys. So no client can hide other work by calling itself an archive. */
+bool load_meter_may_be_own(const struct command *command)
+{
+    return (command->flags & COMMAND_LOCAL) != 0 || command->opcode == OPCODE_dbsize;
 }
 
 static bool is_script(const struct command *command)
@@ -180,7 +187,8 @@ void load_meter_note_call(struct load_meter *meter, const struct command_context
     if (client != NULL && call.command->cost == COST_UPLOAD) {
         note_upload(meter, context, client, sample);
     }
-    if (client == NULL || (call.command->flags & (COMMAND_INTERNAL | COMMAND_TRANSACTION)) != 0) {
+    if (client == NULL || (call.command->flags & (COMMAND_INTERNAL | COMMAND_TRANSACTION)) != 0 ||
+        load_meter_is_own(client, call.command)) {
         return;
     }
     if (is_script(call.command)) {
@@ -218,7 +226,8 @@ void load_meter_end_second(struct load_meter *meter, uint64_t span_ms, struct by
         load_table_keep_top(&meter->tables[kind]);
     }
     meter->times.span_ms = span_ms;
-    load_report_write(report, &meter->times, meter->tables);
+    load_report_write(report, &meter->times, meter->tables, &meter->gateways);
+    meter->gateways.count = 0;
     clear_tables(meter);
     meter->times = (struct load_times){0};
     meter->calls_before = meter->calls;

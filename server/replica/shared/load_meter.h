@@ -2,7 +2,7 @@
  *
  * A call that is long or large always counts. Of the others a random part counts for all: the busier the
  * node, the smaller that part. A command counts where it runs for its client. What a script calls counts only
- * for its keys, and of a transaction only the commands inside count.
+ * for its keys, and of a transaction only the commands inside count. What kvd asks itself does not count.
  */
 #ifndef LOAD_METER_H
 #define LOAD_METER_H
@@ -19,6 +19,7 @@ struct load_meter {
     uint64_t script_ns;                         /* of the script that runs: so much has been counted */
     struct load_table tables[LOAD_KINDS_COUNT]; /* of this second */
     struct load_times times;                    /* the same */
+    struct load_gateways gateways;              /* the same */
     struct time_histogram stages[STAGES_COUNT]; /* since the start */
     struct load_history history;                /* of all members */
 };
@@ -28,6 +29,14 @@ static inline void load_meter_note_stage(struct load_meter *meter, enum load_sta
     meter->times.stages[stage].count++;
     meter->times.stages[stage].ns += ns;
     time_histogram_add(&meter->stages[stage], ns, 1);
+}
+
+bool load_meter_may_be_own(const struct command *command);
+
+/* The archive or the HTTP port has sent it for its own work. */
+static inline bool load_meter_is_own(const struct client_info *client, const struct command *command)
+{
+    return client->is_own && load_meter_may_be_own(command);
 }
 
 /* For how many calls this one stands. 0: it does not count. */

@@ -16,6 +16,7 @@
 struct argument;
 struct byte_buffer;
 struct data_directory;
+struct load_process;
 struct node_view;
 struct replica_client;
 
@@ -119,6 +120,8 @@ struct replica_io {
     /* Fills in the numbers of *view that only the runtime knows (clients_*, memory_*, *_bytes_total,
      * ports). */
     void (*fill_view)(void *context, struct node_view *view);
+    /* What this process has got of the machine since the last call. May be NULL. */
+    void (*measure_process)(void *context, struct load_process *process);
     /* The clock of replica_set_time() in microseconds, right now and not at the start of the turn. */
     uint64_t (*now_us)(void *context);
     /* Nanoseconds since some moment, to measure commands. Nothing else depends on it. May be NULL: all times

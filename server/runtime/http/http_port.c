@@ -349,6 +349,7 @@ static void on_request(struct evhttp_request *request, void *context)
     struct bufferevent *guest = evhttp_connection_get_bufferevent(evhttp_request_get_connection(request));
     struct client_info info = {0};
     const char *denial = port->world.greet(port->world.context, bufferevent_getfd(guest), &info);
+    info.is_own = true;
     if (denial != NULL) {
         send_line(request, 403, denial);
         return;

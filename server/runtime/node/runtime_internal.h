@@ -22,6 +22,7 @@
 #include "listener.h"
 #include "loop.h"
 #include "node_view.h"
+#include "process_load.h"
 #include "streams.h"
 #include "tls_check.h"
 #include "tls_renewal.h"
@@ -48,6 +49,7 @@ struct runtime {
     struct log log;
     struct crash_note crash_note;
     struct loop loop;
+    struct process_load load;
     struct resolver *resolver;
     struct disk_workers *workers;
     struct streams *streams;

@@ -264,6 +264,14 @@ static void io_fill_view(void *context, struct node_view *view)
     bus_fill_view(runtime->bus, view);
 }
 
+static void io_measure_process(void *context, struct load_process *process)
+{
+    struct runtime *runtime = context;
+
+    *process = process_load_look(&runtime->load,
+                                 runtime->connections.clients_total + runtime->connections.clients_refused);
+}
+
 struct replica_io runtime_io(struct runtime *runtime)
 {
     return (struct replica_io){
@@ -276,6 +284,7 @@ struct replica_io runtime_io(struct runtime *runtime)
         .stop = runtime_stop,
         .log = io_log,
         .fill_view = io_fill_view,
+        .measure_process = io_measure_process,
         .now_us = io_now_us,
         .clock_ns = io_clock_ns,
         .processor_ns = io_processor_ns,

@@ -54,14 +54,14 @@ static uint64_t parse_limit(const char *text)
 
 uint64_t process_memory_limit_bytes(void)
 {
-    static const struct control_group_limit of_groups = {
+    static const struct control_group_number of_groups = {
         .file = "memory.max",
         .old_controller = "memory",
         .old_file = "memory.limit_in_bytes",
         .parse = parse_limit,
     };
     /* Above it the kernel all but stops the process: MemoryHigh= of systemd. */
-    static const struct control_group_limit of_throttling = {.file = "memory.high", .parse = parse_limit};
+    static const struct control_group_number of_throttling = {.file = "memory.high", .parse = parse_limit};
     uint64_t machine = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
     struct rlimit address_space = {.rlim_cur = RLIM_INFINITY};
 

@@ -19,7 +19,7 @@ uint64_t processors_of_quota(const char *text)
 
 uint64_t processors_usable(void)
 {
-    static const struct control_group_limit quota = {.file = "cpu.max", .parse = processors_of_quota};
+    static const struct control_group_number quota = {.file = "cpu.max", .parse = processors_of_quota};
     cpu_set_t allowed;
     /* More processors than the set has room for: then all that there are. */
     const long count = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed)

@@ -262,3 +262,12 @@ bool socket_has_hung_up(int file)
 {
     return poll(&(struct pollfd){.fd = file, .events = POLLRDHUP}, 1, 0) > 0;
 }
+
+uint64_t socket_input_age_ms(int file)
+{
+    struct tcp_info info = {0};
+
+    return getsockopt(file, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info}) == 0
+               ? info.tcpi_last_data_recv
+               : 0;
+}

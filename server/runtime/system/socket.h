@@ -40,4 +40,8 @@ bool socket_has_hung_up(int file);
 size_t socket_unread_bytes(int file);
 uint32_t socket_round_trip_ms(int file); /* 0: it is not known */
 
+/* How long ago its last bytes have reached this machine. The kernel counts in ticks of 1 to 10 ms, so only a
+ * mean of many is exact. 0: it does not say, as for a Unix socket. */
+uint64_t socket_input_age_ms(int file);
+
 #endif

@@ -1,4 +1,4 @@
-"""control_groups.py: nodes with little memory or a slow disk, by control groups of version 1 or 2."""
+"""control_groups.py: nodes with little memory or processor time, or a slow disk, by control groups of version 1 or 2."""
 
 import contextlib
 import itertools
@@ -76,6 +76,13 @@ class Limits(contextlib.AbstractContextManager):
         disk = _disk_of(node.cluster.directory)
         self._add(node, "blkio", [("blkio.throttle.read_iops_device", "%s %d" % (disk, per_second)),
                                   ("io.max", "%s riops=%d" % (disk, per_second))])
+
+    def limit_processor(self, node, percent):
+        """Of one processor, at once. It may be a gateway."""
+        quota = percent * 1000
+        self.paths.append(_make("cpu", [("cpu.cfs_quota_us", str(quota)), ("cpu.max", "%d 100000" % quota)]))
+        with open(self.paths[-1] + "/cgroup.procs", "w") as file:
+            file.write(str(node.process.pid))
 
     def reboot(self, cluster, memory_mib, reads_per_second=None):
         """All nodes come back with these limits, an empty page cache, and no log to apply."""

@@ -3,13 +3,16 @@
 import hashlib
 import json
 import re
+import time
 
 import pytest
 
+import earlier
+from archives import Archive
 from gateways import Gateway
 from http_port import ask, login, open_http_ports
 from kvcli import kvcli
-from kvd_cluster import STEADY, Cluster, wait_until
+from kvd_cluster import STEADY, Cluster, kvd_binary, wait_until
 from redis_reference import RedisReference
 from resp import Connection
 
@@ -129,3 +132,53 @@ def test_the_questions_of_a_gateway_are_not_timed_as_reads():
         with Gateway(cluster) as gateway:
             assert gateway.command("SET", "k", "v") == "OK" and count() == before
             wait_until(lambda: gateway.command("GET", "k") == b"v" and count() > before, 10, "a read that is timed")
+
+
+def test_the_archive_and_the_web_ui_do_not_count(tmp_path):
+    def metric(name):
+        return float(re.search(r"^%s (\S+)$" % re.escape(name), ask(node, "/metrics").text, re.MULTILINE)[1])
+
+    def reads():
+        return metric("kvd_reads_total"), metric('kvd_stage_duration_seconds_count{stage="read_queue"}')
+
+    def counted_after(key):
+        """When a report has this key, it has all earlier commands too."""
+        client.command("SET", key, "v")
+        wait_until(lambda: '"%s"' % key in calls(ask(node, "/status.json").json()["top"], "keys"), 10, "the report", 0.2)
+        return {name: count for name, count in calls(ask(node, "/status.json").json()["top"], "commands").items() if name != "set"}
+
+    with Cluster(1, configure=open_http_ports) as cluster, cluster.wait_for_leader().connect() as client:
+        node = cluster.node(1)
+        assert client.command("ACL", "SETUSER", "viewer", "on", ">secret", "+info") == "OK"
+        with Archive([node], tmp_path) as archive:
+            archive.wait_for_backups()
+            time.sleep(1)
+            before, reads_before = counted_after("first"), reads()
+            for _ in range(10):
+                assert ask(node, "/status.json", headers=login("viewer", "secret")).json()["top"]
+                time.sleep(0.2)
+            assert reads() == reads_before
+            assert counted_after("second").items() <= before.items() and "raft|log" not in before
+            archive.stop()
+        client.command("RAFT", "LOG", 0, 0)  # what else such a client sends does count
+        client.command("GET", "k")
+        assert reads()[0] > reads_before[0] and counted_after("third")["get"] == before.get("get", 0) + 1
+
+
+@pytest.mark.parametrize("old", [None, "node", "gateway"])
+def test_processes_and_gateways_are_shown_if_they_tell(old):
+    """With a node or a gateway of the last release, requests work and its figures are missing."""
+    with Cluster(1, start=False) as cluster:
+        node, gateway = cluster.node(1), Gateway(cluster, name="shop")
+        node.binary, gateway.binary = (earlier.released(earlier.LAST_RELEASE) if old == who else kvd_binary() for who in ("node", "gateway"))
+        cluster.start()
+        with gateway, gateway.connect() as client:
+            end_ms = top(node)["span_ms"] + 3000
+            wait_until(lambda: client.command("SET", "k", "v") == "OK" and top(node)["span_ms"] >= end_ms, 20, "three seconds", 0.2)
+            shown, text = top(node), kvcli([node], "top").stdout
+            assert gateway.metric("failovers_total") == 0
+    assert (shown["nodes"][0].get("memory_bytes", 0) > 1 << 20) == ("MiB" in text and "  node 1\n" in text) == (old != "node")
+    assert [row["name"] for row in shown.get("gateways", [])] == ([] if old else ["shop"])
+    if not old:
+        times = shown["gateways"][0]["times_us"]
+        assert times["write"] > 0 and 0 < times["network"] < 10 ** 6 and times["read"] is None and "  gateway shop\n" in text

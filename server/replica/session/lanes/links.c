@@ -20,6 +20,7 @@
 #include "shortcut.h"
 #include "snapshot.h"
 #include "standby.h"
+#include "statistics.h"
 #include "storage_hash.h"
 #include "subscribers.h"
 #include "users_lease.h"
@@ -188,7 +189,10 @@ static void maybe_send_pong(struct gateway_link *link)
     link->pong_ms = now_ms;
     const struct frame_pong pong = {can_serve(client->replica), hash_logins(client->replica),
                                     link->gate != 0};
-    frame_write(&client->output, FRAME_PONG, 0, &pong, sizeof pong);
+    const uint64_t echo_ns =
+        link->ping_ns == 0 ? 0 : link->ping_ns + (statistics_clock_ns(client->replica) - link->pinged_ns);
+    frame_write_two(&client->output, FRAME_PONG, 0, (struct argument){(const uint8_t *)&pong, sizeof pong},
+                    (struct argument){(const uint8_t *)&echo_ns, link->ping_ns == 0 ? 0 : sizeof echo_ns});
     maybe_send_place(link);
     if (now_ms >= link->nodes_ms + NODES_MS) {
         struct byte_buffer text = {0};
@@ -212,11 +216,28 @@ static bool has_resuming_lane(const struct gateway_link *link)
     return false;
 }
 
+static void take_load(struct gateway_link *link, struct argument rest)
+{
+    struct replica *replica = link->client->replica;
+    struct load_gateway load;
+    if (!frame_take_fixed(&rest, &link->ping_ns, sizeof link->ping_ns)) {
+        return;
+    }
+    link->pinged_ns = statistics_clock_ns(replica);
+    if (rest.size > 0 && load_report_read_gateway(rest, &load)) {
+        load.id = link->is.id;
+        (void)snprintf(load.name, sizeof load.name, "%s", link->is.name);
+        load_gateways_add(&replica->statistics->load.gateways, &load);
+    }
+}
+
 /* The gateway has opened all its lanes before its first ping. */
 static void take_ping(struct gateway_link *link, struct argument body)
 {
     link->is_complete = link->is_complete || !has_resuming_lane(link);
-    const uint8_t lockout = body.size > 0 ? body.bytes[0] : 0;
+    uint8_t lockout = 0;
+    (void)frame_take_fixed(&body, &lockout, sizeof lockout);
+    take_load(link, body);
     if (lockout != 0 && link->lockout == 0) {
         replica_log(link->client->replica, REPLICA_LOG_WARNING, "gateway-locked-out",
                     "name=%s address=%s reason=\"it could not log in again: see its log\"", link->is.name,

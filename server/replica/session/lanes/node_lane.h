@@ -41,6 +41,7 @@ struct gateway_link {
     bool is_complete;                /* its lanes have all their subscriptions again */
     bool had_secret;                 /* among the requests that were just taken */
     uint64_t pong_ms, nodes_ms;      /* when these frames were sent last */
+    uint64_t ping_ns, pinged_ns;     /* of the last ping, by its clock and by ours; 0: it has told none */
     struct node_lane **lanes;        /* by number; NULL: closed */
     uint32_t lanes_capacity;
     struct lane_list ready; /* they may have replies, or may end */

@@ -33,24 +33,25 @@ uint64_t answer_times_begin(struct replica *replica)
     return now_ns;
 }
 
-static bool is_counted(const struct command *command)
+static bool is_counted(const struct client_info *client, const struct command *command)
 {
-    return (command->flags & COMMAND_LOCAL) == 0 && !command_is_internal_write(command);
+    return (command->flags & COMMAND_LOCAL) == 0 && !command_is_internal_write(command) &&
+           !load_meter_is_own(client, command);
 }
 
-void answer_times_note_begun(const struct replica *replica, const struct command *command, bool is_write,
-                             uint64_t arrived_ns)
+void answer_times_note_begun(const struct replica *replica, const struct client_info *client,
+                             const struct command *command, bool is_write, uint64_t arrived_ns)
 {
-    if (is_counted(command)) {
+    if (is_counted(client, command)) {
         statistics_note_stage(replica, is_write ? STAGE_WRITE_QUEUE : STAGE_READ_QUEUE,
                               statistics_clock_ns(replica) - arrived_ns);
     }
 }
 
-void answer_times_end(struct replica *replica, const struct command *command, bool was_proposed,
-                      uint64_t arrived_ns)
+void answer_times_end(struct replica *replica, const struct client_info *client,
+                      const struct command *command, bool was_proposed, uint64_t arrived_ns)
 {
-    if (!is_counted(command)) {
+    if (!is_counted(client, command)) {
         return;
     }
     struct statistics *statistics = replica->statistics;

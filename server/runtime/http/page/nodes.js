@@ -16,7 +16,7 @@ class NodeCards {
     show(status) {
         const cards = status.nodes.map(node => {
             const card = this.cards.get(node.id) || new Piece("node-card");
-            fillCard(card, node);
+            fillCard(card, node, node.reachable ? status.top?.nodes.find(({ id }) => id === node.id) : undefined);
             return /** @type {[number, Piece]} */ ([node.id, card]);
         });
         this.cards = new Map(cards);
@@ -48,8 +48,9 @@ class NodeCards {
 /**
  * @param {Piece} card
  * @param {ClusterNode} node
+ * @param {ProcessLoad | undefined} process
  */
-function fillCard(card, node) {
+function fillCard(card, node, process) {
     const { snapshot } = node;
     const is = node.reachable;
     card.element.dataset.role = node.role;
@@ -63,6 +64,8 @@ function fillCard(card, node) {
         room: sayBytes(node.disk_free_bytes),
         reads: sayRate(node.reads_per_second),
         writes: sayRate(node.writes_per_second),
+        processor: sayPercent(process?.cpu_percent),
+        memory: sayBytes(process?.memory_bytes),
         clients: sayCount(node.clients),
         version: node.version || NOT_KNOWN,
         "snapshot-text": snapshot ? tellSnapshot(snapshot) : "",

@@ -8,6 +8,12 @@ const STAGE_NAMES = {
     apply: "Applying", read_queue: "Reads wait to begin", read_index: "Reads confirm the leader", cold_read: "Reading cold data",
     script: "A script runs", checkpoint: "Waiting for a checkpoint",
 };
+const GATEWAY_TIMES = { read: "A read takes", write: "A write takes", queue: "Waiting to be read", network: "Round trip to its node" };
+/** @type {Record<string, (process: ProcessLoad) => string>} */
+const PROCESS_FIGURES = {
+    "Waiting for a processor": process => sayPercent(process.cpu_wait_percent),
+    "New connections": process => sayRate(process.connections_per_second),
+};
 
 /**
  * The first row and the first column are headers. A table without other rows is hidden.
@@ -36,6 +42,22 @@ function showStages({ nodes }) {
     fillTable("top-stages", [
         ["Mean of the last 10 s", ...nodes.map(({ id, reports }) => `Node ${id}${reports ? "" : ", not counted"}`)],
         ...stages.map(stage => [STAGE_NAMES[stage], ...nodes.map(node => node.stages_us[stage] == null ? "–" : sayLatency(node.stages_us[stage]))]),
+        ...Object.entries(PROCESS_FIGURES).filter(([, say]) => nodes.some(node => say(node) !== NOT_KNOWN))
+            .map(([title, say]) => [title, ...nodes.map(say)]),
+    ]);
+}
+
+/** @param {Top} top */
+function showGatewayTimes({ gateways = [] }) {
+    /** @type {HTMLElement} */ (byId("top-gateways").parentElement).hidden = gateways.length === 0;
+    fillTable("top-gateways", [
+        ["Gateway", ...Object.values(GATEWAY_TIMES), "Processor", ...Object.keys(PROCESS_FIGURES)],
+        ...gateways.map(gateway => [
+            gateway.name,
+            ...Object.keys(GATEWAY_TIMES).map(time => gateway.times_us[time] == null ? "–" : sayLatency(gateway.times_us[time])),
+            sayPercent(gateway.cpu_percent),
+            ...Object.values(PROCESS_FIGURES).map(say => say(gateway)),
+        ]),
     ]);
 }
 
@@ -50,6 +72,7 @@ function showTop({ top, leader }) {
     const seconds = top.span_ms / 1000;
     setText(byId("top-summary"), [top.summary, ...top.causes.slice(1).map(({ text }) => text)].join(" "));
     showStages(top);
+    showGatewayTimes(top);
     for (const list of /** @type {(keyof typeof TOP_LISTS)[]} */ (Object.keys(TOP_LISTS))) {
         fillTable(`top-${list}`, [
             [TOP_LISTS[list], "Calls", "Time", "Bytes"],

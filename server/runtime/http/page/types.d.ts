@@ -68,10 +68,18 @@ interface Outage {
 /* Rows by their order: by_calls, by_time or by_bytes. */
 type TopList = Record<string, { label: string; calls: number; time_us: number; bytes: number }[]>;
 
+interface ProcessLoad {
+    cpu_percent?: number | null;
+    cpu_wait_percent?: number | null;
+    memory_bytes?: number | null;
+    connections_per_second?: number | null;
+}
+
 interface Top {
     summary: string;
     causes: { code: string; text: string }[];
-    nodes: { id: number; reports: boolean; stages_us: Record<string, number | null> }[];
+    nodes: ({ id: number; reports: boolean; stages_us: Record<string, number | null> } & ProcessLoad)[];
+    gateways?: ({ name: string; node: number; times_us: Record<string, number | null> } & ProcessLoad)[];
     span_ms: number;
     commands: TopList;
     scripts: TopList;

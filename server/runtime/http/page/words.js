@@ -40,6 +40,14 @@ function sayBytes(bytes) {
 }
 
 /**
+ * "12 %".
+ * @param {Maybe} percent
+ */
+function sayPercent(percent) {
+    return percent == null ? NOT_KNOWN : `${sayCount(percent)} %`;
+}
+
+/**
  * "840/s".
  * @param {Maybe} count
  */

@@ -164,6 +164,7 @@ static void raft_log(struct command_context *context)
         context->local->log.is_wanted = true;
         context->local->log.first = (uint64_t)first;
         context->local->log.behind_ms = behind_ms;
+        context->local->client->is_own |= behind_ms >= 0;
     }
 }
 

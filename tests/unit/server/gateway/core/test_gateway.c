@@ -178,7 +178,7 @@ static int set_up(void **state)
                                             .keeps_subscribers = true};
     scene->gateway = gateway_create(&options,
                                     &(struct gateway_io){scene, on_connect, ignore, ignore, ignore, on_log,
-                                                         has_hung_up, has_unaccepted, NULL},
+                                                         has_hung_up, has_unaccepted, .keep_replaced = NULL},
                                     0);
     begin_attaching(scene);
     end_attaching(scene, GATEWAY_LEVEL);

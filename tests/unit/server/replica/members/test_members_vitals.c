@@ -169,6 +169,49 @@ TEST(test_a_member_that_says_nothing_is_not_counted)
     cluster_destroy(cluster);
 }
 
+/* The others go on writing, so 0 would be wrong. */
+TEST(test_a_node_that_is_cut_off_does_not_know_those_seconds)
+{
+    struct cluster *cluster = cluster_create_led(3, 5);
+    struct cluster_node *node = cluster_follower(cluster, 0), *leader = cluster_find_leader(cluster);
+    cluster_run(cluster, 4 * SECOND_MS);
+    for (uint64_t id = 1; id <= 3; id++) {
+        if (id != node->id) {
+            cluster_link(cluster, id, node->id)->held = true;
+        }
+    }
+    for (int i = 0; i < 10; i++) {
+        write_at(leader, 3, 0);
+        cluster_run(cluster, SECOND_MS);
+    }
+    const struct node_view_history *history = view_of(node)->history;
+    for (uint32_t i = 1; i <= 8; i++) {
+        assert_false(history->seconds[history->count - i].known);
+    }
+    assert_true(history->seconds[history->count - 12].known);
+    cluster_destroy(cluster);
+}
+
+TEST(test_seconds_are_unknown_until_a_silent_member_that_had_clients_has_failed)
+{
+    struct cluster *cluster = cluster_create_led(3, 5);
+    struct cluster_node *node = cluster_follower(cluster, 0), *leader = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(node, 0);
+    cluster_send(client, "READONLY");
+    cluster_expect(client, "+OK\r\n");
+    for (int i = 0; i < 10; i++) {
+        cluster_send(client, "DBSIZE");
+        cluster_expect(client, ":0\r\n");
+        cluster_run(cluster, 300);
+    }
+    cluster_pause(node);
+    cluster_run(cluster, 10 * SECOND_MS);
+    const struct node_view_history *history = view_of(leader)->history;
+    assert_false(history->seconds[history->count - 8].known);
+    assert_true(history->seconds[history->count - 1].known);
+    cluster_destroy(cluster);
+}
+
 /* It says late what it did in one second, and a moment after that what it did in the next. */
 TEST(test_a_few_answers_in_a_short_time_are_no_high_rate)
 {
@@ -200,8 +243,9 @@ TEST(test_a_node_that_stood_still_does_not_know_those_seconds)
     uint32_t unknown = 0;
     for (uint32_t i = 0; i < history->count; i++) {
         unknown += history->seconds[i].known ? 0 : 1;
+        assert_int_equal(history->seconds[i].members, history->seconds[i].known ? 3 : 0);
     }
-    assert_in_range(unknown, 17, 20);
+    assert_in_range(unknown, 20, 22); /* at both ends, it has missed what the others said */
     assert_int_equal(history->seconds[history->count - 1].members, 3);
     cluster_destroy(cluster);
 }

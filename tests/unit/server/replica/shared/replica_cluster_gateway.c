@@ -174,10 +174,15 @@ static bool is_ready(struct cluster *cluster, void *core)
     return gateway_numbers(core)->is_ready != 0;
 }
 
-struct cluster_gateway *cluster_start_gateway(struct cluster *cluster, struct gateway_options options)
+static struct cluster_gateway *start(struct cluster *cluster, struct gateway_options options,
+                                     struct gateway_io io)
 {
     struct cluster_gateway *gateway = allocate(sizeof *gateway);
-    const struct gateway_io io = {gateway, on_connect, on_disconnect, on_ready, on_ready, .log = on_log};
+    io.context = gateway;
+    io.connect = on_connect;
+    io.disconnect = on_disconnect;
+    io.node_ready = io.client_ready = on_ready;
+    io.log = on_log;
     for (size_t i = 0; i < sizeof options.secret; i++) {
         options.secret[i] = (uint8_t)cluster_random_below(cluster, UINT8_MAX);
     }
@@ -186,6 +191,35 @@ struct cluster_gateway *cluster_start_gateway(struct cluster *cluster, struct ga
     cluster->gateways = gateway;
     cluster_run_until(cluster, is_ready, gateway->core, ATTACH_MS_MAX);
     return gateway;
+}
+
+struct cluster_gateway *cluster_start_gateway(struct cluster *cluster, struct gateway_options options)
+{
+    return start(cluster, options, (struct gateway_io){0});
+}
+
+static uint64_t clock_ns(void *context)
+{
+    return ((const struct cluster_gateway *)context)->cluster->now_ms * 1000000;
+}
+
+static uint64_t input_age_ns(void *connection)
+{
+    (void)connection;
+    return 1000000;
+}
+
+static void measure_process(void *context, struct load_process *process)
+{
+    (void)context;
+    *process = (struct load_process){.span_ms = 1000};
+}
+
+struct cluster_gateway *cluster_start_timed_gateway(struct cluster *cluster, struct gateway_options options)
+{
+    return start(cluster, options,
+                 (struct gateway_io){
+                     .clock_ns = clock_ns, .input_age_ns = input_age_ns, .measure_process = measure_process});
 }
 
 struct cluster_client *cluster_connect_to_gateway(struct cluster_gateway *gateway)

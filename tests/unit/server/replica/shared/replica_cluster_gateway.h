@@ -33,6 +33,8 @@ struct cluster_gateway {
 struct gateway_options cluster_gateway_options(const struct cluster_node *node);
 /* Returns when it is attached. */
 struct cluster_gateway *cluster_start_gateway(struct cluster *cluster, struct gateway_options options);
+/* The same, and it measures its requests. Each seems to have waited for a millisecond before it is read. */
+struct cluster_gateway *cluster_start_timed_gateway(struct cluster *cluster, struct gateway_options options);
 struct cluster_client *cluster_connect_to_gateway(struct cluster_gateway *gateway);
 
 #endif
