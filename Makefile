@@ -150,7 +150,7 @@ $(call layer,server/replica,turn,server/replica/session/request)
 $(call layer,server/runtime,http system bus clients settings node salvage,server/replica/turn)
 $(call layer,server/gateway,core,server/state/plan)
 $(call layer,server,gateway/process .,server/gateway/core server/runtime/salvage)
-$(call layer,client,cluster words commands bucket archive move/servers move/keys move/files move/live move .,server/common/load)
+$(call layer,client,cluster status words commands bucket archive move/servers move/keys move/files move/live move .,server/common/load)
 $(call layer,tests,bench,server/common/protocol)
 $(call layer,tests,world sim,server/replica/turn server/gateway/core client/cluster)
 
