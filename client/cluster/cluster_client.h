@@ -80,6 +80,13 @@ void cluster_client_deinit(struct cluster_client *client);
 void cluster_client_execute(struct cluster_client *client, const struct command_argument *arguments,
                             size_t count, struct cluster_result *result);
 void cluster_result_deinit(struct cluster_result *result);
+/* The next command is sent there first. */
+static inline void cluster_client_go_to(struct cluster_client *client, const struct endpoint *node)
+{
+    const size_t position = endpoint_list_add(&client->nodes, node);
+
+    client->position = position < client->nodes.count ? position : client->position;
+}
 /* The next command opens a new connection. */
 void cluster_client_disconnect(struct cluster_client *client);
 

@@ -86,6 +86,9 @@ static void change_execute(struct change_run *run, struct cluster_result *result
         size_t size = strlen(options->arguments[i]);
         words[count++] = (struct command_argument){allocate_copy(options->arguments[i], size), size};
     }
+    if (run->status->leader != NULL) { /* a standalone port does not redirect */
+        cluster_client_go_to(&run->client, &run->status->leader->address);
+    }
     cluster_client_execute(&run->client, words, count, result);
     for (size_t i = 0; i < count; i++) {
         free(words[i].bytes);

@@ -64,7 +64,9 @@ static const char *problem_between(const struct adviser *adviser, const struct c
     const struct cluster_status_node *other = cluster_status_find(adviser->status, other_id);
     const struct node_status_member *member =
         node->reachable ? node_status_find_member(&node->status, other_id) : NULL;
-    const bool is_there = other != NULL && other->reachable;
+    /* A verdict names what is between members that are up. */
+    const bool is_there =
+        other != NULL && other->reachable && !(adviser->status->has_verdict && node->is_up && other->is_up);
     return member != NULL && (is_there || strcmp(node->status.role, "forming") == 0) ? member->problem : "";
 }
 
@@ -137,6 +139,21 @@ static void advise_about_files(const struct adviser *adviser)
     }
 }
 
+/* It is no part of the verdict. A standby behind a firewall is as the manual advises. */
+static void say_who_is_not_reached(const struct adviser *adviser)
+{
+    const struct cluster_status *status = adviser->status;
+    char address[ENDPOINT_TEXT_BYTES_MAX];
+    for (const struct cluster_status_node *node = status->nodes; node < status->nodes + status->count;
+         node++) {
+        if (node->is_up && !node->reachable && !node->is_behind_firewall) {
+            say(adviser, "kvcli cannot ask node %" PRIu64 "%s%s, but the others hear it: %s", node->id,
+                node->address.port != 0 ? " at " : "",
+                node->address.port != 0 ? endpoint_format(&node->address, address) : "", node->error);
+        }
+    }
+}
+
 void status_advice_each(const struct cluster_status *status, void (*take)(void *context, const char *line),
                         void *context)
 {
@@ -145,4 +162,8 @@ void status_advice_each(const struct cluster_status *status, void (*take)(void *
     advise_to_join(&adviser);
     advise_about_connections(&adviser);
     advise_about_files(&adviser);
+    say_who_is_not_reached(&adviser);
+    if (status->health == CLUSTER_UNREACHABLE && !cluster_status_is_denied(status)) {
+        say(&adviser, "%s", advice_rows[ADVICE_ASK_CLUSTER_PORT].text);
+    }
 }

@@ -81,6 +81,9 @@ static void row_fill(struct row *row, const struct cluster_status_node *node, bo
         snprintf(row->cells[COLUMN_LAG], CELL_BYTES_MAX, "%.1fs", (double)node->standby_lag_ms / 1000);
     }
     if (!node->reachable) {
+        if (node->is_leader) {
+            snprintf(row->cells[COLUMN_ROLE], CELL_BYTES_MAX, "LEADER");
+        }
         return;
     }
     snprintf(row->cells[COLUMN_ROLE], CELL_BYTES_MAX, "%s",
@@ -123,6 +126,15 @@ static void table_append_row(struct byte_buffer *text, const struct row *row, co
     byte_buffer_deinit(&line);
 }
 
+static size_t count_reachable(const struct cluster_status *status)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < status->count; i++) {
+        count += status->nodes[i].reachable && status->nodes[i].is_up;
+    }
+    return count;
+}
+
 static void summary_append_digests(struct byte_buffer *line, const struct cluster_status *status)
 {
     switch (status->digests) {
@@ -134,7 +146,7 @@ static void summary_append_digests(struct byte_buffer *line, const struct cluste
                            status->digest_index);
         return;
     case CLUSTER_DIGESTS_NOT_COMPARABLE:
-        text_append(line, status->members_up < 2
+        text_append(line, count_reachable(status) < 2
                               ? ""
                               : "; no two nodes were at the same index, digests not compared");
         return;
@@ -146,7 +158,7 @@ static void summary_append_denied(struct byte_buffer *line, const struct cluster
 {
     size_t denied = 0;
     for (size_t i = 0; i < status->count; i++) {
-        denied += status->nodes[i].denied;
+        denied += status->nodes[i].denied && !status->nodes[i].is_up;
     }
     if (denied > 0) {
         text_append_format(line, "; %zu %s kvcli in", denied, denied == 1 ? "does not let" : "do not let");
@@ -170,14 +182,12 @@ static void summary_append(struct byte_buffer *line, const struct cluster_status
     switch (status->health) {
     case CLUSTER_HEALTHY:
         text_append_format(line, "healthy: %zu of %zu %s, node %" PRIu64 " leads term %" PRIu64,
-                           status->members_up, status->members_count, up, status->leader->id,
-                           status->leader->status.term);
+                           status->members_up, status->members_count, up, status->leader_id, status->term);
         break;
     case CLUSTER_DEGRADED:
-        text_append_format(line,
-                           "degraded: %zu of %zu %s (a quorum is %zu), node %" PRIu64 " leads term %" PRIu64,
-                           status->members_up, status->members_count, up, status->quorum, status->leader->id,
-                           status->leader->status.term);
+        text_append_format(
+            line, "degraded: %zu of %zu %s (a quorum is %zu), node %" PRIu64 " leads term %" PRIu64,
+            status->members_up, status->members_count, up, status->quorum, status->leader_id, status->term);
         break;
     case CLUSTER_NO_LEADER:
         text_append_format(line, "no leader: %zu of %zu %s, a quorum is %zu%s", status->members_up,
@@ -340,16 +350,16 @@ void status_print_table(struct byte_buffer *text, const struct cluster_status *s
     text_append(text, colours ? "\033[0m\n" : "\n");
     byte_buffer_deinit(&line);
     struct table table = {.text = text, .columns_max = columns_max};
-    if (status->leader != NULL && status->leader->status.gateways_count > 0) {
-        table_append_gateways(&table, &status->leader->status);
+    if (status->witness != NULL && status->witness->status.gateways_count > 0) {
+        table_append_gateways(&table, &status->witness->status);
     }
-    if (status->leader != NULL && status->leader->status.archive.heard_ms != 0) {
-        table_append_archive(&table, &status->leader->status);
+    if (status->witness != NULL && status->witness->status.archive.heard_ms != 0) {
+        table_append_archive(&table, &status->witness->status);
     }
-    if (status->leader != NULL && status->leader->status.offsite_backup_ms != 0) {
-        table_append_offsite(&table, &status->leader->status);
+    if (status->witness != NULL && status->witness->status.offsite_backup_ms != 0) {
+        table_append_offsite(&table, &status->witness->status);
     }
-    if (status->leader != NULL && status->leader->status.offsite_unconfirmed != 0) {
+    if (status->witness != NULL && status->witness->status.offsite_unconfirmed != 0) {
         table_append_advice(&table, "object storage: no backup is known to have arrived");
         table_append_advice(&table, advice_rows[ADVICE_CHECK_UPLOADS].text);
     }
@@ -361,7 +371,7 @@ void status_print_table(struct byte_buffer *text, const struct cluster_status *s
 
 /* ---- JSON ------------------------------------------------------------------------------------ */
 
-static cJSON *json_node(const struct cluster_status_node *node, bool has_leader)
+static cJSON *json_node(const struct cluster_status_node *node, const struct cluster_status *cluster)
 {
     char name[ENDPOINT_TEXT_BYTES_MAX];
     const struct node_status *status = &node->status;
@@ -371,6 +381,7 @@ static cJSON *json_node(const struct cluster_status_node *node, bool has_leader)
     json_add_word(item, "address", node->address.port != 0 ? endpoint_format(&node->address, name) : "",
                   true);
     json_add(item, "reachable", cJSON_CreateBool(up));
+    json_add(item, "up", cJSON_CreateBool(node->is_up));
     json_add_word(item, "state", node->state, true);
     json_add(item, "is_leader", cJSON_CreateBool(node->is_leader));
     json_add_word(item, "role", node->is_standby ? "standby" : status->role, up || node->is_behind_firewall);
@@ -379,7 +390,7 @@ static cJSON *json_node(const struct cluster_status_node *node, bool has_leader)
     json_add_number(item, "leader_id", status->leader_id, up && status->leader_id != 0);
     json_add_number(item, "commit_index", status->commit_index, up);
     json_add_number(item, "applied_index", status->applied_index, up);
-    json_add_number(item, "lag", node->lag, up && has_leader);
+    json_add_number(item, "lag", node->lag, up && cluster->leader != NULL);
     if (node->is_standby) {
         json_add_number(item, "standby_lag_ms", node->standby_lag_ms, node->standby_lag_ms != 0);
     }
@@ -395,7 +406,7 @@ static cJSON *json_node(const struct cluster_status_node *node, bool has_leader)
     json_add(item, "has_lost_writes", cJSON_CreateBool(node->is_forgetful));
     json_add_word(item, "damage", status->damage, up);
     json_add(item, "low_space", up ? cJSON_CreateBool(status->low_space) : cJSON_CreateNull());
-    json_add(item, "differs", has_leader ? cJSON_CreateBool(node->differs) : cJSON_CreateNull());
+    json_add(item, "differs", cluster->leader_id != 0 ? cJSON_CreateBool(node->differs) : cJSON_CreateNull());
     return item;
 }
 
@@ -434,7 +445,7 @@ static cJSON *json_archive(const struct cluster_status_node *leader)
 
 void status_print_json(struct byte_buffer *text, const struct cluster_status *status)
 {
-    const struct cluster_status_node *leader = status->leader;
+    const struct cluster_status_node *leader = status->leader, *witness = status->witness;
     struct byte_buffer summary = {0};
     summary_append(&summary, status);
     cJSON *root = cJSON_CreateObject();
@@ -443,8 +454,8 @@ void status_print_json(struct byte_buffer *text, const struct cluster_status *st
     cJSON *advice = cJSON_CreateArray();
     status_advice_each(status, json_add_advice, advice);
     json_add(root, "advice", advice);
-    json_add_number(root, "leader_id", leader != NULL ? leader->id : 0, leader != NULL);
-    json_add_number(root, "term", leader != NULL ? leader->status.term : 0, leader != NULL);
+    json_add_number(root, "leader_id", status->leader_id, status->leader_id != 0);
+    json_add_number(root, "term", status->term, status->leader_id != 0);
     const bool is_due = leader != NULL && leader->status.preferred_id != 0;
     json_add_number(root, "preferred_id", is_due ? leader->status.preferred_id : 0, is_due);
     json_add_number(root, "preferred_wait_ms", is_due ? leader->status.preferred_wait_ms : 0, is_due);
@@ -456,18 +467,18 @@ void status_print_json(struct byte_buffer *text, const struct cluster_status *st
                     status->digests != CLUSTER_DIGESTS_NOT_COMPARABLE);
     cJSON *nodes = cJSON_CreateArray();
     for (size_t i = 0; i < status->count; i++) {
-        cJSON_AddItemToArray(nodes, json_node(&status->nodes[i], leader != NULL));
+        cJSON_AddItemToArray(nodes, json_node(&status->nodes[i], status));
     }
     json_add(root, "nodes", nodes);
-    json_add_gateways(root, leader);
-    json_add(root, "archive", json_archive(leader));
-    const bool has_offsite = leader != NULL && leader->status.offsite_backup_ms != 0;
+    json_add_gateways(root, witness);
+    json_add(root, "archive", json_archive(witness));
+    const bool has_offsite = witness != NULL && witness->status.offsite_backup_ms != 0;
     json_add_number(
         root, "offsite_behind_ms",
-        has_offsite ? archive_age_ms(leader->status.offsite_backup_ms, leader->status.wall_clock_ms) : 0,
+        has_offsite ? archive_age_ms(witness->status.offsite_backup_ms, witness->status.wall_clock_ms) : 0,
         has_offsite);
     json_add(root, "offsite_unconfirmed",
-             cJSON_CreateBool(leader != NULL && leader->status.offsite_unconfirmed != 0));
+             cJSON_CreateBool(witness != NULL && witness->status.offsite_unconfirmed != 0));
     char *line = json_take_line(root);
     text_append(text, line);
     text_append(text, "\n");

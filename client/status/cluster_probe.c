@@ -158,10 +158,9 @@ static void status_add_members(struct cluster_status *status, struct cluster_sta
                                size_t asked_count, const struct node_access *access, uint64_t timeout_ms)
 {
     const struct cluster_status_node *authority = cluster_status_authority(status->nodes, status->count);
-    struct cluster_status_node missing[NODE_STATUS_MEMBERS_MAX];
+    struct cluster_status_node *missing = allocate_zeroed(NODE_STATUS_MEMBERS_MAX, sizeof *missing);
     size_t count = 0;
     size_t unasked = 0;
-    memset(missing, 0, sizeof missing);
     for (int failed = 0; failed < 2;
          failed++) { /* first those to be asked, then those that were asked in vain */
         for (size_t i = 0; authority != NULL && i < authority->status.members_count; i++) {
@@ -196,6 +195,7 @@ static void status_add_members(struct cluster_status *status, struct cluster_sta
         }
         status->nodes[status->count++] = missing[i];
     }
+    free(missing);
 }
 
 static int nodes_compare(const void *a, const void *b)
@@ -247,16 +247,21 @@ void cluster_probe_one(struct cluster_status_node *node, const struct endpoint *
 /* A node of 0.5.0 does not know this form, and says ERR. kvcli still shows its status. */
 void cluster_status_try_read(struct cluster_status *status, const struct node_access *access)
 {
-    if (status->health != CLUSTER_HEALTHY || (status->leader->status.write_obstacles & WRITES_PAUSED) != 0) {
+    if (status->health != CLUSTER_HEALTHY || judgement_has(&status->judgement, "paused", 0)) {
         return;
     }
-    struct cluster_status_node *leader = allocate_zeroed(1, sizeof *leader);
+    struct cluster_status_node *witness = &status->nodes[status->witness - status->nodes];
+    struct cluster_status_node *again = allocate_zeroed(1, sizeof *again);
 
-    leader->address = status->leader->address;
-    (void)probe_thread(&(struct probe){leader, access, JUDGEMENT_STALLED_MS, true});
-    if (!leader->reachable && strncmp(leader->error, "ERR ", strlen("ERR ")) != 0) {
-        memcpy(status->read_error, leader->error, sizeof status->read_error);
-        cluster_status_judge(status);
+    again->address = witness->address;
+    (void)probe_thread(&(struct probe){again, access, JUDGEMENT_STALLED_MS, true});
+    if (!again->reachable && strncmp(again->error, "ERR ", strlen("ERR ")) != 0) {
+        memcpy(status->read_error, again->error, sizeof status->read_error);
+    } else if (again->reachable && again->id == witness->id &&
+               strcmp(again->status.verdict, witness->status.verdict) != 0) {
+        /* While kvcli waited for a member that hangs, the cluster has noticed it too. */
+        witness->status = again->status;
     }
-    free(leader);
+    cluster_status_judge(status);
+    free(again);
 }

@@ -2,6 +2,7 @@
 #include "cluster_status.h"
 
 #include "allocate.h"
+#include "told_verdicts.h"
 #include "votes.h"
 
 #include <stdarg.h>
@@ -143,12 +144,20 @@ static void node_add_trouble(struct cluster_status_node *node, const char *words
     node->troubled = true;
 }
 
-/* What a member may suffer from whatever its part in the cluster is. */
-static void node_judge_data(struct cluster_status_node *node, const struct cluster_status_node *leader)
+/* `verdict` may be NULL. */
+static bool says_of(const struct verdict *verdict, const struct cluster_status_node *node, const char *code)
 {
-    node->damaged = node->reachable && node->status.damage[0] != '\0';
-    node->low_on_space = node->reachable && node->status.low_space;
-    node->differs = leader != NULL && node_status_names_differing(&leader->status, node->id);
+    return verdict != NULL && judgement_has(&verdict->judgement, code, node->id);
+}
+
+/* What a member may suffer from whatever its part in the cluster is. */
+static void node_judge_data(struct cluster_status_node *node, const struct cluster_status_node *leader,
+                            const struct verdict *verdict)
+{
+    node->damaged = node->reachable ? node->status.damage[0] != '\0' : says_of(verdict, node, "damaged");
+    node->low_on_space = node->reachable ? node->status.low_space : says_of(verdict, node, "low-space");
+    node->differs = (leader != NULL && node_status_names_differing(&leader->status, node->id)) ||
+                    says_of(verdict, node, "data-differs");
     if (node->damaged) {
         node_add_trouble(node, "damaged");
     }
@@ -158,7 +167,7 @@ static void node_judge_data(struct cluster_status_node *node, const struct clust
     if (node->is_forgetful) {
         node_add_trouble(node, "has lost writes");
     }
-    if (node->reachable || node->is_behind_firewall) {
+    if (node->reachable || node->is_up) {
         if (node->is_loading) {
             node_add_trouble(node, "loading");
         } else if (node->stalled_ms >= JUDGEMENT_STALLED_MS) {
@@ -189,18 +198,19 @@ static void node_note_progress(struct cluster_status_node *node, const struct cl
     node->is_behind_firewall = !node->answered && told->is_standby && told->connected && told->active;
 }
 
-static void node_judge(struct cluster_status_node *node, const struct cluster_status_node *leader,
-                       const struct cluster_status_node *authority)
+static void node_judge(struct cluster_status_node *node, const struct cluster_status *status,
+                       const struct cluster_status_node *authority, const struct verdict *verdict)
 {
+    const struct cluster_status_node *leader = status->leader;
     bool leads = node->reachable && strcmp(node->status.role, "leader") == 0;
-    node->is_leader = node == leader;
+    node->is_leader = node == leader || (!node->reachable && node->id != 0 && node->id == status->leader_id);
     node->lag = 0;
-    node_note_progress(node, authority);
     if (leader != NULL && node->reachable && leader->status.commit_index > node->status.applied_index) {
         node->lag = leader->status.commit_index - node->status.applied_index;
     }
-    if (node->is_behind_firewall) {
-        node_set_state(node, false, "ok, as the leader hears");
+    if (node->is_up && !node->reachable) {
+        node_set_state(node, false,
+                       status->leader_id != 0 ? "ok, as the leader hears" : "up, as others hear");
     } else if (!node->reachable) {
         node_set_state(node, true, node->answered ? "gives no status: %s" : "unreachable: %s", node->error);
     } else if (cluster_status_waits_to_rejoin(node)) {
@@ -217,12 +227,12 @@ static void node_judge(struct cluster_status_node *node, const struct cluster_st
         node_set_state(node, true, "waits for all members to form the cluster");
     } else if (node->status.leader_id == 0) {
         node_set_state(node, true, "knows no leader");
-    } else if (leader != NULL && node->status.leader_id != leader->id) {
+    } else if (status->leader_id != 0 && node->status.leader_id != status->leader_id) {
         node_set_state(node, true, "follows node %llu", (unsigned long long)node->status.leader_id);
     } else {
         node_set_state(node, false, "ok");
     }
-    node_judge_data(node, leader);
+    node_judge_data(node, leader, verdict);
 }
 
 /* Each member judges for itself who comes to it. */
@@ -287,6 +297,7 @@ static void view_add(struct node_view *view, const struct cluster_status *status
     seen->connected = !cluster_status_waits_to_rejoin(node) &&
                       (node->reachable || node->answered || status_has_heard_of(status, authority, node->id));
     seen->is_leader = node->id == view->leader_id;
+    seen->is_older = status->leader != NULL; /* some are, or else the leader's verdict counts */
     seen->kind = member_kind(authority, member);
     seen->disk_known = member == NULL || strcmp(member->goal, "join") != 0;
     seen->is_standby = node->is_standby;
@@ -323,11 +334,10 @@ static void view_add_lost_gateways(struct node_view *view, const struct cluster_
 static void status_fill_view(const struct cluster_status *status, const struct cluster_status_node *authority,
                              struct node_view *view)
 {
-    const struct cluster_status_node *leader =
-        status->leader != NULL ? status->leader : cluster_status_closed_leader(status);
+    const struct cluster_status_node *closed = cluster_status_closed_leader(status);
     view->formed = strcmp(authority->status.role, "forming") != 0;
     view->import_state = (enum import_state)authority->status.import_state;
-    view->leader_id = leader != NULL ? leader->id : 0;
+    view->leader_id = status->leader_id == 0 && closed != NULL ? closed->id : status->leader_id;
     view->write_obstacles = authority->status.write_obstacles;
     view->archive = authority->status.archive;
     view->rules_version = (uint32_t)authority->status.rules_version;
@@ -383,37 +393,82 @@ static void status_judge_whole(struct cluster_status *status, const struct clust
     free(view);
 }
 
+/* Who runs, by the verdict that counts. Without one, by any node that answers. */
+static void status_find_up(struct cluster_status *status, const struct cluster_status_node *authority,
+                           const struct told_verdicts *told)
+{
+    status->members_up = 0;
+    for (struct cluster_status_node *node = status->nodes; node < status->nodes + status->count; node++) {
+        const bool is_stranger = node->reachable && !nodes_same_cluster(node, authority);
+
+        node_note_progress(node, authority);
+        if (told->best != NULL) {
+            node->is_up = !is_stranger && verdict_says_up(told->best, node->id);
+            node->is_behind_firewall = node->is_up && node->is_standby && !node->answered;
+        } else if (node->reachable) {
+            node->is_up = !is_stranger && !cluster_status_waits_to_rejoin(node);
+        } else {
+            node->is_up =
+                node->is_behind_firewall || (status->leader == NULL && told_verdicts_say_up(told, node->id));
+        }
+        status->members_up += node->is_up;
+    }
+}
+
+/* What kvcli cannot reach is no trouble if the cluster has judged itself. What it has seen is. */
+static bool status_is_well(const struct cluster_status *status)
+{
+    for (const struct cluster_status_node *node = status->nodes; node < status->nodes + status->count;
+         node++) {
+        if (node->troubled && (node->reachable || !status->has_verdict)) {
+            return false;
+        }
+    }
+    return status->judgement.state == JUDGEMENT_OK && status->members_up >= status->members_count &&
+           status->digests != CLUSTER_DIGESTS_DIFFER && status->read_error[0] == '\0';
+}
+
+static void status_find_leader(struct cluster_status *status, const struct cluster_status_node *authority,
+                               const struct told_verdicts *told)
+{
+    status->leader = status_leads(status, authority) ? authority : NULL;
+    status->has_verdict = told->best != NULL;
+    status->witness = status->has_verdict ? told->witness : status->leader;
+    if (status->has_verdict) {
+        status->leader_id = told->best->leader_id;
+        status->term = told->best->term;
+    } else {
+        status->leader_id = status->leader == NULL ? 0 : authority->id;
+        status->term = status->leader == NULL ? 0 : authority->status.term;
+    }
+}
+
 void cluster_status_judge(struct cluster_status *status)
 {
     const struct cluster_status_node *authority = cluster_status_authority(status->nodes, status->count);
-    bool leads = status_leads(status, authority);
-    bool trouble = false;
-    status->leader = leads ? authority : NULL;
-    status->members_count = 0;
-    status->members_up = 0;
-    for (size_t i = 0; i < status->count; i++) {
-        struct cluster_status_node *node = &status->nodes[i];
-        node->is_forgetful = authority != NULL && status_names_forgetful(status, authority, node->id);
-        node_judge(node, status->leader, authority);
-        status->members_up +=
-            node->is_behind_firewall ||
-            (node->reachable && nodes_same_cluster(node, authority) && !cluster_status_waits_to_rejoin(node));
-        trouble = trouble || node->troubled;
+    struct told_verdicts told;
+
+    told_verdicts_init(&told, status->nodes, status->count, authority);
+    status_find_leader(status, authority, &told);
+    status_find_up(status, authority, &told);
+    for (struct cluster_status_node *node = status->nodes; node < status->nodes + status->count; node++) {
+        node->is_forgetful = says_of(told.best, node, "lost-writes") ||
+                             (authority != NULL && status_names_forgetful(status, authority, node->id));
+        node_judge(node, status, authority, told.best);
     }
     status->members_count =
         authority != NULL && authority->status.members_count > 0 && !cluster_status_waits_to_rejoin(authority)
             ? authority->status.members_count
             : status->count;
     status_judge_whole(status, authority);
+    told_verdicts_merge(&told, &status->judgement);
+    told_verdicts_deinit(&told);
     status_judge_digests(status);
-    if (authority == NULL) {
+    if (status->leader_id != 0) {
+        status->health = status_is_well(status) ? CLUSTER_HEALTHY : CLUSTER_DEGRADED;
+    } else if (authority == NULL || cluster_status_closed_leader(status) != NULL) {
         status->health = CLUSTER_UNREACHABLE;
-    } else if (!leads) {
-        status->health =
-            cluster_status_closed_leader(status) != NULL ? CLUSTER_UNREACHABLE : CLUSTER_NO_LEADER;
     } else {
-        bool well = !trouble && status->judgement.state == JUDGEMENT_OK &&
-                    status->members_up >= status->members_count && status->digests != CLUSTER_DIGESTS_DIFFER;
-        status->health = well ? CLUSTER_HEALTHY : CLUSTER_DEGRADED;
+        status->health = CLUSTER_NO_LEADER;
     }
 }

@@ -1,50 +1,25 @@
 /* cluster_status.h: the state of a whole cluster, put together from what each node says of itself.
  *
- * cluster_status_collect() asks, all nodes at once. cluster_status_judge() is pure: it compares the answers,
- * and has them judged by the rules that the nodes have, too (server/common/view/judgement.h).
+ * cluster_status_collect() asks, all nodes at once. cluster_status_judge() is pure. It takes the leader's
+ * verdict from whichever node tells it (server/common/view/verdict.h). Without a leader, or beside members of
+ * 0.6.0, it has the answers judged by the rules that the nodes have, too (judgement.h).
  */
 #ifndef CLUSTER_STATUS_H
 #define CLUSTER_STATUS_H
 
-#include "endpoint.h"
+#include "cluster_status_node.h"
 #include "judgement.h"
 #include "node_access.h"
-#include "node_status.h"
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-enum { CLUSTER_STATUS_ERROR_BYTES_MAX = 320, CLUSTER_STATUS_STATE_BYTES_MAX = 360 };
-
-struct cluster_status_node {
-    uint64_t id;                                /* 0: not known, it never answered */
-    struct endpoint address;                    /* where it was asked, or should be; port 0: not known */
-    bool answered;                              /* it is there, but perhaps no kvd */
-    bool reachable;                             /* it told its status */
-    bool denied;                                /* it does not let us in, or is not trusted */
-    char error[CLUSTER_STATUS_ERROR_BYTES_MAX]; /* when not reachable */
-    struct node_status status;                  /* when reachable */
-    /* judged */
-    bool is_leader;
-    bool is_standby, is_loading;
-    bool is_behind_firewall; /* a standby that only the bus reaches */
-    uint64_t stalled_ms;
-    uint64_t standby_lag_ms;
-    uint64_t lag; /* entries that the leader has committed and this node has not applied; when reachable and
-                   * there is a leader */
-    bool damaged, low_on_space; /* by its own word */
-    bool differs;               /* by the leader's word: its data is not what the others have */
-    bool is_forgetful;          /* by any other's word: its disk has less than it had confirmed */
-    bool troubled;
-    char state[CLUSTER_STATUS_STATE_BYTES_MAX]; /* "ok", or what is wrong */
-};
-
 enum cluster_health {
     CLUSTER_HEALTHY,     /* there is a leader, and all members are up and well */
     CLUSTER_DEGRADED,    /* there is a leader, but something is not as it should be */
-    CLUSTER_NO_LEADER,   /* no leader could be reached */
-    CLUSTER_UNREACHABLE, /* no node could be reached, or a leader is there and does not let us in */
+    CLUSTER_NO_LEADER,   /* no node that could be reached knows of a leader that runs */
+    CLUSTER_UNREACHABLE, /* no node could be reached, or a leader of 0.6.0 does not let us in */
 };
 
 enum cluster_digests {
@@ -64,7 +39,11 @@ struct cluster_status {
     size_t quorum; /* of those that vote */
     bool has_majority;
     struct judgement judgement;               /* without problems if nobody could be asked */
-    const struct cluster_status_node *leader; /* NULL: none */
+    uint64_t leader_id, term;                 /* 0: no node leads */
+    const struct cluster_status_node *leader; /* NULL: none, or kvcli does not reach it */
+    /* It tells of gateways and backups: the leader, or a node that has its verdict. NULL: no node leads. */
+    const struct cluster_status_node *witness;
+    bool has_verdict; /* the cluster has judged itself */
     enum cluster_digests digests;
     uint64_t digest_index; /* where they are equal or differ */
 };
@@ -73,7 +52,7 @@ struct cluster_status {
  * that answered are added to the list. Then judges. */
 void cluster_status_collect(struct cluster_status *status, struct endpoint_list *nodes,
                             const struct node_access *access, uint64_t timeout_ms);
-/* Afterwards, if all seems well: reads through the leader, and judges again if that fails. */
+/* Afterwards, if all seems well: reads through the leader, and judges again by what that shows. */
 void cluster_status_try_read(struct cluster_status *status, const struct node_access *access);
 /* Whom to believe about the members: a leader before others, and then the highest term. NULL: nobody has
  * answered. */

@@ -351,6 +351,15 @@ bool node_status_names_forgetful(const struct node_status *status, uint64_t id)
     return has_id(status->forgetful, status->forgetful_count, id);
 }
 
+static void keep_verdict_line(struct node_status *status, struct span line)
+{
+    if (line.size + 1 < sizeof status->verdict - status->verdict_size) {
+        memcpy(status->verdict + status->verdict_size, line.text, line.size);
+        status->verdict_size += line.size;
+        status->verdict[status->verdict_size++] = '\n';
+    }
+}
+
 bool node_status_parse(struct node_status *status, const char *text, size_t size)
 {
     struct span rest = {.text = text, .size = size};
@@ -367,7 +376,9 @@ bool node_status_parse(struct node_status *status, const char *text, size_t size
         if (line.size > 0 && line.text[line.size - 1] == '\r') {
             line.size--;
         }
-        if (span_split(line, ':', &key, &value)) {
+        if (span_follows(line, VERDICT_KEY_BEGIN, &value)) {
+            keep_verdict_line(status, line);
+        } else if (span_split(line, ':', &key, &value)) {
             status_parse_field(status, key, value);
         }
     }

@@ -8,6 +8,7 @@
 #include "archive_state.h"
 #include "endpoint.h"
 #include "node_view.h"
+#include "verdict.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -93,6 +94,8 @@ struct node_status {
     } settings[NODE_STATUS_SETTINGS_MAX]; /* that should be the same on all nodes */
     size_t settings_count;
     struct machine_facts machine;
+    char verdict[VERDICT_BYTES_MAX]; /* its lines, for verdict_read(); kvd 0.6.0 has none */
+    size_t verdict_size;
 };
 
 /* NULL: it is no member. */

@@ -70,7 +70,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (int i = 0; i < 4; i++) {
         frame[4 + i] = (uint8_t)(body_bytes >> (8 * i));
     }
-    frame[16] = (uint8_t)(data[0] % (BUS_MESSAGE_POLLS + 1));
+    frame[16] = (uint8_t)(data[0] % (BUS_MESSAGE_VERDICT + 1));
     memcpy(frame + BUS_FRAME_HEADER_BYTES, data + 1, body_bytes);
     uint64_t checksum = XXH3_64bits(frame + 16, BUS_FRAME_HEADER_BYTES - 16 + body_bytes);
 

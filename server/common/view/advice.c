@@ -53,6 +53,18 @@ const struct advice_row advice_rows[] = {
     [ADVICE_START_OR_REPLACE] =
         {"start-or-replace",
          "Start node {node} again. If its disk is lost, replace it: kvcli replace {node} NEW-ID HOST:PORT."},
+    [ADVICE_MEND_REFUSAL] = {"mend-refusal", "Its log says what to change. If its disk is lost, replace it: "
+                                             "kvcli replace {node} NEW-ID HOST:PORT."},
+    [ADVICE_SET_ADDRESS] = {"set-address", "Tell the cluster: kvcli address {node} {address}."},
+    [ADVICE_OPEN_BUS_PORT] =
+        {"open-bus-port",
+         "Check the firewall and the network: each member must reach node {node} at {address}."},
+    [ADVICE_ASK_FOLLOWER] = {"ask-follower", "Ask node {node} for the state of the cluster."},
+    [ADVICE_ASK_OTHERS] = {"ask-others", "Ask another node for the state of the cluster."},
+    [ADVICE_ASK_CLUSTER_PORT] =
+        {"ask-cluster-port",
+         "a node closes its standalone ports while it knows no leader. If it runs, ask at a cluster port "
+         "(listen), or at its admin socket: kvcli -s DATA/admin.sock status."},
     [ADVICE_REACH_STANDBY] =
         {"reach-standby",
          "Check the link between the sites. If the standby is lost, replace it: kvcli replace {node} "

@@ -1,152 +1,51 @@
 /* judgement.c: see judgement.h. */
 #include "judgement.h"
 
+#include "judge_connections.h"
+#include "member_links.h"
 #include "repair_words.h"
 #include "votes.h"
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- members ------------------------------------------------------------------------------------- */
+/* ---- problems ------------------------------------------------------------------------------------ */
 
 static bool is_kind(const struct node_view_member *member, const char *kind)
 {
     return strcmp(member->kind, kind) == 0;
 }
 
-/* A majority answers, or at least follows a leader, as far as is known. */
-static bool has_majority(const struct node_view *view)
-{
-    const struct votes votes = votes_count(view);
-    return view->leader_id != 0 || votes_margin(&votes) >= 0;
-}
-
-/* ---- problems ------------------------------------------------------------------------------------ */
-
-/* Critical ones stand before the others. Beyond the limit the last one is lost. */
-static struct judgement_problem *add_problem(struct judgement *judgement, bool is_critical)
-{
-    uint32_t place = judgement->problems_count;
-    if (place == JUDGEMENT_PROBLEMS_MAX) {
-        place--;
-    } else {
-        judgement->problems_count++;
-    }
-    while (is_critical && place > 0 && !judgement->problems[place - 1].is_critical) {
-        judgement->problems[place] = judgement->problems[place - 1];
-        place--;
-    }
-    return &judgement->problems[place];
-}
-
-/* Its advice follows by advise(). */
-static struct judgement_problem *complain(struct judgement *judgement, bool is_critical, const char *code,
-                                          uint64_t node_id, const char *format, ...)
-    __attribute__((format(printf, 5, 6)));
-
-static struct judgement_problem *complain(struct judgement *judgement, bool is_critical, const char *code,
-                                          uint64_t node_id, const char *format, ...)
-{
-    struct judgement_problem *problem = add_problem(judgement, is_critical);
-    va_list arguments;
-    problem->is_critical = is_critical;
-    problem->code = code;
-    problem->node_id = node_id;
-    problem->advice[0] = '\0';
-    va_start(arguments, format);
-    (void)vsnprintf(problem->text, sizeof problem->text, format, arguments);
-    va_end(arguments);
-    return problem;
-}
-
-static void advise(struct judgement_problem *problem, enum advice advice)
-{
-    (void)advice_format(advice, (struct advice_places){.node = problem->node_id}, problem->advice);
-}
-
 /* It takes a majority to change the members. */
 static void advise_to_replace(struct judgement_problem *problem, const struct node_view *view)
 {
-    advise(problem, has_majority(view) ? ADVICE_REPLACE : ADVICE_REPLACE_LATER);
+    problem_advise(problem, votes_have_majority(view) ? ADVICE_REPLACE : ADVICE_REPLACE_LATER);
 }
 
-/* Those whose disks lost something vote no more: when too many have, nobody could take a replacement in. */
-static bool too_few_remember(const struct node_view *view, const struct votes *votes)
+/* Digests are compared at every 4,096th entry (report.c). An idle cluster gets to none, but there the members
+ * stand at the same entry. */
+static bool holds_other_data(const struct node_view *view, const struct node_view_member *member)
 {
-    uint32_t forgetful = 0;
-    for (uint32_t i = 0; i < view->members_count; i++) {
-        forgetful += view->members[i].is_forgetful && !is_kind(&view->members[i], "learner");
-    }
-    return votes->all_voters < votes_quorum(votes) + forgetful;
-}
-
-static void judge_majority(struct judgement *judgement, const struct node_view *view)
-{
+    const struct member_condition *own = member->condition;
     const struct votes votes = votes_count(view);
-    const uint32_t quorum = votes_quorum(&votes);
-    struct judgement_problem *problem =
-        complain(judgement, true, "no-majority", 0,
-                 "Down: %" PRIu32 " of %" PRIu32 " %snode%s answer%s, %" PRIu32 " %s needed.",
-                 votes.reached_all, votes.all_voters, votes.all_voters < view->members_count ? "voting " : "",
-                 votes.all_voters == 1 ? "" : "s", votes.reached_all == 1 ? "s" : "", quorum,
-                 quorum == 1 ? "is" : "are");
-    advise(problem, too_few_remember(view, &votes) ? ADVICE_TOO_FEW_REMEMBER : ADVICE_REGAIN_MAJORITY);
-}
+    uint32_t same = 0, others = 0;
 
-static void judge_leader(struct judgement *judgement, const struct node_view *view)
-{
-    if (!has_majority(view)) {
-        judge_majority(judgement, view);
-    } else if (view->read_error != NULL) {
-        advise(complain(judgement, true, "read-failed", view->leader_id,
-                        "A read through the leader has failed: %s.", view->read_error),
-               ADVICE_LOOK_FOR_CAUSE);
-    } else if (view->leader_id == 0) {
-        struct judgement_problem *problem =
-            complain(judgement, !view->state_ok, "no-leader", 0, "No node leads: an election is under way.");
-        if (!view->state_ok) {
-            advise(problem, ADVICE_READ_LOGS);
+    if (member->differs || own == NULL || own->applied_index == 0 || !votes_reaches(member)) {
+        return member->differs;
+    }
+    for (const struct node_view_member *voter = view->members; voter < view->members + view->members_count;
+         voter++) {
+        if (is_kind(voter, "voter") && voter->condition != NULL &&
+            voter->condition->applied_index == own->applied_index) {
+            same += voter->condition->digest == own->digest;
+            others += voter->condition->digest != own->digest;
         }
     }
-}
-
-/* Also before the cluster is formed, when nobody belongs to it yet. */
-static void judge_presence(struct judgement *judgement, const struct node_view *view,
-                           const struct node_view_member *member)
-{
-    const uint64_t id = member->node_id;
-    const char *reason = member->bus_problem != NULL ? member->bus_problem : "";
-    const char *colon = reason[0] != '\0' ? ": " : "";
-    if (votes_reaches(member) || (view->formed && is_kind(member, "none")) ||
-        member->repair == NODE_VIEW_WAITING || member->repair == NODE_VIEW_REJOINING) {
-        return;
-    }
-    if (!view->formed && strstr(reason, JUDGEMENT_NO_MEMBER) != NULL) {
-        char bus[ADVICE_BYTES_MAX];
-        struct judgement_problem *problem =
-            complain(judgement, true, "join-needed", id,
-                     "Node %" PRIu64 " runs, and has a cluster without this node.", id);
-        (void)snprintf(bus, sizeof bus, "%s:%u", member->bus_host, member->bus_port);
-        (void)advice_format(ADVICE_JOIN_THIS_NODE, (struct advice_places){.address = bus}, problem->advice);
-    } else if (!view->formed) {
-        advise(complain(judgement, false, "node-awaited", id, "Node %" PRIu64 " is not there yet%s%s.", id,
-                        colon, reason),
-               ADVICE_START_FOUNDER);
-    } else if (!member->disk_known) {
-        advise(complain(judgement, false, "node-awaited", id,
-                        "Node %" PRIu64 " was added, and has not come yet%s%s.", id, colon, reason),
-               ADVICE_START_ADDED);
-    } else if (!member->is_forgetful) { /* such a node is refused: starting it again is no help */
-        struct judgement_problem *problem = complain(
-            judgement, false, "node-lost", id, "Node %" PRIu64 " does not answer%s%s.", id, colon, reason);
-        advise(problem, member->is_standby   ? ADVICE_REACH_STANDBY
-                        : has_majority(view) ? ADVICE_START_OR_REPLACE
-                                             : ADVICE_START_AGAIN);
-    }
+    return others > 0 && others * 2 >= votes.voters &&
+           (others * 2 > votes.voters || same + others == votes.voters);
 }
 
 /* The leader names all voters when there are two: nobody can say which is right. */
@@ -155,7 +54,7 @@ static bool majority_differs(const struct node_view *view)
     uint32_t voters = 0, differing = 0;
     for (uint32_t i = 0; i < view->members_count; i++) {
         voters += is_kind(&view->members[i], "voter");
-        differing += is_kind(&view->members[i], "voter") && view->members[i].differs;
+        differing += is_kind(&view->members[i], "voter") && holds_other_data(view, &view->members[i]);
     }
     return differing * 2 > voters;
 }
@@ -180,9 +79,9 @@ static void judge_repair(struct judgement *judgement, const struct node_view *vi
     if (member->node_id != NODE_VIEW_NO_ID) {
         (void)snprintf(name, sizeof name, "Node %" PRIu64, member->node_id);
     }
-    advise(complain(judgement, words->is_critical, words->code, member->node_id, "%s %s%s%s.", name,
-                    words->what, found[0] == '\0' ? "" : ". Found: ", found),
-           words->advice);
+    problem_advise(problem_add(judgement, words->is_critical, words->code, member->node_id, "%s %s%s%s.",
+                               name, words->what, found[0] == '\0' ? "" : ". Found: ", found),
+                   words->advice);
 }
 
 static void judge_damage(struct judgement *judgement, const struct node_view *view,
@@ -196,15 +95,15 @@ static void judge_damage(struct judgement *judgement, const struct node_view *vi
     }
     if (found[0] != '\0') {
         problem =
-            complain(judgement, true, "damaged", id, "Node %" PRIu64 " is damaged. Found: %s.", id, found);
+            problem_add(judgement, true, "damaged", id, "Node %" PRIu64 " is damaged. Found: %s.", id, found);
     } else if (member->vitals.is_damaged && !member->is_self) {
         problem =
-            complain(judgement, true, "damaged", id, "Node %" PRIu64 " has found damage on its disk.", id);
+            problem_add(judgement, true, "damaged", id, "Node %" PRIu64 " has found damage on its disk.", id);
     } else {
         return;
     }
     if (view->members_count == 1) {
-        advise(problem, ADVICE_SALVAGE_ONLY_NODE);
+        problem_advise(problem, ADVICE_SALVAGE_ONLY_NODE);
     } else {
         advise_to_replace(problem, view);
     }
@@ -214,27 +113,31 @@ static void judge_data(struct judgement *judgement, const struct node_view *view
                        const struct node_view_member *member)
 {
     const uint64_t id = member->node_id;
-    if (member->differs && majority_differs(view)) {
-        advise(complain(judgement, true, "data-differs", id,
+    const bool differs = holds_other_data(view, member);
+    if (differs && majority_differs(view)) {
+        problem_advise(
+            problem_add(judgement, true, "data-differs", id,
                         "Node %" PRIu64 " and others hold different data, and none of them is outvoted.", id),
-               ADVICE_REPLACE_WRONG_ONE);
-    } else if (member->differs) {
-        advise_to_replace(complain(judgement, true, "data-differs", id,
-                                   "Node %" PRIu64 " holds other data than the others.", id),
+            ADVICE_REPLACE_WRONG_ONE);
+    } else if (differs) {
+        advise_to_replace(problem_add(judgement, true, "data-differs", id,
+                                      "Node %" PRIu64 " holds other data than the others.", id),
                           view);
     }
-    if (member->is_forgetful) {
-        advise_to_replace(complain(judgement, true, "lost-writes", id,
-                                   "Node %" PRIu64 " came back with an older copy of its data, or its disk "
-                                   "lost writes that it had confirmed.",
-                                   id),
+    if (member_links_is_forgetful(view, member)) {
+        advise_to_replace(problem_add(judgement, true, "lost-writes", id,
+                                      "Node %" PRIu64
+                                      " came back with an older copy of its data, or its disk "
+                                      "lost writes that it had confirmed.",
+                                      id),
                           view);
     }
     if (member->low_space) { /* leadership goes to a node that has room, if there is one */
-        advise(complain(judgement, member->is_leader, "low-space", id, "Node %" PRIu64 " is low on space%s.",
+        problem_advise(
+            problem_add(judgement, member->is_leader, "low-space", id, "Node %" PRIu64 " is low on space%s.",
                         id,
                         member->is_leader ? ", and leads: commands that make the data grow are refused" : ""),
-               ADVICE_FREE_SPACE);
+            ADVICE_FREE_SPACE);
     }
 }
 
@@ -244,20 +147,20 @@ static void judge_clock(struct judgement *judgement, const struct node_view *vie
 {
     const int64_t skew_ms = member->is_self ? view->clock_skew_ms : member->clock_skew_ms;
     if (votes_reaches(member) && llabs(skew_ms) > JUDGEMENT_CLOCK_SKEW_MS_MAX) {
-        advise(complain(judgement, false, "clock-skew", member->node_id,
-                        "The clock of node %" PRIu64 " is %lld ms away from those of the others.",
-                        member->node_id, llabs(skew_ms)),
-               ADVICE_SET_CLOCK);
+        problem_advise(problem_add(judgement, false, "clock-skew", member->node_id,
+                                   "The clock of node %" PRIu64 " is %lld ms away from those of the others.",
+                                   member->node_id, llabs(skew_ms)),
+                       ADVICE_SET_CLOCK);
     }
 }
 
 static void judge_standby(struct judgement *judgement, const struct node_view_member *member)
 {
     if (member->is_standby && member->disk_known && member->standby_lag_ms > JUDGEMENT_STANDBY_LAG_MS_MAX) {
-        advise(complain(judgement, false, "standby-behind", member->node_id,
-                        "The standby, node %" PRIu64 ", is %" PRIu64 " s behind.", member->node_id,
-                        member->standby_lag_ms / 1000),
-               ADVICE_CHECK_STANDBY);
+        problem_advise(problem_add(judgement, false, "standby-behind", member->node_id,
+                                   "The standby, node %" PRIu64 ", is %" PRIu64 " s behind.", member->node_id,
+                                   member->standby_lag_ms / 1000),
+                       ADVICE_CHECK_STANDBY);
     }
 }
 
@@ -272,39 +175,39 @@ static void judge_progress(struct judgement *judgement, const struct node_view *
     }
     if (node_view_is_loading(member) ||
         (member->is_self && view->members_count == 1 && is_kind(member, "none"))) {
-        (void)complain(judgement, false, "loading", id, "Node %" PRIu64 " is still loading the data.", id);
+        (void)problem_add(judgement, false, "loading", id, "Node %" PRIu64 " is still loading the data.", id);
     } else if (member->vitals.stalled_ms >= JUDGEMENT_STALLED_MS) {
-        advise(complain(judgement, member->is_leader, "stalled", id,
-                        "Writes have been waiting at node %" PRIu64 " for %d s or more.", id,
-                        JUDGEMENT_STALLED_MS / 1000),
-               ADVICE_LOOK_FOR_CAUSE);
+        problem_advise(problem_add(judgement, member->is_leader, "stalled", id,
+                                   "Writes have been waiting at node %" PRIu64 " for %d s or more.", id,
+                                   JUDGEMENT_STALLED_MS / 1000),
+                       ADVICE_LOOK_FOR_CAUSE);
     }
 }
 
 static void judge_import(struct judgement *judgement, const struct node_view *view)
 {
     if (view->import_state == IMPORT_FOLLOWING) {
-        advise(complain(judgement, false, "import-open", 0,
-                        "An import is open: clients cannot write, and nothing expires."),
-               ADVICE_FINISH_SWITCH);
+        problem_advise(problem_add(judgement, false, "import-open", 0,
+                                   "An import is open: clients cannot write, and nothing expires."),
+                       ADVICE_FINISH_SWITCH);
     } else if (view->import_state == IMPORT_OPEN) {
-        advise(complain(judgement, false, "import-open", 0,
-                        "An import is open: keys may be missing or incomplete."),
-               ADVICE_FINISH_IMPORT);
+        problem_advise(problem_add(judgement, false, "import-open", 0,
+                                   "An import is open: keys may be missing or incomplete."),
+                       ADVICE_FINISH_IMPORT);
     }
 }
 
 static void judge_writes(struct judgement *judgement, const struct node_view *view)
 {
     if ((view->write_obstacles & WRITES_OVER_MAXMEMORY) != 0) {
-        advise(complain(judgement, true, "over-maxmemory", 0,
-                        "The data is above maxmemory: commands that make it grow get -OOM."),
-               ADVICE_LOWER_MEMORY);
+        problem_advise(problem_add(judgement, true, "over-maxmemory", 0,
+                                   "The data is above maxmemory: commands that make it grow get -OOM."),
+                       ADVICE_LOWER_MEMORY);
     }
     if ((view->write_obstacles & WRITES_LACK_ROOM) != 0) {
-        advise(complain(judgement, true, "no-room", 0,
-                        "There is no room: commands that make the data grow are refused."),
-               ADVICE_READ_ERROR);
+        problem_advise(problem_add(judgement, true, "no-room", 0,
+                                   "There is no room: commands that make the data grow are refused."),
+                       ADVICE_READ_ERROR);
     }
 }
 
@@ -318,17 +221,17 @@ static void judge_archive(struct judgement *judgement, const struct node_view *v
         return;
     }
     if (archive_has_stopped(archive, now_ms)) {
-        problem = complain(judgement, false, "archive-stopped", 0,
-                           "The archive has stopped: new writes cannot be restored.");
+        problem = problem_add(judgement, false, "archive-stopped", 0,
+                              "The archive has stopped: new writes cannot be restored.");
     } else if (archive.complete_ms == 0) {
-        problem = complain(judgement, false, "archive-incomplete", 0,
-                           "The archive cannot be restored now. It may be making a backup.");
+        problem = problem_add(judgement, false, "archive-incomplete", 0,
+                              "The archive cannot be restored now. It may be making a backup.");
     } else if (archive_age_ms(archive.complete_ms, now_ms) >= ARCHIVE_BEHIND_MS) {
-        problem =
-            complain(judgement, false, "archive-behind", 0, "The archive is more than five minutes behind.");
+        problem = problem_add(judgement, false, "archive-behind", 0,
+                              "The archive is more than five minutes behind.");
     }
     if (problem != NULL) {
-        advise(problem, ADVICE_CHECK_ARCHIVE);
+        problem_advise(problem, ADVICE_CHECK_ARCHIVE);
     }
 }
 
@@ -346,25 +249,26 @@ static void judge_releases(struct judgement *judgement, const struct node_view *
         }
         first = first == NULL ? member : first;
         if (strcmp(first->vitals.version, member->vitals.version) != 0) {
-            advise(complain(judgement, false, "mixed-releases", 0,
-                            "Node %" PRIu64 " runs kvd %s, and node %" PRIu64 " runs %s.", first->node_id,
-                            first->vitals.version, member->node_id, member->vitals.version),
-                   ADVICE_FINISH_UPGRADE);
+            problem_advise(problem_add(judgement, false, "mixed-releases", 0,
+                                       "Node %" PRIu64 " runs kvd %s, and node %" PRIu64 " runs %s.",
+                                       first->node_id, first->vitals.version, member->node_id,
+                                       member->vitals.version),
+                           ADVICE_FINISH_UPGRADE);
             return;
         }
     }
     if (may_finalize) {
-        advise(complain(judgement, false, "finalize-due", 0, "The upgrade is not finalized."),
-               ADVICE_FINALIZE);
+        problem_advise(problem_add(judgement, false, "finalize-due", 0, "The upgrade is not finalized."),
+                       ADVICE_FINALIZE);
     }
 }
 
 static void judge_gateways(struct judgement *judgement, const struct node_view *view)
 {
     for (uint32_t i = 0; i < view->lost_gateways_count; i++) {
-        advise(complain(judgement, false, "gateway-lost", 0, "The gateway %s is gone, and was not stopped.",
-                        view->lost_gateways[i]),
-               ADVICE_CHECK_GATEWAY);
+        problem_advise(problem_add(judgement, false, "gateway-lost", 0,
+                                   "The gateway %s is gone, and was not stopped.", view->lost_gateways[i]),
+                       ADVICE_CHECK_GATEWAY);
     }
 }
 
@@ -381,7 +285,9 @@ static bool has_name(const char *names, const char *name)
 
 static bool warns_of(const struct node_view *view, const struct node_view_member *member, const char *name)
 {
-    const char *names = member->is_self ? view->warnings : member->vitals.warnings;
+    const char *names = member->is_self             ? view->warnings
+                        : member->condition != NULL ? member->condition->warnings
+                                                    : member->vitals.warnings;
     return names != NULL && has_name(names, name);
 }
 
@@ -401,8 +307,8 @@ static void judge_settings(struct judgement *judgement, const struct node_view *
             }
         }
         if (count > 0) {
-            (void)complain(judgement, false, warning->name, count == 1 ? strtoull(ids, NULL, 10) : 0,
-                           "Node%s %s: %s.", count == 1 ? "" : "s", ids, warning->text);
+            (void)problem_add(judgement, false, warning->name, count == 1 ? strtoull(ids, NULL, 10) : 0,
+                              "Node%s %s: %s.", count == 1 ? "" : "s", ids, warning->text);
         }
     }
 }
@@ -421,7 +327,7 @@ static void summarize(struct judgement *judgement, const struct node_view *view)
     for (uint32_t i = 0; i < view->members_count; i++) {
         const bool belongs = !view->formed || !is_kind(&view->members[i], "none");
         members += belongs;
-        reached += belongs && votes_reaches(&view->members[i]);
+        reached += belongs && votes_is_up(view, &view->members[i]);
     }
     char *to = judgement->summary;
     const size_t room = sizeof judgement->summary;
@@ -447,9 +353,7 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
 {
     judgement->problems_count = 0;
     judgement->can_lose = votes_can_lose(view);
-    if (view->formed) {
-        judge_leader(judgement, view);
-    }
+    judge_leader(judgement, view);
     for (uint32_t i = 0; i < view->members_count; i++) {
         judge_presence(judgement, view, &view->members[i]);
         judge_repair(judgement, view, &view->members[i]);
@@ -459,39 +363,36 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
         judge_standby(judgement, &view->members[i]);
         judge_progress(judgement, view, &view->members[i]);
     }
+    judge_links(judgement, view, true);
     judge_import(judgement, view);
     judge_writes(judgement, view);
     judgement->state = !view->formed                        ? JUDGEMENT_FORMING
                        : judgement->problems_count == 0     ? JUDGEMENT_OK
                        : judgement->problems[0].is_critical ? JUDGEMENT_CRITICAL
                                                             : JUDGEMENT_WARNING;
-    judgement->advice = judgement->problems_count == 0 ? "" : judgement->problems[0].advice;
+    judgement->troubles_count = judgement->problems_count;
     summarize(judgement, view);
+    judge_links(judgement, view, false);
     judge_archive(judgement, view);
     judge_gateways(judgement, view);
     judge_releases(judgement, view);
     judge_settings(judgement, view);
     if ((view->write_obstacles & WRITES_PAUSED) != 0) { /* somebody wants that, so it is no trouble */
-        (void)complain(judgement, false, "paused", 0, "Writes are held by CLIENT PAUSE: %s.",
-                       advice_rows[ADVICE_UNPAUSE].text);
+        (void)problem_add(judgement, false, "paused", 0, "Writes are held by CLIENT PAUSE: %s.",
+                          advice_rows[ADVICE_UNPAUSE].text);
     }
-}
-
-void judgement_note(struct judgement *judgement, const char *code, uint64_t node_id, enum advice advice,
-                    const char *format, ...)
-{
-    char text[JUDGEMENT_TEXT_BYTES_MAX];
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(text, sizeof text, format, arguments);
-    va_end(arguments);
-    advise(complain(judgement, false, code, node_id, "%s", text), advice);
 }
 
 void judgement_note_setting(struct judgement *judgement, const char *name, const char *values)
 {
-    (void)complain(judgement, false, "setting-differs", 0, "%s differs between the nodes (%s): %s.", name,
-                   values, advice_rows[ADVICE_SET_FOR_ALL].text);
+    (void)problem_add(judgement, false, "setting-differs", 0, "%s differs between the nodes (%s): %s.", name,
+                      values, advice_rows[ADVICE_SET_FOR_ALL].text);
+}
+
+const char *judgement_advice(const struct judgement *judgement)
+{
+    return judgement->state == JUDGEMENT_OK || judgement->problems_count == 0 ? ""
+                                                                              : judgement->problems[0].advice;
 }
 
 const char *judgement_state_name(enum judgement_state state)

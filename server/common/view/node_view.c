@@ -13,12 +13,27 @@ const struct node_view_member *node_view_next_member(const struct node_view *vie
     return next;
 }
 
-const struct node_view_member *node_view_leader(const struct node_view *view)
+const struct node_view_member *node_view_find_member(const struct node_view *view, uint64_t node_id)
 {
     for (uint32_t i = 0; i < view->members_count; i++) {
-        if (view->leader_id != 0 && view->members[i].node_id == view->leader_id) {
+        if (node_id != 0 && view->members[i].node_id == node_id) {
             return &view->members[i];
         }
     }
     return NULL;
+}
+
+const struct node_view_member *node_view_leader(const struct node_view *view)
+{
+    return node_view_find_member(view, view->leader_id);
+}
+
+bool node_view_has_older_member(const struct node_view *view)
+{
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        if (view->members[i].is_older) {
+            return true;
+        }
+    }
+    return false;
 }

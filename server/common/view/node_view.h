@@ -8,6 +8,7 @@
 #include "database_set.h"
 #include "import_state.h"
 #include "machine_facts.h"
+#include "member_condition.h"
 #include "resp_parser.h"
 #include "sentinel_view.h"
 
@@ -60,6 +61,7 @@ struct load_history;
 struct replica;
 struct replica_client;
 struct time_histogram;
+struct verdict;
 
 /* How a member is, as it said last. */
 struct node_view_vitals {
@@ -164,6 +166,15 @@ struct node_view_member {
     const char *bus_secret; /* "yes", "old" (it is being changed), "no" */
     /* Why this node could not connect to it the last time; NULL: it is connected, or nothing is known. */
     const char *bus_problem;
+    bool is_refused; /* ... a node has answered there, and one of the two did not accept the other */
+    bool is_late;    /* it leads, or this node does, and heartbeats or their answers are overdue */
+    bool only_calls; /* it connects to this node, but this node cannot connect to it */
+    /* ... and it says that its bus is there now; NULL: it does not. */
+    const char *new_bus_host;
+    uint16_t new_bus_port;
+    bool is_older;                            /* it runs kvd 0.6.0, and tells no condition */
+    const struct member_condition *condition; /* NULL: it has told none lately */
+    uint64_t condition_age_ms;
     const char *damage; /* what it has found on its disk; NULL: nothing, or it tells only that it has */
     enum node_view_repair repair;
     struct node_view_vitals vitals;
@@ -374,6 +385,7 @@ struct node_view {
     struct node_view_forced forced[NODE_VIEW_FORCED_MAX];
     uint32_t members_count; /* the leader (or the last known one) first, then by id */
     struct node_view_member members[NODE_VIEW_MEMBERS_MAX];
+    const struct verdict *heard_verdict; /* of the leader; NULL: this node leads, or has heard none lately */
     const struct node_view_history *history;
     const struct node_view_story *story;
 
@@ -417,7 +429,10 @@ static inline bool node_view_is_loading(const struct node_view_member *member)
 /* Members by their ids: the first one behind `before`; NULL: there is none. */
 const struct node_view_member *node_view_next_member(const struct node_view *view, uint64_t before);
 
+/* NULL: it is no member. */
+const struct node_view_member *node_view_find_member(const struct node_view *view, uint64_t node_id);
 const struct node_view_member *node_view_leader(const struct node_view *view); /* NULL: none is known */
+bool node_view_has_older_member(const struct node_view *view);
 
 /* Libraries connect to each node that they are told of, so no other node tells them of a standby. */
 static inline bool node_view_is_listed(const struct node_view_member *member)

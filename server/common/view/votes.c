@@ -1,11 +1,26 @@
 /* votes.c: see votes.h. */
 #include "votes.h"
 
+#include "member_links.h"
+
 #include <string.h>
 
 bool votes_reaches(const struct node_view_member *member)
 {
-    return member->is_self || (member->connected && !member->has_failed);
+    /* A follower serves on until it starts an election, so a leader that is late still counts. */
+    return member->is_self ||
+           (member->connected && !member->has_failed && (member->is_leader || !member->is_late));
+}
+
+bool votes_is_up(const struct node_view *view, const struct node_view_member *member)
+{
+    return (votes_reaches(member) && !member->is_late) || member->only_calls ||
+           member_links_others_hear(view, member);
+}
+
+bool votes_has_vote(const struct node_view_member *member)
+{
+    return strcmp(member->kind, "voter") == 0 || strcmp(member->kind, "outgoing") == 0;
 }
 
 struct votes votes_count(const struct node_view *node)
@@ -36,9 +51,32 @@ int votes_margin(const struct votes *votes)
     return of_new < of_all ? of_new : of_all;
 }
 
+bool votes_have_majority(const struct node_view *node)
+{
+    const struct votes votes = votes_count(node);
+    return node->leader_id != 0 || votes_margin(&votes) >= 0;
+}
+
+/* Pairs of voters that answer, and are not connected in both directions. */
+static int count_broken_links(const struct node_view *node)
+{
+    int count = 0;
+
+    for (const struct node_view_member *one = node->members; one < node->members + node->members_count;
+         one++) {
+        for (const struct node_view_member *other = node->members; other < one; other++) {
+            count +=
+                votes_has_vote(one) && votes_has_vote(other) && votes_reaches(one) && votes_reaches(other) &&
+                (member_links_find_fault(one, other) != NULL || member_links_find_fault(other, one) != NULL);
+        }
+    }
+    return count;
+}
+
+/* Without one end of each broken link, the rest are all connected. So at least this many may fail. */
 uint32_t votes_can_lose(const struct node_view *node)
 {
     const struct votes votes = votes_count(node);
-    const int margin = votes_margin(&votes);
+    const int margin = votes_margin(&votes) - count_broken_links(node);
     return node->leader_id == 0 || margin < 0 ? 0 : (uint32_t)margin;
 }

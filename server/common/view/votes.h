@@ -15,11 +15,16 @@ struct votes {
 
 /* The member answers, as far as this node can tell. */
 bool votes_reaches(const struct node_view_member *member);
+/* It runs, as far as this node or any other member hears. */
+bool votes_is_up(const struct node_view *view, const struct node_view_member *member);
+bool votes_has_vote(const struct node_view_member *member);
 struct votes votes_count(const struct node_view *node);
 /* So many have to answer, of those that vote. */
 uint32_t votes_quorum(const struct votes *votes);
 /* How many more may go until there is no majority; negative: so many have to come back. */
 int votes_margin(const struct votes *votes);
+/* A majority answers, or at least follows a leader, as far as is known. */
+bool votes_have_majority(const struct node_view *node);
 /* How many more nodes may fail until nothing can be written. */
 uint32_t votes_can_lose(const struct node_view *node);
 

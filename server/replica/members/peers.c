@@ -169,6 +169,7 @@ void peers_set_members(struct replica *replica, const struct members *members)
                                       .disk_id = replica->identity.disk_id};
         add(replica, &self, PEER_LEAVING);
     }
+    replica->has_news = true;
     replica_wake(replica);
 }
 
@@ -256,6 +257,7 @@ void peers_note_hello(struct replica *replica, struct peer *peer, const struct b
     peer->has_forgotten = false;
     peer->refused_us = peer->removed_us = false;
     peer->until_ms = replica->now_ms + PEER_NEWER_MS;
+    replica->has_news = true;
     replica_wake(replica);
 }
 
@@ -265,6 +267,7 @@ void replica_on_peer_unreachable(struct replica *replica, uint64_t node_id)
     if (peer == NULL) {
         return;
     }
+    replica->has_news = replica->has_news || peer->dialled;
     peer->dialled = false;
     peer->accepted = false;
     peer->breaks++;

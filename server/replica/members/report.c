@@ -102,6 +102,7 @@ void report_set_repair(struct replica *replica, struct report_of_repair repair)
     replica->reports->repair = repair;
     if (repair.state != before.state || repair.source != before.source ||
         repair.cannot_answer != before.cannot_answer) {
+        replica->has_news = true;
         report_send_to_all(replica);
     }
 }

@@ -18,6 +18,8 @@
  *   USES       { u32 tag | u8 frequency }*
  *   CLIENTS    see all_nodes.c
  *   POLLS      see deferred_polls.h
+ *   CONDITION  see condition_codec.c
+ *   VERDICT    see verdict.h
  *
  * Entries carry no index: they follow log.index one by one, so that a gap cannot be said.
  *
@@ -211,6 +213,8 @@ static void encode_body(struct byte_buffer *out, const struct bus_message *messa
     case BUS_MESSAGE_USES:
     case BUS_MESSAGE_CLIENTS:
     case BUS_MESSAGE_POLLS:
+    case BUS_MESSAGE_CONDITION:
+    case BUS_MESSAGE_VERDICT:
         byte_buffer_append(out, message->bytes->bytes, message->bytes->size);
         return;
     case BUS_MESSAGE_COMMANDS:
@@ -500,6 +504,8 @@ static bool decode_body(struct cursor *cursor, uint64_t type, struct bus_message
     case BUS_MESSAGE_USES:
     case BUS_MESSAGE_CLIENTS:
     case BUS_MESSAGE_POLLS:
+    case BUS_MESSAGE_CONDITION:
+    case BUS_MESSAGE_VERDICT:
         return take_rest(cursor, &message->bytes);
     case BUS_MESSAGE_COMMANDS:
         return decode_commands(cursor, type, &message->commands);
@@ -573,7 +579,8 @@ void bus_message_deinit(struct bus_message *message)
     } else if (message->type == BUS_MESSAGE_CHANNELS) {
         raft_payload_unref(message->channels.payload);
     } else if (message->type == BUS_MESSAGE_USES || message->type == BUS_MESSAGE_CLIENTS ||
-               message->type == BUS_MESSAGE_POLLS) {
+               message->type == BUS_MESSAGE_POLLS || message->type == BUS_MESSAGE_CONDITION ||
+               message->type == BUS_MESSAGE_VERDICT) {
         raft_payload_unref(message->bytes);
     } else if (message->type == BUS_MESSAGE_VITALS) {
         raft_payload_unref(message->vitals.load);

@@ -17,7 +17,8 @@ enum {
     /* docs/internals/formats.md says what each version adds. */
     BUS_PROTOCOL_VERSION = 15,
     BUS_PROTOCOL_VERSION_OF_TURNS = 15, /* nodes give up their logs in turn; more states of a repair */
-    BUS_PROTOCOL_VERSION_MIN = 14,      /* of 0.6.0: older nodes are refused */
+    BUS_PROTOCOL_VERSION_OF_VERDICTS = 15,
+    BUS_PROTOCOL_VERSION_MIN = 14, /* of 0.6.0: older nodes are refused */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
     BUS_NAME_BYTES_MAX = 31,
@@ -56,7 +57,9 @@ enum {
     ROW(BUS_MESSAGE_CHANNELS, 14, BUS_FOR_REPLICA)                                                           \
     ROW(BUS_MESSAGE_USES, 15, BUS_FOR_REPLICA)                                                               \
     ROW(BUS_MESSAGE_CLIENTS, 16, BUS_FOR_REPLICA)                                                            \
-    ROW(BUS_MESSAGE_POLLS, 17, BUS_FOR_REPLICA)
+    ROW(BUS_MESSAGE_POLLS, 17, BUS_FOR_REPLICA)                                                              \
+    ROW(BUS_MESSAGE_CONDITION, 18, BUS_FOR_REPLICA)                                                          \
+    ROW(BUS_MESSAGE_VERDICT, 19, BUS_FOR_REPLICA)
 
 enum bus_message_type {
 #define BUS_MESSAGE_NUMBER(type, number, taker) type = number,
@@ -330,8 +333,7 @@ struct bus_message {
         struct bus_vitals vitals;
         struct bus_commands commands;
         struct bus_channels channels;
-        /* USES: the news of server/state/commands/key_uses.h. CLIENTS: see
-         * server/replica/session/local/all_nodes.c. Owned. */
+        /* Of USES, CLIENTS, POLLS, CONDITION and VERDICT: bus_codec.c says who reads them. Owned. */
         struct raft_payload *bytes;
         struct bus_join_answer join_answer;
         struct bus_snapshot_begin snapshot_begin;

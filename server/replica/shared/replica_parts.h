@@ -51,6 +51,7 @@
     ROW(senders, senders, NO_STEP, NEVER, senders_destroy)                                                   \
     ROW(shutdown, shutdown, NO_STEP, shutdown_deadline_ms, NO_STEP)                                          \
     ROW(story, node_view_story, NO_STEP, NEVER, NO_STEP)                                                     \
+    ROW(verdicts, verdicts, NO_STEP, verdicts_deadline_ms, NO_STEP)                                          \
     ROW(vitals, vitals, NO_STEP, vitals_deadline_ms, NO_STEP)
 
 #endif

@@ -53,6 +53,7 @@ struct replica {
     bool has_ready_readers;       /* blocked XREADs run before the next command is applied */
     uint32_t key_listeners_count; /* features of sessions that want to hear of changed keys now */
     bool is_woken;                /* see replica_wake() */
+    bool has_news;                /* the status may have changed: see verdicts.c */
     bool has_other_users;         /* ... and users have changed since */
     uint64_t least_request_bytes; /* see least_memory.h; 0: this node's own */
     uint64_t pending_bytes;       /* requests of all clients that are not answered */

@@ -47,6 +47,7 @@
 #include "skips.h"
 #include "snapshot.h"
 #include "statistics.h"
+#include "verdicts.h"
 #include "versions.h"
 #include "vitals.h"
 #include "waiters.h"

@@ -17,6 +17,7 @@
 #include "report.h"
 #include "scripting.h"
 #include "settling.h"
+#include "verdicts.h"
 #include "vitals.h"
 
 /* The messages by which a node promises something. They are counted. */
@@ -112,6 +113,12 @@ void replica_on_message(struct replica *replica, uint64_t peer, const struct bus
         return;
     case BUS_MESSAGE_POLLS:
         deferred_polls_on_message(replica, peer, message->bytes);
+        return;
+    case BUS_MESSAGE_CONDITION:
+        verdicts_on_condition(replica, peer, message->bytes);
+        return;
+    case BUS_MESSAGE_VERDICT:
+        verdicts_on_verdict(replica, peer, message->bytes);
         return;
     case BUS_MESSAGE_REFUSED:
         replica_on_refused(replica, peer, &message->refused);

@@ -48,6 +48,7 @@
 #include "shutdown.h"
 #include "snapshot.h"
 #include "statistics.h"
+#include "verdicts.h"
 #include "vitals.h"
 #include "waiters.h"
 
@@ -104,6 +105,7 @@ static void note_leader_change(struct replica *replica)
     replica->seen.transferee = transferee;
     replica->seen.leader = leader;
     replica->seen.term = term;
+    replica->has_news = true;
     replica_wake(replica);
 }
 
@@ -189,6 +191,14 @@ static bool has_open_writes(const struct replica *replica)
            replica->forwarding->first != replica->forwarding->end;
 }
 
+static void tell_verdict(struct replica *replica)
+{
+    if (replica->now_ms >= verdicts_deadline_ms(replica)) {
+        replica_fill_view(replica, 0, &replica->sessions->view);
+        verdicts_tell(replica, &replica->sessions->view);
+    }
+}
+
 static void take_turn(struct replica *replica)
 {
     formation_tick(replica);
@@ -231,6 +241,7 @@ static void take_turn(struct replica *replica)
         if (!repair_check_map(replica)) {
             return;
         }
+        tell_verdict(replica);
     }
     sessions_end_turn(replica);
     if (replica->raft == NULL) {

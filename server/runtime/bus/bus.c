@@ -233,6 +233,7 @@ static void fill_member(const struct bus *bus, const struct bus_peer *peer, stru
     const struct bus_secret *secret = way == BUS_WAY_NONE ? NULL : bus_way_secret(&bus->ways, way);
 
     member->bus_problem = peer->ready ? NULL : peer->problem;
+    member->is_refused = member->bus_problem != NULL && peer->is_refused;
     if (secret != NULL && peer->ready && peer->accepted != NULL) {
         member->bus_tls = bus_way_is_encrypted(way) ? "yes" : "no";
         member->bus_secret = secret->size == 0 ? "no" : secret == &bus->ways.secrets.list[0] ? "yes" : "old";

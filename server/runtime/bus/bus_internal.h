@@ -82,6 +82,7 @@ struct bus_peer {
     char complaints[BUS_COMPLAINTS_MAX][BUS_REASON_BYTES_MAX + 64];
     uint32_t next_complaint;
     const char *problem; /* the reason of the last complaint, in there; NULL: none since the last success */
+    bool is_refused;     /* ... something had answered, and the handshake has failed */
 };
 
 /* An accepted connection before its handshake is over; owner of its link. */

@@ -29,6 +29,7 @@ void bus_peer_complain(struct bus_peer *peer, const char *event, const char *rea
     struct log_fields fields = {0};
     char complaint[sizeof peer->complaints[0]];
 
+    peer->is_refused = strcmp(event, "peer-unreachable") != 0 && strcmp(event, "peer-disconnected") != 0;
     (void)snprintf(complaint, sizeof complaint, "%s %s", event, reason);
     for (uint32_t i = 0; i < BUS_COMPLAINTS_MAX; i++) {
         if (strcmp(complaint, peer->complaints[i]) == 0) {

@@ -81,7 +81,7 @@ struct http_port {
     /* Of the answer that is being made. */
     struct node_view view;
     struct node_view_reader reader;
-    struct judgement judgement;
+    struct verdict verdict;
     struct byte_buffer text;
 };
 
@@ -173,8 +173,8 @@ static void answer_status(struct http_port *port, struct evhttp_request *request
         return;
     }
     port->view.reader = port->reader;
-    judgement_make(&port->judgement, &port->view);
-    status_json_write(&port->text, &port->view, &port->judgement);
+    verdict_make(&port->verdict, &port->view);
+    status_json_write(&port->text, &port->view, &port->verdict);
     send_answer(request, HTTP_OK, "application/json", byte_buffer_front(&port->text),
                 byte_buffer_size(&port->text));
     byte_buffer_deinit(&port->text);

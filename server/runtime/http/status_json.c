@@ -278,9 +278,9 @@ static void write_archive(struct json_text *json, const struct node_view *view)
     json_text_close(json, '}');
 }
 
-void status_json_write(struct byte_buffer *text, const struct node_view *view,
-                       const struct judgement *judgement)
+void status_json_write(struct byte_buffer *text, const struct node_view *view, const struct verdict *verdict)
 {
+    const struct judgement *judgement = &verdict->judgement;
     struct json_text json = {.to = text};
     json_text_open(&json, NULL, '{');
     json_text_add_number(&json, "time_ms", view->wall_clock_ms);
@@ -289,7 +289,8 @@ void status_json_write(struct byte_buffer *text, const struct node_view *view,
     json_text_add_text(&json, "version", view->version);
     json_text_add_text(&json, "state", judgement_state_name(judgement->state));
     json_text_add_text(&json, "summary", judgement->summary);
-    json_text_add_text(&json, "advice", judgement->advice);
+    json_text_add_text(&json, "advice", judgement_advice(judgement));
+    json_text_add_number(&json, "judged_by", verdict->judge_id);
     write_problems(&json, judgement);
     json_text_add_number(&json, "can_lose", judgement->can_lose);
     json_text_add_known(&json, "leader", view->leader_id != 0, view->leader_id);

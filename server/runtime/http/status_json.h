@@ -6,9 +6,8 @@
 #define STATUS_JSON_H
 
 #include "byte_buffer.h"
-#include "judgement.h"
+#include "verdict.h"
 
-void status_json_write(struct byte_buffer *text, const struct node_view *view,
-                       const struct judgement *judgement);
+void status_json_write(struct byte_buffer *text, const struct node_view *view, const struct verdict *verdict);
 
 #endif

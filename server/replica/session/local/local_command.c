@@ -25,6 +25,7 @@
 #include "tracking_commands.h"
 #include "versions.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -65,6 +66,22 @@ static void hide_databases(struct node_view *view, const struct database_set *hi
         if (database_set_has(hidden, (uint8_t)i)) {
             view->key_count -= min_u64(view->key_count, view->databases[i].keys);
             view->databases[i] = (struct node_view_database){0};
+        }
+    }
+}
+
+/* The other nodes are named by ports of the same kind, which the client can reach too. */
+static void name_standalone_ports(const struct replica_client *client, struct node_view *view)
+{
+    for (struct node_view_member *member = view->members; member < view->members + view->members_count;
+         member++) {
+        const struct bus_plain_address *address = sentinel_standalone_address(
+            client->replica, &client->info, peers_find(client->replica, member->node_id));
+
+        if (member->port == 0 && address != NULL) {
+            (void)snprintf(member->host, sizeof member->host, "%s", address->host);
+            member->port = address->port;
+            member->is_tls_port = address->has_tls;
         }
     }
 }
@@ -112,6 +129,9 @@ void local_command_fill(struct replica_client *client, struct command_context *c
                 client->info.expects_replica || (client->info.expects_role && !replica_is_leader(replica));
             view->tells_role = client->info.expects_role;
             sentinel_fill_view(replica, &client->info, &view->sentinel);
+            if (context->command->opcode == OPCODE_raft) {
+                name_standalone_ports(client, view);
+            }
         }
         local->node = view;
     } else if (context->command->opcode == OPCODE_sentinel) { /* the whole view walks all clients */

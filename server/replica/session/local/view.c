@@ -28,6 +28,7 @@
 #include "statistics.h"
 #include "subscribers.h"
 #include "tracking.h"
+#include "verdicts.h"
 #include "view_queues.h"
 #include "vitals.h"
 #include "wait_names.h"
@@ -442,6 +443,7 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     view->read_queue = view_queues_read;
     view->replica = replica;
     replica->io.fill_view(replica->io.context, view);
+    verdicts_fill_view(replica, view);
     links_fill_view(replica, view);
     gateway_story_fill_view(replica, view);
     raise_memory_peak(replica, view);

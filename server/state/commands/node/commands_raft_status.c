@@ -62,6 +62,7 @@
  *   archive_heard_ms, archive_complete_ms   if an archive is known; not in INFO
  *   wall_clock_ms      if an archive or offsite_backup_ms is known; not in INFO
  *   lost_gateway_<n>   its name; not in INFO
+ *   verdict, verdict_<name>   see verdict.h; not in INFO
  *   machine_<name>     see machine_facts.h; not in INFO
  *   setting_<name>     each one that can be set for all nodes; not in INFO
  *
@@ -74,16 +75,18 @@
  * sorts its indexes and writes. bus_tls and bus_secret say how the connections with it are protected; empty:
  * there is none. INFO's section Raft has the same lines, with "raft_" before each key.
  */
+#include "allocate.h"
 #include "command_local.h"
 #include "command_text.h"
-#include "judgement.h"
 #include "load_history.h"
 #include "metrics.h"
 #include "minimum.h"
 #include "node_rows.h"
 #include "shared_row.h"
 #include "time_histogram.h"
+#include "verdict.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 struct status_writer {
@@ -376,6 +379,15 @@ static void write_machine(const struct status_writer *writer, const struct node_
     write_text(writer, "filesystem", facts.filesystem);
 }
 
+static void write_verdict(struct byte_buffer *text, const struct node_view *node)
+{
+    struct verdict *verdict = allocate(sizeof *verdict);
+
+    verdict_make(verdict, node);
+    verdict_write(verdict, text);
+    free(verdict);
+}
+
 /* RAFT STATUS [READ]. With READ it goes the way of a read, and so needs a majority. */
 void command_raft_status(struct command_context *context)
 {
@@ -398,6 +410,7 @@ void command_raft_status(struct command_context *context)
     for (uint32_t i = 0; i < context->local->node->lost_gateways_count; i++) {
         command_text_append(&text, "lost_gateway_%u:%s\n", i, context->local->node->lost_gateways[i]);
     }
+    write_verdict(&text, context->local->node);
     write_machine(&(struct status_writer){&text, "machine_", "\n"}, context->local->node);
     write_settings(&text, &context->local->node->settings);
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text));

@@ -95,7 +95,7 @@ TEST(all_is_well)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct judgement *judgement = judge(make_view(cases[i].nodes));
         expect(judgement, JUDGEMENT_OK, cases[i].summary, cases[i].can_lose);
-        assert_string_equal(judgement->advice, "");
+        assert_string_equal(judgement_advice(judgement), "");
         assert_int_equal(judgement->problems_count, 0);
         free(judgement);
     }
@@ -111,7 +111,7 @@ TEST(a_lost_node_is_a_warning_while_others_may_fail)
     assert_string_equal(judgement->problems[0].text, "Node 4 does not answer: its certificate has expired.");
     expect_problem(judgement, 0, "node-lost", 4,
                    "Start node 4 again. If its disk is lost, replace it: kvcli replace 4 NEW-ID HOST:PORT.");
-    assert_string_equal(judgement->advice, judgement->problems[0].advice);
+    assert_string_equal(judgement_advice(judgement), judgement->problems[0].advice);
     free(judgement);
 
     view = make_view(3);

@@ -74,12 +74,12 @@ static struct node_view_member *add_member(struct node_view *view, uint64_t id, 
 
 static char *write_status(const struct node_view *view)
 {
-    struct judgement *judgement = calloc(1, sizeof *judgement);
+    struct verdict *verdict = calloc(1, sizeof *verdict);
     struct byte_buffer text = {0};
-    assert_non_null(judgement);
-    judgement_make(judgement, view);
-    status_json_write(&text, view, judgement);
-    free(judgement);
+    assert_non_null(verdict);
+    verdict_make(verdict, view);
+    status_json_write(&text, view, verdict);
+    free(verdict);
     return end_text(&text);
 }
 

@@ -1,0 +1,81 @@
+/* condition_codec.c: see condition_codec.h. The body (little-endian, no padding) is
+ *
+ *   u8 news (0, 1) | u64 term | u64 leader | u64 applied index | u64 digest | u16 damage bytes | damage
+ *   | u16 warnings bytes | warnings | u8 links
+ *   | { u64 node | u8 flags (1 open, 2 forgetful) | u64 silent ms | u16 problem bytes | problem }*
+ *   | what later versions add
+ */
+#include "condition_codec.h"
+
+#include "byte_cursor.h"
+
+#include <string.h>
+
+enum { FLAG_OPEN = 1, FLAG_FORGETFUL = 2 };
+
+static void put_sentence(struct byte_buffer *out, const char *text)
+{
+    put_number(out, strlen(text), 2);
+    byte_buffer_append(out, text, strlen(text));
+}
+
+static void take_sentence(struct cursor *cursor, char *to, size_t to_bytes)
+{
+    const size_t size = (size_t)take_number(cursor, 2);
+    const uint8_t *from = take_bytes(cursor, size);
+
+    cursor->failed = cursor->failed || size >= to_bytes;
+    if (!cursor->failed) {
+        memcpy(to, from, size);
+        to[size] = '\0';
+    }
+}
+
+void condition_codec_encode(struct byte_buffer *out, const struct member_condition *condition)
+{
+    put_number(out, condition->is_news ? 1 : 0, 1);
+    put_number(out, condition->term, 8);
+    put_number(out, condition->leader_id, 8);
+    put_number(out, condition->applied_index, 8);
+    put_number(out, condition->digest, 8);
+    put_sentence(out, condition->damage);
+    put_sentence(out, condition->warnings);
+    put_number(out, condition->links_count, 1);
+    for (uint32_t i = 0; i < condition->links_count; i++) {
+        const struct member_link *link = &condition->links[i];
+
+        put_number(out, link->node_id, 8);
+        put_number(out, (link->is_open ? FLAG_OPEN : 0U) | (link->is_forgetful ? FLAG_FORGETFUL : 0U), 1);
+        put_number(out, link->silent_ms, 8);
+        put_sentence(out, link->problem);
+    }
+}
+
+bool condition_codec_decode(const uint8_t *bytes, size_t size, struct member_condition *condition)
+{
+    struct cursor cursor = {.bytes = bytes, .left = size};
+
+    condition->is_news = take_number(&cursor, 1) != 0;
+    condition->term = take_number(&cursor, 8);
+    condition->leader_id = take_number(&cursor, 8);
+    condition->applied_index = take_number(&cursor, 8);
+    condition->digest = take_number(&cursor, 8);
+    take_sentence(&cursor, condition->damage, sizeof condition->damage);
+    take_sentence(&cursor, condition->warnings, sizeof condition->warnings);
+    condition->links_count = (uint32_t)take_number(&cursor, 1);
+    if (condition->links_count > MEMBER_LINKS_MAX) {
+        return false;
+    }
+    for (uint32_t i = 0; i < condition->links_count; i++) {
+        struct member_link *link = &condition->links[i];
+
+        link->node_id = take_number(&cursor, 8);
+        const uint64_t flags = take_number(&cursor, 1);
+
+        link->is_open = (flags & FLAG_OPEN) != 0;
+        link->is_forgetful = (flags & FLAG_FORGETFUL) != 0;
+        link->silent_ms = take_number(&cursor, 8);
+        take_sentence(&cursor, link->problem, sizeof link->problem);
+    }
+    return !cursor.failed;
+}
