@@ -6,6 +6,8 @@
  * The checksum would keep the fuzzer out, so each input is also tried with its header made right.
  */
 #include "bus_codec.h"
+#include "condition_codec.h"
+#include "verdict.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -55,6 +57,11 @@ static void check(const uint8_t *bytes, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    static struct member_condition condition;
+    static struct verdict verdict;
+
+    (void)condition_codec_decode(data, size, &condition); /* frames carry these two as bytes */
+    (void)verdict_read(&verdict, (const char *)data, size);
     check(data, size);
     if (size < 2 || size > 1 << 20) {
         return 0;

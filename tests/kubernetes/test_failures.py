@@ -48,9 +48,10 @@ def test_a_follower_cannot_dial_the_other(kvd):
     rule = f"from {pods[one]['status']['podIP']} to {pods[other]['status']['podIP']} ipproto tcp dport 17000 blackhole"
     run(f"ip rule add {rule}")
     try:
-        wait_for("a lost connection", lambda: b"problem_" in kvd.ask("RAFT", "STATUS", pod=one))
+        wait_for("a lost connection", lambda: b"no-link" in kvd.ask("RAFT", "STATUS", pod=one))
         assert kvd.attempt("helm test kvd").returncode != 0
-        assert f"{one} is not connected to {other}" in kvd.run("kubectl logs kvd-test")
+        said = kvd.run("kubectl logs kvd-test")
+        assert "cannot connect to node" in said and f" at {other}." in said
     finally:
         run(f"ip rule delete {rule}")
     kvd.run("helm test kvd")

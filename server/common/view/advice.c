@@ -63,8 +63,8 @@ const struct advice_row advice_rows[] = {
     [ADVICE_ASK_OTHERS] = {"ask-others", "Ask another node for the state of the cluster."},
     [ADVICE_ASK_CLUSTER_PORT] =
         {"ask-cluster-port",
-         "a node closes its standalone ports while it knows no leader. If it runs, ask at a cluster port "
-         "(listen), or at its admin socket: kvcli -s DATA/admin.sock status."},
+         "if the node runs, ask at a cluster port (listen), or at its admin socket: kvcli -s DATA/admin.sock "
+         "status. A Sentinel port gives no status, and standalone ports close while a node knows no leader."},
     [ADVICE_REACH_STANDBY] =
         {"reach-standby",
          "Check the link between the sites. If the standby is lost, replace it: kvcli replace {node} "

@@ -143,8 +143,8 @@ TROUBLES = {
 
 def is_right(verdict, node_id, place, trouble):
     _, is_well, up, words, cut_off = TROUBLES[trouble]
-    if verdict == REFUSAL:  # a node closes these ports while it knows no leader
-        return node_id in cut_off and place not in ("listen", "http-listen", "admin socket")
+    if verdict == REFUSAL:  # a node closes its standalone ports while it knows no leader
+        return place == "sentinel-listen" or node_id in cut_off and place not in ("listen", "http-listen", "admin socket")
     if node_id in cut_off and not verdict[0] and re.search("node %d is cut off.*ask (node 2|another node)" % node_id, verdict[2]):
         return True
     return verdict[0] == is_well and verdict[1] in (up, None) and re.search(words, verdict[2]) is not None

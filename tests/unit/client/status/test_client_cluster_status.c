@@ -358,3 +358,71 @@ CASE(learners_are_no_part_of_the_quorum)
     cluster_status_judge(status);
     assert_int_equal(status->quorum, 2);
 }
+
+#define VERDICT(state, by, up)                                                                               \
+    "verdict:" state "\nverdict_by:" by                                                                      \
+    "\nverdict_leader:1\nverdict_term:4\nverdict_links:checked\nverdict_up:" up "\n"
+
+CASE(a_leader_that_only_kvcli_cannot_reach_leads_a_healthy_cluster)
+{
+    struct fixture *fixture = *state;
+    fixture->ports[0] = fixture->ports[2] = fake_server_dead_port();
+    node_adds(fixture, 2, "follower", 1, 100, "bb", VERDICT("ok", "1", "1,2,3"));
+    look(fixture, 2);
+    assert_int_equal(fixture->status.health, CLUSTER_HEALTHY);
+    assert_int_equal(fixture->status.members_up, 3);
+    assert_int_equal(fixture->status.leader_id, 1);
+    assert_null(fixture->status.leader);
+    assert_false(fixture->status.nodes[0].reachable);
+    assert_true(fixture->status.nodes[0].is_leader);
+}
+
+CASE(the_word_of_the_leader_itself_counts_before_one_that_was_heard)
+{
+    struct fixture *fixture = *state;
+    node_adds(fixture, 1, "leader", 1, 100, "bb", VERDICT("warning", "1", "1,2"));
+    node_adds(fixture, 2, "follower", 1, 100, "bb", VERDICT("ok", "1", "1,2,3"));
+    node_adds(fixture, 3, "follower", 1, 100, "bb", VERDICT("ok", "1", "1,2,3"));
+    look(fixture, 2);
+    assert_int_equal(fixture->status.health, CLUSTER_DEGRADED);
+    assert_int_equal(fixture->status.members_up, 2);
+}
+
+CASE(a_verdict_does_not_count_if_its_leader_has_stepped_down)
+{
+    struct fixture *fixture = *state;
+    fixture->ports[2] = fake_server_dead_port();
+    node_adds(fixture, 1, "follower", 0, 100, "bb", "verdict:warning\nverdict_by:1\nverdict_links:checked\n");
+    node_adds(fixture, 2, "follower", 1, 100, "bb", VERDICT("ok", "1", "1,2,3"));
+    look(fixture, 2);
+    assert_int_equal(fixture->status.health, CLUSTER_NO_LEADER);
+}
+
+CASE(beside_an_older_member_kvcli_judges_and_says_that_links_were_not_checked)
+{
+    struct fixture *fixture = *state;
+    node_adds(fixture, 1, "leader", 1, 100, "bb", VERDICT("ok", "1", "1,2,3"));
+    node_adds(fixture, 2, "follower", 1, 100, "bb", VERDICT("ok", "1", "1,2,3"));
+    node_says(fixture, 3, "follower", 1, 100, "bb");
+    look(fixture, 2);
+    assert_int_equal(fixture->status.health, CLUSTER_HEALTHY);
+    assert_false(fixture->status.has_verdict);
+    assert_true(judgement_has(&fixture->status.judgement, "links-not-checked", 0));
+}
+
+/* The leader notices a frozen member while kvcli waits for it. */
+CASE(the_verdict_that_comes_with_the_read_counts)
+{
+    struct fixture *fixture = *state;
+    fixture->ports[1] = fixture->ports[2] = fake_server_dead_port();
+    node_adds(fixture, 1, "leader", 1, 100, "bb", VERDICT("ok", "1", "1,2,3"));
+    look(fixture, 1);
+    assert_int_equal(fixture->status.health, CLUSTER_HEALTHY);
+    fake_server_stop(fixture->servers[0]);
+    fixture->servers[0] = fake_server_start();
+    fixture->status.nodes[0].address.port = fake_server_port(fixture->servers[0]);
+    node_adds(fixture, 1, "leader", 1, 100, "bb", VERDICT("warning", "1", "1,2"));
+    cluster_status_try_read(&fixture->status, client_testing_access());
+    assert_int_equal(fixture->status.health, CLUSTER_DEGRADED);
+    assert_int_equal(fixture->status.members_up, 2);
+}
