@@ -82,8 +82,8 @@ class Scene(contextlib.ExitStack):
         self.callback(relay.kill)
         assert relay.stdout.readline() == b"ready\n"
 
-    def starve(self, node):
-        """It gets what two busy programs leave of one processor."""
+    def crowd(self, node):
+        """It shares one processor with two busy programs."""
         processor = {max(os.sched_getaffinity(0))}
         for _ in range(2):
             busy = self.enter_context(subprocess.Popen(["sh", "-c", "while :; do :; done"]))
@@ -91,7 +91,6 @@ class Scene(contextlib.ExitStack):
             os.sched_setaffinity(busy.pid, processor)
         for thread in map(int, os.listdir("/proc/%d/task" % node.process.pid)):
             os.sched_setaffinity(thread, processor)
-            os.setpriority(os.PRIO_PROCESS, thread, 15)
 
     def sentences(self):
         return kvcli(self.cluster.nodes, "top").stdout.partition("\n")[0], self.browser.text("#top-summary")
@@ -150,7 +149,8 @@ def test_a_process_that_waits_for_a_processor(scene, who, why):
     if why == "limit":
         limits.limit_processor(victim, 1)
     else:
-        scene.starve(victim)
+        limits.lower_weight(victim)
+        scene.crowd(victim)
     scene.send("busy", lambda: [("SET", any_key(), "v")], 0.001)
     scene.expect(("Node %d, the leader," % victim.id if who == "leader" else "The gateway shop") + r" waits for a processor \d+ % of the time"
                  + (": it has reached its CPU limit" if why == "limit" else r", [\d.]+ ms at a time: its machine is busy")

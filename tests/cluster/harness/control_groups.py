@@ -80,7 +80,14 @@ class Limits(contextlib.AbstractContextManager):
     def limit_processor(self, node, percent):
         """Of one processor, at once. It may be a gateway."""
         quota = percent * 1000
-        self.paths.append(_make("cpu", [("cpu.cfs_quota_us", str(quota)), ("cpu.max", "%d 100000" % quota)]))
+        self._move(node, [("cpu.cfs_quota_us", str(quota)), ("cpu.max", "%d 100000" % quota)])
+
+    def lower_weight(self, node):
+        """At once. Beside a busy program, it gets a hundredth of a processor."""
+        self._move(node, [("cpu.shares", "10"), ("cpu.weight", "1")])
+
+    def _move(self, node, limits):
+        self.paths.append(_make("cpu", limits))
         with open(self.paths[-1] + "/cgroup.procs", "w") as file:
             file.write(str(node.process.pid))
 
