@@ -154,7 +154,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.instance }} of {{ $labels.job }} ends soon, or has ended"
-          description: Put a new one in its place, and send the node SIGHUP.
+          description: Renew it, or its CA. kvcli status says which one, and names its setting.
+
+      - alert: KvdCaEnds
+        # A tenth of its time is left, or 9 days.
+        expr: kvd_ca_end_timestamp_seconds - time() < clamp_min(0.1 * kvd_ca_lifetime_seconds, 9 * 86400)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A CA of {{ $labels.instance }} of {{ $labels.job }} ends soon, or has ended"
+          description: Renew it on all nodes, gateways and clients. kvcli status names its setting.
+
+      - alert: KvdCertificateExpired
+        expr: kvd_certificate_end_timestamp_seconds < time()
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} of {{ $labels.job }}, or its CA, has expired"
+          description: No new TLS connection can be made. Renew it before any node restarts.
 
       - alert: KvdRefusesClients
         expr: increase(kvd_connections_refused_total[5m]) > 0

@@ -216,6 +216,18 @@ def test_a_certificate_that_ends_soon(scratch: str) -> None:
     release_ports(port)
 
 
+def test_a_ca_that_has_expired(scratch: str) -> None:
+    authority, port = Authority(scratch), free_ports(1)
+    authority.renew(seconds_left=-60)
+    settings = {"tls-listen": f"127.0.0.1:{port[0]}", "tls-ca-cert-file": authority.file, "tls-ca-key-file": authority.path("ca", "key")}
+    with watched(1, settings) as (_, prometheus):
+        expect(prometheus, "KvdCaEnds")
+        expect(prometheus, "KvdCertificateExpired")
+        authority.renew(days=365)
+        expect_no(prometheus, "KvdCaEnds", "KvdCertificateExpired")
+    release_ports(port)
+
+
 def test_too_many_clients() -> None:
     with watched(1, {"max-clients": "20"}) as (cluster, prometheus), ExitStack() as stack:
         for _ in range(25):

@@ -1,6 +1,8 @@
 /* tls_check.c: see tls_check.h. */
 #include "tls_check.h"
 
+#include "tls_files.h"
+
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
@@ -9,7 +11,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { NAME_BYTES_MAX = 200 };
+enum { NAME_BYTES_MAX = TLS_SPAN_NAME_BYTES_MAX };
 
 /* What a check depends on. */
 struct wish {
@@ -66,91 +68,88 @@ static struct shown look(const struct tls_context *context, enum tls_role role, 
 
 /* ---- dates --------------------------------------------------------------------------------------- */
 
-struct dates {
-    int64_t first_s, last_s;
-};
-
-static struct dates read_dates(const X509 *certificate)
+/* For people: "kvd authority". */
+static void write_name(const X509_NAME *from, char name[NAME_BYTES_MAX])
 {
+    if (X509_NAME_get_text_by_NID(from, NID_commonName, name, NAME_BYTES_MAX) < 0) {
+        (void)X509_NAME_oneline(from, name, NAME_BYTES_MAX);
+    }
+}
+
+static const char *find_setting(const struct shown *shown, X509 *certificate)
+{
+    STACK_OF(X509) *sent = NULL;
+    bool is_sent = certificate == shown->certificate;
+    (void)SSL_CTX_get0_chain_certs(shown->ssl, &sent);
+    for (int i = 0; i < sk_X509_num(sent); i++) {
+        is_sent = is_sent || sk_X509_value(sent, i) == certificate;
+    }
+    return is_sent || !shown->knows_authorities                 ? shown->setting
+           : tls_files_is_from(certificate, "tls-ca-cert-file") ? "tls-ca-cert-file"
+                                                                : "tls-ca-cert-dir";
+}
+
+static struct tls_span read_span(const struct shown *shown, int place)
+{
+    X509 *certificate = sk_X509_value(shown->chain, place);
+    struct tls_span span = {.is_ca = place > 0,
+                            .setting = place > 0 ? find_setting(shown, certificate) : shown->setting};
     struct tm first = {0}, last = {0};
     (void)ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &first);
     (void)ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &last);
-    return (struct dates){timegm(&first), timegm(&last)};
+    span.first_s = timegm(&first);
+    span.last_s = timegm(&last);
+    span.whole_s = span.last_s - span.first_s;
+    write_name(X509_get_subject_name(certificate), span.name);
+    return span;
 }
 
-static bool say_date(char problem[TLS_PROBLEM_BYTES_MAX], const char *setting, int place, const char *what,
-                     int64_t date_s, const char *rest)
+/* A renewed copy of a CA may take its place when it ends. True: one does, and *span now ends with it. */
+static bool maybe_extend(const struct shown *shown, int place, struct tls_span *span)
 {
-    const time_t time = (time_t)date_s;
-    struct tm parts = {0};
-    char text[40];
-    (void)strftime(text, sizeof text, "%Y-%m-%d %H:%M UTC", gmtime_r(&time, &parts));
-    return tls_problem_say(problem, "%s: the certificate %s%s %s%s", setting,
-                           place == 0 ? "" : "of its authority ", what, text, rest);
+    const struct shown later = look_at(*shown, span->last_s + 1);
+    const int top = sk_X509_num(later.chain) - 1; /* a root may take the place of a cross-signed copy */
+    struct tls_span next = {0};
+    if (later.result == shown->result && top > 0) {
+        next = read_span(&later, place < top ? place : top);
+    }
+    sk_X509_pop_free(later.chain, X509_free);
+    if (!next.is_ca || next.last_s <= span->last_s || next.first_s > span->last_s + 1) {
+        return false;
+    }
+    next.first_s = span->first_s;
+    *span = next;
+    return true;
 }
 
-static bool check_dates(const struct shown *shown, const struct wish *wish,
-                        char problem[TLS_PROBLEM_BYTES_MAX])
+static void add_spans(const struct shown *shown, struct tls_spans *spans)
 {
-    const int64_t now_s = wish->now_s;
-    for (int i = 0; i < sk_X509_num(shown->chain); i++) {
-        const struct dates dates = read_dates(sk_X509_value(shown->chain, i));
-        if (dates.last_s < now_s) {
-            return say_date(problem, shown->setting, i, "has expired: it was good until", dates.last_s, "");
+    for (int i = 0; i < sk_X509_num(shown->chain) && i < TLS_SPANS_MAX / 2; i++) { /* there are two sides */
+        struct tls_span *span = &spans->list[spans->count++];
+        *span = read_span(shown, i);
+        for (bool goes_on = span->is_ca; goes_on;) {
+            goes_on = maybe_extend(shown, i, span);
         }
-        if (dates.first_s > now_s) {
-            return say_date(problem, shown->setting, i, "is good from", dates.first_s,
-                            " on (is the clock of this machine right?)");
+    }
+}
+
+static bool check_dates(const struct shown *shown, int64_t now_s, char problem[TLS_PROBLEM_BYTES_MAX])
+{
+    struct tls_spans spans = {0};
+    add_spans(shown, &spans);
+    for (uint32_t i = 0; i < spans.count; i++) {
+        if (tls_span_age(&spans.list[i], now_s) >= TLS_AGE_TOO_EARLY) {
+            return tls_span_say(&spans.list[i], now_s, problem);
         }
     }
     return true;
 }
 
-/* When the chain ends, and *place of the certificate that ends it. A renewed authority carries it on. */
-static int64_t find_end_s(const struct shown *shown, int *place)
-{
-    char problem[TLS_PROBLEM_BYTES_MAX];
-    int64_t end_s = INT64_MAX;
-    for (int i = 0; i < sk_X509_num(shown->chain); i++) {
-        const int64_t last_s = read_dates(sk_X509_value(shown->chain, i)).last_s;
-        *place = last_s < end_s ? i : *place;
-        end_s = last_s < end_s ? last_s : end_s;
-    }
-    if (*place > 0) {
-        const struct shown later = look_at(*shown, end_s + 1);
-        if (later.result == shown->result &&
-            check_dates(&later, &(struct wish){.now_s = end_s + 1}, problem)) {
-            end_s = find_end_s(&later, place);
-        }
-        sk_X509_pop_free(later.chain, X509_free);
-    }
-    return end_s;
-}
-
-static int64_t whole_s(const struct shown *shown)
-{
-    const struct dates own = read_dates(shown->certificate);
-    return own.last_s - own.first_s;
-}
-
-static bool check_time_left(const struct shown *shown, const struct wish *wish,
-                            char problem[TLS_PROBLEM_BYTES_MAX])
-{
-    int place = 0;
-    const int64_t end_s = find_end_s(shown, &place);
-    return end_s - wish->now_s >= whole_s(shown) / 10 ||
-           say_date(problem, shown->setting, place, "expires soon: it is good until", end_s, "");
-}
-
 /* ---- who signed it ------------------------------------------------------------------------------- */
 
-/* For people: "kvd authority". */
 static void name_issuer(const X509 *certificate, char name[NAME_BYTES_MAX])
 {
-    const X509_NAME *issuer = X509_get_issuer_name(certificate);
-    if (X509_NAME_get_text_by_NID(issuer, NID_commonName, name, NAME_BYTES_MAX) < 0) {
-        (void)X509_NAME_oneline(issuer, name, NAME_BYTES_MAX);
-    }
+    write_name(X509_get_issuer_name(certificate), name);
 }
 
 static bool check_for_members(const struct shown *shown, const struct wish *wish,
@@ -238,11 +237,10 @@ static bool check_renewed(SSL_CTX *in_force, struct shown side, int64_t now_s,
     const struct shown new = look_at(side, now_s);
     side.ssl = in_force;
     const struct shown old = look_at(side, now_s);
-    const struct wish wish = {.now_s = now_s};
-    const bool has_old_ended = !check_dates(&old, &wish, problem);
+    const bool has_old_ended = !check_dates(&old, now_s, problem);
     const bool is_same =
         old.certificate != NULL && new.certificate != NULL &&X509_cmp(old.certificate, new.certificate) == 0;
-    const bool is_good = check_dates(&new, &wish, problem) &&
+    const bool is_good = check_dates(&new, now_s, problem) &&
                          (has_old_ended || is_same || check_chain_is_whole(&old, &new, problem));
     sk_X509_pop_free(old.chain, X509_free);
     sk_X509_pop_free(new.chain, X509_free);
@@ -262,7 +260,8 @@ bool tls_check_renewal(const struct tls_context *in_force, const struct tls_cont
     static const enum tls_role SIDES[] = {TLS_ACCEPT_CLIENT, TLS_DIAL};
     bool is_good = true;
     for (size_t i = 0; i < sizeof SIDES / sizeof *SIDES && is_good; i++) {
-        struct shown side = {.dials = SIDES[i] == TLS_DIAL};
+        struct shown side = {.dials = SIDES[i] == TLS_DIAL,
+                             .knows_authorities = tls_context_has_authorities(renewed)};
         SSL_CTX *old = tls_context_side(in_force != NULL ? in_force : renewed, SIDES[i], &side.setting);
         side.ssl = tls_context_side(renewed, SIDES[i], &side.setting);
         is_good = check_renewed(old, side, now_s, problem);
@@ -307,17 +306,6 @@ static bool check_sides(const struct tls_context *context, tls_check *check, con
            check_side(context, TLS_DIAL, check, wish, problem);
 }
 
-bool tls_check_dates(const struct tls_context *context, int64_t now_s, char problem[TLS_PROBLEM_BYTES_MAX])
-{
-    return check_sides(context, check_dates, &(struct wish){.now_s = now_s}, problem);
-}
-
-bool tls_check_time_left(const struct tls_context *context, int64_t now_s,
-                         char problem[TLS_PROBLEM_BYTES_MAX])
-{
-    return check_sides(context, check_time_left, &(struct wish){.now_s = now_s}, problem);
-}
-
 bool tls_check_for_members(const struct tls_context *context, const char *member_name,
                            char problem[TLS_PROBLEM_BYTES_MAX])
 {
@@ -330,16 +318,15 @@ bool tls_check_for_clients(const struct tls_context *context, char problem[TLS_P
                       problem);
 }
 
-struct tls_time tls_check_get_time(const struct tls_context *context)
+void tls_check_get_spans(const struct tls_context *context, int64_t now_s, struct tls_spans *spans)
 {
-    struct tls_time first = {.end_s = INT64_MAX};
-    for (enum tls_role role = TLS_ACCEPT_MEMBER; role <= TLS_DIAL; role++) {
-        struct shown shown = look(context, role, time(NULL));
-        const int64_t end_s = find_end_s(&shown, &(int){0});
-        first = end_s < first.end_s ? (struct tls_time){end_s, whole_s(&shown)} : first;
+    static const enum tls_role SIDES[] = {TLS_ACCEPT_MEMBER, TLS_DIAL};
+    spans->count = 0;
+    for (size_t i = 0; i < sizeof SIDES / sizeof *SIDES; i++) {
+        const struct shown shown = look(context, SIDES[i], now_s);
+        add_spans(&shown, spans);
         sk_X509_pop_free(shown.chain, X509_free);
     }
-    return first;
 }
 
 bool tls_check_same(const struct tls_context *one, const struct tls_context *other)

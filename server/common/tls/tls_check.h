@@ -7,12 +7,10 @@
 #define TLS_CHECK_H
 
 #include "tls_context.h"
+#include "tls_span.h"
 
-/* A certificate, or that of its authority, has expired, or does not count yet. */
-bool tls_check_dates(const struct tls_context *context, int64_t now_s, char problem[TLS_PROBLEM_BYTES_MAX]);
-/* It will soon: less than a tenth of the certificate's time is left. */
-bool tls_check_time_left(const struct tls_context *context, int64_t now_s,
-                         char problem[TLS_PROBLEM_BYTES_MAX]);
+/* The dates of the certificates that are shown, and of their CAs. */
+void tls_check_get_spans(const struct tls_context *context, int64_t now_s, struct tls_spans *spans);
 
 /* Other members would refuse it, with the same authorities and the same `member_name`; "": any. Dates do not
  * count here. */
@@ -32,13 +30,6 @@ bool tls_check_renewal_of_client(struct ssl_ctx_st *in_force, struct ssl_ctx_st 
 /* Clients of this host accept the certificate in force, and would refuse the new one. */
 bool tls_check_keeps_host(const struct tls_context *in_force, const struct tls_context *renewed,
                           const char *host, char problem[TLS_PROBLEM_BYTES_MAX]);
-
-/* When the first of the certificates that are shown, or of their authorities, ends, as Unix time; and how
- * long the node's own is good altogether. */
-struct tls_time {
-    int64_t end_s, whole_s;
-};
-struct tls_time tls_check_get_time(const struct tls_context *context);
 
 /* Both show the same. */
 bool tls_check_same(const struct tls_context *one, const struct tls_context *other);

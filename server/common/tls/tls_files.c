@@ -17,6 +17,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#define OTHER_KEY " does not belong to the certificate in "
+
 enum {
     FILE_BYTES_MAX = 16 << 20,
     NAMES_BYTES_MAX = 16 << 10, /* Java takes 32 KiB, with all else that is in the message */
@@ -320,11 +322,17 @@ bool tls_identity_read(struct tls_identity *identity, const struct tls_identity_
             sort_chain(identity->certificate, identity->chain);
             return true;
         }
-        (void)tls_problem_say(problem, "%s: the key in %.400s does not belong to the certificate in %s",
-                              files->key.name, files->key.path, files->certificate.name);
+        (void)tls_problem_say(problem, "%s: the key in %.400s" OTHER_KEY "%s", files->key.name,
+                              files->key.path, files->certificate.name);
     }
     tls_identity_deinit(identity);
     return false;
+}
+
+bool tls_files_is_other_key(const char *problem)
+{
+    const char *words = strstr(problem, OTHER_KEY);
+    return words != NULL && strchr(words + strlen(OTHER_KEY), ' ') == NULL; /* only a setting follows */
 }
 
 void tls_identity_deinit(struct tls_identity *identity)
@@ -365,7 +373,8 @@ bool tls_files_load_authorities(X509_STORE *store, const struct tls_file *file,
     for (int i = 0; i < sk_X509_num(all); i++) {
         X509 *one = sk_X509_value(all, i);
         has_authority |= is_authority(one);
-        if (X509_STORE_add_cert(store, one) != 1) {
+        if (X509_alias_set1(one, (const unsigned char *)file->name, -1) != 1 ||
+            X509_STORE_add_cert(store, one) != 1) {
             abort(); /* out of memory: one that is there twice is none the less added */
         }
     }
@@ -374,6 +383,13 @@ bool tls_files_load_authorities(X509_STORE *store, const struct tls_file *file,
            (has_authority ||
             tls_problem_say(problem, "%s: there is no authority in %.400s, only whom one has certified",
                             file->name, file->path));
+}
+
+bool tls_files_is_from(X509 *authority, const char *name)
+{
+    int size = 0;
+    const unsigned char *alias = X509_alias_get0(authority, &size);
+    return alias != NULL && (size_t)size == strlen(name) && memcmp(alias, name, (size_t)size) == 0;
 }
 
 /* "5ed36f99.0": how OpenSSL finds the certificate of an authority. */

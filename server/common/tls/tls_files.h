@@ -34,6 +34,8 @@ struct tls_identity {
 /* False: `problem` says why not, and there is nothing to deinit. */
 bool tls_identity_read(struct tls_identity *identity, const struct tls_identity_files *files,
                        char problem[TLS_PROBLEM_BYTES_MAX]) __attribute__((warn_unused_result));
+/* The problem is that both can be read, but the key is that of another certificate. */
+bool tls_files_is_other_key(const char *problem);
 void tls_identity_deinit(struct tls_identity *identity); /* {0} is fine */
 
 /* Puts them into a context, which keeps its own references. */
@@ -42,6 +44,8 @@ bool tls_files_load_identity(SSL_CTX *context, const struct tls_identity_files *
 /* Their signature counts from now on in this store. */
 bool tls_files_load_authorities(X509_STORE *store, const struct tls_file *file,
                                 char problem[TLS_PROBLEM_BYTES_MAX]) __attribute__((warn_unused_result));
+/* That call has loaded this certificate, from the file of the setting `name`. */
+bool tls_files_is_from(X509 *authority, const char *name);
 bool tls_files_load_directory(X509_STORE *store, const struct tls_file *directory,
                               char problem[TLS_PROBLEM_BYTES_MAX]) __attribute__((warn_unused_result));
 /* For SSL_CTX_set_client_CA_list(): the names of the authorities in the store, and in the directory ("":

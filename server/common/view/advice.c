@@ -10,6 +10,9 @@
     "save the data of the node whose log reaches furthest (kvcli backup --stale FILE), and make a new "      \
     "cluster of it (kvd force-new-cluster): acknowledged writes that it lacks are lost then."
 
+#define NOT_VALID    "certificate-is-not-valid"
+#define EXPIRES_SOON "certificate-expires-soon"
+
 const struct advice_row advice_rows[] = {
     [ADVICE_NONE] = {"none", ""},
 
@@ -165,8 +168,43 @@ const struct advice_row advice_rows[] = {
     {"only-this-machine",
      "only its own machine reaches the node at the name or address in its settings: the log of the "
      "node says more"},
-    {"certificate-is-not-valid",
-     "the certificate has expired, is not good yet, or cannot be read: put another one into its file"},
+    /* Nodes of 0.6.0 do not tell the cases of these two apart. */
+    {NOT_VALID,
+     "the certificate has expired, is not good yet, or cannot be read: kvd --check-config says which"},
+    {EXPIRES_SOON, "the certificate or its CA expires soon: kvd --check-config says which"},
+    {"ca-expires-soon",
+     "a CA in {setting} expires soon: renew it there, and on the gateways and clients that have it",
+     .case_of = EXPIRES_SOON},
+    {"ca-has-expired",
+     "a CA in {setting} has expired, so no new TLS connection can be made: renew it there before any node "
+     "restarts",
+     .case_of = NOT_VALID, .is_unhealthy = true},
+    {"certificate-ends-soon", "the certificate expires soon: put a new one into {setting}",
+     .case_of = EXPIRES_SOON},
+    {"certificate-has-expired", "a certificate has expired: put a new one into {setting}",
+     .case_of = NOT_VALID},
+    {"bus-certificate-has-expired",
+     "the certificate in use has expired, so members cannot connect again: put a new one into {setting} "
+     "before any node restarts",
+     .case_of = NOT_VALID, .is_unhealthy = true},
+    {"own-certificate-is-not-renewed",
+     "the certificate that the node makes itself expires soon, and it cannot make a new one: repair "
+     "tls-ca-cert-file and tls-ca-key-file (its log says more)",
+     .case_of = EXPIRES_SOON},
+    {"own-certificate-has-expired",
+     "the certificate that the node makes itself has expired, and it cannot make a new one: repair "
+     "tls-ca-cert-file and tls-ca-key-file before any node restarts",
+     .case_of = NOT_VALID, .is_unhealthy = true},
+    {"certificate-is-not-valid-yet",
+     "a certificate is not valid yet: check the clock, or put another one into {setting}",
+     .case_of = NOT_VALID},
+    {"key-does-not-match",
+     "the key does not belong to the certificate, so the node could not start again: put the right key into "
+     "{setting}",
+     .case_of = NOT_VALID},
+    {"tls-file-is-unreadable",
+     "a file cannot be read or used, so the node could not start again: repair {setting} (its log says more)",
+     .case_of = NOT_VALID},
     {"certificate-is-refused",
      "members refuse the certificate in its file: its authority is not in tls-ca-cert-file, or it is "
      "not made for members (kvd --check-config says more)"},
@@ -175,7 +213,6 @@ const struct advice_row advice_rows[] = {
      " or it is not made for servers"},
     {"certificate-is-not-loaded",
      "another certificate is in the file than the one that the node shows: its log says why"},
-    {"certificate-expires-soon", "the certificate expires soon: put a new one into its file"},
     {"file-size-limited",
      "no file may grow beyond a limit (ulimit -f), and all data is in one file: lift it, or writes "
      "will be refused"},
@@ -190,10 +227,8 @@ static const char *find_value(const char *place, const struct advice_places *pla
     const struct {
         const char *place, *value;
     } values[] = {
-        {"{node}", node},
-        {"{nodes}", places->nodes},
-        {"{address}", places->address},
-        {"{size}", places->size},
+        {"{node}", node},         {"{nodes}", places->nodes},     {"{address}", places->address},
+        {"{size}", places->size}, {"{setting}", places->setting},
     };
 
     for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
@@ -220,4 +255,32 @@ const char *advice_format(enum advice advice, struct advice_places places, char 
         rest += rest[plain] == '{' ? strcspn(rest, "}") + 1 : plain;
     }
     return to;
+}
+
+static bool has_name(const char *names, const char *name, char setting[ADVICE_SETTING_BYTES_MAX])
+{
+    const size_t size = strlen(name);
+
+    for (const char *at = names; (at = strstr(at, name)) != NULL; at += size) {
+        if ((at == names || at[-1] == ',') && (at[size] == ',' || at[size] == '@' || at[size] == '\0')) {
+            const char *value = at + size + (at[size] == '@');
+            (void)snprintf(setting, ADVICE_SETTING_BYTES_MAX, "%.*s", (int)strcspn(value, ","), value);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool advice_is_warned_of(const struct advice_row *row, const char *warnings,
+                         char setting[ADVICE_SETTING_BYTES_MAX])
+{
+    char other[ADVICE_SETTING_BYTES_MAX];
+    bool is_warned = has_name(warnings, row->name, setting);
+
+    for (size_t i = ADVICE_FIRST_WARNING; is_warned && i < advice_rows_count; i++) {
+        const char *case_of = advice_rows[i].case_of;
+        is_warned = case_of == NULL || strcmp(case_of, row->name) != 0 ||
+                    !has_name(warnings, advice_rows[i].name, other);
+    }
+    return is_warned;
 }

@@ -5,10 +5,11 @@
 #ifndef ADVICE_H
 #define ADVICE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-enum { ADVICE_BYTES_MAX = 384 };
+enum { ADVICE_BYTES_MAX = 384, ADVICE_SETTING_BYTES_MAX = 40 };
 
 enum advice {
     ADVICE_NONE, /* nothing can be done, or nothing needs to be */
@@ -82,6 +83,9 @@ enum advice {
 struct advice_row {
     const char *name;
     const char *text; /* with places, such as {node} */
+    /* Of a warning that tells one case of another: the name of that other one. It is the problem's code. */
+    const char *case_of;
+    bool is_unhealthy; /* a warning with which the cluster is not healthy */
 };
 
 /* What fills the places. Those that a row's text names must be given. */
@@ -90,6 +94,7 @@ struct advice_places {
     const char *nodes;   /* {nodes}: "node 2", or "nodes 2, 3" */
     const char *address; /* {address} */
     const char *size;    /* {size} */
+    const char *setting; /* {setting} */
 };
 
 extern const struct advice_row advice_rows[]; /* by enum advice */
@@ -97,5 +102,9 @@ extern const size_t advice_rows_count;
 
 /* Returns `to`. What does not fit is cut off. */
 const char *advice_format(enum advice advice, struct advice_places places, char to[ADVICE_BYTES_MAX]);
+
+/* True: a node's `warnings` have this row, as NAME or as NAME@SETTING, and no case of it. */
+bool advice_is_warned_of(const struct advice_row *row, const char *warnings,
+                         char setting[ADVICE_SETTING_BYTES_MAX]);
 
 #endif

@@ -272,43 +272,48 @@ static void judge_gateways(struct judgement *judgement, const struct node_view *
     }
 }
 
-static bool has_name(const char *names, const char *name)
-{
-    const size_t size = strlen(name);
-    for (const char *at = names; (at = strstr(at, name)) != NULL; at += size) {
-        if ((at == names || at[-1] == ',') && (at[size] == ',' || at[size] == '\0')) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool warns_of(const struct node_view *view, const struct node_view_member *member, const char *name)
+static bool warns_of(const struct node_view *view, const struct node_view_member *member,
+                     const struct advice_row *warning, char setting[ADVICE_SETTING_BYTES_MAX])
 {
     const char *names = member->is_self             ? view->warnings
                         : member->condition != NULL ? member->condition->warnings
                                                     : member->vitals.warnings;
-    return names != NULL && has_name(names, name);
+    return names != NULL && advice_is_warned_of(warning, names, setting);
 }
 
-/* Nodes that warn of the same share a line: "Nodes 1, 2: ...". They change nothing of the state: a node that
- * is lost is to be noticed also where ports are left open. */
-static void judge_settings(struct judgement *judgement, const struct node_view *view)
+/* Nodes that warn of the same share a line: "Nodes 1, 2: ...". It is written for the first of them. */
+static void judge_warning(struct judgement *judgement, const struct node_view *view, enum advice advice,
+                          uint64_t node_id, const char *setting)
 {
+    const struct advice_row *warning = &advice_rows[advice];
+    char ids[NODE_VIEW_MEMBERS_MAX * 22] = "", other[ADVICE_SETTING_BYTES_MAX], text[ADVICE_BYTES_MAX];
+    size_t used = 0, count = 0;
+    const struct node_view_member *member = node_view_next_member(view, 0);
+    for (; member != NULL; member = node_view_next_member(view, member->node_id)) {
+        if (warns_of(view, member, warning, other) && strcmp(other, setting) == 0) {
+            used += (size_t)snprintf(ids + used, sizeof ids - used, "%s%" PRIu64, count++ == 0 ? "" : ", ",
+                                     member->node_id);
+        }
+    }
+    if (strtoull(ids, NULL, 10) == node_id) {
+        (void)problem_add(judgement, false, warning->case_of != NULL ? warning->case_of : warning->name,
+                          count == 1 ? node_id : 0, "Node%s %s: %s.", count == 1 ? "" : "s", ids,
+                          advice_format(advice, (struct advice_places){.setting = setting}, text));
+    }
+}
+
+/* Most warnings change nothing of the state: a node that is lost is to be noticed also where ports are left
+ * open. */
+static void judge_settings(struct judgement *judgement, const struct node_view *view, bool are_unhealthy)
+{
+    char setting[ADVICE_SETTING_BYTES_MAX];
     for (size_t i = ADVICE_FIRST_WARNING; i < advice_rows_count; i++) {
-        const struct advice_row *warning = &advice_rows[i];
-        char ids[NODE_VIEW_MEMBERS_MAX * 22] = "";
-        size_t used = 0, count = 0;
         const struct node_view_member *member = node_view_next_member(view, 0);
         for (; member != NULL; member = node_view_next_member(view, member->node_id)) {
-            if (warns_of(view, member, warning->name)) {
-                used += (size_t)snprintf(ids + used, sizeof ids - used, "%s%" PRIu64,
-                                         count++ == 0 ? "" : ", ", member->node_id);
+            if (advice_rows[i].is_unhealthy == are_unhealthy &&
+                warns_of(view, member, &advice_rows[i], setting)) {
+                judge_warning(judgement, view, (enum advice)i, member->node_id, setting);
             }
-        }
-        if (count > 0) {
-            (void)problem_add(judgement, false, warning->name, count == 1 ? strtoull(ids, NULL, 10) : 0,
-                              "Node%s %s: %s.", count == 1 ? "" : "s", ids, warning->text);
         }
     }
 }
@@ -366,6 +371,7 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
     judge_links(judgement, view, true);
     judge_import(judgement, view);
     judge_writes(judgement, view);
+    judge_settings(judgement, view, true);
     judgement->state = !view->formed                        ? JUDGEMENT_FORMING
                        : judgement->problems_count == 0     ? JUDGEMENT_OK
                        : judgement->problems[0].is_critical ? JUDGEMENT_CRITICAL
@@ -376,7 +382,7 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
     judge_archive(judgement, view);
     judge_gateways(judgement, view);
     judge_releases(judgement, view);
-    judge_settings(judgement, view);
+    judge_settings(judgement, view, false);
     if ((view->write_obstacles & WRITES_PAUSED) != 0) { /* somebody wants that, so it is no trouble */
         (void)problem_add(judgement, false, "paused", 0, "Writes are held by CLIENT PAUSE: %s.",
                           advice_rows[ADVICE_UNPAUSE].text);

@@ -326,8 +326,9 @@ struct node_view {
     const struct time_histogram *stage_times;              /* one for each of load_stage.h */
     struct load_history *load;
     struct node_view_reader reader;
-    int64_t certificate_end_s;   /* Unix time; 0: this node has none */
-    int64_t certificate_whole_s; /* from its first moment to its last one */
+    int64_t certificate_end_s;    /* Unix time; 0: this node has none */
+    int64_t certificate_whole_s;  /* from its first moment to its last one */
+    int64_t ca_end_s, ca_whole_s; /* the same, of the CA of its chain that is warned of first */
     uint64_t requests_per_second, input_bytes_per_second, output_bytes_per_second;
     uint64_t input_events_total, output_events_total; /* times that something was read, or written */
     uint64_t clients_connected, clients_max;

@@ -54,7 +54,8 @@ struct runtime {
     struct disk_workers *workers;
     struct streams *streams;
     struct tls_context *tls; /* in force; NULL: nothing speaks TLS */
-    struct tls_time tls_time;
+    struct tls_spans tls_spans;
+    enum tls_age tls_own_age, tls_ca_age; /* the worst ones, as they were logged last */
     struct tls_renewal tls_renewal;
     uint64_t tls_look_ms;
     struct connections connections;

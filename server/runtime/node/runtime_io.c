@@ -194,7 +194,7 @@ static const char *bind_addresses(struct runtime *runtime)
     return runtime->bind;
 }
 
-/* They are read when their files or settings have changed, and now and then, for they expire. */
+/* They are read when their files, settings or ages have changed. Files that are not in use expire, too. */
 static const char *name_certificate_warnings(struct runtime *runtime)
 {
     const uint64_t now_ms = runtime->loop.now_ms, stamp = config_stamp_tls(runtime->config);
@@ -225,6 +225,18 @@ static const char *name_warnings(struct runtime *runtime)
     return runtime->warnings;
 }
 
+static void fill_certificates(const struct runtime *runtime, struct node_view *view)
+{
+    const int64_t now_s = (int64_t)(runtime->loop.wall_clock_ms / 1000);
+    const struct tls_span *own = tls_span_find_worst(&runtime->tls_spans, false, now_s);
+    const struct tls_span *ca = tls_span_find_worst(&runtime->tls_spans, true, now_s);
+
+    view->certificate_end_s = tls_span_first_end_s(&runtime->tls_spans);
+    view->certificate_whole_s = own != NULL ? own->whole_s : 0;
+    view->ca_end_s = ca != NULL ? ca->last_s : 0;
+    view->ca_whole_s = ca != NULL ? ca->whole_s : 0;
+}
+
 static void io_fill_view(void *context, struct node_view *view)
 {
     struct runtime *runtime = context;
@@ -252,8 +264,7 @@ static void io_fill_view(void *context, struct node_view *view)
     own_machine_follow_settings(&view->machine, runtime->config, connections->clients_max);
     view->client_memory_bytes = connections->input_bytes + connections->backlog_bytes;
     process_usage_fill(&view->usage);
-    view->certificate_end_s = runtime->tls_time.end_s;
-    view->certificate_whole_s = runtime->tls_time.whole_s;
+    fill_certificates(runtime, view);
     view->bind = bind_addresses(runtime);
     view->recent_repairs =
         repair_record_count_recent(&runtime->startup.repairs, runtime->loop.wall_clock_ms / 1000);

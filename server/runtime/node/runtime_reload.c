@@ -3,14 +3,45 @@
  */
 #include "runtime_internal.h"
 
+#include "config_certificates.h"
+
 #include <assert.h>
 #include <stdio.h>
+#include <time.h>
 
 static void use_tls(struct runtime *runtime, struct tls_context *tls)
 {
     tls_context_unref(runtime->tls); /* connections that live hold it */
     runtime->config->tls_in_force = runtime->tls = runtime->connections.tls = tls;
-    runtime->tls_time = tls_check_get_time(tls);
+    tls_check_get_spans(tls, time(NULL), &runtime->tls_spans);
+}
+
+/* True: a certificate in use has reached another age since the last call. */
+static bool note_ages(struct runtime *runtime, int64_t now_s)
+{
+    const enum tls_age own = tls_span_age(tls_span_find_worst(&runtime->tls_spans, false, now_s), now_s);
+    const enum tls_age ca = tls_span_age(tls_span_find_worst(&runtime->tls_spans, true, now_s), now_s);
+    const bool has_changed = own != runtime->tls_own_age || ca != runtime->tls_ca_age;
+    runtime->tls_own_age = own;
+    runtime->tls_ca_age = ca;
+    return has_changed;
+}
+
+static void log_warning(void *context, const struct certificate_warning *warning)
+{
+    const struct runtime *runtime = context;
+    struct log_fields fields = {0};
+    log_fields_add_text(&fields, "reason", warning->reason);
+    log_event(&runtime->log, REPLICA_LOG_WARNING, warning->event, fields.text);
+}
+
+static void watch_ages(struct runtime *runtime)
+{
+    const int64_t now_s = time(NULL);
+    if (config_uses_tls(runtime->config) && note_ages(runtime, now_s)) {
+        config_certificates_check_dates(runtime->config, &runtime->tls_spans, now_s, log_warning, runtime);
+        runtime->warnings_read_ms = 0;
+    }
 }
 
 /* One that others refuse is no better than the old one. */
@@ -35,6 +66,7 @@ bool runtime_read_tls(struct runtime *runtime, char *problem, size_t problem_byt
         config_uses_tls(runtime->config) ? config_make_tls(runtime->config, problem) : NULL;
     if (tls != NULL) {
         use_tls(runtime, tls);
+        (void)note_ages(runtime, time(NULL)); /* the start logs all warnings */
     }
     return tls != NULL || !config_uses_tls(runtime->config);
 }
@@ -155,6 +187,7 @@ void runtime_watch_tls(struct runtime *runtime)
         log_reload(runtime, &parts[CERTIFICATES], news == TLS_RENEWED, problem);
         runtime_put_in_force(runtime);
     }
+    watch_ages(runtime);
 }
 
 void runtime_reload(struct runtime *runtime)

@@ -1,18 +1,17 @@
 /* config_warnings.c: see config_warnings.h. */
 #include "config_warnings.h"
 
+#include "config_certificates.h"
 #include "config_internal.h"
 #include "gateway_frames.h"
 #include "process_memory.h"
 #include "queue_names.h"
-#include "tls_check.h"
 #include "typed_text.h"
 
 #include <inttypes.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <time.h>
 
 enum { REASON_BYTES_MAX = 700 };
 
@@ -183,35 +182,16 @@ static void find_closed_ports(const struct config *config, config_warn *warn, vo
     }
 }
 
-/* The files as they are: the node reads them when it starts again. */
-static void find_bad_certificate(const struct config *config, const struct tls_context *in_force,
-                                 config_warn *warn, void *context)
-{
-    char problem[TLS_PROBLEM_BYTES_MAX];
-    struct tls_context *tls = config_uses_tls(config) ? config_make_tls(config, problem) : NULL;
+struct receiver {
+    config_warn *warn;
+    void *context;
+};
 
-    if (tls == NULL) {
-        if (config_uses_tls(config)) {
-            warn(context, "certificate-is-not-valid", problem);
-        }
-        return;
-    }
-    if (!tls_check_dates(tls, time(NULL), problem)) {
-        warn(context, "certificate-is-not-valid", problem);
-    } else if (!tls_check_time_left(tls, time(NULL), problem)) {
-        warn(context, "certificate-expires-soon", problem);
-    }
-    if (config->tls_replication != CONFIG_TLS_NO &&
-        !tls_check_for_members(tls, config->tls_member_name, problem)) {
-        warn(context, "certificate-is-refused", problem);
-    } else if (config_serves_tls(config) && !tls_check_for_clients(tls, problem)) {
-        warn(context, "certificate-may-be-refused", problem);
-    }
-    if (in_force != NULL && !config_issues_certificate(config) && !tls_check_same(tls, in_force)) {
-        warn(context, "certificate-is-not-loaded",
-             "the files have another certificate than the one that this node shows");
-    }
-    tls_context_unref(tls);
+static void pass_on(void *context, const struct certificate_warning *warning)
+{
+    const struct receiver *receiver = context;
+
+    receiver->warn(receiver->context, warning->event, warning->reason);
 }
 
 /* The process has the same limit when it runs: startup.c raises it as far as it may. */
@@ -301,7 +281,7 @@ void config_find_warnings(const struct config *config, const struct config_facts
     find_open_ports(config, facts->has_password, warn, context);
     find_closed_ports(config, warn, context);
     if (facts->certificates == NULL) {
-        find_bad_certificate(config, facts->tls, warn, context);
+        config_certificates_check(config, facts->tls, pass_on, &(struct receiver){warn, context});
     }
     find_idle_settings(config, warn, context);
     find_file_limit(warn, context);
@@ -310,31 +290,53 @@ void config_find_warnings(const struct config *config, const struct config_facts
 
 /* ---- their names --------------------------------------------------------------------------------- */
 
+static bool has_name(const char *names, const char *name)
+{
+    const size_t size = strlen(name);
+
+    for (const char *at = names; (at = strstr(at, name)) != NULL; at += size) {
+        if ((at == names || at[-1] == ',') && (at[size] == ',' || at[size] == '\0')) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void add_name(void *context, const char *event, const char *reason)
 {
     char *names = context;
     size_t used = strlen(names);
 
     (void)reason;
-    if (strstr(names, event) == NULL) {
+    if (!has_name(names, event)) {
         (void)snprintf(names + used, CONFIG_WARNING_NAMES_BYTES_MAX - used, "%s%s", used > 0 ? "," : "",
                        event);
     }
 }
 
+static void add_certificate_names(void *names, const struct certificate_warning *warning)
+{
+    char name[CONFIG_WARNING_NAMES_BYTES_MAX];
+
+    add_name(names, warning->event, NULL);
+    if (warning->name != NULL) {
+        (void)snprintf(name, sizeof name, "%s@%s", warning->name, warning->setting);
+        add_name(names, name, NULL);
+    }
+}
+
+/* Those of certificates come first: they may decide the cluster's health, and a report may not hold all. */
 void config_name_warnings(const struct config *config, const struct config_facts *facts,
                           char names[CONFIG_WARNING_NAMES_BYTES_MAX])
 {
-    names[0] = '\0';
+    (void)snprintf(names, CONFIG_WARNING_NAMES_BYTES_MAX, "%s",
+                   facts->certificates != NULL ? facts->certificates : "");
     config_find_warnings(config, facts, add_name, names);
-    if (facts->certificates != NULL && facts->certificates[0] != '\0') {
-        add_name(names, facts->certificates, NULL);
-    }
 }
 
 void config_name_certificate_warnings(const struct config *config, const struct tls_context *in_force,
                                       char names[CONFIG_WARNING_NAMES_BYTES_MAX])
 {
     names[0] = '\0';
-    find_bad_certificate(config, in_force, add_name, names);
+    config_certificates_check(config, in_force, add_certificate_names, names);
 }

@@ -26,7 +26,8 @@ enum { CONFIG_WARNING_NAMES_BYTES_MAX = 400 };
 /* The names of these events, each once, separated by commas; "": none. */
 void config_name_warnings(const struct config *config, const struct config_facts *facts,
                           char names[CONFIG_WARNING_NAMES_BYTES_MAX]);
-/* Those about certificates alone. It takes milliseconds, with hundreds of authorities tens of them. */
+/* Those about certificates alone, with their exact names (config_certificates.h). It takes milliseconds, with
+ * hundreds of authorities tens of them. */
 void config_name_certificate_warnings(const struct config *config, const struct tls_context *in_force,
                                       char names[CONFIG_WARNING_NAMES_BYTES_MAX]);
 

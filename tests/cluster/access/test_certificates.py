@@ -15,8 +15,8 @@ import pytest
 
 from certificates import Authority
 from gateways import Gateway
-from kvcli import KVCLI
-from kvd_cluster import wait_until
+from kvcli import KVCLI, OK, kvcli
+from kvd_cluster import PATIENCE, Cluster, run_kvd, wait_until
 from resp import make_tls
 from test_tls import Encrypted, connect
 
@@ -168,3 +168,35 @@ def test_a_gateway_sends_the_name_of_the_server(scratch):
         with contextlib.suppress(OSError):
             tls.wrap_socket(listener.accept()[0], server_side=True).close()
         assert names == ["localhost"]
+
+
+def test_the_end_of_a_ca_is_logged_and_makes_the_cluster_unhealthy(scratch):
+    authority, seconds = Authority(scratch), round(8 * PATIENCE)
+    settings = {"tls-replication": "yes", "tls-ca-cert-file": authority.file, "tls-ca-key-file": authority.path("ca", "key")}
+    with Cluster(1, settings) as cluster:
+        node = cluster.wait_for_leader()
+        authority.renew(seconds_left=seconds)
+        wait_until(lambda: 'the CA \\"ca\\" expires soon' in node.log_text(), seconds, "the warning")
+        wait_until(lambda: "a CA in tls-ca-cert-file has expired" in kvcli([node], "status").stdout, seconds + 5, "the end", 0.3)
+        assert kvcli([node], "status").returncode != OK and 'the CA \\"ca\\" has expired' in node.log_text()
+        authority.renew()
+        wait_until(lambda: kvcli([node], "status").returncode == OK, 20, "a healthy cluster", 0.3)
+
+
+def test_a_ca_is_named_with_its_setting_unless_a_renewed_copy_follows(scratch):
+    authority, directory = Authority(scratch), os.path.join(scratch, "cas")
+    authority.renew(days=3650, seconds_left=300 * 86400)
+    certificate, key = authority.issue("node")
+
+    def check(*settings):
+        return run_kvd("--check-config", "--tls-replication", "yes", "--tls-cert-file", certificate, "--tls-key-file", key, *settings).stderr
+
+    os.mkdir(directory)
+    old = pathlib.Path(shutil.copy(authority.file, directory))
+    subprocess.check_call(["openssl", "rehash", directory])
+    other = Authority(scratch, "other")
+    assert 'tls-ca-cert-dir: the CA "ca" expires soon' in check("--tls-ca-cert-dir", directory, "--tls-ca-cert-file", other.file)
+    assert 'tls-ca-cert-file: the CA "ca" expires soon' in check("--tls-ca-cert-file", authority.file)
+    authority.renew(days=3650)
+    old.write_text(old.read_text() + pathlib.Path(authority.file).read_text())
+    assert check("--tls-ca-cert-file", str(old)) == ""

@@ -29,6 +29,15 @@ class Authority:
                    prefix=["faketime", "-f", "%+d" % round(-86400 * age_days)] if age_days else [])
         return self.path(name, "crt"), self.path(name, "key")
 
+    def renew(self, days=30, seconds_left=None, signer=None):
+        """Another certificate of this authority, with the same key. Its life is `days`, and begins now or ends in `seconds_left`."""
+        prefix = [] if seconds_left is None else ["faketime", "-f", "%+d" % (seconds_left - days * 86400)]
+        subprocess.run([*prefix, "openssl", "req", "-x509", "-days", str(days), "-subj", "/CN=" + self.name, "-key", self.path(self.name, "key"),
+                        "-out", self.file + ".new", "-addext", "basicConstraints=critical,CA:TRUE",
+                        *(("-CA", signer.file, "-CAkey", signer.path(signer.name, "key")) if signer else ())],
+                       check=True, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+        os.replace(self.file + ".new", self.file)
+
     def _make(self, name, *options, prefix=()):
         subprocess.run([*prefix, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
                         "-subj", "/CN=" + name, "-keyout", self.path(name, "key"), "-out", self.path(name, "crt"), *options],

@@ -53,6 +53,9 @@ METRIC_SERIES(GAUGE, metric_series_certificate_end, "certificate_end_timestamp_s
               "When the certificate of this node, or that of its authority, ends, as Unix time")
 METRIC_SERIES(GAUGE, metric_series_certificate_whole, "certificate_lifetime_seconds",
               "How long the certificate of this node is good altogether")
+METRIC_SERIES(GAUGE, metric_series_ca_end, "ca_end_timestamp_seconds",
+              "When the CA of this node ends, as Unix time. Of several, the one that is warned of first")
+METRIC_SERIES(GAUGE, metric_series_ca_whole, "ca_lifetime_seconds", "How long that CA is good altogether")
 
 /* ---- clients ---- */
 METRIC_ROW(CLIENTS, GAUGE, PLAIN, node->clients_connected, "clients", "Connections of clients")

@@ -142,6 +142,20 @@ void metric_series_certificate_end(struct byte_buffer *text, const char *name, c
     }
 }
 
+void metric_series_ca_end(struct byte_buffer *text, const char *name, const struct node_view *node)
+{
+    if (node->ca_end_s != 0) {
+        command_text_append(text, "%s %" PRId64 "\n", name, node->ca_end_s);
+    }
+}
+
+void metric_series_ca_whole(struct byte_buffer *text, const char *name, const struct node_view *node)
+{
+    if (node->ca_end_s != 0) {
+        command_text_append(text, "%s %" PRId64 "\n", name, node->ca_whole_s);
+    }
+}
+
 void metric_series_certificate_whole(struct byte_buffer *text, const char *name, const struct node_view *node)
 {
     if (node->certificate_end_s != 0) {

@@ -26,6 +26,7 @@ static int set_up(void **state)
         {.name = "stranger", .authority = "other-ca"},
         {.name = "old", .authority = "ca", .first_day = -9, .last_day = -1},
         {.name = "late", .authority = "ca", .first_day = -80, .last_day = 8},
+        {.name = "early", .authority = "ca", .first_day = 1, .last_day = 30},
         {.name = "of-old-ca", .authority = "old-ca", .first_day = -9, .last_day = 90},
         {.name = "of-late-ca", .authority = "late-ca", .first_day = -9, .last_day = 90},
         {.name = "client", .authority = "ca", .usage = "clientAuth"},
@@ -63,38 +64,66 @@ static void expect(bool is_good, const char *problem, const char *words)
 TEST(dates_count_also_those_of_the_authority)
 {
     static const struct {
-        const char *name, *authority, *dates, *time_left;
+        const char *name, *authority, *own, *ca;
     } cases[] = {
         {"node", "ca", NULL, NULL},
-        {"old", "ca", "the certificate has expired: it was good until ", "expires soon"},
-        {"late", "ca", NULL, "the certificate expires soon: it is good until "},
-        {"of-old-ca", "old-ca", "the certificate of its authority has expired", "expires soon"},
-        {"of-late-ca", "late-ca", NULL, "the certificate of its authority expires soon"},
+        {"old", "ca", "tls-cert-file: the certificate has expired: it was good until ", NULL},
+        {"late", "ca", "tls-cert-file: the certificate expires soon: it is good until ", NULL},
+        {"early", "ca", "tls-cert-file: the certificate is good from ", NULL},
+        {"of-old-ca", "old-ca", NULL, "tls-ca-cert-file: the CA \"old-ca\" has expired"},
+        {"of-late-ca", "late-ca", NULL, "tls-ca-cert-file: the CA \"late-ca\" expires soon"},
     };
-    const int64_t now_s = time(NULL), day_s = 24 * 60 * 60;
+    const int64_t now_s = time(NULL);
     char problem[TLS_PROBLEM_BYTES_MAX] = "";
+    struct tls_spans spans;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct tls_context *context = make(cases[i].name, cases[i].authority);
-        expect(tls_check_dates(context, now_s, problem), problem, cases[i].dates);
-        expect(tls_check_time_left(context, now_s, problem), problem, cases[i].time_left);
+        tls_check_get_spans(context, now_s, &spans);
+        for (int is_ca = 0; is_ca <= 1; is_ca++) {
+            const struct tls_span *span = tls_span_find_worst(&spans, is_ca != 0, now_s);
+            expect(tls_span_age(span, now_s) == TLS_AGE_GOOD || tls_span_say(span, now_s, problem), problem,
+                   is_ca ? cases[i].ca : cases[i].own);
+        }
         tls_context_unref(context);
     }
-    struct tls_context *context = make("node", "ca");
-    expect(tls_check_dates(context, now_s - 2 * day_s, problem), problem, "the certificate is good from ");
-    tls_context_unref(context);
 }
 
 TEST(the_first_end_counts)
 {
-    const int64_t now_s = time(NULL), day_s = 24 * 60 * 60;
-    struct tls_context *context = make("node", "ca");
-    const struct tls_time good = tls_check_get_time(context);
-    assert_in_range(good.end_s, now_s + good.whole_s / 2, now_s + good.whole_s);
+    const int64_t now_s = time(NULL);
+    struct tls_spans spans;
+    struct tls_context *context = make("of-old-ca", "old-ca");
+    tls_check_get_spans(context, now_s, &spans);
+    assert_true(tls_span_find_worst(&spans, false, now_s)->last_s > now_s);
+    assert_in_range(tls_span_first_end_s(&spans), 1, now_s);
     tls_context_unref(context);
-    context = make("of-old-ca", "old-ca");
-    assert_true(tls_check_get_time(context).end_s < now_s);
-    assert_true(tls_check_get_time(context).whole_s > day_s);
-    tls_context_unref(context);
+}
+
+TEST(a_ca_ends_soon_in_its_last_tenth_and_at_least_in_its_last_9_days)
+{
+    enum { DAY_S = 86400 };
+    static const struct {
+        bool is_ca;
+        int64_t days, notice_days;
+    } cases[] = {{true, 3650, 365}, {true, 30, 9}, {false, 30, 3}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const int64_t end_s = cases[i].days * DAY_S, notice_s = end_s - cases[i].notice_days * DAY_S;
+        const struct tls_span span = {.is_ca = cases[i].is_ca, .last_s = end_s, .whole_s = end_s};
+        assert_int_equal(tls_span_age(&span, notice_s), TLS_AGE_GOOD);
+        assert_int_equal(tls_span_age(&span, notice_s + 1), TLS_AGE_ENDS_SOON);
+        assert_int_equal(tls_span_age(&span, end_s), TLS_AGE_ENDS_SOON);
+        assert_int_equal(tls_span_age(&span, end_s + 1), TLS_AGE_EXPIRED);
+    }
+}
+
+/* The root has a year left, of more than ten. The intermediate ends before it, but is young. */
+TEST(a_ca_is_warned_of_although_another_ends_first)
+{
+    const struct tls_spans spans = {{{.is_ca = true, .last_s = 200 * 86400, .whole_s = 200 * 86400},
+                                     {.is_ca = true, .last_s = 365 * 86400, .whole_s = 4000 * 86400}},
+                                    2};
+    assert_ptr_equal(tls_span_find_worst(&spans, true, 0), &spans.list[1]);
+    assert_ptr_equal(tls_span_find_worst(&spans, true, 201 * 86400), &spans.list[0]);
 }
 
 TEST(members_need_a_certificate_of_a_known_authority_and_name)

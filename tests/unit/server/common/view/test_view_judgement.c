@@ -275,6 +275,37 @@ TEST(settings_are_warned_of_and_the_nodes_are_well)
     free(judgement);
 }
 
+/* Node 3 is of 0.6.0, and names no case. */
+TEST(a_case_stands_in_place_of_its_warning_and_keeps_the_code)
+{
+    struct node_view *view = make_view(3);
+    view->warnings = "certificate-expires-soon,ca-expires-soon@tls-ca-cert-file";
+    strcpy(view->members[1].vitals.warnings, "certificate-expires-soon,ca-expires-soon@tls-cert-file");
+    strcpy(view->members[2].vitals.warnings, "certificate-expires-soon");
+    struct judgement *judgement = judge(view);
+    expect(judgement, JUDGEMENT_OK, "All 3 nodes are well.", 1);
+    assert_int_equal(judgement->problems_count, 3);
+    expect_problem(judgement, 0, "certificate-expires-soon", 3, "");
+    expect_problem(judgement, 1, "certificate-expires-soon", 1, "");
+    assert_non_null(strstr(judgement->problems[1].text, "Node 1: a CA in tls-ca-cert-file expires soon"));
+    assert_non_null(strstr(judgement->problems[2].text, "Node 2: a CA in tls-cert-file expires soon"));
+    free(judgement);
+}
+
+TEST(a_cluster_whose_ca_has_expired_is_not_well)
+{
+    struct node_view *view = make_view(3);
+    for (int i = 1; i <= 2; i++) {
+        strcpy(view->members[i].vitals.warnings,
+               "certificate-is-not-valid,ca-has-expired@tls-ca-cert-file,bus-unprotected");
+    }
+    struct judgement *judgement = judge(view);
+    assert_int_equal(judgement->state, JUDGEMENT_WARNING);
+    assert_int_equal(judgement->problems_count, 2);
+    assert_non_null(strstr(judgement->summary, "Nodes 2, 3: a CA in tls-ca-cert-file has expired"));
+    free(judgement);
+}
+
 TEST(members_that_warn_of_the_same_share_a_line)
 {
     struct node_view *view = make_view(3);

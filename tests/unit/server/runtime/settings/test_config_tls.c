@@ -190,6 +190,108 @@ TEST(certificates_that_expire_are_warned_of)
     }
 }
 
+static void make(const char *folder, const char *name, const char *authority, int first_day, int last_day)
+{
+    tls_certificates_make(folder, &(struct certificate_order){.name = name,
+                                                              .authority = authority,
+                                                              .may_sign = strncmp(name, "ca-", 3) == 0,
+                                                              .first_day = first_day,
+                                                              .last_day = last_day});
+}
+
+static void add_file(const char *folder, const char *name, const char *to_name, const char *mode)
+{
+    char path[400], bytes[8000];
+    (void)snprintf(path, sizeof path, "%s/%s", folder, name);
+    FILE *from = fopen(path, "r");
+    (void)snprintf(path, sizeof path, "%s/%s", folder, to_name);
+    FILE *to = fopen(path, mode);
+    assert_true(from != NULL && to != NULL);
+    const size_t size = fread(bytes, 1, sizeof bytes, from);
+    assert_int_equal(fwrite(bytes, 1, size, to), size);
+    assert_int_equal(fclose(from) | fclose(to), 0);
+}
+
+static void expect_cases(const struct trial *trial, const struct tls_context *in_force, const char *expected)
+{
+    char names[CONFIG_WARNING_NAMES_BYTES_MAX];
+    assert_true(trial->fine);
+    config_name_certificate_warnings(&trial->config, in_force, names);
+    assert_string_equal(names, expected);
+}
+
+#define OTHER     "tls-cert-file=@/other.crt tls-key-file=@/other.key tls-ca-cert-file=@/ca.crt "
+#define NOT_VALID "certificate-is-not-valid,"
+
+TEST(a_ca_is_named_with_the_setting_that_has_it)
+{
+    static const struct {
+        int first_day, last_day;
+        const char *name;
+    } CASES[] = {
+        {-900, 110, NULL},
+        {-900, 90, "certificate-expires-soon,ca-expires-soon"},
+        {-10, 10, NULL},
+        {-10, 8, "certificate-expires-soon,ca-expires-soon"},
+        {-10, -1, NOT_VALID "ca-has-expired"},
+        {1, 100, NOT_VALID "certificate-is-not-valid-yet"},
+    };
+    static const struct {
+        const char *settings, *named;
+    } PLACES[] = {
+        {OTHER "tls-replication=yes", "tls-cert-file"},
+        {"tls-ca-cert-file=@/chain.crt tls-ca-key-file=@/ca-middle.key tls-replication=yes",
+         "tls-ca-cert-file"},
+    };
+    const char *folder = *state;
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        make(folder, "ca-middle", "ca", CASES[i].first_day, CASES[i].last_day);
+        make(folder, "other", "ca-middle", -1, 30);
+        add_file(folder, "ca-middle.crt", "other.crt", "a");
+        add_file(folder, "ca-middle.crt", "chain.crt", "w");
+        add_file(folder, "ca.crt", "chain.crt", "a");
+        for (size_t k = 0; k < sizeof PLACES / sizeof *PLACES; k++) {
+            char expected[200] = "";
+            struct trial trial;
+            if (CASES[i].name != NULL) {
+                (void)snprintf(expected, sizeof expected, "%s@%s", CASES[i].name, PLACES[k].named);
+            }
+            begin(&trial, folder, PLACES[k].settings);
+            expect_cases(&trial, NULL, expected);
+            end(&trial);
+        }
+    }
+}
+
+TEST(the_certificate_in_use_is_told_apart_from_that_in_the_files)
+{
+    const char *folder = *state;
+    char problem[TLS_PROBLEM_BYTES_MAX];
+    struct trial trial;
+    make(folder, "other", "ca", -9, -1);
+    begin(&trial, folder, OTHER "tls-replication=yes");
+    struct tls_context *expired = config_make_tls(&trial.config, problem);
+    make(folder, "other", "ca", -1, 30);
+    struct tls_context *good = config_make_tls(&trial.config, problem);
+    expect_cases(&trial, expired,
+                 NOT_VALID "bus-certificate-has-expired@tls-cert-file,certificate-is-not-loaded");
+
+    make(folder, "other", "ca", -9, -1);
+    expect_cases(&trial, good, NOT_VALID "certificate-has-expired@tls-cert-file,certificate-is-not-loaded");
+    make(folder, "other", "ca", 1, 9);
+    expect_cases(&trial, good,
+                 NOT_VALID "certificate-is-not-valid-yet@tls-cert-file,certificate-is-not-loaded");
+    add_file(folder, "ca.key", "other.key", "w");
+    expect_cases(&trial, good, NOT_VALID "key-does-not-match@tls-key-file");
+    add_file(folder, "ca.key", "other.crt", "w");
+    expect_cases(&trial, good, NOT_VALID "tls-file-is-unreadable@tls-cert-file");
+    expect_cases(&trial, expired,
+                 NOT_VALID "bus-certificate-has-expired@tls-cert-file,tls-file-is-unreadable@tls-cert-file");
+    tls_context_unref(expired);
+    tls_context_unref(good);
+    end(&trial);
+}
+
 TEST(certificates_that_others_refuse_are_warned_of)
 {
     static const struct {
