@@ -57,7 +57,7 @@ def test_a_certificate_that_expires_while_it_is_in_use(site):
     site.certify(node, age_days=30 - SECONDS_LEFT / 86400)
     soon = site.wait_for("certificate-ends-soon")
     assert site.read()[0]
-    expired = site.wait_for("bus-certificate-has-expired", at_socket(node), seconds=SECONDS_LEFT + 5)
+    expired = site.wait_for("bus-certificate-has-expired", seconds=SECONDS_LEFT + 5)
     assert not site.read()[0]
     renew_and_see_it_end(site, node, soon, expired)
 
