@@ -8,7 +8,7 @@ import pytest
 
 from advised import Site
 from certificates import Authority
-from kvd_cluster import PATIENCE, wait_until
+from kvd_cluster import PATIENCE
 
 SECONDS_LEFT = round(20 * PATIENCE)  # enough to load a certificate before it expires
 

@@ -45,13 +45,11 @@ static void warn_of_span(const struct tls_span *span, const char *name, int64_t 
 void config_certificates_check_dates(const struct config *config, const struct tls_spans *spans,
                                      int64_t now_s, certificate_warn *warn, void *context)
 {
-    const struct tls_span *worst[] = {tls_span_find_worst(spans, true, now_s),
-                                      tls_span_find_worst(spans, false, now_s)};
-
-    for (size_t i = 0; i < sizeof worst / sizeof *worst; i++) {
-        const enum tls_age age = tls_span_age(worst[i], now_s);
+    for (int is_ca = 1; is_ca >= 0; is_ca--) {
+        const struct tls_span *span = tls_span_find_worst(spans, is_ca != 0, now_s);
+        const enum tls_age age = tls_span_age(span, now_s);
         if (age != TLS_AGE_GOOD) {
-            warn_of_span(worst[i], name_age(config, worst[i], age), now_s, warn, context);
+            warn_of_span(span, name_age(config, span, age), now_s, warn, context);
         }
     }
 }
