@@ -122,7 +122,7 @@ void verdict_write(const struct verdict *verdict, struct byte_buffer *to)
     for (uint32_t i = 0; i < judgement->problems_count && byte_buffer_size(to) < end; i++) {
         const struct judgement_problem *problem = &judgement->problems[i];
 
-        write_line(to, "verdict_problem_%" PRIu32 ":%s %s %" PRIu64, i,
+        write_line(to, "verdict_code_%" PRIu32 ":%s %s %" PRIu64, i,
                    problem->is_critical ? "critical" : "warning", problem->code, problem->node_id);
         write_line(to, "verdict_text_%" PRIu32 ":%s", i, problem->text);
         write_line(to, "verdict_advice_%" PRIu32 ":%s", i, problem->advice);
@@ -196,7 +196,7 @@ static void read_line(struct verdict *verdict, const char *key, char *value)
         judgement->can_lose = (uint32_t)min_u64(read_number(value), NODE_VIEW_MEMBERS_MAX);
     } else if (strcmp(key, "verdict_summary") == 0) {
         (void)snprintf(judgement->summary, sizeof judgement->summary, "%s", value);
-    } else if (begins_with(key, "verdict_problem_")) {
+    } else if (begins_with(key, "verdict_code_")) {
         read_problem(judgement, value);
     } else if (begins_with(key, "verdict_text_") && last != NULL) {
         (void)snprintf(last->text, sizeof last->text, "%s", value);

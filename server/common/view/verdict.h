@@ -11,7 +11,7 @@
  *   verdict_links      checked; unchecked: a member runs kvd 0.6.0, which does not tell them
  *   verdict_up         ids of the members that run, as far as any member hears, by commas
  *   verdict_can_lose, verdict_summary
- *   verdict_problem_<n>   "warning" or "critical", its code, and its node (0: none), with blanks between
+ *   verdict_code_<n>   of a problem: "warning" or "critical", its code, and its node (0: none), by blanks
  *   verdict_text_<n>, verdict_advice_<n>   of that problem
  */
 #ifndef VERDICT_H

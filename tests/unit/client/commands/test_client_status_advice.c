@@ -34,10 +34,13 @@ static void leader_names(struct cluster_status *status, uint64_t id)
     leader->differing[leader->differing_count++] = id;
 }
 
+/* These nodes tell no verdict, as those of 0.6.0. test_client_cluster_status.c checks the line about that. */
 static void take_line(void *context, const char *line)
 {
-    text_append(context, line);
-    text_append(context, "\n");
+    if (strstr(line, "were not checked") == NULL) {
+        text_append(context, line);
+        text_append(context, "\n");
+    }
 }
 
 /* Judges, and frees. */

@@ -7,6 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* These nodes tell no verdict, as those of 0.6.0. */
+#define UNCHECKED "the links between the nodes were not checked: that needs kvd 0.7.0 on all of them."
+
 static struct cluster_status *make_status(void)
 {
     struct cluster_status *status = calloc(1, sizeof *status);
@@ -48,7 +51,7 @@ TEST(the_table_is_readable_at_a_glance)
         "\n"
         "degraded: 2 of 3 nodes are up (a quorum is 2), node 2 leads term 3; no two nodes were at the same "
         "index, "
-        "digests not compared\n");
+        "digests not compared\n" UNCHECKED "\n");
     byte_buffer_deinit(&text);
     free(status);
 }
@@ -92,7 +95,7 @@ TEST(what_to_do_stands_below_and_in_json)
     assert_non_null(strstr(json,
                            "\"advice\":[\"node 1 is damaged. Found: log entry 7 is damaged. Replace node 1: "
                            "kvcli replace 1 NEW-ID HOST:PORT.\",\"node 1 is low on space. Remove keys, or "
-                           "free space on the disk of node 1.\"],\"leader_id\":2"));
+                           "free space on the disk of node 1.\",\"" UNCHECKED "\"],\"leader_id\":2"));
     assert_non_null(
         strstr(json, "\"damage\":\"log entry 7 is damaged\",\"low_space\":true,\"differs\":false}"));
     assert_non_null(strstr(json, "\"damage\":null,\"low_space\":false,\"differs\":false}"));
@@ -196,17 +199,17 @@ TEST(json_is_one_line_with_exact_numbers)
     status_print_json(&text, status);
     const char *json = text_c_string(&text);
     assert_memory_equal(json, "{\"health\":\"degraded\",\"summary\":\"degraded: 2 of 3", 48);
-    assert_non_null(strstr(json, "\"advice\":[],"));
+    assert_non_null(strstr(json, "\"advice\":[\"" UNCHECKED "\"],"));
     assert_non_null(strstr(json,
                            "\"leader_id\":2,\"term\":3,\"preferred_id\":null,\"preferred_wait_ms\":null,"
                            "\"members_count\":3,\"members_up\":2,\"quorum\":2,"
                            "\"digests\":\"not_comparable\",\"digest_index\":null,\"nodes\":["));
     assert_non_null(
         strstr(json, "\"commit_index\":9007199254740993,\"applied_index\":9007199254740986,\"lag\":7,"));
-    assert_non_null(
-        strstr(json, "{\"id\":3,\"address\":\"127.0.0.1:7002\",\"reachable\":false,\"state\":\"unreachable: "
-                     "connection refused\",\"is_leader\":false,\"role\":null,"
-                     "\"leader_priority\":null,\"term\":null,"));
+    assert_non_null(strstr(json,
+                           "{\"id\":3,\"address\":\"127.0.0.1:7002\",\"reachable\":false,\"up\":false,"
+                           "\"state\":\"unreachable: connection refused\",\"is_leader\":false,\"role\":null,"
+                           "\"leader_priority\":null,\"term\":null,"));
     assert_string_equal(strchr(json, '\n'), "\n");
     byte_buffer_deinit(&text);
     free(status);

@@ -115,7 +115,7 @@ TEST(the_whole_form)
         text,
         "{\"time_ms\":1798000000000,\"node\":2,\"cluster\":\"0123456789abcdef0123456789abcdef\","
         "\"version\":\"0.1.0\",\"state\":\"warning\",\"summary\":\"Node 4 is still loading the "
-        "data.\",\"advice\":\"\","
+        "data.\",\"advice\":\"\",\"judged_by\":2,"
         "\"problems\":[{\"severity\":\"warning\",\"code\":\"loading\",\"node\":4,"
         "\"text\":\"Node 4 is still loading the "
         "data.\",\"advice\":\"\"}],\"can_lose\":0,\"leader\":3,\"leaderless_ms\":0,\"membership\":\"stable\","

@@ -34,7 +34,11 @@ static const char STATUS[] =
     "member_3:host=10.0.0.3,port=7002,bus_host=10.1.0.3,bus_port=17002,self=no,leader=no,connected=yes,"
     "progress=replicate,match=7,next=8,active=yes,kind=learner,goal=voter,rules=2"
     ",snapshot_keys=5,snapshot_keys_total=9,snapshot_bytes=700,bus_tls=no,bus_secret=old,loading=yes\n"
-    "offsite_backup_ms:0\n";
+    "offsite_backup_ms:0\n"
+    "verdict:warning\nverdict_by:2\nverdict_leader:1\nverdict_term:5\nverdict_links:checked\n"
+    "verdict_up:1,2,3\nverdict_can_lose:0\nverdict_summary:Node 3 is still loading the data.\n"
+    "verdict_code_0:warning loading 3\nverdict_text_0:Node 3 is still loading the data.\n"
+    "verdict_advice_0:\n";
 
 COMMANDS_TEST(status_has_its_stable_form)
 {
