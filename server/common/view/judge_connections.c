@@ -166,12 +166,24 @@ static void judge_founder(struct judgement *judgement, const struct node_view_me
     }
 }
 
+/* It runs, and this node does not hear it. If nothing is wrong with the way there, it is the way back. */
+static void judge_unheard(struct judgement *judgement, const struct node_view *view,
+                          const struct node_view_member *member, const char *reason)
+{
+    const struct node_view_member *self = find_self(view);
+    if (self == NULL || member_links_find_fault(self, member) != NULL) {
+        add_broken_link(judgement, view->node_id, member, reason);
+    } else {
+        add_broken_link(judgement, member->node_id, self, MEMBER_LINKS_SILENT);
+    }
+}
+
 static void judge_absent(struct judgement *judgement, const struct node_view *view,
                          const struct node_view_member *member, const char *reason)
 {
     const uint64_t id = member->node_id;
     if (votes_is_up(view, member)) {
-        add_broken_link(judgement, view->node_id, member, reason);
+        judge_unheard(judgement, view, member, reason);
     } else if (!member->disk_known) {
         problem_advise(problem_add(judgement, false, "node-awaited", id,
                                    "Node %" PRIu64 " was added, and has not come yet%s%s.", id,

@@ -24,7 +24,7 @@ const char *member_links_find_fault(const struct node_view_member *from, const s
     if (out != NULL && !out->is_open) {
         return out->problem;
     }
-    return in != NULL && in->silent_ms > MEMBER_LINK_SILENCE_MS_MAX ? "nothing arrives" : NULL;
+    return in != NULL && in->silent_ms > MEMBER_LINK_SILENCE_MS_MAX ? MEMBER_LINKS_SILENT : NULL;
 }
 
 static bool hears_later(const struct node_view_member *other, const struct node_view_member *member)

@@ -7,6 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define MEMBER_LINKS_SILENT "nothing arrives"
+
 /* Why nothing gets from one member to the other; "": no reason is known. NULL: neither tells of a fault. */
 const char *member_links_find_fault(const struct node_view_member *from, const struct node_view_member *to);
 
