@@ -197,6 +197,26 @@ static void judge_import(struct judgement *judgement, const struct node_view *vi
     }
 }
 
+/* The same data may take more pages at another member, and its data-map-size may be smaller. */
+static void judge_room_of_others(struct judgement *judgement, const struct node_view *view)
+{
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        if (view->members[i].low_space) {
+            return; /* that is named already, and may be why others refuse */
+        }
+    }
+    for (const struct node_view_member *member = node_view_next_member(view, 0); member != NULL;
+         member = node_view_next_member(view, member->node_id)) {
+        if (member->condition != NULL && member->condition->lacks_room) {
+            problem_advise(problem_add(judgement, false, "no-room", member->node_id,
+                                       "Node %" PRIu64
+                                       " has no room: it refuses commands that make the data grow.",
+                                       member->node_id),
+                           ADVICE_READ_ERROR);
+        }
+    }
+}
+
 static void judge_writes(struct judgement *judgement, const struct node_view *view)
 {
     if ((view->write_obstacles & WRITES_OVER_MAXMEMORY) != 0) {
@@ -208,6 +228,8 @@ static void judge_writes(struct judgement *judgement, const struct node_view *vi
         problem_advise(problem_add(judgement, true, "no-room", 0,
                                    "There is no room: commands that make the data grow are refused."),
                        ADVICE_READ_ERROR);
+    } else {
+        judge_room_of_others(judgement, view);
     }
 }
 

@@ -25,7 +25,8 @@ struct member_link {
 };
 
 struct member_condition {
-    bool is_news; /* it is told because something has happened, and not only repeated */
+    bool is_news;    /* it is told because something has happened, and not only repeated */
+    bool lacks_room; /* it refuses commands that make the data grow */
     uint64_t term;
     uint64_t leader_id;                       /* 0: it knows none */
     uint64_t applied_index, digest;           /* index 0: its data is being replaced or checked */

@@ -128,6 +128,7 @@ static void fill_own(struct replica *replica, const struct node_view *view)
 {
     struct member_condition *own = &replica->verdicts->own;
 
+    own->lacks_room = (view->write_obstacles & WRITES_LACK_ROOM) != 0;
     own->term = view->term;
     own->leader_id = view->leader_id;
     own->applied_index =
@@ -152,15 +153,19 @@ static void fill_own(struct replica *replica, const struct node_view *view)
     }
 }
 
+static uint64_t late_ms(const struct replica *replica)
+{
+    return max_u64(LATE_MS_MIN, (uint64_t)LATE_HEARTBEATS * replica->options.heartbeat_interval_ms);
+}
+
 static void fill_other(struct replica *replica, const struct node_view *view, struct node_view_member *member)
 {
     const struct peer *peer = peers_find(replica, member->node_id);
     const struct heard_condition *heard = find_place(replica->verdicts, member->node_id);
-    const uint64_t late_ms =
-        max_u64(LATE_MS_MIN, (uint64_t)LATE_HEARTBEATS * replica->options.heartbeat_interval_ms);
 
     member->is_older = is_older(peer);
-    member->is_late = (view->leader_id == view->node_id || member->is_leader) && member->silent_ms > late_ms;
+    member->is_late =
+        (view->leader_id == view->node_id || member->is_leader) && member->silent_ms > late_ms(replica);
     if (heard->node_id != member->node_id || heard->process_id != peer->hello.process_id ||
         replica->now_ms - heard->heard_ms > EXPIRY_MS) {
         return;
@@ -175,6 +180,17 @@ static void fill_other(struct replica *replica, const struct node_view *view, st
         member->new_bus_host = peer->hello.bus_host;
         member->new_bus_port = peer->hello.bus_port;
     }
+}
+
+/* A node that cannot dial its leader gives it up after each attempt, until the next heartbeat comes. */
+static bool is_heard_to_lead(const struct replica *replica, const struct node_view *view,
+                             const struct node_view_member *member)
+{
+    const bool leads = member->only_calls && view->leader_id == 0
+                           ? member->condition->leader_id == member->node_id
+                           : member->is_leader && member->connected;
+
+    return leads && member->silent_ms <= late_ms(replica);
 }
 
 void verdicts_fill_view(struct replica *replica, struct node_view *view)
@@ -192,8 +208,8 @@ void verdicts_fill_view(struct replica *replica, struct node_view *view)
             continue;
         }
         fill_other(replica, view, member);
-        if (member->is_leader && member->connected && !member->is_late &&
-            verdicts->verdict.judge_id == member->node_id && verdicts->verdict.term == view->term &&
+        if (is_heard_to_lead(replica, view, member) && verdicts->verdict.judge_id == member->node_id &&
+            verdicts->verdict.term == view->term &&
             replica->now_ms - verdicts->verdict_heard_ms <= EXPIRY_MS) {
             view->heard_verdict = &verdicts->verdict;
         }

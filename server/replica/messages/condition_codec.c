@@ -1,7 +1,7 @@
 /* condition_codec.c: see condition_codec.h. The body (little-endian, no padding) is
  *
- *   u8 news (0, 1) | u64 term | u64 leader | u64 applied index | u64 digest | u16 damage bytes | damage
- *   | u16 warnings bytes | warnings | u8 links
+ *   u8 flags (1 news, 2 lacks room) | u64 term | u64 leader | u64 applied index | u64 digest
+ *   | u16 damage bytes | damage | u16 warnings bytes | warnings | u8 links
  *   | { u64 node | u8 flags (1 open, 2 forgetful) | u64 silent ms | u16 problem bytes | problem }*
  *   | what later versions add
  */
@@ -11,6 +11,7 @@
 
 #include <string.h>
 
+enum { FLAG_NEWS = 1, FLAG_LACKS_ROOM = 2 };
 enum { FLAG_OPEN = 1, FLAG_FORGETFUL = 2 };
 
 static void put_sentence(struct byte_buffer *out, const char *text)
@@ -33,7 +34,8 @@ static void take_sentence(struct cursor *cursor, char *to, size_t to_bytes)
 
 void condition_codec_encode(struct byte_buffer *out, const struct member_condition *condition)
 {
-    put_number(out, condition->is_news ? 1 : 0, 1);
+    put_number(out, (condition->is_news ? FLAG_NEWS : 0U) | (condition->lacks_room ? FLAG_LACKS_ROOM : 0U),
+               1);
     put_number(out, condition->term, 8);
     put_number(out, condition->leader_id, 8);
     put_number(out, condition->applied_index, 8);
@@ -54,8 +56,10 @@ void condition_codec_encode(struct byte_buffer *out, const struct member_conditi
 bool condition_codec_decode(const uint8_t *bytes, size_t size, struct member_condition *condition)
 {
     struct cursor cursor = {.bytes = bytes, .left = size};
+    const uint64_t own_flags = take_number(&cursor, 1);
 
-    condition->is_news = take_number(&cursor, 1) != 0;
+    condition->is_news = (own_flags & FLAG_NEWS) != 0;
+    condition->lacks_room = (own_flags & FLAG_LACKS_ROOM) != 0;
     condition->term = take_number(&cursor, 8);
     condition->leader_id = take_number(&cursor, 8);
     condition->applied_index = take_number(&cursor, 8);
