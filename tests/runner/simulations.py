@@ -80,5 +80,6 @@ def rest() -> list[Job]:
         check("the manual's scenario", f"check-manual {KVSIM}"),
         check("any two features meet", f"check-pairs {features}", *seeds),
         check("leases, and clocks that stand still", f"check-lease {KVSIM}"),
+        check("the status while cuts stand still", f"check-standstills {KVSIM}"),
         check("options", f"check-options {KVSIM}"),
     ]

@@ -141,9 +141,14 @@ bool sim_clocks_are_right(const struct sim *sim)
            sim->knobs.clock_rate_percent == 0;
 }
 
+bool sim_has_small_map(const struct sim *sim)
+{
+    return sim->knobs.map_kib != sim_knob_neutral(SIM_KNOB_map_kib);
+}
+
 bool sim_may_have_tokens(const struct sim *sim)
 {
-    return sim->knobs.map_kib == sim_knob_neutral(SIM_KNOB_map_kib) && !sim_clocks_go_back(sim);
+    return !sim_has_small_map(sim) && !sim_clocks_go_back(sim);
 }
 
 struct sim_random sim_random_for(const struct sim *sim, uint64_t part)

@@ -63,6 +63,8 @@ struct sim_operator;
 struct sim_counts {
     uint64_t events, turns, messages, crashes, elections, commands, acknowledged, unknown, refused, entries,
         values, snapshots, changes, sent_away;
+    uint64_t healthy_rests, unhealthy_rests;             /* sim_status.h */
+    uint64_t healthy_standstills, unhealthy_standstills; /* sim_standstill.h */
     uint64_t work[SIM_FEATURES_COUNT];
 };
 
@@ -166,6 +168,7 @@ void sim_after(struct sim *sim, uint64_t in_us, sim_event_function *fire, void *
 bool sim_clocks_go_back(const struct sim *sim);
 /* All clocks show the time of the world, in the whole run. */
 bool sim_clocks_are_right(const struct sim *sim);
+bool sim_has_small_map(const struct sim *sim);
 /* Those of ONCE stay to the end. So not in a small map, or where nothing that expires may be left. */
 bool sim_may_have_tokens(const struct sim *sim);
 /* Numbers of its own for a part, which names itself by a number. So it changes nothing that others draw. */

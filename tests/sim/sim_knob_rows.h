@@ -167,6 +167,8 @@ SIM_KNOB(leases, 0, 1, 1, 250, "1: leader-reads lease; clocks are then off by a 
 SIM_KNOB(clocks_stand, 0, 1, 1, 0, "1: the clock of a node that is stopped stands still, which breaks leases")
 SIM_KNOB(clock_back_s, 0, 600, 7200, 40, "a node's wall clock is set back by so many seconds, for good")
 SIM_KNOB(clocks_back_s, 0, 600, 7200, 40, "all wall clocks are set back by so many seconds, for good")
+SIM_KNOB(standstills, 0, 1, 3, 30,
+         "so often at the end, cuts and dead nodes stay for 10 s; the status is asked")
 
 /* Two sites. Such a run has few of the other knobs: see sim_sites.h. */
 SIM_KNOB(sites, 0, 1, 1, 20, "1: a standby takes over, and the cluster goes back")

@@ -25,7 +25,7 @@ struct link {
     uint32_t from, to;
     bool connected;
     uint64_t connected_us; /* since then */
-    bool cut, is_severed;
+    bool cut, is_severed, is_rejected;
     uint64_t cut_number;
     uint64_t epoch; /* frames of an older one are lost */
     uint64_t dial_number;
@@ -351,7 +351,7 @@ static void on_dial(void *target, uint64_t number)
         meet_heir(link, from, to, heir);
         return;
     }
-    if (to->state == SIM_NODE_DOWN) { /* refused */
+    if (to->state == SIM_NODE_DOWN || link->is_rejected) { /* refused */
         sim_node_set_time(from);
         replica_on_peer_unreachable(from->replica, to->id);
         sim_node_wake(from);
@@ -550,6 +550,22 @@ void sim_network_sever(struct sim *sim, uint32_t one, uint32_t other, bool is_se
     link->is_severed = back(link)->is_severed = is_severed;
 }
 
+void sim_network_cut_silently(struct sim *sim, uint32_t from, uint32_t to)
+{
+    get_link(sim, from, to)->cut = true;
+}
+
+void sim_network_reject(struct sim *sim, uint32_t from, uint32_t to)
+{
+    get_link(sim, from, to)->is_rejected = true;
+    end_connection(get_link(sim, from, to));
+}
+
+bool sim_network_carries(const struct sim *sim, uint32_t from, uint32_t to)
+{
+    return get_link(sim, from, to)->connected && !get_link(sim, from, to)->cut;
+}
+
 bool sim_network_is_cut(const struct sim *sim, uint32_t from, uint32_t to)
 {
     return get_link(sim, from, to)->cut;
@@ -559,6 +575,7 @@ void sim_network_heal(struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         for (uint32_t j = 0; j < sim->nodes_count; j++) {
+            get_link(sim, i, j)->is_rejected = false;
             sim_network_cut(sim, i, j, false);
         }
     }

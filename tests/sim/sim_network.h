@@ -38,6 +38,13 @@ void sim_network_node_started(struct sim_node *node);
 void sim_network_cut(struct sim *sim, uint32_t from, uint32_t to, bool cut);
 /* A cut in both directions that nothing else heals. */
 void sim_network_sever(struct sim *sim, uint32_t one, uint32_t other, bool is_severed);
+/* A cut that nobody notices: the connections stay, however long nothing arrives. */
+void sim_network_cut_silently(struct sim *sim, uint32_t from, uint32_t to);
+/* As a firewall does: the connection that `from` has dialled ends, and new ones are refused until the network
+ * is healed. The one that `to` has dialled stays. */
+void sim_network_reject(struct sim *sim, uint32_t from, uint32_t to);
+/* What is sent now arrives. */
+bool sim_network_carries(const struct sim *sim, uint32_t from, uint32_t to);
 bool sim_network_is_cut(const struct sim *sim, uint32_t from, uint32_t to);
 void sim_network_heal(struct sim *sim);
 /* Those that were so slow that their messages would arrive long after the network has become quick again. */

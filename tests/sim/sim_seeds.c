@@ -215,6 +215,10 @@ static void print_summary(const struct batch *batch)
            " refused for want of room; %" PRIu64 " snapshots loaded, %" PRIu64 " changes of members\n",
            counts->commands, counts->acknowledged, counts->unknown, counts->refused, counts->snapshots,
            counts->changes);
+    printf("  the status was healthy in %" PRIu64 " rests and %" PRIu64 " standstills, and not in %" PRIu64
+           " rests and %" PRIu64 " standstills\n",
+           counts->healthy_rests, counts->healthy_standstills, counts->unhealthy_rests,
+           counts->unhealthy_standstills);
     printf("  digest of the runs %016" PRIx64 "\n", batch->digest);
 }
 

@@ -30,6 +30,8 @@
 #include "sim_pauses.h"
 #include "sim_queues.h"
 #include "sim_replay.h"
+#include "sim_standstill.h"
+#include "sim_status.h"
 #include "sim_users.h"
 
 #include <inttypes.h>
@@ -464,6 +466,15 @@ static void check_histories(struct sim *sim, bool canary)
     sim_impatient_check(sim);
 }
 
+static void check_standstills(struct sim *sim)
+{
+    for (uint32_t i = 0; i < sim->knobs.standstills && sim_standstill_is_possible(sim); i++) {
+        sim_standstill_play(sim, i);
+        wait_until(sim, all_equal, "not all nodes have everything after a standstill");
+        sim_status_await_health(sim);
+    }
+}
+
 /* ---- all of it ----------------------------------------------------------------------------------- */
 
 void sim_verdict(struct sim *sim, bool canary)
@@ -499,6 +510,7 @@ void sim_verdict(struct sim *sim, bool canary)
     sim_client_write_last(sim);
     wait_until(sim, has_written, "no write is acknowledged");
     wait_until(sim, all_equal, "not all nodes have everything");
+    sim_status_await_health(sim); /* before any restart, which would make the nodes forget */
     if (sim->knobs.expiries_percent >
         0) { /* the first who ask do so when the time of all those keys is over */
         restart_all(sim, LAST_OUTAGE_US);
@@ -527,4 +539,5 @@ void sim_verdict(struct sim *sim, bool canary)
     sim_check_all(sim);
     compare_contents(sim);
     check_histories(sim, canary);
+    check_standstills(sim);
 }
