@@ -102,6 +102,7 @@ def measure_gateway(build: str, options: argparse.Namespace) -> list[float]:
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="kvd-bench-"))
         system = Kvd(directory, argparse.Namespace(build=os.path.abspath(build), kvd_option=[]), SLOW_NODES, nodes=1)
+        system.cluster.nodes[0].binary = os.path.abspath(os.path.join(build, "kvd"))
         stack.callback(system.stop)
         system.start()
         loads.fill(options.build, system.port(), options.cells(1)[0].keys)
