@@ -152,7 +152,7 @@ static void take_gateways(struct cursor *cursor, struct load_gateways *gateways)
         struct load_gateway gateway;
 
         if (!cursor->failed && gateway_name_is_valid(name) && load_report_read_gateway(report, &gateway)) {
-            assert(name.size < sizeof gateway.name);
+            assert(name.bytes != NULL && name.size < sizeof gateway.name);
             gateway.id = id;
             memcpy(gateway.name, name.bytes, name.size);
             load_gateways_add(gateways, &gateway);

@@ -21,11 +21,11 @@ struct trouble {
     enum load_stage stage;
     struct load_time time;
     enum load_kind kind;
+    uint32_t causes_count; /* 0: it is not checked */
     struct argument name;
     struct load_amount amount;
     struct load_process process;
     struct load_gateway gateway;
-    uint32_t causes_count; /* 0: it is not checked */
 };
 
 static const struct trouble TROUBLES[] = {
