@@ -76,6 +76,7 @@ struct peer {
     uint64_t process_told_as_replica; /* the same; 0: none */
     bool loss_told;                   /* see member_story.c */
     bool differs;                     /* for the leader: its digest was wrong */
+    uint64_t rival_id;                /* ... or differs from that of this node, the only other voter */
 };
 
 struct peers {

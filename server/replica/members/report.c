@@ -107,11 +107,14 @@ void report_set_repair(struct replica *replica, struct report_of_repair repair)
     }
 }
 
+static void forget_rivals(struct replica *replica);
+
 void report_tick(struct replica *replica)
 {
     if (replica->now_ms >= replica->reports->repeat_ms && replica->peers->count > 1) {
         report_send_to_all(replica);
         promises_note_acknowledged(replica);
+        forget_rivals(replica);
     }
     promises_tick(replica);
 }
@@ -216,8 +219,29 @@ static void judge(struct replica *replica, struct digest_row *row)
                         said->node_id, row->index);
         }
         peer->differs = differs;
+        peer->rival_id = has_agreed ? RAFT_NODE_NONE : find_other_voter(replica, row, said->node_id)->node_id;
         if (differs && has_agreed && peer->is_self) {
             replica_hand_over(replica, "digest-differs");
+        }
+    }
+}
+
+/* Of two voters that differed, one has left. The other may well be right, so it is judged anew. */
+static void forget_rivals(struct replica *replica)
+{
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        struct peer *peer = &replica->peers->list[i];
+        if (peer->rival_id == RAFT_NODE_NONE || membership_is_voter(replica, peer->rival_id)) {
+            continue;
+        }
+        peer->rival_id = RAFT_NODE_NONE;
+        peer->differs = false;
+        struct digest_row *row = find_row(replica, replica->reports->own.index);
+        for (uint32_t k = 0; row != NULL && k < row->count; k++) {
+            row->said[k].judged = false;
+        }
+        if (row != NULL) {
+            judge(replica, row);
         }
     }
 }

@@ -123,6 +123,42 @@ TEST(test_pitfall_27_of_two_members_both_are_named)
     cluster_destroy(cluster);
 }
 
+/* Nothing is written meanwhile, so there is no later entry at which to compare. */
+static const char *replace_follower_of_two(struct cluster *cluster, bool is_leader_wrong)
+{
+    char command[64];
+    cluster->initial_count = 2;
+    cluster->defaults.digest_interval = 8 * INTERVAL;
+    assert_true(cluster_start_node(cluster_node(cluster, 1)));
+    assert_true(cluster_start_node(cluster_node(cluster, 2)));
+    struct cluster_node *leader = cluster_await_leader(cluster);
+    write_entries(cluster, INTERVAL);
+    alter(is_leader_wrong ? leader : cluster_node(cluster, 3 - leader->id));
+    write_entries(cluster, 7 * INTERVAL);
+    assert_true(status_has(leader, "\ndigest_differs:1,2\n") || status_has(leader, "\ndigest_differs:2,1\n"));
+    (void)snprintf(command, sizeof command, "RAFT REPLACE %d 3 node3:17000", (int)(3 - leader->id));
+    assert_memory_equal(cluster_ask(leader, command), "+OK", 3);
+    cluster_node(cluster, 3)->join = leader->id;
+    assert_true(cluster_start_node(cluster_node(cluster, 3)));
+    cluster_run(cluster, 5000);
+    return strstr(cluster_ask(leader, "RAFT STATUS"), "\ndigest_differs:") + strlen("\ndigest_differs:");
+}
+
+TEST(test_of_two_members_the_right_one_is_cleared_when_the_wrong_one_is_replaced)
+{
+    struct cluster *cluster = cluster_create(3, 7);
+    assert_int_equal(replace_follower_of_two(cluster, false)[0], '\n');
+    cluster_destroy(cluster);
+}
+
+TEST(test_of_two_members_both_are_named_again_when_the_right_one_is_replaced)
+{
+    struct cluster *cluster = cluster_create(3, 7);
+    const char *named = replace_follower_of_two(cluster, true);
+    assert_true(named[1] == ',' && (named[0] == '3' || named[2] == '3'));
+    cluster_destroy(cluster);
+}
+
 /* It may be heard of before the other voter is: one voter and a learner say nothing of anybody. */
 TEST(test_a_learner_beside_two_voters_makes_nobody_differ)
 {
