@@ -7,8 +7,9 @@
 #include <string.h>
 
 #define TO_FORCE                                                                                             \
-    "save the data of the node whose log reaches furthest (kvcli backup --stale FILE), and make a new "      \
-    "cluster of it (kvd force-new-cluster): acknowledged writes that it lacks are lost then."
+    "save the data of the node whose log reaches furthest (kvcli -s DATA/admin.sock backup --stale FILE), "  \
+    "stop it, and make a new cluster of it (kvd force-new-cluster): acknowledged writes that it lacks are "  \
+    "lost then."
 
 #define NOT_VALID    "certificate-is-not-valid"
 #define EXPIRES_SOON "certificate-expires-soon"
@@ -26,12 +27,13 @@ const struct advice_row advice_rows[] = {
     [ADVICE_LOOK_FOR_CAUSE] = {"look-for-cause", "Look at its log, and for the cause: kvcli top."},
     [ADVICE_READ_LOGS] = {"read-logs", "If this lasts, look into the logs of the nodes."},
     [ADVICE_FINISH_SWITCH] = {"finish-switch",
-                              "Finish it with kvcli switch, or end it with kvcli import --abort."},
+                              "Finish it with kvcli switch URL, or end it with kvcli import --abort."},
     [ADVICE_FINISH_IMPORT] =
         {"finish-import", "If kvcli import has stopped, run it again, or end it with kvcli import --abort."},
     [ADVICE_LOWER_MEMORY] =
         {"lower-memory",
-         "Remove keys, raise maxmemory, or name databases whose keys may be evicted (cache-databases)."},
+         "Remove keys, raise maxmemory, or let keys be evicted: name their databases in cache-databases, "
+         "and then set maxmemory-policy."},
     [ADVICE_READ_ERROR] =
         {"read-error",
          "Their error says whether the disks are full, or data-map-size or log-map-size is reached."},
@@ -41,7 +43,7 @@ const struct advice_row advice_rows[] = {
     [ADVICE_CHECK_GATEWAY] = {"check-gateway", "Check its process, and its network."},
     [ADVICE_FINISH_UPGRADE] = {"finish-upgrade", "Finish the upgrade."},
     [ADVICE_FINALIZE] = {"finalize", "When you no longer need the way back: kvcli finalize."},
-    [ADVICE_UNPAUSE] = {"unpause", "CLIENT UNPAUSE ends that"},
+    [ADVICE_UNPAUSE] = {"unpause", "CLIENT UNPAUSE at the leader ends that"},
     [ADVICE_SET_FOR_ALL] = {"set-for-all", "CONFIG SET at a standalone port sets it for all"},
     [ADVICE_COMPACT] = {"compact", "kvcli compact would free up to {size} of disk space on {nodes}"},
 
@@ -84,13 +86,13 @@ const struct advice_row advice_rows[] = {
     /* Damage */
     [ADVICE_SALVAGE_ONLY_NODE] =
         {"salvage-only-node",
-         "No other node has the data: stop it, and save the sound keys (kvd salvage), or make it anew from"
-         " a backup (kvd restore)."},
+         "No other node has the data: stop it, and save the sound keys (kvd salvage FILE), or make it anew"
+         " from a backup (kvd restore FILE)."},
     [ADVICE_CHECK_DISK] = {"check-disk", "Check its disk."},
     [ADVICE_FIND_HEALTHY_COPY] =
         {"find-healthy-copy",
-         "Start the other nodes. If no healthy one is left, save the sound keys (kvd salvage), or restore "
-         "a backup (kvd restore)."},
+         "Start the other nodes. If no healthy one is left, save the sound keys (kvd salvage FILE), or "
+         "restore a backup (kvd restore FILE)."},
     [ADVICE_FREE_SPACE_FOR_REPAIR] = {"free-space-for-repair",
                                       "Free space on its disk. The repair then goes on by itself."},
     [ADVICE_TRUST_LOG] =
@@ -100,7 +102,7 @@ const struct advice_row advice_rows[] = {
     [ADVICE_FIND_LEADER_FOR_REPAIR] =
         {"find-leader-for-repair",
          "Start the other nodes. If no majority is left, run kvd force-new-cluster on a healthy node. If "
-         "none is healthy, save the sound keys (kvd salvage)."},
+         "none is healthy, save the sound keys (kvd salvage FILE), and restore them (kvd restore FILE)."},
     [ADVICE_FIND_MAJORITY_TO_REJOIN] =
         {"find-majority-to-rejoin",
          "That needs a majority without it. If none is left, run kvd force-new-cluster on a healthy node. "
@@ -117,7 +119,7 @@ const struct advice_row advice_rows[] = {
                                  "Raise it (ulimit -n, LimitNOFILE), or lower max-clients."},
     [ADVICE_USE_TLS] = {"use-tls", "Use tls-replication, tls-listen and the other TLS ports."},
     [ADVICE_SET_ROLE_PORT] = {"set-role-port", "Set role-listen or tls-role-listen."},
-    [ADVICE_MOVE_VOTER] = {"move-voter", "Move one of them: kvcli replace."},
+    [ADVICE_MOVE_VOTER] = {"move-voter", "Move one of them: kvcli replace {node} NEW-ID HOST:PORT."},
     [ADVICE_EVEN_OUT_MEMORY] = {"even-out-memory",
                                 "Give all the same: the smallest limits the size of writes."},
     [ADVICE_ADD_VOTERS] = {"add-voters", "Add nodes until there are three."},
@@ -153,18 +155,20 @@ const struct advice_row advice_rows[] = {
      "or writes will get -OOM"},
     {"old-secret-accepted",
      "the members' secret is being changed: when all members have the new one, CONFIG SET "
-     "old-secret-file '' on each"},
+     "old-secret-file '' on each, and remove it from their settings"},
     {"tls-is-optional",
      "members without TLS are accepted still: when all members have a certificate, CONFIG SET "
-     "tls-replication yes on each"},
+     "tls-replication yes on each, and put that into their settings"},
     {"no-login-by-certificate",
      "tls-auth-clients-user does nothing, because clients are not asked for a certificate: set "
      "tls-auth-clients optional"},
     {"clients-unprotected",
-     "the port of clients is open to the network, and there is no password: set one, or see that only "
-     "your programs reach it"},
+     "the port of clients is open to the network, and there is no password: set one (ACL SETUSER "
+     "default '>PASSWORD'), or see that only your programs reach it"},
     {"bus-unprotected",
-     "the port of the bus is open to the network, and members need no secret: set secret-file"},
+     "the port of the bus is open to the network, and members need no secret: CONFIG SET secret-file "
+     "FILE old-secret-file none on each, then CONFIG SET old-secret-file '' on each, and put "
+     "secret-file into their settings"},
     {"only-this-machine",
      "only its own machine reaches the node at the name or address in its settings: the log of the "
      "node says more"},

@@ -133,8 +133,9 @@ TEST(without_a_majority_nobody_is_served)
     expect_problem(
         judgement, 0, "no-majority", 0,
         "Start the others, or mend the network between them. Only if a majority is lost for good, "
-        "save the data of the node whose log reaches furthest (kvcli backup --stale FILE), and make a "
-        "new cluster of it (kvd force-new-cluster): acknowledged writes that it lacks are lost then.");
+        "save the data of the node whose log reaches furthest (kvcli -s DATA/admin.sock backup --stale "
+        "FILE), stop it, and make a new cluster of it (kvd force-new-cluster): acknowledged writes that "
+        "it lacks are lost then.");
     expect_problem(judgement, 1, "node-lost", 2, "Start node 2 again.");
     assert_int_equal(judgement->problems_count, 3);
     free(judgement);
@@ -170,7 +171,7 @@ TEST(without_a_majority_nobody_is_told_to_change_the_members)
     assert_int_equal(judgement->problems_count, 6);
     for (uint32_t i = 0; i < judgement->problems_count; i++) {
         const char *command = strstr(judgement->problems[i].advice, "kvcli");
-        assert_true(command == NULL || strncmp(command, "kvcli backup", 12) == 0);
+        assert_true(command == NULL || strstr(command, "kvcli -s DATA/admin.sock backup") == command);
     }
     free(judgement);
 }
@@ -188,9 +189,9 @@ TEST(where_too_few_remember_a_new_cluster_is_left)
     expect_problem(
         judgement, 0, "no-majority", 0,
         "Too many came back with an older copy of their data. Put newer data back if it is still "
-        "there; else save the data of the node whose log reaches furthest (kvcli backup --stale FILE), "
-        "and make a new cluster of it (kvd force-new-cluster): acknowledged writes that it lacks are "
-        "lost then.");
+        "there; else save the data of the node whose log reaches furthest (kvcli -s DATA/admin.sock "
+        "backup --stale FILE), stop it, and make a new cluster of it (kvd force-new-cluster): "
+        "acknowledged writes that it lacks are lost then.");
     expect_problem(judgement, 1, "lost-writes", 2, "It can be replaced when a majority answers.");
     free(judgement);
 }
@@ -271,7 +272,7 @@ TEST(settings_are_warned_of_and_the_nodes_are_well)
     expect_problem(judgement, 0, "clients-unprotected", 1, "");
     assert_string_equal(judgement->problems[0].text,
                         "Node 1: the port of clients is open to the network, and there is no password: set "
-                        "one, or see that only your programs reach it.");
+                        "one (ACL SETUSER default '>PASSWORD'), or see that only your programs reach it.");
     free(judgement);
 }
 
@@ -319,7 +320,8 @@ TEST(members_that_warn_of_the_same_share_a_line)
     expect_problem(judgement, 1, "bus-unprotected", 0, "");
     assert_string_equal(judgement->problems[1].text,
                         "Nodes 1, 3: the port of the bus is open to the network, and members need no secret: "
-                        "set secret-file.");
+                        "CONFIG SET secret-file FILE old-secret-file none on each, then CONFIG SET "
+"old-secret-file '' on each, and put secret-file into their settings.");
     free(judgement);
 }
 
@@ -329,8 +331,8 @@ TEST(the_last_copy_is_restored_and_not_replaced)
     view->damage = "page 7 is damaged";
     struct judgement *judgement = judge(view);
     expect_problem(judgement, 0, "damaged", 1,
-                   "No other node has the data: stop it, and save the sound keys (kvd salvage), or make it "
-                   "anew from a backup (kvd restore).");
+                   "No other node has the data: stop it, and save the sound keys (kvd salvage FILE), or "
+                   "make it anew from a backup (kvd restore FILE).");
     free(judgement);
 }
 
