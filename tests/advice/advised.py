@@ -71,9 +71,11 @@ class Site(Growing):
 
     With start=False, a test changes the settings of nodes within the `with` statement, and calls start()."""
 
-    def __init__(self, voters=3, spare=0, settings=None, start=True):
+    def __init__(self, voters=3, spare=0, settings=None, start=True, configure=None):
         super().__init__(voters + spare, voters, {**STEADY, "disk-reserve": "1MiB", **(settings or {})}, plain=True)
         self._start = start
+        if configure:
+            configure(self)
         self.ca, self.ca_key = self.path("ca.crt"), self.path("ca.key")
         assert run_kvd("new-ca", self.ca, self.ca_key).returncode == 0
         self.user, self.passfile = "operator", self.write("password", PASSWORD)
@@ -81,7 +83,8 @@ class Site(Growing):
                               "secret-file": self.write("secret", os.urandom(32).hex())})
         for node in self.nodes:
             node.is_closed = True
-            node.settings.update({"listen": None, "tls-listen": node.address, "tls-plain-listen": node.settings.pop("plain-listen")})
+            node.settings.update({"listen": None, "tls-listen": node.address, "plain-listen": None,
+                                  "tls-plain-listen": "%s:%d" % (node.host, node.plain_port)})
 
     def path(self, name):
         return os.path.join(self.directory, name)
@@ -126,7 +129,8 @@ class Site(Growing):
 
     def kvcli(self, *words, at=None):
         """At a socket he needs no login."""
-        return subprocess.run([KVCLI, *([] if "-s" in words else self.login(at)), *map(str, words)], stdin=subprocess.DEVNULL,
+        options = [] if "-s" in words else self.login(at)[2 if "-c" in words else 0:]
+        return subprocess.run([KVCLI, *options, *map(str, words)], stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, env=environment(), cwd=self.directory, timeout=120 * PATIENCE, check=False)
 
     def run(self, words, at=None):

@@ -136,7 +136,7 @@ TEST(what_nodes_warn_of_is_said_and_they_stay_healthy)
     expect_advice(status,
                   "nodes 1, 3: the port of the bus is open to the network, and members need no secret: "
                   "CONFIG SET secret-file FILE old-secret-file none on each, then CONFIG SET "
-"old-secret-file '' on each, and put secret-file into their settings.\n");
+                  "old-secret-file '' on each, and put secret-file into their settings.\n");
 }
 
 static void says_of(struct cluster_status *status, unsigned node, unsigned member, const char *problem)

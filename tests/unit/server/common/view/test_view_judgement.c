@@ -321,7 +321,7 @@ TEST(members_that_warn_of_the_same_share_a_line)
     assert_string_equal(judgement->problems[1].text,
                         "Nodes 1, 3: the port of the bus is open to the network, and members need no secret: "
                         "CONFIG SET secret-file FILE old-secret-file none on each, then CONFIG SET "
-"old-secret-file '' on each, and put secret-file into their settings.");
+                        "old-secret-file '' on each, and put secret-file into their settings.");
     free(judgement);
 }
 
