@@ -308,6 +308,11 @@ static void view_add(struct node_view *view, const struct cluster_status *status
     seen->low_space = node->low_on_space;
     seen->differs = node->differs;
     seen->is_forgetful = node->is_forgetful;
+    if (!view->formed && member != NULL && strstr(member->problem, JUDGEMENT_NO_MEMBER) != NULL) {
+        seen->bus_problem = member->problem;
+        seen->bus_port = member->bus.port;
+        snprintf(seen->bus_host, sizeof seen->bus_host, "%s", member->bus.host);
+    }
     if (node->reachable) {
         seen->clock_skew_ms = node->status.clock_skew_ms;
         seen->damage = node->status.damage;

@@ -13,6 +13,7 @@ import advised
 import earlier
 from advised import Site, as_new
 from backup_script import Installed
+from certificates import Authority
 from kvd_cluster import REPOSITORY, free_ports, release_ports
 
 
@@ -114,6 +115,9 @@ def test_a_slow_link():
 @pytest.mark.ends("upgrade-node")
 def test_a_node_that_is_too_old_to_be_checked():
     with Site(start=False) as site:
+        authority = Authority(site.directory, "older-ca")  # that release makes no certificates itself
+        site.ca, (certificate, key) = authority.file, authority.issue("node")
+        site.settings.update({"tls-ca-cert-file": site.ca, "tls-ca-key-file": None, "tls-cert-file": certificate, "tls-key-file": key})
         for node in site.nodes:
             node.binary = earlier.released(earlier.FIFTH_RELEASE)
         site.start()

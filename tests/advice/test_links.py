@@ -108,5 +108,6 @@ def test_a_node_is_refused(way):
             wait_until(lambda: "secret" in node.last_log(), 20, "the reason in its log")
             site.restart(node, {"secret-file": site.settings["secret-file"]})
         else:
+            node.kill9()  # its disk is lost
             site.replace(advice.command("kvcli", as_new(new)), new)
         site.wait_until_over(advice)
