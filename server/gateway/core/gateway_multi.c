@@ -6,8 +6,8 @@
  * - In an outage, the gateway answers a MULTI at once. The request stays in its flight, and the node's reply
  *   is dropped. If the node refuses it, the flight ends there (NOTE_REFUSED), and so does the connection.
  * - A MULTI that has waited in an outage without a reply runs only if its EXEC (or DISCARD) has come. Then
- *   the transaction ends. Otherwise the connection is closed. To be stopped then, a MULTI without its EXEC
- *   never leaves behind another request.
+ *   the transaction ends. Otherwise the connection is closed. So the gateway sends a MULTI without its EXEC
+ *   only when all earlier requests are answered: until then it can still hold it back.
  */
 #include "gateway_internal.h"
 
