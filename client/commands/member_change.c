@@ -281,15 +281,25 @@ static void judge_address(const struct member_change *change, const struct node_
     }
 }
 
+bool member_change_has_handed_over(const struct member_change *change, uint64_t leader_id, uint64_t term,
+                                   struct member_change_view *view)
+{
+    const bool is_done = change->kind == MEMBER_CHANGE_TRANSFER && leader_id != 0 &&
+                         (change->id == 0 ? leader_id != change->leader_id_before : leader_id == change->id);
+    if (is_done) {
+        view_set(view, MEMBER_CHANGE_DONE, "done", "node %" PRIu64 " leads, in term %" PRIu64, leader_id,
+                 term);
+    }
+    return is_done;
+}
+
 static void judge_transfer(const struct member_change *change, const struct node_status *status,
                            struct member_change_view *view)
 {
-    bool is_wanted =
-        change->id == 0 ? status->node_id != change->leader_id_before : status->node_id == change->id;
-    if (is_wanted) {
-        view_set(view, MEMBER_CHANGE_DONE, "done", "node %" PRIu64 " leads, in term %" PRIu64,
-                 status->node_id, status->term);
-    } else if (status->transferee != 0) {
+    if (member_change_has_handed_over(change, status->node_id, status->term, view)) {
+        return;
+    }
+    if (status->transferee != 0) {
         view_set(view, MEMBER_CHANGE_UNDER_WAY, "transferring",
                  "node %" PRIu64 " hands over to node %" PRIu64 ", which catches up first", status->node_id,
                  status->transferee);

@@ -50,5 +50,8 @@ struct member_change_view {
 /* `status` is that of a leader that is ready: what it shows cannot be taken back but by another change. */
 void member_change_judge(const struct member_change *change, const struct node_status *status,
                          struct member_change_view *view);
+/* A transfer is judged by who leads alone. True: it is one, and is done, as *view then says. */
+bool member_change_has_handed_over(const struct member_change *change, uint64_t leader_id, uint64_t term,
+                                   struct member_change_view *view);
 
 #endif

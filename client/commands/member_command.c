@@ -33,6 +33,7 @@ struct change_run {
     int asked_count;
     uint64_t seen_term; /* in which it was seen to be under way; 0: never */
     int lost_looks;
+    int hidden_looks;                           /* in a row, at a leader that only the other nodes reach */
     char refusal[CHANGE_MESSAGE_BYTES_MAX / 2]; /* what was answered when it was asked for again */
     uint64_t leader_seen_ms;
     char message[CHANGE_MESSAGE_BYTES_MAX]; /* how it ended */
@@ -199,11 +200,23 @@ static int change_on_status(struct change_run *run, const struct node_status *st
 static int change_on_no_leader(struct change_run *run)
 {
     uint64_t now_ms = deadline_clock_ms();
+    if (run->status->leader == NULL &&
+        member_change_has_handed_over(&run->change, run->status->leader_id, run->status->term, &run->view)) {
+        progress_say(&run->progress, "done", "%s", run->view.text);
+        return EXIT_CODE_OK;
+    }
     const struct cluster_status_node *leader = cluster_status_closed_leader(run->status);
     if (leader != NULL) {
         return change_end(run, EXIT_CODE_UNKNOWN, "unknown",
                           "it was begun, and goes on. How far it is, node %llu does not tell: %s",
                           (unsigned long long)leader->id, leader->error);
+    }
+    run->hidden_looks =
+        run->status->leader_id != 0 && run->status->leader == NULL ? run->hidden_looks + 1 : 0;
+    if (run->hidden_looks >= CHANGE_LOST_LOOKS) {
+        return change_end(run, EXIT_CODE_UNKNOWN, "unknown",
+                          "it was begun, and goes on. Node %llu leads, and kvcli cannot ask it how far it is",
+                          (unsigned long long)run->status->leader_id);
     }
     if (now_ms - run->leader_seen_ms >= CHANGE_LEADERLESS_MS_MAX) {
         return change_end(
@@ -235,8 +248,8 @@ static int change_follow(struct change_run *run)
 
 static int change_run(struct change_run *run)
 {
-    const struct node_status *status = change_look(run);
-    run->change.leader_id_before = status != NULL ? status->node_id : 0;
+    (void)change_look(run);
+    run->change.leader_id_before = run->status->leader_id;
     int exit_code = change_ask(run);
     return exit_code == CHANGE_GOES_ON ? change_follow(run) : exit_code;
 }

@@ -193,8 +193,9 @@ static void summary_append(struct byte_buffer *line, const struct cluster_status
         text_append_format(line, "no leader: %zu of %zu %s, a quorum is %zu%s", status->members_up,
                            status->members_count, up, status->quorum,
                            is_forming(status) ? ": the cluster forms when all are connected with each other"
-                           : status->has_majority ? ": an election should be under way"
-                                                  : "");
+                           : status->has_majority && !judgement_has(&status->judgement, "cut-off", 0)
+                               ? ": an election should be under way"
+                               : "");
         break;
     case CLUSTER_UNREACHABLE:
         if (cluster_status_closed_leader(status) != NULL) {

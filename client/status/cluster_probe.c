@@ -254,7 +254,8 @@ void cluster_status_try_read(struct cluster_status *status, const struct node_ac
     struct cluster_status_node *again = allocate_zeroed(1, sizeof *again);
 
     again->address = witness->address;
-    (void)probe_thread(&(struct probe){again, access, JUDGEMENT_STALLED_MS, true});
+    /* A read at a standby waits for its lag, and says nothing of the leader. */
+    (void)probe_thread(&(struct probe){again, access, JUDGEMENT_STALLED_MS, !witness->is_standby});
     if (!again->reachable && strncmp(again->error, "ERR ", strlen("ERR ")) != 0) {
         memcpy(status->read_error, again->error, sizeof status->read_error);
     } else if (again->reachable && again->id == witness->id &&

@@ -294,8 +294,11 @@ static void view_add(struct node_view *view, const struct cluster_status *status
     const struct node_status_member *member = node_status_find_member(&authority->status, node->id);
     struct node_view_member *seen = &view->members[view->members_count++];
     seen->node_id = node->id;
-    seen->connected = !cluster_status_waits_to_rejoin(node) &&
-                      (node->reachable || node->answered || status_has_heard_of(status, authority, node->id));
+    /* Without a leader, a node that only refuses kvcli may be cut off too. Newer nodes say whom they hear. */
+    const bool is_there = view->leader_id == 0 && view->formed && authority->status.verdict_size > 0
+                              ? node->is_up
+                              : node->answered || status_has_heard_of(status, authority, node->id);
+    seen->connected = !cluster_status_waits_to_rejoin(node) && (node->reachable || is_there);
     seen->is_leader = node->id == view->leader_id;
     seen->is_older = status->leader != NULL; /* some are, or else the leader's verdict counts */
     seen->kind = member_kind(authority, member);

@@ -25,10 +25,16 @@ static bool is_outdated(const struct verdict *verdict, const struct cluster_stat
     return false;
 }
 
-/* The leader's own word is the newest. Then comes what a node has heard from it, and then a node's own. */
+/* The leader's own word is the newest. Then comes what a node has heard from it, and then a node's own. A
+ * standby may be behind. */
 static int rank(const struct verdict *verdict, const struct cluster_status_node *node)
 {
-    return node->id == verdict->leader_id ? 3 : verdict->judge_id == verdict->leader_id ? 2 : 1;
+    const struct node_status_member *own = node_status_find_member(&node->status, node->id);
+
+    return node->id == verdict->leader_id            ? 3
+           : verdict->judge_id != verdict->leader_id ? 0
+           : own != NULL && own->is_standby          ? 1
+                                                     : 2;
 }
 
 void told_verdicts_init(struct told_verdicts *told, const struct cluster_status_node *nodes, size_t count,
@@ -75,11 +81,27 @@ bool told_verdicts_say_up(const struct told_verdicts *told, uint64_t node_id)
     return false;
 }
 
+static void take_own_words(struct judgement *judgement, const struct verdict *verdict)
+{
+    const struct judgement *said = &verdict->judgement;
+
+    if (judgement_has(said, "cut-off", 0)) {
+        judgement_drop_problems(judgement, "no-leader"); /* it speaks of an election */
+        judgement_take_problems(judgement, said, "cut-off");
+    }
+    /* Beside members of 0.6.0, a newer leader still knows of some links. */
+    if (verdict->judge_id == verdict->leader_id && said->state != JUDGEMENT_OK &&
+        judgement_has(said, "no-link", 0)) {
+        judgement_take_problems(judgement, said, "no-link");
+        judgement->state = judgement->state == JUDGEMENT_OK ? JUDGEMENT_WARNING : judgement->state;
+    }
+}
+
 void told_verdicts_merge(const struct told_verdicts *told, struct judgement *judgement)
 {
     if (told->best == NULL) {
         for (size_t i = 0; i < told->count; i++) {
-            judgement_take_problems(judgement, &told->list[i].judgement, "cut-off");
+            take_own_words(judgement, &told->list[i]);
         }
         return;
     }

@@ -20,7 +20,7 @@ void told_verdicts_deinit(struct told_verdicts *told);
 /* Any of them does. */
 bool told_verdicts_say_up(const struct told_verdicts *told, uint64_t node_id);
 /* *judgement is what kvcli has made of the answers. The best verdict takes its place, and keeps what only
- * kvcli can see. Without one, it gains the word of each node that is cut off. */
+ * kvcli can see. Without one, it gains what the nodes say of broken links. */
 void told_verdicts_merge(const struct told_verdicts *told, struct judgement *judgement);
 
 #endif

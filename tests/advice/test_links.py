@@ -97,6 +97,18 @@ def test_a_node_runs_at_a_new_address():
         site.wait_until_over(advice)
 
 
+@pytest.mark.ends("start-or-replace")
+def test_a_lost_node_comes_back_at_a_new_address():
+    with Site(spare=1) as site:
+        node = site.followers()[0]
+        node.kill9()
+        advice = site.wait_for("start-or-replace")
+        node.bus_port = site.node(4).bus_port
+        site.restart(node, {"cluster": None})
+        site.run(advice.command("kvcli address", {"HOST:PORT": bus_of(node)}))
+        site.wait_until_over(advice)
+
+
 @pytest.mark.ends("mend-refusal")
 @pytest.mark.parametrize("way", ["change", "replace"])
 def test_a_node_is_refused(way):

@@ -75,6 +75,15 @@ def test_too_much_data(way):
         site.run(["SET", "k", "v"])
 
 
+@pytest.mark.ends("lower-memory")
+def test_a_follower_has_too_low_a_maxmemory(site):
+    fill(site, 8)
+    site.restart(site.followers()[0], {"maxmemory": "4MiB"})
+    advice = site.wait_for("lower-memory")
+    site.run(["CONFIG", "SET", advice.setting("maxmemory"), "64MiB"], at=standalone_port(site.node(1)))
+    site.wait_until_over(advice, 20)
+
+
 @pytest.mark.ends("free-space")
 @pytest.mark.parametrize("way", ["remove keys", "free space"])
 def test_a_disk_that_is_nearly_full(way):

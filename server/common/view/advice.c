@@ -57,10 +57,13 @@ const struct advice_row advice_rows[] = {
     [ADVICE_START_AGAIN] = {"start-again", "Start node {node} again."},
     [ADVICE_START_OR_REPLACE] =
         {"start-or-replace",
-         "Start node {node} again. If its disk is lost, replace it: kvcli replace {node} NEW-ID HOST:PORT."},
+         "Start node {node} again. If its disk is lost, replace it: kvcli replace {node} NEW-ID HOST:PORT. "
+         "If it runs at a new address: kvcli address {node} HOST:PORT."},
     [ADVICE_MEND_REFUSAL] = {"mend-refusal", "Its log says what to change. If its disk is lost, replace it: "
                                              "kvcli replace {node} NEW-ID HOST:PORT."},
-    [ADVICE_SET_ADDRESS] = {"set-address", "Tell the cluster: kvcli address {node} {address}."},
+    [ADVICE_SET_ADDRESS] =
+        {"set-address",
+         "If it has moved, tell the cluster: kvcli address {node} {address}. Otherwise check the firewall."},
     [ADVICE_OPEN_BUS_PORT] =
         {"open-bus-port",
          "Check the firewall and the network: each member must reach node {node} at {address}."},

@@ -193,11 +193,20 @@ static void judge_absent(struct judgement *judgement, const struct node_view *vi
         problem_advise(problem_add(judgement, false, "node-lost", id, "Node %" PRIu64 " %s%s%s.", id,
                                    member->is_refused ? "is not accepted" : "does not answer",
                                    colon_before(reason), reason),
-                       member->is_refused          ? ADVICE_MEND_REFUSAL
+                       member->is_refused
+                           ? (votes_have_majority(view) ? ADVICE_MEND_REFUSAL : ADVICE_READ_LOGS)
                        : member->is_standby        ? ADVICE_REACH_STANDBY
                        : votes_have_majority(view) ? ADVICE_START_OR_REPLACE
                                                    : ADVICE_START_AGAIN);
     }
+}
+
+/* That alone proves no move: a name, or a forwarded port, may lead there. */
+static bool listens_elsewhere(const struct node_view_member *member)
+{
+    const struct member_condition *told = member->condition;
+    return member->only_calls && told->bus_host[0] != '\0' &&
+           (told->bus_port != member->bus_port || strcmp(told->bus_host, member->bus_host) != 0);
 }
 
 void judge_presence(struct judgement *judgement, const struct node_view *view,
@@ -208,10 +217,13 @@ void judge_presence(struct judgement *judgement, const struct node_view *view,
         member->repair == NODE_VIEW_REJOINING) {
         return;
     }
-    if (member->new_bus_host != NULL) {
-        advise_with_address(problem_add(judgement, false, "node-moved", member->node_id,
-                                        "Node %" PRIu64 " runs at a new address.", member->node_id),
-                            ADVICE_SET_ADDRESS, member->node_id, member->new_bus_host, member->new_bus_port);
+    if (listens_elsewhere(member)) {
+        advise_with_address(
+            problem_add(judgement, false, "node-moved", member->node_id,
+                        "Node %" PRIu64
+                        " runs, but cannot be reached, and listens at another address than the members know.",
+                        member->node_id),
+            ADVICE_SET_ADDRESS, member->node_id, member->condition->bus_host, member->condition->bus_port);
     } else if (votes_reaches(member)) {
         judge_following(judgement, view, member);
     } else if (!view->formed) {

@@ -217,12 +217,28 @@ static void judge_room_of_others(struct judgement *judgement, const struct node_
     }
 }
 
+static void judge_maxmemory_of_others(struct judgement *judgement, const struct node_view *view)
+{
+    for (const struct node_view_member *member = node_view_next_member(view, 0); member != NULL;
+         member = node_view_next_member(view, member->node_id)) {
+        if (member->condition != NULL && member->condition->is_above_maxmemory && votes_has_vote(member)) {
+            problem_advise(problem_add(judgement, false, "low-maxmemory", member->node_id,
+                                       "The data is above the maxmemory of node %" PRIu64
+                                       ": if it leads, commands that make the data grow get -OOM.",
+                                       member->node_id),
+                           ADVICE_LOWER_MEMORY);
+        }
+    }
+}
+
 static void judge_writes(struct judgement *judgement, const struct node_view *view)
 {
     if ((view->write_obstacles & WRITES_OVER_MAXMEMORY) != 0) {
         problem_advise(problem_add(judgement, true, "over-maxmemory", 0,
                                    "The data is above maxmemory: commands that make it grow get -OOM."),
                        ADVICE_LOWER_MEMORY);
+    } else {
+        judge_maxmemory_of_others(judgement, view);
     }
     if ((view->write_obstacles & WRITES_LACK_ROOM) != 0) {
         problem_advise(problem_add(judgement, true, "no-room", 0,

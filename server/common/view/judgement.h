@@ -16,7 +16,7 @@
 enum {
     JUDGEMENT_STANDBY_LAG_MS_MAX = 60 * 1000,
     JUDGEMENT_CLOCK_SKEW_MS_MAX = 1000,
-    JUDGEMENT_STALLED_MS = 5000,
+    JUDGEMENT_STALLED_MS = NODE_VIEW_STALLED_MS,
 };
 
 void judgement_make(struct judgement *judgement, const struct node_view *view);

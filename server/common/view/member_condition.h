@@ -8,6 +8,7 @@
 
 enum {
     MEMBER_LINKS_MAX = 17,
+    MEMBER_HOST_BYTES_MAX = 256,
     MEMBER_DAMAGE_BYTES_MAX = 512,
     MEMBER_WARNINGS_BYTES_MAX = 1024,
     MEMBER_LINK_PROBLEM_BYTES_MAX = 408,
@@ -25,8 +26,11 @@ struct member_link {
 };
 
 struct member_condition {
-    bool is_news;    /* it is told because something has happened, and not only repeated */
-    bool lacks_room; /* it refuses commands that make the data grow */
+    bool is_news;            /* it is told because something has happened, and not only repeated */
+    bool lacks_room;         /* it refuses commands that make the data grow */
+    bool is_above_maxmemory; /* it would refuse them if it led */
+    char bus_host[MEMBER_HOST_BYTES_MAX]; /* where it listens; "": not known */
+    uint16_t bus_port;
     uint64_t term;
     uint64_t leader_id;                       /* 0: it knows none */
     uint64_t applied_index, digest;           /* index 0: its data is being replaced or checked */

@@ -50,6 +50,7 @@ enum {
 enum {
     NODE_VIEW_VERSION_BYTES_MAX = 32,
     NODE_VIEW_SECONDS_MAX = 300, /* five minutes */
+    NODE_VIEW_STALLED_MS = 5000, /* a member whose writes wait for so long is not well */
     NODE_VIEW_HAPPENINGS_MAX = 64,
     NODE_VIEW_NAME_BYTES_MAX = 64,
     NODE_VIEW_LOST_GATEWAYS_MAX = 8,
@@ -169,10 +170,7 @@ struct node_view_member {
     bool is_refused; /* ... a node has answered there, and one of the two did not accept the other */
     bool is_late;    /* it leads, or this node does, and heartbeats or their answers are overdue */
     bool only_calls; /* it connects to this node, but this node cannot connect to it */
-    /* ... and it says that its bus is there now; NULL: it does not. */
-    const char *new_bus_host;
-    uint16_t new_bus_port;
-    bool is_older;                            /* it runs kvd 0.6.0, and tells no condition */
+    bool is_older;   /* it runs kvd 0.6.0, and tells no condition */
     const struct member_condition *condition; /* NULL: it has told none lately */
     uint64_t condition_age_ms;
     const char *damage; /* what it has found on its disk; NULL: nothing, or it tells only that it has */
@@ -277,6 +275,8 @@ struct node_view {
     const char *bind;        /* addresses where clients are listened to, separated by blanks */
     uint16_t port;           /* client port of the client's listener, announced */
     uint16_t bus_port;
+    const char *own_bus_host; /* where its bus listens, whatever the members have agreed; NULL: not known */
+    uint16_t own_bus_port;
     bool is_plain;                 /* for a client that takes this node for one Redis server */
     bool is_sentinel;              /* ... or for a Sentinel */
     bool is_replica;               /* ... or for a replica of the master in `sentinel` */
@@ -349,6 +349,7 @@ struct node_view {
     uint64_t log_limit_bytes, data_limit_bytes; /* beyond them, what makes the data grow is refused */
     uint64_t maxmemory_bytes;                   /* as set */
     uint64_t eviction_policy;                   /* enum eviction_policy */
+    bool is_above_own_maxmemory;                /* a follower goes by the leader's, until it leads */
     bool has_caches;                            /* cache-databases names some */
     uint64_t write_obstacles;                   /* WRITES_ bits */
     bool low_space;           /* the disk is nearly full: what makes the data grow is refused */

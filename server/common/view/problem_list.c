@@ -32,6 +32,10 @@ struct judgement_problem *problem_add(struct judgement *judgement, bool is_criti
     va_start(arguments, format);
     (void)vsnprintf(problem->text, sizeof problem->text, format, arguments);
     va_end(arguments);
+    const size_t size = strlen(problem->text);
+    if (size >= 2 && strcmp(problem->text + size - 2, "..") == 0) { /* a quoted reason has its own */
+        problem->text[size - 1] = '\0';
+    }
     return problem;
 }
 
@@ -70,6 +74,18 @@ void judgement_take_problems(struct judgement *judgement, const struct judgement
             *make_room(judgement, problem->is_critical) = *problem;
         }
     }
+}
+
+void judgement_drop_problems(struct judgement *judgement, const char *code)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < judgement->problems_count; i++) {
+        if (strcmp(judgement->problems[i].code, code) != 0) {
+            judgement->problems[kept++] = judgement->problems[i];
+        }
+    }
+    judgement->problems_count = kept;
 }
 
 bool judgement_has(const struct judgement *judgement, const char *code, uint64_t node_id)

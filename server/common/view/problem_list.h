@@ -53,6 +53,7 @@ void judgement_note(struct judgement *judgement, const char *code, uint64_t node
                     const char *format, ...) __attribute__((format(printf, 5, 6)));
 /* Adds those of `from` that have this code, unless they are there. */
 void judgement_take_problems(struct judgement *judgement, const struct judgement *from, const char *code);
+void judgement_drop_problems(struct judgement *judgement, const char *code);
 /* `node_id` 0: about anybody. */
 bool judgement_has(const struct judgement *judgement, const char *code, uint64_t node_id);
 

@@ -73,10 +73,22 @@ static int count_broken_links(const struct node_view *node)
     return count;
 }
 
+/* They answer, but a majority that needs them commits nothing. */
+static int count_stalled(const struct node_view *node)
+{
+    int count = 0;
+
+    for (const struct node_view_member *one = node->members; one < node->members + node->members_count;
+         one++) {
+        count += votes_has_vote(one) && votes_reaches(one) && one->vitals.stalled_ms >= NODE_VIEW_STALLED_MS;
+    }
+    return count;
+}
+
 /* Without one end of each broken link, the rest are all connected. So at least this many may fail. */
 uint32_t votes_can_lose(const struct node_view *node)
 {
     const struct votes votes = votes_count(node);
-    const int margin = votes_margin(&votes) - count_broken_links(node);
+    const int margin = votes_margin(&votes) - count_broken_links(node) - count_stalled(node);
     return node->leader_id == 0 || margin < 0 ? 0 : (uint32_t)margin;
 }

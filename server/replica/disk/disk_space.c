@@ -201,11 +201,15 @@ static bool leader_has_room(const struct replica *replica)
            (leader->vitals.maxmemory.bytes == 0 || data_bytes(replica) <= leader->vitals.maxmemory.bytes);
 }
 
-bool disk_space_is_over_maxmemory(const struct replica *replica)
+static bool is_above_own_maxmemory(const struct replica *replica)
 {
     const uint64_t limit = replica->options.data_bytes_max;
-    return limit != 0 && replica->map != NULL && data_bytes(replica) > limit && !caches_make_room(replica) &&
-           !leader_has_room(replica);
+    return limit != 0 && replica->map != NULL && data_bytes(replica) > limit && !caches_make_room(replica);
+}
+
+bool disk_space_is_over_maxmemory(const struct replica *replica)
+{
+    return is_above_own_maxmemory(replica) && !leader_has_room(replica);
 }
 
 /* The next checkpoint may find the data on the other side of it. */
@@ -242,6 +246,7 @@ void disk_space_fill_view(const struct replica *replica, struct node_view *view)
     /* What is empty on the pages takes room in the file, too. */
     const uint64_t share = map.map_bytes / MAP_SHARES + map.stored_bytes;
     view->data_bytes = data_bytes(replica); /* as writes see it: a checkpoint's thread may know more */
+    view->is_above_own_maxmemory = is_above_own_maxmemory(replica);
     view->has_caches = replica->caches->uses.caches != 0;
     view->data_limit_bytes = share > counted_bytes(&map) ? share - counted_bytes(&map) : 1;
     if (replica->options.data_bytes_max != 0 && replica->options.data_bytes_max < view->data_limit_bytes &&

@@ -253,6 +253,7 @@ void peers_note_hello(struct replica *replica, struct peer *peer, const struct b
     peer->heard_ms = replica->now_ms;
     peer->hello = *hello;
     peer->hello_known = true;
+    peer->vitals.sent_here_ms = 0;
     peer->rival_process_id = 0;
     peer->has_forgotten = false;
     peer->refused_us = peer->removed_us = false;

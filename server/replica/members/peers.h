@@ -36,6 +36,7 @@ struct peer_vitals {
     uint64_t heard_ms;
     int64_t clock_ahead_ms;             /* as that of the peer, but only for people */
     uint64_t sent_us, heard_us;         /* by its clock, and by ours */
+    uint64_t sent_here_ms;              /* by our clock, it was sent no sooner; 0: not known */
     uint64_t second_here, second_there; /* the same second, by our count and by its own */
 };
 

@@ -22,6 +22,7 @@ enum {
     /* Between the leader and a member, heartbeats go to and fro. So silence shows sooner there. */
     LATE_MS_MIN = 1000,
     LATE_HEARTBEATS = 3,
+    LATE_MS_MAX = 2500, /* with rare heartbeats, conditions come sooner */
 };
 
 _Static_assert((int)MEMBER_LINKS_MAX >= (int)NODE_VIEW_MEMBERS_MAX, "each member has a link");
@@ -129,6 +130,10 @@ static void fill_own(struct replica *replica, const struct node_view *view)
     struct member_condition *own = &replica->verdicts->own;
 
     own->lacks_room = (view->write_obstacles & WRITES_LACK_ROOM) != 0;
+    own->is_above_maxmemory = view->is_above_own_maxmemory;
+    (void)snprintf(own->bus_host, sizeof own->bus_host, "%s",
+                   view->own_bus_host != NULL ? view->own_bus_host : "");
+    own->bus_port = view->own_bus_port;
     own->term = view->term;
     own->leader_id = view->leader_id;
     own->applied_index =
@@ -155,7 +160,8 @@ static void fill_own(struct replica *replica, const struct node_view *view)
 
 static uint64_t late_ms(const struct replica *replica)
 {
-    return max_u64(LATE_MS_MIN, (uint64_t)LATE_HEARTBEATS * replica->options.heartbeat_interval_ms);
+    return min_u64(LATE_MS_MAX,
+                   max_u64(LATE_MS_MIN, (uint64_t)LATE_HEARTBEATS * replica->options.heartbeat_interval_ms));
 }
 
 static void fill_other(struct replica *replica, const struct node_view *view, struct node_view_member *member)
@@ -175,11 +181,6 @@ static void fill_other(struct replica *replica, const struct node_view *view, st
     member->damage = heard->condition.damage;
     member->only_calls =
         heard->came_one_way && !peer->dialled && member->condition_age_ms <= MEMBER_LINK_SILENCE_MS_MAX;
-    if (member->only_calls && peer->hello.bus_port != 0 &&
-        (peer->hello.bus_port != member->bus_port || strcmp(peer->hello.bus_host, member->bus_host) != 0)) {
-        member->new_bus_host = peer->hello.bus_host;
-        member->new_bus_port = peer->hello.bus_port;
-    }
 }
 
 /* A node that cannot dial its leader gives it up after each attempt, until the next heartbeat comes. */
@@ -191,6 +192,13 @@ static bool is_heard_to_lead(const struct replica *replica, const struct node_vi
                            : member->is_leader && member->connected;
 
     return leads && member->silent_ms <= late_ms(replica);
+}
+
+/* On a slow link, verdicts wait behind the log. So do vitals, and those tell when they were sent. */
+static bool is_fresh(const struct replica *replica, const struct peer *leader)
+{
+    return replica->now_ms - replica->verdicts->verdict_heard_ms <= EXPIRY_MS &&
+           (leader->vitals.sent_here_ms == 0 || replica->now_ms <= leader->vitals.sent_here_ms + EXPIRY_MS);
 }
 
 void verdicts_fill_view(struct replica *replica, struct node_view *view)
@@ -209,8 +217,7 @@ void verdicts_fill_view(struct replica *replica, struct node_view *view)
         }
         fill_other(replica, view, member);
         if (is_heard_to_lead(replica, view, member) && verdicts->verdict.judge_id == member->node_id &&
-            verdicts->verdict.term == view->term &&
-            replica->now_ms - verdicts->verdict_heard_ms <= EXPIRY_MS) {
+            verdicts->verdict.term == view->term && is_fresh(replica, peers_find(replica, member->node_id))) {
             view->heard_verdict = &verdicts->verdict;
         }
     }

@@ -226,8 +226,12 @@ static void hear_of_load(struct replica *replica, struct peer *peer, const struc
     const uint64_t now_us = replica_now_us(replica), id = peer->member.node_id;
 
     /* Its first message may answer an earlier process of this node. */
-    if (id == raft_leader(replica->raft) && peer->vitals.sent_us != 0 &&
-        vitals->echo_us > replica->started_ms * 1000 && vitals->echo_us <= now_us) {
+    const bool has_echo = peer->vitals.sent_us != 0 && vitals->echo_us > replica->started_ms * 1000 &&
+                          vitals->echo_us <= now_us;
+
+    peer->vitals.sent_here_ms =
+        has_echo ? replica->now_ms - min_u64(replica->now_ms, (now_us - vitals->echo_us) / 1000) : 0;
+    if (has_echo && id == raft_leader(replica->raft)) {
         statistics_note_stage(replica, STAGE_NETWORK, (now_us - vitals->echo_us) * 1000);
     }
     peer->vitals.sent_us = vitals->sent_us;

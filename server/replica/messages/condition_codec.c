@@ -1,6 +1,7 @@
 /* condition_codec.c: see condition_codec.h. The body (little-endian, no padding) is
  *
- *   u8 flags (1 news, 2 lacks room) | u64 term | u64 leader | u64 applied index | u64 digest
+ *   u8 flags (1 news, 2 lacks room, 4 above maxmemory) | u16 host bytes | host | u16 port
+ *   | u64 term | u64 leader | u64 applied index | u64 digest
  *   | u16 damage bytes | damage | u16 warnings bytes | warnings | u8 links
  *   | { u64 node | u8 flags (1 open, 2 forgetful) | u64 silent ms | u16 problem bytes | problem }*
  *   | what later versions add
@@ -11,7 +12,7 @@
 
 #include <string.h>
 
-enum { FLAG_NEWS = 1, FLAG_LACKS_ROOM = 2 };
+enum { FLAG_NEWS = 1, FLAG_LACKS_ROOM = 2, FLAG_ABOVE_MAXMEMORY = 4 };
 enum { FLAG_OPEN = 1, FLAG_FORGETFUL = 2 };
 
 static void put_sentence(struct byte_buffer *out, const char *text)
@@ -34,8 +35,12 @@ static void take_sentence(struct cursor *cursor, char *to, size_t to_bytes)
 
 void condition_codec_encode(struct byte_buffer *out, const struct member_condition *condition)
 {
-    put_number(out, (condition->is_news ? FLAG_NEWS : 0U) | (condition->lacks_room ? FLAG_LACKS_ROOM : 0U),
+    put_number(out,
+               (condition->is_news ? FLAG_NEWS : 0U) | (condition->lacks_room ? FLAG_LACKS_ROOM : 0U) |
+                   (condition->is_above_maxmemory ? FLAG_ABOVE_MAXMEMORY : 0U),
                1);
+    put_sentence(out, condition->bus_host);
+    put_number(out, condition->bus_port, 2);
     put_number(out, condition->term, 8);
     put_number(out, condition->leader_id, 8);
     put_number(out, condition->applied_index, 8);
@@ -60,6 +65,9 @@ bool condition_codec_decode(const uint8_t *bytes, size_t size, struct member_con
 
     condition->is_news = (own_flags & FLAG_NEWS) != 0;
     condition->lacks_room = (own_flags & FLAG_LACKS_ROOM) != 0;
+    condition->is_above_maxmemory = (own_flags & FLAG_ABOVE_MAXMEMORY) != 0;
+    take_sentence(&cursor, condition->bus_host, sizeof condition->bus_host);
+    condition->bus_port = (uint16_t)take_number(&cursor, 2);
     condition->term = take_number(&cursor, 8);
     condition->leader_id = take_number(&cursor, 8);
     condition->applied_index = take_number(&cursor, 8);

@@ -266,6 +266,8 @@ static void io_fill_view(void *context, struct node_view *view)
     process_usage_fill(&view->usage);
     fill_certificates(runtime, view);
     view->bind = bind_addresses(runtime);
+    view->own_bus_host = runtime->config->bus_listens_at.bus_host;
+    view->own_bus_port = runtime->config->bus_listens_at.bus_port;
     view->recent_repairs =
         repair_record_count_recent(&runtime->startup.repairs, runtime->loop.wall_clock_ms / 1000);
     view->warnings = name_warnings(runtime);

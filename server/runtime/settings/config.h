@@ -135,7 +135,8 @@ struct config {
     uint32_t http_listeners_count; /* first the one with TLS */
     struct config_listener http_listeners[CONFIG_HTTP_LISTENERS_MAX];
     char bus_bind_host[BUS_HOST_BYTES_MAX + 1];
-    uint16_t bus_bind_port; /* 0: a single node without a bus */
+    uint16_t bus_bind_port;               /* 0: a single node without a bus */
+    struct replica_member bus_listens_at; /* by bus-listen, if that is set: `cluster` may be outdated */
     /* See config_open_to_others(): this name stands for this loopback address here. */
     char own_name[BUS_HOST_BYTES_MAX + 1], own_address[BUS_HOST_BYTES_MAX + 1];
     bool bus_is_only_here;      /* only this machine reaches it by that */

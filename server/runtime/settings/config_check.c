@@ -198,6 +198,8 @@ static void finish_bus(struct config *config, struct config_errors *errors)
         config_complain(config, errors, "bus-listen",
                         "\"%s\" does not tell where the other members find this node.", config->bus_listen);
     }
+    config->bus_listens_at = config->bus_listen[0] == '\0' ? *self : (struct replica_member){0};
+    (void)announce_bus(config, at == NULL ? NULL : at + 1, &config->bus_listens_at);
 }
 
 /* ---- values against each other --------------------------------------------------------------- */

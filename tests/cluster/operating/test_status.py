@@ -9,7 +9,7 @@ from gateways import Gateway
 from growing import Growing
 from http_port import ask, open_http_ports
 from kvcli import kvcli
-from kvd_cluster import STEADY, Cluster, wait_until
+from kvd_cluster import STEADY, Cluster, free_ports, wait_until
 
 pytestmark = pytest.mark.without_tls
 
@@ -63,3 +63,23 @@ def test_it_is_not_healthy_while_a_read_fails():
         shown = kvcli(cluster.nodes, "status")
         assert cluster.nodes[0].command("SCRIPT", "KILL") == "OK"
         assert shown.returncode == 1 and "a read through the leader has failed" in shown.stdout
+
+
+def test_a_node_at_a_new_address_is_found_by_where_it_listens_and_not_by_its_old_setting_cluster():
+    with Cluster(3, STEADY) as cluster:
+        leader, node, address = cluster.wait_for_leader(), cluster.followers()[0], "127.0.0.1:%d" % free_ports(1)[0]
+        node.kill9()
+        node.start({"bus-listen": address})
+        wait_until(lambda: "kvcli address %d %s." % (node.id, address) in kvcli([leader], "status").stdout, 20, "the advice", 0.2)
+        assert kvcli([leader], "address", node.id, address).returncode == 0
+        wait_until(lambda: kvcli([leader], "status").returncode == 0, 20, "health", 0.2)
+
+
+def test_a_transfer_ends_though_kvcli_cannot_reach_the_new_leader():
+    with Cluster(3, STEADY) as cluster:
+        leader, node = cluster.wait_for_leader(), cluster.followers()[0]
+        node.kill9()
+        node.start({"listen": "%s@127.0.0.1:%d" % (node.address, free_ports(1)[0])})
+        wait_until(lambda: kvcli([leader], "status").returncode == 0, 20, "health", 0.2)
+        done = kvcli([leader], "transfer", node.id)
+        assert done.returncode == 0 and "node %d leads" % node.id in done.stdout, done

@@ -17,7 +17,7 @@ enum { MARKS_MAX = 8 }; /* more seconds than the status tolerates */
 struct stalls {
     struct {
         uint64_t index, seen_ms;
-    } marks[MARKS_MAX]; /* entries that are not applied, the oldest first */
+    } marks[MARKS_MAX]; /* entries that are not applied and on disk, the oldest first */
     uint32_t count;
 };
 
@@ -37,12 +37,14 @@ static uint64_t find_log_end(const struct replica *replica)
 static uint64_t follow_entries(struct replica *replica)
 {
     struct stalls *stalls = replica->sessions->stalls;
-    const uint64_t applied = map_get_meta(replica->map)->applied_index, end = find_log_end(replica);
+    /* A follower applies what the others have committed, even while its own disk hangs. */
+    const uint64_t done = min_u64(map_get_meta(replica->map)->applied_index, raft_get_durable(replica->raft));
+    const uint64_t end = find_log_end(replica);
 
-    while (stalls->count > 0 && min_u64(stalls->marks[0].index, end) <= applied) {
+    while (stalls->count > 0 && min_u64(stalls->marks[0].index, end) <= done) {
         memmove(stalls->marks, stalls->marks + 1, --stalls->count * sizeof *stalls->marks);
     }
-    if (end > applied && stalls->count < MARKS_MAX) {
+    if (end > done && stalls->count < MARKS_MAX) {
         stalls->marks[stalls->count].index = end;
         stalls->marks[stalls->count++].seen_ms = replica->now_ms;
     }

@@ -83,7 +83,7 @@ TEST(each_problem_has_a_line)
         "node 3 is damaged. Found: log entry 7: wrong checksum. Replace node 3: kvcli replace 3 NEW-ID "
         "HOST:PORT.\n"
         "node 2 does not answer. Start node 2 again. If its disk is lost, replace it: kvcli replace 2 NEW-ID "
-        "HOST:PORT.\n"
+        "HOST:PORT. If it runs at a new address: kvcli address 2 HOST:PORT.\n"
         "the clock of node 4 is 5000 ms away from those of the others. Set the clock of node 4.\n");
 }
 
@@ -156,10 +156,11 @@ TEST(members_that_do_not_find_each_other_say_why)
     says_of(status, 1, 4, "Connection refused"); /* which is away, as everybody can see */
     says_of(status, 2, 3, "its certificate has expired");
     says_of(status, 3, 1, "Connection refused");
-    const char *lines = "node 4 does not answer. Start node 4 again. If its disk is lost, replace it: kvcli "
-                        "replace 4 NEW-ID HOST:PORT.\n"
-                        "node 3 cannot connect to node 1: Connection refused\n"
-                        "nodes 1, 2 cannot connect to node 3: its certificate has expired\n";
+    const char *lines =
+        "node 4 does not answer. Start node 4 again. If its disk is lost, replace it: kvcli "
+        "replace 4 NEW-ID HOST:PORT. If it runs at a new address: kvcli address 4 HOST:PORT.\n"
+        "node 3 cannot connect to node 1: Connection refused\n"
+        "nodes 1, 2 cannot connect to node 3: its certificate has expired\n";
     expect_advice(status, lines);
 }
 

@@ -426,3 +426,28 @@ CASE(the_verdict_that_comes_with_the_read_counts)
     assert_int_equal(fixture->status.health, CLUSTER_DEGRADED);
     assert_int_equal(fixture->status.members_up, 2);
 }
+
+CASE(a_broken_link_that_a_new_leader_knows_of_counts_beside_an_older_member)
+{
+    struct fixture *fixture = *state;
+    node_adds(fixture, 1, "leader", 1, 100, "bb",
+              VERDICT("warning", "1", "1,2,3") "verdict_code_0:warning no-link 0\nverdict_text_0:Broken.\n");
+    node_says(fixture, 2, "follower", 1, 100, "bb");
+    node_says(fixture, 3, "follower", 1, 100, "bb");
+    look(fixture, 2);
+    assert_int_equal(fixture->status.health, CLUSTER_DEGRADED);
+}
+
+CASE(a_node_that_is_cut_off_knows_of_no_election_though_others_refuse_kvcli)
+{
+    struct fixture *fixture = *state;
+    fake_server_add_format(fixture->servers[0], "RAFT", 0, "-NOAUTH Authentication required.\r\n");
+    fake_server_add_format(fixture->servers[2], "RAFT", 0, "-NOAUTH Authentication required.\r\n");
+    node_adds(fixture, 2, "follower", 0, 100, "bb",
+              "verdict:critical\nverdict_by:2\nverdict_up:2\nverdict_code_0:warning cut-off "
+              "2\nverdict_text_0:Alone.\n");
+    look(fixture, 2);
+    assert_false(fixture->status.has_majority);
+    assert_false(judgement_has(&fixture->status.judgement, "no-leader", 0));
+    assert_true(judgement_has(&fixture->status.judgement, "cut-off", 2));
+}

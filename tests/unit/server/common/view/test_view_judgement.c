@@ -110,7 +110,8 @@ TEST(a_lost_node_is_a_warning_while_others_may_fail)
     expect(judgement, JUDGEMENT_WARNING, "4 of 5 nodes answer. All clients are served.", 1);
     assert_string_equal(judgement->problems[0].text, "Node 4 does not answer: its certificate has expired.");
     expect_problem(judgement, 0, "node-lost", 4,
-                   "Start node 4 again. If its disk is lost, replace it: kvcli replace 4 NEW-ID HOST:PORT.");
+                   "Start node 4 again. If its disk is lost, replace it: kvcli replace 4 NEW-ID HOST:PORT. "
+                   "If it runs at a new address: kvcli address 4 HOST:PORT.");
     assert_string_equal(judgement_advice(judgement), judgement->problems[0].advice);
     free(judgement);
 

@@ -1,4 +1,5 @@
 /* test_members_verdicts.c: the leader judges the cluster, and all nodes that hear it say the same. */
+#include "peers.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
 #include "unit_test.h"
@@ -120,5 +121,39 @@ TEST(other_data_in_an_idle_cluster_shows_at_every_node)
     expect_everywhere(cluster, "data-differs", 3, 1);
     assert_int_equal(verdict_of(odd)->judgement.problems_count, 1);
     assert_int_equal(verdict_of(odd)->judgement.problems[0].node_id, odd->id);
+    cluster_destroy(cluster);
+}
+
+TEST(a_follower_whose_disk_hangs_cannot_stand_in_for_another)
+{
+    struct cluster *cluster = cluster_create_led(3, 7);
+    cluster_run(cluster, SETTLE_MS);
+    cluster_hold_disk(cluster_follower(cluster, 0), DISK_QUEUE_LOG, true);
+    cluster_tell_leader(cluster, "SET k v", "+OK");
+    cluster_run(cluster, 2 * (uint64_t)SETTLE_MS);
+    expect_everywhere(cluster, "stalled", 3, 0);
+    cluster_destroy(cluster);
+}
+
+TEST(a_follower_with_too_low_a_maxmemory_would_refuse_writes_as_the_leader)
+{
+    struct cluster *cluster = cluster_create_led(3, 8);
+    cluster_write_values(cluster, "k", 10);
+    replica_options(cluster_follower(cluster, 0)->replica)->data_bytes_max = 1;
+    cluster_run(cluster, SETTLE_MS);
+    expect_everywhere(cluster, "low-maxmemory", 3, 1);
+    cluster_destroy(cluster);
+}
+
+TEST(a_verdict_that_was_long_on_its_way_does_not_count)
+{
+    struct cluster *cluster = cluster_create_led(3, 9);
+    struct cluster_node *far = cluster_follower(cluster, 0);
+    cluster_run(cluster, SETTLE_MS);
+    struct peer *leader = peers_find(far->replica, cluster_find_leader(cluster)->id);
+    assert_in_range(far->replica->now_ms - leader->vitals.sent_here_ms, 0, 1100);
+    assert_int_equal(verdict_of(far)->judgement.state, JUDGEMENT_OK);
+    leader->vitals.sent_here_ms = far->replica->now_ms - SETTLE_MS;
+    assert_string_equal(verdict_of(far)->judgement.problems[0].code, "no-verdict");
     cluster_destroy(cluster);
 }

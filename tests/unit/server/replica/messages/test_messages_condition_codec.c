@@ -6,6 +6,9 @@ TEST(it_is_read_whole_or_not_at_all_and_later_versions_may_add_to_it)
 {
     static const struct member_condition told = {
         .is_news = true,
+        .is_above_maxmemory = true,
+        .bus_host = "node1",
+        .bus_port = 17000,
         .term = 7,
         .leader_id = 2,
         .applied_index = 40,
