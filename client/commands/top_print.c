@@ -138,6 +138,20 @@ static void print_process(struct page *page, const cJSON *process)
     print_figure(page, 7, 0, field(process, "connections_per_second"), 1);
 }
 
+/* A narrow terminal gets the end of the name: those of pods differ only there. */
+static void print_gateway_name(struct page *page, const char *name)
+{
+    const size_t used = byte_buffer_size(&page->line) + strlen("  ") + 1, size = strlen(name);
+    const size_t room =
+        page->layout->columns > used + strlen("...") ? page->layout->columns - used : SIZE_MAX;
+
+    if (size > room) {
+        text_append_format(&page->line, "  ...%s", name + size - (room - strlen("...")));
+    } else {
+        text_append_format(&page->line, "  %s%s", size + strlen("gateway ") <= room ? "gateway " : "", name);
+    }
+}
+
 /* Nodes and gateways of 0.6.0 do not tell these figures. */
 static void print_processes(struct page *page, const cJSON *top)
 {
@@ -167,7 +181,7 @@ static void print_processes(struct page *page, const cJSON *top)
 
             print_figure(page, 7, number(times, TIMES[k]) < 1e5 ? 2 : 0, field(times, TIMES[k]), 1000);
         }
-        text_append_format(&page->line, "  gateway %s", words(gateway, "name"));
+        print_gateway_name(page, words(gateway, "name"));
         end_line(page, false);
     }
 }

@@ -94,16 +94,19 @@ static bool find_script(const struct search *search)
     return share >= BUSY_PERCENT;
 }
 
-static void find_long_command(const struct search *search)
+static bool find_long_command(const struct search *search)
 {
     const struct load_row *command = find_first(search, LOAD_COMMANDS, LOAD_NS);
     const struct load_label label = load_names_label(search->view, LOAD_COMMANDS, &command->name);
+    const bool is_long =
+        percent_of_time(search, command) >= BUSY_PERCENT && per_call(command, LOAD_NS) >= MS_NS;
 
-    if (percent_of_time(search, command) >= BUSY_PERCENT && per_call(command, LOAD_NS) >= MS_NS) {
+    if (is_long) {
         tell(search, "command",
              "The command %s takes %" PRIu64 " %% of a processor: a call takes %" PRIu64 " ms.", label.text,
              percent_of_time(search, command), per_call(command, LOAD_NS) / MS_NS);
     }
+    return is_long;
 }
 
 static bool find_large_values(const struct search *search, enum load_kind kind, const char *words)
@@ -264,7 +267,8 @@ static void find_starved_nodes(const struct search *search, bool needed)
     }
 }
 
-static void find_starved_gateways(const struct search *search)
+/* `needed`: only if the worst one has requests; else only if it has none. */
+static void find_starved_gateways(const struct search *search, bool needed)
 {
     const struct load_gateway *worst = NULL;
     uint32_t count = 0;
@@ -276,7 +280,7 @@ static void find_starved_gateways(const struct search *search)
             worst = gateway;
         }
     }
-    if (worst != NULL) {
+    if (worst != NULL && needed == (load_gateway_delay_ns(worst) > 0)) {
         tell(search, "processor", "The gateway %s %s.%s%s", worst->name, say_waiting(&worst->process).text,
              say_others(count - 1, "gateway").text, say_gateway_time(worst).text);
     }
@@ -462,23 +466,24 @@ void load_causes_find(struct load_causes *causes, const struct node_view *view)
         tell(&search, "paused", "Writes are held by CLIENT PAUSE.");
     }
     find_starved_nodes(&search, true);
-    find_starved_gateways(&search);
+    find_starved_gateways(&search, true);
     const bool has_script = find_script(&search);
     if (!find_large_values(&search, LOAD_KEYS, "Values are very large: a call on the key")) {
         (void)find_large_values(&search, LOAD_COMMANDS, "Requests or replies are very large: a call of");
     }
     find_waiting(&search, STAGE_COLD_READ, "cold-data", "Commands read data that is not in memory");
     find_waiting(&search, STAGE_CHECKPOINT, "checkpoint", "Writes wait for checkpoints");
-    if (!has_script) {
-        find_long_command(&search);
-    }
+    const bool has_long_command = !has_script && find_long_command(&search);
     find_storm(&search);
     find_slow_parts(&search, true);
     find_stalls(&search);
     find_hot_key(&search);
     find_flood(&search);
-    find_slow_gateway(&search);
+    if (!has_long_command) { /* a node that runs one answers its gateways late */
+        find_slow_gateway(&search);
+    }
     find_starved_nodes(&search, false);
+    find_starved_gateways(&search, false);
     find_slow_parts(&search, false);
     if (causes->count == 0) {
         (void)snprintf(causes->list[0].text, sizeof causes->list[0].text,

@@ -9,6 +9,7 @@
 #include "peers.h"
 #include "replica_state.h"
 #include "told_times.h"
+#include "verdicts.h"
 
 #include <assert.h>
 #include <string.h>
@@ -40,6 +41,22 @@ static bool has_counted(const struct history_sum *sum, uint64_t node_id)
     return false;
 }
 
+/* This node does not hear it, but another member does. So it runs, and it may get requests at any time. */
+static bool is_heard_elsewhere(const struct replica *replica, const struct peer *peer)
+{
+    const struct heard_condition *all = replica->verdicts->heard;
+    for (const struct heard_condition *heard = all; heard < all + PEERS_MAX; heard++) {
+        for (uint32_t i = 0; heard->process_id != 0 && i < heard->condition.links_count; i++) {
+            const struct member_link *link = &heard->condition.links[i];
+            if (link->node_id == peer->member.node_id &&
+                replica->now_ms - heard->heard_ms + link->silent_ms <= MEMBER_LINK_SILENCE_MS_MAX) {
+                return replica->now_ms - peer->heard_ms > MEMBER_LINK_SILENCE_MS_MAX + HISTORY_SECOND_MS;
+            }
+        }
+    }
+    return false;
+}
+
 /* A member that was answering requests is taken to go on until it has failed. Without a leader, this node may
  * be the one that is cut off. */
 static bool is_whole(const struct replica *replica, const struct history_sum *sum)
@@ -52,6 +69,7 @@ static bool is_whole(const struct replica *replica, const struct history_sum *su
             continue;
         }
         if (leader_id == 0 || leader_id == peer->member.node_id || peer->is_self ||
+            is_heard_elsewhere(replica, peer) ||
             (said->reads_per_second + said->writes_per_second > 0 && !peers_has_failed(replica, peer))) {
             return false;
         }

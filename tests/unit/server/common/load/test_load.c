@@ -79,6 +79,14 @@ static const struct trouble TROUBLES[] = {
     {"The gateway shop is slow: a request waits 1 ms to be read, and a round trip to node 3 takes 40 ms. Its "
      "applications wait 42 ms for a read.",
      4, .gateway = {{.span_ms = 1000}, {{1, 42 * MS}, {0}, {1, MS}, {10, 400 * MS}}, .name = "shop"}},
+    /* A node that is held up answers its gateways late. A gateway without requests holds up nobody. */
+    {"The command keys takes 80 % of a processor: a call takes 200 ms.", 1, .kind = LOAD_COMMANDS,
+     .name = NAME("keys"), .amount = {{4, 800 * MS, 1}, .samples = 4},
+     .gateway = {{.span_ms = 1000}, {{1, 42 * MS}, {0}, {1, 0}, {10, 400 * MS}}, .name = "shop"},
+     .causes_count = 1},
+    {"The command keys takes 80 % of a processor: a call takes 200 ms.", 1, .kind = LOAD_COMMANDS,
+     .name = NAME("keys"), .amount = {{4, 800 * MS, 1}, .samples = 4},
+     .gateway = {{1000, .waits = {9, 900 * MS}}, .name = "idle"}, .causes_count = 2},
     /* A far gateway without requests, and one whose requests are slow at its node: */
     {"Nothing stands out: 300 commands a second.", 4,
      .gateway = {{.span_ms = 1000}, {{0}, {0}, {0}, {10, 400 * MS}}, .name = "shop"}},

@@ -192,6 +192,24 @@ TEST(test_a_node_that_is_cut_off_does_not_know_those_seconds)
     cluster_destroy(cluster);
 }
 
+/* The leader hears both followers, so the other one runs and may get all writes. */
+TEST(test_seconds_are_unknown_while_only_others_hear_a_member)
+{
+    struct cluster *cluster = cluster_create_led(3, 5);
+    struct cluster_node *node = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
+    cluster_run(cluster, 4 * SECOND_MS);
+    cluster_link(cluster, other->id, node->id)->held = true;
+    cluster_run(cluster, 14 * SECOND_MS);
+    const struct node_view_history *history = view_of(node)->history;
+    for (uint32_t i = 1; i <= 8; i++) {
+        assert_false(history->seconds[history->count - i].known);
+    }
+    cluster_pause(other);
+    cluster_run(cluster, 6 * SECOND_MS);
+    assert_true(history->seconds[history->count - 1].known);
+    cluster_destroy(cluster);
+}
+
 TEST(test_seconds_are_unknown_until_a_silent_member_that_had_clients_has_failed)
 {
     struct cluster *cluster = cluster_create_led(3, 5);
