@@ -1,5 +1,4 @@
 /* test_members_verdicts.c: the leader judges the cluster, and all nodes that hear it say the same. */
-#include "peers.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
 #include "unit_test.h"
@@ -145,15 +144,32 @@ TEST(a_follower_with_too_low_a_maxmemory_would_refuse_writes_as_the_leader)
     cluster_destroy(cluster);
 }
 
+/* What is sent in the next 10 ms arrives `delay_ms` later. */
+static void run_with_delay(struct cluster *cluster, struct cluster_link *link, uint64_t delay_ms)
+{
+    cluster_run(cluster, 10);
+    for (struct world_frame *frame = link->frames.first; frame != NULL; frame = frame->next) {
+        if (frame->link == NULL) {
+            frame->link = link;
+            frame->number = cluster->now_ms + delay_ms;
+        }
+    }
+}
+
 TEST(a_verdict_that_was_long_on_its_way_does_not_count)
 {
-    struct cluster *cluster = cluster_create_led(3, 9);
+    struct cluster *cluster = cluster_create(3, 9);
+    cluster->has_long_links = true;
+    cluster->delay_ms_min = cluster->delay_ms_max = 20;
+    cluster_start_all(cluster);
+    const uint64_t leader_id = cluster_await_leader(cluster)->id;
     struct cluster_node *far = cluster_follower(cluster, 0);
     cluster_run(cluster, SETTLE_MS);
-    struct peer *leader = peers_find(far->replica, cluster_find_leader(cluster)->id);
-    assert_in_range(far->replica->now_ms - leader->vitals.sent_here_ms, 0, 1100);
     assert_int_equal(verdict_of(far)->judgement.state, JUDGEMENT_OK);
-    leader->vitals.sent_here_ms = far->replica->now_ms - SETTLE_MS;
+
+    for (uint64_t delay_ms = 20; delay_ms < 2 * (uint64_t)SETTLE_MS; delay_ms += 5) {
+        run_with_delay(cluster, cluster_link(cluster, leader_id, far->id), delay_ms);
+    }
     assert_string_equal(verdict_of(far)->judgement.problems[0].code, "no-verdict");
     cluster_destroy(cluster);
 }
