@@ -155,6 +155,7 @@ struct node_view_member {
     uint64_t match_index;
     uint64_t next_index;
     bool recently_active;
+    bool needs_snapshot; /* also before its stream has begun */
     /* Of the snapshot that is being streamed to it; all 0: none is. */
     uint64_t snapshot_keys, snapshot_keys_total, snapshot_bytes;
     bool low_space;        /* as it said last; false: not, or not known */
@@ -425,7 +426,7 @@ static inline uint64_t node_view_known_index(const struct node_view_member *memb
 /* By its own word, or by the leader's. */
 static inline bool node_view_is_loading(const struct node_view_member *member)
 {
-    return member->vitals.is_loading || member->snapshot_keys_total > 0;
+    return member->vitals.is_loading || member->needs_snapshot || member->snapshot_keys_total > 0;
 }
 
 /* Members by their ids: the first one behind `before`; NULL: there is none. */

@@ -10,6 +10,7 @@ from growing import Growing
 from http_port import ask, open_http_ports
 from kvcli import kvcli
 from kvd_cluster import STEADY, Cluster, free_ports, wait_until
+from left_behind import SHORT_LOG, leave_behind
 
 pytestmark = pytest.mark.without_tls
 
@@ -54,6 +55,19 @@ def test_a_standby_behind_a_firewall_is_healthy_once_it_has_the_data():
         assert status([leader])["nodes"][3]["role"] == "standby"
         standby.kill9()
         wait_until(lambda: kvcli([leader], "status").returncode == 1, 10, "the loss", 0.2)
+
+
+def test_it_is_not_healthy_while_a_follower_waits_for_its_snapshot():
+    """The first stream fails, for the node is down. The next one begins an election timeout later."""
+    with Growing(3, 3, {**SHORT_LOG, "election-timeout": "5s"}) as cluster:
+        cluster.start()
+        wait_until(lambda: kvcli(cluster.nodes, "status").returncode == 0, 20, "health")
+        leader, node = cluster.wait_for_leader(), cluster.followers()[0]
+        leave_behind(cluster, node)
+        index = leader.status()["commit_index"]
+        node.start()
+        wait_until(lambda: kvcli([leader], "status").returncode == 0, 40, "health")
+        assert node.status()["applied_index"] >= index
 
 
 def test_it_is_not_healthy_while_a_read_fails():

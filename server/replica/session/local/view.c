@@ -97,6 +97,15 @@ static bool has_user(struct replica *replica, const struct argument *name)
     return user_store_find(&replica->sessions->access->store, name->bytes, name->size) != NULL;
 }
 
+/* The log lacks what it needs next. A stream that has failed is begun again only after a pause. A new leader
+ * knows no match yet. */
+static bool needs_snapshot(const struct raft_status *status, const struct raft_peer_status *peer)
+{
+    return !peer->denies && (peer->state == RAFT_PROGRESS_SNAPSHOT ||
+                             (peer->state == RAFT_PROGRESS_PROBE && peer->match_index != 0 &&
+                              peer->match_index + 1 < status->first_index));
+}
+
 static void fill_progress(const struct raft_status *status, struct node_view_member *member)
 {
     static const char *const names[] = {
@@ -112,6 +121,7 @@ static void fill_progress(const struct raft_status *status, struct node_view_mem
             member->match_index = peer->match_index;
             member->next_index = peer->next_index;
             member->recently_active = peer->recently_active;
+            member->needs_snapshot = member->connected && needs_snapshot(status, peer);
         }
     }
 }
