@@ -72,6 +72,7 @@ static bool lacks_verdict(const struct node_view *view)
 void judge_leader(struct judgement *judgement, const struct node_view *view)
 {
     const struct node_view_member *follower = member_links_find_follower(view);
+    const bool is_new = find_self(view) != NULL && votes_count(view).all_voters == 0; /* it has just joined */
     if (!view->formed) {
         return;
     }
@@ -82,13 +83,13 @@ void judge_leader(struct judgement *judgement, const struct node_view *view)
                         follower->condition->leader_id);
         (void)advice_format(ADVICE_ASK_FOLLOWER, (struct advice_places){.node = follower->node_id},
                             problem->advice);
-    } else if (!votes_have_majority(view)) {
+    } else if (!votes_have_majority(view) && !is_new) {
         judge_majority(judgement, view);
     } else if (view->read_error != NULL) {
         problem_advise(problem_add(judgement, true, "read-failed", view->leader_id,
                                    "A read through the leader has failed: %s.", view->read_error),
                        ADVICE_LOOK_FOR_CAUSE);
-    } else if (view->leader_id == 0) {
+    } else if (view->leader_id == 0 && !is_new) {
         problem_advise(problem_add(judgement, !view->state_ok, "no-leader", 0,
                                    "No node leads: an election is under way."),
                        view->state_ok ? ADVICE_NONE : ADVICE_READ_LOGS);
@@ -140,9 +141,7 @@ void judge_links(struct judgement *judgement, const struct node_view *view, bool
 static void judge_following(struct judgement *judgement, const struct node_view *view,
                             const struct node_view_member *member)
 {
-    const struct member_condition *told = member->condition;
-    if (find_self(view) != NULL && view->leader_id == view->node_id && !member->is_older &&
-        (told == NULL || told->leader_id != view->leader_id || told->term != view->term)) {
+    if (votes_is_not_following(view, member)) {
         problem_advise(problem_add(judgement, false, "not-following", member->node_id,
                                    "Node %" PRIu64 " has not confirmed that it follows the leader.",
                                    member->node_id),

@@ -23,6 +23,15 @@ bool votes_has_vote(const struct node_view_member *member)
     return strcmp(member->kind, "voter") == 0 || strcmp(member->kind, "outgoing") == 0;
 }
 
+bool votes_is_not_following(const struct node_view *view, const struct node_view_member *member)
+{
+    const struct node_view_member *leader = node_view_leader(view);
+    const struct member_condition *told = member->condition;
+
+    return leader != NULL && leader->is_self && leader->condition != NULL && !member->is_older &&
+           (told == NULL || told->leader_id != view->leader_id || told->term != view->term);
+}
+
 struct votes votes_count(const struct node_view *node)
 {
     struct votes votes = {0};
@@ -74,13 +83,15 @@ static int count_broken_links(const struct node_view *node)
 }
 
 /* They answer, but a majority that needs them commits nothing. */
-static int count_stalled(const struct node_view *node)
+static int count_unable(const struct node_view *node)
 {
     int count = 0;
 
     for (const struct node_view_member *one = node->members; one < node->members + node->members_count;
          one++) {
-        count += votes_has_vote(one) && votes_reaches(one) && one->vitals.stalled_ms >= NODE_VIEW_STALLED_MS;
+        count += votes_has_vote(one) && votes_reaches(one) &&
+                 (one->vitals.stalled_ms >= NODE_VIEW_STALLED_MS || node_view_is_loading(one) ||
+                  votes_is_not_following(node, one));
     }
     return count;
 }
@@ -89,6 +100,6 @@ static int count_stalled(const struct node_view *node)
 uint32_t votes_can_lose(const struct node_view *node)
 {
     const struct votes votes = votes_count(node);
-    const int margin = votes_margin(&votes) - count_broken_links(node) - count_stalled(node);
+    const int margin = votes_margin(&votes) - count_broken_links(node) - count_unable(node);
     return node->leader_id == 0 || margin < 0 ? 0 : (uint32_t)margin;
 }

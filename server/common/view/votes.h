@@ -17,6 +17,8 @@ struct votes {
 bool votes_reaches(const struct node_view_member *member);
 /* It runs, as far as this node or any other member hears. */
 bool votes_is_up(const struct node_view *view, const struct node_view_member *member);
+/* Only a leader knows that. */
+bool votes_is_not_following(const struct node_view *view, const struct node_view_member *member);
 bool votes_has_vote(const struct node_view_member *member);
 struct votes votes_count(const struct node_view *node);
 /* So many have to answer, of those that vote. */

@@ -48,7 +48,7 @@ static bool is_heard_elsewhere(const struct replica *replica, const struct peer 
     for (const struct heard_condition *heard = all; heard < all + PEERS_MAX; heard++) {
         for (uint32_t i = 0; heard->process_id != 0 && i < heard->condition.links_count; i++) {
             const struct member_link *link = &heard->condition.links[i];
-            if (link->node_id == peer->member.node_id &&
+            if (link->node_id == peer->member.node_id && link->is_open &&
                 replica->now_ms - heard->heard_ms + link->silent_ms <= MEMBER_LINK_SILENCE_MS_MAX) {
                 return replica->now_ms - peer->heard_ms > MEMBER_LINK_SILENCE_MS_MAX + HISTORY_SECOND_MS;
             }

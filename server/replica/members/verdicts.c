@@ -183,13 +183,14 @@ static void fill_other(struct replica *replica, const struct node_view *view, st
         heard->came_one_way && !peer->dialled && member->condition_age_ms <= MEMBER_LINK_SILENCE_MS_MAX;
 }
 
-/* A node that cannot dial its leader gives it up after each attempt, until the next heartbeat comes. */
+/* A node knows no leader until a heartbeat comes: after its start, and after each failed dial. */
 static bool is_heard_to_lead(const struct replica *replica, const struct node_view *view,
                              const struct node_view_member *member)
 {
-    const bool leads = member->only_calls && view->leader_id == 0
-                           ? member->condition->leader_id == member->node_id
-                           : member->is_leader && member->connected;
+    const bool leads =
+        view->leader_id == 0 && member->condition != NULL
+            ? (member->connected || member->only_calls) && member->condition->leader_id == member->node_id
+            : member->is_leader && member->connected;
 
     return leads && member->silent_ms <= late_ms(replica);
 }

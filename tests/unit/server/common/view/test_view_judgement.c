@@ -210,6 +210,29 @@ TEST(an_election_is_an_alarm_when_it_lasts)
     }
 }
 
+TEST(a_node_that_has_just_joined_does_not_say_that_the_cluster_is_down)
+{
+    static const struct member_condition own = {0};
+    struct node_view *view = make_view(1);
+    lose_leader(view);
+    view->state_ok = false;
+    view->members[0].kind = "none";
+    view->members[0].condition = &own;
+    struct judgement *judgement = judge(view);
+    assert_int_equal(judgement->state, JUDGEMENT_WARNING);
+    assert_string_equal(judgement->problems[0].code, "no-verdict");
+    free(judgement);
+}
+
+TEST(a_voter_that_still_loads_cannot_stand_in_for_another)
+{
+    struct node_view *view = make_view(3);
+    view->members[1].needs_snapshot = true;
+    struct judgement *judgement = judge(view);
+    assert_int_equal(judgement->can_lose, 0);
+    free(judgement);
+}
+
 TEST(old_and_new_voters_are_both_needed)
 {
     struct node_view *view = make_view(4); /* 4 takes the place of 3 */

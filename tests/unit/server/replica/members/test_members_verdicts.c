@@ -173,3 +173,21 @@ TEST(a_verdict_that_was_long_on_its_way_does_not_count)
     assert_string_equal(verdict_of(far)->judgement.problems[0].code, "no-verdict");
     cluster_destroy(cluster);
 }
+
+TEST(a_node_that_waits_for_its_first_heartbeat_sees_no_election)
+{
+    struct cluster *cluster = cluster_create(3, 10);
+    cluster->defaults.heartbeat_interval_ms = 4000;
+    cluster->defaults.election_timeout_ms = 12000;
+    cluster_start_all(cluster);
+    cluster_run(cluster, 40000);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    for (int round = 0; round < 4; round++) {
+        cluster_crash(node);
+        cluster_run(cluster, 100);
+        assert_true(cluster_start_node(node));
+        cluster_run(cluster, 1200);
+        assert_false(judgement_has(&verdict_of(node)->judgement, "no-leader", 0));
+    }
+    cluster_destroy(cluster);
+}
