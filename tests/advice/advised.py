@@ -76,6 +76,8 @@ class Site(Growing):
         self._start = start
         if configure:
             configure(self)
+            for node in self.nodes[:voters]:
+                node.settings["cluster"] = ",".join("%d=%s" % (other.id, bus_of(other)) for other in self.nodes[:voters])
         self.ca, self.ca_key = self.path("ca.crt"), self.path("ca.key")
         assert run_kvd("new-ca", self.ca, self.ca_key).returncode == 0
         self.user, self.passfile = "operator", self.write("password", PASSWORD)

@@ -121,6 +121,7 @@ def test_two_nodes_hold_different_data():
                 client.command("INCR", "n")
         advice = site.wait_for("replace-wrong-one")
         site.replace(advice.command("kvcli", {"ID": wrong.id, **as_new(new)}), new)
+        assert wrong.wait_exit() == 4  # it learns that it was removed
         expect_data(site, advice)
 
 

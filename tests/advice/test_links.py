@@ -91,7 +91,7 @@ def test_a_node_runs_at_a_new_address():
     with Site(spare=1) as site:
         node = site.followers()[0]
         node.bus_port = site.node(4).bus_port
-        site.restart(node, {"cluster": None})
+        site.restart(node)
         advice = site.wait_for("set-address")
         site.run(advice.command("kvcli"))
         site.wait_until_over(advice)
