@@ -15,216 +15,239 @@
 #define EXPIRES_SOON "certificate-expires-soon"
 
 const struct advice_row advice_rows[] = {
-    [ADVICE_NONE] = {"none", ""},
+    [ADVICE_NONE] = {"none", .text = ""},
 
     /* The cluster as a whole */
     [ADVICE_TOO_FEW_REMEMBER] =
         {"too-few-remember",
-         "Too many came back with an older copy of their data. Put newer data back if it is still there; "
-         "else " TO_FORCE},
-    [ADVICE_REGAIN_MAJORITY] = {"regain-majority", "Start the others, or mend the network between them. Only "
-                                                   "if a majority is lost for good, " TO_FORCE},
-    [ADVICE_LOOK_FOR_CAUSE] = {"look-for-cause", "Look at its log, and for the cause: kvcli top."},
-    [ADVICE_READ_LOGS] = {"read-logs", "If this lasts, look into the logs of the nodes."},
+         .text =
+             "Too many came back with an older copy of their data. Put newer data back if it is still there; "
+             "else " TO_FORCE},
+    [ADVICE_REGAIN_MAJORITY] = {"regain-majority",
+                                .text = "Start the others, or mend the network between them. Only "
+                                        "if a majority is lost for good, " TO_FORCE},
+    [ADVICE_LOOK_FOR_CAUSE] = {"look-for-cause", .text = "Look at its log, and for the cause: kvcli top."},
+    [ADVICE_READ_LOGS] = {"read-logs", .text = "If this lasts, look into the logs of the nodes."},
     [ADVICE_FINISH_SWITCH] = {"finish-switch",
-                              "Finish it with kvcli switch URL, or end it with kvcli import --abort."},
+                              .text =
+                                  "Finish it with kvcli switch URL, or end it with kvcli import --abort."},
     [ADVICE_FINISH_IMPORT] =
-        {"finish-import", "If kvcli import has stopped, run it again, or end it with kvcli import --abort."},
+        {"finish-import",
+         .text = "If kvcli import has stopped, run it again, or end it with kvcli import --abort."},
     [ADVICE_LOWER_MEMORY] =
         {"lower-memory",
-         "Remove keys, raise maxmemory, or let keys be evicted: name their databases in cache-databases, "
-         "and then set maxmemory-policy."},
+         .text =
+             "Remove keys, raise maxmemory, or let keys be evicted: name their databases in cache-databases, "
+             "and then set maxmemory-policy."},
     [ADVICE_READ_ERROR] =
         {"read-error",
-         "Their error says whether the disks are full, or data-map-size or log-map-size is reached."},
-    [ADVICE_CHECK_ARCHIVE] = {"check-archive", "Look at the output of kvcli archive, and at its disk."},
+         .text = "Their error says whether the disks are full, or data-map-size or log-map-size is reached."},
+    [ADVICE_CHECK_ARCHIVE] = {"check-archive",
+                              .text = "Look at the output of kvcli archive, and at its disk."},
     [ADVICE_CHECK_UPLOADS] = {"check-uploads",
-                              "Look at the output of kvcli archive, kvcli upload or kvd-backup."},
-    [ADVICE_CHECK_GATEWAY] = {"check-gateway", "Check its process, and its network."},
-    [ADVICE_FINISH_UPGRADE] = {"finish-upgrade", "Finish the upgrade."},
-    [ADVICE_FINALIZE] = {"finalize", "When you no longer need the way back: kvcli finalize."},
-    [ADVICE_UNPAUSE] = {"unpause", "CLIENT UNPAUSE at the leader ends that"},
-    [ADVICE_SET_FOR_ALL] = {"set-for-all", "CONFIG SET at a standalone port sets it for all"},
-    [ADVICE_COMPACT] = {"compact", "kvcli compact would free up to {size} of disk space on {nodes}"},
+                              .text = "Look at the output of kvcli archive, kvcli upload or kvd-backup."},
+    [ADVICE_CHECK_GATEWAY] = {"check-gateway", .text = "Check its process, and its network."},
+    [ADVICE_FINISH_UPGRADE] = {"finish-upgrade", .text = "Finish the upgrade."},
+    [ADVICE_FINALIZE] = {"finalize", .text = "When you no longer need the way back: kvcli finalize."},
+    [ADVICE_UNPAUSE] = {"unpause", .text = "CLIENT UNPAUSE at the leader ends that"},
+    [ADVICE_SET_FOR_ALL] = {"set-for-all", .text = "CONFIG SET at a standalone port sets it for all"},
+    [ADVICE_COMPACT] = {"compact", .text = "kvcli compact would free up to {size} of disk space on {nodes}"},
 
     /* One member */
     [ADVICE_JOIN_THIS_NODE] = {"join-this-node",
-                               "Start this node with the setting join {address}, in place of cluster."},
+                               .text =
+                                   "Start this node with the setting join {address}, in place of cluster."},
     [ADVICE_JOIN_NODES] = {"join-nodes",
-                           "Start {nodes} with the setting join {address}, in place of cluster."},
-    [ADVICE_START_FOUNDER] = {"start-founder", "Start node {node}. All members have to be there once."},
-    [ADVICE_START_ADDED] = {"start-added", "Start node {node}, with the setting join."},
-    [ADVICE_START_AGAIN] = {"start-again", "Start node {node} again."},
-    [ADVICE_START_OR_REPLACE] =
-        {"start-or-replace",
-         "Start node {node} again. If its disk is lost, replace it: kvcli replace {node} NEW-ID HOST:PORT. "
-         "If it runs at a new address: kvcli address {node} HOST:PORT."},
-    [ADVICE_MEND_REFUSAL] = {"mend-refusal", "Its log says what to change. If its disk is lost, replace it: "
-                                             "kvcli replace {node} NEW-ID HOST:PORT."},
-    [ADVICE_SET_ADDRESS] =
-        {"set-address",
-         "If it has moved, tell the cluster: kvcli address {node} {address}. Otherwise check the firewall."},
+                           .text = "Start {nodes} with the setting join {address}, in place of cluster."},
+    [ADVICE_START_FOUNDER] = {"start-founder",
+                              .text = "Start node {node}. All members have to be there once."},
+    [ADVICE_START_ADDED] = {"start-added", .text = "Start node {node}, with the setting join."},
+    [ADVICE_START_AGAIN] = {"start-again", .text = "Start node {node} again."},
+    [ADVICE_START_OR_REPLACE] = {"start-or-replace",
+                                 .text = "Start node {node} again. If its disk is lost, replace it: kvcli "
+                                         "replace {node} NEW-ID HOST:PORT. "
+                                         "If it runs at a new address: kvcli address {node} HOST:PORT."},
+    [ADVICE_MEND_REFUSAL] = {"mend-refusal",
+                             .text = "Its log says what to change. If its disk is lost, replace it: "
+                                     "kvcli replace {node} NEW-ID HOST:PORT."},
+    [ADVICE_SET_ADDRESS] = {"set-address", .text = "If it has moved, tell the cluster: kvcli address {node} "
+                                                   "{address}. Otherwise check the firewall."},
     [ADVICE_OPEN_BUS_PORT] =
         {"open-bus-port",
-         "Check the firewall and the network: each member must reach node {node} at {address}."},
-    [ADVICE_ASK_FOLLOWER] = {"ask-follower", "Ask node {node} for the state of the cluster."},
-    [ADVICE_ASK_OTHERS] = {"ask-others", "Ask another node for the state of the cluster."},
-    [ADVICE_ASK_CLUSTER_PORT] =
-        {"ask-cluster-port",
-         "if the node runs, ask at a cluster port (listen), or at its admin socket: kvcli -s DATA/admin.sock "
-         "status. A Sentinel port gives no status, and standalone ports close while a node knows no leader."},
+         .text = "Check the firewall and the network: each member must reach node {node} at {address}."},
+    [ADVICE_ASK_FOLLOWER] = {"ask-follower", .text = "Ask node {node} for the state of the cluster."},
+    [ADVICE_ASK_OTHERS] = {"ask-others", .text = "Ask another node for the state of the cluster."},
+    [ADVICE_ASK_CLUSTER_PORT] = {"ask-cluster-port",
+                                 .text = "if the node runs, ask at a cluster port (listen), or at its admin "
+                                         "socket: kvcli -s DATA/admin.sock "
+                                         "status. A Sentinel port gives no status, and standalone ports "
+                                         "close while a node knows no leader."},
     [ADVICE_REACH_STANDBY] =
         {"reach-standby",
-         "Check the link between the sites. If the standby is lost, replace it: kvcli replace {node} "
-         "NEW-ID HOST:PORT."},
-    [ADVICE_CHECK_STANDBY] = {"check-standby", "Check its disk, and the link between the sites."},
-    [ADVICE_REPLACE] = {"replace", "Replace node {node}: kvcli replace {node} NEW-ID HOST:PORT."},
-    [ADVICE_REPLACE_LATER] = {"replace-later", "It can be replaced when a majority answers."},
+         .text = "Check the link between the sites. If the standby is lost, replace it: kvcli replace {node} "
+                 "NEW-ID HOST:PORT."},
+    [ADVICE_CHECK_STANDBY] = {"check-standby", .text = "Check its disk, and the link between the sites."},
+    [ADVICE_REPLACE] = {"replace", .text = "Replace node {node}: kvcli replace {node} NEW-ID HOST:PORT."},
+    [ADVICE_REPLACE_LATER] = {"replace-later", .text = "It can be replaced when a majority answers."},
     [ADVICE_REPLACE_WRONG_ONE] =
         {"replace-wrong-one",
-         "Find out which one is right, and replace the other: kvcli replace ID NEW-ID HOST:PORT."},
-    [ADVICE_FREE_SPACE] = {"free-space", "Remove keys, or free space on the disk of node {node}."},
-    [ADVICE_SET_CLOCK] = {"set-clock", "Set the clock of node {node}."},
+         .text = "Find out which one is right, and replace the other: kvcli replace ID NEW-ID HOST:PORT."},
+    [ADVICE_FREE_SPACE] = {"free-space", .text = "Remove keys, or free space on the disk of node {node}."},
+    [ADVICE_SET_CLOCK] = {"set-clock", .text = "Set the clock of node {node}."},
 
     /* Damage */
-    [ADVICE_SALVAGE_ONLY_NODE] =
-        {"salvage-only-node",
-         "No other node has the data: stop it, and save the sound keys (kvd salvage FILE), or make it anew"
-         " from a backup (kvd restore FILE)."},
-    [ADVICE_CHECK_DISK] = {"check-disk", "Check its disk."},
+    [ADVICE_SALVAGE_ONLY_NODE] = {"salvage-only-node",
+                                  .text = "No other node has the data: stop it, and save the sound keys (kvd "
+                                          "salvage FILE), or make it anew"
+                                          " from a backup (kvd restore FILE)."},
+    [ADVICE_CHECK_DISK] = {"check-disk", .text = "Check its disk."},
     [ADVICE_FIND_HEALTHY_COPY] =
         {"find-healthy-copy",
-         "Start the other nodes. If no healthy one is left, save the sound keys (kvd salvage FILE), or "
-         "restore a backup (kvd restore FILE)."},
+         .text =
+             "Start the other nodes. If no healthy one is left, save the sound keys (kvd salvage FILE), or "
+             "restore a backup (kvd restore FILE)."},
     [ADVICE_FREE_SPACE_FOR_REPAIR] = {"free-space-for-repair",
-                                      "Free space on its disk. The repair then goes on by itself."},
+                                      .text = "Free space on its disk. The repair then goes on by itself."},
     [ADVICE_TRUST_LOG] =
         {"trust-log",
-         "Start all nodes. If one is lost for good, send RAFT TRUST to the admin socket of the node in "
-         "doubt: kvcli -s DATA/admin.sock RAFT TRUST. That write may be lost then."},
+         .text =
+             "Start all nodes. If one is lost for good, send RAFT TRUST to the admin socket of the node in "
+             "doubt: kvcli -s DATA/admin.sock RAFT TRUST. That write may be lost then."},
     [ADVICE_FIND_LEADER_FOR_REPAIR] =
         {"find-leader-for-repair",
-         "Start the other nodes. If no majority is left, run kvd force-new-cluster on a healthy node. If "
-         "none is healthy, save the sound keys (kvd salvage FILE), and restore them (kvd restore FILE)."},
+         .text =
+             "Start the other nodes. If no majority is left, run kvd force-new-cluster on a healthy node. If "
+             "none is healthy, save the sound keys (kvd salvage FILE), and restore them (kvd restore FILE)."},
     [ADVICE_FIND_MAJORITY_TO_REJOIN] =
-        {"find-majority-to-rejoin",
-         "That needs a majority without it. If none is left, run kvd force-new-cluster on a healthy node. "
-         "If all have moved their files, it checks them, and offers them."},
+        {"find-majority-to-rejoin", .text =
+                                        "That needs a majority without it. If none is left, run kvd "
+                                        "force-new-cluster on a healthy node. "
+                                        "If all have moved their files, it checks them, and offers them."},
 
     /* kvcli check and kvd check */
-    [ADVICE_RUN_STATUS] = {"run-status", "Run kvcli status."},
-    [ADVICE_UPGRADE_NODE] = {"upgrade-node", "Upgrade it."},
-    [ADVICE_USE_SSD] = {"use-ssd", "Give it a local SSD of its own."},
+    [ADVICE_RUN_STATUS] = {"run-status", .text = "Run kvcli status."},
+    [ADVICE_UPGRADE_NODE] = {"upgrade-node", .text = "Upgrade it."},
+    [ADVICE_USE_SSD] = {"use-ssd", .text = "Give it a local SSD of its own."},
     [ADVICE_RAISE_TIMEOUTS] =
-        {"raise-timeouts", "Move it closer, or raise election-timeout, command-timeout and parking-time."},
-    [ADVICE_USE_LOCAL_DISK] = {"use-local-disk", "Use ext4 or XFS on a local disk."},
+        {"raise-timeouts",
+         .text = "Move it closer, or raise election-timeout, command-timeout and parking-time."},
+    [ADVICE_USE_LOCAL_DISK] = {"use-local-disk", .text = "Use ext4 or XFS on a local disk."},
     [ADVICE_RAISE_FILE_LIMIT] = {"raise-file-limit",
-                                 "Raise it (ulimit -n, LimitNOFILE), or lower max-clients."},
-    [ADVICE_USE_TLS] = {"use-tls", "Use tls-replication, tls-listen and the other TLS ports."},
-    [ADVICE_SET_ROLE_PORT] = {"set-role-port", "Set role-listen or tls-role-listen."},
-    [ADVICE_MOVE_VOTER] = {"move-voter", "Move one of them: kvcli replace {node} NEW-ID HOST:PORT."},
+                                 .text = "Raise it (ulimit -n, LimitNOFILE), or lower max-clients."},
+    [ADVICE_USE_TLS] = {"use-tls", .text = "Use tls-replication, tls-listen and the other TLS ports."},
+    [ADVICE_SET_ROLE_PORT] = {"set-role-port", .text = "Set role-listen or tls-role-listen."},
+    [ADVICE_MOVE_VOTER] = {"move-voter", .text = "Move one of them: kvcli replace {node} NEW-ID HOST:PORT."},
     [ADVICE_EVEN_OUT_MEMORY] = {"even-out-memory",
-                                "Give all the same: the smallest limits the size of writes."},
-    [ADVICE_ADD_VOTERS] = {"add-voters", "Add nodes until there are three."},
+                                .text = "Give all the same: the smallest limits the size of writes."},
+    [ADVICE_ADD_VOTERS] = {"add-voters", .text = "Add nodes until there are three."},
     [ADVICE_SEND_BACKUPS] = {"send-backups",
-                             "Send backups or the archive to object storage: man kvd-backup."},
-    [ADVICE_CHECK_BACKUPS] = {"check-backups", "Look at the output of kvd-backup or kvcli archive."},
-    [ADVICE_CHANGE_DATA_DIRECTORY] = {"change-data-directory",
-                                      "Run this as the user that will run kvd, or change the setting data."},
-    [ADVICE_CHECK_ADDRESS] = {"check-address", "Check its address, and the firewall."},
+                             .text = "Send backups or the archive to object storage: man kvd-backup."},
+    [ADVICE_CHECK_BACKUPS] = {"check-backups", .text = "Look at the output of kvd-backup or kvcli archive."},
+    [ADVICE_CHANGE_DATA_DIRECTORY] =
+        {"change-data-directory",
+         .text = "Run this as the user that will run kvd, or change the setting data."},
+    [ADVICE_CHECK_ADDRESS] = {"check-address", .text = "Check its address, and the firewall."},
     [ADVICE_RUN_TIME_SERVICE] = {"run-time-service",
-                                 "Run a time service, such as chrony or systemd-timesyncd."},
+                                 .text = "Run a time service, such as chrony or systemd-timesyncd."},
 
     /* What nodes warn of */
-    [ADVICE_FIRST_WARNING] =
-        {"secret-is-public",
-         "every user of the machine can read the members' secret: keep it in a file that only kvd can read"
-         " (secret-file, chmod o-r)"},
+    [ADVICE_FIRST_WARNING] = {"secret-is-public", .text = "every user of the machine can read the members' "
+                                                          "secret: keep it in a file that only kvd can read"
+                                                          " (secret-file, chmod o-r)"},
     {"secret-is-odd",
-     "the members' secret has quotes, blanks or a variable's name in it, which may not be meant: the "
-     "log of the node says more"},
-    {"password-is-odd", "requirepass has quotes, blanks or a variable's name in it, which may not be meant"},
+     .text = "the members' secret has quotes, blanks or a variable's name in it, which may not be meant: the "
+             "log of the node says more"},
+    {"password-is-odd",
+     .text = "requirepass has quotes, blanks or a variable's name in it, which may not be meant"},
     {"password-is-old",
-     "requirepass is no password of the user default any more: write the one that he has into the "
-     "settings, and send the node SIGHUP"},
+     .text = "requirepass is no password of the user default any more: write the one that he has into the "
+             "settings, and send the node SIGHUP"},
     {"gateway-locked-out",
-     "a gateway that uses the node could not log in again, so its clients will be down after the next "
-     "failover: check its password and its user (its log says more)"},
+     .text =
+         "a gateway that uses the node could not log in again, so its clients will be down after the next "
+         "failover: check its password and its user (its log says more)"},
     {"gateway-cannot-connect",
-     "a gateway that uses the node could not connect again, so its clients will be down after the next"
-     " failover: check its CA, its certificate and the firewall (its log says more)"},
+     .text =
+         "a gateway that uses the node could not connect again, so its clients will be down after the next"
+         " failover: check its CA, its certificate and the firewall (its log says more)"},
     {"policy-without-cache",
-     "maxmemory-policy evicts nothing, because no database is a cache: CONFIG SET cache-databases 0, "
-     "or writes will get -OOM"},
+     .text = "maxmemory-policy evicts nothing, because no database is a cache: CONFIG SET cache-databases 0, "
+             "or writes will get -OOM"},
     {"old-secret-accepted",
-     "the members' secret is being changed: when all members have the new one, CONFIG SET "
-     "old-secret-file '' on each, and remove it from their settings"},
+     .text = "the members' secret is being changed: when all members have the new one, CONFIG SET "
+             "old-secret-file '' on each, and remove it from their settings"},
     {"tls-is-optional",
-     "members without TLS are accepted still: when all members have a certificate, CONFIG SET "
-     "tls-replication yes on each, and put that into their settings"},
+     .text = "members without TLS are accepted still: when all members have a certificate, CONFIG SET "
+             "tls-replication yes on each, and put that into their settings"},
     {"no-login-by-certificate",
-     "tls-auth-clients-user does nothing, because clients are not asked for a certificate: set "
-     "tls-auth-clients optional"},
+     .text = "tls-auth-clients-user does nothing, because clients are not asked for a certificate: set "
+             "tls-auth-clients optional"},
     {"clients-unprotected",
-     "the port of clients is open to the network, and there is no password: set one (ACL SETUSER "
-     "default '>PASSWORD'), or see that only your programs reach it"},
+     .text = "the port of clients is open to the network, and there is no password: set one (ACL SETUSER "
+             "default '>PASSWORD'), or see that only your programs reach it"},
     {"bus-unprotected",
-     "the port of the bus is open to the network, and members need no secret: CONFIG SET secret-file "
-     "FILE old-secret-file none on each, then CONFIG SET old-secret-file '' on each, and put "
-     "secret-file into their settings"},
+     .text = "the port of the bus is open to the network, and members need no secret: CONFIG SET secret-file "
+             "FILE old-secret-file none on each, then CONFIG SET old-secret-file '' on each, and put "
+             "secret-file into their settings"},
     {"only-this-machine",
-     "only its own machine reaches the node at the name or address in its settings: the log of the "
-     "node says more"},
+     .text = "only its own machine reaches the node at the name or address in its settings: the log of the "
+             "node says more"},
     /* Nodes of 0.6.0 do not tell the cases of these two apart. */
     {NOT_VALID,
-     "the certificate has expired, is not good yet, or cannot be read: kvd --check-config says which"},
-    {EXPIRES_SOON, "the certificate or its CA expires soon: kvd --check-config says which"},
+     .text =
+         "the certificate has expired, is not good yet, or cannot be read: kvd --check-config says which"},
+    {EXPIRES_SOON, .text = "the certificate or its CA expires soon: kvd --check-config says which"},
     {"ca-expires-soon",
-     "a CA in {setting} expires soon: renew it there, and on the gateways and clients that have it",
+     .text = "a CA in {setting} expires soon: renew it there, and on the gateways and clients that have it",
      .case_of = EXPIRES_SOON},
     {"ca-has-expired",
-     "a CA in {setting} has expired, so no new TLS connection can be made: renew it there before any node "
-     "restarts",
+     .text = "a CA in {setting} has expired, so no new TLS connection can be made: renew it there before any "
+             "node "
+             "restarts",
      .case_of = NOT_VALID, .is_unhealthy = true},
-    {"certificate-ends-soon", "the certificate expires soon: put a new one into {setting}",
+    {"certificate-ends-soon", .text = "the certificate expires soon: put a new one into {setting}",
      .case_of = EXPIRES_SOON},
-    {"certificate-has-expired", "a certificate has expired: put a new one into {setting}",
+    {"certificate-has-expired", .text = "a certificate has expired: put a new one into {setting}",
      .case_of = NOT_VALID},
     {"bus-certificate-has-expired",
-     "the certificate in use has expired, so members cannot connect again: put a new one into {setting} "
-     "before any node restarts",
+     .text =
+         "the certificate in use has expired, so members cannot connect again: put a new one into {setting} "
+         "before any node restarts",
      .case_of = NOT_VALID, .is_unhealthy = true},
     {"own-certificate-is-not-renewed",
-     "the certificate that the node makes itself expires soon, and it cannot make a new one: repair "
-     "tls-ca-cert-file and tls-ca-key-file (its log says more)",
+     .text = "the certificate that the node makes itself expires soon, and it cannot make a new one: repair "
+             "tls-ca-cert-file and tls-ca-key-file (its log says more)",
      .case_of = EXPIRES_SOON},
     {"own-certificate-has-expired",
-     "the certificate that the node makes itself has expired, and it cannot make a new one: repair "
-     "tls-ca-cert-file and tls-ca-key-file before any node restarts",
+     .text = "the certificate that the node makes itself has expired, and it cannot make a new one: repair "
+             "tls-ca-cert-file and tls-ca-key-file before any node restarts",
      .case_of = NOT_VALID, .is_unhealthy = true},
     {"certificate-is-not-valid-yet",
-     "a certificate is not valid yet: check the clock, or put another one into {setting}",
+     .text = "a certificate is not valid yet: check the clock, or put another one into {setting}",
      .case_of = NOT_VALID},
     {"key-does-not-match",
-     "the key does not belong to the certificate, so the node could not start again: put the right key into "
-     "{setting}",
+     .text = "the key does not belong to the certificate, so the node could not start again: put the right "
+             "key into "
+             "{setting}",
      .case_of = NOT_VALID},
     {"tls-file-is-unreadable",
-     "a file cannot be read or used, so the node could not start again: repair {setting} (its log says more)",
+     .text = "a file cannot be read or used, so the node could not start again: repair {setting} (its log "
+             "says more)",
      .case_of = NOT_VALID},
     {"certificate-is-refused",
-     "members refuse the certificate in its file: its authority is not in tls-ca-cert-file, or it is "
-     "not made for members (kvd --check-config says more)"},
+     .text = "members refuse the certificate in its file: its authority is not in tls-ca-cert-file, or it is "
+             "not made for members (kvd --check-config says more)"},
     {"certificate-may-be-refused",
-     "clients may refuse the certificate: that of whoever signed it is not behind it in tls-cert-file,"
-     " or it is not made for servers"},
+     .text =
+         "clients may refuse the certificate: that of whoever signed it is not behind it in tls-cert-file,"
+         " or it is not made for servers"},
     {"certificate-is-not-loaded",
-     "another certificate is in the file than the one that the node shows: its log says why"},
+     .text = "another certificate is in the file than the one that the node shows: its log says why"},
     {"file-size-limited",
-     "no file may grow beyond a limit (ulimit -f), and all data is in one file: lift it, or writes "
-     "will be refused"},
+     .text = "no file may grow beyond a limit (ulimit -f), and all data is in one file: lift it, or writes "
+             "will be refused"},
     {"little-memory",
-     "it may take less than 256 MiB of memory: with so little, the system may kill it under load"},
+     .text = "it may take less than 256 MiB of memory: with so little, the system may kill it under load"},
 };
 const size_t advice_rows_count = sizeof advice_rows / sizeof *advice_rows;
 
