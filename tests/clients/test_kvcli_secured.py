@@ -70,12 +70,12 @@ def test_without_tls(secured):
 
 
 def test_administrator_needs_no_password(secured):
-    """On any node. What other nodes tell needs one."""
+    """On any node, and also for the status."""
     node = secured.followers()[0]
     socket = os.path.join(node.directory, "admin.sock")
     assert run("-s", socket, "set", "k", "administrator", password=None).stdout == "OK\n"
     result = run("-s", socket, "status", password=None)
-    assert "node %d" % node.id not in result.stderr and result.returncode != OK
+    assert "node %d" % node.id not in result.stderr and result.returncode == OK
     assert run("-s", socket, *options(secured)[2:], "status").returncode == OK
 
 
