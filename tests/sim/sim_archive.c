@@ -114,7 +114,9 @@ static void on_answer(void *owner, uint32_t request, const struct answer *answer
 {
     struct reader *reader = owner;
     const struct answer *entries = answer_map_find(answer, "entries");
-    const bool may_fail = reader->routine.caller.sim->knobs.disk_failures_per_minute > 0 &&
+    const struct sim_node *node = reader->routine.caller.connection->node;
+    const bool may_fail = (reader->routine.caller.sim->knobs.disk_failures_per_minute > 0 ||
+                           (node != NULL && node->hits.log_was_hit)) &&
                           sim_workload_is_error(answer, "ERR this node cannot read its log");
     (void)request;
     if (entries == NULL) {
