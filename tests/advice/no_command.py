@@ -3,6 +3,7 @@
 LOOK = "it only says where to look: what to do depends on what is found there"
 HARDWARE = "it takes other hardware, or a change of the machine that is no command of ours"
 ASK = "it only says whom to ask: the trouble itself has another row there"
+CASES = "only a node of 0.6.0 gives no exact case; each case has a row of its own"
 
 REASONS = {
     "look-for-cause": LOOK,
@@ -18,6 +19,8 @@ REASONS = {
     "only-this-machine": LOOK,
     "gateway-locked-out": LOOK,
     "gateway-cannot-connect": LOOK,
+    "certificate-is-not-valid": CASES,
+    "certificate-expires-soon": CASES,
     "run-status": ASK,
     "use-ssd": HARDWARE,
     "use-local-disk": HARDWARE,
