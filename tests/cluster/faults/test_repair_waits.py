@@ -72,7 +72,8 @@ def test_three_nodes_with_different_damaged_keys_keep_their_files_and_serve_the_
             wait_for_state(cluster.nodes, "no-copy")
             for node in cluster.nodes:
                 with standalone(node) as client:
-                    assert client.pipeline([("SET", "k", node.id), ("GET", "key:7")]) == ["OK", value_of(7).encode()]
+                    # No search for z passes a damaged name. One for k does, once a checkpoint has stored it.
+                    assert client.pipeline([("SET", "z", node.id), ("GET", "key:7")]) == ["OK", value_of(7).encode()]
                     assert "is damaged on this node's disk" in client.command("GET", f"key:{50 * node.id}")
             with Gateway(cluster) as gateway, gateway.connect() as client:
                 assert client.command("GET", "key:7") == value_of(7).encode()
