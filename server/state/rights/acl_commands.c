@@ -427,7 +427,8 @@ static void acl_invite(const struct request *request)
 
 static void acl_redeem(const struct request *request)
 {
-    invitation_redeem(request->commands, request->arguments + 2, request->reply, request->change);
+    invitation_redeem(request->commands, request->arguments + 2, request->count - 2, request->reply,
+                      request->change);
 }
 
 static void acl_credential(const struct request *request)

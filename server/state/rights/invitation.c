@@ -16,6 +16,7 @@ enum {
     JOINING_SECONDS = 300,
     HOST_BYTES_MAX = 64,
     NAME_BYTES_MAX = 128,
+    ID_DIGITS = 8,
     RULES_MAX = 8
 };
 enum role { ROLE_VOTER, ROLE_STANDBY, ROLE_GATEWAY, ROLES_COUNT };
@@ -150,26 +151,23 @@ static bool is_host_name(struct argument host)
     return i == host.size && i > 0 && i <= HOST_BYTES_MAX;
 }
 
-void invitation_redeem(const struct acl_commands *commands, const struct argument *arguments,
-                       struct reply *reply, struct byte_buffer *change)
+/* The name of a user is no secret to its machine, but an invitation cannot list the users. */
+static bool is_former_user(const struct acl_commands *commands, struct argument user, const char *name)
 {
-    const struct user_account *account =
-        user_store_find(commands->store, arguments[0].bytes, arguments[0].size);
-    const struct argument host = arguments[1];
-    struct invitation invitation;
-    char name[NAME_BYTES_MAX];
+    const size_t size = strlen(name), host_end = size - ID_DIGITS;
 
-    if (!read_name(INVITED, account, &invitation) || commands->account == NULL ||
-        commands->account->number != account->number) {
-        reply_error(reply, "ERR this is not the invitation that you have logged in with");
-        return;
-    }
-    if (!is_valid(commands, &invitation) || !is_host_name(host)) {
-        reply_error(reply,
-                    is_host_name(host) ? "ERR this invitation has expired" : "ERR that is no host name");
-        return;
-    }
+    return user.size == size && memcmp(user.bytes, name, host_end) == 0 &&
+           memcmp(user.bytes, name, size) != 0 &&
+           user_store_find(commands->store, user.bytes, user.size) != NULL;
+}
+
+static void let_in(const struct acl_commands *commands, struct invitation invitation,
+                   const struct argument *arguments, uint32_t count, struct reply *reply,
+                   struct byte_buffer *change)
+{
+    const struct argument host = arguments[1];
     const bool is_gateway = invitation.role == ROLE_GATEWAY;
+    char name[NAME_BYTES_MAX];
 
     if (is_gateway) {
         (void)snprintf(name, sizeof name, "gateway:%.*s:%08" PRIx32, (int)host.size, (const char *)host.bytes,
@@ -180,6 +178,33 @@ void invitation_redeem(const struct acl_commands *commands, const struct argumen
     }
     if (add_user(commands, name, arguments[2], is_gateway ? GATEWAY_RULES : JOINING_RULES, reply, change)) {
         user_change_remove(change, &arguments[0]);
+        if (is_gateway && count == 4 && is_former_user(commands, arguments[3], name)) {
+            user_change_remove(change, &arguments[3]);
+        }
+    }
+}
+
+void invitation_redeem(const struct acl_commands *commands, const struct argument *arguments, uint32_t count,
+                       struct reply *reply, struct byte_buffer *change)
+{
+    const struct user_account *account =
+        user_store_find(commands->store, arguments[0].bytes, arguments[0].size);
+    struct invitation invitation;
+
+    if (count == 2 || count > 4) {
+        reply_error(reply, ERROR_SYNTAX);
+    } else if (!read_name(INVITED, account, &invitation) || commands->account == NULL ||
+               commands->account->number != account->number) {
+        reply_error(reply, "ERR this is not the invitation that you have logged in with");
+    } else if (count == 1) {
+        user_change_remove(change, &arguments[0]);
+        reply_simple(reply, "OK");
+    } else if (!is_host_name(arguments[1])) {
+        reply_error(reply, "ERR that is no host name");
+    } else if (!is_valid(commands, &invitation)) {
+        reply_error(reply, "ERR this invitation has expired");
+    } else {
+        let_in(commands, invitation, arguments, count, reply, change);
     }
 }
 

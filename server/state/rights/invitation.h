@@ -7,6 +7,8 @@
  *   ACL REDEEM OWN-NAME HOST #HASH     removes that, and in the same change makes
  *                                        gateway:HOST:ID                  a gateway's own user, or
  *                                        joining:ROLE:END:CLUSTER:ID      a new member
+ *     ... #HASH FORMER-USER            also removes the former user of a gateway on this host
+ *   ACL REDEEM OWN-NAME                only removes the invitation
  *   ACL CREDENTIAL NAME                gives that one the keys, from the files of the node that is asked
  *
  * The keys are not the reply to REDEEM, because that goes into the log. END is in Unix seconds. CLUSTER keeps
@@ -18,10 +20,10 @@
 #include "acl_context.h"
 #include "reply.h"
 
-/* `arguments`: the three behind the subcommand. Both reply with the new user's name, or with an error. */
+/* `arguments`: those behind the subcommand. Both reply with the new user's name, or with an error. */
 void invitation_create(const struct acl_commands *commands, const struct argument *arguments,
                        struct reply *reply, struct byte_buffer *change);
-void invitation_redeem(const struct acl_commands *commands, const struct argument *arguments,
+void invitation_redeem(const struct acl_commands *commands, const struct argument *arguments, uint32_t count,
                        struct reply *reply, struct byte_buffer *change);
 void invitation_give_credential(const struct acl_commands *commands, const struct argument *name,
                                 struct reply *reply);

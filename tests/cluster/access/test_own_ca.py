@@ -95,6 +95,24 @@ def test_a_member_gets_the_keys_after_it_has_redeemed_and_no_file_has_them(clust
             assert (subprocess.run(["grep", "-rqF", "-e", text, place]).returncode == 0) == is_there
 
 
+def test_an_invitation_withdraws_only_itself(cluster):
+    one, other, node = invite(cluster), invite(cluster), cluster.followers()[0]
+    assert ask(cluster, node, one, "ACL", "REDEEM", other[0]).code == "ERR"
+    assert ask(cluster, node, one, "ACL", "REDEEM", one[0]) == "OK"
+    users = cluster.wait_for_leader().command("ACL", "USERS")
+    assert one[0] not in users and other[0] in users
+
+
+def test_a_gateway_replaces_only_a_former_user_of_its_own_host(cluster):
+    node = cluster.followers()[0]
+    former = redeem(cluster, node, invite(cluster, "gateway"))[0]
+    for host, user, stays in ("host2", former, True), ("host1", b"default", True), ("host1", former, False):
+        login = invite(cluster, "gateway")
+        own = ask(cluster, node, login, "ACL", "REDEEM", login[0], host, hashed("own"), user)
+        users = cluster.wait_for_leader().command("ACL", "USERS")
+        assert own in users and (user in users) == stays
+
+
 def test_a_gateway_gets_a_user_and_no_key(cluster):
     own = redeem(cluster, cluster.node(1), invite(cluster, "gateway"))
     assert ask(cluster, cluster.node(2), own, "ACL", "CREDENTIAL", "secret").code == "NOPERM"
