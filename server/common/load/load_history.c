@@ -12,6 +12,8 @@ enum { SECOND_MS = 1000, REPORTS_MAX = LOAD_MINUTE_SECONDS * NODE_VIEW_MEMBERS_M
 struct load_heard {
     struct load_heard *older;
     uint64_t node_id, heard_ms;
+    uint32_t facts_count; /* only the newest report of a node has any */
+    struct gateway_facts *facts;
     size_t size;
     uint8_t bytes[];
 };
@@ -36,8 +38,49 @@ static void drop_from(struct load_heard **link)
         struct load_heard *heard = *link;
 
         *link = heard->older;
+        free(heard->facts);
         free(heard);
     }
+}
+
+static struct load_heard *find_newest(struct load_heard *heard, uint64_t node_id)
+{
+    while (heard != NULL && heard->node_id != node_id) {
+        heard = heard->older;
+    }
+    return heard;
+}
+
+static void read_facts(struct load_heard *heard)
+{
+    struct load_heard *before = find_newest(heard->older, heard->node_id);
+    struct load_gateways gateways = {0};
+    struct gateway_facts facts;
+    uint32_t capacity = 0;
+
+    if (before != NULL) {
+        free(before->facts);
+        before->facts = NULL;
+        before->facts_count = 0;
+    }
+    (void)load_report_read((struct argument){heard->bytes, heard->size}, NULL, &gateways);
+    while (heard->facts_count < NODE_VIEW_GATEWAYS_MAX && load_report_take_facts(&gateways.facts, &facts)) {
+        heard->facts = allocate_reserve(heard->facts, &capacity, heard->facts_count + 1, sizeof facts);
+        heard->facts[heard->facts_count++] = facts;
+    }
+}
+
+const struct gateway_facts *load_history_find_facts(const struct load_history *history, uint64_t node_id,
+                                                    uint32_t gateway_id)
+{
+    const struct load_heard *heard = find_newest(history->newest, node_id);
+
+    for (uint32_t i = 0; heard != NULL && i < heard->facts_count; i++) {
+        if (heard->facts[i].id == gateway_id) {
+            return &heard->facts[i];
+        }
+    }
+    return NULL;
 }
 
 void load_history_add(struct load_history *history, uint64_t node_id, uint64_t now_ms, struct argument report)
@@ -46,9 +89,11 @@ void load_history_add(struct load_history *history, uint64_t node_id, uint64_t n
         return;
     }
     struct load_heard *heard = allocate(sizeof *heard + report.size), **link = &heard->older;
-    *heard = (struct load_heard){history->newest, node_id, now_ms, report.size};
+    *heard = (struct load_heard){
+        .older = history->newest, .node_id = node_id, .heard_ms = now_ms, .size = report.size};
     memcpy(heard->bytes, report.bytes, report.size);
     history->newest = heard;
+    read_facts(heard);
     for (int count = 1; *link != NULL && count < REPORTS_MAX &&
                         (now_ms - (*link)->heard_ms) / SECOND_MS < LOAD_MINUTE_SECONDS;
          count++) {

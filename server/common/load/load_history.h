@@ -54,6 +54,9 @@ void load_history_add(struct load_history *history, uint64_t node_id, uint64_t n
 void load_history_reset_keys(struct load_history *history, uint64_t now_ms);
 /* Valid until the history changes. */
 const struct load_summary *load_history_sum(struct load_history *history, enum load_window window);
+/* The same. NULL: the node's last report has none of that gateway. */
+const struct gateway_facts *load_history_find_facts(const struct load_history *history, uint64_t node_id,
+                                                    uint32_t gateway_id);
 void load_history_deinit(struct load_history *history);
 
 /* NULL: it has sent no report. */

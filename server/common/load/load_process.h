@@ -44,6 +44,7 @@ enum { LOAD_GATEWAYS_MAX = 16 };
 struct load_gateways {
     uint32_t count;
     struct load_gateway list[LOAD_GATEWAYS_MAX];
+    struct argument facts; /* borrowed: of these and other gateways, as load_report_write_facts() has them */
 };
 
 /* 0: there was none. */

@@ -128,6 +128,56 @@ bool load_report_read_gateway(struct argument report, struct load_gateway *gatew
     return !cursor.failed && gateway->process.span_ms > 0;
 }
 
+struct argument load_report_behind_gateway(struct argument report)
+{
+    struct cursor cursor = {.bytes = report.bytes, .left = report.size};
+
+    (void)take_process(&cursor);
+    take_times(&cursor, NULL, 0);
+    return cursor.failed ? (struct argument){0} : (struct argument){cursor.bytes, cursor.left};
+}
+
+void load_report_write_facts(struct byte_buffer *out, const struct gateway_facts *facts)
+{
+    struct byte_buffer fields = {0};
+
+    put_short(&fields, facts->id);
+    put_short(&fields, facts->generation);
+    put_short(&fields, facts->is_lost_at_restart);
+    put_text(&fields, argument_of_text(facts->user));
+    put_text(&fields, argument_of_text(facts->cas));
+    put_text(out, argument_of_buffer(&fields));
+    byte_buffer_deinit(&fields);
+}
+
+/* `to` is full of zeros. */
+static void copy_text(struct cursor *cursor, char *to, size_t room)
+{
+    const struct argument text = take_text(cursor);
+
+    if (!cursor->failed && text.size > 0 && text.size < room) {
+        memcpy(to, text.bytes, text.size);
+    }
+}
+
+bool load_report_take_facts(struct argument *bytes, struct gateway_facts *facts)
+{
+    struct cursor all = {.bytes = bytes->bytes, .left = bytes->size};
+    const struct argument fields = take_text(&all);
+    struct cursor cursor = {.bytes = fields.bytes, .left = fields.size};
+
+    if (all.failed) {
+        return false;
+    }
+    *bytes = (struct argument){all.bytes, all.left};
+    *facts = (struct gateway_facts){.id = (uint32_t)take_short(&cursor)};
+    facts->generation = (uint32_t)take_short(&cursor);
+    facts->is_lost_at_restart = take_short(&cursor) != 0;
+    copy_text(&cursor, facts->user, sizeof facts->user);
+    copy_text(&cursor, facts->cas, sizeof facts->cas);
+    return !cursor.failed && facts->cas[strspn(facts->cas, "0123456789abcdef+")] == '\0';
+}
+
 static void put_gateways(struct byte_buffer *out, const struct load_gateways *gateways)
 {
     put_short(out, gateways->count);
@@ -140,6 +190,10 @@ static void put_gateways(struct byte_buffer *out, const struct load_gateways *ga
         put_text(out, argument_of_text(gateway->name));
         put_text(out, argument_of_buffer(&report));
         byte_buffer_deinit(&report);
+    }
+    if (gateways->facts.size > 0 &&
+        byte_buffer_size(out) + sizeof(uint32_t) + gateways->facts.size <= LOAD_REPORT_BYTES_MAX) {
+        put_text(out, gateways->facts);
     }
 }
 
@@ -158,6 +212,8 @@ static void take_gateways(struct cursor *cursor, struct load_gateways *gateways)
             load_gateways_add(gateways, &gateway);
         }
     }
+    const struct argument facts = take_text(cursor);
+    gateways->facts = cursor->failed ? (struct argument){0} : facts;
 }
 
 /* ---- of a node ---- */
@@ -181,7 +237,7 @@ void load_report_write(struct byte_buffer *out, const struct load_times *times,
             put_amount(out, &table->rows[i]->amount);
         }
     }
-    if (times->process.span_ms > 0 || gateways->count > 0) {
+    if (times->process.span_ms > 0 || gateways->count > 0 || gateways->facts.size > 0) {
         put_process(out, &times->process);
         put_gateways(out, gateways);
     }
@@ -195,7 +251,7 @@ static void take_row(struct cursor *cursor, struct load_table *table)
     name.is_cut = take_number(cursor, 1) != 0;
     name.text = take_text(cursor);
     const struct load_amount amount = take_amount(cursor);
-    if (!cursor->failed && name.text.size <= LOAD_NAME_BYTES_MAX) {
+    if (table != NULL && !cursor->failed && name.text.size <= LOAD_NAME_BYTES_MAX) {
         load_table_add(table, name, &amount);
     }
 }
@@ -207,10 +263,13 @@ struct load_times load_report_read(struct argument report, struct load_table tab
     struct load_times times = {.span_ms = take_short(&cursor)};
 
     take_times(&cursor, times.stages, STAGES_COUNT);
-    for (struct load_table *table = tables; table < tables + LOAD_KINDS_COUNT; table++) {
+    for (int kind = 0; kind < LOAD_KINDS_COUNT; kind++) {
+        struct load_table *table = tables == NULL ? NULL : &tables[kind];
         const struct load_amount total = take_amount(&cursor);
 
-        load_amount_add(&table->total, &total);
+        if (table != NULL) {
+            load_amount_add(&table->total, &total);
+        }
         for (uint64_t count = take_short(&cursor); count > 0 && !cursor.failed; count--) {
             take_row(&cursor, table);
         }

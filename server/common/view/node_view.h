@@ -58,6 +58,7 @@ enum {
 };
 
 struct command_statistics;
+struct gateway_facts;
 struct load_history;
 struct replica;
 struct replica_client;
@@ -398,6 +399,8 @@ struct node_view {
         const char *name;
         uint64_t node_id;
     } gateways[NODE_VIEW_GATEWAYS_MAX]; /* the first ones by name */
+    /* Of each of these (gateway_facts.h). NULL: it or its node is of 0.6.0, or it has just attached. */
+    const struct gateway_facts *gateway_facts[NODE_VIEW_GATEWAYS_MAX];
     uint32_t lost_gateways_count;
     const char *lost_gateways[NODE_VIEW_LOST_GATEWAYS_MAX]; /* names */
     struct node_view_others others;

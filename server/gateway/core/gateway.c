@@ -139,6 +139,7 @@ static bool take_frame(struct gateway *gateway, struct frame frame)
         return shortcut_take_messages(gateway, frame);
     } else if (frame.kind == FRAME_NODES) {
         char *line = allocate_copy(frame.body.bytes, frame.body.size);
+        probe_note_members(gateway, line);
         nodes_learn(gateway, line);
         free(line);
     } else {

@@ -6,6 +6,7 @@
 #ifndef GATEWAY_H
 #define GATEWAY_H
 
+#include "gateway_facts.h"
 #include "gateway_frames.h"
 #include "load_process.h"
 #include "replaced_clusters.h"
@@ -60,6 +61,7 @@ struct gateway_io {
     bool (*has_hung_up)(void *connection); /* an application, even if not all its input is read */
     bool (*has_unaccepted)(void *context);
     void (*keep_replaced)(void *context, const struct replaced_clusters *replaced); /* there are more */
+    void (*list_cas)(void *context, struct gateway_facts *facts); /* NULL: it tells no facts at all */
     /* For `kvcli top`. Nothing else depends on them. All are NULL, or none. */
     uint64_t (*clock_ns)(void *context);
     uint64_t (*input_age_ns)(void *connection); /* since the bytes that were just read have arrived */

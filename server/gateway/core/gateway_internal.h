@@ -239,7 +239,9 @@ struct gateway_order {
 struct gateway_probe {
     uint64_t begun_ms, ended_ms; /* the first is 0 between two of them */
     uint64_t logins;             /* of the last pong */
+    uint64_t members_hash;       /* of the last FRAME_NODES */
     bool is_due, was_refused, was_let_in;
+    bool has_reached_given; /* an address of the options has led to its cluster */
 };
 
 struct gateway {
@@ -249,6 +251,7 @@ struct gateway {
     uint64_t now_ms;
     uint8_t lockout;          /* why `is_locked_out` is set */
     bool has_asked_for_login; /* a node has, of some lane */
+    bool needs_learnt;        /* no address of the options leads to its cluster: see gateway_probe.c */
 
     struct gateway_node *node; /* that it attaches to, or is attached to; NULL: none */
     struct candidate {
@@ -542,6 +545,9 @@ enum probe_step probe_tick(struct gateway *gateway);
 void probe_note_failure(struct gateway_node *node, const char *reason);
 void probe_note_logins(struct gateway *gateway, uint64_t logins);
 void probe_note_attached(struct gateway *gateway);
+/* The text of a FRAME_NODES. */
+void probe_note_members(struct gateway *gateway, const char *line);
+bool probe_is_lost_at_restart(const struct gateway *gateway);
 
 /* ---- gateway_meter.c ---- */
 

@@ -72,6 +72,16 @@ void meter_note_sent(struct gateway_lane *lane)
     lane->timing = (struct lane_timing){0};
 }
 
+static void write_facts(const struct gateway *gateway, struct byte_buffer *ping)
+{
+    struct gateway_facts facts = {.is_lost_at_restart = probe_is_lost_at_restart(gateway)};
+    if (gateway->io.list_cas != NULL) {
+        gateway_facts_set_user(&facts, gateway->options.user[0] == '\0' ? "default" : gateway->options.user);
+        gateway->io.list_cas(gateway->io.context, &facts);
+        load_report_write_facts(ping, &facts);
+    }
+}
+
 void meter_write_ping(struct gateway *gateway, struct byte_buffer *ping)
 {
     struct gateway_meter *meter = &gateway->meter;
@@ -82,6 +92,7 @@ void meter_write_ping(struct gateway *gateway, struct byte_buffer *ping)
     if (gateway->now_ms >= meter->report_ms) {
         gateway->io.measure_process(gateway->io.context, &meter->load.process);
         load_report_write_gateway(ping, &meter->load);
+        write_facts(gateway, ping);
         meter->skips -= meter->skips_left; /* the next input is timed, for the load may have fallen */
         *meter = (struct gateway_meter){.skips = meter->skips, .report_ms = gateway->now_ms + REPORT_MS};
     }

@@ -14,10 +14,12 @@
 #include "socket.h"
 #include "storage_error.h"
 #include "storage_file.h"
+#include "tls_authority.h"
 #include "tls_check.h"
 #include "tls_renewal.h"
 
 #include <errno.h>
+#include <openssl/ssl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,6 +61,22 @@ static void warn(const struct gateway_process *process, const char *event, const
     log_event(&process->log, REPLICA_LOG_WARNING, event, fields.text);
 }
 
+/* As they are loaded: their file may have changed since. */
+static struct gateway_facts list_cas(const struct tls_context *tls)
+{
+    struct gateway_facts facts = {0};
+    const char *setting;
+    STACK_OF(X509) *all =
+        X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(tls_context_side(tls, TLS_DIAL, &setting)));
+    for (int i = 0; i < sk_X509_num(all); i++) {
+        char fingerprint[TLS_FINGERPRINT_BYTES];
+        tls_authority_fingerprint(sk_X509_value(all, i), fingerprint);
+        gateway_facts_add_ca(&facts, fingerprint);
+    }
+    sk_X509_pop_free(all, X509_free);
+    return facts;
+}
+
 static bool load_tls(void *context, char problem[TLS_PROBLEM_BYTES_MAX])
 {
     struct gateway_process *process = context;
@@ -69,6 +87,9 @@ static bool load_tls(void *context, char problem[TLS_PROBLEM_BYTES_MAX])
     }
     tls_context_unref(process->sockets.tls);
     process->sockets.tls = tls;
+    if (process->settings.config.gateway.has_tls_to_nodes != 0) {
+        process->sockets.facts = list_cas(tls);
+    }
     log_event(&process->log, REPLICA_LOG_INFO, "reloaded", "what=certificates");
     return true;
 }

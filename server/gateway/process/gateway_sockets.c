@@ -438,6 +438,11 @@ static void keep_replaced(void *context, const struct replaced_clusters *replace
     }
 }
 
+static void list_cas(void *context, struct gateway_facts *facts)
+{
+    memcpy(facts->cas, ((const struct gateway_sockets *)context)->facts.cas, sizeof facts->cas);
+}
+
 static uint64_t read_clock_ns(void *context)
 {
     (void)context;
@@ -466,6 +471,7 @@ void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway
                                   .has_hung_up = has_hung_up,
                                   .has_unaccepted = has_unaccepted,
                                   .keep_replaced = keep_replaced,
+                                  .list_cas = list_cas,
                                   .clock_ns = read_clock_ns,
                                   .input_age_ns = input_age_ns,
                                   .measure_process = measure_process};

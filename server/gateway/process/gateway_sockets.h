@@ -20,7 +20,8 @@ struct gateway_sockets {
     const struct listener *listeners; /* GATEWAY_PORTS_MAX + 1 */
     struct resolver *resolver;
     struct gateway_names names;
-    struct tls_context *tls; /* NULL: nothing uses it */
+    struct tls_context *tls;    /* NULL: nothing uses it */
+    struct gateway_facts facts; /* only the CAs of that */
     TAILQ_HEAD(, gateway_socket) all, ready;
     struct strangers strangers; /* whose handshakes have failed */
     struct process_load load;

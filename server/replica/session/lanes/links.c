@@ -10,6 +10,7 @@
 #include "gateway_row.h"
 #include "gateway_story.h"
 #include "internal_writes.h"
+#include "link_facts.h"
 #include "logged_way.h"
 #include "membership.h"
 #include "minimum.h"
@@ -228,6 +229,7 @@ static void take_load(struct gateway_link *link, struct argument rest)
         load.id = link->is.id;
         (void)snprintf(load.name, sizeof load.name, "%s", link->is.name);
         load_gateways_add(&replica->statistics->load.gateways, &load);
+        link_facts_take(link, load_report_behind_gateway(rest));
     }
 }
 
@@ -379,6 +381,7 @@ bool links_flush(struct replica *replica)
 static void tick(struct replica *replica)
 {
     shortcut_tick(replica);
+    link_facts_tick(replica);
     lanes_parse_held(replica->sessions->links);
 }
 
@@ -399,6 +402,12 @@ static void start(struct replica *replica)
     TAILQ_INIT(&replica->sessions->links->shortcut.waiting);
 }
 
+static void destroy(struct replica *replica)
+{
+    shortcut_deinit(replica);
+    byte_buffer_deinit(&replica->sessions->links->facts);
+}
+
 static void on_close(struct replica *replica, struct replica_client *client)
 {
     struct gateway_link *link = client->link;
@@ -415,6 +424,7 @@ static void on_close(struct replica *replica, struct replica_client *client)
                                                                     .generation = link->is.generation})) {
         (void)change_table(link, GATEWAY_DETACHES, (struct argument){0});
     }
+    replica->sessions->links->has_new_facts |= link->facts.id != 0;
     LIST_REMOVE(link, of_all);
     client->link = NULL;
     free(link);
@@ -439,7 +449,7 @@ unsigned replica_gateway_lockouts(const struct replica *replica)
 
 const struct feature links_feature = {.node_bytes = sizeof(struct links),
                                       .start = start,
-                                      .destroy = shortcut_deinit,
+                                      .destroy = destroy,
                                       .deadline_ms = shortcut_deadline_ms,
                                       .close = on_close,
                                       .tick = tick,
@@ -455,4 +465,5 @@ void links_fill_view(const struct replica *replica, struct node_view *view)
     FOR_EACH_LINK (link, replica) {
         view->clients_connected--;
     }
+    link_facts_fill_view(replica, view);
 }

@@ -3,6 +3,7 @@
 #define NODE_LANE_H
 
 #include "client.h"
+#include "gateway_facts.h"
 #include "gateway_table.h"
 #include "lane_token.h"
 #include "minimum.h"
@@ -47,6 +48,7 @@ struct gateway_link {
     struct lane_list ready; /* they may have replies, or may end */
     struct lane_list ended; /* their FRAME_CLOSE waits for the log */
     struct link_shortcut shortcut;
+    struct gateway_facts facts;
     struct byte_buffer ended_subscriptions; /* they wait for a receipt: see ended_subscriptions.h */
     LIST_ENTRY(gateway_link) of_all;
 };
@@ -59,6 +61,8 @@ struct links {
     struct lane_list asking; /* they wait for FRAME_GO */
     uint64_t reserved_bytes; /* for flights of ordinary requests */
     struct shortcut shortcut;
+    struct byte_buffer facts; /* for the other nodes: see link_facts.h */
+    bool has_new_facts;       /* that are not among those yet */
 };
 
 #define FOR_EACH_LINK(link, replica)                                                                         \

@@ -454,7 +454,7 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     view->replica = replica;
     replica->io.fill_view(replica->io.context, view);
     verdicts_fill_view(replica, view);
-    links_fill_view(replica, view);
     gateway_story_fill_view(replica, view);
+    links_fill_view(replica, view); /* it adds to those gateways */
     raise_memory_peak(replica, view);
 }

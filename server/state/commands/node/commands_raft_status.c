@@ -42,6 +42,8 @@
  *   snapshot_index, snapshot_keys, snapshot_bytes   of that one: its position, what has arrived
  *   snapshots_sent_total, snapshots_failed_total, snapshots_installed_total   by this node since its start:
  *                      sent whole, given up while they were sent, received
+ *   gateways           how many are attached to any member, and a line for each of the first ones:
+ *   gateway_<n>:name=,node=   and, once it has told them, user=,cas=,lost_at_restart=yes|no (gateway_facts.h)
  *   forced             how often a lost majority was given up, and so many lines:
  *   forced_<n>:time_ms=,node=,cluster_id=,last_term=,last_index=,commit_index=
  *                      when, by which survivor, the id of the cluster until then, the end of its log, and how
@@ -78,6 +80,7 @@
 #include "allocate.h"
 #include "command_local.h"
 #include "command_text.h"
+#include "gateway_facts.h"
 #include "load_history.h"
 #include "metrics.h"
 #include "minimum.h"
@@ -235,13 +238,33 @@ static void write_member(const struct status_writer *writer, const struct node_v
     }
 }
 
+/* The user is written as in a URL, so that no name can end its field or its line. */
+static void write_gateway_facts(struct byte_buffer *text, const struct gateway_facts *facts)
+{
+    command_text_append(text, ",user=");
+    for (const char *at = facts->user; *at != '\0'; at++) {
+        if ((*at >= 'a' && *at <= 'z') || (*at >= 'A' && *at <= 'Z') ||
+            strchr("0123456789-._", *at) != NULL) {
+            byte_buffer_append(text, at, 1);
+        } else {
+            command_text_append(text, "%%%02X", (unsigned)(uint8_t)*at);
+        }
+    }
+    command_text_append(text, ",cas=");
+    byte_buffer_append(text, facts->cas, strlen(facts->cas));
+    command_text_append(text, ",lost_at_restart=%s", facts->is_lost_at_restart ? "yes" : "no");
+}
+
 static void write_gateways(const struct status_writer *writer, const struct node_view *node)
 {
     write_metric(writer, "gateways", node, METRIC_GATEWAYS);
     for (uint32_t i = 0; i < node->gateways_count && i < NODE_VIEW_GATEWAYS_MAX; i++) {
-        command_text_append(writer->text, "%sgateway_%u:name=%s,node=%llu%s", writer->prefix, i,
-                            node->gateways[i].name, (unsigned long long)node->gateways[i].node_id,
-                            writer->line_end);
+        command_text_append(writer->text, "%sgateway_%u:name=%s,node=%llu", writer->prefix, i,
+                            node->gateways[i].name, (unsigned long long)node->gateways[i].node_id);
+        if (node->gateway_facts[i] != NULL) {
+            write_gateway_facts(writer->text, node->gateway_facts[i]);
+        }
+        command_text_append(writer->text, "%s", writer->line_end);
     }
 }
 

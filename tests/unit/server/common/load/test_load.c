@@ -108,7 +108,8 @@ static struct byte_buffer make_report(const struct trouble *trouble)
 {
     struct load_table tables[LOAD_KINDS_COUNT] = {0};
     struct load_times times = {.span_ms = 1000, .stages[STAGE_SYNC] = {10, 20 * MS}};
-    struct load_gateways gateways = {trouble->gateway.process.span_ms > 0, {trouble->gateway}};
+    struct load_gateways gateways = {.count = trouble->gateway.process.span_ms > 0,
+                                     .list = {trouble->gateway}};
     struct byte_buffer report = {0};
 
     times.process = trouble->process;
