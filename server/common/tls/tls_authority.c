@@ -1,12 +1,16 @@
 /* tls_authority.c: see tls_authority.h. */
 #include "tls_authority.h"
 
+#include "allocate.h"
+#include "tls_constraints.h"
+
 #include <assert.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 enum { DAY_S = 86400, AUTHORITY_DAYS = 20 * 365, SERIAL_BITS = 127, NAME_BYTES_MAX = 32 };
@@ -86,15 +90,15 @@ static void add_hosts(X509 *certificate, const struct tls_wanted_certificate *wa
     GENERAL_NAMES_free(names);
 }
 
-bool tls_authority_issue(const struct tls_identity *authority, const struct tls_wanted_certificate *wanted,
-                         struct tls_identity *issued, char problem[TLS_PROBLEM_BYTES_MAX])
+static bool issue(const struct tls_identity *authority, const struct tls_wanted_certificate *wanted,
+                  struct tls_identity *issued, char problem[TLS_PROBLEM_BYTES_MAX])
 {
     const long first_s = -wanted->lifetime_s / 4;
 
     if (X509_check_ca(authority->certificate) == 0) {
         return tls_problem_say(problem, "tls-ca-key-file: its certificate is not that of a CA");
     }
-    /* No user's name has a blank, so nobody logs in with it. */
+    /* With its blank it is no user's name, and no DNS name that a CA's constraints would apply to. */
     *issued = begin("kvd node", first_s, first_s + wanted->lifetime_s);
     add_extension(issued->certificate, authority->certificate, NID_authority_key_identifier, "keyid,issuer");
     add_extension(issued->certificate, NULL, NID_basic_constraints, "critical,CA:FALSE");
@@ -105,6 +109,49 @@ bool tls_authority_issue(const struct tls_identity *authority, const struct tls_
         tls_identity_deinit(issued);
         return tls_problem_say(problem, "tls-ca-key-file: this key cannot sign: %s", tls_problem_of_call());
     }
+    return true;
+}
+
+/* True: a certificate with all these hosts has taken the place of `issued`. */
+static bool maybe_replace(const struct tls_identity *authority, const struct tls_wanted_certificate *wanted,
+                          struct tls_identity *issued)
+{
+    char problem[TLS_PROBLEM_BYTES_MAX];
+    struct tls_identity trial = {0};
+
+    if (!issue(authority, wanted, &trial, problem) ||
+        !tls_constraints_allow(trial.certificate, authority, wanted->directory)) {
+        tls_identity_deinit(&trial);
+        return false;
+    }
+    tls_identity_deinit(issued);
+    *issued = trial;
+    return true;
+}
+
+bool tls_authority_issue(const struct tls_identity *authority, const struct tls_wanted_certificate *wanted,
+                         struct tls_identity *issued, char problem[TLS_PROBLEM_BYTES_MAX])
+{
+    struct tls_wanted_certificate allowed = *wanted;
+
+    assert(wanted->needed_count <= wanted->hosts_count);
+    allowed.hosts_count = wanted->needed_count;
+    if (!issue(authority, &allowed, issued, problem)) {
+        return false;
+    }
+    if (wanted->needed_count == wanted->hosts_count || maybe_replace(authority, wanted, issued)) {
+        return true;
+    }
+    const char **hosts = allocate_copy(wanted->hosts, wanted->hosts_count * sizeof *hosts);
+
+    allowed.hosts = hosts;
+    for (size_t i = wanted->needed_count; i < wanted->hosts_count; i++) {
+        hosts[allowed.hosts_count++] = wanted->hosts[i];
+        if (!maybe_replace(authority, &allowed, issued)) {
+            allowed.hosts_count--;
+        }
+    }
+    free(hosts);
     return true;
 }
 

@@ -14,7 +14,9 @@ enum { TLS_FINGERPRINT_BYTES = 65 }; /* a SHA-256 in hexadecimal digits, and a z
 struct tls_wanted_certificate {
     const char *const *hosts; /* names and addresses */
     size_t hosts_count;
-    int64_t lifetime_s; /* a quarter of it is in the past, for clocks that are behind */
+    size_t needed_count;   /* the first so many; each of the others is left out unless all CAs allow it */
+    const char *directory; /* of further CAs; "": none */
+    int64_t lifetime_s;    /* a quarter of it is in the past, for clocks that are behind */
 };
 
 void tls_authority_create(struct tls_identity *authority);

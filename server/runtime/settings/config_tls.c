@@ -1,5 +1,6 @@
 /* config_tls.c: certificates and keys, as the settings name them. */
 #include "config_internal.h"
+#include "machine_names.h"
 #include "tls_authority.h"
 #include "tls_check.h"
 #include "tls_files.h"
@@ -98,14 +99,24 @@ static size_t add_host(const char **hosts, size_t count, const char *host)
 static bool issue(const struct config *config, struct tls_identity *issued,
                   char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    const char *hosts[1 + CONFIG_LISTENERS_MAX + CONFIG_HTTP_LISTENERS_MAX];
+    const char *hosts[1 + CONFIG_LISTENERS_MAX + CONFIG_HTTP_LISTENERS_MAX + MACHINE_NAMES_MAX];
+    struct machine_names names;
     struct tls_identity authority = {0};
     size_t count = add_host(hosts, 0, config->tls_member_name);
     const struct config_listener *listener;
     for (uint32_t i = 0; (listener = listener_at(config, i)) != NULL; i++) {
         count = add_host(hosts, count, listener->is_encrypted ? listener->announced.host : "");
     }
-    const struct tls_wanted_certificate wanted = {hosts, count, (int64_t)config->tls_cert_lifetime_ms / 1000};
+    const size_t needed_count = count;
+    machine_names_read(&names);
+    for (size_t i = 0; i < names.count; i++) {
+        count = add_host(hosts, count, names.list[i]);
+    }
+    const struct tls_wanted_certificate wanted = {.hosts = hosts,
+                                                  .hosts_count = count,
+                                                  .needed_count = needed_count,
+                                                  .directory = config->tls_ca_cert_dir,
+                                                  .lifetime_s = (int64_t)config->tls_cert_lifetime_ms / 1000};
     const bool is_issued = read_authority(config, &authority, problem) &&
                            tls_authority_issue(&authority, &wanted, issued, problem);
     tls_identity_deinit(&authority);
