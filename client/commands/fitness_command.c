@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "cluster_status.h"
 #include "fitness.h"
+#include "leftovers.h"
 #include "status_command.h"
 #include "text.h"
 
@@ -65,11 +66,12 @@ int fitness_command_run(const struct options *options, FILE *out)
     struct fitness *fitness = allocate_zeroed(1, sizeof *fitness);
     struct endpoint_list nodes = options->nodes;
     struct byte_buffer text = {0};
+    const uint64_t timeout_ms = options->timeout_given ? options->timeout_ms : STATUS_NODE_TIMEOUT_MS;
 
-    cluster_status_collect(status, &nodes, options->access,
-                           options->timeout_given ? options->timeout_ms : STATUS_NODE_TIMEOUT_MS);
+    cluster_status_collect(status, &nodes, options->access, timeout_ms);
     cluster_status_try_read(status, options->access);
     judge(fitness, status);
+    leftovers_find(&fitness->findings, status, options->access, timeout_ms, stderr);
     fitness_write(fitness, options->output == OUTPUT_JSON, &text);
     text_write(&text, out);
     int exit_code = status_command_exit_code(status);

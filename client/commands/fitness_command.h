@@ -1,4 +1,4 @@
-/* fitness_command.h: `kvcli check`. The rules are in server/common/view/fitness.h. */
+/* fitness_command.h: `kvcli check`. The rules are in server/common/view/fitness.h, and in leftovers.h. */
 #ifndef FITNESS_COMMAND_H
 #define FITNESS_COMMAND_H
 

@@ -2,6 +2,7 @@
 #include "cluster_status.h"
 
 #include "allocate.h"
+#include "gateway_facts.h"
 #include "told_verdicts.h"
 #include "votes.h"
 
@@ -338,6 +339,18 @@ static void view_add_lost_gateways(struct node_view *view, const struct cluster_
     }
 }
 
+/* The judgement looks at no other fact of theirs. */
+static void view_add_gateways(struct node_view *view, const struct node_status *told)
+{
+    static const struct gateway_facts LOST_AT_RESTART = {.is_lost_at_restart = true};
+
+    for (size_t i = 0; i < told->named_gateways_count && i < NODE_VIEW_GATEWAYS_MAX; i++) {
+        view->gateways[i] = (struct node_view_gateway){told->gateways[i].name, told->gateways[i].node_id};
+        view->gateway_facts[i] = told->gateways[i].is_lost_at_restart ? &LOST_AT_RESTART : NULL;
+        view->gateways_count++;
+    }
+}
+
 /* What all have told, as one node would know it. */
 static void status_fill_view(const struct cluster_status *status, const struct cluster_status_node *authority,
                              struct node_view *view)
@@ -351,6 +364,7 @@ static void status_fill_view(const struct cluster_status *status, const struct c
     view->rules_version = (uint32_t)authority->status.rules_version;
     view->read_error = status->read_error[0] == '\0' ? NULL : status->read_error;
     view->wall_clock_ms = authority->status.wall_clock_ms;
+    view_add_gateways(view, &authority->status);
     for (size_t i = 0; i < status->count && view->members_count < NODE_VIEW_MEMBERS_MAX; i++) {
         const struct cluster_status_node *node = &status->nodes[i];
         if (node->id != 0 && (!node->reachable || cluster_status_waits_to_rejoin(node) ||

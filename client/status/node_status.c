@@ -166,7 +166,9 @@ static void status_parse_gateway(struct node_status *status, struct span items)
 {
     struct node_status_gateway gateway = {0};
     const struct field fields[] = {{"name", .word = gateway.name, .word_bytes = sizeof gateway.name},
-                                   {"node", .number = &gateway.node_id}};
+                                   {"node", .number = &gateway.node_id},
+                                   {"user", .word = gateway.user, .word_bytes = sizeof gateway.user},
+                                   {"lost_at_restart", .yes = &gateway.is_lost_at_restart}};
     struct span item, key, value;
     while (span_take_item(&items, &item) && span_split(item, '=', &key, &value)) {
         (void)take_field(fields, sizeof fields / sizeof fields[0], key, value);

@@ -20,6 +20,7 @@ enum {
     NODE_STATUS_SETTINGS_MAX = 40,
     NODE_STATUS_VALUE_BYTES_MAX = 104,
     NODE_STATUS_NAME_BYTES_MAX = 64,
+    NODE_STATUS_USER_BYTES_MAX = 3 * 128,
     NODE_STATUS_WORD_BYTES_MAX = 48,
     NODE_STATUS_TEXT_BYTES_MAX = 512,
     NODE_STATUS_PROBLEM_BYTES_MAX = 512 /* nodes send reasons of up to 400 bytes to each other */
@@ -85,6 +86,8 @@ struct node_status {
     struct node_status_gateway {
         char name[NODE_STATUS_NAME_BYTES_MAX];
         uint64_t node_id;
+        char user[NODE_STATUS_USER_BYTES_MAX]; /* percent-encoded; "": not known */
+        bool is_lost_at_restart;
     } gateways[NODE_STATUS_GATEWAYS_MAX];
     size_t named_gateways_count;
     char lost_gateways[NODE_VIEW_LOST_GATEWAYS_MAX][NODE_STATUS_NAME_BYTES_MAX];

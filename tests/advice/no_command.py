@@ -11,7 +11,6 @@ REASONS = {
     "read-error": LOOK,
     "check-archive": LOOK,
     "check-uploads": LOOK,
-    "check-backups": LOOK,
     "check-gateway": LOOK,
     "check-standby": LOOK,
     "check-address": LOOK,

@@ -44,9 +44,16 @@ const struct advice_row advice_rows[] = {
          .text = "Their error says whether the disks are full, or data-map-size or log-map-size is reached."},
     [ADVICE_CHECK_ARCHIVE] = {"check-archive",
                               .text = "Look at the output of kvcli archive, and at its disk."},
+    [ADVICE_START_ARCHIVE] =
+        {"start-archive",
+         .text = "Look at the output of kvcli archive. If its machine was replaced, start it on another one: "
+                 "kvcli archive DIRECTORY (on Debian: systemctl enable --now kvd-archive)."},
     [ADVICE_CHECK_UPLOADS] = {"check-uploads",
                               .text = "Look at the output of kvcli archive, kvcli upload or kvd-backup."},
     [ADVICE_CHECK_GATEWAY] = {"check-gateway", .text = "Check its process, and its network."},
+    [ADVICE_CORRECT_GATEWAY] = {"correct-gateway",
+                                .text = "Put the members' addresses into its setting nodes, and restart it. "
+                                        "With a state-file, it remembers them from then on."},
     [ADVICE_FINISH_UPGRADE] = {"finish-upgrade", .text = "Finish the upgrade."},
     [ADVICE_FINALIZE] = {"finalize", .text = "When you no longer need the way back: kvcli finalize."},
     [ADVICE_UNPAUSE] = {"unpause", .text = "CLIENT UNPAUSE at the leader ends that"},
@@ -142,7 +149,24 @@ const struct advice_row advice_rows[] = {
     [ADVICE_ADD_VOTERS] = {"add-voters", .text = "Add nodes until there are three."},
     [ADVICE_SEND_BACKUPS] = {"send-backups",
                              .text = "Send backups or the archive to object storage: man kvd-backup."},
-    [ADVICE_CHECK_BACKUPS] = {"check-backups", .text = "Look at the output of kvd-backup or kvcli archive."},
+    [ADVICE_CHECK_BACKUPS] = {"check-backups",
+                              .text = "Look at the output of kvd-backup or kvcli archive. If their machine "
+                                      "was replaced, set them up on another one: man kvd-backup."},
+    [ADVICE_KEEP_ONE_PASSWORD] = {"keep-one-password",
+                                  .text = "When all its clients and gateways use the same one, keep only "
+                                          "that: kvcli ACL SETUSER default resetpass '>PASSWORD'."},
+    [ADVICE_WITHDRAW_INVITATION] =
+        {"withdraw-invitation",
+         .text = "If no machine is about to join, withdraw it: kvcli ACL DELUSER {user}."},
+    [ADVICE_DELETE_GATEWAY_USER] =
+        {"delete-gateway-user",
+         .text = "If that gateway is gone for good, delete its user: kvcli ACL DELUSER {user}."},
+    [ADVICE_CONFINE_USER] =
+        {"confine-user",
+         .text = "Unless it needs these commands, forbid them: kvcli ACL SETUSER {user} {rules}."},
+    [ADVICE_CONFINE_SELECTORS] =
+        {"confine-selectors",
+         .text = "Unless it needs these commands, add {rules} to its rules and to each of its selectors."},
     [ADVICE_CHANGE_DATA_DIRECTORY] =
         {"change-data-directory",
          .text = "Run this as the user that will run kvd, or change the setting data."},
@@ -257,8 +281,9 @@ static const char *find_value(const char *place, const struct advice_places *pla
     const struct {
         const char *place, *value;
     } values[] = {
-        {"{node}", node},         {"{nodes}", places->nodes},     {"{address}", places->address},
-        {"{size}", places->size}, {"{setting}", places->setting},
+        {"{node}", node},           {"{nodes}", places->nodes},     {"{address}", places->address},
+        {"{size}", places->size},   {"{setting}", places->setting}, {"{user}", places->user},
+        {"{rules}", places->rules},
     };
 
     for (size_t i = 0; i < sizeof values / sizeof *values; i++) {

@@ -23,8 +23,10 @@ enum advice {
     ADVICE_LOWER_MEMORY,
     ADVICE_READ_ERROR,
     ADVICE_CHECK_ARCHIVE,
+    ADVICE_START_ARCHIVE,
     ADVICE_CHECK_UPLOADS,
     ADVICE_CHECK_GATEWAY,
+    ADVICE_CORRECT_GATEWAY,
     ADVICE_FINISH_UPGRADE,
     ADVICE_FINALIZE,
     ADVICE_UNPAUSE,
@@ -72,6 +74,11 @@ enum advice {
     ADVICE_ADD_VOTERS,
     ADVICE_SEND_BACKUPS,
     ADVICE_CHECK_BACKUPS,
+    ADVICE_KEEP_ONE_PASSWORD,
+    ADVICE_WITHDRAW_INVITATION,
+    ADVICE_DELETE_GATEWAY_USER,
+    ADVICE_CONFINE_USER,
+    ADVICE_CONFINE_SELECTORS,
     ADVICE_CHANGE_DATA_DIRECTORY,
     ADVICE_CHECK_ADDRESS,
     ADVICE_RUN_TIME_SERVICE,
@@ -95,6 +102,8 @@ struct advice_places {
     const char *address; /* {address} */
     const char *size;    /* {size} */
     const char *setting; /* {setting} */
+    const char *user;    /* {user} */
+    const char *rules;   /* {rules} */
 };
 
 extern const struct advice_row advice_rows[]; /* by enum advice */

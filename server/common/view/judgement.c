@@ -1,6 +1,7 @@
 /* judgement.c: see judgement.h. */
 #include "judgement.h"
 
+#include "gateway_facts.h"
 #include "judge_connections.h"
 #include "member_links.h"
 #include "repair_words.h"
@@ -269,7 +270,8 @@ static void judge_archive(struct judgement *judgement, const struct node_view *v
                               "The archive is more than five minutes behind.");
     }
     if (problem != NULL) {
-        problem_advise(problem, ADVICE_CHECK_ARCHIVE);
+        problem_advise(problem,
+                       archive_has_stopped(archive, now_ms) ? ADVICE_START_ARCHIVE : ADVICE_CHECK_ARCHIVE);
     }
 }
 
@@ -307,6 +309,16 @@ static void judge_gateways(struct judgement *judgement, const struct node_view *
         problem_advise(problem_add(judgement, false, "gateway-lost", 0,
                                    "The gateway %s is gone, and was not stopped.", view->lost_gateways[i]),
                        ADVICE_CHECK_GATEWAY);
+    }
+    for (uint32_t i = 0, named = 0;
+         i < view->gateways_count && i < NODE_VIEW_GATEWAYS_MAX && named < NODE_VIEW_LOST_GATEWAYS_MAX; i++) {
+        if (view->gateway_facts[i] != NULL && view->gateway_facts[i]->is_lost_at_restart) {
+            judgement_note(judgement, "gateway-outdated", 0, ADVICE_CORRECT_GATEWAY,
+                           "The gateway %s would not find the cluster after a restart: none of its addresses "
+                           "leads to a member.",
+                           view->gateways[i].name);
+            named++;
+        }
     }
 }
 

@@ -1,0 +1,119 @@
+/* confinement.c: see confinement.h. */
+#include "confinement.h"
+
+#include "request.h"
+#include "text.h"
+
+#include <stdio.h>
+#include <string.h>
+
+enum { WORDS_MAX = 3 };
+
+static const char LISTS[] = "list all keys", READS[] = "read the data of others",
+                  DELETES[] = "delete or move all keys", REPLACES[] = "flush or replace the functions";
+
+static const struct way_out {
+    const char *effect;
+    const char *rule; /* that closes it, as a shell needs it */
+    const char *words[WORDS_MAX];
+} WAYS_OUT[] = {
+    {LISTS, "-keys", {"KEYS", "*"}},
+    {LISTS, "-scan", {"SCAN", "0"}},
+    {LISTS, "-randomkey", {"RANDOMKEY"}},
+    {READS, "-monitor", {"MONITOR"}},
+    {READS, "'-raft|backup'", {"RAFT", "BACKUP"}},
+    {DELETES, "-flushall", {"FLUSHALL"}},
+    {DELETES, "-flushdb", {"FLUSHDB"}},
+    {DELETES, "-swapdb", {"SWAPDB", "0", "1"}},
+    {REPLACES, "'-function|flush'", {"FUNCTION", "FLUSH"}},
+    {REPLACES, "'-function|delete'", {"FUNCTION", "DELETE", "library"}},
+    {REPLACES, "'-function|load'", {"FUNCTION", "LOAD", "code"}},
+    {REPLACES, "'-function|restore'", {"FUNCTION", "RESTORE", "dump"}},
+};
+enum { WAYS_COUNT = sizeof WAYS_OUT / sizeof *WAYS_OUT };
+
+/* A dry run is in the database of the connection that asks. */
+static bool send_questions(const struct listed_user *user, struct node_connection *connection,
+                           const struct deadline *deadline)
+{
+    struct byte_buffer request = {0};
+    char database[sizeof "18446744073709551615"];
+
+    (void)snprintf(database, sizeof database, "%lu", user->database);
+    request_append_words(&request, (const char *[]){"SELECT", database}, 2);
+    for (const struct way_out *way = WAYS_OUT; way < WAYS_OUT + WAYS_COUNT; way++) {
+        const char *words[3 + WORDS_MAX] = {"ACL", "DRYRUN", user->name};
+        size_t count = 3;
+
+        for (size_t i = 0; i < WORDS_MAX && way->words[i] != NULL; i++) {
+            words[count++] = way->words[i];
+        }
+        request_append_words(&request, words, count);
+    }
+    const enum node_connection_result result =
+        node_connection_send(connection, byte_buffer_front(&request), byte_buffer_size(&request), deadline);
+
+    byte_buffer_deinit(&request);
+    return result == NODE_CONNECTION_OK;
+}
+
+/* Other errors are of a user who was just deleted, or of a command that this kvd does not have. */
+static bool receive(struct node_connection *connection, const struct deadline *deadline, bool *is_allowed)
+{
+    struct answer answer = {0};
+    bool has_told = node_connection_receive(connection, &answer, deadline) == NODE_CONNECTION_OK;
+
+    *is_allowed = answer.type == ANSWER_STATUS;
+    if (answer.type == ANSWER_ERROR && strncmp(answer.text, "ERR ", strlen("ERR ")) != 0) {
+        (void)snprintf(connection->error, sizeof connection->error, "%s", answer.text);
+        has_told = false;
+    }
+    answer_deinit(&answer);
+    return has_told;
+}
+
+static void note(struct judgement *findings, const struct listed_user *user, const bool is_open[WAYS_COUNT])
+{
+    struct byte_buffer effects = {0}, rules = {0};
+    const char *last = NULL;
+
+    for (size_t i = 0; i < WAYS_COUNT; i++) {
+        if (!is_open[i]) {
+            continue;
+        }
+        text_append_format(&rules, "%s%s", last == NULL ? "" : " ", WAYS_OUT[i].rule);
+        if (last != WAYS_OUT[i].effect) {
+            text_append_format(&effects, "%s%s", last == NULL ? "" : ", and ", WAYS_OUT[i].effect);
+        }
+        last = WAYS_OUT[i].effect;
+    }
+    if (last != NULL) {
+        struct judgement_problem *problem = problem_add(findings, false, "user-not-confined", 0,
+                                                        "The user %s is confined to some keys, but may %s.",
+                                                        user->name, text_c_string(&effects));
+
+        (void)advice_format(user->has_selectors ? ADVICE_CONFINE_SELECTORS : ADVICE_CONFINE_USER,
+                            (struct advice_places){.user = user->quoted, .rules = text_c_string(&rules)},
+                            problem->advice);
+    }
+    byte_buffer_deinit(&effects);
+    byte_buffer_deinit(&rules);
+}
+
+bool confinement_judge(struct judgement *findings, const struct listed_user *user,
+                       struct node_connection *connection, const struct deadline *deadline)
+{
+    bool is_open[WAYS_COUNT];
+    struct answer selected = {0}; /* if that is refused, what is found is true of another database */
+    bool has_told = send_questions(user, connection, deadline) &&
+                    node_connection_receive(connection, &selected, deadline) == NODE_CONNECTION_OK;
+
+    answer_deinit(&selected);
+    for (size_t i = 0; i < WAYS_COUNT && has_told; i++) {
+        has_told = receive(connection, deadline, &is_open[i]);
+    }
+    if (has_told) {
+        note(findings, user, is_open);
+    }
+    return has_told;
+}
