@@ -42,7 +42,7 @@ static void maybe_add(struct machine_names *names, const char *name)
     }
 }
 
-/* "10.0.0.1 node1.example.com node1". Without the short name, the line may be about another domain's node1. */
+/* "10.0.0.1 node1.example.com node1". A line without the short name may be about another node1. */
 static void add_full_name(struct machine_names *names, const char *host, char *line)
 {
     static const char BLANKS[] = " \t\r\n";
