@@ -406,7 +406,9 @@ static bool plan_address(const struct replica *replica, struct plan *plan,
         return false;
     }
     struct replica_member *member = members_find(&plan->members, change->node_id);
-    if (!parse_address(plan, change, member) || !check_address(replica, plan, member)) {
+    if (!parse_address(plan, change, member) ||
+        !(peers_is_alone_at(replica, member, &replica->membership->configured) ||
+          check_address(replica, plan, member))) {
         return false;
     }
     (void)snprintf(plan->text, sizeof plan->text, "OK node %" PRIu64 " is reached at %s:%u from now on",

@@ -223,6 +223,29 @@ bool peers_address(const struct peer *peer, struct replica_member *address)
     return address->bus_port != 0;
 }
 
+static bool is_at(const struct replica_member *address, const char *host, uint16_t port)
+{
+    return address->bus_port == port && strcmp(address->bus_host, host) == 0;
+}
+
+bool peers_is_alone_at(const struct replica *replica, const struct replica_member *member,
+                       const struct members *configured)
+{
+    const struct replica_member *own = members_find_const(configured, replica->options.node_id);
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        const struct peer *peer = &replica->peers->list[i];
+        const bool announces_it = peer->is_self ? is_at(member, own->bus_host, own->bus_port)
+                                                : is_at(member, peer->hello.bus_host, peer->hello.bus_port);
+        const bool is_it = peer->member.node_id == member->node_id;
+        const bool runs = peer->is_self || (peer->dialled && !peers_has_failed(replica, peer));
+        if ((is_it || is_at(member, peer->member.bus_host, peer->member.bus_port)) &&
+            (!runs || announces_it != is_it)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 uint64_t replica_peers_generation(const struct replica *replica)
 {
     return replica->peers->generation;

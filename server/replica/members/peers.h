@@ -99,6 +99,11 @@ void peers_note_hello(struct replica *replica, struct peer *peer, const struct b
 void peers_tick(struct replica *replica, uint64_t membership_index, bool is_settled);
 /* The address of its bus. False: unknown. */
 bool peers_address(const struct peer *peer, struct replica_member *address);
+/* True: this member is connected and announces this address, and whoever else has it in the address book is
+ * connected and announces another one. So it is when machines have swapped their addresses.
+ * `configured` has the address that this node announces. */
+bool peers_is_alone_at(const struct replica *replica, const struct replica_member *member,
+                       const struct members *configured);
 /* 40 hex digits, the same on every node: the ids of cluster and node. */
 void peers_write_hex_id(const struct replica *replica, uint64_t node_id, char hex_id[41]);
 bool peers_address_has_tls(const struct bus_listener_address *address);

@@ -218,11 +218,12 @@ void bus_locate(const struct bus *bus, uint64_t node_id, struct replica_member *
 {
     const struct bus_peer *peer = bus_find_peer(bus, node_id);
     char ip[SOCKET_IP_BYTES_MAX] = "";
-    if (peer != NULL && peer->ready && peer->known.count > 0) {
+    if (peer != NULL && peer->ready && (peer->known.count > 0 || peer->hint.is_in_use)) {
         socket_format_peer_ip(peer->dialled.link->transport.file, ip);
     }
     if (ip[0] != '\0') {
         (void)snprintf(member->bus_host, sizeof member->bus_host, "%s", ip);
+        member->bus_port = peer->hint.is_in_use ? peer->hint.address.bus_port : member->bus_port;
     }
 }
 

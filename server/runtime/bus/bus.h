@@ -53,6 +53,12 @@ struct bus_options {
     void *receive_context;
 };
 
+/* Where members are dialled when they are not at their agreed addresses. */
+struct bus_hints {
+    uint32_t count;
+    struct replica_member list[RAFT_NODES_MAX];
+};
+
 struct bus;
 
 /* `listening_file` is taken over. The replica in `loop` stands already. */
@@ -69,9 +75,13 @@ void bus_send_now(struct bus *bus);
 /* From the end of the turn on. Connections are renewed, and go on meanwhile. Those that are not allowed any
  * more end some seconds later. NULL is allowed. */
 void bus_set_ways(struct bus *bus, const struct bus_ways *ways);
+/* They count from the next dial on. NULL is allowed for the bus, here and in the next. */
+void bus_set_hints(struct bus *bus, const struct bus_hints *hints);
+/* True: a member is connected that only its hint has led to. */
+bool bus_relies_on_hints(const struct bus *bus);
 /* The way by which the member is reached now, for another connection with it; bus_ways_release() it. */
 struct bus_ways bus_hold_way(const struct bus *bus, uint64_t node_id);
-/* Replaces the member's host by the IP address at which it is reached now, if it is. */
+/* Replaces the member's address by the IP address and port at which it is reached now, if it is. */
 void bus_locate(const struct bus *bus, uint64_t node_id, struct replica_member *member);
 /* How the connections with the members are protected. NULL is allowed. */
 void bus_fill_view(const struct bus *bus, struct node_view *view);

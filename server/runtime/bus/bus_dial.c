@@ -32,15 +32,6 @@ static void fail_in_tls(struct bus_dial *dial, const char *reason)
                               .fault = BUS_WAY_FAULT_TLS, .event = "peer-without-tls", .reason = reason});
 }
 
-/* Either side has something against the other. `event` NULL: it passes by itself. */
-static void end_by_refusal(struct bus_dial *dial, enum bus_way_fault fault, const char *event,
-                           const char *reason)
-{
-    bus_dial_stop(dial);
-    bus_peer_on_end(
-        dial, &(struct bus_dial_end){.fault = fault, .is_refusal = true, .event = event, .reason = reason});
-}
-
 /* ---- the handshake --------------------------------------------------------------------------- */
 
 static const struct bus_secret *secret_of(const struct bus_dial *dial)
@@ -48,11 +39,24 @@ static const struct bus_secret *secret_of(const struct bus_dial *dial)
     return bus_way_secret(&dial->peer->bus->ways, dial->way);
 }
 
-/* Two handshakes at once could end in another order at the member. So a guess gives way to the name. */
-static void maybe_stop_guess(struct bus_peer *peer)
+static bool is_greeting(const struct bus_dial *dial)
 {
-    if (peer->renewal.is_guess && !peer->ready && peer->dialled.link != NULL && peer->dialled.said_hello) {
-        bus_dial_stop(&peer->renewal);
+    return dial->link != NULL && dial->said_hello;
+}
+
+/* Two handshakes at once could end in another order at the member. So guesses give way to the name, and the
+ * later of two guesses to the earlier. `dial` is about to say hello. */
+static void maybe_stop_guess(struct bus_dial *dial)
+{
+    struct bus_peer *peer = dial->peer;
+
+    if (!peer->ready && is_greeting(&peer->dialled)) {
+        bus_dial_stop(&peer->hint.dial);
+        if (peer->renewal.is_guess) {
+            bus_dial_stop(&peer->renewal);
+        }
+    } else if (is_greeting(&peer->renewal) && is_greeting(&peer->hint.dial)) {
+        bus_dial_stop(dial);
     }
 }
 
@@ -67,7 +71,7 @@ static void on_connected(struct bus_link *link)
         return;
     }
     dial->said_hello = true;
-    maybe_stop_guess(dial->peer);
+    maybe_stop_guess(dial);
     if (dial->link == NULL) {
         return;
     }
@@ -124,7 +128,9 @@ static void on_hello(struct bus_dial *dial, const struct bus_hello *hello)
     }
     bus_refuse(dial->peer->bus, dial->link, &refused);
     dial->link = NULL;
-    end_by_refusal(dial, BUS_WAY_FAULT_NONE, "peer-not-accepted", refused.refused.reason);
+    bus_peer_on_end(dial, &(struct bus_dial_end){.is_refusal = true,
+                                                 .event = "peer-not-accepted",
+                                                 .reason = refused.refused.reason});
 }
 
 static void on_refused(struct bus_dial *dial, const struct bus_message *message)
@@ -132,13 +138,23 @@ static void on_refused(struct bus_dial *dial, const struct bus_message *message)
     struct replica *replica = dial->peer->bus->loop->replica;
     uint64_t node_id = dial->peer->member.node_id;
     enum bus_refusal code = message->refused.code;
-    const bool is_guess = dial->is_guess; /* then anybody may have answered */
+    /* Anybody may answer a guess. At a hint, that may even be a standby that rehearses a takeover. */
+    const bool is_believed = dial->is_guess ? code == BUS_REFUSAL_TAKEN_OVER && dial != &dial->peer->hint.dial
+                                            : !bus_hint_explains(dial->peer, &message->refused);
     char reason[BUS_REASON_BYTES_MAX + 32];
 
     (void)snprintf(reason, sizeof reason, "%s: %s", bus_refusal_name(code), message->refused.reason);
-    end_by_refusal(dial, code == BUS_REFUSAL_SECRET ? BUS_WAY_FAULT_SECRET : BUS_WAY_FAULT_NONE,
-                   code == BUS_REFUSAL_NOT_YET ? NULL : "refused-by-peer", reason);
-    if (!is_guess || code == BUS_REFUSAL_TAKEN_OVER) {
+    const struct bus_dial_end end = {
+        .fault = code == BUS_REFUSAL_SECRET ? BUS_WAY_FAULT_SECRET : BUS_WAY_FAULT_NONE,
+        .is_refusal = true,
+        .is_copy = bus_hint_is_told_of_copy(&message->refused),
+        .event = code == BUS_REFUSAL_NOT_YET ? NULL : "refused-by-peer",
+        .reason = reason,
+    };
+
+    bus_dial_stop(dial);
+    bus_peer_on_end(dial, &end);
+    if (is_believed) {
         replica_on_refused(replica, node_id, &message->refused);
     }
 }

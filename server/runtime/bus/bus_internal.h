@@ -4,6 +4,7 @@
  * bus_peer.c       the dialling side: one per other member
  * bus_dial.c       one connection of it
  * bus_last_seen.c  where else to dial, while a name is stale
+ * bus_hint.c       where else to dial, because the operator says so
  * bus_guest.c      the accepting side: strangers, from their first byte
  * bus_member.c     ... and members, from the end of their handshake
  * bus_join.c       asking to be added
@@ -36,7 +37,7 @@ struct bus_dial {
     uint32_t way;          /* BUS_WAY_NONE: one that is not allowed any more */
     struct bus_proof_subject subject;
     struct resolved_address address;
-    bool is_guess; /* the member was last seen at that address, but its name says otherwise */
+    bool is_guess; /* not by its agreed address: it was last seen there, or that is its hint */
     bool said_hello;
 };
 
@@ -44,8 +45,20 @@ struct bus_dial {
 struct bus_dial_end {
     enum bus_way_fault fault;
     bool is_refusal;   /* by either side: it is tried again less often */
+    bool is_copy;      /* the member is there, and takes this node for a copy or a former member */
     const char *event; /* NULL: nothing to complain of */
     const char *reason;
+};
+
+/* A member's address in member-addresses, and the connection that tries it. */
+struct bus_hint {
+    struct replica_member address; /* that was tried last */
+    bool is_needed;                /* the member was not found at its agreed address */
+    bool is_in_use; /* the connection in use leads there, and the agreed address is as it was */
+    uint32_t tries; /* the addresses of a name take turns */
+    struct resolver_lookup *lookup;
+    struct bus_dial dial;
+    char complaint[BUS_REASON_BYTES_MAX + 32]; /* the last one that was logged */
 };
 
 /* One other member. */
@@ -62,6 +75,7 @@ struct bus_peer {
     /* Where it last answered, and where it last came from. "": nowhere, or its host is no name. */
     char last_seen[SOCKET_IP_BYTES_MAX], origin[SOCKET_IP_BYTES_MAX];
     bool guessed_origin; /* the two take turns */
+    struct bus_hint hint;
     /* our connection to it */
     struct event retry;
     bool retry_waits;
@@ -118,6 +132,7 @@ struct bus {
     struct loop *loop;
     struct resolver *resolver;
     struct bus_options options;
+    struct bus_hints hints;
     struct bus_ways ways;
     struct bus_ways next_ways; /* from the end of the turn on, if they have changed */
     bool ways_changed;
@@ -178,6 +193,17 @@ void bus_last_seen_note(struct bus_peer *peer, const struct bus_link *link);
 void bus_last_seen_note_origin(struct bus_peer *peer, const struct bus_link *link);
 /* Where to dial next, besides its name. False: nowhere. */
 bool bus_last_seen_guess(struct bus_peer *peer, struct resolved_address *address);
+
+/* Does nothing unless the member has a hint, and that is needed. */
+void bus_hint_dial(struct bus_peer *peer);
+void bus_hint_stop(struct bus_peer *peer);
+/* True: the member that refuses takes this node for a copy, or for a former member. */
+bool bus_hint_is_told_of_copy(const struct bus_refused *refused);
+/* True: another cluster may just have the old address of this member, which has moved. */
+bool bus_hint_explains(const struct bus_peer *peer, const struct bus_refused *refused);
+void bus_hint_on_end(struct bus_peer *peer, const struct bus_dial_end *end);
+/* After each handshake that we have dialled, wherever. */
+void bus_hint_on_greeted(struct bus_peer *peer, bool is_by_hint);
 
 /* The address of the peer is known, or this is a guess. May call bus_peer_on_end() at once. */
 void bus_dial_begin(struct bus_dial *dial, uint32_t way);

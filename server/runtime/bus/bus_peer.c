@@ -100,6 +100,7 @@ void bus_peer_hurry(struct bus_peer *peer)
     if (!peer->ready || peer->hello.process_id != peer->accepted_process) {
         bus_peer_dial_origin(peer, peer->accepted);
     }
+    bus_hint_dial(peer);
 }
 
 static void stop_dialling(struct bus_peer *peer)
@@ -108,6 +109,7 @@ static void stop_dialling(struct bus_peer *peer)
     peer->retry_waits = false;
     resolver_cancel(peer->lookup);
     peer->lookup = NULL;
+    bus_hint_stop(peer);
 }
 
 /* What is in use, or was to be, is gone. */
@@ -118,6 +120,7 @@ static void lose(struct bus_peer *peer, const struct bus_dial_end *end)
     } else {
         peer->look_up_again = true;
         peer->next_address++;
+        peer->hint.is_needed = !end->is_copy;
     }
     if (end->is_refusal) {
         peer->backoff_ms = BUS_BACKOFF_MS_MAX;
@@ -131,6 +134,7 @@ static void lose(struct bus_peer *peer, const struct bus_dial_end *end)
     }
     wait_for_retry(peer);
     maybe_dial_last_seen(peer);
+    bus_hint_dial(peer);
     replica_on_peer_unreachable(peer->bus->loop->replica, peer->member.node_id);
 }
 
@@ -213,6 +217,7 @@ void bus_peer_follow_ways(struct bus_peer *peer, const struct bus_ways *before)
     peer->dialled.way = bus_ways_translate(before, ways, peer->dialled.way);
     peer->renewal.way = bus_ways_translate(before, ways, peer->renewal.way);
     peer->better_way = bus_ways_best(ways);
+    bus_hint_stop(peer);
     if (peer->renewal.way == BUS_WAY_NONE) {
         bus_dial_stop(&peer->renewal);
     }
@@ -239,11 +244,20 @@ void bus_peer_on_greeted(struct bus_dial *dial, const struct bus_hello *hello)
     struct loop *loop = peer->bus->loop;
     struct log_fields fields = {0};
 
-    bus_last_seen_note(peer, dial->link);
-    if (dial->is_guess) {
-        dial->is_guess = false;
-        peer->known = (struct resolved){.count = 1, .addresses = {dial->address}};
+    const bool is_by_hint = dial == &peer->hint.dial;
+
+    if (is_by_hint) { /* the next connection tries the agreed address first again */
+        bus_dial_stop(&peer->renewal);
+        move(dial, &peer->renewal);
+        dial = &peer->renewal;
+        peer->known = (struct resolved){0};
+    } else {
+        bus_last_seen_note(peer, dial->link);
+        if (dial->is_guess) {
+            peer->known = (struct resolved){.count = 1, .addresses = {dial->address}};
+        }
     }
+    dial->is_guess = false;
     if (dial == &peer->renewal) {
         take_renewal(peer);
     } else if (peer->renewal.is_guess) {
@@ -257,6 +271,7 @@ void bus_peer_on_greeted(struct bus_dial *dial, const struct bus_hello *hello)
     peer->look_up_again = false;
     log_fields_add_number(&fields, "peer", peer->member.node_id);
     log_event(loop->log, REPLICA_LOG_INFO, "peer-connected", fields.text);
+    bus_hint_on_greeted(peer, is_by_hint);
     replica_on_peer_connected(loop->replica, peer->member.node_id, hello);
     try_better_way(peer);
 }
@@ -267,6 +282,10 @@ void bus_peer_on_end(struct bus_dial *dial, const struct bus_dial_end *end)
     bool is_renewal = dial == &peer->renewal;
 
     if (dial == &peer->parting) {
+        return;
+    }
+    if (dial == &peer->hint.dial) {
+        bus_hint_on_end(peer, end);
         return;
     }
     bool was_in_use = peer->ready && !is_renewal;
@@ -338,8 +357,11 @@ static void dial(struct bus_peer *peer)
 {
     bool unknown = peer->known.count == 0;
 
-    if (peer->member.bus_port == 0) {
-        return; /* nobody knows where it is: it has to come to us */
+    if (peer->member.bus_port == 0) { /* it has to come to us, unless the operator says where it is */
+        peer->hint.is_needed = true;
+        wait_for_retry(peer);
+        bus_hint_dial(peer);
+        return;
     }
     if ((unknown || peer->look_up_again) && !look_up(peer) && unknown) {
         lose_for(peer, "no thread could be had to look its name up");
@@ -384,6 +406,7 @@ void bus_peer_move(struct bus_peer *peer, const struct replica_member *member)
     }
     stop_dialling(peer);
     peer->last_seen[0] = peer->origin[0] = '\0';
+    peer->hint.is_needed = peer->hint.is_in_use = false;
     if (peer->ready) { /* a connection that stands leads to it: the next one goes there */
         peer->known = (struct resolved){0};
         return;

@@ -404,6 +404,7 @@ static void open_doors(struct runtime *runtime)
 
         runtime->bus = bus_create(&runtime->loop, runtime->resolver, &options, &ways, startup->bus_file);
         startup->bus_file = -1;
+        runtime_give_hints(runtime);
     }
     runtime_open_http(runtime);
 }

@@ -38,12 +38,21 @@ struct bus_ways runtime_bus_ways(const struct runtime *runtime)
     return ways;
 }
 
+void runtime_give_hints(struct runtime *runtime)
+{
+    struct bus_hints hints = {0};
+
+    hints.count = config_list_member_addresses(runtime->config, hints.list);
+    bus_set_hints(runtime->bus, &hints);
+}
+
 void runtime_put_in_force(struct runtime *runtime)
 {
     const struct config *config = runtime->config;
     const struct bus_ways ways = runtime_bus_ways(runtime);
 
     bus_set_ways(runtime->bus, &ways);
+    runtime_give_hints(runtime);
     runtime_fill_changeable(config, replica_options(runtime->loop.replica));
     if (runtime->connections.clients_max != config->clients_max) {
         runtime->connections.clients_max = startup_clients_possible(config);

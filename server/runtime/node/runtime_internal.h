@@ -96,6 +96,8 @@ enum storage_status runtime_open_map(void *context, uint64_t hash_seed, struct m
 void runtime_fill_changeable(const struct config *config, struct replica_options *options);
 /* What members may prove, by the settings. */
 struct bus_ways runtime_bus_ways(const struct runtime *runtime);
+/* The bus learns of member-addresses. */
+void runtime_give_hints(struct runtime *runtime);
 struct node_view_settings runtime_settings(struct runtime *runtime);
 void runtime_take_setting(void *context, const struct argument *pair); /* for replica_io */
 void runtime_put_in_force(struct runtime *runtime);

@@ -237,6 +237,7 @@ struct config_facts runtime_facts(const struct runtime *runtime)
         .has_password = replica_wants_login(replica),
         .has_other_password = password[0] != '\0' && replica_has_other_password(replica, password + 1),
         .lacks_caches = replica_lacks_caches(replica),
+        .relies_on_hints = bus_relies_on_hints(runtime->bus),
         .gateway_lockouts = replica_gateway_lockouts(replica),
         .tls = runtime->tls,
     };

@@ -62,6 +62,7 @@ struct config {
     bool joins_callers;             /* see config_only_rejoin() */
     char *cluster;
     char *join;
+    char *member_addresses;
     char *listen;
     char *plain_listen;
     char *sentinel_listen, *tls_sentinel_listen;
@@ -175,6 +176,10 @@ void config_follow_disk(struct config *config, const struct log_identity *identi
 void config_only_rejoin(struct config *config);
 /* Whether others reach this node at that bus address. */
 bool config_is_own_address(const struct config *config, const struct replica_member *member);
+
+/* The ids and addresses of member-addresses. Returns how many there are. */
+uint32_t config_list_member_addresses(const struct config *config,
+                                      struct replica_member list[RAFT_NODES_MAX]);
 
 /* A node without a bus has nobody to get its data from. */
 static inline bool config_can_repair(const struct config *config)

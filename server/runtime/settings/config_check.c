@@ -40,18 +40,17 @@ static int compare_members(const void *left, const void *right)
     return a < b ? -1 : a > b;
 }
 
-static bool member_is_double(const struct config *config, const struct replica_member *member,
-                             struct config_errors *errors)
+/* Of one of those before it in its list. */
+static bool member_is_double(const struct config *config, const char *name, const struct replica_member *list,
+                             const struct replica_member *member, struct config_errors *errors)
 {
-    for (uint32_t i = 0; i < config->members_count; i++) {
-        const struct replica_member *other = &config->members[i];
-
+    for (const struct replica_member *other = list; other < member; other++) {
         if (other->node_id == member->node_id) {
-            config_complain(config, errors, "cluster", "number %" PRIu64 " is there twice.", member->node_id);
+            config_complain(config, errors, name, "number %" PRIu64 " is there twice.", member->node_id);
             return true;
         }
         if (strcmp(other->bus_host, member->bus_host) == 0 && other->bus_port == member->bus_port) {
-            config_complain(config, errors, "cluster",
+            config_complain(config, errors, name,
                             "nodes %" PRIu64 " and %" PRIu64 " have the same address %s:%u.", other->node_id,
                             member->node_id, member->bus_host, member->bus_port);
             return true;
@@ -70,25 +69,49 @@ static struct replica_member *find_self(struct config *config)
     return NULL;
 }
 
-static void finish_members(struct config *config, struct config_errors *errors)
+/* Reads the setting `name`, and returns how many members it has. */
+static uint32_t parse_members(const struct config *config, const char *name, const char *text,
+                              struct replica_member list[RAFT_NODES_MAX], struct config_errors *errors)
 {
-    const char *list = config->cluster, *part;
+    const char *part;
     size_t size;
+    uint32_t count = 0;
 
-    while (config_next_part(&list, &part, &size)) {
+    while (config_next_part(&text, &part, &size)) {
         struct replica_member member = {0};
 
         if (!parse_member(part, size, &member)) {
             config_complain(
-                config, errors, "cluster",
+                config, errors, name,
                 "\"%.*s\" is not of the form ID=HOST:PORT, e.g. 1=node1:17000 or 2=[fd00::2]:17000.",
                 (int)size, part);
-        } else if (config->members_count == RAFT_NODES_MAX) {
-            config_complain(config, errors, "cluster", "there are more than %d members.", RAFT_NODES_MAX);
-            return;
-        } else if (!member_is_double(config, &member, errors)) {
-            config->members[config->members_count++] = member;
+        } else if (count == RAFT_NODES_MAX) {
+            config_complain(config, errors, name, "there are more than %d members.", RAFT_NODES_MAX);
+            break;
+        } else {
+            list[count] = member;
+            count += member_is_double(config, name, list, &list[count], errors) ? 0 : 1;
         }
+    }
+    return count;
+}
+
+uint32_t config_list_member_addresses(const struct config *config, struct replica_member list[RAFT_NODES_MAX])
+{
+    struct config_errors errors = {0};
+    const uint32_t count = parse_members(config, "member-addresses", config->member_addresses, list, &errors);
+
+    config_errors_deinit(&errors); /* config_check_values() has told them */
+    return count;
+}
+
+static void finish_members(struct config *config, struct config_errors *errors)
+{
+    const size_t errors_before = errors->count;
+
+    config->members_count = parse_members(config, "cluster", config->cluster, config->members, errors);
+    if (config->members_count == RAFT_NODES_MAX && errors->count > errors_before) {
+        return; /* this node may be among those that are too many */
     }
     if (config->set_id == 0) {
         config_choose_id(config, errors);
@@ -264,6 +287,9 @@ static void check_skips(const struct config *config, struct config_errors *error
 
 void config_check_values(const struct config *config, struct config_errors *errors)
 {
+    struct replica_member hints[RAFT_NODES_MAX];
+
+    (void)parse_members(config, "member-addresses", config->member_addresses, hints, errors);
     check_queues(config, errors);
     check_skips(config, errors);
     check_timing(config, errors);

@@ -70,6 +70,10 @@ const struct setting config_settings[] = {
      "Where this node listens for other members; 0.0.0.0:PORT or [::]:PORT for every interface. After @: the "
      "address that it announces when it joins or is alone. Empty: its address in `cluster`; with `join`, the "
      "first port of `listen` plus 10000; otherwise no bus port is opened."},
+    {GROUP_CLUSTER, "member-addresses", LIVE, SETTING_LIST, AT(member_addresses), "", 0, 0, NULL,
+     "ID=HOST:PORT,...",
+     "After members have moved: their new bus addresses. This node tries them for members that it does not "
+     "find at their old ones. It changes no members: `kvcli address` does that, once there is a leader."},
     {GROUP_CLUSTER, "leader-priority", LIVE, SETTING_NUMBER, AT(replica.leader_priority), "0", 0, 1000000,
      NULL, "NUMBER",
      "The leader hands over to a healthy voter whose priority is higher than its own. Any voter can still "

@@ -271,6 +271,10 @@ void config_find_warnings(const struct config *config, const struct config_facts
         warn(context, "policy-without-cache",
              "maxmemory-policy evicts nothing, because no database is a cache: set cache-databases");
     }
+    if (facts->relies_on_hints) {
+        warn(context, "address-not-stored",
+             "a member is reached only by member-addresses: run kvcli address");
+    }
     if ((facts->gateway_lockouts & GATEWAY_LOCKOUT_CONNECTION) != 0) {
         warn(context, "gateway-cannot-connect", "a gateway could not connect again: see its log");
     }

@@ -13,6 +13,7 @@ struct config_facts {
     bool has_password;       /* users of the cluster keep out whoever has none */
     bool has_other_password; /* the user "default" has passwords, and requirepass is none of them */
     bool lacks_caches;       /* maxmemory-policy evicts, but no database is a cache */
+    bool relies_on_hints;    /* a member is reached only by member-addresses */
     unsigned gateway_lockouts;
     const struct tls_context *tls; /* in force */
     const char *certificates;      /* names of warnings about them, found before; NULL: they are read */

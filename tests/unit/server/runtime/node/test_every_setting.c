@@ -26,6 +26,7 @@ static const char *const EXAMPLES[][3] = {
     {"log-tail-bytes", "2MiB", "3MiB"},
     {"snapshot-pinned-bytes", "2MiB", "3MiB"},
     {"timeout", "1000", "2000"},
+    {"member-addresses", "2=127.0.0.1:1", "3=127.0.0.1:2"},
     {"queues", "mail", "orders"},
     {"maxmemory", "500000000", "600000000"},
     {"tls-cert-file", "./node.crt", "node.crt"},
