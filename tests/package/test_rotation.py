@@ -1,0 +1,208 @@
+"""kvd-setup rotate, by the lines of the manual, while an application counts through a gateway."""
+import contextlib
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+from installed import SOCKET, eventually, kvcli
+from manual import LOGIN, commands, execute, follow, voters
+from test_secure_cluster import fixture_installed, form, refusal
+
+__all__ = ["fixture_installed"]
+
+PAGE = "security.md"
+pytestmark = pytest.mark.parametrize("system", ["bookworm"], indirect=True)
+
+COUNTER = """
+import redis, select, sys
+gateway = redis.Redis.from_url(sys.argv[1])
+count = gateway.incr("count")
+print("ready", flush=True)
+while not select.select([sys.stdin], [], [], 0.02)[0]:
+    count += 1
+    assert gateway.incr("count") == count
+"""
+
+
+@contextlib.contextmanager
+def load(app, url):
+    """The application sees no error, and the gateway does not restart."""
+    process = app.shell("systemctl show kvd-gateway --property=InvocationID")
+    with subprocess.Popen(["ip", "netns", "exec", app.namespace, sys.executable, "-c", COUNTER, url], stdin=subprocess.PIPE,
+                          stdout=subprocess.PIPE) as counter:
+        assert counter.stdout.readline() == b"ready\n"
+        yield
+        assert counter.poll() is None
+    assert counter.returncode == 0 and app.shell("systemctl show kvd-gateway --property=InvocationID") == process
+
+
+def picture(machine):
+    """Changes when a file is written, or a service restarts."""
+    return machine.shell("find /etc/kvd -type f -printf '%p %i %C@\\n' | sort; systemctl show kvd kvd-gateway --property=InvocationID", check=False)
+
+
+def follow_twice(nodes, heading):
+    for name, command in commands(PAGE, heading):
+        execute(nodes, name, command)
+        before = picture(nodes[name])
+        execute(nodes, name, command)
+        assert picture(nodes[name]) == before, f"{name}# {command}"
+
+
+def rotate(machine, words, invitation=""):
+    return machine.run("sh", "-c", f"cd /root; kvd-setup rotate {words}", stdin=invitation).stderr
+
+
+def refuses(machine, words, invitation=""):
+    before = picture(machine)
+    said = refusal(machine, f"cd /root; kvd-setup {words}", invitation)
+    assert picture(machine) == before, said
+    return said
+
+
+def read(machine, name):
+    return Path(machine.root, "etc/kvd", name).read_text(encoding="utf-8").strip()
+
+
+def links(member):
+    return re.findall(r"self=no.*bus_secret=(\w*)", kvcli(member, "RAFT", "STATUS"))
+
+
+def restart(member):
+    member.shell("systemctl restart kvd")
+    eventually(lambda: "yes" in links(member) and "default" in kvcli(member, "ACL", "USERS"), f"{member.name} does not come back")
+
+
+def test_the_manuals_rounds_under_load(installed):
+    nodes = installed()
+    url = form(nodes)
+    first, *_, app = nodes.values()
+    members = list(nodes.values())[:3]
+    names = ("secret", "ca.key", "ca.crt", "admin.env")
+    old, users = [read(first, name) for name in names], kvcli(first, "ACL", "USERS")
+    first.shell("cp /etc/kvd/ca.crt /etc/kvd/admin.env /root")
+    with load(app, url):
+        for heading in ("Rotate the cluster secret", "Rotate the CA", "Rotate the administrator's password"):
+            follow_twice(nodes, heading)
+        time.sleep(11)  # links that an old key has made would end now
+    new = [read(first, name) for name in names]
+    assert not set(old) & set(new) and kvcli(first, "ACL", "USERS") == users
+    assert read(app, "ca.crt") == new[2] and new[2].count("BEGIN") == 1
+    for member in members:
+        assert [read(member, name) for name in names[:3]] == new[:3] and links(member) == ["yes", "yes"]
+        assert kvcli(member, "--raw", "CONFIG", "GET", "old-secret-file") == "old-secret-file"
+        assert "certificate" in refusal(first, f"{LOGIN}; kvcli -h {member.address} -p 7443 --tls --cacert /root/ca.crt ping")
+        assert "is finished" in rotate(member, "secret") and "is finished" in rotate(member, "ca")
+    assert "WRONGPASS" in refusal(first, ". /root/admin.env; kvcli get count")
+    keys = [new[0], new[1].split("\n")[2], re.search("AUTH=(.*)", new[3])[1]]
+    for machine in nodes.values():
+        assert machine.shell("k=$(cat); journalctl -o cat | grep -F \"$k\"; grep -rlF \"$k\" /var/lib/kvd/ /run/kvd*", stdin="\n".join(keys),
+                             check=False) == ""
+    for member in members:
+        restart(member)
+    app.shell("systemctl restart kvd-gateway")
+    with load(app, url):
+        execute(nodes, "node1", "kvcli status")
+
+
+def test_wrong_machines_missing_machines_and_a_theft(installed):
+    nodes = installed()
+    first, second, third, app = nodes.values()
+    assert "kvd-setup init" in refuses(first, "rotate secret")
+    app.shell("kvd-setup start")
+    assert all("by hand" in refuses(app, f"rotate {kind}") for kind in ("secret", "ca", "password"))
+    form(nodes)
+    assert all("only a gateway" in refuses(app, f"rotate {kind}") for kind in ("secret", "password"))
+    assert "does not have the administrator's password" in refuses(second, "rotate password")
+    assert "no member has begun" in refuses(second, "rotate secret", first.shell("kvd-setup invite"))
+    assert "nothing is changed" in refuses(first, "rotate ca --ca-cert /etc/hostname --ca-key /etc/hostname")
+    assert "has this key already" in refuses(first, "rotate ca --ca-cert /etc/kvd/ca.crt --ca-key /etc/kvd/ca.key")
+
+    third.shell("systemctl stop kvd")
+    assert "kvcli remove 3" in rotate(first, "secret")
+    assert "has begun a rotation" in refuses(second, "rotate secret")
+    assert "has no new key" in refuses(second, "rotate secret", second.shell("kvd-setup invite"))
+    invitation = first.shell("kvd-setup invite")
+    assert "not a whole one" in refuses(second, "rotate secret", invitation[:-9])
+    assert "withdrawn" in refuses(second, "rotate secret", re.sub(r"(name .*:)\w+", r"\g<1>00000000", invitation))
+    assert "changing its keys" in refuses(app, "join", second.shell("kvd-setup invite"))
+    assert "-key" not in first.shell("kvd-setup invite --role gateway")
+    first.shell("systemctl restart kvd")
+    eventually(lambda: "old" in links(first) and "default" in kvcli(second, "ACL", "USERS"), "it does not come back with both secrets")
+    assert "kvcli remove 3" in rotate(second, "secret", "\ufeff" + invitation.replace("\n", " \r\n\t"))
+    assert read(second, "old-secret") == read(third, "secret")
+
+    follow(nodes, PAGE, "After a theft")
+    assert "invitation" not in kvcli(first, "ACL", "USERS")
+    assert "node 2" in rotate(first, "secret") and "is finished" in rotate(second, "secret")
+
+    first.shell("cd /root; kvd new-ca own.crt own.key; cat own.key own.crt | sed 's/$/\\r/' > both.pem")
+    app.shell("systemctl stop kvd-gateway")
+    old_keys = [read(member, "ca.key") for member in (first, second)]
+    rotate(first, "ca --ca-cert both.pem --ca-key own.key")
+    assert "PRIVATE" not in read(first, "ca.crt")
+    assert "kvcli ACL DELUSER gateway:" in rotate(second, "ca", first.shell("kvd-setup invite"))
+    app.shell("systemctl start kvd-gateway")
+    assert "--role gateway" in rotate(first, "ca") and [read(member, "ca.key") for member in (first, second)] == old_keys
+    assert "only a gateway" in refuses(app, "rotate ca", first.shell("kvd-setup invite"))
+    rotate(app, "ca", first.shell("kvd-setup invite --role gateway"))
+    assert "signs with the new CA" in rotate(first, "ca")
+    restart(first)
+    restart(second)
+    rotate(second, "ca")
+    assert "--role gateway" in rotate(first, "ca")
+    rotate(app, "ca", second.shell("kvd-setup invite --role gateway"))
+    assert read(app, "ca.crt") == first.shell("cat /root/own.crt").strip()
+    third.shell("rm -r /var/lib/kvd/*; kvd-setup join", stdin=first.shell("kvd-setup invite"))
+    eventually(lambda: voters(first) == 3, "no new member can join")
+
+
+def interrupt_everywhere(machine, words, invite=lambda: ""):
+    """Kills the command at the first change that it makes, then at the second one, and so on, until it ends by itself."""
+    machine.shell("""mkdir -p /root/bin; cd /root/bin; for program in mv sync; do
+        printf '#!/bin/sh\\n/bin/%s "$@" || exit\\necho "$*" | sha256sum | grep -qxFf /root/seen && exit\\n' $program > $program
+        echo 'echo "$*" | sha256sum >> /root/seen; kill -KILL $(cat /root/pid)' >> $program; chmod +x $program; done; : > /root/seen""")
+    for count in range(30):
+        result = machine.run("sh", "-c", f"echo $$ > /root/pid; PATH=/root/bin:$PATH exec kvd-setup rotate {words}", stdin=invite(), check=False)
+        if result.returncode not in (-9, 137):
+            assert result.returncode == 0 and count > 0, result.stderr
+            return result.stderr
+        machine.shell("kvd --config /etc/kvd/kvd.conf --data /var/lib/kvd --check-config")
+    raise AssertionError("it does not end")
+
+
+def test_interruptions_a_standby_and_two_that_begin_at_once(installed):
+    first, second, far, _ = installed().values()
+    first.shell("kvd-setup init")
+    second.shell("kvd-setup join", stdin=first.shell("kvd-setup invite"))
+    far.shell("kvd-setup join", stdin=first.shell("kvd-setup invite --role standby"))
+    first.shell("kvd-setup join", stdin=first.shell("kvd-setup invite --role gateway"))
+    eventually(lambda: voters(first) == 2 and links(far) == ["yes", "yes"], "no standby")
+    for kind, file in (("secret", "secret"), ("ca", "ca.key")):
+        old = read(first, file)
+        interrupt_everywhere(far, kind)
+        for member in (first, second):
+            interrupt_everywhere(member, kind, lambda: far.shell("kvd-setup invite"))
+        for member in (far, first) if kind == "ca" else (far,):
+            interrupt_everywhere(member, kind)
+        for member in (first, second, far):
+            said = rotate(member, kind)
+        assert "is finished" in said and read(first, file) == read(second, file) == read(far, file) != old
+    interrupt_everywhere(first, "password")
+    assert kvcli(first, "--raw", "ACL", "LIST").split("\n")[0].count("#") == 1 and first.shell(f"{LOGIN}; kvcli set a b") == "OK\n"
+
+    # The second one claims while the first one makes its key.
+    first.shell("""mkdir /root/slow; printf '#!/bin/sh\\ntouch /root/waits; timeout 60 sh -c "until [ -e /root/go ]; do sleep 0.1; done"
+        exec /bin/cp "$@"' > /root/slow/cp; chmod +x /root/slow/cp
+        (PATH=/root/slow:$PATH kvd-setup rotate secret --again; echo "ended with $?") > /root/said 2>&1 < /dev/null &""")
+    old = read(first, "secret")
+    eventually(Path(first.root, "root/waits").exists, "it does not begin")
+    rotate(second, "secret --again")
+    first.shell("touch /root/go")
+    eventually(lambda: "ended with 1" in first.shell("cat /root/said"), "it does not give up")
+    assert "at the same time" in first.shell("cat /root/said") and read(first, "secret") == old
+    assert "node 2" in refuses(first, "rotate secret --again")
+    assert first.shell(f"kvcli -s {SOCKET} ACL USERS | grep -c rotation:") == "2\n"
