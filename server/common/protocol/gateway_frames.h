@@ -22,6 +22,9 @@ enum { GATEWAY_LOCKOUT_LOGIN = 1, GATEWAY_LOCKOUT_CONNECTION = 2 };
  * take the two words for a bad address. */
 #define GATEWAY_REPLACES " replaces "
 
+/* Only in FRAME_NODES, before HOST:PORT of a standby. Older gateways take that for a bad address too. */
+#define GATEWAY_STANDBY "standby"
+
 #define GATEWAY_PROTOCOL "1" /* the first argument of GATEWAY ATTACH */
 
 enum {

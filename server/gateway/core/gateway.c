@@ -33,6 +33,8 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
     for (uint32_t i = 0; i < options->nodes_count; i++) {
         gateway->candidates[i].address = options->nodes[i];
     }
+    memcpy(gateway->cluster_id, options->members.cluster_id, sizeof gateway->cluster_id);
+    members_add(gateway, &options->members);
     TAILQ_INIT(&gateway->all);
     TAILQ_INIT(&gateway->due);
     TAILQ_INIT(&gateway->sending);
@@ -139,8 +141,8 @@ static bool take_frame(struct gateway *gateway, struct frame frame)
         return shortcut_take_messages(gateway, frame);
     } else if (frame.kind == FRAME_NODES) {
         char *line = allocate_copy(frame.body.bytes, frame.body.size);
+        members_learn(gateway, line);
         probe_note_members(gateway, line);
-        nodes_learn(gateway, line);
         free(line);
     } else {
         return lane != NULL && lane->at_node != LANE_CLOSED && take_for_lane(lane, frame);

@@ -10,6 +10,7 @@
 #include "gateway_frames.h"
 #include "load_process.h"
 #include "replaced_clusters.h"
+#include "stored_members.h"
 
 enum { GATEWAY_NODES_MAX = 32, GATEWAY_HOST_BYTES_MAX = 256 };
 
@@ -45,6 +46,7 @@ struct gateway_options {
     bool keeps_subscribers;
     bool has_certificate;              /* it may stand for the user */
     struct replaced_clusters replaced; /* that an earlier run has known */
+    struct stored_members members;     /* the same */
 };
 
 struct gateway_io {
@@ -61,6 +63,8 @@ struct gateway_io {
     bool (*has_hung_up)(void *connection); /* an application, even if not all its input is read */
     bool (*has_unaccepted)(void *context);
     void (*keep_replaced)(void *context, const struct replaced_clusters *replaced); /* there are more */
+    /* About once a second, without `given_hash`. False: they will not be known after a restart. */
+    bool (*keep_members)(void *context, const struct stored_members *members);
     void (*list_cas)(void *context, struct gateway_facts *facts); /* NULL: it tells no facts at all */
     /* For `kvcli top`. Nothing else depends on them. All are NULL, or none. */
     uint64_t (*clock_ns)(void *context);

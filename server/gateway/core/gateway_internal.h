@@ -4,6 +4,7 @@
 
 #include "footprint.h"
 #include "gateway.h"
+#include "probes.h"
 #include "reply_scanner.h"
 #include "request_traits.h"
 #include "seen_flights.h"
@@ -235,15 +236,6 @@ struct gateway_order {
     bool needs_room; /* at the node, for the line to move */
 };
 
-/* See gateway_probe.c. */
-struct gateway_probe {
-    uint64_t begun_ms, ended_ms; /* the first is 0 between two of them */
-    uint64_t logins;             /* of the last pong */
-    uint64_t members_hash;       /* of the last FRAME_NODES */
-    bool is_due, was_refused, was_let_in;
-    bool has_reached_given; /* an address of the options has led to its cluster */
-};
-
 struct gateway {
     struct gateway_options options;
     struct gateway_io io;
@@ -251,6 +243,7 @@ struct gateway {
     uint64_t now_ms;
     uint8_t lockout;          /* why `is_locked_out` is set */
     bool has_asked_for_login; /* a node has, of some lane */
+    bool keeps_members;       /* through a restart */
     bool needs_learnt;        /* no address of the options leads to its cluster: see gateway_probe.c */
 
     struct gateway_node *node; /* that it attaches to, or is attached to; NULL: none */
@@ -258,9 +251,10 @@ struct gateway {
         struct gateway_address address;
         struct gateway_node *node; /* NULL: there is no connection */
         uint64_t next_ms, logged_ms;
+        bool is_standby; /* a learnt one: it is far away, so it is used only after a takeover */
     } candidates[2 * GATEWAY_NODES_MAX]; /* those of the options, then those that it has learnt */
     uint32_t candidates_count;
-    char cluster_id[33];
+    char cluster_id[33]; /* until it has attached: of the stored members */
     uint32_t id, generation;
     uint32_t tries_count;     /* to attach, since the last success */
     uint64_t ready_ms;        /* when it last heard that its node can serve */
@@ -536,19 +530,6 @@ void shortcut_send_receipt(struct gateway *gateway);
 /* Before the lane's flight is dropped, to be sent again. */
 void shortcut_prepare_repeat(struct gateway_lane *lane);
 
-/* ---- gateway_probe.c ---- */
-
-enum probe_step { PROBE_RESTS, PROBE_BEGINS, PROBE_GOES_ON };
-
-/* While the gateway is ready. Says what becomes of the connections to its candidates. */
-enum probe_step probe_tick(struct gateway *gateway);
-void probe_note_failure(struct gateway_node *node, const char *reason);
-void probe_note_logins(struct gateway *gateway, uint64_t logins);
-void probe_note_attached(struct gateway *gateway);
-/* The text of a FRAME_NODES. */
-void probe_note_members(struct gateway *gateway, const char *line);
-bool probe_is_lost_at_restart(const struct gateway *gateway);
-
 /* ---- gateway_meter.c ---- */
 
 /* Before the lane's new input is added. */
@@ -588,13 +569,20 @@ void failover_refuse_rest(struct gateway_lane *lane);
 /* Without a node: ends the wait of those who have waited too long. */
 void failover_time_out(struct gateway *gateway);
 
+/* ---- gateway_members.c ---- */
+
+void members_add(struct gateway *gateway, const struct stored_members *members);
+/* A node of its cluster has answered GATEWAY NODES with this line. */
+void members_add_named(struct gateway *gateway, const char *line);
+/* The text of a FRAME_NODES. They replace the candidates that it had learnt. */
+void members_learn(struct gateway *gateway, const char *line);
+
 /* ---- gateway_nodes.c ---- */
 
 void nodes_tick(struct gateway *gateway);
 void nodes_close_all(struct gateway *gateway);
 /* A line that a node has answered before its frames. NULL, or why the node cannot be used. */
 const char *nodes_take_line(struct gateway_node *node, char *line);
-void nodes_learn(struct gateway *gateway, char *line);
 void nodes_note_attached(struct gateway *gateway, uint32_t id);
 
 #endif

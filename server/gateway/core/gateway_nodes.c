@@ -50,11 +50,6 @@ static void log_in(struct gateway_node *node)
     send_words(node, words, sizeof words / sizeof *words);
 }
 
-bool gateway_address_is(const struct gateway_address *one, const struct gateway_address *other)
-{
-    return one->port == other->port && strcmp(one->host, other->host) == 0;
-}
-
 const struct gateway_address *gateway_known_address(const struct gateway *gateway, uint32_t number)
 {
     return number < gateway->candidates_count ? &gateway->candidates[number].address : NULL;
@@ -163,15 +158,36 @@ static bool is_replaced(const struct gateway_node *node)
     return replaced_clusters_have(&node->gateway->options.replaced, node->cluster_id);
 }
 
-/* Only a given address may lead to another cluster. While all is well, what that one says does not count. */
+static bool has_taken_over(const struct gateway *gateway, const char *line)
+{
+    struct replaced_clusters replaced = {{0}};
+    (void)replaced_clusters_learn(&replaced, line, GATEWAY_REPLACES);
+    return replaced_clusters_have(&replaced, gateway->cluster_id);
+}
+
+static const char *refuse(struct gateway_node *node, const char *reason)
+{
+    node->gateway->candidates[node->place].next_ms = node->gateway->now_ms + REFUSED_RETRY_MS;
+    return reason;
+}
+
+/* Only a given address may lead to an unrelated cluster. While all is well, what another cluster says does
+ * not count. */
 static const char *take_cluster(struct gateway_node *node, const char *line)
 {
     struct gateway *gateway = node->gateway;
-    const bool is_foreign = (node->place >= gateway->options.nodes_count || node->is_doubted) &&
-                            strcmp(node->cluster_id, gateway->cluster_id) != 0;
-    if (is_foreign || is_replaced(node)) {
-        gateway->candidates[node->place].next_ms = gateway->now_ms + REFUSED_RETRY_MS;
-        return is_replaced(node) ? REPLACED_CLUSTERS_PROBLEM : "it belongs to another cluster";
+    const struct candidate *candidate = &gateway->candidates[node->place];
+    const bool is_own = strcmp(node->cluster_id, gateway->cluster_id) == 0;
+    if (is_replaced(node)) {
+        return refuse(node, REPLACED_CLUSTERS_PROBLEM);
+    }
+    if (!is_own && (node->is_doubted ||
+                    (node->place >= gateway->options.nodes_count && !has_taken_over(gateway, line)))) {
+        return refuse(node, "it belongs to another cluster");
+    }
+    if (is_own && candidate->is_standby) {
+        members_add_named(gateway, line); /* all others that were known may be gone, or it may vote now */
+        return refuse(node, "it is a standby, and has not taken over");
     }
     if (!gateway->numbers.is_ready) {
         learn_replaced(gateway, line);
@@ -199,38 +215,6 @@ const char *nodes_take_line(struct gateway_node *node, char *line)
     return NULL;
 }
 
-static void maybe_add_candidate(struct gateway *gateway, const char *host, uint16_t port)
-{
-    for (uint32_t i = 0; i < gateway->candidates_count; i++) {
-        if (gateway->candidates[i].address.port == port &&
-            strcmp(gateway->candidates[i].address.host, host) == 0) {
-            return;
-        }
-    }
-    if (gateway->candidates_count < sizeof gateway->candidates / sizeof gateway->candidates[0]) {
-        struct candidate *candidate = &gateway->candidates[gateway->candidates_count++];
-        *candidate = (struct candidate){.address.port = port};
-        (void)snprintf(candidate->address.host, sizeof candidate->address.host, "%s", host);
-    }
-}
-
-void nodes_learn(struct gateway *gateway, char *line)
-{
-    char *rest = NULL;
-    const char *host, *digits;
-    uint64_t port;
-    if (!gateway->numbers.is_ready || gateway->probe.begun_ms != 0 || strtok_r(line, " ", &rest) == NULL ||
-        strtok_r(NULL, " ", &rest) == NULL) {
-        return;
-    }
-    gateway->candidates_count = gateway->options.nodes_count; /* none is connected */
-    while ((host = strtok_r(NULL, " ", &rest)) != NULL && (digits = strtok_r(NULL, " ", &rest)) != NULL) {
-        if (number_parse_uint64((const uint8_t *)digits, strlen(digits), &port) && port <= UINT16_MAX) {
-            maybe_add_candidate(gateway, host, (uint16_t)port);
-        }
-    }
-}
-
 void nodes_note_attached(struct gateway *gateway, uint32_t id)
 {
     struct gateway_node *node = gateway->node;
@@ -241,6 +225,11 @@ void nodes_note_attached(struct gateway *gateway, uint32_t id)
     node->is_in_contact = true;
     gateway->io.log(gateway->io.context, !is_known, "attached", &node->address,
                     is_known ? NULL : "the cluster did not know this gateway any more");
+    if (gateway->id == 0 && gateway->cluster_id[0] != '\0' &&
+        strcmp(node->cluster_id, gateway->cluster_id) != 0) {
+        gateway->io.log(gateway->io.context, true, "cluster-changed", &node->address,
+                        "this is not the cluster that the gateway used before its restart");
+    }
     failover_end(gateway, is_known);
     probe_note_attached(gateway);
     gateway->linked_ms = gateway->now_ms;
@@ -287,6 +276,24 @@ static void attach(struct gateway *gateway, struct gateway_node *node)
     send_words(node, words, sizeof words / sizeof *words);
 }
 
+/* At the start, the operator's word counts more than stored members: a given name may have been moved to
+ * another cluster on purpose. */
+static bool yields_to_given(const struct gateway_node *node)
+{
+    const struct gateway *gateway = node->gateway;
+    if (gateway->id != 0 || node->place < gateway->options.nodes_count) {
+        return false;
+    }
+    for (uint32_t i = 0; i < gateway->options.nodes_count; i++) {
+        const struct gateway_node *given = gateway->candidates[i].node;
+        if (given != NULL && given->stage == NODE_CAN_SERVE &&
+            strcmp(given->cluster_id, node->cluster_id) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void search(struct gateway *gateway)
 {
     uint64_t wait_ms = gateway->node != NULL && !is_silent(gateway->node) ? RECOVERY_WAIT_MS : 0;
@@ -302,7 +309,7 @@ static void search(struct gateway *gateway)
         } else if (is_replaced(node)) {
             gateway_node_broken(node, REPLACED_CLUSTERS_PROBLEM);
         } else if (node->stage == NODE_CAN_SERVE) {
-            best = best == NULL || node->leads ? node : best;
+            best = (best == NULL || node->leads) && !yields_to_given(node) ? node : best;
         } else if (gateway->generation == 0 && gateway->candidates[i].logged_ms == 0) {
             wait_ms = FIRST_WAIT_MS;
         }
@@ -319,7 +326,9 @@ static void follow_probe(struct gateway *gateway)
         close_candidates(gateway);
     }
     for (uint32_t i = 0; i < gateway->candidates_count && step == PROBE_BEGINS; i++) {
-        open_candidate(gateway, i);
+        if (!gateway->candidates[i].is_standby) {
+            open_candidate(gateway, i);
+        }
     }
 }
 

@@ -30,10 +30,10 @@ static bool is_at_given(const struct gateway *gateway)
     return gateway->node->place < gateway->options.nodes_count;
 }
 
-/* Somebody hears whether it needs the addresses that it has learnt. */
+/* A restart would leave it only those addresses, and it tells its node whether they are enough. */
 static bool watches_given(const struct gateway *gateway)
 {
-    return gateway->io.list_cas != NULL;
+    return gateway->io.list_cas != NULL && !gateway->keeps_members;
 }
 
 bool probe_is_lost_at_restart(const struct gateway *gateway)

@@ -292,9 +292,12 @@ static int run(struct gateway_process *process)
     for (size_t i = 0; i <= GATEWAY_PORTS_MAX; i++) {
         process->listeners[i].file = -1;
     }
-    if (config->gateway.state_file[0] != '\0' &&
-        !read_state(config->gateway.state_file, &options->replaced)) {
-        return REPLICA_EXIT_START;
+    sockets->loop.log = &process->log;
+    if (config->gateway.state_file[0] != '\0') {
+        members_file_open(&sockets->members, &sockets->loop, config->gateway.state_file, options);
+        if (!read_state(config->gateway.state_file, &options->replaced)) {
+            return REPLICA_EXIT_START;
+        }
     }
     set_limits(process, options);
     sockets->settings = &process->settings;
@@ -334,6 +337,7 @@ int gateway_main(int arguments_count, char **arguments, char *const *environment
     if (gateway_settings_read(&process->settings, arguments_count, arguments, environment, &code)) {
         process_memory_set_heaps();
         code = run(process);
+        members_file_close(&process->sockets.members);
     }
     config_deinit(&process->settings.config);
     free(process);

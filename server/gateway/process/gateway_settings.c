@@ -45,7 +45,7 @@ static const struct setting ROWS[] = {
     ROW("password", SETTING_SECRET, AT(gateway.password), "", 0, 0, NULL, "TEXT",
         "The password itself, instead of the file."),
     ROW("state-file", SETTING_PATH, AT(gateway.state_file), "", 0, 0, NULL, "FILE",
-        "Where it keeps the clusters that a takeover has replaced."),
+        "Where it keeps the clusters that a takeover has replaced. It keeps the members in FILE.members."),
     ROW("outage-timeout", SETTING_DURATION, AT(gateway.outage_timeout_ms), "60s", 500, DAY_MS, NULL, "TIME",
         "How long a command waits while no leader can be reached. Then its connection is closed. If you set "
         "this yourself, even to 60s, the command gets an error instead. Keep it below your client library's "

@@ -372,6 +372,7 @@ void gateway_sockets_end_turn(struct gateway_sockets *sockets)
     begin_turn(sockets);
     gateway_end_turn(sockets->gateway);
     gateway_names_tick(&sockets->names, sockets->gateway);
+    members_file_tick(&sockets->members);
     for (struct gateway_socket *socket = TAILQ_FIRST(&sockets->ready), *next; socket != NULL; socket = next) {
         next = TAILQ_NEXT(socket, of_ready);
         TAILQ_REMOVE(&sockets->ready, socket, of_ready);
@@ -438,6 +439,11 @@ static void keep_replaced(void *context, const struct replaced_clusters *replace
     }
 }
 
+static bool keep_members(void *context, const struct stored_members *members)
+{
+    return members_file_keep(&((struct gateway_sockets *)context)->members, members);
+}
+
 static void list_cas(void *context, struct gateway_facts *facts)
 {
     memcpy(facts->cas, ((const struct gateway_sockets *)context)->facts.cas, sizeof facts->cas);
@@ -471,6 +477,7 @@ void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway
                                   .has_hung_up = has_hung_up,
                                   .has_unaccepted = has_unaccepted,
                                   .keep_replaced = keep_replaced,
+                                  .keep_members = keep_members,
                                   .list_cas = list_cas,
                                   .clock_ns = read_clock_ns,
                                   .input_age_ns = input_age_ns,

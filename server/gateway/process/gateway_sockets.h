@@ -7,6 +7,7 @@
 #include "gateway_settings.h"
 #include "listener.h"
 #include "loop.h"
+#include "members_file.h"
 #include "process_load.h"
 #include "resolver.h"
 #include "strangers.h"
@@ -20,6 +21,7 @@ struct gateway_sockets {
     const struct listener *listeners; /* GATEWAY_PORTS_MAX + 1 */
     struct resolver *resolver;
     struct gateway_names names;
+    struct members_file members;
     struct tls_context *tls;    /* NULL: nothing uses it */
     struct gateway_facts facts; /* only the CAs of that */
     TAILQ_HEAD(, gateway_socket) all, ready;

@@ -71,12 +71,15 @@ void links_open(struct replica_client *client, const struct gateway_record *reco
 
 /* ---- what the gateway hears of the cluster ---- */
 
-static void add_address(struct byte_buffer *text, const char *host, uint16_t port)
+static void add_address(struct byte_buffer *text, const struct peer *peer, const char *host, uint16_t port)
 {
-    char address[BUS_HOST_BYTES_MAX + sizeof "  65535"];
+    char address[BUS_HOST_BYTES_MAX + sizeof "  :65535" GATEWAY_STANDBY];
     if (host[0] != '\0') {
-        byte_buffer_append(text, address,
-                           (size_t)snprintf(address, sizeof address, " %s %" PRIu16, host, port));
+        byte_buffer_append(
+            text, address,
+            (size_t)snprintf(address, sizeof address,
+                             standby_is(peer) ? " " GATEWAY_STANDBY " %s:%" PRIu16 : " %s %" PRIu16, host,
+                             port));
     }
 }
 
@@ -90,7 +93,7 @@ void links_describe_nodes(const struct replica_client *client, struct byte_buffe
                                         replica_leads(replica) ? "leader" : "follower"));
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
-        if (standby_is(peer)) {
+        if (standby_is(peer) && client->link == NULL) { /* only FRAME_NODES names it */
             continue;
         }
         const struct bus_listener_address *address =
@@ -98,9 +101,9 @@ void links_describe_nodes(const struct replica_client *client, struct byte_buffe
         const struct bus_plain_address *plain =
             client->info.is_plain ? sentinel_standalone_address(replica, &client->info, peer) : NULL;
         if (plain != NULL) {
-            add_address(text, plain->host, plain->port);
+            add_address(text, peer, plain->host, plain->port);
         } else if (address != NULL) {
-            add_address(text, address->host, address->port);
+            add_address(text, peer, address->host, address->port);
         }
     }
     for (uint32_t i = 0; i < replica->membership->members.forced_count; i++) {

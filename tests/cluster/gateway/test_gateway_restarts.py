@@ -1,0 +1,124 @@
+"""A gateway with a state file finds its cluster after a restart, when the machines in its `nodes` are gone."""
+
+import os
+import pathlib
+
+import pytest
+
+from gateways import Gateway
+from growing import Growing
+from kvd_cluster import wait_until
+from successions import replace_first, stranger_at, take_over, with_standby
+
+pytestmark = pytest.mark.without_tls
+
+
+def wait_for_line(state, line):
+    stored = pathlib.Path(state + ".members")
+    wait_until(lambda: stored.is_file() and line in stored.read_text(errors="replace"), 10, "%r in the file" % line)
+
+
+def restart(gateway, **settings):
+    if gateway.running:
+        gateway.kill9()
+    gateway.settings.update(settings)
+    gateway.start()
+
+
+def wait_for_log(gateway, words):
+    wait_until(lambda: words in gateway.last_log(), 10, words)
+
+
+def expect_no_node(gateway):
+    wait_for_log(gateway, "node-unavailable")
+    with gateway.connect() as client:
+        client.send("GET", "n")
+        assert not client.read_for(1.5) and gateway.metric("ready") == 0
+
+
+def test_it_finds_a_replaced_node_and_no_other_cluster_there(scratch):
+    state = scratch + "/state"
+    with Growing(2, 1) as cluster:
+        cluster.start()
+        old, new = cluster.nodes
+        with Gateway(cluster, nodes=old.address + ",127.0.0.1:1", state_file=state) as gateway:
+            assert gateway.command("INCR", "n") == 1
+            replace_first(cluster)
+            wait_for_line(state, " %d\n" % new.client_port)
+            restart(gateway, nodes="127.0.0.1:1," + old.address)
+            assert gateway.node() is new and gateway.command("INCR", "n") == 2
+            wait_until(lambda: "lost_at_restart=no" in str(new.status()), 10, "the status")
+            assert pathlib.Path(state).read_text() == ""  # 0.6.0 can still read it
+
+            restart(gateway, nodes=old.address)
+            expect_no_node(gateway)
+
+            gateway.kill9()
+            new.kill9()
+            with stranger_at(new):
+                restart(gateway, nodes=old.address + ",127.0.0.1:1")
+                wait_for_log(gateway, "it belongs to another cluster")
+                expect_no_node(gateway)
+            new.start()
+            assert gateway.node() is new and gateway.command("INCR", "n") == 3
+
+            gateway.kill9()
+            with stranger_at(old):
+                restart(gateway)
+                wait_for_log(gateway, "cluster-changed")
+                assert gateway.command("GET", "n") is None
+
+
+def test_it_follows_a_takeover_by_a_standby_that_it_was_not_given(scratch):
+    state = scratch + "/state"
+    with with_standby() as (cluster, first, standby):
+        with Gateway(cluster, nodes=first.address, state_file=state) as gateway, Gateway(cluster, nodes=first.address) as running:
+            assert gateway.command("INCR", "n") == 1
+            wait_for_line(state, "standby 127.0.0.1 %d\n" % standby.client_port)
+            restart(gateway)
+            assert gateway.node() is first
+            gateway.kill9()
+            take_over(first, standby)
+            for n in 2, 3:
+                restart(gateway)
+                assert gateway.node() is standby and gateway.command("INCR", "n") == n
+                wait_for_line(state, "cluster " + standby.status()["cluster_id"])
+            assert running.command("GET", "n") == b"3"
+
+
+def test_a_file_as_people_save_it(scratch):
+    state, stored = scratch + "/state", pathlib.Path(scratch, "state.members")
+    with Growing(2, 1) as cluster:
+        cluster.start()
+        old, new = cluster.nodes
+        with Gateway(cluster, nodes=old.address, state_file=state) as gateway:
+            wait_for_line(state, "end\n")
+            whole = stored.read_bytes()
+            for damaged in b"", whole[:-6], whole.replace(b"cluster ", b"cluster x"), b"\0\xff" * 50000:
+                gateway.kill9()
+                stored.write_bytes(damaged)
+                restart(gateway)
+                wait_for_log(gateway, "members-not-loaded")
+                wait_until(lambda: stored.read_bytes() == whole, 10, "a new file")
+            replace_first(cluster)
+            wait_for_line(state, " %d\n" % new.client_port)
+            gateway.kill9()
+            stored.write_bytes(b"\xef\xbb\xbf" + stored.read_bytes().replace(b"\n", b"\r\n"))
+            restart(gateway)
+            assert gateway.node() is new
+            os.remove(state)
+            restart(gateway)
+            expect_no_node(gateway)
+
+
+def test_the_status_tells_of_a_file_that_cannot_be_written(scratch):
+    os.mkdir(scratch + "/state.members")
+    with Growing(2, 1) as cluster:
+        cluster.start()
+        old, new = cluster.nodes
+        with Gateway(cluster, nodes=old.address, state_file=scratch + "/state") as gateway:
+            wait_for_log(gateway, "members-not-stored")
+            replace_first(cluster)
+            wait_until(lambda: "lost_at_restart=yes" in str(new.status()), 20, "the warning")
+            os.rmdir(scratch + "/state.members")
+            wait_until(lambda: "lost_at_restart=no" in str(new.status()), 20, "the end of the warning")
