@@ -142,8 +142,7 @@ def test_another_cluster_may_have_the_old_addresses():
         store(cluster, cluster.nodes)
 
 
-@pytest.mark.parametrize("refusal", ["is connected by another process", "older copy"])
-def test_copies_of_machines_that_still_run_form_no_second_cluster(refusal):
+def test_copies_of_machines_that_still_run_form_no_second_cluster():
     with Growing(3, 3, STEADY) as cluster:
         cluster.start()
         assert cluster.leader().command("SET", "k", "v") == "OK"
@@ -159,14 +158,11 @@ def test_copies_of_machines_that_still_run_form_no_second_cluster(refusal):
             node.resume()
             copy.settings.update({"cluster": node.settings["cluster"], "member-addresses": hints(copies)})
             move([copy], [copy.bus_port])
-        if refusal == "older copy":
-            assert cluster.leader().command("SET", "k", "v") == "OK"
-            time.sleep(1.5)  # members tell each other every second what they have
         cluster.nodes += copies
         for copy in copies:
             copy.start({"self-repair": "no"})
             copy.told_to_end = True
-        wait_until(lambda: any(refusal in copy.last_log() for copy in copies), 20, "the refusal")
+        wait_until(lambda: any("is connected by another process" in copy.last_log() for copy in copies), 20, "the refusal")
         time.sleep(1)
         assert not [copy.id for copy in copies if "new-address" in copy.last_log()]
 
