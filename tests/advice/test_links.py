@@ -109,6 +109,26 @@ def test_a_lost_node_comes_back_at_a_new_address():
         site.wait_until_over(advice)
 
 
+@pytest.mark.ends("regain-majority", "address-not-stored")
+def test_all_nodes_have_new_addresses():
+    with Site(spare=3) as site:
+        members = site.nodes[:3]
+        for node, spare in zip(members, site.nodes[3:]):
+            node.kill9()
+            node.bus_port = spare.bus_port
+        for node in members:
+            site.restart(node)
+        majority = site.wait_for("regain-majority", at_socket(members[0]))
+        for node in members:
+            site.run([*at_socket(node).split()[:2], "CONFIG", "SET", majority.setting("member-addresses"),
+                      ",".join("%d=%s" % (other.id, bus_of(other)) for other in members)])
+        advice = site.wait_for("address-not-stored")
+        for node in members:
+            site.run(advice.command("kvcli", {"ID": node.id, "HOST:PORT": bus_of(node)}))
+        site.wait_until_over(advice)
+        site.wait_until_over(majority)
+
+
 @pytest.mark.ends("mend-refusal")
 @pytest.mark.parametrize("way", ["change", "replace"])
 def test_a_node_is_refused(way):

@@ -24,7 +24,8 @@ const struct advice_row advice_rows[] = {
              "Too many came back with an older copy of their data. Put newer data back if it is still there; "
              "else " TO_FORCE},
     [ADVICE_REGAIN_MAJORITY] = {"regain-majority",
-                                .text = "Start the others, or mend the network between them. Only "
+                                .text = "Start the others, or mend the network between them. If they have "
+                                        "new addresses, set member-addresses on each node. Only "
                                         "if a majority is lost for good, " TO_FORCE},
     [ADVICE_LOOK_FOR_CAUSE] = {"look-for-cause", .text = "Look at its log, and for the cause: kvcli top."},
     [ADVICE_READ_LOGS] = {"read-logs", .text = "If this lasts, look into the logs of the nodes."},
@@ -213,6 +214,9 @@ const struct advice_row advice_rows[] = {
      .text = "the port of the bus is open to the network, and members need no secret: CONFIG SET secret-file "
              "FILE old-secret-file none on each, then CONFIG SET old-secret-file '' on each, and put "
              "secret-file into their settings"},
+    {"address-not-stored",
+     .text =
+         "it reaches a member only by member-addresses: store that address with kvcli address ID HOST:PORT"},
     {"only-this-machine",
      .text = "only its own machine reaches the node at the name or address in its settings: the log of the "
              "node says more"},

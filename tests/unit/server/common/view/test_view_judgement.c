@@ -133,7 +133,8 @@ TEST(without_a_majority_nobody_is_served)
     expect(judgement, JUDGEMENT_CRITICAL, "Down: 1 of 3 nodes answers, 2 are needed.", 0);
     expect_problem(
         judgement, 0, "no-majority", 0,
-        "Start the others, or mend the network between them. Only if a majority is lost for good, "
+        "Start the others, or mend the network between them. If they have new addresses, set "
+        "member-addresses on each node. Only if a majority is lost for good, "
         "save the data of the node whose log reaches furthest (kvcli -s DATA/admin.sock backup --stale "
         "FILE), stop it, and make a new cluster of it (kvd force-new-cluster): acknowledged writes that "
         "it lacks are lost then.");
