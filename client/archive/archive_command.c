@@ -157,6 +157,7 @@ static int begin(struct archive *archive)
         return fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
     }
     (void)replaced_clusters_learn(&archive->options->access->clusters->replaced, archive->replaced.ids, "");
+    archive_members_init(&archive->source.members, archive->options, &archive->progress);
     return start_uploads(archive);
 }
 

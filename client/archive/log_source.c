@@ -26,6 +26,7 @@ void log_source_init(struct log_source *source, const struct options *options, i
 void log_source_deinit(struct log_source *source)
 {
     node_connection_deinit(&source->connection);
+    archive_members_deinit(&source->members);
 }
 
 /* ---- one node ------------------------------------------------------------------------------------ */
@@ -238,8 +239,11 @@ static void list_nodes(struct log_source *source, const struct endpoint *failed,
         return;
     }
     struct cluster_status *status = allocate_zeroed(1, sizeof *status);
-    cluster_status_collect(status, &source->nodes, options->access,
-                           options->timeout_given ? options->timeout_ms : STATUS_NODE_TIMEOUT_MS);
+    const uint64_t timeout_ms = options->timeout_given ? options->timeout_ms : STATUS_NODE_TIMEOUT_MS;
+    do {
+        cluster_status_collect(status, &source->nodes, options->access, timeout_ms);
+    } while (
+        archive_members_try_add(&source->members, status, &source->nodes, timeout_ms, source->cancel_fd));
     for (int rank = RANK_FOLLOWER; rank < RANK_UNREACHABLE; rank++) {
         for (size_t i = 0; i < status->count; i++) {
             if ((int)rank_of(&status->nodes[i], failed) == rank) {
@@ -345,11 +349,17 @@ int log_source_fetch(struct log_source *source, uint64_t from, uint64_t complete
 {
     *part = (struct log_part){.from = from};
     source->meets_restored = false;
+    const uint64_t connections_count = source->connections_count;
     const bool stays = source->connection.fd >= 0 && !source->looks_again;
     int exit_code = stays ? fetch_here(source, complete_ms, part) : EXIT_CODE_NOT_EXECUTED;
     if (exit_code != EXIT_CODE_INTERRUPTED && (exit_code != EXIT_CODE_OK || !has_them(part))) {
         exit_code = fetch_anywhere(source, complete_ms, part);
     }
     source->looks_again = exit_code == EXIT_CODE_OK && shows_change(part);
+    if (exit_code == EXIT_CODE_OK) {
+        const struct deadline deadline = deadline_in(source->options->timeout_ms, source->cancel_fd);
+        archive_members_follow(&source->members, &source->connection,
+                               source->connections_count != connections_count, &deadline);
+    }
     return exit_code;
 }

@@ -4,6 +4,7 @@
 #define LOG_SOURCE_H
 
 #include "archive_log.h"
+#include "archive_members.h"
 #include "node_connection.h"
 #include "options.h"
 
@@ -18,6 +19,7 @@ struct log_source {
     bool meets_restored;    /* the last fetch has failed at a node that was restored or put back */
     uint64_t connections_count;
     struct endpoint_list nodes;
+    struct archive_members members;    /* the caller may init them */
     struct node_connection connection; /* its peer has given the last part */
     uint64_t barrier_ms;               /* when the last DBSIZE was sent to it; see fetch_here() */
     uint64_t answered_ms;              /* when the last answer to RAFT LOG came */

@@ -12,6 +12,7 @@ from gateways import Gateway
 from growing import Growing
 from kvd_cluster import STEADY, Cluster, wait_until
 from secured import SecuredCluster
+from successions import with_standby
 
 pytestmark = pytest.mark.without_tls
 
@@ -64,13 +65,13 @@ def test_a_gateway_is_lost_only_when_no_given_address_leads_to_a_member():
             expect([third], "shop", lost_at_restart="yes")
 
 
-def test_a_gateway_of_the_last_release_tells_nothing():
-    with Cluster(1, STEADY) as cluster:
-        old = Gateway(cluster, name="old")
+def test_a_gateway_of_the_last_release_tells_nothing_and_skips_the_standby():
+    with with_standby() as (cluster, first, _):
+        old = Gateway(cluster, name="old", nodes=first.address)
         old.binary = earlier.released(earlier.LAST_RELEASE)
         with old, Gateway(cluster, name="shop"):
             expect(cluster.nodes, "shop", user="default")
-            assert shown(cluster.node(1))["old"] == {"node": "1"}
+            assert shown(first)["old"] == {"node": "1"} and old.command("SET", "k", "v") == "OK" and "level=warning" not in old.log_text()
 
 
 def test_a_node_of_the_last_release_serves_a_gateway_that_tells():
