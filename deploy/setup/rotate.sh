@@ -307,10 +307,19 @@ $missing
 
 # ---- the steps of a member ----
 
-load_secrets() { order CONFIG SET secret-file "$secret" old-secret-file "$(setting old-secret-file)" > /dev/null; }
+# A signal would not tell whether the node has taken the files. CONFIG SET does, but only for a value that is new: so the path is
+# first spelled in another way.
+load() { # SETTING FILE [SETTING VALUE]
+    loaded=$1 file=$2
+    shift 2
+    order CONFIG SET "$loaded" "/.$file" "$@" > /dev/null
+    order CONFIG SET "$loaded" "$file" > /dev/null
+}
+
+load_secrets() { load secret-file "$secret" old-secret-file "$(setting old-secret-file)"; }
 
 load_ca() {
-    order CONFIG SET tls-ca-cert-file "$ca_cert" tls-ca-key-file "$ca_key" > /dev/null
+    load tls-ca-cert-file "$ca_cert"
     reload_gateway
 }
 
@@ -393,7 +402,7 @@ gateways_with_old_ca() {
 
 # ---- members ----
 
-in_force() { order CONFIG GET "$1" | sed -n 2p; }
+in_force() { order CONFIG GET "$1" | sed -n 's|^/\./|/|; 2p'; }
 
 need_own_cluster() {
     [ -n "$(state)" ] || fail "no node runs on this machine. Run this on a member of a cluster that kvd-setup init has made"
