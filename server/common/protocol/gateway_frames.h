@@ -25,6 +25,9 @@ enum { GATEWAY_LOCKOUT_LOGIN = 1, GATEWAY_LOCKOUT_CONNECTION = 2 };
 /* Only in FRAME_NODES, before HOST:PORT of a standby. Older gateways take that for a bad address too. */
 #define GATEWAY_STANDBY "standby"
 
+/* Only in FRAME_NODES, for a member that the node has not met since its start. Another bad address. */
+#define GATEWAY_UNMET " unmet member"
+
 #define GATEWAY_PROTOCOL "1" /* the first argument of GATEWAY ATTACH */
 
 enum {

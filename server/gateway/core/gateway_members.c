@@ -71,12 +71,30 @@ void members_add_named(struct gateway *gateway, const char *line)
     members_add(gateway, &members);
 }
 
+/* One of these may be the member whose address the node does not know. */
+static void add_learnt(const struct gateway *gateway, struct stored_members *members)
+{
+    for (uint32_t i = gateway->options.nodes_count; i < gateway->candidates_count; i++) {
+        const struct candidate *learnt = &gateway->candidates[i];
+        bool is_named = false;
+        for (const struct stored_member *one = members->list; one < members->list + members->count; one++) {
+            is_named |= one->port == learnt->address.port && strcmp(one->host, learnt->address.host) == 0;
+        }
+        if (!is_named) {
+            (void)stored_members_add(members, learnt->address.host, learnt->address.port, learnt->is_standby);
+        }
+    }
+}
+
 void members_learn(struct gateway *gateway, const char *line)
 {
     struct stored_members members;
     parse(line, &members);
     if (!gateway->numbers.is_ready || strcmp(members.cluster_id, gateway->cluster_id) != 0) {
         return;
+    }
+    if (strstr(line, GATEWAY_UNMET) != NULL) {
+        add_learnt(gateway, &members);
     }
     gateway->keeps_members = gateway->io.keep_members != NULL &&
                              gateway->io.keep_members(gateway->io.context, &members) && members.count > 0;

@@ -277,21 +277,26 @@ static void attach(struct gateway *gateway, struct gateway_node *node)
 }
 
 /* At the start, the operator's word counts more than stored members: a given name may have been moved to
- * another cluster on purpose. */
+ * another cluster on purpose. But not while another given address still leads to the stored cluster. */
 static bool yields_to_given(const struct gateway_node *node)
 {
     const struct gateway *gateway = node->gateway;
-    if (gateway->id != 0 || node->place < gateway->options.nodes_count) {
+    bool has_other = false;
+    if (gateway->id != 0) {
         return false;
     }
     for (uint32_t i = 0; i < gateway->options.nodes_count; i++) {
         const struct gateway_node *given = gateway->candidates[i].node;
-        if (given != NULL && given->stage == NODE_CAN_SERVE &&
-            strcmp(given->cluster_id, node->cluster_id) != 0) {
-            return true;
+        if (given == NULL || given->stage != NODE_CAN_SERVE || is_replaced(given)) {
+            continue;
         }
+        const bool is_other = strcmp(given->cluster_id, node->cluster_id) != 0;
+        if (strcmp(given->cluster_id, gateway->cluster_id) == 0) {
+            return is_other;
+        }
+        has_other |= is_other;
     }
-    return false;
+    return has_other && node->place >= gateway->options.nodes_count;
 }
 
 static void search(struct gateway *gateway)

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import time
 
 import pytest
 
@@ -84,6 +85,39 @@ def test_it_follows_a_takeover_by_a_standby_that_it_was_not_given(scratch):
                 assert gateway.node() is standby and gateway.command("INCR", "n") == n
                 wait_for_line(state, "cluster " + standby.status()["cluster_id"])
             assert running.command("GET", "n") == b"3"
+
+
+def test_it_stays_with_its_cluster_while_a_given_address_leads_there(scratch):
+    state = scratch + "/state"
+    with Growing(2, 1) as cluster:
+        cluster.start()
+        old, new = cluster.nodes
+        with Gateway(cluster, nodes=new.address + "," + old.address, state_file=state) as gateway:
+            replace_first(cluster)
+            wait_for_line(state, " %d\n" % new.client_port)
+            with stranger_at(old):
+                for first, second in (new, old), (old, new):
+                    restart(gateway, nodes=first.address + "," + second.address)
+                    assert gateway.node() is new
+
+
+def test_it_keeps_a_standby_that_its_restarted_node_has_not_met(scratch):
+    state = scratch + "/state"
+    with with_standby() as (cluster, first, standby):
+        with Gateway(cluster, nodes=first.address, state_file=state) as gateway:
+            wait_for_line(state, "standby 127.0.0.1 %d\n" % standby.client_port)
+            standby.wait_until_durable()
+            standby.kill9()
+            first.kill9()
+            first.start()
+            assert gateway.command("INCR", "n") == 1
+            time.sleep(2.5)  # it hears of the members about once a second
+            gateway.kill9()
+            standby.start()
+            wait_until(standby.status, 20, "the standby")
+            take_over(first, standby)
+            restart(gateway)
+            assert gateway.node() is standby
 
 
 def test_a_file_as_people_save_it(scratch):

@@ -104,6 +104,8 @@ void links_describe_nodes(const struct replica_client *client, struct byte_buffe
             add_address(text, peer, plain->host, plain->port);
         } else if (address != NULL) {
             add_address(text, peer, address->host, address->port);
+        } else if (client->link != NULL && !peer->is_self && !peer->hello_known) {
+            command_text_append(text, GATEWAY_UNMET);
         }
     }
     for (uint32_t i = 0; i < replica->membership->members.forced_count; i++) {
