@@ -1,57 +1,124 @@
 # init.sh: the first node of a secure cluster.
 
+# A CA whose life has not begun is kept, because gateways may trust it, and the clock may be what is wrong.
+check_ca() { # CERTIFICATE KEY
+    if said=$("$programs/kvd" --check-config --tls-replication yes --tls-ca-cert-file "$1" --tls-ca-key-file "$2" \
+        ${lifetime:+--tls-cert-lifetime "$lifetime"} 2>&1 > /dev/null) && ! printf %s "$said" | grep -q 'certificate-is-'; then
+        return 0
+    fi
+    fail "nothing is changed, because no certificate can be made: $said
+The clock of this machine says $(date -u '+%F %R') UTC. If that is wrong, set it. For a new CA: kvd-setup init --new-ca"
+}
+
+has_ca() { has_own_ca && [ -e "$ca_key" ]; }
+
+asks_for_other_ca() {
+    [ -z "$new_ca" ] || return 0
+    [ -n "$given_cert$given_key" ] && ! { cmp -s -- "$given_cert" "$ca_cert" && cmp -s -- "$given_key" "$ca_key"; }
+}
+
+# Into a folder of its own, so that a refusal changes nothing.
 make_ca() {
-    rm -f "$ca_cert.part" "$ca_key.part"
     if [ -z "$given_cert$given_key" ]; then
-        "$programs/kvd" new-ca "$ca_cert.part" "$ca_key.part"
-    elif ! cat -- "$given_cert" > "$ca_cert.part" || ! cat -- "$given_key" > "$ca_key.part"; then
+        "$programs/kvd" new-ca "$scratch/ca.crt" "$scratch/ca.key"
+    elif ! cat -- "$given_cert" > "$scratch/ca.crt" || ! cat -- "$given_key" > "$scratch/ca.key"; then
         fail "--ca-cert and --ca-key must each name a file"
     fi
-    if ! said=$("$programs/kvd" --check-config --tls-replication yes --tls-ca-cert-file "$ca_cert.part" --tls-ca-key-file "$ca_key.part" \
-        ${lifetime:+--tls-cert-lifetime "$lifetime"} 2>&1 > /dev/null) || printf %s "$said" | grep -q 'certificate-is-'; then
-        fail "nothing is changed, because no certificate can be made: $said"
-    fi
+    check_ca "$scratch/ca.crt" "$scratch/ca.key"
+}
+
+install_ca() {
+    cat "$scratch/ca.crt" > "$ca_cert.part"
+    cat "$scratch/ca.key" > "$ca_key.part"
     replace_file "$ca_cert"
     replace_file "$ca_key"
 }
 
-# Each invitation brings its list of nodes up to date.
-write_login() { # PASSWORD
-    printf 'export KVCLI_CLUSTER="%s"\nexport KVCLI_CACERT=%s\nexport KVCLI_AUTH=%s\n' "$(addresses '' "$(state)")" "$ca_cert" "$1" > "$login"
+choose_ca() { # STATE
+    if has_ca && ! asks_for_other_ca; then
+        check_ca "$ca_cert" "$ca_key"
+        return
+    fi
+    if has_gateway && [ "$(written "$gateway_settings" tls-ca-cert-file)" = "$ca_cert" ]; then
+        fail "nothing is changed, because the gateway of this machine relies on $ca_cert"
+    elif has_ca && printf %s "$1" | grep -q '^gateway_[0-9]'; then
+        fail "nothing is changed, because gateways rely on the present CA. To change it: kvd-setup rotate ca"
+    fi
+    make_ca
 }
 
-# While the node is alone, this can be repeated, as with another host or after a restore. The CA and the password stay.
-init() {
-    host=$(own_host "${1-}")
-    [ -z "$first_user" ] || check_user_name "$first_user"
-    need_no_rotation
+# A cluster that has grown is left as it is.
+init_again() { # STATE
+    if ! has_own_ca || [ ! -e "$login" ]; then
+        fail "this node is a member of a cluster already. To add a machine: kvd-setup invite"
+    fi
+    ! asks_for_other_ca || fail "this node is a member of a cluster already. To change its CA: kvd-setup rotate ca"
+    [ -z "$given_host" ] || is_announced "$host" "$1" || fail "this node is a member of a cluster already, at $(of_self bus_host "$1")"
+    [ -z "$lifetime" ] || [ "$lifetime" = "$(written "$settings" tls-cert-lifetime)" ] ||
+        [ "$("$programs/kvd" --check-config --tls-cert-lifetime "$lifetime" 2> /dev/null | sed -n 's/^tls-cert-lifetime = //p')" = "$(setting tls-cert-lifetime)" ] ||
+        fail "this node is a member of a cluster already. To change the lifetime, set tls-cert-lifetime in $settings"
+    say "this node is a member of a cluster already, and stays as it is"
+}
+
+# Whoever has changed the user default since keeps that, unless the node had to be set up again, as after a restore.
+set_password() { # yes: it had to
+    password=$(sed -n 's/^export KVCLI_AUTH=//p' "$login" 2> /dev/null | tr -d '\r' | grep .) || password=''
+    if [ -z "$password" ]; then
+        password=$(new_password)
+        printf 'export KVCLI_CLUSTER=""\nexport KVCLI_CACERT=%s\nexport KVCLI_AUTH=%s\n' "$ca_cert" "$password" > "$login.part"
+        take_part "$login"
+        set -- yes
+    fi
+    update_login "$(addresses '' "$(state)")"
+    if [ -n "$1" ] || order ACL LIST | grep -q '^user default .*nopass'; then
+        order ACL SETUSER default on "$(hash_of "$password")" allkeys allchannels allcommands > /dev/null
+    fi
+}
+
+# While the node is alone, it can get another host or another CA.
+init_alone() { # STATE WAS-STARTED
+    choose_ca "$1"
+    need_node_ports $bus_port $tls_port $http_port
     prepare
-    if [ -e "$data/log" ]; then
-        [ -n "$(setting data)" ] || fail "this node has data, and settings that kvd refuses. Correct them, or give the data up: empty $data"
-        [ -n "$(state)" ] || { chown -hR kvd:kvd "$data" && restart; } # root may have restored it
-        [ "$(of_state members "$(state)")" = 1 ] || fail "this node is a member of a cluster already. To add a machine: kvd-setup invite"
-    elif [ -e "$ca_key" ] && [ -n "$(setting join)" ]; then
-        fail "this machine has the keys of a cluster. To go back into it: systemctl start kvd. To begin another one: delete $ca_key first"
-    else
+    has_changed=''
+    if [ ! -e "$data/log" ]; then
         set_setting cluster ''
         set_setting join ''
         set_setting id 1
     fi
-    if [ -n "$given_cert$given_key" ] || [ ! -e "$data/log" ] || ! has_own_ca; then # else gateways may rely on this one
-        make_ca
-    fi
-    lifetime=${lifetime:-$(setting tls-cert-lifetime)}
+    [ ! -e "$scratch/ca.key" ] || install_ca
+    lifetime=${lifetime:-$(written "$settings" tls-cert-lifetime)}
     open_with_tls "$host"
-    check_machine
-    announce "$host"
-    password=$(sed -n 's/^export KVCLI_AUTH=//p' "$login" 2> /dev/null | tr -d '\r' | grep .) || password=$(new_password)
-    order ACL SETUSER default on "$(hash_of "$password")" allkeys allchannels allcommands > /dev/null
-    write_login "$password"
-    say "the cluster runs at $host:$tls_port. The administrator's password is in $login: keep a copy. For kvcli, run: . $login"
-    say "on each other machine, run: ssh root@$(uname -n) kvd-setup invite [--role standby|gateway] | kvd-setup join"
-    if [ -n "$first_user" ] && has_user "$first_user"; then
-        say "the user $first_user exists already, and keeps its URL"
-    elif [ -n "$first_user" ]; then
-        add_user "$first_user"
+    if [ -n "$has_changed" ] || ! is_announced "$host" "$1" || [ "$(of_self port "$1")" != $tls_port ]; then
+        check_machine
+        announce "$host"
+        set -- "$1" yes
     fi
+    set_password "$2"
+    say "the cluster runs at $host:$tls_port. The administrator's password is in $login: keep a copy. For kvcli, run: . $login"
+    say "to add a machine, run: kvd-setup invite [--role standby|gateway] | ssh root@MACHINE kvd-setup join"
+}
+
+init() {
+    host=$(own_host "$given_host")
+    [ -z "$first_user" ] || check_user_name "$first_user"
+    [ -z "$new_ca" ] || [ -z "$given_cert$given_key" ] || fail "give --new-ca, or --ca-cert and --ca-key, but not both"
+    need_no_gateway
+    need_no_rotation
+    keep_last_copy
+    was_started=''
+    if [ -e "$data/log" ] && [ -z "$(state)" ]; then
+        ! was_removed || fail "the node of this machine was removed from its cluster. To give its data up: empty $data"
+        ! has_ca || asks_for_other_ca || check_ca "$ca_cert" "$ca_key"
+        prepare
+        [ -n "$(setting data)" ] || fail "this node has data, and settings that kvd refuses. Correct them, or give the data up: empty $data"
+        chown -hR kvd:kvd "$data" # root may have restored it
+        restart
+        was_started=yes
+    elif [ ! -e "$data/log" ] && [ -e "$ca_key" ] && [ -n "$(setting join)" ]; then
+        fail "this machine has the keys of a cluster. To go back into it: systemctl start kvd. To begin another one: delete $ca_key first"
+    fi
+    now=$(state)
+    if [ -n "$now" ] && [ "$(of_state members "$now")" != 1 ]; then init_again "$now"; else init_alone "$now" "$was_started"; fi
+    [ -z "$first_user" ] || add_user "$first_user"
 }

@@ -22,9 +22,8 @@ invite_by_token() { # STATE
     printf '%s 2\njoin %s\nnodes %s\nlifetime %s\n' "$title" "$(addresses bus_ "$1")" "$(addresses '' "$1")" "$(setting tls-cert-lifetime)"
     printf 'voters %s\nstandbys %s\n' "$(addresses bus_ "$(echo "$1" | grep kind=voter)")" "$(addresses bus_ "$(echo "$1" | grep standby=yes)")"
     printf 'fingerprint %s\nname %s\ntoken %s\n' "$fingerprint" "$name" "$token"
-    [ ! -e "$login" ] || sed -i "s|^\(export KVCLI_CLUSTER=\).*|\1\"$(addresses '' "$1")\"|" "$login"
+    update_login "$(addresses '' "$1")"
     say "this invitation lets one $role join within $expires"
-    [ "$role" != standby ] || say "afterwards, let each gateway join again: else it does not follow a takeover"
 }
 
 invite_by_secret() { # STATE
@@ -81,4 +80,39 @@ read_invitation() {
 ask_cluster() { KVCLI_AUTH=$password "$programs/kvcli" -c "$nodes" --ca-fingerprint "$fingerprint" --user "$name" --timeout 15s --raw "$@"; }
 
 # Nobody else can use it afterwards. A node of 0.6.0 cannot do this, and the invitation then expires.
-withdraw() { ask_cluster ACL REDEEM "$name" > /dev/null 2>&1 || say "the invitation could not be withdrawn: kvcli ACL DELUSER $name"; }
+withdraw() {
+    case $(ask_cluster ACL REDEEM "$name" 2>&1) in
+    OK | *WRONGPASS*) ;;
+    *) say "the invitation could not be withdrawn. On a member: kvcli ACL DELUSER $name" ;;
+    esac
+}
+
+# The name of an invitation has a part of its cluster's id.
+is_inviting_cluster() { [ "$(printf %s "$1" | cut -c9-16)" = "$(echo "$name" | cut -d: -f4)" ]; } # CLUSTER-ID
+
+# Whether the CA that this machine has is good for the inviting cluster. Any reply shows that.
+trusts_inviting_cluster() {
+    KVCLI_AUTH=$password "$programs/kvcli" -c "$nodes" --tls --cacert "$ca_cert" --user "$name" --timeout 15s PING 2>&1 |
+        grep -q -e NOPERM -e WRONGPASS -e PONG
+}
+
+fetch_ca_cert() {
+    if ! said=$(ask_cluster ACL CREDENTIAL ca-cert 2>&1 > "$scratch/ca.crt"); then
+        case $said in
+        *WRONGPASS*) fail "this invitation is used up, expired or withdrawn: on a member, run kvd-setup invite" ;;
+        *) fail "the cluster cannot be asked, and the invitation is still good. $said" ;;
+        esac
+    fi
+}
+
+# Afterwards the name and the password are this machine's own.
+redeem() { # [FORMER-USER]
+    own_password=$(new_password)
+    set -- "$name" "$(uname -n | tr -cd 'A-Za-z0-9._-')" "$(hash_of "$own_password")" "$@"
+    if ! own_name=$(ask_cluster ACL REDEEM "$@" 2> /dev/null); then
+        own_name=$(ask_cluster ACL REDEEM "$1" "$2" "$3") || # a node of 0.6.0 takes no former user
+            fail "the cluster has not taken the invitation: on a member, run kvd-setup invite"
+        [ $# = 3 ] || say "delete the gateway's former user. On a member: kvcli ACL DELUSER $4"
+    fi
+    name=$own_name password=$own_password
+}

@@ -1,4 +1,4 @@
-# join.sh: a machine becomes a member or a gateway.
+# join.sh: a machine becomes a member.
 
 # Nothing that anybody has written.
 is_unused() {
@@ -7,53 +7,6 @@ is_unused() {
     [ "$(of_state members "$now")" = 1 ] && [ "$(of_state key_count "$now")" = 0 ] || return 1
     [ "$(of_state formed "$now")" = yes ] || return 0
     [ "$(ask ACL LIST)" = "user default on nopass ~* &* +@all" ] && [ -z "$(ask FUNCTION LIST)" ]
-}
-
-# Afterwards the name and the password are this machine's own.
-redeem() {
-    if ! said=$(ask_cluster ACL CREDENTIAL ca-cert 2>&1 > "$ca_cert.part"); then
-        case $said in
-        *WRONGPASS*) fail "this invitation is used up, expired or withdrawn: on a member, run kvd-setup invite" ;;
-        *) fail "the cluster cannot be asked, and the invitation is still good. $said" ;;
-        esac
-    fi
-    if [ "$role" = gateway ] && has_own_ca; then
-        [ "$(order ACL CREDENTIAL ca-fingerprint)" = "$fingerprint" ] || fail "the node of this machine belongs to another cluster"
-    fi
-    own_password=$(new_password)
-    name=$(ask_cluster ACL REDEEM "$name" "$(uname -n | tr -cd 'A-Za-z0-9._-')" "$(hash_of "$own_password")") ||
-        fail "the cluster has not taken the invitation: on a member, run kvd-setup invite"
-    password=$own_password
-    replace_file "$ca_cert"
-}
-
-gateway_is_ready() { "$programs/kvcli" -p $gateway_port --timeout 2s ping 2>&1 | grep -q -e PONG -e NOAUTH; }
-
-join_as_gateway() {
-    redeem
-    if ! has_own_ca && is_unused; then
-        systemctl disable --quiet kvd
-        clear_data
-    fi
-    echo "$password" > "$gateway_password.part"
-    replace_file "$gateway_password"
-    settings=$gateway_settings
-    touch "$settings"
-    former=$(sed -n 's/^user  *\(gateway:.*\)/\1/p' "$settings")
-    set_setting nodes "$nodes"
-    set_setting user "$name"
-    set_setting password ''
-    set_setting password-file "$gateway_password"
-    set_setting tls-nodes yes
-    set_setting tls-ca-cert-file "$ca_cert"
-    restart kvd-gateway
-    grep -qE '^(listen|tls-listen|unixsocket)' "$settings" || wait_for gateway_is_ready ||
-        fail "the gateway does not reach the cluster: journalctl -u kvd-gateway says why"
-    case $nodes in
-    *,*) ;;
-    *) say "it knows one node, and cannot start while that is down. Join again when the cluster has all its nodes" ;;
-    esac
-    say "the gateway runs, as the user $name${former:+. Delete its former one: kvcli ACL DELUSER $former}"
 }
 
 has_joined_or_ended() {
@@ -75,6 +28,8 @@ take_keys() { # HOST
         return
     fi
     redeem
+    cat "$scratch/ca.crt" > "$ca_cert.part"
+    replace_file "$ca_cert"
     if ! ask_cluster ACL CREDENTIAL ca-key > "$ca_key.part" || ! ask_cluster ACL CREDENTIAL secret > "$secret.part"; then
         fail "the cluster has not sent its keys: on a member, run kvd-setup invite"
     fi
@@ -92,11 +47,52 @@ check_role() { # HOST
     esac
 }
 
-join_as_member() {
-    host=$(own_host "${1-}")
+is_member_of_inviting_cluster() { # STATE
+    [ "$(of_state formed "$1")" = yes ] || return 1
+    if [ "$form" = 2 ]; then
+        is_inviting_cluster "$(of_state cluster_id "$1")"
+    else
+        [ "$(base64 -w0 "$(setting secret-file)" 2> /dev/null)" = "$secret_text" ]
+    fi
+}
+
+join_again() { # STATE
+    [ "$(of_self standby "$1")" = yes ] && own_role=standby || own_role=voter
+    [ "$form" = 1 ] || [ "$own_role" = "$role" ] || fail "the node of this machine is a $own_role of this cluster already, and the invitation is for a $role"
+    [ -z "$given_host" ] || is_announced "$host" "$1" || fail "the node of this machine is a member of this cluster already, at $(of_self bus_host "$1")"
+    [ "$form" = 1 ] || withdraw
+    say "node $(of_state node_id "$1") is a member of this cluster already, and stays as it is"
+}
+
+check_member() {
+    keep_last_copy
+    [ ! -e "$data/log" ] || [ -n "$(state)" ] || was_removed ||
+        fail "the node of this machine has data of its own, and does not run. Start it: systemctl start kvd. Or, to give its data up, empty $data, and join again"
     is_unused || fail "the node of this machine has data of its own. To give it up: systemctl stop kvd, empty $data, and join again"
-    [ "$form" = 1 ] || check_role "$host"
+    if [ "$form" = 1 ]; then
+        ! has_own_ca || fail "this machine has the keys of another cluster. To give them up, delete $node_settings and $ca_key"
+        need_node_ports $bus_port $client_port
+        return
+    fi
+    check_role "$host"
     need_no_rotation
+    need_node_ports $bus_port $tls_port $http_port
+    fetch_ca_cert
+    if has_gateway && [ "$(written "$gateway_settings" tls-ca-cert-file)" = "$ca_cert" ] && ! trusts_inviting_cluster; then
+        fail "the gateway of this machine belongs to another cluster. To give it up: systemctl disable --now kvd-gateway, and delete $gateway_settings"
+    fi
+}
+
+join_as_member() {
+    [ -z "$given_port" ] || fail "--port is for a gateway, and this invitation is for a $role"
+    host=$(own_host "$given_host") now=$(state)
+    if is_member_of_inviting_cluster "$now"; then
+        join_again "$now"
+        return
+    fi
+    check_member
+    begin_changes kvd
+    prepare
     take_keys "$host"
     set_setting cluster ''
     set_setting join "$join"
@@ -104,13 +100,17 @@ join_as_member() {
     clear_data
     check_machine
     restart
-    wait_for has_joined_or_ended || fail "the node still waits for the cluster: $(last_words)"
+    if ! wait_for has_joined_or_ended; then
+        keep_changes
+        fail "the node still waits for the cluster: $(last_words)"
+    fi
     now=$(state)
     if [ "$(of_state formed "$now")" != yes ]; then
         why=$(last_words)
         clear_data
-        fail "the cluster refuses this node, which is stopped: $why"
+        fail "the cluster refuses this node: $why"
     fi
+    keep_changes
     id=$(of_state node_id "$now")
     if ! wait_for leads_or_follows; then
         fail "node $id is added, but the members do not reach $host:$bus_port. Open that port. If the address is wrong:
@@ -123,6 +123,5 @@ kvcli remove $id, then empty $data, and join again with the right one"
 
 join_cluster() {
     read_invitation
-    prepare
-    if [ "$role" = gateway ]; then join_as_gateway; else join_as_member "$@"; fi
+    if [ "$role" = gateway ]; then join_as_gateway; else join_as_member; fi
 }

@@ -9,10 +9,18 @@ state() { ask RAFT STATUS 2>/dev/null || true; }           # nothing, while no n
 of_state() { printf '%s\n' "$2" | sed -n "s/^$1://p"; }     # NAME STATE
 of_self() { printf '%s\n' "$2" | sed -n "/,self=yes,/s/.*[:,]$1=\([^,]*\).*/\1/p"; }
 
-setting() { "$programs/kvd" --config "$settings" --data "$data" --check-config 2>/dev/null | sed -n "s/^$1 = //p" | tr -d '"'; }
+setting() { "$programs/kvd" --config "$node_settings" --data "$data" --check-config 2>/dev/null | sed -n "s/^$1 = //p" | tr -d '"'; }
+
+# As the file has it. This also works while kvd refuses the settings.
+written() { sed -n "s/^$2[[:blank:]=][[:blank:]=]*//p" "$1" 2> /dev/null | tr -d '"\r' | sed 's/[[:blank:]]*$//' | tail -n 1; } # FILE NAME
+
+has_gateway() { [ -n "$(written "$gateway_settings" nodes)" ]; }
+is_only_gateway() { has_gateway && [ ! -e "$data/log" ] && [ -z "$(written "$node_settings" tls-ca-key-file)" ]; }
+need_no_gateway() { ! is_only_gateway || fail "this machine has a gateway, and no node. Run this on a member of the cluster"; }
 
 # In the place of the line that sets it, or that shows how.
 set_setting() { # NAME VALUE; no VALUE: not set
+    [ "$(written "$settings" "$1")" != "$2" ] || return 0
     line=$(grep -nE "^$1[[:blank:]=]" "$settings" || grep -nE "^#$1[[:blank:]]" "$settings" || true)
     awk -v at="${line%%:*}" -v name="$1" -v value="$2" '
         NR != at { print; next }
@@ -22,10 +30,21 @@ set_setting() { # NAME VALUE; no VALUE: not set
     replace_file "$settings"
 }
 
+# A file that is as it should be stays untouched.
+take_part() { # FILE
+    if cmp -s "$1.part" "$1"; then
+        rm -f "$1.part"
+    else
+        sync "$1.part"
+        mv -f "$1.part" "$1"
+        has_changed=yes
+    fi
+}
+
 replace_file() { # that only root changes, and kvd reads
     chown root:kvd "$1.part"
     chmod 0640 "$1.part"
-    mv -f "$1.part" "$1"
+    take_part "$1"
 }
 
 # Whoever stops a node whose files were deleted has no data any more.
@@ -36,12 +55,14 @@ keep_last_copy() {
 Save the data (kvcli backup FILE). Then stop the node (systemctl stop kvd), and do this again"
 }
 
+was_removed() { [ "$(written "$node_settings" tls-ca-key-file)" = "$ca_key" ] && [ ! -e "$ca_key" ]; }
+
 prepare() {
     keep_last_copy
     getent group kvd > /dev/null || groupadd --system kvd
     getent passwd kvd > /dev/null ||
         useradd --system --gid kvd --home-dir "$data" --no-create-home --shell /usr/sbin/nologin kvd
-    install -d -o root -g kvd -m 0750 /etc/kvd
+    [ "$(stat -c %G /etc/kvd 2> /dev/null)" = kvd ] || install -d -o root -g kvd -m 0750 /etc/kvd
     if [ ! -e "$secret" ]; then
         head -c 32 /dev/urandom | base64 > "$secret.part"
         replace_file "$secret"
@@ -50,6 +71,7 @@ prepare() {
         cat "$programs/../share/kvd/kvd.conf" > "$settings.part"
         replace_file "$settings"
     fi
+    update_login
 }
 
 restart() { # [UNIT]
@@ -57,6 +79,66 @@ restart() { # [UNIT]
     systemctl daemon-reload # the unit may be another one since `make install`
     systemctl enable --quiet "$unit"
     systemctl restart "$unit" || fail "$unit does not start: journalctl -u $unit says why"
+}
+
+main_process() { systemctl show "$1" --property=MainPID --value 2> /dev/null || echo 0; }
+
+# False after an upgrade, until the restart.
+runs_this_program() { # UNIT
+    [ "$(stat -L -c %d:%i "/proc/$(main_process "$1")/exe" 2> /dev/null)" = "$(stat -L -c %d:%i "$programs/kvd")" ]
+}
+
+keep_running() { # UNIT
+    if systemctl is-active --quiet "$1" && runs_this_program "$1"; then
+        systemctl is-enabled --quiet "$1" || systemctl enable --quiet "$1"
+    else
+        restart "$1"
+    fi
+}
+
+# A unit that cannot open its port tries for ever. It would take the port when its owner restarts.
+need_free_port() { # UNIT PORT WHAT-TO-DO [loopback]
+    sockets=$(cat /proc/net/tcp /proc/net/tcp6 2> /dev/null | awk -v port="$(printf %04X "$2")" -v where="${4-}" '
+        $4 == "0A" && split($2, at, ":") == 2 && at[2] == port &&
+            (where == "" || at[1] ~ /^(0+|(0+FFFF0000)?0100007F)$/) { print $10 }')
+    for socket in $sockets; do
+        find "/proc/$(main_process "$1")/fd" -lname "socket:\\[$socket\\]" 2> /dev/null | grep -q . ||
+            fail "nothing is changed, because another program listens on port $2. $3"
+    done
+}
+
+need_node_ports() { # PORT...
+    for port; do need_free_port kvd "$port" "A node needs that port"; done
+}
+
+# Until keep_changes, a failure puts the files and the unit back as they are now.
+begin_changes() { # UNIT
+    former_unit=$1 former_state=$(systemctl is-active "$1" || true):$(systemctl is-enabled "$1" 2> /dev/null || true)
+    former_process=$(main_process "$1")
+    former_files=$(mktemp -d -p /run)
+    [ ! -d /etc/kvd ] || cp -a /etc/kvd "$former_files"
+}
+
+keep_changes() {
+    rm -rf "$former_files"
+    former_files=''
+}
+
+undo_changes() {
+    [ -n "$former_files" ] || return 0
+    [ "$(main_process "$former_unit")" = "$former_process" ] && [ "$former_process" != 0 ] || systemctl stop "$former_unit" || true
+    [ "${former_state#*:}" = enabled ] || systemctl disable --quiet "$former_unit" || true
+    for file in "$node_settings" "$gateway_settings" "$gateway_password" "$secret" "$ca_cert" "$ca_key"; do
+        if [ ! -e "$former_files/kvd/${file##*/}" ]; then
+            rm -f "$file"
+        elif ! cmp -s "$former_files/kvd/${file##*/}" "$file"; then
+            cp -a "$former_files/kvd/${file##*/}" "$file"
+        fi
+    done
+    [ -d "$former_files/kvd" ] || rmdir /etc/kvd 2> /dev/null || true
+    systemctl reset-failed "$former_unit" 2> /dev/null || true
+    [ "${former_state%:*}" != active ] || systemctl start "$former_unit" || true
+    keep_changes
 }
 
 # The address by which other machines find this one, with brackets if it needs them.
@@ -96,7 +178,28 @@ wait_for() { # COMMAND...: until it succeeds
 
 leads_or_follows() { [ "$(of_state leader_id "$(state)")" -gt 0 ] 2>/dev/null; }
 
-need_cluster() { leads_or_follows || fail "there is no node here that is in a cluster: kvd-setup init"; }
+need_cluster() {
+    need_no_gateway
+    ! leads_or_follows || return 0
+    ! was_removed || fail "the node of this machine was removed from its cluster. Run this on a member"
+    [ -z "$(state)" ] || fail "the node of this machine knows no leader: kvcli -s $data/admin.sock status"
+    [ ! -e "$data/log" ] || fail "the node of this machine does not run: systemctl start kvd"
+    fail "there is no node here. Run this on a member. Or, to make a new cluster: kvd-setup init"
+}
+
+# Without brackets.
+is_announced() { [ "$(of_self bus_host "$2")" = "$(echo "$1" | tr -d '[]')" ]; } # HOST STATE
+
+start() {
+    if is_only_gateway; then
+        keep_running kvd-gateway
+        return
+    fi
+    ! was_removed || fail "the node of this machine was removed from its cluster. To come back: empty $data, and join again"
+    prepare
+    keep_running kvd
+    wait_for leads_or_follows || fail "kvd runs, but finds no leader: journalctl -u kvd says why"
+}
 
 addresses() { # PREFIX STATE: of all members, with commas
     printf '%s\n' "$2" | sed -n "s/^member_.*[:,]$1host=\([^,][^,]*\),$1port=\([0-9]*\).*/\1 \2/p" |
@@ -117,6 +220,18 @@ new_password() { od -An -N24 -tx1 /dev/urandom | tr -d ' \n'; }
 hash_of() { printf '#%s' "$(printf %s "$1" | sha256sum | cut -c1-64)"; } # printf is no process, so ps shows no password
 
 has_own_ca() { [ -n "$(setting tls-ca-key-file)" ]; }
+
+# A copy of the login outlives the machines that it lists. So on a member, it asks the node for the present ones.
+update_login() { # [NODES]
+    [ -e "$login" ] || return 0
+    asks="KVCLI_CLUSTER=\$(kvd-setup nodes 2> /dev/null || echo \"\$KVCLI_CLUSTER\")"
+    cp -p "$login" "$login.part"
+    grep -qF 'kvd-setup nodes' "$login" || printf '%s\n' "$(cat "$login")" "$asks" > "$login.part"
+    [ -z "${1-}" ] || sed -i "s|^\(export KVCLI_CLUSTER=\).*|\1\"$1\"|" "$login.part"
+    take_part "$login"
+}
+
+print_nodes() { has_own_ca && addresses '' "$(state)" | grep .; }
 
 # No port is left without TLS.
 open_with_tls() { # HOST

@@ -25,3 +25,9 @@ def eventually(what: Callable[[], object], message: str) -> None:
 
 def kvcli(machine: Machine, *arguments: str) -> str:
     return machine.run("kvcli", "-s", SOCKET, *arguments, check=False).stdout.strip()
+
+
+def snapshot(machine: Machine) -> str:
+    """Differs after a file in /etc/kvd was written, or a unit was started, stopped, enabled or disabled."""
+    return machine.shell("find /etc/kvd -type f -printf '%p %i %T@ %m\\n' -exec sha256sum {} + | sort; "
+                         "systemctl show kvd kvd-gateway -p InvocationID -p ActiveState -p UnitFileState", check=False)

@@ -31,8 +31,10 @@ def execute(nodes: dict[str, Machine], name: str, command: str) -> str:
     stdin = ""
     if ssh := re.match(r"ssh root@(\w+) (.*?) \| ", command):
         stdin, command = execute(nodes, ssh[1], ssh[2]), command[ssh.end():]
+    if ssh := re.match(r"(.*?) \| ssh root@(\w+) ", command):
+        stdin, name, command = execute(nodes, name, ssh[1]), ssh[2], command[ssh.end():]
     command = re.sub(r"^apt ", "apt -y ", command)
-    if name == "node1" and command.startswith("kvcli "):  # each command gets a new shell here
+    if name in ("node1", "node4") and command.startswith("kvcli "):  # each command gets a new shell here
         command = f"{LOGIN}; {command}"
     if " force-new-cluster " in command and not command.endswith(" --accept-data-loss"):
         assert "Nothing was changed" in nodes[name].shell(command, check=False)
@@ -66,4 +68,4 @@ def lines(page: str, heading: str) -> list[str]:
 def replace_disk(nodes: dict[str, Machine], name: str, member: str = "node1") -> None:
     """The page's steps for node3, on this machine."""
     for machine, command in commands("install-debian.md", "Replace a disk or a machine"):
-        execute(nodes, machine.replace("node3", name), command.replace("root@node1", f"root@{member}"))
+        execute(nodes, member if " invite " in command else machine.replace("node3", name), command.replace("root@node3", f"root@{name}"))

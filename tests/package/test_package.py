@@ -79,7 +79,7 @@ def test_one_command_adds_the_next_node(start: Start) -> None:
     refused = third.run("kvcli", "-h", first.address, "get", "k", check=False)
     assert refused.returncode != 0 and "protected mode" in refused.stderr, "nobody has a password yet"
     again = first.run("kvd-setup", "join", stdin=invitation, check=False)
-    assert again.returncode == 1 and "data of its own" in again.stderr
+    assert again.returncode == 0 and "a member of this cluster already" in again.stderr
 
     first.run("systemctl", "kill", "--kill-whom=main", "--signal=KILL", "kvd")
     eventually(lambda: kvcli(second, "set", "k", "later") == "OK", "two of three do not serve")

@@ -1,0 +1,108 @@
+"""Each command of kvd-setup can be repeated, and changes nothing on a wrong machine."""
+import shutil
+
+import debian
+import pytest
+from installed import eventually, kvcli, snapshot
+from manual import LOGIN, commands, execute, voters
+from test_secure_cluster import OWN_ARCHITECTURE, PAGE, application, fixture_installed, form, refusal
+
+pytestmark = pytest.mark.parametrize("system", ["bookworm"], indirect=True)
+FIXTURES = [fixture_installed]
+
+
+def unchanged(machine, command, stdin="", code=0):
+    """Returns what it has said."""
+    before = snapshot(machine)
+    result = machine.run("sh", "-c", command, stdin=stdin, check=False)
+    assert result.returncode == code and snapshot(machine) == before, result
+    return result.stdout + result.stderr
+
+
+def test_a_second_run_changes_nothing(installed):
+    nodes = installed()
+    first, second, _, app = nodes.values()
+    assert first.shell("kvd-setup init --user shop").startswith("redis://")
+    assert "redis://" not in unchanged(first, "kvd-setup init --user shop")
+    form(nodes)
+    first.shell("kvd-setup invite | kvd-setup join; kvd-setup user billing '~b:*'")
+    before, users = [snapshot(machine) for machine in nodes.values()], kvcli(first, "ACL", "LIST")
+    assert [execute(nodes, name, command) for name, command in commands(PAGE, "Form a cluster")] == [""] * 4
+    for machine in nodes.values():
+        machine.shell("kvd-setup start")
+    assert second.shell("kvd-setup user billing '~b:*' && kvd-setup user billing") == ""
+    assert "other rules" in refusal(second, "kvd-setup user billing '~c:*'")
+    assert [snapshot(machine) for machine in nodes.values()] == before and kvcli(first, "ACL", "LIST") == users
+
+    for machine, role in (second, "voter"), (app, "gateway"):
+        invitation = first.shell(f"kvd-setup invite --role {role}")
+        assert ["withdrawn" in unchanged(machine, "kvd-setup join", invitation) for _ in range(2)] == [False, False]
+    assert kvcli(first, "ACL", "SETUSER", "default", "resetpass", ">changed") == "OK"
+    unchanged(first, "kvd-setup init")
+    assert kvcli(first, "ACL", "LIST").split("\n")[1].count("#") == 1
+
+
+def test_wrong_machines_stay_as_they_are(installed):
+    first, second, other, app = installed().values()
+    for command in "user shop", "invite":
+        assert "no node here" in unchanged(app, f"kvd-setup {command}", code=1)
+    first.shell("kvd-setup init")
+    other.shell("kvd-setup init")
+    app.shell("kvd-setup join", stdin=first.shell("kvd-setup invite --role gateway"))
+    eventually(lambda: "gateway_0" in kvcli(first, "RAFT", "STATUS"), "the gateway is not attached")
+    assert "gateways rely" in unchanged(first, "kvd-setup init --new-ca", code=1)
+    second.shell("kvd-setup join", stdin=first.shell("kvd-setup invite"))
+    eventually(lambda: voters(first) == 2, "it does not join")
+    for command in "init", "user shop", "invite":
+        assert "has a gateway, and no node" in unchanged(app, f"kvd-setup {command}", code=1)
+    for machine, command in (second, "init"), (first, "init --new-ca"), (first, "init 10.215.0.99"):
+        assert "a member of a cluster already" in unchanged(machine, f"kvd-setup {command}", code=1)
+    for machine, inviter, role, words, cause in (
+            (app, other, "gateway", "", "serves another cluster"), (app, other, "voter", "", "belongs to another cluster"),
+            (second, other, "gateway", "", "belongs to another cluster"), (second, other, "voter", "", "data of its own"),
+            (other, first, "voter", "", "data of its own"), (second, first, "standby", "", "is a voter"),
+            (second, first, "voter", "10.215.0.99", "already, at"), (second, first, "voter", "--port 6380", "for a gateway")):
+        assert cause in unchanged(machine, f"kvd-setup join {words}", inviter.shell(f"kvd-setup invite --role {role}"), code=1)
+    first.shell(f"{LOGIN}; kvcli remove 2")
+    eventually(lambda: "ca.key" not in second.shell("ls /etc/kvd"), "it keeps its keys")
+    for command in "init", "start", "user shop", "invite":
+        assert "was removed" in unchanged(second, f"kvd-setup {command}", code=1)
+
+
+def test_a_gateway_beside_redis_and_one_that_joins_again(installed):
+    first, _, _, app = installed().values()
+    url = first.shell("kvd-setup init --user shop").strip()
+    app.shell("systemd-run --unit other systemd-socket-activate --listen 6379 --accept true; systemctl is-active other")
+    eventually(lambda: ":18EB " in app.shell("cat /proc/net/tcp*"), "nobody listens")
+    invitation = first.shell("kvd-setup invite --role gateway")
+    assert "--port" in unchanged(app, "kvd-setup join", invitation, code=1)
+
+    app.shell("mkdir /etc/kvd; echo max-clients none > /etc/kvd/gateway.conf")
+    said = refusal(app, "kvd-setup join --port 6380", invitation)
+    assert app.shell("cat /etc/kvd/*; systemctl is-enabled kvd-gateway; systemctl is-active kvd-gateway", check=False).split() == \
+        ["max-clients", "none", "disabled", "inactive"]
+    first.shell(f"{LOGIN}; {said[said.index('kvcli ACL DELUSER'):]}")
+
+    app.shell("rm /etc/kvd/gateway.conf; kvd-setup join --port 6380", stdin=first.shell("kvd-setup invite --role gateway"))
+    assert application(app, url.replace(":6379", ":6380"), 0.1)[0] > 0
+    former = kvcli(first, "ACL", "USERS")
+    app.shell("rm /etc/kvd/gateway.password; kvd-setup join", stdin=first.shell("kvd-setup invite --role gateway"))
+    users = kvcli(first, "ACL", "USERS")
+    assert users != former and users.count("gateway") == former.count("gateway") == 1
+    assert application(app, url.replace(":6379", ":6380"), 0.1)[0] > 0
+
+
+def test_a_ca_that_is_not_valid_yet_and_an_upgrade(installed, tmp_path):
+    first = installed()["node1"]
+    first.shell("kvd-setup init")
+    debian.run("faketime", "+30 days", debian.TREE / "build/kvd", "new-ca", tmp_path / "ca.crt", tmp_path / "ca.key")
+    for name in "ca.crt", "ca.key":
+        first.shell(f"cat > /etc/kvd/{name}", stdin=(tmp_path / name).read_text())
+    assert "clock" in unchanged(first, "kvd-setup init", code=1)
+    first.shell(f"kvd-setup init --new-ca; {LOGIN}; kvcli set k v")
+
+    first.shell("sed -i '/kvd-setup nodes/d; s/10.215.0.1:/10.215.0.99:/' /etc/kvd/admin.env")  # as 0.6.0 wrote it, long ago
+    process = first.shell("systemctl show kvd -p MainPID")
+    shutil.copy(debian.build_tarball(OWN_ARCHITECTURE), first.root / "root/later.tar.gz")
+    first.shell("tar -xzf /root/later.tar.gz -C /usr/local --strip-components=1 && kvd-setup start")
+    assert first.shell("systemctl show kvd -p MainPID") != process and first.shell(f"{LOGIN}; kvcli get k") == "v\n"
