@@ -37,5 +37,6 @@ complete -c kvcli -n '__kvd_behind archive; or __kvd_behind backup; or __kvd_beh
 complete -c kvd-setup -n __fish_use_subcommand -a start -d 'run a node on this machine'
 complete -c kvd-setup -n __fish_use_subcommand -a invite -d 'let another machine join the cluster'
 complete -c kvd-setup -n __fish_use_subcommand -a join -d 'join the cluster that has invited this machine'
+complete -c kvd-setup -n __fish_use_subcommand -a rotate -d 'change the secret, the CA or the password'
 complete -c kvd-setup -n __fish_use_subcommand -a init -d 'make a secure cluster'
 complete -c kvd-setup -n __fish_use_subcommand -a user -d 'give an application a user'

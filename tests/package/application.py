@@ -1,7 +1,8 @@
-"""application.py URL SECONDS [CA-FILE HOST...]: counts through a gateway with redis-py, and ends at the first error.
+"""application.py URL SECONDS [CA-FILE HOST...]: counts through a gateway with redis-py, and ends at the first error, or at SIGTERM.
 
 With hosts, it also logs in at each of them again and again, with a new handshake. It prints how many certificates each has shown.
 """
+import signal
 import sys
 import time
 import urllib.parse
@@ -12,7 +13,8 @@ url, seconds, hosts = sys.argv[1], float(sys.argv[2]), sys.argv[4:]
 login, gateway = urllib.parse.urlparse(url), redis.Redis.from_url(url)
 seen: dict[str, set[str]] = {host: set() for host in hosts}
 count, end = int(gateway.get("a-telling-key") or 0), time.monotonic() + seconds
-while time.monotonic() < end:
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
+while time.monotonic() < end and not signal.sigpending():
     replies = gateway.pipeline().incr("a-telling-key").set("text", "a-telling-value").get("text").execute()
     count += 1
     assert replies == [count, True, b"a-telling-value"], replies

@@ -138,16 +138,21 @@ class Machine:
         (root / "etc/machine-id").write_text("uninitialized\n")
         state = root.parent / "state"  # kvd keeps no data on an overlay
         run("cp", "--archive", root / "var/lib", state)
+        self.state, self.log = state, log
+        self.boot()
+
+    def boot(self) -> None:
+        root, name, namespace, state, log = self.root, self.name, self.namespace, self.state, self.log
         self.group = control_group(namespace)
-        with open(log, "w") as file:
+        with open(log, "a") as file:
             self.process = subprocess.Popen(
                 ["sh", "-c", 'echo $$ > "$0/cgroup.procs" && exec "$@"', self.group, "systemd-nspawn", "--quiet", "--boot",
                  "--register=no", "--keep-unit", "--console=read-only", f"--directory={root}", f"--bind={state}:/var/lib",
                  f"--machine={name}", f"--network-namespace-path=/run/netns/{namespace}"],
                 env={**environment(), "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"}, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
         self.leader = self._wait_for_leader()
-        state = self.run("systemctl", "is-system-running", "--wait", check=False, seconds=SECONDS_TO_BOOT).stdout.strip()
-        assert state in ("running", "degraded"), f"{name} does not boot: {state}; see {log}"
+        said = self.run("systemctl", "is-system-running", "--wait", check=False, seconds=SECONDS_TO_BOOT).stdout.strip()
+        assert said in ("running", "degraded"), f"{name} does not boot: {said}; see {log}"
 
     def _wait_for_leader(self) -> str:
         deadline = time.monotonic() + SECONDS_TO_BOOT

@@ -26,13 +26,19 @@ def commands(page: str, heading: str) -> list[tuple[str, str]]:
     return found
 
 
+def split_at_ssh(name: str, command: str) -> list[tuple[str, str]]:
+    """The machines and their commands, in the order of the pipe."""
+    if ssh := re.fullmatch(r"ssh root@(\w+) (.*?) \| (.*)", command):
+        return [(ssh[1], ssh[2]), (name, ssh[3])]
+    if ssh := re.fullmatch(r"(.*?) \| ssh root@(\w+) (.*)", command):
+        return [(name, ssh[1]), (ssh[2], ssh[3])]
+    return [(name, command)]
+
+
 def execute(nodes: dict[str, Machine], name: str, command: str) -> str:
     """What the machines lack are a terminal, and ssh to each other."""
-    stdin = ""
-    if ssh := re.match(r"ssh root@(\w+) (.*?) \| ", command):
-        stdin, command = execute(nodes, ssh[1], ssh[2]), command[ssh.end():]
-    if ssh := re.match(r"(.*?) \| ssh root@(\w+) ", command):
-        stdin, name, command = execute(nodes, name, ssh[1]), ssh[2], command[ssh.end():]
+    *before, (name, command) = split_at_ssh(name, command)
+    stdin = execute(nodes, *before[0]) if before else ""
     command = re.sub(r"^apt ", "apt -y ", command)
     if name in ("node1", "node4") and command.startswith("kvcli "):  # each command gets a new shell here
         command = f"{LOGIN}; {command}"
