@@ -255,6 +255,7 @@ forget_keys() {
     if [ "${EXIT_STATUS-}" = 4 ] && [ "$(setting tls-ca-key-file)" = "$ca_key" ] &&
         [ "$(systemctl show kvd --property=StatusText --value)" = 'removed from the cluster' ]; then
         rm -f "$ca_key" "$secret"
+        forget_rotation
         systemctl disable --quiet --no-reload kvd
         say "this node was removed from its cluster, so $ca_key and $secret are deleted"
         [ ! -e "$login" ] || say "$login still has the administrator's password: move it to another machine"
