@@ -6,6 +6,7 @@ import sys
 import time
 from pathlib import Path
 
+import debian
 import pytest
 from installed import SOCKET, eventually, kvcli
 from manual import LOGIN, commands, execute, follow, voters
@@ -181,6 +182,10 @@ def test_interruptions_a_standby_and_two_that_begin_at_once(installed):
     far.shell("kvd-setup join", stdin=first.shell("kvd-setup invite --role standby"))
     first.shell("kvd-setup join", stdin=first.shell("kvd-setup invite --role gateway"))
     eventually(lambda: voters(first) == 2 and links(far) == ["yes", "yes"], "no standby")
+    debian.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", "/CN=narrow", "-addext",
+               f"nameConstraints=critical,permitted;IP:{first.address}/255.255.255.255", "-keyout", first.root / "root/narrow.key",
+               "-out", first.root / "root/narrow.crt")
+    assert f"can be made for {second.address}" in refuses(first, "rotate ca --ca-cert narrow.crt --ca-key narrow.key")
     for kind, file in (("secret", "secret"), ("ca", "ca.key")):
         old = read(first, file)
         interrupt_everywhere(far, kind)
