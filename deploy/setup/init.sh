@@ -82,6 +82,7 @@ init_alone() { # STATE WAS-STARTED
     prepare
     has_changed=''
     if [ ! -e "$data/log" ]; then
+        forget_rotation
         set_setting cluster ''
         set_setting join ''
         set_setting id 1

@@ -28,6 +28,7 @@ take_keys() { # HOST
         return
     fi
     redeem
+    forget_rotation
     cat "$scratch/ca.crt" > "$ca_cert.part"
     replace_file "$ca_cert"
     if ! ask_cluster ACL CREDENTIAL ca-key > "$ca_key.part" || ! ask_cluster ACL CREDENTIAL secret > "$secret.part"; then

@@ -270,7 +270,7 @@ gateways_without_new_ca() {
     done
 }
 
-say_gateway() { echo "  on the machine of the gateway $1, run: ssh root@$(uname -n) kvd-setup invite --role gateway | kvd-setup rotate ca"; }
+say_gateway() { echo "  for the gateway $1, run here: kvd-setup invite --role gateway | ssh root@ITS-MACHINE kvd-setup rotate ca"; }
 
 without_new_ca() {
     members | while read -r node at port connected _; do
@@ -469,18 +469,18 @@ ask_known_cluster() { KVCLI_AUTH=$password "$programs/kvcli" -c "$nodes" --tls -
 
 # A new CA comes only in the invitation. What a node sends can only take CAs away.
 rotate_on_gateway() {
-    how='ssh root@MEMBER kvd-setup invite --role gateway | kvd-setup rotate ca'
+    how="kvd-setup invite --role gateway | ssh root@$(uname -n) kvd-setup rotate ca"
     grep -qE "^tls-ca-cert-file[[:blank:]=]+$ca_cert" "$gateway_settings" ||
         fail "kvd-setup join has not set up this gateway. Rotate by hand, as in the manual's page on security"
-    [ -z "$given_key$again" ] || fail "a rotation begins on a member. Here, run: $how"
+    [ -z "$given_key$again" ] || fail "a rotation begins on a member. Then run there: $how"
     read_offer "$([ -t 0 ] && echo 0 || echo "$seconds_to_wait")"
-    [ -n "$invitation" ] || fail "a gateway needs an invitation for this. Run: $how"
-    [ "$role" = gateway ] || fail "this invitation is for a $role, and this machine has only a gateway. Run: $how"
+    [ -n "$invitation" ] || fail "a gateway needs an invitation for this. On a member, run: $how"
+    [ "$role" = gateway ] || fail "this invitation is for a $role, and this machine has only a gateway. On a member, run: $how"
     if [ -n "$offered" ]; then
         unpack new-ca-cert "$work/cert"
         [ -s "$work/cert" ] || fail "this invitation has no new CA. It must come from a member that has it, and has not finished the rotation.
 If this gateway has the new CA already, finish the rotation on the members first"
-        [ "$(kept_id "$work")" = "$offered" ] || fail "this invitation is not a whole one. Run: $how"
+        [ "$(kept_id "$work")" = "$offered" ] || fail "this invitation is not a whole one. On a member, run: $how"
         has_all_of "$ca_cert" "$work/cert" || why=$(ask_known_cluster ACL CREDENTIAL ca-fingerprint 2>&1) ||
             fail "nothing is changed, because this gateway's cluster has not confirmed the invitation. $why"
         trust_too "$work/cert"

@@ -9,7 +9,7 @@ from pathlib import Path
 import debian
 import pytest
 from installed import SOCKET, eventually, kvcli
-from manual import LOGIN, commands, execute, follow, voters
+from manual import LOGIN, commands, execute, follow, split_at_ssh, voters
 from test_secure_cluster import fixture_installed, form, refusal
 
 __all__ = ["fixture_installed"]
@@ -48,9 +48,10 @@ def picture(machine):
 def follow_twice(nodes, heading):
     for name, command in commands(PAGE, heading):
         execute(nodes, name, command)
-        before = picture(nodes[name])
+        machine = nodes[split_at_ssh(name, command)[-1][0]]
+        before = picture(machine)
         execute(nodes, name, command)
-        assert picture(nodes[name]) == before, f"{name}# {command}"
+        assert picture(machine) == before, f"{name}# {command}"
 
 
 def rotate(machine, words, invitation=""):
