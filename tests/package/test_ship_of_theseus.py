@@ -50,13 +50,18 @@ def load(machine, url):
     assert process.returncode == 0
 
 
-def back_up(machine, settings):
-    """Until the bucket has this moment."""
+def offsite_ms(machine):
+    return int(re.search(r"offsite_backup_ms:(\d+)", kvcli(machine, "RAFT", "STATUS"))[1])
+
+
+def back_up(members, settings):
+    """At the first one, until all know that the bucket has this moment."""
+    machine = members[0]
     machine.shell("cat > /etc/kvd/rclone.conf", stdin=settings)
     for name, command in commands("object-storage.md", "Turn it on"):
         execute({name: machine}, name, command.replace("my-bucket", "bucket"))
     now_ms = int(machine.shell("date +%s%3N"))
-    eventually(lambda: int((re.search(r"offsite_backup_ms:(\d+)", kvcli(machine, "RAFT", "STATUS")) or "00")[1]) > now_ms, "no upload")
+    eventually(lambda: min(map(offsite_ms, members)) > now_ms, "no upload")
 
 
 def test_the_ship_of_theseus(tools, tmp_path):
@@ -67,7 +72,7 @@ def test_the_ship_of_theseus(tools, tmp_path):
             execute({"node1": machine}, "node1", quoted(PAGE, "Install on Debian and other Linux systems", "tar "))
         url = follow_twice({**dict(zip(VOTERS, members)), "app1": app}, PAGE, "Form a cluster")[0].strip()
         eventually(lambda: voters(members[0]) == 3, "no cluster of three")
-        back_up(members[0], settings)
+        back_up(members, settings)
         old = {name: members[0].shell(f"cat /etc/kvd/{name}") for name in ("secret", "ca.crt", "ca.key", "admin.env")}
         gateway = app.shell("systemctl show kvd-gateway -p InvocationID")
 
@@ -92,7 +97,7 @@ def test_the_ship_of_theseus(tools, tmp_path):
         execute(nodes, "node1", "kvcli status")
         assert kvcli(first, "get", "a-telling-key") == str(counts[0]) and application(app, url, 1)[0] > counts[0]
 
-        back_up(first, settings)
+        back_up(members, settings)
         report = json.loads(first.shell(f"{LOGIN}; kvcli --json check", check=False))
         assert {finding["code"] for finding in report["findings"]} <= {"slow-disk", "shared-machine"}, report
 
