@@ -31,7 +31,8 @@ gateway_knows_inviting_cluster() {
 check_gateway() { # PORT IS-TRUSTED
     if [ -z "$2" ] && [ "$(written "$node_settings" tls-ca-cert-file)" = "$ca_cert" ] && ! was_removed; then
         fail "the node of this machine belongs to another cluster"
-    elif [ -z "$2" ] && has_gateway && gateway_serves; then
+    elif [ -z "$has_login" ] && has_gateway && systemctl is-active --quiet kvd-gateway &&
+        { [ -z "$2" ] || { [ -s "$gateway_members" ] && ! gateway_knows_inviting_cluster; }; }; then
         fail "the gateway of this machine serves another cluster. To give that up: systemctl stop kvd-gateway, and join again"
     fi
     [ -z "$1" ] || need_free_port kvd-gateway "$1" "Stop it, or choose another port: kvd-setup join --port PORT" loopback

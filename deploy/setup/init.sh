@@ -41,7 +41,7 @@ choose_ca() { # STATE
     fi
     if has_gateway && [ "$(written "$gateway_settings" tls-ca-cert-file)" = "$ca_cert" ]; then
         fail "nothing is changed, because the gateway of this machine relies on $ca_cert"
-    elif has_ca && printf %s "$1" | grep -q '^gateway_[0-9]'; then
+    elif has_ca && { printf %s "$1" | grep -q '^gateway_[0-9]' || ask ACL USERS 2> /dev/null | grep -q '^gateway:'; }; then
         fail "nothing is changed, because gateways rely on the present CA. To change it: kvd-setup rotate ca"
     fi
     make_ca
@@ -77,6 +77,9 @@ set_password() { # yes: it had to
 
 # While the node is alone, it can get another host or another CA.
 init_alone() { # STATE WAS-STARTED
+    need_no_rotation
+    is_set_up=''
+    ! has_ca || ! is_announced "$host" "$1" || [ "$(of_self port "$1")" != $tls_port ] || is_set_up=yes
     choose_ca "$1"
     need_node_ports $bus_port $tls_port $http_port
     prepare
@@ -89,8 +92,8 @@ init_alone() { # STATE WAS-STARTED
     fi
     [ ! -e "$scratch/ca.key" ] || install_ca
     lifetime=${lifetime:-$(written "$settings" tls-cert-lifetime)}
-    open_with_tls "$host"
-    if [ -n "$has_changed" ] || ! is_announced "$host" "$1" || [ "$(of_self port "$1")" != $tls_port ]; then
+    if [ -n "$is_set_up" ]; then set_setting tls-cert-lifetime "$lifetime"; else open_with_tls "$host"; fi # the operator's edits stay
+    if [ -n "$has_changed" ] || [ -z "$is_set_up" ]; then
         check_machine
         announce "$host"
         set -- "$1" yes
@@ -105,11 +108,11 @@ init() {
     [ -z "$first_user" ] || check_user_name "$first_user"
     [ -z "$new_ca" ] || [ -z "$given_cert$given_key" ] || fail "give --new-ca, or --ca-cert and --ca-key, but not both"
     need_no_gateway
-    need_no_rotation
     keep_last_copy
     was_started=''
     if [ -e "$data/log" ] && [ -z "$(state)" ]; then
         ! was_removed || fail "the node of this machine was removed from its cluster. To give its data up: empty $data"
+        [ -e "$login" ] || ! has_ca || [ -z "$(setting join)" ] || fail "this node has joined a cluster, and does not run: systemctl start kvd"
         ! has_ca || asks_for_other_ca || check_ca "$ca_cert" "$ca_key"
         prepare
         [ -n "$(setting data)" ] || fail "this node has data, and settings that kvd refuses. Correct them, or give the data up: empty $data"

@@ -21,6 +21,7 @@ invite_by_token() { # STATE
     name=$(order ACL INVITE "$role" "$seconds" "$(hash_of "$token")")
     printf '%s 2\njoin %s\nnodes %s\nlifetime %s\n' "$title" "$(addresses bus_ "$1")" "$(addresses '' "$1")" "$(setting tls-cert-lifetime)"
     printf 'voters %s\nstandbys %s\n' "$(addresses bus_ "$(echo "$1" | grep kind=voter)")" "$(addresses bus_ "$(echo "$1" | grep standby=yes)")"
+    rotation_lines # before the token, so that an invitation that is cut short is of no use
     printf 'fingerprint %s\nname %s\ntoken %s\n' "$fingerprint" "$name" "$token"
     update_login "$(addresses '' "$1")"
     say "this invitation lets one $role join within $expires"
@@ -46,7 +47,6 @@ invite() {
         now=$(state)
     fi
     if has_own_ca; then invite_by_token "$now"; else invite_by_secret "$now"; fi
-    rotation_lines
     if [ -z "$(setting cluster)" ] && [ "$role" != gateway ]; then
         # Should this machine's disk be emptied, its node asks the others for the data, and does not begin a new cluster.
         set_setting join "$(addresses bus_ "$now")"

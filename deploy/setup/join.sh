@@ -49,7 +49,7 @@ check_role() { # HOST
 }
 
 is_member_of_inviting_cluster() { # STATE
-    [ "$(of_state formed "$1")" = yes ] || return 1
+    [ "$(of_state formed "$1")" = yes ] && [ "$(of_self bus_port "$1")" != 0 ] || return 1 # else a copy from the same image
     if [ "$form" = 2 ]; then
         is_inviting_cluster "$(of_state cluster_id "$1")"
     else
@@ -58,6 +58,7 @@ is_member_of_inviting_cluster() { # STATE
 }
 
 join_again() { # STATE
+    [ -n "$(of_self bus_port "$1")" ] || fail "node $(of_state node_id "$1") is added, but the members have not reached its port $bus_port yet"
     [ "$(of_self standby "$1")" = yes ] && own_role=standby || own_role=voter
     [ "$form" = 1 ] || [ "$own_role" = "$role" ] || fail "the node of this machine is a $own_role of this cluster already, and the invitation is for a $role"
     [ -z "$given_host" ] || is_announced "$host" "$1" || fail "the node of this machine is a member of this cluster already, at $(of_self bus_host "$1")"
@@ -100,6 +101,7 @@ join_as_member() {
     set_setting id auto
     clear_data
     check_machine
+    trap 'keep_changes; exit 1' HUP INT TERM # the cluster may count on this node from now on
     restart
     if ! wait_for has_joined_or_ended; then
         keep_changes

@@ -12,7 +12,9 @@ of_self() { printf '%s\n' "$2" | sed -n "/,self=yes,/s/.*[:,]$1=\([^,]*\).*/\1/p
 setting() { "$programs/kvd" --config "$node_settings" --data "$data" --check-config 2>/dev/null | sed -n "s/^$1 = //p" | tr -d '"'; }
 
 # As the file has it. This also works while kvd refuses the settings.
-written() { sed -n "s/^$2[[:blank:]=][[:blank:]=]*//p" "$1" 2> /dev/null | tr -d '"\r' | sed 's/[[:blank:]]*$//' | tail -n 1; } # FILE NAME
+written() { # FILE NAME
+    sed -n "s/^[[:blank:]]*$2[[:blank:]=][[:blank:]=]*//p" "$1" 2> /dev/null | tr -d '"\r' | sed 's/[[:blank:]]#.*//; s/[[:blank:]]*$//' | tail -n 1
+}
 
 has_gateway() { [ -n "$(written "$gateway_settings" nodes)" ]; }
 is_only_gateway() { has_gateway && [ ! -e "$data/log" ] && [ -z "$(written "$node_settings" tls-ca-key-file)" ]; }
@@ -21,7 +23,7 @@ need_no_gateway() { ! is_only_gateway || fail "this machine has a gateway, and n
 # In the place of the line that sets it, or that shows how.
 set_setting() { # NAME VALUE; no VALUE: not set
     [ "$(written "$settings" "$1")" != "$2" ] || return 0
-    line=$(grep -nE "^$1[[:blank:]=]" "$settings" || grep -nE "^#$1[[:blank:]]" "$settings" || true)
+    line=$(grep -nE "^[[:blank:]]*$1[[:blank:]=]" "$settings" || grep -nE "^#$1[[:blank:]]" "$settings" || true)
     awk -v at="${line%%:*}" -v name="$1" -v value="$2" '
         NR != at { print; next }
         value != "" { printf "%-14s %s\n", name, value }
@@ -198,6 +200,7 @@ start() {
     ! was_removed || fail "the node of this machine was removed from its cluster. To come back: empty $data, and join again"
     prepare
     keep_running kvd
+    ! systemctl is-active --quiet kvd-gateway || runs_this_program kvd-gateway || systemctl restart kvd-gateway
     wait_for leads_or_follows || fail "kvd runs, but finds no leader: journalctl -u kvd says why"
 }
 

@@ -361,7 +361,9 @@ advance_ca() {
         fi
         install_file "$kept/key" "$ca_key"
     fi
-    signs_with_new_ca "$(of_self host "$now")" "$(of_self port "$now")" || load_ca
+    set -- "$(of_self host "$now")" "$(of_self port "$now")"
+    signs_with_new_ca "$@" || load_ca
+    wait_for signs_with_new_ca "$@" || fail "the node does not sign with the new CA: journalctl -u kvd says why"
     look
     missing=$(with_old_certificate)
     [ -z "$missing" ] || { say_next "this member signs with the new CA, and still trusts the old one" && return; }
@@ -428,6 +430,11 @@ begin_rotation() {
     [ "$kind" != ca ] || are_all_gateways_listed || fail "the status lists only some of the gateways, so nobody could check that all have a new CA"
     if [ "$kind" = ca ]; then make_new_ca; else make_secret; fi
     rotation=$(kept_id "$work") has_begun=yes
+    # They would let a member join that misses the rotation, or fetches the new key from a node.
+    for user in $(printf '%s\n' "$users" | grep -xE '(invitation|joining):(voter|standby)(:[0-9a-f]+){3}'); do
+        order ACL DELUSER "$user" > /dev/null
+        say "the invitation $user is withdrawn"
+    done
 }
 
 is_given_key() { [ -z "$given_key" ] || cmp -s -- "$given_key" "$1"; }
@@ -445,6 +452,7 @@ rotate_on_member() {
         is_given_key "$ca_key" || fail "a rotation has been finished here. To begin another one, when all members are through: add --again"
         read_offer 3
         use_up_invitation
+        [ -n "$rotation" ] || say "no key is changed now, because this member has finished a rotation before"
         say_finished
         return
     else
@@ -470,7 +478,7 @@ ask_known_cluster() { KVCLI_AUTH=$password "$programs/kvcli" -c "$nodes" --tls -
 # A new CA comes only in the invitation. What a node sends can only take CAs away.
 rotate_on_gateway() {
     how="kvd-setup invite --role gateway | ssh root@$(uname -n) kvd-setup rotate ca"
-    grep -qE "^tls-ca-cert-file[[:blank:]=]+$ca_cert" "$gateway_settings" ||
+    [ "$(written "$gateway_settings" tls-ca-cert-file)" = "$ca_cert" ] ||
         fail "kvd-setup join has not set up this gateway. Rotate by hand, as in the manual's page on security"
     [ -z "$given_key$again" ] || fail "a rotation begins on a member. Then run there: $how"
     read_offer "$([ -t 0 ] && echo 0 || echo "$seconds_to_wait")"

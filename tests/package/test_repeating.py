@@ -106,3 +106,36 @@ def test_a_ca_that_is_not_valid_yet_and_an_upgrade(installed, tmp_path):
     shutil.copy(debian.build_tarball(OWN_ARCHITECTURE), first.root / "root/later.tar.gz")
     first.shell("tar -xzf /root/later.tar.gz -C /usr/local --strip-components=1 && kvd-setup start")
     assert first.shell("systemctl show kvd -p MainPID") != process and first.shell(f"{LOGIN}; kvcli get k") == "v\n"
+
+
+def test_machines_of_one_image_and_a_join_that_is_interrupted(installed):
+    first, second, *_ = installed().values()
+    first.shell("kvd-setup start; systemctl stop kvd")
+    second.shell("kvd-setup prepare; base64 -d | tar -x -C /; kvd-setup start", stdin=first.shell("tar -c /etc/kvd /var/lib/kvd | base64"))
+    first.shell("kvd-setup start; kvd-setup init")
+    first.shell("sed -i 's/^secret-file/  &/; s/^tls-replication .*/& # keep/; s/^tls-auth-clients .*/tls-auth-clients optional/' /etc/kvd/kvd.conf")
+    unchanged(first, "kvd-setup init")
+
+    second.shell("mkdir /root/bin; cat > /root/bin/systemctl; chmod +x /root/bin/systemctl",
+                 stdin='#!/bin/sh\n/bin/systemctl "$@" || exit\n[ "$1" != restart ] || { sleep 3; kill -TERM $PPID; }\n')
+    refusal(second, "PATH=/root/bin:$PATH kvd-setup join", first.shell("kvd-setup invite"))
+    eventually(lambda: voters(first) == 2 and kvcli(first, "set", "k", "v") == "OK", "the new member is gone")
+    assert "stays as it is" in unchanged(second, "kvd-setup join", first.shell("kvd-setup invite"))
+    first.shell("kvd-setup rotate secret")
+    unchanged(first, "kvd-setup init")
+    second.shell("systemctl stop kvd")
+    assert "does not run" in unchanged(second, "kvd-setup init", code=1)
+
+
+def test_a_gateway_keeps_its_cluster_and_its_ca(installed):
+    first, other, _, app = installed().values()
+    first.shell("cd /root; kvd new-ca own.crt own.key")
+    other.shell("base64 -d | tar -x -C /root", stdin=first.shell("tar -c -C /root own.crt own.key | base64"))
+    for machine in first, other:
+        machine.shell("cd /root; kvd-setup init --ca-cert own.crt --ca-key own.key")
+    app.shell("kvd-setup join", stdin=first.shell("kvd-setup invite --role gateway"))
+    eventually(lambda: app.shell("cat /var/lib/kvd-gateway/*.members", check=False), "it stores no members")
+    assert "serves another cluster" in unchanged(app, "kvd-setup join", other.shell("kvd-setup invite --role gateway"), code=1)
+    app.shell("systemctl stop kvd-gateway")
+    eventually(lambda: "\ngateway_0" not in kvcli(first, "RAFT", "STATUS"), "it is still attached")
+    assert "gateways rely" in unchanged(first, "kvd-setup init --new-ca", code=1)

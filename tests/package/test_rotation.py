@@ -9,7 +9,7 @@ from pathlib import Path
 import debian
 import pytest
 from installed import SOCKET, eventually, kvcli
-from manual import LOGIN, commands, execute, follow, split_at_ssh, voters
+from manual import LOGIN, execute, follow, voters
 from test_secure_cluster import fixture_installed, form, refusal
 
 __all__ = ["fixture_installed"]
@@ -45,15 +45,6 @@ def picture(machine):
     return machine.shell("find /etc/kvd -type f -printf '%p %i %C@\\n' | sort; systemctl show kvd kvd-gateway --property=InvocationID", check=False)
 
 
-def follow_twice(nodes, heading):
-    for name, command in commands(PAGE, heading):
-        execute(nodes, name, command)
-        machine = nodes[split_at_ssh(name, command)[-1][0]]
-        before = picture(machine)
-        execute(nodes, name, command)
-        assert picture(machine) == before, f"{name}# {command}"
-
-
 def rotate(machine, words, invitation=""):
     return machine.run("sh", "-c", f"cd /root; kvd-setup rotate {words}", stdin=invitation).stderr
 
@@ -86,9 +77,10 @@ def test_the_manuals_rounds_under_load(installed):
     names = ("secret", "ca.key", "ca.crt", "admin.env")
     old, users = [read(first, name) for name in names], kvcli(first, "ACL", "USERS")
     first.shell("cp /etc/kvd/ca.crt /etc/kvd/admin.env /root")
+    first.shell("kvd-setup invite")  # it is withdrawn
     with load(app, url):
         for heading in ("Rotate the cluster secret", "Rotate the CA", "Rotate the administrator's password"):
-            follow_twice(nodes, heading)
+            follow(nodes, PAGE, heading)  # once: the ship of Theseus runs each line twice
         time.sleep(11)  # links that an old key has made would end now
     new = [read(first, name) for name in names]
     assert not set(old) & set(new) and kvcli(first, "ACL", "USERS") == users
@@ -97,7 +89,7 @@ def test_the_manuals_rounds_under_load(installed):
         assert [read(member, name) for name in names[:3]] == new[:3] and links(member) == ["yes", "yes"]
         assert kvcli(member, "--raw", "CONFIG", "GET", "old-secret-file") == "old-secret-file"
         assert "certificate" in refusal(first, f"{LOGIN}; kvcli -h {member.address} -p 7443 --tls --cacert /root/ca.crt ping")
-        assert "is finished" in rotate(member, "secret") and "is finished" in rotate(member, "ca")
+        assert "no key is changed" in rotate(member, "secret") and "is finished" in rotate(member, "ca")
     assert "WRONGPASS" in refusal(first, ". /root/admin.env; kvcli get count")
     keys = [new[0], new[1].split("\n")[2], re.search("AUTH=(.*)", new[3])[1]]
     for machine in nodes.values():
