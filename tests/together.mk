@@ -3,7 +3,7 @@
 COMPILE_TOGETHER := $(dir $(lastword $(MAKEFILE_LIST)))compile-together
 
 # These have rules or flags of their own, or are programs, or are linked only in part.
-APART = $(VERSIONED) %/http_page.c tests/unit/% tests/bench/% client/cluster/% \
+APART = $(VERSIONED) %/http_page.c %/stored_members.c tests/unit/% tests/bench/% client/cluster/% \
 	$(addprefix tests/sim/,client_history% data_% serializability.c sim_events.c sim_knobs.c sim_reason.c)
 together = $(filter-out %/main.c $(APART),$(1))
 override objects = $(patsubst %.c,$(B)/objects/%.o,$(filter-out %/main.c,$(filter $(APART),$(1)))) \
