@@ -54,7 +54,7 @@ def test_a_gateway_is_lost_only_when_no_given_address_leads_to_a_member():
     with Growing(3, 3, plain=True) as cluster:
         cluster.start()
         first, second, third = *(node for node in cluster.nodes if node is not cluster.leader()), cluster.leader()
-        with Gateway(cluster, name="shop", nodes="%s,localhost:%d" % (first.address, second.client_port)) as gateway:
+        with Gateway(cluster, name="shop", nodes="%s,localhost:%d" % (first.address, second.client_port)):
             expect(cluster.nodes, "shop", user="default", cas="", lost_at_restart="no")
             cluster.tell("REMOVE", first.id)
             cluster.expect_removed(first)
