@@ -38,7 +38,8 @@ def test_an_archive_goes_on_when_the_store_is_back(store, tmp_path, filler):
             archive.wait_for(lambda: write(cluster, "SET", "k", os.urandom(100000)) and "the disk is full" in archive.text(), "a full disk")
             waiting = names(directory)
             time.sleep(2)
-            assert names(directory) == waiting
+            assert names(directory) >= waiting  # none is removed. Entries that still fit are written one by one
+            waiting = names(directory)
         with Archive(cluster.nodes, directory, "--bucket", BUCKET) as archive:  # as after a reboot
             store.come_up()
             last = write(cluster, "SET", "k", "v")
