@@ -12,11 +12,17 @@ enum { WORDS_MAX = 3 };
 static const char LISTS[] = "list all keys", READS[] = "read the data of others",
                   DELETES[] = "delete or move all keys", REPLACES[] = "flush or replace the functions";
 
+/* No prefix is meant to match it. A user who may read or write it is not confined in that. */
+static const char ANY_KEY[] = "\1";
+enum { MAY_READ_ANY, MAY_WRITE_ANY, FIRST_WAY };
+
 static const struct way_out {
     const char *effect;
     const char *rule; /* that closes it, as a shell needs it */
     const char *words[WORDS_MAX];
 } WAYS_OUT[] = {
+    [MAY_READ_ANY] = {.words = {"GET", ANY_KEY}},
+    [MAY_WRITE_ANY] = {.words = {"SET", ANY_KEY, "value"}},
     {LISTS, "-keys", {"KEYS", "*"}},
     {LISTS, "-scan", {"SCAN", "0"}},
     {LISTS, "-randomkey", {"RANDOMKEY"}},
@@ -77,8 +83,10 @@ static void note(struct judgement *findings, const struct listed_user *user, con
     struct byte_buffer effects = {0}, rules = {0};
     const char *last = NULL;
 
-    for (size_t i = 0; i < WAYS_COUNT; i++) {
-        if (!is_open[i]) {
+    for (size_t i = FIRST_WAY; i < WAYS_COUNT; i++) {
+        const bool only_reads = WAYS_OUT[i].effect == LISTS || WAYS_OUT[i].effect == READS;
+
+        if (!is_open[i] || is_open[only_reads ? MAY_READ_ANY : MAY_WRITE_ANY]) {
             continue;
         }
         text_append_format(&rules, "%s%s", last == NULL ? "" : " ", WAYS_OUT[i].rule);

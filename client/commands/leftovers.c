@@ -172,7 +172,7 @@ static void judge_users(struct search *search, const struct answer *list, FILE *
         judge_passwords(search, &user);
         judge_invitation(search, &user);
         judge_gateway(search, &user);
-        if (!can_ask || !user.is_confined || !has_room(search, "user-not-confined")) {
+        if (!can_ask || !user.has_prefix || !has_room(search, "user-not-confined")) {
             continue;
         }
         const struct deadline deadline = deadline_in(search->timeout_ms, -1);

@@ -33,12 +33,12 @@ static bool is_for_all_keys(const char *rule)
 {
     const char *pattern = rule + strcspn(rule, "~ ");
 
-    return *pattern == '~' && pattern[1] == '*' && strspn(pattern + 1, "*") == strcspn(pattern + 1, " ");
+    return *pattern == '~' && pattern[1] == '*' && strspn(pattern + 1, "*") == strcspn(pattern + 1, " )");
 }
 
 bool listed_user_parse(struct listed_user *user, const char *line)
 {
-    bool has_keys = false, has_all_keys = false, has_database = false;
+    bool has_database = false;
 
     *user = (struct listed_user){0};
     if (!begins(line, "user ")) {
@@ -52,8 +52,7 @@ bool listed_user_parse(struct listed_user *user, const char *line)
             rule++;
         }
         if (*rule == '~' || *rule == '%') {
-            has_keys = true;
-            has_all_keys = has_all_keys || is_for_all_keys(rule);
+            user->has_prefix = user->has_prefix || !is_for_all_keys(rule);
         } else if (begins(rule, "db=") && !has_database) {
             has_database = true;
             user->database = strtoul(rule + strlen("db="), NULL, 10);
@@ -61,6 +60,5 @@ bool listed_user_parse(struct listed_user *user, const char *line)
         user->is_enabled = user->is_enabled || begins(rule, "on ");
         user->passwords_count += *rule == '#';
     }
-    user->is_confined = has_keys && !has_all_keys;
     return take_name(user, name, strcspn(name, " "));
 }

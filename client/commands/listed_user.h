@@ -11,7 +11,7 @@ struct listed_user {
     char name[LISTED_USER_NAME_BYTES_MAX];
     char quoted[LISTED_USER_NAME_BYTES_MAX]; /* as a shell needs it */
     bool is_enabled, has_selectors;
-    bool is_confined; /* it has patterns of keys, and none of them is for all keys */
+    bool has_prefix; /* one of its patterns is not for all keys */
     uint32_t passwords_count;
     unsigned long database; /* the first one that its rules name; else 0 */
 };

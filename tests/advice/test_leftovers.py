@@ -100,11 +100,18 @@ def test_a_user_with_selectors(site):
 
 
 def test_users_who_are_not_confined_or_cannot_get_out(site):
-    users = {"wide": ["~*"], "reads-all": ["~a:*", "%R~*"], "by-selector": ["~a:*", "(~* +get)"], "no-keys": [], "disabled": ["~a:*", "off"],
+    users = {"wide": ["~*"], "reads-all": ["~a:*", "%R~*", "-function"], "by-selector": ["~a:*", "(~* +get +set)"], "no-keys": [], "disabled": ["~a:*", "off"],
              "tight": ["~a:*", "-keys", "-scan", "-randomkey", "-function"], "gateway:by-hand": ["-@all", "+gateway"]}
     for name, rules in users.items():
         site.run(["ACL", "SETUSER", name, *APPLICATION, *rules])
     assert not findings(site)
+
+
+@pytest.mark.parametrize("rule, said, not_said", [("%R~*", "functions", "list all"), ("(~* +get)", "functions", "list all"), ("%W~*", "list all", "functions")])
+def test_a_user_who_is_confined_only_in_reading_or_in_writing(site, rule, said, not_said):
+    site.run(["ACL", "SETUSER", "half", "reset", *APPLICATION, "~a:*", rule])
+    finding, = findings(site)
+    assert said in str(finding) and not_said not in str(finding)
 
 
 def test_many_findings_and_few_rights(site):
