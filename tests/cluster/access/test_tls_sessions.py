@@ -115,7 +115,8 @@ def test_no_session_outlives_its_authority(node, authority, version, tmp_path):
     later = Authority(str(tmp_path), "later")
     client = make_client(authority, version, later.issue("client"))
     both = open(authority.file).read() + open(later.file).read()
-    for forget in (lambda: reload(node), lambda: node.command("CONFIG", "SET", "tls-ca-cert-file", authority.file)):
+    for forget in (lambda: reload(node), lambda: node.command("CONFIG", "SET", "tls-ca-cert-file", node.authorities),
+                   lambda: node.command("CONFIG", "SET", "tls-ca-cert-file", authority.file)):
         with open(node.authorities, "w") as file:
             file.write(both)
         reload(node)
@@ -124,6 +125,16 @@ def test_no_session_outlives_its_authority(node, authority, version, tmp_path):
         shutil.copy(authority.file, node.authorities)
         forget()
         assert ask(client, node.tls_address, PING, session)[0] is None
+
+
+def test_config_set_reads_a_file_again_whose_path_is_the_same(node, tmp_path):
+    secret = tmp_path / "secret"
+    secret.write_text("a secret that is long enough to be taken")
+    for name, path in ("secret-file", secret), ("tls-ca-cert-file", node.authorities):
+        assert [node.command("CONFIG", "SET", name, str(path)) for _ in range(2)] == ["OK", "OK"]
+        open(path, "w").close()
+        assert "CONFIG SET failed" in str(node.command("CONFIG", "SET", name, str(path)))
+    assert node.command("CONFIG", "SET", "data", node.command("CONFIG", "GET", "data")[1]) == "OK"
 
 
 # ---- names of authorities ----------------------------------------------------------------------------

@@ -264,6 +264,20 @@ static bool has_caches(const struct command_context *context)
     return caches != 0 || context->local->sets_caches;
 }
 
+/* These are set even to the value that they have. The files of TLS and of the secrets are then read again, as in
+ * Redis. And an empty requirepass does not show whether ACL has set a password. */
+static bool is_always_set(const char *name)
+{
+    static const char *const PATTERNS[] = {"tls-*-file", "tls-*-dir", "*secret-file", "requirepass"};
+    for (size_t i = 0; i < sizeof PATTERNS / sizeof PATTERNS[0]; i++) {
+        if (glob_match((const uint8_t *)PATTERNS[i], strlen(PATTERNS[i]), (const uint8_t *)name, strlen(name),
+                       false)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* True: the value is in force, or *is_own: the node's own settings decide. */
 static bool check_value(struct command_context *context, const struct argument *name,
                         const struct argument *value, bool *is_own)
@@ -275,8 +289,7 @@ static bool check_value(struct command_context *context, const struct argument *
     if (cluster_setting_find(name) < CLUSTER_SETTINGS_COUNT) {
         return check_cluster_value(context, name, value);
     }
-    /* An empty requirepass does not show whether ACL has set a password. */
-    if (is_in_force(place, &answer, value) && !command_word_is(name, "requirepass")) {
+    if (is_in_force(place, &answer, value) && !is_always_set(answer.name)) {
         return true;
     }
     /* An application that asks for eviction has to learn that it would get -OOM instead. */
