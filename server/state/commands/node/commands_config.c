@@ -264,8 +264,8 @@ static bool has_caches(const struct command_context *context)
     return caches != 0 || context->local->sets_caches;
 }
 
-/* These are set even to the value that they have. The files of TLS and of the secrets are then read again, as in
- * Redis. And an empty requirepass does not show whether ACL has set a password. */
+/* These are set even to the value that they have. The files of TLS and of the secrets are then read again,
+ * as in Redis. And an empty requirepass does not show whether ACL has set a password. */
 static bool is_always_set(const char *name)
 {
     static const char *const PATTERNS[] = {"tls-*-file", "tls-*-dir", "*secret-file", "requirepass"};
