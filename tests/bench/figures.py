@@ -23,6 +23,7 @@ import gateway_bench
 import headline
 import operations
 import plan
+import recovery
 import resources
 import round_trips
 import workloads
@@ -122,7 +123,9 @@ TABLES: dict[str, tuple[str, Callable[[Bench], Rows]]] = {
     "space": (BENCHMARKS, lambda bench: cost.space(0.01 if bench.options.quick else 1, [])),
     "requests": (BENCHMARKS, lambda bench: cost.requests(0.01 if bench.options.quick else 1, [])),
     "operations": (BENCHMARKS, operations.rows),
+    "recovery": (BENCHMARKS, recovery.rows),
 }
+PAGES = {name: page for name, (page, _) in TABLES.items()} | {"times": "docs/sizing.md"}  # that one is worked out from "recovery"
 
 
 def as_table(rows: Rows) -> str:
@@ -135,10 +138,17 @@ def as_table(rows: Rows) -> str:
 def with_table(name: str, table: str) -> str:
     """The text of its page."""
     text, count = re.subn(f"(?<=<!-- {name} table -->\n).*?(?=<!-- end of {name} table -->)", lambda _: table,
-                          (TREE / TABLES[name][0]).read_text(encoding="utf-8"), flags=re.DOTALL)
+                          (TREE / PAGES[name]).read_text(encoding="utf-8"), flags=re.DOTALL)
     if count != 1:
-        raise BenchError(f"{TABLES[name][0]} has {count} places for the table {name}")
+        raise BenchError(f"{PAGES[name]} has {count} places for the table {name}")
     return text
+
+
+def publish(name: str, table: str, options: argparse.Namespace) -> None:
+    print(table, flush=True)
+    text = with_table(name, table)
+    if not options.quick:
+        (TREE / PAGES[name]).write_text(text, encoding="utf-8")
 
 
 def measure(name: str, options: argparse.Namespace) -> str:
@@ -167,12 +177,11 @@ def main() -> None:
     raise_open_files()
     for name in options.only:
         table = measure(name, options)
-        print(table, flush=True)
-        text = with_table(name, table)
-        if not options.quick:
-            (TREE / TABLES[name][0]).write_text(text, encoding="utf-8")
-            if name == "headline":
-                headline.draw()
+        publish(name, table, options)
+        if name == "recovery":
+            publish("times", as_table(recovery.times(table)), options)
+        if name == "headline" and not options.quick:
+            headline.draw()
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""The bytes that one random string takes: as data, in the data file, in a backup and in the log. Keys are written through a gateway."""
+"""The bytes that one random string takes: as data, in the data file before and after a compaction, in a backup and in the log.
+Keys are written through a gateway."""
 import argparse
 import secrets
 import sys
@@ -27,7 +28,9 @@ def measure(name_bytes: int, value_bytes: int) -> dict[str, float]:
         kvcli(cluster.nodes, "backup", backup)  # it begins with a checkpoint
         status = cluster.nodes[0].status()
         keys = int(status["key_count"])
+        assert kvcli(cluster.nodes, "compact").returncode == 0
         return {"data": int(status["data_bytes"]) / keys, "data file": int(status["data_used_bytes"]) / keys,
+                "compacted": int(cluster.nodes[0].status()["data_used_bytes"]) / keys,
                 "backup": backup.stat().st_size / keys, "log": sum(file.stat().st_size for file in log.iterdir()) / (PIPELINE * PIPELINES)}
 
 
