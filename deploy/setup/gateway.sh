@@ -40,10 +40,7 @@ check_gateway() { # PORT IS-TRUSTED
 
 write_gateway_settings() { # IS-TRUSTED HAS-LOGIN
     settings=$gateway_settings
-    if [ -z "$1" ]; then
-        cat "$scratch/ca.crt" > "$ca_cert.part"
-        replace_file "$ca_cert"
-    fi
+    [ -n "$1" ] || install_file "$scratch/ca.crt" "$ca_cert"
     [ -e "$settings" ] || : > "$settings"
     if [ -z "$2" ]; then
         echo "$password" > "$gateway_password.part"

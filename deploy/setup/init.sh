@@ -2,11 +2,8 @@
 
 # A CA whose life has not begun is kept, because gateways may trust it, and the clock may be what is wrong.
 check_ca() { # CERTIFICATE KEY
-    if said=$("$programs/kvd" --check-config --tls-replication yes --tls-ca-cert-file "$1" --tls-ca-key-file "$2" \
-        ${lifetime:+--tls-cert-lifetime "$lifetime"} 2>&1 > /dev/null) && ! printf %s "$said" | grep -q 'certificate-is-'; then
-        return 0
-    fi
-    fail "nothing is changed, because no certificate can be made: $said
+    why=$(try_ca "$1" "$2" --tls-replication yes ${lifetime:+--tls-cert-lifetime "$lifetime"}) ||
+        fail "nothing is changed, because no certificate can be made: $why
 The clock of this machine says $(date -u '+%F %R') UTC. If that is wrong, set it. For a new CA: kvd-setup init --new-ca"
 }
 
@@ -25,13 +22,6 @@ make_ca() {
         fail "--ca-cert and --ca-key must each name a file"
     fi
     check_ca "$scratch/ca.crt" "$scratch/ca.key"
-}
-
-install_ca() {
-    cat "$scratch/ca.crt" > "$ca_cert.part"
-    cat "$scratch/ca.key" > "$ca_key.part"
-    replace_file "$ca_cert"
-    replace_file "$ca_key"
 }
 
 choose_ca() { # STATE
@@ -62,8 +52,7 @@ init_again() { # STATE
 
 # Whoever has changed the user default since keeps that, unless the node had to be set up again, as after a restore.
 set_password() { # yes: it had to
-    password=$(sed -n 's/^export KVCLI_AUTH=//p' "$login" 2> /dev/null | tr -d '\r' | grep .) || password=''
-    if [ -z "$password" ]; then
+    if ! password=$(admin_password); then
         password=$(new_password)
         printf 'export KVCLI_CLUSTER=""\nexport KVCLI_CACERT=%s\nexport KVCLI_AUTH=%s\n' "$ca_cert" "$password" > "$login.part"
         take_part "$login"
@@ -90,7 +79,10 @@ init_alone() { # STATE WAS-STARTED
         set_setting join ''
         set_setting id 1
     fi
-    [ ! -e "$scratch/ca.key" ] || install_ca
+    if [ -e "$scratch/ca.key" ]; then
+        install_file "$scratch/ca.crt" "$ca_cert"
+        install_file "$scratch/ca.key" "$ca_key"
+    fi
     lifetime=${lifetime:-$(written "$settings" tls-cert-lifetime)}
     if [ -n "$is_set_up" ]; then set_setting tls-cert-lifetime "$lifetime"; else open_with_tls "$host"; fi # the operator's edits stay
     if [ -n "$has_changed" ] || [ -z "$is_set_up" ]; then

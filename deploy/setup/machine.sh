@@ -49,6 +49,12 @@ replace_file() { # that only root changes, and kvd reads
     take_part "$1"
 }
 
+install_file() { # FROM TO
+    cat "$1" > "$2.part"
+    replace_file "$2"
+    sync /etc/kvd
+}
+
 # Whoever stops a node whose files were deleted has no data any more.
 keep_last_copy() {
     systemctl is-active --quiet kvd 2>/dev/null || return 0
@@ -223,6 +229,19 @@ new_password() { od -An -N24 -tx1 /dev/urandom | tr -d ' \n'; }
 hash_of() { printf '#%s' "$(printf %s "$1" | sha256sum | cut -c1-64)"; } # printf is no process, so ps shows no password
 
 has_own_ca() { [ -n "$(setting tls-ca-key-file)" ]; }
+
+# Prints why a node could not sign its certificate with them.
+try_ca() { # CERTIFICATE KEY [SETTING...]
+    tried_cert=$1 tried_key=$2
+    shift 2
+    said=$("$programs/kvd" --check-config --tls-ca-cert-file "$tried_cert" --tls-ca-key-file "$tried_key" "$@" 2>&1 > /dev/null) &&
+        ! printf %s "$said" | grep -q 'certificate-is-' && return 0
+    printf '%s\n' "$said"
+    return 1
+}
+
+# Fails if this machine does not have it.
+admin_password() { sed -n 's/^export KVCLI_AUTH=//p' "$login" 2> /dev/null | tr -d "\r\"'" | grep .; }
 
 # A copy of the login outlives the machines that it lists. So on a member, it asks the node for the present ones.
 update_login() { # [NODES]

@@ -1,4 +1,4 @@
-# rotate.sh: a new cluster secret, CA or administrator's password for a cluster that runs.
+# rotate.sh: a new cluster secret or CA for a cluster that runs. The administrator's password is in password.sh.
 #
 # Each run takes this machine as far as the others allow, and says what comes next. A member goes through these steps:
 #
@@ -76,17 +76,8 @@ as_pem() {
 fingerprints() { certificates "$1" | while read -r text; do printf %s "$text" | base64 -d | sha256sum | cut -c1-64; done; }
 has_all_of() { [ -s "$2" ] && ! fingerprints "$2" | grep -qvxF -e "$(fingerprints "$1")"; } # FILE OTHER-FILE
 
-# Prints why the node could not sign its certificate with them.
-try_ca() { # CERTIFICATE KEY [SETTING...]
-    tried_cert=$1 tried_key=$2
-    shift 2
-    said=$("$programs/kvd" --config "$settings" --data "$data" --check-config --tls-ca-cert-file "$tried_cert" --tls-ca-key-file "$tried_key" \
-        "$@" 2>&1 > /dev/null) && ! printf %s "$said" | grep -q 'certificate-is-' && return 0
-    printf '%s\n' "$said"
-    return 1
-}
-
-is_key_of() { ! try_ca "$1" "$2" | grep -q 'does not belong'; } # CERTIFICATE KEY
+try_on_node() { try_ca "$@" --config "$settings" --data "$data"; } # CERTIFICATE KEY [SETTING...]
+is_key_of() { ! try_on_node "$1" "$2" | grep -q 'does not belong'; } # CERTIFICATE KEY
 
 # ---- the new key on this machine ----
 
@@ -96,13 +87,6 @@ kept_id() { if [ "$kind" = ca ]; then id_of "$1/cert"; else id_of "$1/key"; fi; 
 is_in_use() {
     [ -d "$kept" ] || return 1
     if [ "$kind" = ca ]; then has_all_of "$ca_cert" "$kept/cert"; else cmp -s "$kept/key" "$secret"; fi
-}
-
-install_file() { # FROM TO
-    cat "$1" > "$2.part"
-    sync "$2.part"
-    replace_file "$2"
-    sync /etc/kvd
 }
 
 make_secret() { head -c 32 /dev/urandom | base64 > "$work/key"; }
@@ -117,7 +101,7 @@ make_new_ca() {
         [ -f "$file" ] || fail "--ca-cert and --ca-key must each name a file"
     done
     cat -- "$given_key" > "$work/key"
-    why=$(try_ca "$given_cert" "$work/key") || fail "nothing is changed, because no certificate can be made: $why"
+    why=$(try_on_node "$given_cert" "$work/key") || fail "nothing is changed, because no certificate can be made: $why"
     ! is_key_of "$ca_cert" "$work/key" ||
         fail "the cluster's CA has this key already. If its certificate was renewed, put that in place of $ca_cert on all machines"
     for text in $(certificates "$given_cert"); do
@@ -128,7 +112,7 @@ make_new_ca() {
     [ ! -e "$work/chain" ] || cat "$work/chain" >> "$work/cert"
     rm -f "$work/one" "$work/chain"
     for address in $(addresses '' "$now" | tr , ' '); do # the CA may have name constraints
-        why=$(try_ca "$work/cert" "$work/key" --tls-listen "0.0.0.0:$tls_port@$address") ||
+        why=$(try_on_node "$work/cert" "$work/key" --tls-listen "0.0.0.0:$tls_port@$address") ||
             fail "nothing is changed, because no certificate can be made for $address: $why"
     done
     ! fingerprints "$work/cert" | grep -qxF -e "$(fingerprints "$ca_cert")" ||
@@ -223,7 +207,7 @@ take_new_key() {
     [ "$kind" != ca ] || unpack new-ca-cert "$work/cert"
     [ -s "$work/key" ] || fail "this invitation has no new key. It must come from a member that has it: $how"
     [ "$(kept_id "$work")" = "$rotation" ] || fail "this invitation is not a whole one, or is for another rotation. Run: $how"
-    [ "$kind" != ca ] || why=$(try_ca "$work/cert" "$work/key") ||
+    [ "$kind" != ca ] || why=$(try_on_node "$work/cert" "$work/key") ||
         fail "nothing is changed, because this invitation is not a whole one, or no certificate can be made: $why"
 }
 
@@ -502,55 +486,6 @@ If this gateway has the new CA already, finish the rotation on the members first
     reload_gateway
     ask_known_cluster ACL REDEEM "$name" > /dev/null 2>&1 || say "the invitation could not be withdrawn: kvcli ACL DELUSER $name"
     say "$next"
-}
-
-# ---- the password ----
-
-hashes_of_default() { order ACL LIST | grep '^user default ' | tr ' ' '\n' | grep '^#' || true; }
-
-# Both passwords work until admin.env has the new one. $kept has the old one's hash, and the new one.
-rotate_password() {
-    need_own_cluster
-    current=$(sed -n 's/^export KVCLI_AUTH=//p' "$login" 2> /dev/null | tr -d "\r\"'" | grep .) ||
-        fail "this machine does not have the administrator's password. Run this on a member that has $login"
-    [ -z "$(setting requirepass)" ] || fail "requirepass is set in $settings. Rotate by hand, as in the manual's page on security"
-    if [ ! -e "$kept" ]; then
-        hashes_of_default | grep -qxF -e "$(hash_of "$current")" ||
-            fail "the password in $login is not valid any more. Copy that file from the machine where it was changed"
-        if [ -e "$kept.done" ] && [ -z "$again" ]; then
-            say "the password has been changed. To change it once more: kvd-setup rotate password --again"
-            return
-        fi
-        install -d -m 0700 "$rotations"
-        echo "$(hash_of "$current") $(new_password)" > "$kept.part"
-        sync "$kept.part"
-        mv "$kept.part" "$kept"
-        sync "$rotations"
-    fi
-    read -r old_hash password < "$kept"
-    order ACL SETUSER default "$(hash_of "$password")" > /dev/null
-    cp -p "$login" "$login.part"
-    { grep -v '^export KVCLI_AUTH=' "$login" || true; echo "export KVCLI_AUTH=$password"; } > "$login.part"
-    sync "$login.part"
-    mv -f "$login.part" "$login"
-    sync /etc/kvd
-    hashes=$(order ACL LIST)
-    case $(printf '%s\n' "$hashes" | grep '^user default ') in
-    *"$old_hash"*) order ACL SETUSER default "!${old_hash#?}" > /dev/null ;;
-    esac
-    : > "$kept.done"
-    rm -f "$kept"
-    say_who_has_old_password
-}
-
-say_who_has_old_password() {
-    say "the old password is refused, and the new one is in $login. For kvcli, run: . $login"
-    others=$(members | grep -v "^$self " | name_nodes)
-    say "replace each copy of that file: the one that you keep${others:+, and any on $others}"
-    [ "$current" = "$password" ] || printf '%s\n' "$current" | grep -rlFf - /etc/kvd | while read -r file; do
-        say "$file still has the old password"
-    done
-    [ "$(hashes_of_default | wc -l)" = 1 ] || say "the user default has other passwords too, which still work: kvcli ACL GETUSER default"
 }
 
 # ---- the command line ----

@@ -1,14 +1,11 @@
 """kvd-setup rotate, by the lines of the manual, while an application counts through a gateway."""
-import contextlib
 import re
-import subprocess
-import sys
 import time
 from pathlib import Path
 
 import debian
 import pytest
-from installed import SOCKET, eventually, kvcli
+from installed import SOCKET, eventually, kvcli, load, snapshot
 from manual import LOGIN, execute, follow, voters
 from test_secure_cluster import fixture_installed, form, refusal
 
@@ -17,42 +14,15 @@ __all__ = ["fixture_installed"]
 PAGE = "security.md"
 pytestmark = pytest.mark.parametrize("system", ["bookworm"], indirect=True)
 
-COUNTER = """
-import redis, select, sys
-gateway = redis.Redis.from_url(sys.argv[1])
-count = gateway.incr("count")
-print("ready", flush=True)
-while not select.select([sys.stdin], [], [], 0.02)[0]:
-    count += 1
-    assert gateway.incr("count") == count
-"""
-
-
-@contextlib.contextmanager
-def load(app, url):
-    """The application sees no error, and the gateway does not restart."""
-    process = app.shell("systemctl show kvd-gateway --property=InvocationID")
-    with subprocess.Popen(["ip", "netns", "exec", app.namespace, sys.executable, "-c", COUNTER, url], stdin=subprocess.PIPE,
-                          stdout=subprocess.PIPE) as counter:
-        assert counter.stdout.readline() == b"ready\n"
-        yield
-        assert counter.poll() is None
-    assert counter.returncode == 0 and app.shell("systemctl show kvd-gateway --property=InvocationID") == process
-
-
-def picture(machine):
-    """Changes when a file is written, or a service restarts."""
-    return machine.shell("find /etc/kvd -type f -printf '%p %i %C@\\n' | sort; systemctl show kvd kvd-gateway --property=InvocationID", check=False)
-
 
 def rotate(machine, words, invitation=""):
     return machine.run("sh", "-c", f"cd /root; kvd-setup rotate {words}", stdin=invitation).stderr
 
 
 def refuses(machine, words, invitation=""):
-    before = picture(machine)
+    before = snapshot(machine)
     said = refusal(machine, f"cd /root; kvd-setup {words}", invitation)
-    assert picture(machine) == before, said
+    assert snapshot(machine) == before, said
     return said
 
 

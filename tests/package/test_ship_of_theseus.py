@@ -1,15 +1,11 @@
 """Every machine and every key of a cluster is replaced under load, by the manual's lines. Then everything is rebooted."""
-import contextlib
 import json
 import re
 import shutil
-import subprocess
-import sys
-from pathlib import Path
 
 import debian
 import pytest
-from installed import eventually, kvcli, snapshot
+from installed import eventually, kvcli, load, snapshot
 from manual import LOGIN, commands, execute, split_at_ssh, voters
 from test_operating import VOTERS, bucket, fixture_tools, quoted
 from test_secure_cluster import OWN_ARCHITECTURE, PAGE, application, refusal
@@ -33,21 +29,6 @@ def twice(nodes, name, command):
 
 def follow_twice(nodes, page, heading):
     return [twice(nodes, name, command) for name, command in commands(page, heading)]
-
-
-@contextlib.contextmanager
-def load(machine, url):
-    """The list gets the last acknowledged count. The application fails at its first error, and at a count that is not the next."""
-    counts = []
-    with subprocess.Popen(["ip", "netns", "exec", machine.namespace, sys.executable, Path(__file__).with_name("application.py"), url, "1800"],
-                          stdout=subprocess.PIPE, text=True) as process:
-        try:
-            yield counts
-            assert process.poll() is None
-        finally:
-            process.terminate()
-        counts.append(int(process.stdout.read()))
-    assert process.returncode == 0
 
 
 def offsite_ms(machine):
@@ -74,7 +55,6 @@ def test_the_ship_of_theseus(tools, tmp_path):
         eventually(lambda: voters(members[0]) == 3, "no cluster of three")
         back_up(members, settings)
         old = {name: members[0].shell(f"cat /etc/kvd/{name}") for name in ("secret", "ca.crt", "ca.key", "admin.env")}
-        gateway = app.shell("systemctl show kvd-gateway -p InvocationID")
 
         with load(app, url) as counts:
             for number, new in enumerate(spare, 1):
@@ -87,7 +67,6 @@ def test_the_ship_of_theseus(tools, tmp_path):
             nodes = {**dict(zip(VOTERS, members)), "app1": app}
             for heading in "Rotate the cluster secret", "Rotate the CA", "Rotate the administrator's password":
                 follow_twice(nodes, "security.md", heading)
-        assert app.shell("systemctl show kvd-gateway -p InvocationID") == gateway
 
         for machine in nodes.values():
             machine.stop()
