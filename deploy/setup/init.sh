@@ -58,7 +58,7 @@ set_password() { # yes: it had to
         take_part "$login"
         set -- yes
     fi
-    update_login "$(addresses '' "$(state)")"
+    update_login "$(state)"
     if [ -n "$1" ] || order ACL LIST | grep -q '^user default .*nopass'; then
         order ACL SETUSER default on "$(hash_of "$password")" allkeys allchannels allcommands > /dev/null
     fi

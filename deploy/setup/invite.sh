@@ -23,7 +23,7 @@ invite_by_token() { # STATE
     printf 'voters %s\nstandbys %s\n' "$(addresses bus_ "$(echo "$1" | grep kind=voter)")" "$(addresses bus_ "$(echo "$1" | grep standby=yes)")"
     rotation_lines # before the token, so that an invitation that is cut short is of no use
     printf 'fingerprint %s\nname %s\ntoken %s\n' "$fingerprint" "$name" "$token"
-    update_login "$(addresses '' "$1")"
+    update_login "$1"
     say "this invitation lets one $role join within $expires"
 }
 
@@ -49,7 +49,7 @@ invite() {
     if has_own_ca; then invite_by_token "$now"; else invite_by_secret "$now"; fi
     if [ -z "$(setting cluster)" ] && [ "$role" != gateway ]; then
         # Should this machine's disk be emptied, its node asks the others for the data, and does not begin a new cluster.
-        set_setting join "$(addresses bus_ "$now")"
+        ! is_outdated "$(written "$settings" join)" bus_ "$now" || set_setting join "$(addresses bus_ "$now")"
         set_setting id auto
     fi
 }

@@ -29,6 +29,7 @@ take_keys() { # HOST
     fi
     redeem
     forget_rotation
+    note_finished_rotations
     install_file "$scratch/ca.crt" "$ca_cert"
     if ! ask_cluster ACL CREDENTIAL ca-key > "$ca_key.part" || ! ask_cluster ACL CREDENTIAL secret > "$secret.part"; then
         fail "the cluster has not sent its keys: on a member, run kvd-setup invite"

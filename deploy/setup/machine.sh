@@ -136,13 +136,17 @@ undo_changes() {
     [ -n "$former_files" ] || return 0
     [ "$(main_process "$former_unit")" = "$former_process" ] && [ "$former_process" != 0 ] || systemctl stop "$former_unit" || true
     [ "${former_state#*:}" = enabled ] || systemctl disable --quiet "$former_unit" || true
-    for file in "$node_settings" "$gateway_settings" "$gateway_password" "$secret" "$ca_cert" "$ca_key"; do
+    for file in "$node_settings" "$gateway_settings" "$gateway_password" "$secret" "$old_secret" "$ca_cert" "$ca_key"; do
         if [ ! -e "$former_files/kvd/${file##*/}" ]; then
             rm -f "$file"
         elif ! cmp -s "$former_files/kvd/${file##*/}" "$file"; then
             cp -a "$former_files/kvd/${file##*/}" "$file"
         fi
     done
+    if ! diff -r "$former_files/kvd/${rotations##*/}" "$rotations" > /dev/null 2>&1; then
+        rm -rf "$rotations"
+        [ ! -d "$former_files/kvd/${rotations##*/}" ] || cp -a "$former_files/kvd/${rotations##*/}" "$rotations"
+    fi
     [ -d "$former_files/kvd" ] || rmdir /etc/kvd 2> /dev/null || true
     systemctl reset-failed "$former_unit" 2> /dev/null || true
     [ "${former_state%:*}" != active ] || systemctl start "$former_unit" || true
@@ -215,6 +219,15 @@ addresses() { # PREFIX STATE: of all members, with commas
         awk '{ printf("%s%s:%s", (NR > 1 ? "," : ""), ($1 ~ /:/ ? "[" $1 "]" : $1), $2) }'
 }
 
+# Whether a list of members must be written anew: it names no member but this one, or one that has left. That it lacks a newcomer is
+# no reason, or a repeated `invite | join` would change this machine.
+is_outdated() { # LIST PREFIX STATE
+    case $1 in
+    '' | "$(addresses "$2" "$(printf '%s\n' "$3" | grep ,self=yes,)")") return 0 ;;
+    esac
+    echo "$1" | tr , '\n' | grep -qvxF -e "$(addresses "$2" "$3" | tr , '\n')"
+}
+
 # A single node begins to listen at the host that its new settings have.
 announce() { # HOST
     restart
@@ -244,12 +257,14 @@ try_ca() { # CERTIFICATE KEY [SETTING...]
 admin_password() { sed -n 's/^export KVCLI_AUTH=//p' "$login" 2> /dev/null | tr -d "\r\"'" | grep .; }
 
 # A copy of the login outlives the machines that it lists. So on a member, it asks the node for the present ones.
-update_login() { # [NODES]
+update_login() { # [STATE]
     [ -e "$login" ] || return 0
     asks="KVCLI_CLUSTER=\$(kvd-setup nodes 2> /dev/null || echo \"\$KVCLI_CLUSTER\")"
     cp -p "$login" "$login.part"
     grep -qF 'kvd-setup nodes' "$login" || printf '%s\n' "$(cat "$login")" "$asks" > "$login.part"
-    [ -z "${1-}" ] || sed -i "s|^\(export KVCLI_CLUSTER=\).*|\1\"$1\"|" "$login.part"
+    if [ -n "${1-}" ] && is_outdated "$(written "$login" 'export KVCLI_CLUSTER')" '' "$1"; then
+        sed -i "s|^\(export KVCLI_CLUSTER=\).*|\1\"$(addresses '' "$1")\"|" "$login.part"
+    fi
     take_part "$login"
 }
 

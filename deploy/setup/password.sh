@@ -1,5 +1,8 @@
 # password.sh: a new password for the administrator. rotate.sh reads the command line, and holds the lock.
 
+# In admin.env, so that each copy has it.
+rotated_note='# kvd-setup rotate has made this password.'
+
 hashes_of_default() { order ACL LIST | grep '^user default ' | tr ' ' '\n' | grep '^#' || true; }
 
 # Both passwords work until admin.env has the new one. $kept has the old one's hash, and the new one.
@@ -10,7 +13,7 @@ rotate_password() {
     if [ ! -e "$kept" ]; then
         hashes_of_default | grep -qxF -e "$(hash_of "$current")" ||
             fail "the password in $login is not valid any more. Copy that file from the machine where it was changed"
-        if [ -e "$kept.done" ] && [ -z "$again" ]; then
+        if grep -qF "$rotated_note" "$login" && [ -z "$again" ]; then
             say "the password has been changed. To change it once more: kvd-setup rotate password --again"
             return
         fi
@@ -23,7 +26,7 @@ rotate_password() {
     read -r old_hash password < "$kept"
     order ACL SETUSER default "$(hash_of "$password")" > /dev/null
     cp -p "$login" "$login.part"
-    { grep -v '^export KVCLI_AUTH=' "$login" || true; echo "export KVCLI_AUTH=$password"; } > "$login.part"
+    { grep -v -e '^export KVCLI_AUTH=' -e "^$rotated_note" "$login" || true; printf '%s\n' "$rotated_note" "export KVCLI_AUTH=$password"; } > "$login.part"
     sync "$login.part"
     mv -f "$login.part" "$login"
     sync /etc/kvd
@@ -31,7 +34,6 @@ rotate_password() {
     case $(printf '%s\n' "$hashes" | grep '^user default ') in
     *"$old_hash"*) order ACL SETUSER default "!${old_hash#?}" > /dev/null ;;
     esac
-    : > "$kept.done"
     rm -f "$kept"
     say_who_has_old_password
 }

@@ -12,8 +12,6 @@
 # a user that is off, rotation:KIND:CLUSTER:NODE:ID:STEP. Step 0 claims the rotation, and 1 says that the node has loaded the new key.
 # Only the marks of today's members of this cluster count. ID is a hash that tells rotations apart, and shows that an invitation is whole.
 
-rotations=/etc/kvd/rotation old_secret=/etc/kvd/old-secret
-
 # ---- what the cluster knows ----
 
 look() {
@@ -148,6 +146,7 @@ rotation_lines() {
     look
     for kind in secret ca; do
         kept=$rotations/$kind
+        [ ! -s "$kept.done" ] || echo "finished $kind $(cat "$kept.done")"
         if is_in_use; then rotation=$(kept_id "$kept"); else rotation=$(open_rotation); fi
         [ -n "$rotation" ] || continue
         echo "rotation $kind $rotation"
@@ -166,6 +165,16 @@ need_no_rotation() {
         if is_in_use && [ -n "$(state)" ]; then pending=$kind; fi
     done
     [ -z "$pending" ] || fail "the cluster is changing its keys. Finish that first: on a member, 'kvd-setup rotate $pending' says what comes next"
+}
+
+# A new member has the keys that these rotations have made. So it too begins another one only when asked.
+note_finished_rotations() {
+    for kind in secret ca; do
+        finished=$(of_invitation "finished $kind" '[0-9a-f]\{16\}' 2> /dev/null) || continue
+        install -d -m 0700 "$rotations"
+        echo "$finished" > "$rotations/$kind.done"
+        sync "$rotations/$kind.done"
+    done
 }
 
 # For a machine that leaves its cluster, or gets the keys of another one.
@@ -291,19 +300,11 @@ $missing
 
 # ---- the steps of a member ----
 
-# A signal would not tell whether the node has taken the files. CONFIG SET does, but only for a value that is new: so the path is
-# first spelled in another way.
-load() { # SETTING FILE [SETTING VALUE]
-    loaded=$1 file=$2
-    shift 2
-    order CONFIG SET "$loaded" "/.$file" "$@" > /dev/null
-    order CONFIG SET "$loaded" "$file" > /dev/null
-}
-
-load_secrets() { load secret-file "$secret" old-secret-file "$(setting old-secret-file)"; }
+# CONFIG SET reads the files again. A signal would not tell whether the node has taken them.
+load_secrets() { order CONFIG SET secret-file "$secret" old-secret-file "$(setting old-secret-file)" > /dev/null; }
 
 load_ca() {
-    load tls-ca-cert-file "$ca_cert"
+    order CONFIG SET tls-ca-cert-file "$ca_cert" > /dev/null
     reload_gateway
 }
 
@@ -367,8 +368,7 @@ say_finished() {
     rm -rf "$kept.part"
     unmark
     missing=$(marks | while read -r node at _; do say_again "$node" "$at"; done | uniq)
-    [ "$kind" != ca ] || missing=$(echo "$missing" && gateways_with_old_ca)
-    missing=$(printf '%s\n' "$missing" | grep . || true)
+    [ "$kind" != ca ] || [ -n "$missing" ] || missing=$(gateways_with_old_ca) # they refuse until all members have finished
     [ "$kind" = ca ] && old='old CA' || old='old secret'
     if [ -n "$missing" ]; then
         say "this member refuses the $old. Next:
@@ -388,7 +388,7 @@ gateways_with_old_ca() {
 
 # ---- members ----
 
-in_force() { order CONFIG GET "$1" | sed -n 's|^/\./|/|; 2p'; }
+in_force() { order CONFIG GET "$1" | sed -n 2p; }
 
 need_own_cluster() {
     [ -n "$(state)" ] || fail "no node runs on this machine. Run this on a member of a cluster that kvd-setup init has made"
@@ -425,6 +425,8 @@ is_given_key() { [ -z "$given_key" ] || cmp -s -- "$given_key" "$1"; }
 
 rotate_on_member() {
     need_own_cluster
+    # A node of 0.6.0 would say OK to CONFIG SET, and keep its old keys.
+    runs_this_program kvd || fail "the node still runs the program from before the upgrade. Restart it first: kvd-setup start"
     finished=$(cat "$kept.done" 2> /dev/null || true)
     rotation=$(open_rotation) has_begun=''
     if [ -d "$kept" ] && own=$(kept_id "$kept") && { is_in_use || marks | grep -q "^$self .* $own "; }; then
@@ -433,7 +435,8 @@ rotate_on_member() {
         read_offer 3
         [ -z "$invitation" ] || [ "${offered:-$own}" = "$own" ] || fail "this invitation is for another rotation than the one that this member is in"
     elif [ -n "$finished" ] && { [ "$rotation" = "$finished" ] || [ -z "$rotation$again" ]; }; then
-        is_given_key "$ca_key" || fail "a rotation has been finished here. To begin another one, when all members are through: add --again"
+        is_given_key "$ca_key" || try_on_node "$ca_cert" "$given_key" > /dev/null || # who has joined since has it in another form
+            fail "a rotation has been finished here. To begin another one, when all members are through: add --again"
         read_offer 3
         use_up_invitation
         [ -n "$rotation" ] || say "no key is changed now, because this member has finished a rotation before"

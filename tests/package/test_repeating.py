@@ -5,7 +5,7 @@ import debian
 import pytest
 from installed import eventually, kvcli, snapshot
 from manual import LOGIN, commands, execute, voters
-from test_secure_cluster import OWN_ARCHITECTURE, PAGE, application, fixture_installed, form, refusal
+from test_secure_cluster import OWN_ARCHITECTURE, PAGE, application, fixture_installed, refusal
 
 pytestmark = pytest.mark.parametrize("system", ["bookworm"], indirect=True)
 FIXTURES = [fixture_installed]
@@ -21,10 +21,16 @@ def unchanged(machine, command, stdin="", code=0):
 
 def test_a_second_run_changes_nothing(installed):
     nodes = installed()
-    first, second, _, app = nodes.values()
+    first, second, third, app = nodes.values()
     assert first.shell("kvd-setup init --user shop").startswith("redis://")
     assert "redis://" not in unchanged(first, "kvd-setup init --user shop")
-    form(nodes)
+    for name, command in commands(PAGE, "Form a cluster"):
+        execute(nodes, name, command)
+        before = [snapshot(machine) for machine in nodes.values()]
+        execute(nodes, name, command)
+        changed = [machine for machine, was in zip(nodes.values(), before) if snapshot(machine) != was]
+        assert changed == ([first] if "@node2" in command else []), command  # only now has it another member to write down
+    eventually(lambda: voters(first) == 3, "no cluster of three")
     first.shell("kvd-setup invite | kvd-setup join; kvd-setup user billing '~b:*'")
     before, users = [snapshot(machine) for machine in nodes.values()], kvcli(first, "ACL", "LIST")
     assert [execute(nodes, name, command) for name, command in commands(PAGE, "Form a cluster")] == [""] * 4
@@ -37,6 +43,10 @@ def test_a_second_run_changes_nothing(installed):
     for machine, role in (second, "voter"), (app, "gateway"):
         invitation = first.shell(f"kvd-setup invite --role {role}")
         assert ["withdrawn" in unchanged(machine, "kvd-setup join", invitation) for _ in range(2)] == [False, False]
+    listed = "grep -E '^(join|export KVCLI_CLUSTER)' /etc/kvd/kvd.conf /etc/kvd/admin.env"
+    assert first.shell(listed).count(second.address) == 2
+    first.shell(f"{LOGIN}; kvcli remove 2; kvd-setup invite")
+    assert [first.shell(listed).count(machine.address) for machine in (second, third)] == [0, 2]
     assert kvcli(first, "ACL", "SETUSER", "default", "resetpass", ">changed") == "OK"
     unchanged(first, "kvd-setup init")
     assert kvcli(first, "ACL", "LIST").split("\n")[1].count("#") == 1
@@ -104,7 +114,9 @@ def test_a_ca_that_is_not_valid_yet_and_an_upgrade(installed, tmp_path):
     first.shell("sed -i '/kvd-setup nodes/d; s/10.215.0.1:/10.215.0.99:/' /etc/kvd/admin.env")  # as 0.6.0 wrote it, long ago
     process = first.shell("systemctl show kvd -p MainPID")
     shutil.copy(debian.build_tarball(OWN_ARCHITECTURE), first.root / "root/later.tar.gz")
-    first.shell("tar -xzf /root/later.tar.gz -C /usr/local --strip-components=1 && kvd-setup start")
+    first.shell("tar -xzf /root/later.tar.gz -C /usr/local --strip-components=1")
+    assert all("kvd-setup start" in unchanged(first, f"kvd-setup rotate {kind}", code=1) for kind in ("secret", "ca"))
+    first.shell("kvd-setup start")
     assert first.shell("systemctl show kvd -p MainPID") != process and first.shell(f"{LOGIN}; kvcli get k") == "v\n"
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import debian
 import pytest
 from installed import SOCKET, eventually, kvcli, load, snapshot
-from manual import LOGIN, execute, follow, voters
+from manual import LOGIN, commands, execute, follow, voters
 from test_secure_cluster import fixture_installed, form, refusal
 
 __all__ = ["fixture_installed"]
@@ -24,6 +24,21 @@ def refuses(machine, words, invitation=""):
     said = refusal(machine, f"cd /root; kvd-setup {words}", invitation)
     assert snapshot(machine) == before, said
     return said
+
+
+def stays(machine, words):
+    before = snapshot(machine)
+    said = rotate(machine, words)
+    assert snapshot(machine) == before, said
+    return said
+
+
+def make_ca(machine, name, issuer="", extension=""):
+    """NAME.key and NAME.crt in /root."""
+    folder = machine.root / "root"
+    debian.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", f"/CN={name}",
+               "-keyout", folder / f"{name}.key", "-out", folder / f"{name}.crt", *(["-addext", extension] if extension else []),
+               *(["-CA", folder / f"{issuer}.crt", "-CAkey", folder / f"{issuer}.key"] if issuer else []))
 
 
 def read(machine, name):
@@ -61,6 +76,8 @@ def test_the_manuals_rounds_under_load(installed):
         assert "certificate" in refusal(first, f"{LOGIN}; kvcli -h {member.address} -p 7443 --tls --cacert /root/ca.crt ping")
         assert "no key is changed" in rotate(member, "secret") and "is finished" in rotate(member, "ca")
     assert "WRONGPASS" in refusal(first, ". /root/admin.env; kvcli get count")
+    members[1].shell("cat > /etc/kvd/admin.env", stdin=new[3])
+    assert "--again" in stays(members[1], "password")
     keys = [new[0], new[1].split("\n")[2], re.search("AUTH=(.*)", new[3])[1]]
     for machine in nodes.values():
         assert machine.shell("k=$(cat); journalctl -o cat | grep -F \"$k\"; grep -rlF \"$k\" /var/lib/kvd/ /run/kvd*", stdin="\n".join(keys),
@@ -103,7 +120,9 @@ def test_wrong_machines_missing_machines_and_a_theft(installed):
     assert "invitation" not in kvcli(first, "ACL", "USERS")
     assert "node 2" in rotate(first, "secret") and "is finished" in rotate(second, "secret")
 
-    first.shell("cd /root; kvd new-ca own.crt own.key; cat own.key own.crt | sed 's/$/\\r/' > both.pem")
+    make_ca(first, "company", extension="nameConstraints=critical,permitted;IP:10.215.0.0/255.255.0.0,permitted;DNS:node1")
+    make_ca(first, "own", "company")
+    first.shell("cd /root; cat own.key company.crt own.crt | sed 's/$/\\r/' > both.pem")
     app.shell("systemctl stop kvd-gateway")
     old_keys = [read(member, "ca.key") for member in (first, second)]
     rotate(first, "ca --ca-cert both.pem --ca-key own.key")
@@ -116,12 +135,25 @@ def test_wrong_machines_missing_machines_and_a_theft(installed):
     assert "signs with the new CA" in rotate(first, "ca")
     restart(first)
     restart(second)
-    rotate(second, "ca")
+    said = rotate(second, "ca")
+    assert "on node 1" in said and "--role gateway" not in said  # the gateway would refuse
     assert "--role gateway" in rotate(first, "ca")
     rotate(app, "ca", second.shell("kvd-setup invite --role gateway"))
-    assert read(app, "ca.crt") == first.shell("cat /root/own.crt").strip()
+    assert read(app, "ca.crt") == first.shell("cat /root/own.crt /root/company.crt").strip()
     third.shell("rm -r /var/lib/kvd/*; kvd-setup join", stdin=first.shell("kvd-setup invite"))
     eventually(lambda: voters(first) == 3, "no new member can join")
+    assert first.shell(f"echo 127.0.1.1 node1 >> /etc/hosts; {LOGIN}; kvcli -h node1 -p 7443 ping") == "PONG\n"
+    for name in "both.pem", "own.key":
+        third.shell(f"cat > /root/{name}", stdin=first.shell(f"cat /root/{name}") + "\n\n")
+    assert all("no key is changed" in stays(third, words) for words in ("secret", "ca", "ca --ca-cert both.pem --ca-key own.key"))
+
+    make_ca(first, "next", "company")
+    first.shell("cd /root; cat company.crt >> next.crt")
+    assert "same root" in rotate(first, "ca --again --ca-cert next.crt --ca-key next.key")
+    for name, command in commands(PAGE, "Rotate the CA")[1:]:
+        execute(nodes, name, command)
+    assert {read(machine, "ca.crt") for machine in nodes.values()} == {first.shell("cat /root/next.crt").strip()}
+    execute(nodes, "node1", "kvcli status")
 
 
 def interrupt_everywhere(machine, words, invite=lambda: ""):
@@ -145,9 +177,7 @@ def test_interruptions_a_standby_and_two_that_begin_at_once(installed):
     far.shell("kvd-setup join", stdin=first.shell("kvd-setup invite --role standby"))
     first.shell("kvd-setup join", stdin=first.shell("kvd-setup invite --role gateway"))
     eventually(lambda: voters(first) == 2 and links(far) == ["yes", "yes"], "no standby")
-    debian.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc", "-subj", "/CN=narrow", "-addext",
-               f"nameConstraints=critical,permitted;IP:{first.address}/255.255.255.255", "-keyout", first.root / "root/narrow.key",
-               "-out", first.root / "root/narrow.crt")
+    make_ca(first, "narrow", extension=f"nameConstraints=critical,permitted;IP:{first.address}/255.255.255.255")
     assert f"can be made for {second.address}" in refuses(first, "rotate ca --ca-cert narrow.crt --ca-key narrow.key")
     for kind, file in (("secret", "secret"), ("ca", "ca.key")):
         old = read(first, file)

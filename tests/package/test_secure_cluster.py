@@ -124,17 +124,43 @@ def test_invitations_a_standby_and_a_removal(installed):
     eventually(lambda: voters(first) == 3, "a new invitation does not let it in")
 
 
+def move_all(nodes):
+    """From 10.215.0.x to 10.215.1.x, by the manual's lines."""
+    members = list(nodes.values())[:3]
+    for name, line in re.findall(r"^    (\w+)# (.*)$", section("membership.md", "Move all nodes"), re.MULTILINE):
+        command = line.replace(r"192\.0\.2", r"10\.215\.0").replace("198.51.100", "10.215.1")
+        if name in nodes:
+            execute(nodes, name, command)
+            continue
+        for member in members:
+            said = member.shell(command, check=not command.endswith(" status"))  # there is no leader yet
+            assert "admin.sock" in said or not command.endswith(" status")
+        for machine in nodes.values() if name == "old" else ():
+            machine.address = machine.address.replace("10.215.0", "10.215.1")
+            debian.run("ip", "-n", machine.namespace, "addr", "flush", "dev", "lan0")
+            debian.run("ip", "-n", machine.namespace, "addr", "add", f"{machine.address}/24", "dev", "lan0")
+
+
 @pytest.mark.parametrize("system", ["bookworm"], indirect=True)
-def test_lost_disks_and_wrong_addresses(installed):
+def test_new_addresses_lost_disks_and_wrong_addresses(installed):
     nodes = installed()
-    first, second, _, app = nodes.values()
-    form(nodes)
+    first, second, third, app = nodes.values()
+    url = form(nodes)
+    count = application(app, url, 0.1)[0]
+    move_all(nodes)
+    for member in first, second, third:
+        member.shell("systemctl restart kvd")
+    execute(nodes, "node1", "kvcli status")
+    assert "10.215.0." not in kvcli(first, "RAFT", "STATUS")
+    later, *certificates = application(app, url, 3, first, second, third)
+    assert later > count and certificates == [1, 1, 1]
+
     first.shell("systemctl stop kvd; rm -r /var/lib/kvd/*")
     assert "has the keys of a cluster" in refusal(first, "kvd-setup init")
     assert "a voter has this address" in refusal(first, "kvd-setup join", second.shell("kvd-setup invite --role standby"))
     first.shell("systemctl start kvd")
     eventually(lambda: re.search("member_4:.*kind=voter", kvcli(second, "RAFT", "STATUS")) and voters(second) == 3, "it does not come back")
-    assert "do not reach 10.215.0.99:17000" in refusal(app, "kvd-setup join 10.215.0.99", second.shell("kvd-setup invite"))
+    assert "do not reach 10.215.1.99:17000" in refusal(app, "kvd-setup join 10.215.1.99", second.shell("kvd-setup invite"))
 
 
 @pytest.mark.parametrize("program", ["apt", "tar"])
