@@ -46,7 +46,7 @@ struct archive {
     struct archive_extent extent;
     struct archive_log log; /* what is in no file yet */
     uint64_t next;          /* the entry that it needs; 0: whichever comes next */
-    bool is_in_doubt;       /* the cluster's log may not go on from the files */
+    const char *doubt;      /* why the cluster's log may not go on from the files; NULL: it does */
     struct entry_times times;
     struct archive_history history;
     struct archive_history again; /* the same entries, as the present connection gives them */
@@ -222,7 +222,7 @@ static int begin_anew(struct archive *archive)
     archive_bucket_stop(&archive->bucket);
     archive_check_deinit(&archive->check);
     archive_backups_deinit(&archive->backups);
-    archive->is_in_doubt = false;
+    archive->doubt = NULL;
     archive->asked_again = archive->caught_up_ms = archive->complete_ms = 0;
     progress_say(&archive->progress, "restored",
                  "the cluster was restored or put back: the archive begins anew");
@@ -234,22 +234,31 @@ static int begin_anew(struct archive *archive)
     return exit_code == EXIT_CODE_OK ? start_uploads(archive) : exit_code;
 }
 
+/* Why a new connection could not show that the cluster's log goes on from the archive's. NULL: it could. */
+static const char *find_doubt(const struct archive *archive)
+{
+    return archive->backups.newest.applied_index > archive->history.last
+               ? "its log has not reached its newest backup"
+           : archive->history.first == 0 ? "its log has no write to compare"
+                                         : NULL;
+}
+
 /* After a gap there is nothing to compare. */
 static void note_connection(struct archive *archive, const struct log_part *part)
 {
     archive->connections_count = archive->source.connections_count;
     archive->asked_again =
-        archive->is_in_doubt || archive->next < part->first_index ? 0 : archive->history.first;
-    archive->is_in_doubt |=
-        archive->next != 0 &&
-        (archive->history.first == 0 || archive->backups.newest.applied_index > archive->history.last);
+        archive->doubt != NULL || archive->next < part->first_index ? 0 : archive->history.first;
+    if (archive->next != 0 && archive->doubt == NULL) {
+        archive->doubt = find_doubt(archive);
+    }
 }
 
 static int compare_part(struct archive *archive, const struct log_part *part)
 {
     if (archive->asked_again < part->first_index) {
         archive->asked_again = 0;
-        archive->is_in_doubt = true;
+        archive->doubt = "no node has its last write any more";
         return EXIT_CODE_OK;
     }
     for (size_t i = 0; i < part->count && archive->asked_again <= archive->history.last;
@@ -293,14 +302,15 @@ static int begin_log(struct archive *archive, const struct log_part *part)
     const bool is_there = archive->next >= part->first_index;
     if (archive->next != 0 && first > archive->next) {
         progress_say(&archive->progress, "gap",
-                     "%s entry %" PRIu64 " %s: the log goes on from entry %" PRIu64
+                     "%s entry %" PRIu64 " %s%s: the log goes on from entry %" PRIu64
                      ", and no moment between them can be restored",
                      is_there ? "it cannot tell whether" : "no node has", archive->next,
-                     is_there ? "follows its files" : "any more", first);
+                     is_there ? "follows its files, because " : "any more", is_there ? archive->doubt : "",
+                     first);
     }
     const int exit_code = write_log(archive);
     archive->next = first;
-    archive->is_in_doubt = false;
+    archive->doubt = NULL;
     archive->history = (struct archive_history){0};
     archive->times = (struct entry_times){0};
     archive_backups_want(&archive->backups);
@@ -310,7 +320,7 @@ static int begin_log(struct archive *archive, const struct log_part *part)
 static int add_part(struct archive *archive, const struct log_part *part)
 {
     const int exit_code =
-        archive->next < part->first_index || archive->is_in_doubt ? begin_log(archive, part) : EXIT_CODE_OK;
+        archive->next < part->first_index || archive->doubt != NULL ? begin_log(archive, part) : EXIT_CODE_OK;
     show_node(archive);
     for (size_t i = 0; i < part->count && part->from + i == archive->next; i++, archive->next++) {
         struct archive_entry entry = log_part_entry(part, i);
@@ -388,6 +398,7 @@ static int fetch(struct archive *archive, bool *has_more)
     *has_more = false;
     archive->source.known_index =
         max_u64(archive->next - (archive->next != 0), archive->backups.newest.applied_index);
+    archive->source.must_stay = find_doubt(archive) != NULL;
     int exit_code =
         log_source_fetch(&archive->source, asked_next(archive), reach_of_files(archive).complete_ms, &part);
     if (exit_code == EXIT_CODE_OK) {

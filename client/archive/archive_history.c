@@ -8,9 +8,10 @@ enum { FILES_MAX = 256 };
 void archive_history_add(struct archive_history *history, const struct archive_entry *entry)
 {
     const uint64_t facts[] = {entry->index, entry->term, entry->type};
-    if (entry->time_ms != 0 || entry->index == 1 || entry->index != history->last + 1) {
-        *history =
-            (struct archive_history){.first = entry->time_ms != 0 || entry->index == 1 ? entry->index : 0};
+    /* Entry 1 has no commands, and a takeover removes it from the log. */
+    const bool can_begin = entry->time_ms != 0 || entry->index <= 2;
+    if (can_begin || entry->index != history->last + 1) {
+        *history = (struct archive_history){.first = can_begin ? entry->index : 0};
     }
     history->last = entry->index;
     history->hash =

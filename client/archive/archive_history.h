@@ -11,7 +11,7 @@
 
 /* {0}: nothing is known. */
 struct archive_history {
-    uint64_t first; /* the last entry with commands, or the first of all; 0: it has neither */
+    uint64_t first; /* the last entry with commands, or one before all commands; 0: neither */
     uint64_t last;
     uint64_t hash; /* of the entries from `first` to `last` */
 };

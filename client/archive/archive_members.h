@@ -15,6 +15,7 @@ struct archive_members {
     char *path; /* NULL: there is no file */
     struct stored_members known;
     bool has_failed;   /* the file lacks those */
+    bool has_warned;   /* of another cluster */
     uint64_t asked_ms; /* when a node last named them */
 };
 
@@ -23,6 +24,10 @@ void archive_members_init(struct archive_members *members, const struct options 
                           struct progress *progress);
 void archive_members_deinit(struct archive_members *members);
 
+/* If `nodes` have led to another cluster, and the archive's own or its successor still answers, replaces them
+ * by an address of that one. False: they are as they were. */
+bool archive_members_try_return(struct archive_members *members, const struct cluster_status *status,
+                                struct endpoint_list *nodes, uint64_t timeout_ms, int cancel_fd);
 /* If `nodes` have led to this status without a leader, adds a known address at which the cluster or its
  * successor answers. False: it has added none. */
 bool archive_members_try_add(const struct archive_members *members, const struct cluster_status *status,

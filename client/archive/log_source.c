@@ -240,10 +240,18 @@ static void list_nodes(struct log_source *source, const struct endpoint *failed,
     }
     struct cluster_status *status = allocate_zeroed(1, sizeof *status);
     const uint64_t timeout_ms = options->timeout_given ? options->timeout_ms : STATUS_NODE_TIMEOUT_MS;
-    do {
+    for (size_t i = 0; i < options->nodes.count; i++) { /* they may have been left out for a stranger */
+        (void)endpoint_list_add(&source->nodes, &options->nodes.items[i]);
+    }
+    cluster_status_collect(status, &source->nodes, options->access, timeout_ms);
+    if (archive_members_try_return(&source->members, status, &source->nodes, timeout_ms, source->cancel_fd)) {
         cluster_status_collect(status, &source->nodes, options->access, timeout_ms);
-    } while (
-        archive_members_try_add(&source->members, status, &source->nodes, timeout_ms, source->cancel_fd));
+    } else {
+        while (archive_members_try_add(&source->members, status, &source->nodes, timeout_ms,
+                                       source->cancel_fd)) {
+            cluster_status_collect(status, &source->nodes, options->access, timeout_ms);
+        }
+    }
     for (int rank = RANK_FOLLOWER; rank < RANK_UNREACHABLE; rank++) {
         for (size_t i = 0; i < status->count; i++) {
             if ((int)rank_of(&status->nodes[i], failed) == rank) {
@@ -350,16 +358,17 @@ int log_source_fetch(struct log_source *source, uint64_t from, uint64_t complete
     *part = (struct log_part){.from = from};
     source->meets_restored = false;
     const uint64_t connections_count = source->connections_count;
-    const bool stays = source->connection.fd >= 0 && !source->looks_again;
+    const bool stays = source->connection.fd >= 0 && (!source->looks_again || source->must_stay);
     int exit_code = stays ? fetch_here(source, complete_ms, part) : EXIT_CODE_NOT_EXECUTED;
     if (exit_code != EXIT_CODE_INTERRUPTED && (exit_code != EXIT_CODE_OK || !has_them(part))) {
         exit_code = fetch_anywhere(source, complete_ms, part);
     }
-    source->looks_again = exit_code == EXIT_CODE_OK && shows_change(part);
+    const bool is_new = source->connections_count != connections_count;
+    const bool has_changed = exit_code == EXIT_CODE_OK && shows_change(part);
+    source->looks_again = has_changed || (exit_code == EXIT_CODE_OK && source->looks_again && !is_new);
     if (exit_code == EXIT_CODE_OK) {
         const struct deadline deadline = deadline_in(source->options->timeout_ms, source->cancel_fd);
-        archive_members_follow(&source->members, &source->connection,
-                               source->connections_count != connections_count, &deadline);
+        archive_members_follow(&source->members, &source->connection, is_new || has_changed, &deadline);
     }
     return exit_code;
 }

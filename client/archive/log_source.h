@@ -25,6 +25,7 @@ struct log_source {
     uint64_t answered_ms;              /* when the last answer to RAFT LOG came */
     uint64_t moved_ms;                 /* when that node last had entries, or all that there are */
     bool looks_again;                  /* at the members, before the next part */
+    bool must_stay;                    /* that look waits, because it takes a new connection */
     uint64_t offsite_told_ms;
     bool is_offsite_refused;
     uint64_t node_offset_ms; /* that node's Unix time, less this machine's monotonic time; 0: not known */
