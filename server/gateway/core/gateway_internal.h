@@ -214,6 +214,8 @@ struct gateway_node {
     bool leads, is_in_contact, has_sent_login;
     bool is_doubted;                   /* see gateway_node_doubt() */
     bool refuses_login, has_no_leader; /* as its error says */
+    bool is_unrelated;                 /* see gateway_clusters.c */
+    uint64_t named_places;             /* a bit for each candidate that it names as a member */
     char cluster_id[33];
     uint64_t heard_ms; /* or when its stage began */
     struct byte_buffer input, output;
@@ -252,6 +254,8 @@ struct gateway {
         struct gateway_node *node; /* NULL: there is no connection */
         uint64_t next_ms, logged_ms;
         bool is_standby; /* a learnt one: it is far away, so it is used only after a takeover */
+        bool is_member;  /* when the gateway last heard of its cluster, this address led there */
+        enum candidate_try { TRY_NONE, TRY_NO_LEADER, TRY_FAILED } last_try; /* since it was last ready */
     } candidates[2 * GATEWAY_NODES_MAX]; /* those of the options, then those that it has learnt */
     uint32_t candidates_count;
     char cluster_id[33]; /* until it has attached: of the stored members */
@@ -569,11 +573,19 @@ void failover_refuse_rest(struct gateway_lane *lane);
 /* Without a node: ends the wait of those who have waited too long. */
 void failover_time_out(struct gateway *gateway);
 
+/* ---- gateway_clusters.c ---- */
+
+/* Of a node that can serve. NULL: the gateway may attach to it now. */
+const char *clusters_find_objection(const struct gateway_node *node);
+void clusters_tell_of_others(const struct gateway_node *chosen); /* in the log, before it attaches */
+
 /* ---- gateway_members.c ---- */
 
 void members_add(struct gateway *gateway, const struct stored_members *members);
 /* A node of its cluster has answered GATEWAY NODES with this line. */
 void members_add_named(struct gateway *gateway, const char *line);
+/* A bit for each candidate that such a line names. */
+uint64_t members_find_places(const struct gateway *gateway, const char *line);
 /* The text of a FRAME_NODES. They replace the candidates that it had learnt. */
 void members_learn(struct gateway *gateway, const char *line);
 

@@ -42,13 +42,37 @@ bool gateway_address_is(const struct gateway_address *one, const struct gateway_
     return one->port == other->port && strcmp(one->host, other->host) == 0;
 }
 
+static bool has_address(const struct stored_members *members, const struct gateway_address *address)
+{
+    for (const struct stored_member *one = members->list; one < members->list + members->count; one++) {
+        if (one->port == address->port && strcmp(one->host, address->host) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t members_find_places(const struct gateway *gateway, const char *line)
+{
+    _Static_assert(sizeof gateway->candidates / sizeof gateway->candidates[0] <= 64, "a bit for each");
+    struct stored_members members;
+    uint64_t places = 0;
+    parse(line, &members);
+    for (uint32_t i = 0; i < gateway->candidates_count; i++) {
+        places |= (uint64_t)has_address(&members, &gateway->candidates[i].address) << i;
+    }
+    return places;
+}
+
 static void add_candidate(struct gateway *gateway, const struct stored_member *member)
 {
-    struct candidate added = {.address.port = member->port, .is_standby = member->is_standby};
+    struct candidate added = {
+        .address.port = member->port, .is_standby = member->is_standby, .is_member = true};
     (void)snprintf(added.address.host, sizeof added.address.host, "%s", member->host);
     for (uint32_t i = 0; i < gateway->candidates_count; i++) {
         if (gateway_address_is(&gateway->candidates[i].address, &added.address)) {
             gateway->candidates[i].is_standby &= member->is_standby; /* it may have been promoted */
+            gateway->candidates[i].is_member = true;
             return;
         }
     }
@@ -71,17 +95,16 @@ void members_add_named(struct gateway *gateway, const char *line)
     members_add(gateway, &members);
 }
 
-/* One of these may be the member whose address the node does not know. */
-static void add_learnt(const struct gateway *gateway, struct stored_members *members)
+/* Its node may have another address than it announces, as behind NAT. And if the node does not know the
+ * address of some member, it may be any of those that were known. */
+static void add_unnamed(const struct gateway *gateway, struct stored_members *members, bool has_unmet)
 {
-    for (uint32_t i = gateway->options.nodes_count; i < gateway->candidates_count; i++) {
-        const struct candidate *learnt = &gateway->candidates[i];
-        bool is_named = false;
-        for (const struct stored_member *one = members->list; one < members->list + members->count; one++) {
-            is_named |= one->port == learnt->address.port && strcmp(one->host, learnt->address.host) == 0;
-        }
-        if (!is_named) {
-            (void)stored_members_add(members, learnt->address.host, learnt->address.port, learnt->is_standby);
+    for (uint32_t i = 0; i < gateway->candidates_count; i++) {
+        const struct candidate *known = &gateway->candidates[i];
+        const bool is_in_use =
+            i < gateway->options.nodes_count && gateway_address_is(&known->address, &gateway->node->address);
+        if ((is_in_use || (has_unmet && known->is_member)) && !has_address(members, &known->address)) {
+            (void)stored_members_add(members, known->address.host, known->address.port, known->is_standby);
         }
     }
 }
@@ -93,13 +116,15 @@ void members_learn(struct gateway *gateway, const char *line)
     if (!gateway->numbers.is_ready || strcmp(members.cluster_id, gateway->cluster_id) != 0) {
         return;
     }
-    if (strstr(line, GATEWAY_UNMET) != NULL) {
-        add_learnt(gateway, &members);
-    }
+    const bool names_some = members.count > 0;
+    add_unnamed(gateway, &members, strstr(line, GATEWAY_UNMET) != NULL);
     gateway->keeps_members = gateway->io.keep_members != NULL &&
-                             gateway->io.keep_members(gateway->io.context, &members) && members.count > 0;
+                             gateway->io.keep_members(gateway->io.context, &members) && names_some;
     if (gateway->probe.begun_ms == 0) {
         gateway->candidates_count = gateway->options.nodes_count; /* none is connected */
+        for (uint32_t i = 0; i < gateway->candidates_count; i++) {
+            gateway->candidates[i].is_member = false;
+        }
         members_add(gateway, &members);
     }
 }

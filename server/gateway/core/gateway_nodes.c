@@ -19,6 +19,7 @@ enum {
     LEADER_WAIT_MS = 30,             /* after a follower has answered */
     RECOVERY_WAIT_MS = PING_MS + 20, /* ... if the old node still talks, and may have found the leader too */
     FIRST_WAIT_MS = 1000,            /* at the start, for a far site that may have taken over */
+    OBJECTION_MS = 2000,             /* for the answers that may end it; then the log tells of it */
     CANDIDATE_MS_MAX = 5000,
     RETRY_MS = 50,
     REFUSED_RETRY_MS = 1000,
@@ -89,6 +90,15 @@ static void close_node(struct gateway_node *node)
     free(node);
 }
 
+/* A node that has no cluster yet was wiped. */
+static enum candidate_try judge_failure(const struct gateway_node *node, const char *reason)
+{
+    if (node->stage >= NODE_CAN_SERVE && !node->is_unrelated) {
+        return TRY_NONE; /* it has just answered for the gateway's cluster, so it gets another try */
+    }
+    return node->has_no_leader && strstr(reason, "has not formed") == NULL ? TRY_NO_LEADER : TRY_FAILED;
+}
+
 void gateway_node_broken(struct gateway_node *node, const char *reason)
 {
     struct gateway *gateway = node->gateway;
@@ -99,9 +109,12 @@ void gateway_node_broken(struct gateway_node *node, const char *reason)
         }
     } else if (gateway->numbers.is_ready) {
         probe_note_failure(node, reason);
-    } else if (candidate->logged_ms == 0 || gateway->now_ms - candidate->logged_ms >= LOG_AGAIN_MS) {
-        candidate->logged_ms = gateway->now_ms;
-        gateway->io.log(gateway->io.context, true, "node-unavailable", &node->address, reason);
+    } else {
+        candidate->last_try = judge_failure(node, reason);
+        if (candidate->logged_ms == 0 || gateway->now_ms - candidate->logged_ms >= LOG_AGAIN_MS) {
+            candidate->logged_ms = gateway->now_ms;
+            gateway->io.log(gateway->io.context, true, "node-unavailable", &node->address, reason);
+        }
     }
     close_node(node);
 }
@@ -113,6 +126,13 @@ static void close_candidates(struct gateway *gateway)
             close_node(gateway->candidates[i].node);
         }
         assert(gateway->candidates[i].node == NULL);
+    }
+}
+
+static void forget_tries(struct gateway *gateway)
+{
+    for (uint32_t i = 0; i < gateway->candidates_count; i++) {
+        gateway->candidates[i].last_try = TRY_NONE;
     }
 }
 
@@ -171,8 +191,8 @@ static const char *refuse(struct gateway_node *node, const char *reason)
     return reason;
 }
 
-/* Only a given address may lead to an unrelated cluster. While all is well, what another cluster says does
- * not count. */
+/* Only a given address may lead to an unrelated cluster: see gateway_clusters.c. While all is well, what
+ * another cluster says does not count. */
 static const char *take_cluster(struct gateway_node *node, const char *line)
 {
     struct gateway *gateway = node->gateway;
@@ -181,8 +201,10 @@ static const char *take_cluster(struct gateway_node *node, const char *line)
     if (is_replaced(node)) {
         return refuse(node, REPLACED_CLUSTERS_PROBLEM);
     }
-    if (!is_own && (node->is_doubted ||
-                    (node->place >= gateway->options.nodes_count && !has_taken_over(gateway, line)))) {
+    node->is_unrelated = !is_own && gateway->cluster_id[0] != '\0' && !has_taken_over(gateway, line);
+    node->named_places = members_find_places(gateway, line);
+    if ((!is_own && node->is_doubted) ||
+        (node->is_unrelated && node->place >= gateway->options.nodes_count)) {
         return refuse(node, "it belongs to another cluster");
     }
     if (is_own && candidate->is_standby) {
@@ -225,11 +247,11 @@ void nodes_note_attached(struct gateway *gateway, uint32_t id)
     node->is_in_contact = true;
     gateway->io.log(gateway->io.context, !is_known, "attached", &node->address,
                     is_known ? NULL : "the cluster did not know this gateway any more");
-    if (gateway->id == 0 && gateway->cluster_id[0] != '\0' &&
-        strcmp(node->cluster_id, gateway->cluster_id) != 0) {
+    if (gateway->cluster_id[0] != '\0' && strcmp(node->cluster_id, gateway->cluster_id) != 0) {
         gateway->io.log(gateway->io.context, true, "cluster-changed", &node->address,
-                        "this is not the cluster that the gateway used before its restart");
+                        "this is not the cluster that the gateway used before");
     }
+    gateway->candidates[node->place].is_member = true;
     failover_end(gateway, is_known);
     probe_note_attached(gateway);
     gateway->linked_ms = gateway->now_ms;
@@ -268,35 +290,13 @@ static void attach(struct gateway *gateway, struct gateway_node *node)
         give_up_node(gateway);
     }
     assert(node->stage == NODE_CAN_SERVE && gateway->candidates[node->place].node == node);
+    clusters_tell_of_others(node);
     gateway->candidates[node->place].node = NULL;
     close_candidates(gateway);
     gateway->node = node;
     gateway->tries_count++;
     node->stage = NODE_ATTACHES;
     send_words(node, words, sizeof words / sizeof *words);
-}
-
-/* At the start, the operator's word counts more than stored members: a given name may have been moved to
- * another cluster on purpose. But not while another given address still leads to the stored cluster. */
-static bool yields_to_given(const struct gateway_node *node)
-{
-    const struct gateway *gateway = node->gateway;
-    bool has_other = false;
-    if (gateway->id != 0) {
-        return false;
-    }
-    for (uint32_t i = 0; i < gateway->options.nodes_count; i++) {
-        const struct gateway_node *given = gateway->candidates[i].node;
-        if (given == NULL || given->stage != NODE_CAN_SERVE || is_replaced(given)) {
-            continue;
-        }
-        const bool is_other = strcmp(given->cluster_id, node->cluster_id) != 0;
-        if (strcmp(given->cluster_id, gateway->cluster_id) == 0) {
-            return is_other;
-        }
-        has_other |= is_other;
-    }
-    return has_other && node->place >= gateway->options.nodes_count;
 }
 
 static void search(struct gateway *gateway)
@@ -314,7 +314,12 @@ static void search(struct gateway *gateway)
         } else if (is_replaced(node)) {
             gateway_node_broken(node, REPLACED_CLUSTERS_PROBLEM);
         } else if (node->stage == NODE_CAN_SERVE) {
-            best = (best == NULL || node->leads) && !yields_to_given(node) ? node : best;
+            const char *objection = clusters_find_objection(node);
+            if (objection == NULL) {
+                best = best == NULL || node->leads ? node : best;
+            } else if (gateway->now_ms - node->heard_ms >= OBJECTION_MS) {
+                gateway_node_broken(node, objection);
+            }
         } else if (gateway->generation == 0 && gateway->candidates[i].logged_ms == 0) {
             wait_ms = FIRST_WAIT_MS;
         }
@@ -351,6 +356,9 @@ static void watch_attached(struct gateway *gateway)
 {
     const bool was_ready = gateway->numbers.is_ready;
     gateway->numbers.is_ready = gateway->node->is_in_contact && !is_silent(gateway->node);
+    if (gateway->numbers.is_ready && !was_ready) {
+        forget_tries(gateway);
+    }
     if (gateway->now_ms >= gateway->ping_ms) {
         send_ping(gateway);
     }

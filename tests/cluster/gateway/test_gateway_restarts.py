@@ -8,7 +8,8 @@ import pytest
 
 from gateways import Gateway
 from growing import Growing
-from kvd_cluster import wait_until
+from kvd_cluster import Cluster, wait_until
+from secured import PASSWORD, SecuredCluster
 from successions import replace_first, stranger_at, take_over, with_standby
 
 pytestmark = pytest.mark.without_tls
@@ -63,11 +64,104 @@ def test_it_finds_a_replaced_node_and_no_other_cluster_there(scratch):
             new.start()
             assert gateway.node() is new and gateway.command("INCR", "n") == 3
 
-            gateway.kill9()
+
+
+def wait_until_forgotten(state, node):
+    wait_until(lambda: " %d\n" % node.client_port not in pathlib.Path(state + ".members").read_text(), 30, "the file to lose a member")
+
+
+def test_a_stranger_at_its_only_given_address_is_not_served(scratch):
+    state = scratch + "/state"
+    with Growing(2, 1) as cluster:
+        old, new = cluster.start().nodes
+        with Gateway(cluster, nodes=old.address, state_file=state) as gateway:
+            assert gateway.command("INCR", "n") == 1
+            replace_first(cluster)
+            wait_until_forgotten(state, old)
             with stranger_at(old):
                 restart(gateway)
-                wait_for_log(gateway, "cluster-changed")
+                wait_for_log(gateway, "event=attached")
+                assert gateway.command("INCR", "n") == 2 and "other-cluster" in gateway.last_log()
+                for n, restarts in (3, False), (4, True):
+                    new.kill9()
+                    if restarts:
+                        restart(gateway)
+                    wait_for_log(gateway, "may be a stranger. To use this one, change nodes or delete the state-file, and restart the gateway")
+                    expect_no_node(gateway)
+                    new.start()
+                    assert gateway.node() is new and gateway.command("INCR", "n") == n
+                restart(gateway, nodes=old.address + ",127.0.0.1:1")
+                wait_for_log(gateway, "event=attached")
                 assert gateway.command("GET", "n") is None
+
+
+def test_it_waits_for_its_cluster_to_elect_a_leader(scratch):
+    state = scratch + "/state"
+    with Cluster(3) as cluster:
+        lost, down, _ = cluster.nodes
+        with Gateway(cluster, nodes=lost.address, state_file=state) as gateway:
+            assert gateway.command("INCR", "n") == 1
+            for node in cluster.nodes:
+                wait_for_line(state, " %d\n" % node.client_port)
+            for node in gateway, lost, down:
+                node.kill9()
+            with stranger_at(lost):
+                restart(gateway)
+                wait_for_log(gateway, "own may still run")
+                expect_no_node(gateway)
+                down.start()
+                assert gateway.node() is not lost and gateway.command("INCR", "n") == 2
+
+
+@pytest.mark.parametrize("how", ["same address", "moved name"])
+def test_it_serves_a_new_cluster_in_the_place_of_its_own(scratch, how):
+    state = scratch + "/state"
+    with Growing(2, 1) as cluster:
+        old, _ = cluster.start().nodes
+        given = old.address if how == "same address" else "localhost:%d" % old.client_port
+        with Gateway(cluster, nodes=given, state_file=state) as gateway, Gateway(cluster, nodes=given) as running:
+            assert gateway.command("INCR", "n") == 1
+            wait_for_line(state, "end\n")
+            if how == "moved name":
+                replace_first(cluster)
+                wait_until_forgotten(state, old)
+            for process in gateway, *cluster.running:
+                process.kill9()
+            with stranger_at(old):
+                restart(gateway)
+                for one in gateway, running:
+                    wait_for_log(one, "cluster-changed")
+                    assert one.command("GET", "n") is None
+
+
+def test_a_standby_that_is_left_over_does_not_keep_it_from_a_new_cluster(scratch):
+    state = scratch + "/state"
+    with with_standby() as (cluster, first, standby), Gateway(cluster, nodes=first.address, state_file=state) as gateway:
+        assert gateway.command("INCR", "n") == 1
+        wait_for_line(state, "standby 127.0.0.1 %d\n" % standby.client_port)
+        for process in gateway, first:
+            process.kill9()
+        with stranger_at(first):
+            restart(gateway)
+            wait_for_log(gateway, "cluster-changed")
+            assert gateway.command("GET", "n") is None
+
+
+def test_it_finds_a_stored_member_by_tls_and_logs_in_there(scratch):
+    state = scratch + "/state"
+    with SecuredCluster() as cluster:
+        given = cluster.followers()[0]
+        assert cluster.wait_for_leader().command("ACL", "SETUSER", "gateway", "on", ">own", "+gateway") == "OK"
+        with Gateway(cluster, nodes=given.address, state_file=state, user="gateway", password="own", tls_nodes="yes",
+                     tls_ca_cert_file=cluster.authority.file) as gateway:
+            for node in cluster.nodes:
+                wait_for_line(state, " %d\n" % node.client_port)
+            for process in gateway, given:
+                process.kill9()
+            restart(gateway)
+            assert gateway.node() is not given
+            with gateway.connect() as client:
+                assert client.pipeline([("AUTH", "application", PASSWORD), ("INCR", "n")]) == ["OK", 1]
 
 
 def test_it_follows_a_takeover_by_a_standby_that_it_was_not_given(scratch):
