@@ -79,6 +79,8 @@ def test_members(start: Start) -> None:
                     machine.run("systemctl", "stop", "d3")
                 elif command.startswith(("kvcli add ", "kvcli replace ")):
                     waiting.append(terminals.submit(machine.shell, environment + command))
+                    member = f"member_{re.search('127.0.0.1:3900(.)', command)[1]}:"
+                    eventually(lambda: member in machine.shell(environment + "kvcli RAFT STATUS"), "the command has not begun")
                     continue
                 elif command.endswith(" status"):
                     eventually(lambda: machine.run("sh", "-c", environment + "kvcli status", check=False).returncode == 0, "no cluster")
