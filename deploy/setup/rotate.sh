@@ -1,4 +1,4 @@
-# rotate.sh: a new cluster secret, CA or administrator's password for a cluster that runs.
+# rotate.sh: a new cluster secret or CA for a cluster that runs. The administrator's password is in password.sh.
 #
 # Each run takes this machine as far as the others allow, and says what comes next. A member goes through these steps:
 #
@@ -11,8 +11,6 @@
 # A member keeps them in $rotations until it is finished, and the files in use show its step. Meanwhile it has a mark in the cluster:
 # a user that is off, rotation:KIND:CLUSTER:NODE:ID:STEP. Step 0 claims the rotation, and 1 says that the node has loaded the new key.
 # Only the marks of today's members of this cluster count. ID is a hash that tells rotations apart, and shows that an invitation is whole.
-
-rotations=/etc/kvd/rotation old_secret=/etc/kvd/old-secret
 
 # ---- what the cluster knows ----
 
@@ -76,17 +74,8 @@ as_pem() {
 fingerprints() { certificates "$1" | while read -r text; do printf %s "$text" | base64 -d | sha256sum | cut -c1-64; done; }
 has_all_of() { [ -s "$2" ] && ! fingerprints "$2" | grep -qvxF -e "$(fingerprints "$1")"; } # FILE OTHER-FILE
 
-# Prints why the node could not sign its certificate with them.
-try_ca() { # CERTIFICATE KEY [SETTING...]
-    tried_cert=$1 tried_key=$2
-    shift 2
-    said=$("$programs/kvd" --config "$settings" --data "$data" --check-config --tls-ca-cert-file "$tried_cert" --tls-ca-key-file "$tried_key" \
-        "$@" 2>&1 > /dev/null) && ! printf %s "$said" | grep -q 'certificate-is-' && return 0
-    printf '%s\n' "$said"
-    return 1
-}
-
-is_key_of() { ! try_ca "$1" "$2" | grep -q 'does not belong'; } # CERTIFICATE KEY
+try_on_node() { try_ca "$@" --config "$settings" --data "$data"; } # CERTIFICATE KEY [SETTING...]
+is_key_of() { ! try_on_node "$1" "$2" | grep -q 'does not belong'; } # CERTIFICATE KEY
 
 # ---- the new key on this machine ----
 
@@ -96,13 +85,6 @@ kept_id() { if [ "$kind" = ca ]; then id_of "$1/cert"; else id_of "$1/key"; fi; 
 is_in_use() {
     [ -d "$kept" ] || return 1
     if [ "$kind" = ca ]; then has_all_of "$ca_cert" "$kept/cert"; else cmp -s "$kept/key" "$secret"; fi
-}
-
-install_file() { # FROM TO
-    cat "$1" > "$2.part"
-    sync "$2.part"
-    replace_file "$2"
-    sync /etc/kvd
 }
 
 make_secret() { head -c 32 /dev/urandom | base64 > "$work/key"; }
@@ -117,7 +99,7 @@ make_new_ca() {
         [ -f "$file" ] || fail "--ca-cert and --ca-key must each name a file"
     done
     cat -- "$given_key" > "$work/key"
-    why=$(try_ca "$given_cert" "$work/key") || fail "nothing is changed, because no certificate can be made: $why"
+    why=$(try_on_node "$given_cert" "$work/key") || fail "nothing is changed, because no certificate can be made: $why"
     ! is_key_of "$ca_cert" "$work/key" ||
         fail "the cluster's CA has this key already. If its certificate was renewed, put that in place of $ca_cert on all machines"
     for text in $(certificates "$given_cert"); do
@@ -128,7 +110,7 @@ make_new_ca() {
     [ ! -e "$work/chain" ] || cat "$work/chain" >> "$work/cert"
     rm -f "$work/one" "$work/chain"
     for address in $(addresses '' "$now" | tr , ' '); do # the CA may have name constraints
-        why=$(try_ca "$work/cert" "$work/key" --tls-listen "0.0.0.0:$tls_port@$address") ||
+        why=$(try_on_node "$work/cert" "$work/key" --tls-listen "0.0.0.0:$tls_port@$address") ||
             fail "nothing is changed, because no certificate can be made for $address: $why"
     done
     ! fingerprints "$work/cert" | grep -qxF -e "$(fingerprints "$ca_cert")" ||
@@ -164,6 +146,7 @@ rotation_lines() {
     look
     for kind in secret ca; do
         kept=$rotations/$kind
+        [ ! -s "$kept.done" ] || echo "finished $kind $(cat "$kept.done")"
         if is_in_use; then rotation=$(kept_id "$kept"); else rotation=$(open_rotation); fi
         [ -n "$rotation" ] || continue
         echo "rotation $kind $rotation"
@@ -182,6 +165,16 @@ need_no_rotation() {
         if is_in_use && [ -n "$(state)" ]; then pending=$kind; fi
     done
     [ -z "$pending" ] || fail "the cluster is changing its keys. Finish that first: on a member, 'kvd-setup rotate $pending' says what comes next"
+}
+
+# A new member has the keys that these rotations have made. So it too begins another one only when asked.
+note_finished_rotations() {
+    for kind in secret ca; do
+        finished=$(of_invitation "finished $kind" '[0-9a-f]\{16\}' 2> /dev/null) || continue
+        install -d -m 0700 "$rotations"
+        echo "$finished" > "$rotations/$kind.done"
+        sync "$rotations/$kind.done"
+    done
 }
 
 # For a machine that leaves its cluster, or gets the keys of another one.
@@ -223,7 +216,7 @@ take_new_key() {
     [ "$kind" != ca ] || unpack new-ca-cert "$work/cert"
     [ -s "$work/key" ] || fail "this invitation has no new key. It must come from a member that has it: $how"
     [ "$(kept_id "$work")" = "$rotation" ] || fail "this invitation is not a whole one, or is for another rotation. Run: $how"
-    [ "$kind" != ca ] || why=$(try_ca "$work/cert" "$work/key") ||
+    [ "$kind" != ca ] || why=$(try_on_node "$work/cert" "$work/key") ||
         fail "nothing is changed, because this invitation is not a whole one, or no certificate can be made: $why"
 }
 
@@ -307,19 +300,11 @@ $missing
 
 # ---- the steps of a member ----
 
-# A signal would not tell whether the node has taken the files. CONFIG SET does, but only for a value that is new: so the path is
-# first spelled in another way.
-load() { # SETTING FILE [SETTING VALUE]
-    loaded=$1 file=$2
-    shift 2
-    order CONFIG SET "$loaded" "/.$file" "$@" > /dev/null
-    order CONFIG SET "$loaded" "$file" > /dev/null
-}
-
-load_secrets() { load secret-file "$secret" old-secret-file "$(setting old-secret-file)"; }
+# CONFIG SET reads the files again. A signal would not tell whether the node has taken them.
+load_secrets() { order CONFIG SET secret-file "$secret" old-secret-file "$(setting old-secret-file)" > /dev/null; }
 
 load_ca() {
-    load tls-ca-cert-file "$ca_cert"
+    order CONFIG SET tls-ca-cert-file "$ca_cert" > /dev/null
     reload_gateway
 }
 
@@ -383,8 +368,7 @@ say_finished() {
     rm -rf "$kept.part"
     unmark
     missing=$(marks | while read -r node at _; do say_again "$node" "$at"; done | uniq)
-    [ "$kind" != ca ] || missing=$(echo "$missing" && gateways_with_old_ca)
-    missing=$(printf '%s\n' "$missing" | grep . || true)
+    [ "$kind" != ca ] || [ -n "$missing" ] || missing=$(gateways_with_old_ca) # they refuse until all members have finished
     [ "$kind" = ca ] && old='old CA' || old='old secret'
     if [ -n "$missing" ]; then
         say "this member refuses the $old. Next:
@@ -404,7 +388,7 @@ gateways_with_old_ca() {
 
 # ---- members ----
 
-in_force() { order CONFIG GET "$1" | sed -n 's|^/\./|/|; 2p'; }
+in_force() { order CONFIG GET "$1" | sed -n 2p; }
 
 need_own_cluster() {
     [ -n "$(state)" ] || fail "no node runs on this machine. Run this on a member of a cluster that kvd-setup init has made"
@@ -441,6 +425,8 @@ is_given_key() { [ -z "$given_key" ] || cmp -s -- "$given_key" "$1"; }
 
 rotate_on_member() {
     need_own_cluster
+    # A node of 0.6.0 would say OK to CONFIG SET, and keep its old keys.
+    runs_this_program kvd || fail "the node still runs the program from before the upgrade. Restart it first: kvd-setup start"
     finished=$(cat "$kept.done" 2> /dev/null || true)
     rotation=$(open_rotation) has_begun=''
     if [ -d "$kept" ] && own=$(kept_id "$kept") && { is_in_use || marks | grep -q "^$self .* $own "; }; then
@@ -449,7 +435,8 @@ rotate_on_member() {
         read_offer 3
         [ -z "$invitation" ] || [ "${offered:-$own}" = "$own" ] || fail "this invitation is for another rotation than the one that this member is in"
     elif [ -n "$finished" ] && { [ "$rotation" = "$finished" ] || [ -z "$rotation$again" ]; }; then
-        is_given_key "$ca_key" || fail "a rotation has been finished here. To begin another one, when all members are through: add --again"
+        is_given_key "$ca_key" || try_on_node "$ca_cert" "$given_key" > /dev/null || # who has joined since has it in another form
+            fail "a rotation has been finished here. To begin another one, when all members are through: add --again"
         read_offer 3
         use_up_invitation
         [ -n "$rotation" ] || say "no key is changed now, because this member has finished a rotation before"
@@ -502,55 +489,6 @@ If this gateway has the new CA already, finish the rotation on the members first
     reload_gateway
     ask_known_cluster ACL REDEEM "$name" > /dev/null 2>&1 || say "the invitation could not be withdrawn: kvcli ACL DELUSER $name"
     say "$next"
-}
-
-# ---- the password ----
-
-hashes_of_default() { order ACL LIST | grep '^user default ' | tr ' ' '\n' | grep '^#' || true; }
-
-# Both passwords work until admin.env has the new one. $kept has the old one's hash, and the new one.
-rotate_password() {
-    need_own_cluster
-    current=$(sed -n 's/^export KVCLI_AUTH=//p' "$login" 2> /dev/null | tr -d "\r\"'" | grep .) ||
-        fail "this machine does not have the administrator's password. Run this on a member that has $login"
-    [ -z "$(setting requirepass)" ] || fail "requirepass is set in $settings. Rotate by hand, as in the manual's page on security"
-    if [ ! -e "$kept" ]; then
-        hashes_of_default | grep -qxF -e "$(hash_of "$current")" ||
-            fail "the password in $login is not valid any more. Copy that file from the machine where it was changed"
-        if [ -e "$kept.done" ] && [ -z "$again" ]; then
-            say "the password has been changed. To change it once more: kvd-setup rotate password --again"
-            return
-        fi
-        install -d -m 0700 "$rotations"
-        echo "$(hash_of "$current") $(new_password)" > "$kept.part"
-        sync "$kept.part"
-        mv "$kept.part" "$kept"
-        sync "$rotations"
-    fi
-    read -r old_hash password < "$kept"
-    order ACL SETUSER default "$(hash_of "$password")" > /dev/null
-    cp -p "$login" "$login.part"
-    { grep -v '^export KVCLI_AUTH=' "$login" || true; echo "export KVCLI_AUTH=$password"; } > "$login.part"
-    sync "$login.part"
-    mv -f "$login.part" "$login"
-    sync /etc/kvd
-    hashes=$(order ACL LIST)
-    case $(printf '%s\n' "$hashes" | grep '^user default ') in
-    *"$old_hash"*) order ACL SETUSER default "!${old_hash#?}" > /dev/null ;;
-    esac
-    : > "$kept.done"
-    rm -f "$kept"
-    say_who_has_old_password
-}
-
-say_who_has_old_password() {
-    say "the old password is refused, and the new one is in $login. For kvcli, run: . $login"
-    others=$(members | grep -v "^$self " | name_nodes)
-    say "replace each copy of that file: the one that you keep${others:+, and any on $others}"
-    [ "$current" = "$password" ] || printf '%s\n' "$current" | grep -rlFf - /etc/kvd | while read -r file; do
-        say "$file still has the old password"
-    done
-    [ "$(hashes_of_default | wc -l)" = 1 ] || say "the user default has other passwords too, which still work: kvcli ACL GETUSER default"
 }
 
 # ---- the command line ----
