@@ -164,20 +164,38 @@ void write_buffer_destroy(struct write_buffer *buffer)
     }
 }
 
-/* A key is in three tables. Pages may be half full, and a large value has pages of its own. */
+static bool shares_page(const struct write_buffer *buffer, size_t key_size, size_t value_size)
+{
+    return key_size + value_size < buffer->one_page_bytes / 2 - NOT_SHARED_BYTES;
+}
+
+/* Pages may be half full, and a large value has pages of its own. */
+static uint64_t value_page_bytes(const struct write_buffer *buffer, size_t key_size, size_t value_size)
+{
+    return value_size + (shares_page(buffer, key_size, value_size) ? value_size : buffer->one_page_bytes);
+}
+
+/* A key is in three tables. */
 uint64_t write_buffer_page_bytes(const struct write_buffer *buffer, size_t key_size, size_t value_size)
 {
-    uint64_t keys = 2 * (PAGE_OVERHEAD_BYTES + 3 * (uint64_t)key_size);
-    bool shares_page = key_size + value_size < buffer->one_page_bytes / 2 - NOT_SHARED_BYTES;
-    return keys + (shares_page ? 2 * (uint64_t)value_size : buffer->one_page_bytes + (uint64_t)value_size);
+    return 2 * (PAGE_OVERHEAD_BYTES + 3 * (uint64_t)key_size) +
+           value_page_bytes(buffer, key_size, value_size);
+}
+
+static uint64_t *sum_for_value(struct write_buffer *buffer, size_t key_size, size_t value_size)
+{
+    return shares_page(buffer, key_size, value_size) ? &buffer->shared_page_bytes : &buffer->own_page_bytes;
 }
 
 static void write_buffer_count_value(struct write_buffer *buffer, const struct write_buffer_entry *entry,
                                      size_t value_size)
 {
-    uint64_t old = write_buffer_page_bytes(buffer, entry->key_size, entry->value_size);
+    const uint64_t old = value_page_bytes(buffer, entry->key_size, entry->value_size);
+    const uint64_t now = value_page_bytes(buffer, entry->key_size, value_size);
     assert(buffer->page_bytes >= old);
-    buffer->page_bytes += write_buffer_page_bytes(buffer, entry->key_size, value_size) - old;
+    buffer->page_bytes += now - old;
+    *sum_for_value(buffer, entry->key_size, entry->value_size) -= old;
+    *sum_for_value(buffer, entry->key_size, value_size) += now;
     buffer->value_bytes_max =
         value_size > buffer->value_bytes_max ? (uint32_t)value_size : buffer->value_bytes_max;
 }
@@ -299,6 +317,7 @@ static void write_buffer_store_value(struct write_buffer *buffer, struct write_b
 {
     struct outside_value *outside = entry->value_is_outside ? outside_of(entry) : NULL;
     write_buffer_count_value(buffer, entry, size);
+    buffer->puts_count += entry->deleted ? 1 : 0;
     if (outside != NULL && size <= outside->capacity && size >= outside->capacity / 4) {
         memmove(outside->bytes, bytes, size);
     } else if (size > entry->room) {
@@ -371,6 +390,7 @@ void write_buffer_delete(struct write_buffer *buffer, uint64_t hash, const uint8
     release_outside(buffer, entry);
     write_buffer_count_value(buffer, entry, 0);
     entry->value_size = 0;
+    buffer->deletes_count++;
 }
 
 struct map_value write_buffer_value(const struct write_buffer_entry *entry)

@@ -60,11 +60,16 @@ struct write_buffer {
     size_t expiring_count;                            /* of these entries, skipped ones included */
     size_t one_page_bytes;                            /* of LMDB's file */
     uint64_t page_bytes;                              /* the most that its entries take on LMDB's pages */
-    uint32_t value_bytes_max;                         /* size of the largest value so far */
+    uint64_t shared_page_bytes, own_page_bytes; /* of these: for values on leaves, and for larger ones */
+    /* At most so many entries have a value, are tombstones, and have a key that older layers lack. The map
+     * counts the last. */
+    uint64_t puts_count, deletes_count, created_count;
+    uint32_t value_bytes_max;          /* size of the largest value so far */
     size_t released;                   /* of the newest chunk, see write_buffer_destroy_some() */
     struct write_buffer *next_retired; /* in struct map */
     struct write_buffer *nodes;        /* NULL: there are none */
     size_t dead_trees;                 /* in a table of nodes: at most so many are marked */
+    uint64_t old_tree_changes;         /* in one too: of nodes whose tree may be in the file */
     uint64_t generation;               /* of the newest view; 0: it has none */
     uint32_t views_count;
     bool is_retired;        /* only views still need it */

@@ -293,6 +293,7 @@ enum map_compaction_switch map_compaction_switch(struct map_compaction *compacti
     free(copy->directory);
     copy->space.directory = copy->directory = allocate_format("%s", old->directory);
     copy->space.reserve_bytes = old->space.reserve_bytes;
+    copy->space.full_bytes = old->space.full_bytes;
     copy->front = NULL;
     atomic_store(&copy->write_failed, true); /* a start would not find what is written to it */
     compaction->map->checkpoint.echo = NULL;

@@ -22,6 +22,9 @@ enum {
     AHEAD_BYTES = 512 * 1024,       /* of zeros; written again when half of them are used */
     AHEAD_NEED_BYTES = AHEAD_BYTES, /* a transaction that may write more does not need them */
     BLOCK_BYTES = 4096,
+    SMALL_RESERVE_BYTES = 8 << 20,
+    SMALL_FILE_BYTES = SMALL_RESERVE_BYTES / 2,
+    SMALL_DISK_RESERVES = 8, /* log and map take three; others may be writing fast meanwhile */
 };
 
 /* The file as LMDB knows it, and what the transaction needs. */
@@ -152,13 +155,14 @@ static void write_ahead(struct space_reserve *reserve, const struct account *acc
 /* ---- the interface ---- */
 
 enum storage_status space_reserve_open(struct space_reserve *reserve, MDB_env *environment,
-                                       const char *directory, uint64_t reserve_bytes,
+                                       const char *directory, uint64_t reserve_bytes, bool starts_small,
                                        struct storage_error *error)
 {
     *reserve = (struct space_reserve){
         .environment = environment,
         .directory = directory,
         .reserve_bytes = reserve_bytes,
+        .full_bytes = reserve_bytes,
     };
     const struct space_need nothing = {0};
     struct account account = make_account(reserve, &nothing);
@@ -169,6 +173,9 @@ enum storage_status space_reserve_open(struct space_reserve *reserve, MDB_env *e
     }
     /* The size of the file includes what was allocated before it was closed. */
     uint64_t size = (uint64_t)information.st_size;
+    if (starts_small && size < reserve_bytes && SMALL_RESERVE_BYTES < reserve_bytes) {
+        atomic_store(&reserve->reserve_bytes, SMALL_RESERVE_BYTES);
+    }
     uint64_t wanted = size > account.end_bytes ? size : account.end_bytes;
     int result = storage_allocate_blocks(file, 0, 0, wanted);
     if (means_full(result)) {
@@ -191,12 +198,25 @@ enum storage_status space_reserve_open(struct space_reserve *reserve, MDB_env *e
     return STORAGE_OK;
 }
 
+/* The reserve that is to be whole. */
+static uint64_t choose_reserve(struct space_reserve *reserve, const struct account *account)
+{
+    if (!space_reserve_is_small(reserve)) {
+        return reserve->reserve_bytes;
+    }
+    if (account->end_bytes + account->pages_bytes > SMALL_FILE_BYTES ||
+        disk_free_bytes(file_of(reserve)) < SMALL_DISK_RESERVES * reserve->full_bytes) {
+        space_reserve_outgrow(reserve);
+    }
+    return atomic_load(&reserve->is_outgrown) ? reserve->full_bytes : reserve->reserve_bytes;
+}
+
 /* Extends the file by a large step; or else for the whole reserve; or else for the transaction. */
 static enum storage_status extend(struct space_reserve *reserve, const struct account *account,
                                   uint64_t free_bytes, uint64_t whole, uint64_t least, bool *is_whole,
                                   struct storage_error *error)
 {
-    uint64_t half = reserve->reserve_bytes / 2;
+    uint64_t half = space_reserve_is_small(reserve) ? 0 : reserve->reserve_bytes / 2;
     uint64_t step = half > STEP_BYTES_MIN ? half : STEP_BYTES_MIN;
     const uint64_t ends[] = {
         end_for(account, needed_at_end(account, free_bytes, whole) + step),
@@ -217,7 +237,8 @@ enum storage_status space_reserve_ensure(struct space_reserve *reserve, const st
 {
     const struct account account = make_account(reserve, need);
     bool was_low = atomic_load(&reserve->low);
-    uint64_t whole = reserve->reserve_bytes + (was_low ? reserve->reserve_bytes / RELIEF_SHARE : 0);
+    const uint64_t wanted = choose_reserve(reserve, &account);
+    uint64_t whole = wanted + (was_low ? wanted / RELIEF_SHARE : 0);
     uint64_t least = need->spares_last_quarter ? reserve->reserve_bytes / LAST_SHARE : 0;
     struct free_pages free = {0};
     uint64_t room = room_at_end(reserve, &account);
@@ -244,6 +265,9 @@ enum storage_status space_reserve_ensure(struct space_reserve *reserve, const st
     if (status != STORAGE_OK) {
         return status;
     }
+    if (is_whole) {
+        atomic_store(&reserve->reserve_bytes, wanted);
+    }
     room = room_at_end(reserve, &account);
     reserve->has_ample_room =
         end_for(&account, room) - account.end_bytes >= needed_at_end(&account, free.usable, ample);
@@ -267,6 +291,8 @@ void space_reserve_get(const struct space_reserve *reserve, struct storage_space
 {
     *space = (struct storage_space){
         .low = atomic_load(&reserve->low),
+        .is_small = space_reserve_is_small(reserve),
+        .reserve_bytes = atomic_load(&reserve->reserve_bytes),
         .room_bytes = atomic_load(&reserve->room_bytes),
         .disk_free_bytes = disk_free_bytes(file_of(reserve)),
     };

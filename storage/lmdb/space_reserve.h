@@ -8,6 +8,10 @@
  * The reserve is for what must go on when the disk is full: deletions, checkpoints, votes, compaction. While
  * it is not whole, the space is `low`, and commands that make the data grow are refused.
  *
+ * A reserve may start small. That is enough for two transactions that copy the whole file, so for any
+ * deletion. It becomes the full one, for good, before that is no longer true, or when the disk is about to
+ * have no room for it. If that comes too late, the space is low.
+ *
  * The first write to an allocated block costs an extra change of metadata in the same sync. So zeros are
  * written some way ahead of LMDB's end, once for many small transactions.
  *
@@ -15,7 +19,7 @@
  * full disk, which stops the node. Without fallocate() it is the same; then the free space of the filesystem
  * is compared with what is needed.
  *
- * Threads: all calls but space_reserve_get() belong to the thread that writes to the environment.
+ * Threads: opening and space_reserve_ensure() belong to the thread that writes to the environment.
  */
 #ifndef SPACE_RESERVE_H
 #define SPACE_RESERVE_H
@@ -27,13 +31,15 @@
 #include <stdatomic.h>
 
 struct space_reserve {
-    MDB_env *environment;  /* borrowed */
-    const char *directory; /* borrowed, for messages */
-    uint64_t reserve_bytes;
-    uint64_t allocated_bytes; /* the file has all its blocks up to here */
-    uint64_t written_bytes;   /* zeros were written up to here */
-    bool unsupported;         /* the filesystem has no fallocate() */
-    bool has_ample_room;      /* at the last call: for the optional pages too, with a whole reserve */
+    MDB_env *environment;           /* borrowed */
+    const char *directory;          /* borrowed, for messages */
+    _Atomic uint64_t reserve_bytes; /* in force */
+    uint64_t full_bytes;            /* if this is more, the reserve is small */
+    atomic_bool is_outgrown;        /* a small one is not whole any more */
+    uint64_t allocated_bytes;       /* the file has all its blocks up to here */
+    uint64_t written_bytes;         /* zeros were written up to here */
+    bool unsupported;               /* the filesystem has no fallocate() */
+    bool has_ample_room;            /* at the last call: for the optional pages too, with a whole reserve */
     atomic_bool low;
     _Atomic uint64_t room_bytes;
 };
@@ -50,9 +56,9 @@ struct space_need {
 enum { SPACE_SMALL_PAGES = 64 };
 
 /* Also fills the holes of a file that was copied, or written by an older kvd. STORAGE_FULL: the disk has no
- * room even for that. */
+ * room even for that. A file that is as large as the reserve does not start small. */
 enum storage_status space_reserve_open(struct space_reserve *reserve, MDB_env *environment,
-                                       const char *directory, uint64_t reserve_bytes,
+                                       const char *directory, uint64_t reserve_bytes, bool starts_small,
                                        struct storage_error *error) STORAGE_MUST_CHECK;
 
 /* Before a write transaction begins. STORAGE_OK: it will find its blocks. STORAGE_FULL: it might not, and
@@ -61,7 +67,18 @@ enum storage_status space_reserve_open(struct space_reserve *reserve, MDB_env *e
 enum storage_status space_reserve_ensure(struct space_reserve *reserve, const struct space_need *need,
                                          struct storage_error *error) STORAGE_MUST_CHECK;
 
-/* As the last call above found it; but the filesystem's free bytes are those of now. Any thread. */
+static inline bool space_reserve_is_small(const struct space_reserve *reserve)
+{
+    return atomic_load(&reserve->reserve_bytes) < reserve->full_bytes;
+}
+
+/* The next transaction asks for the full reserve. */
+static inline void space_reserve_outgrow(struct space_reserve *reserve)
+{
+    atomic_store(&reserve->is_outgrown, true);
+}
+
+/* As the last space_reserve_ensure() found it; but the filesystem's free bytes are those of now. */
 void space_reserve_get(const struct space_reserve *reserve, struct storage_space *space);
 
 #endif

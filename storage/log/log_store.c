@@ -339,7 +339,7 @@ enum storage_status log_store_open(const struct log_store_options *options, stru
     if (status == STORAGE_OK) {
         opened->page_bytes = lmdb_environment_page_bytes(opened->environment);
         status = space_reserve_open(&opened->space, opened->environment, opened->directory,
-                                    options->reserve_bytes, error);
+                                    options->reserve_bytes, options->reserve_starts_small, error);
     }
     if (status == STORAGE_OK) {
         status = log_store_open_tables(opened, error);
@@ -424,6 +424,11 @@ void log_store_get_usage(const struct log_store *store, struct log_store_usage *
         usage->entries_bytes += bytes;
         usage->file_bytes += log_journal_bytes_max(store->journal);
     }
+}
+
+void log_store_outgrow_reserve(struct log_store *store)
+{
+    space_reserve_outgrow(&store->space);
 }
 
 void log_store_get_space(const struct log_store *store, struct storage_space *space)

@@ -78,6 +78,7 @@ struct log_store_options {
     size_t map_bytes;      /* LMDB's map size; it cannot change while the log is open */
     /* Disk space that stays allocated beyond what is in use. Votes and compaction need it on a full disk. */
     uint64_t reserve_bytes;
+    bool reserve_starts_small; /* see space_reserve.h */
     /* Size of the journal, in memory and on the disk. It gets a quarter of the reserve at most. 0: no
      * journal, all writes go to LMDB. */
     size_t journal_bytes;
@@ -219,6 +220,8 @@ struct log_store_usage {
 void log_store_get_usage(const struct log_store *store, struct log_store_usage *usage);
 /* Frees what LMDB has kept of earlier writes (lmdb_insides.h), unless it is writing. Any thread. */
 void log_store_free_spare_pages(struct log_store *store);
+/* A small reserve becomes the full one with the next write. Any thread. */
+void log_store_outgrow_reserve(struct log_store *store);
 /* Room on the disk, as the last write found it. */
 void log_store_get_space(const struct log_store *store, struct storage_space *space);
 

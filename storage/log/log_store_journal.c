@@ -11,8 +11,10 @@
  * pages for that. With 50 clients and pipelines of 16, a SET takes a sixth less processor time so (measured).
  *
  * The journal takes nothing for which the tables may lack room later. So each transaction checks that LMDB's
- * map has room for a full journal. On the disk the reserve has room for it.
+ * map has room for a full journal. On the disk the reserve has room for it. A small reserve
+ * (space_reserve.h) has room for a part of it, and becomes the full one before the journal takes more.
  */
+#include "journal_record.h"
 #include "lmdb_environment.h"
 #include "log_store_internal.h"
 #include "log_terms.h"
@@ -49,6 +51,19 @@ static bool is_for_journal(const struct log_store *store, const struct log_write
            (write->entries_count > 0 || write->hard_state != NULL) && only_appends(store, write);
 }
 
+static bool try_fit_reserve(struct log_store *store, const struct log_write *write)
+{
+    uint64_t count = 0, bytes = 0;
+    if (!space_reserve_is_small(&store->space)) {
+        return true;
+    }
+    log_journal_count_entries(store->journal, &count, &bytes);
+    if ((bytes + journal_record_size(write)) * JOURNAL_ROOM_TIMES > store->space.reserve_bytes) {
+        space_reserve_outgrow(&store->space);
+    }
+    return !atomic_load(&store->space.is_outgrown);
+}
+
 /* Tells readers of this write. The base belongs to whoever writes the tables. */
 static void publish_append(struct log_store *store, const struct log_write *write)
 {
@@ -82,7 +97,7 @@ enum storage_status log_store_write_journal(struct log_store *store, const struc
                                             bool *done, struct storage_error *error)
 {
     *done = false;
-    if (!is_for_journal(store, write)) {
+    if (!is_for_journal(store, write) || !try_fit_reserve(store, write)) {
         return STORAGE_OK;
     }
     enum storage_status status = log_journal_append(store->journal, write, error);

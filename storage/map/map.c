@@ -65,6 +65,7 @@ enum storage_status map_open(const struct map_options *options, struct map **map
                                             .map_bytes = options->map_bytes,
                                             .hash_seed = options->hash_seed,
                                             .reserve_bytes = options->reserve_bytes,
+                                            .reserve_starts_small = options->reserve_starts_small,
                                             .dirty_bytes_max = options->dirty_bytes_max,
                                             .checks = options->checks,
                                             .compression = {options->compression, options->node_bytes != 0}};
@@ -482,6 +483,8 @@ static void put(struct map *map, struct map_part *part, const struct map_name *n
     }
     if (was_there) {
         subtract(map, part, replaced.value);
+    } else {
+        map_active_of(map, part)->created_count++;
     }
     add(map, part, cache_key, stored, content_hash);
     map_note_put(map, part, name);

@@ -55,7 +55,8 @@ struct map_options {
     uint64_t dirty_bytes_max; /* memory of a checkpoint's pages (dirty_pages.h); 0: LMDB's own limit */
     uint64_t replay_ms;       /* for map_replay_part(); 0: the default */
     uint64_t reserve_bytes;   /* disk space for what must go on when the disk is full (space_reserve.h) */
-    bool paces_syncs;         /* large checkpoints pause: map_checkpoint_set_part_due() */
+    bool reserve_starts_small;
+    bool paces_syncs; /* large checkpoints pause: map_checkpoint_set_part_due() */
     enum page_checks_mode checks;
     enum compression compression; /* of what is written from now on; all forms are read */
     uint32_t node_bytes;          /* for tests only: map_node_bytes() */

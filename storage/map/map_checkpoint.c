@@ -324,6 +324,8 @@ static void merge_tables(struct write_buffer *newer, const struct write_buffer *
     newer->dead_trees += older->dead_trees;
     newer->stored_growth += older->stored_growth;
     newer->is_uncounted |= older->is_uncounted;
+    newer->created_count += older->created_count;
+    newer->old_tree_changes += older->old_tree_changes;
     if (older->nodes != NULL) {
         merge_tables(write_buffer_nodes(newer), older->nodes);
     }

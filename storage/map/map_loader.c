@@ -243,7 +243,7 @@ static enum storage_status map_loader_open(struct map_loader *loader, size_t map
     }
     if (status == STORAGE_OK) {
         status = space_reserve_open(&loader->store.space, loader->store.environment, loader->store.directory,
-                                    0, error);
+                                    0, false, error);
     }
     if (status != STORAGE_OK) {
         return status == STORAGE_UNREADABLE ? STORAGE_FAILED : status; /* it is no live file */

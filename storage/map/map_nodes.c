@@ -248,8 +248,11 @@ static bool ask_for_node(struct map *map, unsigned database, struct map_tree tre
            map_store_ask_for_node(map->store, &name.key);
 }
 
-static void count_change(struct map *map, size_t size)
+static void count_change(struct map *map, struct map_part *part, struct map_tree tree, size_t size)
 {
+    if (tree.entry <= map->frozen_index) {
+        nodes_of(map, part)->old_tree_changes++;
+    }
     count_work(map, size);
     map->changes_since_freeze += map->is_drafting ? 0 : 1;
 }
@@ -268,7 +271,7 @@ static uint64_t put_node(struct map *map, unsigned database, struct map_tree tre
     const struct node_name name = name_node(map, part, tree, number);
     const uint64_t hash = map->is_drafting ? 0 : map_node_hash(name.key.bytes, bytes, size);
     assert(number > 0 && size <= MAP_NODE_BYTES_MAX);
-    count_change(map, size);
+    count_change(map, part, tree, size);
     if (!map->is_drafting) {
         maybe_begin_tree(map, part, tree);
     }
@@ -309,7 +312,7 @@ static uint64_t overwrite_node(struct map *map, unsigned database, struct map_tr
         return 0;
     }
     assert(number > 0 && at + size <= entry->value_size);
-    count_change(map, size);
+    count_change(map, part, tree, size);
     uint8_t *node = write_buffer_value_bytes(entry);
     if (map->is_drafting) {
         memcpy(node + at, bytes, size);
@@ -328,7 +331,7 @@ static void remove_node(struct map *map, unsigned database, struct map_tree tree
     struct map_part *part = map_part_of(map, database);
     const struct node_name name = name_node(map, part, tree, number);
     assert(number > 0);
-    count_change(map, 0);
+    count_change(map, part, tree, 0);
     write_buffer_delete(nodes_of(map, part), name.hash, name.key.bytes, MAP_NODE_KEY_BYTES);
 }
 

@@ -1,5 +1,5 @@
 /* map_store.c: opens the map's environment, and renews its read transaction; see map_store.h. Lookups are in
- * map_store_read.c, writing is in map_store_write.c.
+ * map_store_read.c, writing is in map_store_write.c, and the room for that in map_store_need.c.
  */
 #include "map_store.h"
 
@@ -8,8 +8,6 @@
 #include "lmdb_environment.h"
 #include "lmdb_page.h"
 #include "map_structure.h"
-#include "minimum.h"
-#include "node_checkpoint.h"
 #include "storage_bytes.h"
 #include "storage_file.h"
 #include "storage_hash.h"
@@ -237,8 +235,9 @@ static int measure_part(struct map_store_part *part, MDB_txn *reader)
     for (size_t i = 0; i < 3 && result == 0; i++) {
         result = mdb_stat(reader, tables[i], &statistics[i]);
     }
-    part->branch_pages = (uint64_t)statistics[0].ms_branch_pages + statistics[1].ms_branch_pages +
-                         statistics[2].ms_branch_pages;
+    part->data_branches = statistics[0].ms_branch_pages;
+    part->scan_branches = statistics[1].ms_branch_pages;
+    part->expiry_branches = statistics[2].ms_branch_pages;
     part->keys = statistics[0].ms_entries;
     part->data_leaves = statistics[0].ms_leaf_pages;
     part->scan_leaves = statistics[1].ms_leaf_pages;
@@ -250,12 +249,18 @@ static int measure_part(struct map_store_part *part, MDB_txn *reader)
 /* Looks at no page: the transaction knows all tables since open_trees(). */
 static int map_store_measure(struct map_store *store)
 {
-    int result = MDB_SUCCESS;
+    int result = node_store_measure(&store->nodes, store->reading.transaction);
+    uint64_t counted = store->nodes.leaves + store->nodes.branch_pages + store->nodes.large_value_pages;
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
-        result = measure_part(&store->parts[i], store->reading.transaction);
-        store->parts[i].expiring_count -= store->reading.outdated[i].records_count;
+        struct map_store_part *part = &store->parts[i];
+        result = measure_part(part, store->reading.transaction);
+        part->expiring_count -= store->reading.outdated[i].records_count;
+        counted += part->data_leaves + part->data_branches + part->large_value_pages + part->scan_leaves +
+                   part->scan_branches;
     }
-    return result != 0 ? result : node_store_measure(&store->nodes, store->reading.transaction);
+    const uint64_t used = store->reading.used_bytes / store->page_bytes;
+    store->expiry_pages_max = counted < used ? used - counted : used;
+    return result;
 }
 
 /* LMDB looks a table up when a transaction first uses it. Here it uses all. */
@@ -380,7 +385,7 @@ enum storage_status map_store_open(const struct map_store_options *options, stru
     }
     if (status == STORAGE_OK) {
         status = space_reserve_open(&opened->space, opened->environment, opened->directory,
-                                    options->reserve_bytes, error);
+                                    options->reserve_bytes, options->reserve_starts_small, error);
     }
     if (status == STORAGE_OK) {
         status = map_store_prepare(opened, options->hash_seed, meta, error);
@@ -461,79 +466,6 @@ void map_store_renew(struct map_store *store, uint64_t applied_index)
                         "%s: the map on disk is not the one that was just written. " STORAGE_DAMAGED_ADVICE,
                         store->directory);
     }
-}
-
-/* ---- the room for a checkpoint ---- */
-
-enum { PAGES_PER_EXPIRY = 3 }; /* copied for a change in `expiry`: the keys of one time may be a tree */
-
-static uint64_t count_expiry_changes(const struct map_store_part *part, const struct write_buffer *table)
-{
-    return table->expiring_count + min_u64(table->entries_count, part->expiring_count);
-}
-
-/* Of one part: LMDB copies the pages that it changes: for each key a leaf of `data` and one of `scan`, at
- * most all leaves, and the pages above them. A page_tail changes some leaves more, but has at least 64 keys
- * for each. New data comes on top. */
-static uint64_t copied_pages(const struct map_store *store, unsigned number, const struct write_buffer *table)
-{
-    const struct map_store_part *part = &store->parts[number];
-    const uint64_t keys = table->entries_count, changes = count_expiry_changes(part, table);
-    const uint64_t urgent =
-        min_u64(outdated_rows_count_urgent(changes), store->reading.outdated[number].records_count);
-
-    return min_u64(keys, part->data_leaves) + min_u64(keys, part->scan_leaves) +
-           (changes + urgent) * PAGES_PER_EXPIRY + part->branch_pages;
-}
-
-/* To remove outdated rows: one for each change in `expiry`, and all at its front. */
-static uint64_t outdated_pages(const struct map_store *store, unsigned number,
-                               const struct write_buffer *table)
-{
-    const struct lmdb_tree *outdated = &store->reading.outdated[number];
-    const uint64_t changes = count_expiry_changes(&store->parts[number], table);
-
-    return (min_u64(changes, outdated->records_count) + outdated->leaves_count) * PAGES_PER_EXPIRY;
-}
-
-/* Every turn asks, and few clusters use more than Redis' 16 databases. */
-static unsigned tables_end(const struct write_buffer *const *tables)
-{
-    enum { USUAL = 16 };
-    static const struct write_buffer *const NONE[MAP_DATABASES - USUAL];
-    return memcmp(tables + USUAL, NONE, sizeof NONE) == 0 ? USUAL : MAP_DATABASES;
-}
-
-struct space_need map_store_need(const struct map_store *store, const struct write_buffer *const *tables,
-                                 const struct map_row_share *rows)
-{
-    const uint64_t page = store->page_bytes;
-    uint64_t copied = node_checkpoint_copied_pages(&store->nodes, tables), new_bytes = 0, value_bytes_max = 0;
-    uint64_t optional = 0;
-    for (unsigned i = 0, end = tables_end(tables); i < end; i++) {
-        if (tables[i] != NULL && !tables[i]->cleared) {
-            copied += copied_pages(store, i, tables[i]);
-            optional += outdated_pages(store, i, tables[i]);
-        }
-        for (const struct write_buffer *table = tables[i]; table != NULL; table = table->nodes) {
-            new_bytes += table->page_bytes;
-            value_bytes_max =
-                table->value_bytes_max > value_bytes_max ? table->value_bytes_max : value_bytes_max;
-        }
-    }
-    struct space_need need = {
-        .pages = min_u64(copied, store->reading.used_bytes / page) + new_bytes / page +
-                 MAP_MEMBERSHIP_BYTES_MAX / page + 1 + SPACE_SMALL_PAGES,
-        .run_pages = (MAP_RECORD_HEAD_BYTES + value_bytes_max) / page + 2,
-        .optional_pages = min_u64(optional, store->reading.used_bytes / page),
-    };
-    for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
-        const uint64_t pages =
-            rows[kind].has_changed ? (MAP_ROW_HEAD_BYTES + (uint64_t)rows[kind].size) / page + 2 : 0;
-        need.pages += pages;
-        need.run_pages = need.run_pages > pages ? need.run_pages : pages;
-    }
-    return need;
 }
 
 /* ---- views ---- */

@@ -91,7 +91,7 @@ struct map_store_part {
     struct map_store_cursor expiry_cursors[MAP_EXPIRY_KINDS];
     /* As the read transaction sees them. */
     uint64_t keys;
-    uint64_t branch_pages; /* of the three tables */
+    uint64_t data_branches, scan_branches, expiry_branches;
     uint64_t data_leaves, scan_leaves, large_value_pages;
     uint64_t expiring_count; /* keys that expire */
 };
@@ -126,6 +126,9 @@ struct map_store {
     MDB_dbi meta;
     struct map_store_part parts[MAP_DATABASES];
     struct node_store nodes;
+    /* Of `expiry` and `outdated` in all parts. LMDB does not count the pages of the trees of duplicates, so
+     * these are the used pages that `data`, `scan` and `nodes` do not have. */
+    uint64_t expiry_pages_max;
     struct map_store_reading reading;
     const struct map_store_reading *shown; /* to lookups: `reading`, or that of a view */
     struct map_store_shared *shared;       /* of `reading`; NULL: it has no view */
@@ -172,6 +175,7 @@ struct map_store_options {
     size_t map_bytes;      /* LMDB's map size */
     uint64_t hash_seed;    /* for a new map */
     uint64_t reserve_bytes;
+    bool reserve_starts_small;
     uint64_t dirty_bytes_max;
     enum page_checks_mode checks;
     struct compressor_options compression;

@@ -21,6 +21,7 @@ enum {
     SWEEP_TREES = 2048,
     UPLOAD_BYTES = 8 << 20, /* of pieces: the next table will be full soon, so the sweep only keeps up */
     SWEEP_SHIFT_MAX = 20,
+    SWEEP_SHIFT_AGAIN = 10, /* once a checkpoint has found room: a few trees */
     SWEEP_SHIFT_STEP = 2,
     /* The pages between the ends of a dead tree are freed one by one, and LMDB uses the copy of one for the
      * next. At each end it keeps a copy of the page, and of its neighbour. */
@@ -59,6 +60,7 @@ static size_t skip_tree(const struct write_buffer_sorted *sorted, size_t count, 
 
 struct node_work {
     uint64_t entries, deaths, piece_bytes; /* of the tables */
+    uint64_t changed_leaves;               /* the nodes of a part's new trees all follow one old leaf */
     uint64_t sweep_nodes, sweep_trees;
 };
 
@@ -68,6 +70,7 @@ static struct node_work plan_work(const struct node_store *store, const struct w
     for (unsigned i = 0; i < MAP_DATABASES; i++) {
         const struct write_buffer *nodes = nodes_in(tables[i]);
         work.entries += nodes == NULL ? 0 : nodes->entries_count;
+        work.changed_leaves += nodes == NULL ? 0 : min_u64(nodes->entries_count, nodes->old_tree_changes + 1);
         work.piece_bytes += nodes == NULL ? 0 : nodes->piece_bytes;
         work.deaths += (nodes == NULL ? 0 : nodes->dead_trees) + (is_cleared(tables[i]) ? 1 : 0);
     }
@@ -85,7 +88,8 @@ uint64_t node_checkpoint_copied_pages(const struct node_store *store,
         return 0;
     }
     const struct node_work work = plan_work(store, tables);
-    const uint64_t leaves = min_u64(work.entries + work.sweep_trees * SWEEP_PAGES_PER_TREE, store->leaves);
+    const uint64_t leaves =
+        min_u64(work.changed_leaves + work.sweep_trees * SWEEP_PAGES_PER_TREE, store->leaves);
     const uint64_t dead_leaves = work.deaths + work.sweep_trees / DEAD_ROWS_PER_PAGE + 1;
     return leaves + min_u64(leaves * store->levels, store->branch_pages) +
            min_u64(dead_leaves * SWEEP_PAGES_PER_TREE, store->dead_pages);
@@ -120,9 +124,10 @@ uint64_t node_checkpoint_dead_bytes(const struct write_buffer *const *tables)
 
 void node_checkpoint_note_room(struct node_store *store, bool was_enough)
 {
-    store->sweep_shift = !was_enough                             ? SWEEP_SHIFT_MAX
-                         : store->sweep_shift > SWEEP_SHIFT_STEP ? store->sweep_shift - SWEEP_SHIFT_STEP
-                                                                 : 0;
+    store->sweep_shift = !was_enough ? SWEEP_SHIFT_MAX
+                         : store->sweep_shift > SWEEP_SHIFT_STEP
+                             ? (unsigned)min_u64(store->sweep_shift - SWEEP_SHIFT_STEP, SWEEP_SHIFT_AGAIN)
+                             : 0;
 }
 
 static int put_dead(const struct node_checkpoint *checkpoint, const uint8_t *first_key,

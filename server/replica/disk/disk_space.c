@@ -12,6 +12,9 @@
  * it waits for room on its disk: deletions cannot help, because they stand in the log behind the write that
  * has no room. A node that is low looks for room again and again, so all of this ends by itself.
  *
+ * A new node has small reserves. It looks at the disk now and then, so that it takes the full ones, or is
+ * low, before a large write comes. The log's reserve follows that of the map, for deletions must fit into it.
+ *
  * A log that takes too much of log-map-size, because a checkpoint hangs, counts as low on space, too. When
  * the data takes too much of data-map-size, growth is refused and checkpoints follow soon.
  *
@@ -42,6 +45,7 @@ enum {
     CHECK_INTERVAL_MS = 250,
     CHECKPOINT_INTERVAL_MS = 20, /* while low: many small checkpoints find room where a large one does not */
     ROOM_STEP_PAGES = 256, /* reserved beyond what the map asks for, so that not every key needs a job */
+    ROOM_STEP_SHARE = 16,  /* and such a share of it */
     LOG_SHARES = 16, /* of log-map-size; the log is short from above _SHORT of them until below _ENOUGH */
     LOG_SHARES_SHORT = 12,
     LOG_SHARES_ENOUGH = 10, /* above half: so much may be kept for members that are behind (persist.c) */
@@ -72,11 +76,19 @@ static void note_change(struct replica *replica)
     report_send_to_all(replica);
 }
 
+static bool has_log_outgrown_reserve(const struct disk_space *space)
+{
+    return space->log.is_small && space->map.reserve_bytes > space->log.reserve_bytes;
+}
+
 static void note(struct replica *replica, struct storage_space *known, const struct storage_space *found,
                  const char *store)
 {
     bool was_low = known->low;
     *known = *found;
+    if (has_log_outgrown_reserve(replica->disk_space)) {
+        log_store_outgrow_reserve(replica->options.log);
+    }
     if (found->low == was_low) {
         return;
     }
@@ -330,16 +342,18 @@ static void maybe_reserve_for_map(struct replica *replica)
         return;
     }
     map_get_room_wanted(replica->map, &wanted);
-    bool is_due = space->map.low ? replica->now_ms >= space->map_check_ms
-                                 : wanted.pages > space->room_asked.pages ||
-                                       wanted.run_pages > space->room_asked.run_pages;
+    const bool may_check = replica->now_ms >= space->map_check_ms;
+    bool is_due = space->map.low
+                      ? may_check
+                      : (space->map.is_small && may_check) || wanted.pages > space->room_asked.pages ||
+                            wanted.run_pages > space->room_asked.run_pages;
     if (!is_due) {
         return;
     }
     struct disk_job *job = disk_job_create(DISK_JOB_MAP_ROOM, replica->options.log);
     job->map = replica->map;
     job->room = wanted;
-    job->room.pages += wanted.pages / 4 + ROOM_STEP_PAGES;
+    job->room.pages += wanted.pages / ROOM_STEP_SHARE + ROOM_STEP_PAGES;
     space->room_asked = job->room;
     replica_submit(replica, job);
 }
@@ -438,7 +452,8 @@ void disk_space_tick(struct replica *replica)
 
 uint64_t disk_space_log_check_ms(const struct replica *replica)
 {
-    return replica->disk_space->log.low || replica->log_is_full || replica->disk_space->log_is_short
+    return replica->disk_space->log.low || replica->log_is_full || replica->disk_space->log_is_short ||
+                   has_log_outgrown_reserve(replica->disk_space)
                ? replica->disk_space->log_check_ms
                : UINT64_MAX;
 }
@@ -455,7 +470,8 @@ bool disk_space_may_try_checkpoint(const struct replica *replica)
 uint64_t disk_space_map_check_ms(const struct replica *replica)
 {
     const struct disk_space *space = replica->disk_space;
-    return space->map.low || space->checkpoint_is_full ? space->map_check_ms : UINT64_MAX;
+    return space->map.low || space->map.is_small || space->checkpoint_is_full ? space->map_check_ms
+                                                                              : UINT64_MAX;
 }
 
 uint64_t disk_space_checkpoint_ms(const struct replica *replica)

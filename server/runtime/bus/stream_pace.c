@@ -3,10 +3,11 @@
 
 #include "clock.h"
 #include "map_chunk.h"
+#include "minimum.h"
 
 #include <inttypes.h>
 
-enum { LOOK_AT_PINNED_MS = 500 };
+enum { LOOK_AT_PINNED_MS = 500, LOOK_AT_RATE_MS = 50 };
 
 /* Who takes the lowest snapshot-rate that can be set is far from too slow: the time for a chunk is more than
  * four times what it takes then. */
@@ -15,8 +16,10 @@ _Static_assert((uint64_t)MAP_CHUNK_BYTES_MAX * 1000 / STREAM_RATE_BYTES_MIN * 4 
 
 void stream_pace_begin(struct stream_pace *pace, struct stream *stream, const struct map_snapshot *snapshot)
 {
-    *pace = (struct stream_pace){
-        .stream = stream, .snapshot = snapshot, .begun_ms = clock_read_ms(CLOCK_MONOTONIC)};
+    *pace = (struct stream_pace){.stream = stream,
+                                 .snapshot = snapshot,
+                                 .rate = atomic_load(&stream->owner->rate_bytes_max),
+                                 .rate_since_ms = clock_read_ms(CLOCK_MONOTONIC)};
     atomic_store(&stream->keys_total, map_snapshot_get_meta(snapshot)->key_count);
 }
 
@@ -47,18 +50,31 @@ bool stream_pace_allows(struct stream_pace *pace)
                             bytes >> 20);
 }
 
-/* Never faster on average than is allowed. */
+/* Never faster on average than is allowed. A new rate counts from now on: what was sent before neither lets
+ * the stream run ahead nor holds it up. */
+static uint64_t wait_ms(struct stream_pace *pace)
+{
+    const uint64_t now = clock_read_ms(CLOCK_MONOTONIC);
+    const uint64_t rate = atomic_load(&pace->stream->owner->rate_bytes_max);
+
+    if (rate != pace->rate) {
+        pace->rate = rate;
+        pace->rate_since_ms = now;
+        pace->rate_since_bytes = pace->bytes;
+    }
+    const uint64_t due_ms = pace->rate_since_ms + (pace->bytes - pace->rate_since_bytes) * 1000 / rate;
+
+    return due_ms > now ? due_ms - now : 0;
+}
+
 void stream_pace_sent(struct stream_pace *pace, size_t size)
 {
     struct stream *stream = pace->stream;
-    uint64_t now = clock_read_ms(CLOCK_MONOTONIC);
 
     pace->bytes += size;
     atomic_store(&stream->bytes_count, pace->bytes);
     atomic_store(&stream->keys_count, map_snapshot_keys_count(pace->snapshot));
-    uint64_t due_ms = pace->begun_ms + pace->bytes * 1000 / stream->owner->options.rate_bytes_max;
-
-    if (due_ms > now) {
-        stream_wire_sleep(&stream->wire, due_ms - now);
+    for (uint64_t ms = wait_ms(pace); ms > 0 && !atomic_load(&stream->wire.aborted); ms = wait_ms(pace)) {
+        stream_wire_sleep(&stream->wire, min_u64(ms, LOOK_AT_RATE_MS));
     }
 }

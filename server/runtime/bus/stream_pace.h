@@ -12,8 +12,8 @@
 struct stream_pace {
     struct stream *stream;
     const struct map_snapshot *snapshot;
-    uint64_t begun_ms;
     uint64_t bytes;
+    uint64_t rate, rate_since_ms, rate_since_bytes;
     uint64_t looked_ms; /* at the pinned pages; 0: not yet */
 };
 

@@ -21,11 +21,17 @@ static void check(int result)
     }
 }
 
+void streams_set_rate(struct streams *streams, uint64_t rate_bytes_max)
+{
+    atomic_store(&streams->rate_bytes_max, rate_bytes_max);
+}
+
 struct streams *streams_create(const struct streams_options *options)
 {
     struct streams *streams = allocate_zeroed(1, sizeof *streams);
 
     streams->options = *options;
+    streams_set_rate(streams, options->rate_bytes_max);
     streams->event_file = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (streams->event_file < 0) {
         free(streams);

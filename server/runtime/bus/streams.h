@@ -48,6 +48,8 @@ struct streams;
 struct streams *streams_create(const struct streams_options *options);
 /* None is under way. NULL is allowed. */
 void streams_destroy(struct streams *streams);
+/* Also for those that are under way. */
+void streams_set_rate(struct streams *streams, uint64_t rate_bytes_max);
 
 /* replica_io.send_snapshot; takes over the way to the member (bus_hold_way()). */
 void streams_send(struct streams *streams, const struct snapshot_order *order, const struct bus_ways *way);

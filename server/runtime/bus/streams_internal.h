@@ -55,8 +55,9 @@ struct stream {
 
 struct streams {
     struct streams_options options;
-    struct stream *first; /* under way, or not reported yet */
-    bool cleaning;        /* `cleaner` is to be joined */
+    _Atomic uint64_t rate_bytes_max; /* in force now */
+    struct stream *first;            /* under way, or not reported yet */
+    bool cleaning;                   /* `cleaner` is to be joined */
     pthread_t cleaner;
     uint64_t clean_generation;
     const char *repaired; /* see streams_clean() */

@@ -53,6 +53,7 @@ void runtime_put_in_force(struct runtime *runtime)
 
     bus_set_ways(runtime->bus, &ways);
     runtime_give_hints(runtime);
+    streams_set_rate(runtime->streams, config->snapshot_rate_bytes);
     runtime_fill_changeable(config, replica_options(runtime->loop.replica));
     if (runtime->connections.clients_max != config->clients_max) {
         runtime->connections.clients_max = startup_clients_possible(config);

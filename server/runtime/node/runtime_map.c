@@ -41,6 +41,7 @@ static enum storage_status open_generation(struct runtime *runtime, uint64_t gen
         .dirty_bytes_max =
             min_u64(runtime->config->replica.request_bytes_max / 2, process_memory_limit_bytes() / 16),
         .reserve_bytes = generation == EMPTY_MAP_GENERATION ? 0 : runtime->config->disk_reserve_bytes,
+        .reserve_starts_small = runtime->config->disk_reserve_starts_small,
         .paces_syncs = true,
         .checks = PAGE_CHECKS_COLD_DATA,
         .compression = (enum compression)runtime->config->compression,

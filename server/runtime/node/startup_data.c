@@ -111,6 +111,7 @@ static enum storage_status open_log(const struct config *config, struct startup 
         .directory = path,
         .map_bytes = (size_t)config->log_map_bytes,
         .reserve_bytes = config->disk_reserve_bytes,
+        .reserve_starts_small = config->disk_reserve_starts_small,
         .journal_bytes = LOG_JOURNAL_BYTES,
         .paces_moves = true,
         .has_other_copies = startup_can_repair(config, startup),

@@ -83,7 +83,8 @@ struct config {
     uint64_t write_buffer_bytes;
     uint64_t checkpoint_replay_ms;
     uint64_t log_map_bytes, data_map_bytes, disk_reserve_bytes;
-    uint64_t compression; /* enum compression */
+    bool disk_reserve_starts_small; /* nobody has set it */
+    uint64_t compression;           /* enum compression */
     uint64_t snapshot_rate_bytes;
     uint64_t io_threads, clients_max, client_memory_bytes, pipeline_memory_bytes;
     char *tls_cert_file, *tls_key_file, *tls_key_file_pass;

@@ -114,6 +114,7 @@ void config_fit_processors(struct config *config, uint64_t processors)
 
 void config_fit_machine(struct config *config)
 {
+    config->disk_reserve_starts_small = !config_is_set(config, "disk-reserve");
     fit_address_space(config);
     config_fit_memory(config, process_memory_limit_bytes());
     config_fit_processors(config, processors_usable());

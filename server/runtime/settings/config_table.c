@@ -321,18 +321,20 @@ const struct setting config_settings[] = {
      60 * MINUTE, NULL, "TIME", "A checkpoint is also due when there were no writes for this time."},
     {GROUP_STORAGE, "checkpoint-replay-time", FIXED, SETTING_DURATION, AT(checkpoint_replay_ms), "750ms", 10,
      10 * MINUTE, NULL, "TIME",
-     "A checkpoint is also due when replaying the changes would take about this long. Above 800 MB of "
-     "data, the limit grows in proportion. A higher value means fewer disk writes, more memory, and a "
-     "slower start after a crash."},
+     "Limits the number of changes between two checkpoints, not the time that a start takes. It counts 0.6 "
+     "microseconds for the first change of a key, and 0.3 for each further one. Replaying large values, or "
+     "data that is not in memory, can take over 100 times as long. Above 800 MB of data, the limit grows in "
+     "proportion. A higher value means fewer disk writes, more memory, and a slower start after a crash."},
     {GROUP_STORAGE, "log-tail-bytes", LIVE, SETTING_SIZE, AT(replica.log_tail_bytes), "auto", 1 * MIB,
      1 * TIB, auto_words, "SIZE|auto",
      "How much log is kept for members and archives that were down; up to four times this while a member "
      "lags. A "
      "member that needs more gets a snapshot. On disk the log may take twice as much. auto: 1GiB, but "
      "without an archive or a lagging member only as much as the data, at least 16MiB."},
-    {GROUP_STORAGE, "snapshot-rate", FIXED, SETTING_SIZE, AT(snapshot_rate_bytes), "50MiB",
+    {GROUP_STORAGE, "snapshot-rate", LIVE, SETTING_SIZE, AT(snapshot_rate_bytes), "100MiB",
      STREAM_RATE_BYTES_MIN, 64 * GIB, NULL, "SIZE",
-     "The most that a snapshot or a backup sends in a second."},
+     "The most that a snapshot or a backup sends in a second. The setting of the node that sends applies, "
+     "also to a copy that is under way. The default fits a link of 1 Gbit/s; try 200MiB on a faster one."},
     {GROUP_STORAGE, "snapshot-pinned-bytes", FIXED, SETTING_SIZE, AT(replica.pinned_bytes_max), "auto",
      1 * MIB, 64 * TIB, auto_words, "SIZE|auto",
      "While a snapshot or backup is sent, the data file keeps the old pages. If they exceed this, or nearly "
@@ -345,7 +347,8 @@ const struct setting config_settings[] = {
     {GROUP_STORAGE, "disk-reserve", FIXED, SETTING_SIZE, AT(disk_reserve_bytes), "32MiB", 1 * MIB, 1 * TIB,
      NULL, "SIZE",
      "Extra disk space that is kept allocated, for the log and for the data each. If the disk cannot provide "
-     "it, commands that add data are refused; deletions continue."},
+     "it, commands that add data are refused; deletions continue. Not set: only 8MiB while the node "
+     "has hardly any data and its disk has room."},
     {GROUP_STORAGE, "scrub-rate", FIXED, SETTING_SIZE, AT(replica.scrub_rate), "2MiB", 0, 16 * GIB, NULL,
      "SIZE", "How much of the log and the data is reread each second, to find corruption. 0: none."},
     {GROUP_STORAGE, "scrub-pause", FIXED, SETTING_DURATION, AT(replica.scrub_pause_ms), "10m", 10,

@@ -7,6 +7,7 @@ import random
 import shutil
 import signal
 import subprocess
+import time
 
 import pytest
 
@@ -113,6 +114,36 @@ def test_a_backup_under_writers_holds_what_was_acknowledged_and_grows_again(caps
         assert old.status()["cluster_id"] != leader.status()["cluster_id"]
         assert leader.command("SET", "k", "v") == "OK"
         assert old.command("GET", "k") is None
+
+
+def test_a_backup_that_is_under_way_follows_a_new_snapshot_rate(scratch):
+    """At the lowest rate it would take five minutes. What it has sent fast does not hold it up when the rate falls."""
+    path, config = os.path.join(scratch, "backup"), os.path.join(scratch, "kvd.conf")
+
+    def write_rate(rate):
+        with open(config, "w") as file:
+            file.write("snapshot-rate %s\n" % rate)
+
+    def sent():
+        return os.path.getsize(path + ".part") if os.path.exists(path + ".part") else 0
+
+    write_rate("64KiB")
+    with Cluster(1, {**STEADY, "config": config}) as cluster:
+        node = cluster.node(1)
+        for number in range(200):
+            assert node.command("SET", number, os.urandom(100_000)) == "OK"
+        with Started(cluster.nodes, "backup", path) as run:
+            wait_until(lambda: os.path.exists(path + ".part"), 40, "the backup to begin")
+            write_rate("4MiB")
+            node.process.send_signal(signal.SIGHUP)
+            wait_until(lambda: sent() > 4 << 20, 30, "a faster backup")
+            assert node.command("CONFIG", "SET", "snapshot-rate", "512KiB") == "OK"
+            before, begun = sent(), time.monotonic()
+            wait_until(lambda: sent() > before + (1 << 20), 6, "a slower backup")
+            assert time.monotonic() - begun > 0.5
+            assert node.command("CONFIG", "SET", "snapshot-rate", "200MiB") == "OK"
+            wait_until(lambda: run.process.poll() is not None, 15, "the end of the backup")
+            assert run.end()[0] == OK
 
 
 SLOW = dict(STEADY, **{"snapshot-rate": 1 << 20, "snapshot-pinned-bytes": 1 << 20, "checkpoint-log-bytes": 256 << 10})

@@ -2,6 +2,8 @@
 error, or goes to a leader that has room; deletions go on; it all clears by itself; nothing acknowledged is lost."""
 
 import contextlib
+import glob
+import os
 import secrets
 import time
 
@@ -212,6 +214,51 @@ def test_pitfall_19_room_that_others_took_and_give_back_is_noticed(kind):
         disk.take(64 * 1024)
         load.write_until_refused()
         assert low_nodes(cluster) == [1]
+        disk.give_back()
+        wait_until_clear(cluster, load)
+        load.verify()
+
+
+def allocated_mib(node):
+    return sum(os.stat(os.path.join(folder, name)).st_blocks for folder, _, names in os.walk(node.directory) for name in names) / 2048
+
+
+def new_node_on(disk, settings=None):
+    return Cluster(1, {**STEADY, **(settings or {})}, configure=lambda cluster: setattr(cluster.node(1), "directory", disk.path + "/data"))
+
+
+@pytest.mark.parametrize("cause", ["data", "disk", "setting"])
+def test_a_new_node_is_small_until_it_needs_its_whole_reserve(cause):
+    with SmallDisk(320) as disk, new_node_on(disk, {"disk-reserve": "32MiB"} if cause == "setting" else None) as cluster:
+        node = cluster.node(1)
+        assert node.command("SET", "key", "value") == "OK"
+        assert cause == "setting" or allocated_mib(node) <= 32
+        if cause == "data":  # with hardly any log
+            assert node.command("EVAL", "return redis.call('SET', KEYS[1], string.rep('x', 5e6))", 1, "key") == "OK"
+        elif cause == "disk":
+            disk.take(200 << 20)
+        wait_until(lambda: [os.path.getsize(path) >= 32 << 20 for path in glob.glob(node.directory + "/*/data.mdb")] == [True, True], 20, "both reserves")
+        assert not low_nodes(cluster)
+
+
+def test_a_small_node_whose_disk_is_filled_at_once_refuses_a_large_value_and_still_deletes():
+    with SmallDisk(320) as disk, new_node_on(disk) as cluster:
+        node, load = cluster.node(1), Load(cluster)
+        for _ in range(40):
+            assert load.write() is None
+        assert allocated_mib(node) <= 32
+        node.pause()
+        disk.take(0)
+        node.resume()
+        wait_until(lambda: low_nodes(cluster), 20, "low space")
+        assert str(node.command("SET", "large", "x" * (10 << 20))).startswith("OOM")
+        load.delete_some(0.5)
+        node.kill9()
+        node.start()
+        cluster.wait_for_leader()
+        load.verify()
+        load.delete_some(0.5)
+        assert node.command("SAVE") == "OK"
         disk.give_back()
         wait_until_clear(cluster, load)
         load.verify()

@@ -48,6 +48,19 @@ def test_a_member_that_was_away_beyond_the_log_catches_up_by_a_snapshot(capsys):
         cluster.wait_until_equal()
 
 
+def test_a_snapshot_that_is_under_way_follows_a_new_snapshot_rate():
+    """At the lowest rate it would take two minutes."""
+    with Growing(3, 3, dict(SHORT_LOG, **STEADY, **{"snapshot-rate": "64KiB"})) as cluster:
+        cluster.start()
+        away = cluster.followers()[0]
+        leave_behind(cluster, away, keys=8000)
+        away.start()
+        wait_until(lambda: "event=snapshot-loading" in away.last_log(), 60, "a stream")
+        assert cluster.leader().command("CONFIG", "SET", "snapshot-rate", "100MiB") == "OK"
+        wait_until(lambda: "event=snapshot-installed" in away.last_log(), 30, "the snapshot")
+        assert away.last_log().count("event=snapshot-loading") == 1
+
+
 @pytest.mark.seconds(300)
 def test_pitfall_12_senders_and_receivers_that_are_killed_in_the_middle_begin_anew(capsys):
     """kill -9 of either side, again and again, while a slow stream is under way."""

@@ -8,6 +8,7 @@
 #include "free_pages.h"
 #include "log_store_internal.h"
 #include "map_internal.h"
+#include "storage_file.h"
 #include "storage_trees.h"
 #include "unit_test.h"
 
@@ -61,6 +62,9 @@ static struct disk_file *disk_find(int descriptor, bool add)
 
 int fallocate(int descriptor, int mode, off_t from, off_t size)
 {
+    if (mode == FALLOC_FL_KEEP_SIZE) { /* a file of the journal */
+        return 0;
+    }
     struct disk_file *file = disk_find(descriptor, true);
     uint64_t to = (uint64_t)(from + size);
     assert_int_equal(mode, 0);
@@ -645,6 +649,226 @@ TEST_IN_DIRECTORY(no_checkpoint_of_nodes_writes_more_than_it_has_reserved)
     map_close(map);
     assert_false(disk.written_beyond);
 }
+
+/* ---- the most that a checkpoint takes ---- */
+
+struct shape {
+    int keys, name_bytes;
+    size_t value_bytes;
+    int keys_per_expiry; /* 0: they do not expire */
+};
+
+static void put_shaped(struct map *map, const struct shape *shape, int number, size_t size, uint64_t later_ms)
+{
+    char key[512];
+    const int key_size = snprintf(key, sizeof key, "%0*d", shape->name_bytes, number);
+    const uint64_t expiry_ms =
+        shape->keys_per_expiry == 0 ? 0 : 1 + (uint64_t)(number / 2 / shape->keys_per_expiry) * 4 + later_ms;
+    testing_put(map, key, (size_t)key_size, bytes, size, expiry_ms);
+}
+
+/* Written in their order, the keys fill their pages. Odd numbers are left for new ones. */
+static struct map *open_packed_map(const char *directory, const struct shape *shape)
+{
+    disk_reset(1024 * MIB);
+    struct map *map = open_map(directory, 0);
+    testing_begin(map);
+    map_set_rules_version(map, OUTDATED_RULES_VERSION);
+    map_end_entry(map, 1);
+    for (int i = 0; i < shape->keys; i++) {
+        put_shaped(map, shape, 2 * i, shape->value_bytes, 0);
+    }
+    testing_checkpoint(map);
+    return map;
+}
+
+enum change { ADD, ADD_AT_NEW_TIMES, GROW, RENEW, DELETE, CLEAR_AND_ADD, CHANGES };
+
+static void change_shaped(struct map *map, const struct shape *shape, enum change change, int first, int step)
+{
+    char key[512];
+    if (change == CLEAR_AND_ADD) {
+        testing_clear(map);
+    }
+    for (int i = first; i < shape->keys; i += step) {
+        if (change == DELETE) {
+            (void)snprintf(key, sizeof key, "%0*d", shape->name_bytes, 2 * i);
+            (void)testing_delete(map, key);
+        } else {
+            put_shaped(map, shape, 2 * i + (change == GROW || change == RENEW ? 0 : 1),
+                       shape->value_bytes + (change == GROW ? 500 : 0),
+                       change == ADD_AT_NEW_TIMES || change == RENEW ? 1 + (uint64_t)first : 0);
+        }
+    }
+}
+
+/* The list of free pages has room of its own. */
+static void assert_checkpoint_fits(struct map *map, bool has_ample_room)
+{
+    map->store->space.reserve_bytes = has_ample_room ? 0 : 2048ULL * MIB;
+    struct map_checkpoint *checkpoint = map_freeze(map);
+    const struct space_need need = checkpoint->need;
+    disk.written_bytes = 0;
+    assert_int_equal(write_checkpoint(map, checkpoint), STORAGE_OK);
+    assert_in_range(disk.written_bytes / PAGE, 1,
+                    need.pages + (has_ample_room ? need.optional_pages : 0) -
+                        MAP_MEMBERSHIP_BYTES_MAX / PAGE);
+    assert_false(disk.written_beyond);
+}
+
+/* Each change meets full pages first. A reader keeps every page that is freed. */
+TEST_IN_DIRECTORY(no_checkpoint_of_keys_writes_more_than_it_has_reserved)
+{
+    static const struct shape shapes[] = {
+        {3000, 8, 1250, 0}, {3000, 8, 1250, 1}, {20000, 8, 0, 1},  {20000, 8, 0, 110},
+        {2000, 490, 0, 0},  {2000, 490, 0, 3},  {3000, 490, 0, 9}, {3000, 490, 0, 3000},
+    };
+    for (size_t i = 0; i < sizeof shapes / sizeof shapes[0] * CHANGES; i++) {
+        const struct shape *shape = &shapes[i / CHANGES];
+        const int step = shape->keys > 3000 ? 55 : shape->keys_per_expiry == 9 ? 9 : 3;
+        char *path = temp_directory_join(*state, "map");
+        struct storage_error error = {{0}};
+        struct map *map = open_packed_map(path, shape);
+        MDB_txn *reader = NULL;
+        assert_int_equal(mdb_txn_begin(map->store->environment, NULL, MDB_RDONLY, &reader), 0);
+        for (int round = 0; round < 3; round++) {
+            change_shaped(map, shape, (enum change)(i % CHANGES), round, step);
+            assert_checkpoint_fits(map, round != 1);
+        }
+        change_shaped(map, shape, DELETE, 0, 1);
+        assert_checkpoint_fits(map, false);
+        mdb_txn_abort(reader);
+        map_close(map);
+        assert_ok(storage_remove_directory(path, &error), error);
+        free(path);
+    }
+}
+
+/* A leaf that is nearly empty takes a record from its neighbour. */
+TEST_IN_DIRECTORY(a_deletion_has_room_for_the_neighbour_of_its_leaf)
+{
+    const struct shape shape = {16000, 8, 900, 0}; /* four on a leaf */
+    struct map *map = open_packed_map(*state, &shape);
+    change_shaped(map, &shape, DELETE, 4, 8);
+    change_shaped(map, &shape, DELETE, 5, 8);
+    assert_checkpoint_fits(map, true);
+    change_shaped(map, &shape, DELETE, 6, 8);
+    assert_checkpoint_fits(map, true);
+    map_close(map);
+}
+
+TEST_IN_DIRECTORY(nodes_that_grow_have_room_to_split_their_leaves)
+{
+    enum { NODES = 20000 };
+    disk_reset(256 * MIB);
+    struct map *map = open_map(*state, 0);
+    struct testing_tree tree = testing_put_tree(map, 0, "key", NODES, 200);
+    testing_checkpoint(map);
+    for (uint64_t number = 1; number < NODES; number += 17) {
+        testing_change_tree(map, &tree, number, 500);
+    }
+    assert_checkpoint_fits(map, true);
+    map_close(map);
+}
+
+TEST_IN_DIRECTORY(renewed_sessions_reserve_little_more_than_their_leaves)
+{
+    enum { STEP = 50 };
+    const struct shape shape = {20000, 16, 1000, 500};
+    struct map *map = open_packed_map(*state, &shape);
+    struct map_room room;
+    change_shaped(map, &shape, RENEW, 0, STEP);
+    map_get_room_wanted(map, &room);
+    assert_in_range(room.pages * PAGE, 1, 16 * shape.value_bytes * (size_t)shape.keys / STEP);
+    assert_checkpoint_fits(map, true);
+    map_close(map);
+}
+
+/* ---- a reserve that starts small ---- */
+
+static struct map *open_small_map(const char *directory)
+{
+    struct map *map = NULL;
+    struct storage_error error = {{0}};
+    const struct map_options options = {.directory = directory,
+                                        .map_bytes = 256 * MIB,
+                                        .buffer_bytes_max = MIB,
+                                        .reserve_bytes = 32 * MIB,
+                                        .reserve_starts_small = true};
+    assert_ok(map_open(&options, &map, &error), error);
+    return map;
+}
+
+static uint64_t reserve_of(const struct map *map)
+{
+    return map->store->space.reserve_bytes;
+}
+
+/* Small keys take the most in a deletion. */
+TEST_IN_DIRECTORY(the_largest_map_with_a_small_reserve_can_be_deleted_from_a_full_disk)
+{
+    struct shape shape = {0, 6, 0, 7};
+    for (int is_last = 0; is_last < 2; is_last++) {
+        char *path = temp_directory_join(*state, is_last ? "last" : "first");
+        int keys = 0;
+        disk_reset(512 * MIB);
+        struct map *map = open_small_map(path);
+        while (is_last ? keys < shape.keys : reserve_of(map) == 8 * MIB) {
+            shape.keys = is_last ? shape.keys : keys;
+            for (int i = 0; i < 500; i++) {
+                put_shaped(map, &shape, 2 * keys++, 0, 0);
+            }
+            testing_checkpoint(map);
+        }
+        assert_true(keys > 5000);
+        assert_int_equal(reserve_of(map), (is_last ? 8 : 32) * MIB);
+        disk.free_bytes = 0;
+        for (int half = 0; half < 2; half++) {
+            change_shaped(map, &shape, DELETE, half, 2);
+            testing_checkpoint(map);
+        }
+        assert_int_equal(map_is_low(map), is_last);
+        map_close(map);
+        map = open_small_map(path);
+        assert_int_equal(reserve_of(map), (is_last ? 8 : 32) * MIB);
+        map_close(map);
+        free(path);
+        assert_false(disk.written_beyond);
+    }
+}
+
+TEST_IN_DIRECTORY(a_journal_takes_no_more_than_a_small_reserve_has_room_for)
+{
+    struct log_store *store = NULL;
+    struct storage_error error = {{0}};
+    const struct log_store_options options = {.directory = *state,
+                                              .map_bytes = 256 * MIB,
+                                              .reserve_bytes = 32 * MIB,
+                                              .reserve_starts_small = true,
+                                              .journal_bytes = 8 * MIB};
+    uint64_t last = 0;
+    disk_reset(512 * MIB);
+    assert_ok(log_store_open(&options, &store, &error), error);
+    assert_ok(testing_append(store, ++last, 1, bytes, 100, &error), error);
+    assert_true(disk.free_bytes > (512 - 12) * MIB);
+    disk.free_bytes = 0;
+    for (enum storage_status status = STORAGE_OK; status == STORAGE_OK;
+         last += status == STORAGE_OK ? 100 : 0) {
+        struct log_entry entries[100];
+        for (uint64_t i = 0; i < 100; i++) { /* each takes a whole page */
+            entries[i] = (struct log_entry){.id = {1, last + 1 + i}, .type = 2, .bytes = bytes, .size = 2100};
+        }
+        status =
+            log_store_write(store, &(struct log_write){.entries = entries, .entries_count = 100}, &error);
+    }
+    assert_true(log_is_low(store) && last > 1000);
+    assert_ok(log_store_settle(store, &error), error);
+    assert_int_equal(testing_log_state(store).last.index, last);
+    log_store_close(store);
+    assert_false(disk.written_beyond);
+}
+
+/* ---- an old map ---- */
 
 /* Makes it the map of a kvd that knew no trees, in a file that has room for so many more pages. */
 static void remove_tables_of_nodes(const char *directory, uint64_t pages)

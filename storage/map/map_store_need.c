@@ -1,0 +1,175 @@
+/* map_store_need.c: the most pages that a checkpoint can take; see map_store_need() in map_store.h.
+ *
+ * A transaction takes a page for one of three reasons:
+ *
+ * - It copies a page before it changes it, and each page only once. So the copies in a table are at most the
+ *   pages of that table. A put changes one leaf. A removal changes two, for a leaf that is nearly empty takes
+ *   a record from its neighbour. The branches above them change too.
+ * - It splits a page. A put splits one leaf at most, and a removal none. Each old page may be full, as after
+ *   a restore, and then the first put splits it. Further splits need half a page of new bytes each, which is
+ *   what write_buffer.page_bytes counts.
+ * - A large value gets pages of its own.
+ *
+ * Pages that it frees, as FLUSHALL does, count for nothing here. Which free pages it may use, and the list
+ * of them, are the affair of space_reserve.h.
+ */
+#include "map_store.h"
+
+#include "minimum.h"
+#include "node_checkpoint.h"
+
+#include <string.h>
+
+/* For a change in `expiry`, where the keys of one time may be a tree: the leaf, the root and a leaf of that
+ * tree, and a neighbour or a split. Other branches in such trees are shared by many changes. */
+enum { PAGES_PER_EXPIRY = 4 };
+
+/* For the tables of one checkpoint, in pages. */
+struct tally {
+    uint64_t pages;
+    uint64_t optional_pages;
+    /* In `expiry` and `outdated`, where the sum of all parts has a limit. */
+    uint64_t expiry_pages, optional_expiry_pages;
+    uint64_t expiry_puts, optional_expiry_puts;
+    uint64_t expiry_leaves;
+    uint64_t value_bytes_max;
+};
+
+static uint64_t pages_for(const struct map_store *store, uint64_t bytes)
+{
+    return (bytes + store->page_bytes - 1) / store->page_bytes;
+}
+
+/* Copies of so many leaves and of their branches. Each of those may split, even in a removal: that can give
+ * it a longer key. */
+static uint64_t copied_pages(const struct lmdb_tree *tree, uint64_t branches, uint64_t changed_leaves)
+{
+    const uint64_t leaves = min_u64(changed_leaves, tree->leaves_count);
+    return leaves + 2 * min_u64(leaves * tree->levels, branches);
+}
+
+/* Splits among so many old leaves, and large values. */
+static void add_values(struct tally *tally, const struct map_store *store, const struct write_buffer *table,
+                       uint64_t leaves)
+{
+    const uint64_t puts = min_u64(table->puts_count, table->entries_count);
+    tally->pages += min_u64(puts, leaves + pages_for(store, table->shared_page_bytes)) +
+                    pages_for(store, table->own_page_bytes);
+    tally->value_bytes_max = max_u64(tally->value_bytes_max, table->value_bytes_max);
+}
+
+static uint64_t name_pages(const struct map_store *store, const struct write_buffer *table)
+{
+    return pages_for(store, table->page_bytes - table->shared_page_bytes - table->own_page_bytes);
+}
+
+/* A key changes `scan` only if it comes or goes. */
+static void add_old_keys(struct tally *tally, const struct map_store *store, unsigned number,
+                         const struct write_buffer *table)
+{
+    const struct map_store_part *part = &store->parts[number];
+    const uint64_t deleted = min_u64(table->deletes_count, table->entries_count);
+    const uint64_t created = min_u64(table->created_count, table->entries_count);
+    const uint64_t scan_changes = min_u64(created + deleted, table->entries_count);
+
+    tally->pages +=
+        copied_pages(&store->reading.data[number], part->data_branches, table->entries_count + deleted) +
+        copied_pages(&store->reading.scan[number], part->scan_branches, scan_changes + deleted) +
+        min_u64(created, part->scan_leaves);
+}
+
+/* With ample room a checkpoint also removes an outdated row for each change, and all at the front. */
+static void add_expiries(struct tally *tally, const struct map_store *store, unsigned number,
+                         const struct write_buffer *table)
+{
+    const struct map_store_part *part = &store->parts[number];
+    const struct lmdb_tree *expiry = &store->reading.expiry[number],
+                           *outdated = &store->reading.outdated[number];
+    const uint64_t removals = min_u64(table->entries_count, part->expiring_count);
+    const uint64_t changes = table->expiring_count + removals;
+    const uint64_t urgent = min_u64(outdated_rows_count_urgent(changes), outdated->records_count);
+
+    tally->expiry_pages += (changes + urgent) * PAGES_PER_EXPIRY +
+                           2 * min_u64((changes + urgent) * expiry->levels, part->expiry_branches);
+    tally->optional_expiry_pages +=
+        (min_u64(changes, outdated->records_count) + outdated->leaves_count) * PAGES_PER_EXPIRY;
+    tally->expiry_puts += table->expiring_count;
+    tally->optional_expiry_puts += removals;
+    tally->expiry_leaves += expiry->leaves_count;
+}
+
+/* Beyond node_checkpoint_copied_pages(). The nodes of new trees all follow one old leaf. */
+static void add_nodes(struct tally *tally, const struct map_store *store, const struct write_buffer *nodes)
+{
+    const uint64_t changed =
+        min_u64(min_u64(nodes->old_tree_changes, nodes->entries_count), store->nodes.leaves);
+
+    add_values(tally, store, nodes, changed + 1);
+    tally->pages += name_pages(store, nodes) + min_u64(nodes->deletes_count, changed) +
+                    min_u64(changed * store->nodes.levels, store->nodes.branch_pages);
+}
+
+static void add_part(struct tally *tally, const struct map_store *store, unsigned number,
+                     const struct write_buffer *table)
+{
+    /* A name takes new room if its key is new or expires, and less than a page then. Others may get an
+     * outdated row. */
+    const uint64_t names = name_pages(store, table);
+    const uint64_t new_names = min_u64(names, table->created_count + table->expiring_count);
+
+    tally->pages += new_names;
+    add_values(tally, store, table, table->cleared ? 0 : store->parts[number].data_leaves);
+    if (!table->cleared) {
+        add_old_keys(tally, store, number, table);
+        add_expiries(tally, store, number, table);
+        tally->optional_pages += min_u64(names - new_names, store->parts[number].expiring_count);
+    }
+    if (table->nodes != NULL) {
+        add_nodes(tally, store, table->nodes);
+    }
+}
+
+/* Each old page is copied once, and split once before new bytes pay for that. Instead of its split, a leaf of
+ * `expiry` may give the keys of two times a page each. A put adds a leaf, and a branch above it at most. */
+static uint64_t limit_expiry_pages(const struct map_store *store, const struct tally *tally, uint64_t pages,
+                                   uint64_t puts)
+{
+    const uint64_t old = store->expiry_pages_max;
+    return min_u64(pages, old + min_u64(2 * puts, old + tally->expiry_leaves));
+}
+
+/* Every turn asks, and few clusters use more than Redis' 16 databases. */
+static unsigned tables_end(const struct write_buffer *const *tables)
+{
+    enum { USUAL = 16 };
+    static const struct write_buffer *const NONE[MAP_DATABASES - USUAL];
+    return memcmp(tables + USUAL, NONE, sizeof NONE) == 0 ? USUAL : MAP_DATABASES;
+}
+
+struct space_need map_store_need(const struct map_store *store, const struct write_buffer *const *tables,
+                                 const struct map_row_share *rows)
+{
+    const uint64_t page = store->page_bytes;
+    struct tally tally = {.pages = node_checkpoint_copied_pages(&store->nodes, tables)};
+    for (unsigned i = 0, end = tables_end(tables); i < end; i++) {
+        if (tables[i] != NULL) {
+            add_part(&tally, store, i, tables[i]);
+        }
+    }
+    const uint64_t expiry = limit_expiry_pages(store, &tally, tally.expiry_pages, tally.expiry_puts);
+    const uint64_t ample_expiry =
+        limit_expiry_pages(store, &tally, tally.expiry_pages + tally.optional_expiry_pages,
+                           tally.expiry_puts + tally.optional_expiry_puts);
+    struct space_need need = {
+        .pages = tally.pages + expiry + MAP_MEMBERSHIP_BYTES_MAX / page + 1 + SPACE_SMALL_PAGES,
+        .run_pages = (MAP_RECORD_HEAD_BYTES + tally.value_bytes_max) / page + 2,
+        .optional_pages = tally.optional_pages + ample_expiry - expiry,
+    };
+    for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
+        const uint64_t pages =
+            rows[kind].has_changed ? (MAP_ROW_HEAD_BYTES + (uint64_t)rows[kind].size) / page + 2 : 0;
+        need.pages += pages;
+        need.run_pages = need.run_pages > pages ? need.run_pages : pages;
+    }
+    return need;
+}
