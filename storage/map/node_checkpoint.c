@@ -21,7 +21,7 @@ enum {
     SWEEP_TREES = 2048,
     UPLOAD_BYTES = 8 << 20, /* of pieces: the next table will be full soon, so the sweep only keeps up */
     SWEEP_SHIFT_MAX = 20,
-    SWEEP_SHIFT_AGAIN = 10, /* once a checkpoint has found room: a few trees */
+    SWEEP_SHIFT_AGAIN = 8, /* once a checkpoint has found room: a few trees */
     SWEEP_SHIFT_STEP = 2,
     /* The pages between the ends of a dead tree are freed one by one, and LMDB uses the copy of one for the
      * next. At each end it keeps a copy of the page, and of its neighbour. */
