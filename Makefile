@@ -240,6 +240,12 @@ $(B)/kvd-small-nodes: $(B)/objects/server/main.o $(B)/objects/tests/cluster/harn
 	$(call say,LD,$@)
 	$(Q)$(link) -Wl,--wrap=map_open $(SERVER_LINK)
 
+# A kvcli whose archive has short days, and makes extra backups of little data (tests/cluster/harness/hasty_archive.c).
+$(B)/objects/tests/cluster/harness/hasty_archive.o: INCLUDES = $(addprefix -iquote ,$(SEES_storage/map))
+$(B)/kvcli-hasty: $(B)/objects/client/main.o $(B)/objects/tests/cluster/harness/hasty_archive.o $(call libraries,$(SEES_client))
+	$(call say,LD,$@)
+	$(Q)$(link) -Wl,--wrap=archive_scale $(CLIENT_LINK)
+
 # A server with a bug, for tests of the way out of it (tests/cluster/harness/planted_crash.c).
 $(B)/objects/tests/cluster/harness/planted_crash.o: INCLUDES = $(addprefix -iquote ,$(SEES_server/state/commands))
 $(B)/kvd-crashing: $(B)/objects/server/main.o $(B)/objects/tests/cluster/harness/planted_crash.o $(SERVER_LIBRARIES)

@@ -25,6 +25,7 @@ DISK_FAULTS = [f"tests/proofs/test_{name}.py" for name in ("disk_faults", "faili
 TROUBLES = "tests/proofs/test_troubles.py"
 LARGE, MIGRATION, RANDOM_MOVES = (f"tests/proofs/test_{name}.py" for name in ("large_things", "migration", "random_moves"))
 RESTORE_MODEL = [f"tests/cluster/backup/test_restore_model_{name}.py" for name in ("manual", "script", "archive", "mixed")]
+EXTRAS_MODEL = "tests/proofs/test_restore_model_extras.py"
 CHART_TOOLS = os.environ.get("CHART_TOOLS", str(TREE / "build" / "chart-tools"))
 VERSIONS = "redis-6.0 redis-7.0 redis-8.0 redis-8.6 valkey-8.1 valkey-9.1"
 
@@ -96,8 +97,8 @@ def module_suites() -> None:
 
 def proofs() -> None:
     """failovers, little memory, cold data"""
-    prepare("test", "programs")
-    pytest("-vs", "tests/proofs", *(f"--ignore={path}" for path in (MIGRATION, LARGE, *DISK_FAULTS, TROUBLES)))
+    prepare("test", "programs", "build/kvcli-hasty")
+    pytest("-vs", "tests/proofs", *(f"--ignore={path}" for path in (MIGRATION, LARGE, *DISK_FAULTS, TROUBLES, EXTRAS_MODEL)))
 
 
 def disk_faults() -> None:
@@ -230,13 +231,13 @@ def find_planted_restore_faults() -> None:
 
 def restore_model() -> None:
     """random histories of backups and mishaps: they must find three planted faults, and then none with new seeds"""
-    prepare("test", "programs")
+    prepare("test", "programs", "build/kvcli-hasty")
     os.environ["KVD_BINARY"] = f"{BUILD}/kvd"
-    pytest("-q", *RESTORE_MODEL)
+    pytest("-q", *RESTORE_MODEL, EXTRAS_MODEL)
     find_planted_restore_faults()
     end = time.monotonic() + 60 * float(os.environ.get("MINUTES", "30"))
     while time.monotonic() < end:
-        pytest("-q", *RESTORE_MODEL, KVD_TEST_SEED="new")
+        pytest("-q", *RESTORE_MODEL, EXTRAS_MODEL, KVD_TEST_SEED="new")
 
 
 def package() -> None:

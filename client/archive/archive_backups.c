@@ -1,11 +1,14 @@
 /* archive_backups.c: see archive_backups.h. */
 #include "archive_backups.h"
 
+#include "allocate.h"
 #include "clock.h"
 #include "deadline.h"
 #include "minimum.h"
+#include "storage_file.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -57,8 +60,15 @@ static void remove_old_files(const struct archive_backups *backups, const struct
 static void *make_backup(void *context)
 {
     struct archive_backups *backups = context;
-    backups->exit_code =
-        backup_command_run_at(&backups->order, &backups->wish, backups->cancel_fd, stdout, stderr);
+    FILE *quiet = backups->held_path == NULL ? NULL : fopen("/dev/null", "we"); /* its name is not final */
+    backups->exit_code = backup_command_run_at(&backups->order, &backups->wish, backups->cancel_fd,
+                                               quiet != NULL ? quiet : stdout, stderr);
+    backups->is_made =
+        backups->exit_code == EXIT_CODE_OK && backup_file_peek(backups->order.arguments[0], &backups->made,
+                                                               &(struct storage_error){{0}}) == STORAGE_OK;
+    if (quiet != NULL) {
+        (void)fclose(quiet);
+    }
     (void)fflush(stdout);
     atomic_store(&backups->has_ended, true);
     return NULL;
@@ -66,6 +76,11 @@ static void *make_backup(void *context)
 
 static void pause_after_failure(struct archive_backups *backups)
 {
+    if (backups->is_extra) { /* nothing else waits or makes room for it */
+        backups->wish.is_disk_full = false;
+        extra_backups_note_failure(&backups->extras, backups->begun_ms);
+        return;
+    }
     backups->pause_ms = min_u64(max_u64(2 * backups->pause_ms, PAUSE_MS_MIN), PAUSE_MS_MAX);
     backups->retry_ms = deadline_clock_ms() + backups->pause_ms;
 }
@@ -75,18 +90,27 @@ static void forget_order(struct archive_backups *backups)
     if (backups->cancel_fd >= 0) {
         (void)close(backups->cancel_fd);
     }
+    if (backups->held_path != NULL) {
+        (void)unlink(backups->held_path);
+    }
+    free(backups->held_path);
     free(backups->path);
-    backups->path = NULL;
+    backups->path = backups->held_path = NULL;
 }
 
 static void begin_backup(struct archive_backups *backups, const struct endpoint *node,
-                         const struct log_source *source)
+                         const struct log_source *source, bool is_extra)
 {
     backups->begun_ms = clock_read_ms(CLOCK_REALTIME);
+    backups->is_extra = is_extra;
+    if (!extra_backups_try_begin(&backups->extras, backups->begun_ms, is_extra)) {
+        return;
+    }
     backups->path = archive_backup_path(backups->options->arguments[0], backups->begun_ms);
+    backups->held_path = is_extra ? allocate_format("%s.part", backups->path) : NULL;
     backups->serves_count = backups->wanted_count;
     backups->order = *backups->options;
-    backups->order.arguments[0] = backups->path;
+    backups->order.arguments[0] = is_extra ? backups->held_path : backups->path;
     backups->order.nodes = source->nodes;
     backups->wish = (struct backup_wish){*node, {source->cluster_id[0], source->cluster_id[1]}, false};
     backups->cancel_fd = eventfd(0, EFD_CLOEXEC);
@@ -102,15 +126,35 @@ static void begin_backup(struct archive_backups *backups, const struct endpoint 
     }
 }
 
+static bool waits_for_log(const struct archive_backups *backups)
+{
+    return backups->is_extra && backups->is_made && backups->written_index < backups->made.applied_index;
+}
+
+static bool try_name_held(const struct archive_backups *backups)
+{
+    const bool is_named =
+        backups->is_made && !waits_for_log(backups) && rename(backups->held_path, backups->path) == 0;
+    if (is_named) {
+        (void)!storage_sync_directory(backups->options->arguments[0], &(struct storage_error){{0}});
+        progress_say(backups->progress, "backup", "made the %s backup %s, of entry %" PRIu64,
+                     backups->is_extra ? "extra" : "regular", backups->path, backups->made.applied_index);
+    } else {
+        progress_say(backups->progress, "warning", "the extra backup %s is given up", backups->path);
+    }
+    return is_named;
+}
+
 /* Without the permission for a first backup, the log is of no use. */
 static int end_backup(struct archive_backups *backups)
 {
     struct archive_directory files;
-    struct backup_summary made;
     struct storage_error error = {{0}};
     (void)pthread_join(backups->thread, NULL);
-    const bool is_made =
-        backups->exit_code == EXIT_CODE_OK && backup_file_peek(backups->path, &made, &error) == STORAGE_OK;
+    const bool is_made = backups->held_path != NULL ? try_name_held(backups) : backups->is_made;
+    if (is_made) {
+        extra_backups_note_backup(&backups->extras, backups->path, backups->made.applied_index);
+    }
     forget_order(backups);
     backups->tried_count++;
     if (backups->exit_code == EXIT_CODE_DENIED && !backups->has_one) {
@@ -118,9 +162,9 @@ static int end_backup(struct archive_backups *backups)
     }
     if (is_made) {
         backups->has_one = true;
-        backups->newest = made;
+        backups->newest = backups->made;
         backups->served_count = backups->serves_count;
-        backups->made_ms = backups->begun_ms;
+        backups->made_ms = backups->is_extra ? backups->made_ms : backups->begun_ms;
         backups->pause_ms = 0;
     } else {
         pause_after_failure(backups);
@@ -164,23 +208,47 @@ bool archive_backups_know(const struct archive_backups *backups, const struct ar
 }
 
 /* A clock that was set back makes one due, too. */
-static bool is_due(const struct archive_backups *backups)
+static bool is_time(const struct archive_backups *backups)
 {
     const uint64_t given_ms = backups->options->archive.backup_every_ms,
                    now_ms = clock_read_ms(CLOCK_REALTIME);
-    return deadline_clock_ms() >= backups->retry_ms &&
-           (!archive_backups_suffice(backups) || now_ms < backups->made_ms ||
-            now_ms >= backups->made_ms + (given_ms != 0 ? given_ms : DAY_MS));
+    return now_ms < backups->made_ms ||
+           now_ms >= backups->made_ms + (given_ms != 0 ? given_ms : archive_scale().day_ms);
+}
+
+/* No regular backup waits for an extra one, which either gives way or takes its place. */
+static int watch_backup(struct archive_backups *backups)
+{
+    const bool gives_way = backups->is_extra &&
+                           (!archive_backups_suffice(backups) || extra_backups_crowd_disk(&backups->extras));
+    if (gives_way) {
+        (void)eventfd_write(backups->cancel_fd, 1);
+    } else if (backups->is_extra && is_time(backups)) {
+        backups->is_extra = !extra_backups_try_unmark(&backups->extras, backups->begun_ms);
+    }
+    return atomic_load(&backups->has_ended) && (gives_way || !waits_for_log(backups)) ? end_backup(backups)
+                                                                                      : EXIT_CODE_OK;
+}
+
+uint64_t archive_backups_awaited_index(const struct archive_backups *backups)
+{
+    return backups->path != NULL && atomic_load(&backups->has_ended) && waits_for_log(backups)
+               ? backups->made.applied_index
+               : backups->newest.applied_index;
 }
 
 int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node,
                          const struct log_source *source)
 {
+    extra_backups_tick(&backups->extras);
     if (backups->path != NULL) {
-        return atomic_load(&backups->has_ended) ? end_backup(backups) : EXIT_CODE_OK;
+        return watch_backup(backups);
     }
-    if (is_due(backups)) {
-        begin_backup(backups, node, source);
+    if (deadline_clock_ms() >= backups->retry_ms) {
+        const bool is_regular = !archive_backups_suffice(backups) || is_time(backups);
+        if (is_regular || extra_backups_want_one(&backups->extras)) {
+            begin_backup(backups, node, source, !is_regular);
+        }
     }
     return EXIT_CODE_OK;
 }
@@ -194,8 +262,10 @@ void archive_backups_init(struct archive_backups *backups, const struct options 
     backups->has_one = files->backups_count > 0;
     if (backups->has_one) {
         backups->newest = files->backups[files->backups_count - 1].summary;
-        backups->made_ms = files->backups[files->backups_count - 1].asked_ms;
     }
+    const struct archive_backup *regular = archive_directory_last_regular(files, NULL);
+    backups->made_ms = regular == NULL ? 0 : regular->asked_ms;
+    extra_backups_init(&backups->extras, options, archive_backups_keep_ms(options), files, progress);
 }
 
 void archive_backups_deinit(struct archive_backups *backups)
@@ -204,5 +274,9 @@ void archive_backups_deinit(struct archive_backups *backups)
         (void)eventfd_write(backups->cancel_fd, 1);
         (void)pthread_join(backups->thread, NULL);
         forget_order(backups);
+        if (backups->is_extra) {
+            extra_backups_note_failure(&backups->extras, backups->begun_ms);
+        }
     }
+    extra_backups_deinit(&backups->extras);
 }

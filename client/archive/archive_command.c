@@ -195,7 +195,7 @@ static int write_log(struct archive *archive)
 /* The files should reach the newest backup: else a new start cannot compare them with the cluster's log. */
 static int maybe_write_log(struct archive *archive)
 {
-    const uint64_t backup_index = archive->backups.newest.applied_index;
+    const uint64_t backup_index = archive_backups_awaited_index(&archive->backups);
     const bool is_due = archive->log.first == 0 ||
                         (archive->log.first <= backup_index && archive->log.last >= backup_index) ||
                         archive->log.size >= FILE_BYTES || deadline_clock_ms() >= archive->log_due_ms;
@@ -287,7 +287,9 @@ static void add_entry(struct archive *archive, struct archive_entry *entry)
         deletions_find(&(struct deletion_query){.database = -1}, entry->bytes, entry->size).command != NULL) {
         archive->log_due_ms = min_u64(archive->log_due_ms, archive->written_ms + ARCHIVE_FLUSH_MS);
     }
+    const size_t size_before = archive->log.size;
     archive_log_add(&archive->log, entry);
+    extra_backups_note_entry(&archive->backups.extras, entry->index, archive->log.size - size_before);
     archive_history_add(&archive->history, entry);
 }
 
@@ -431,6 +433,7 @@ static int step(struct archive *archive, int cancel_fd)
     int exit_code = fetch(archive, &has_more);
     if (exit_code == EXIT_CODE_OK && !archive->is_waiting && archive->asked_again == 0 &&
         archive->next != 0) {
+        archive->backups.written_index = archive->extent.written_index;
         exit_code = archive_backups_tick(&archive->backups, &archive->node, &archive->source);
         archive_check_tick(&archive->check, &archive->backups, &archive->extent);
     }

@@ -79,6 +79,7 @@ static enum storage_status choose_backup(struct run *run, const struct archive_b
         return status != STORAGE_OK ? status
                                     : BUCKET_FAIL(work, "no backup has reached %s yet", folder->path);
     }
+    bucket_folder_forget_spared(folder);
     for (uint32_t i = 0; i < folder->held.count; i++) {
         if (folder->held.items[i].first != 0) {
             archive_directory_add_log(files, folder->held.items[i].first, folder->held.items[i].last);

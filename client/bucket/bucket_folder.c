@@ -31,6 +31,28 @@ bool bucket_folder_holds(const struct bucket_folder *folder, const struct archiv
     return bucket_files_find(&folder->held, bucket_file_of_backup(backup->asked_ms)) != NULL;
 }
 
+bool bucket_folder_can_spare(const struct bucket_folder *folder, const struct archive_backup *backup,
+                             const struct archive_backup *base)
+{
+    return folder->index.is_archive && bucket_folder_holds(folder, base) &&
+           archive_directory_can_spare(&folder->index.files, backup, base,
+                                       bucket_files_follow(&folder->held, base->summary.applied_index));
+}
+
+void bucket_folder_forget_spared(struct bucket_folder *folder)
+{
+    struct archive_directory *files = &folder->index.files;
+    uint32_t kept_count = 0;
+    for (uint32_t i = 0; i < files->backups_count; i++) {
+        const struct archive_backup *backup = &files->backups[i];
+        if (kept_count == 0 || bucket_folder_holds(folder, backup) ||
+            !bucket_folder_can_spare(folder, backup, &files->backups[kept_count - 1])) {
+            files->backups[kept_count++] = *backup;
+        }
+    }
+    files->backups_count = kept_count;
+}
+
 /* The turns come first, so that the files are at least as new as the last index. */
 enum storage_status bucket_folder_list(struct bucket_work *work, struct bucket_folder *folder)
 {

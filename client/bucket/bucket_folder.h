@@ -30,6 +30,12 @@ enum storage_status bucket_folder_read(struct bucket_work *work,
                                        struct bucket_folder *folder) STORAGE_MUST_CHECK;
 bool bucket_folder_has_index(const struct bucket_folder *folder);
 bool bucket_folder_holds(const struct bucket_folder *folder, const struct archive_backup *backup);
+/* As archive_directory_can_spare(), for two backups of the index. */
+bool bucket_folder_can_spare(const struct bucket_folder *folder, const struct archive_backup *backup,
+                             const struct archive_backup *base);
+/* The index stops naming backups that are gone, and that no moment needs. An extra backup is removed before
+ * the next index is written, so readers call this too. */
+void bucket_folder_forget_spared(struct bucket_folder *folder);
 
 /* Adds all files to the index that it does not name. It goes on after a failure, and returns the last. */
 enum storage_status bucket_folder_complete_index(struct bucket_work *work,

@@ -64,8 +64,9 @@ enum storage_status bucket_index_parse(char *text, struct bucket_index *index)
             .log_time_ms = numbers[2],
             .applied_index = numbers[3],
             .origin = numbers[4]};
-        archive_directory_add_backup(&index->files,
-                                     &(struct archive_backup){NULL, numbers[0], summary, numbers[7]});
+        archive_directory_add_backup(
+            &index->files,
+            &(struct archive_backup){.asked_ms = numbers[0], .summary = summary, .rank = numbers[7]});
     }
     return STORAGE_OK;
 }

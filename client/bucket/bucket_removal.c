@@ -54,6 +54,33 @@ enum storage_status bucket_removal_of_old_files(struct bucket_work *work, const 
     return status;
 }
 
+enum storage_status bucket_removal_of_extras(struct bucket_work *work, const struct bucket_folder *folder,
+                                             const struct archive_directory *local, bool *has_removed)
+{
+    const struct archive_directory *there = &folder->index.files;
+    const struct archive_backup *base = there->backups, *newest = archive_directory_newest(there);
+    struct bucket_files extras = {0};
+    for (uint32_t i = 1; i < there->backups_count && extras.count < BUCKET_REMOVALS_MAX; i++) {
+        const struct archive_backup *backup = &there->backups[i];
+        const struct bucket_file *file =
+            bucket_files_find(&folder->held, bucket_file_of_backup(backup->asked_ms));
+        if (file != NULL && backup->is_extra &&
+            archive_backup_is_older(backup, newest, archive_scale().day_ms) &&
+            backup_ranks_find(local, backup) == NULL && bucket_folder_can_spare(folder, backup, base)) {
+            bucket_files_add(&extras, *file);
+        } else {
+            base = backup;
+        }
+    }
+    const enum storage_status status = bucket_files_remove(work, folder->path, &extras);
+    *has_removed = extras.count > 0;
+    if (status == STORAGE_OK && *has_removed) {
+        progress_say(&work->progress, "removed", "removed extra backups from the bucket: %u", extras.count);
+    }
+    bucket_files_deinit(&extras);
+    return status;
+}
+
 void bucket_removal_update_index(struct bucket_folder *folder, struct bucket_retention retention)
 {
     struct archive_directory *there = &folder->index.files;
@@ -66,6 +93,7 @@ void bucket_removal_update_index(struct bucket_folder *folder, struct bucket_ret
         }
     }
     there->backups_count = kept_count;
+    bucket_folder_forget_spared(folder);
 }
 
 /* ---- on a full disk ------------------------------------------------------------------------------ */
@@ -102,8 +130,9 @@ static bool would_logs_make_room_for_backup(const struct archive_directory *loca
     return bytes >= size_of(backup);
 }
 
-/* The oldest backup goes first, with the log up to the next one. The newest backup stays. The log after it
- * goes last: until there is a new backup, only the bucket can then restore the latest moment. */
+/* Extra backups go first. Then the oldest backup goes, with the log up to the next one. The newest backup
+ * stays. The log after it goes last: until there is a new backup, only the bucket can then restore the
+ * latest moment. */
 bool bucket_removal_make_room(struct bucket_work *work, const struct bucket_folder *folder,
                               const struct archive_directory *local)
 {
@@ -111,6 +140,13 @@ bool bucket_removal_make_room(struct bucket_work *work, const struct bucket_fold
     uint32_t count = 0;
     if (newest == NULL || !bucket_folder_holds(folder, newest)) {
         return false;
+    }
+    for (const struct archive_backup *backup = local->backups + 1; count == 0 && backup < newest; backup++) {
+        uint32_t begin, end;
+        const uint64_t reach =
+            archive_directory_follow(local, backup[-1].summary.applied_index, &begin, &end);
+        count = backup->is_extra && bucket_folder_holds(folder, backup) &&
+                archive_directory_can_spare(local, backup, backup - 1, reach) && unlink(backup->path) == 0;
     }
     for (const struct archive_backup *backup = local->backups; count == 0 && backup < newest; backup++) {
         if (bucket_folder_holds(folder, backup) && unlink(backup->path) == 0) {

@@ -16,6 +16,10 @@ enum storage_status bucket_removal_of_old_files(struct bucket_work *work, const 
                                                 const struct archive_directory *local,
                                                 struct bucket_retention retention,
                                                 bool *has_removed) STORAGE_MUST_CHECK;
+/* The same for extra backups that are a day old, if the folder restores all moments without them. */
+enum storage_status bucket_removal_of_extras(struct bucket_work *work, const struct bucket_folder *folder,
+                                             const struct archive_directory *local,
+                                             bool *has_removed) STORAGE_MUST_CHECK;
 /* The index stops naming old backups that are gone, whether kvcli or the store has removed them. */
 void bucket_removal_update_index(struct bucket_folder *folder, struct bucket_retention retention);
 

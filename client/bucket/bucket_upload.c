@@ -129,21 +129,29 @@ static enum storage_status maybe_finish_backup(struct bucket_upload *upload)
     return status;
 }
 
-/* The newest goes first. */
-static void choose_backup(struct bucket_upload *upload, struct round *round)
+/* The newest goes first. But on a slow link, extra backups must hold up nothing else. So they wait for the
+ * regular ones and for the log, and leave one round after each backup for the removals. */
+static void choose_backup(struct bucket_upload *upload, struct round *round, bool was_sending)
 {
     const struct archive_directory *local = &round->local->files;
-    for (uint32_t i = local->backups_count; i-- > 0;) {
+    const struct archive_backup *regular = NULL, *extra = NULL;
+    for (uint32_t i = 0; i < local->backups_count; i++) {
         const struct archive_backup *backup = &local->backups[i];
-        if (is_to_be_sent(upload, bucket_file_of_backup(backup->asked_ms))) {
-            upload->has_waiting_files = true;
+        if (!is_to_be_sent(upload, bucket_file_of_backup(backup->asked_ms))) {
+            continue;
+        }
+        upload->has_waiting_files = true;
+        if (backup->is_extra) {
+            extra = backup;
+        } else {
+            regular = backup;
             upload->copied_index =
                 min_u64(upload->copied_index, max_u64(backup->summary.applied_index, 1) - 1);
-            if (round->backup == NULL && upload->sender == NULL &&
-                deadline_clock_ms() >= upload->backup_due_ms) {
-                round->backup = backup;
-            }
         }
+    }
+    if (upload->sender == NULL && deadline_clock_ms() >= upload->backup_due_ms) {
+        round->backup = regular != NULL ? regular : was_sending || upload->has_more ? NULL : extra;
+        upload->has_more |= round->backup == NULL && extra != NULL;
     }
 }
 
@@ -234,6 +242,9 @@ static void remove_old_files(struct bucket_upload *upload, const struct archive_
         upload->is_restorable
             ? bucket_removal_of_old_files(work, folder, local, upload->retention, &has_removed)
             : STORAGE_OK;
+    if (upload->is_restorable && !has_removed && status == STORAGE_OK) {
+        status = bucket_removal_of_extras(work, folder, local, &has_removed);
+    }
     if (has_removed && status == STORAGE_OK) {
         status = bucket_files_list(work, folder->path, &folder->held);
         status = status == STORAGE_OK && folder->held.count >= held_count
@@ -266,11 +277,12 @@ static enum storage_status maybe_look(struct bucket_upload *upload, const struct
 static enum storage_status run_round(struct bucket_upload *upload, const struct backup_ranks *local)
 {
     struct round round = {.local = local};
+    const bool was_sending = upload->sender != NULL;
     enum storage_status status = maybe_look(upload, local);
     status = status == STORAGE_OK ? maybe_finish_backup(upload) : status;
     bucket_spool_remove(upload->spool);
     status = status == STORAGE_OK ? choose_logs(upload, &round) : status;
-    choose_backup(upload, &round);
+    choose_backup(upload, &round, was_sending);
     status = status == STORAGE_OK ? take_turn(upload, &round) : status;
     bucket_spool_remove(upload->spool);
     bucket_files_deinit(&round.streamed);

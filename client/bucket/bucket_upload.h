@@ -25,7 +25,7 @@ struct bucket_upload {
     bool has_more;                /* the next round can follow at once */
     struct backup_sender *sender; /* NULL: no backup is left to send, unless one has failed before */
     bool is_restorable;           /* the directory's latest moment, from the bucket alone */
-    uint64_t copied_index;        /* no file up to this entry is left to send */
+    uint64_t copied_index;        /* no file up to this entry is left to send, but for extra backups */
     bool has_waiting_files;       /* that the bucket lacks */
     bool has_made_room;
 

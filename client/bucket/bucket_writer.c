@@ -183,6 +183,7 @@ void bucket_writer_update_index(struct bucket_writer *writer, const struct backu
     for (uint32_t i = 0; !writer->is_archive && i < there->backups_count; i++) {
         there->backups[i].rank = backup_ranks_in_cluster(&local->noted, &there->backups[i]);
     }
+    archive_directory_mark_extras(there, &local->files);
     archive_directory_sort_backups(there);
 }
 

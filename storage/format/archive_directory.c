@@ -19,6 +19,11 @@ struct listing {
     FILE *warnings;
 };
 
+struct archive_scale archive_scale(void)
+{
+    return (struct archive_scale){.day_ms = 86400000, .log_bytes_min = 64 << 20};
+}
+
 char *archive_log_path(const char *directory, uint64_t first, uint64_t last)
 {
     return allocate_format("%s/log-%012" PRIu64 "-%012" PRIu64 ".kvdlog", directory, first, last);
@@ -37,6 +42,20 @@ static char *path_with_time(const char *directory, const char *before, uint64_t 
 char *archive_backup_path(const char *directory, uint64_t time_ms)
 {
     return path_with_time(directory, "backup-", time_ms, ".kvd");
+}
+
+char *archive_extra_path(const char *directory, uint64_t time_ms)
+{
+    return path_with_time(directory, "backup-", time_ms, ".extra");
+}
+
+/* 0: it has none. */
+static uint64_t time_in_name(const char *name)
+{
+    struct tm parts = {0};
+    const time_t seconds =
+        strptime(name, "backup-" ARCHIVE_TIME_IN_NAMES, &parts) == NULL ? 0 : timegm(&parts);
+    return seconds > 0 ? (uint64_t)seconds * 1000 : 0;
 }
 
 static bool is_named(const char *name, const char *pattern)
@@ -67,7 +86,6 @@ static void add_backup(const struct listing *listing, const char *path, const ch
     struct archive_directory *archive = listing->archive;
     struct backup_summary summary;
     struct storage_error error = {{0}};
-    struct tm asked = {0};
     const enum storage_status status = backup_file_peek(path, &summary, &error);
     if (status != STORAGE_OK) {
         archive->left_out = status;
@@ -78,12 +96,10 @@ static void add_backup(const struct listing *listing, const char *path, const ch
         }
         return;
     }
-    const time_t seconds =
-        strptime(name, "backup-" ARCHIVE_TIME_IN_NAMES, &asked) == NULL ? 0 : timegm(&asked);
     archive->backups = allocate_reserve(archive->backups, &archive->backups_capacity,
                                         archive->backups_count + 1, sizeof *archive->backups);
     archive->backups[archive->backups_count++] = (struct archive_backup){
-        allocate_format("%s", path), seconds > 0 ? (uint64_t)seconds * 1000 : 0, summary, 0};
+        .path = allocate_format("%s", path), .asked_ms = time_in_name(name), .summary = summary};
 }
 
 static enum storage_status add_file(void *context, const char *path, const char *name,
@@ -95,6 +111,10 @@ static enum storage_status add_file(void *context, const char *path, const char 
         add_log(archive, path, name);
     } else if (is_named(name, ARCHIVE_BACKUP_NAMES)) {
         add_backup(listing, path, name);
+    } else if (is_named(name, ARCHIVE_EXTRA_NAMES) && time_in_name(name) != 0) {
+        archive->extras_ms = allocate_reserve(archive->extras_ms, &archive->extras_capacity,
+                                              archive->extras_count + 1, sizeof *archive->extras_ms);
+        archive->extras_ms[archive->extras_count++] = time_in_name(name);
     } else if (is_named(name, ARCHIVE_EARLIER_NAMES) &&
                (archive->earlier == NULL || strcmp(path, archive->earlier) > 0)) {
         free(archive->earlier);
@@ -110,6 +130,11 @@ static enum storage_status add_file(void *context, const char *path, const char 
 static int compare_numbers(uint64_t left, uint64_t right)
 {
     return (left > right) - (left < right);
+}
+
+static int compare_times(const void *a, const void *b)
+{
+    return compare_numbers(*(const uint64_t *)a, *(const uint64_t *)b);
 }
 
 static int compare_logs(const void *a, const void *b)
@@ -159,6 +184,15 @@ const struct archive_backup *archive_directory_find_rival(const struct archive_d
     return NULL;
 }
 
+void archive_directory_mark_extras(struct archive_directory *archive, const struct archive_directory *marked)
+{
+    for (uint32_t i = 0; i < archive->backups_count; i++) {
+        archive->backups[i].is_extra = marked->extras_count > 0 &&
+                                       bsearch(&archive->backups[i].asked_ms, marked->extras_ms,
+                                               marked->extras_count, sizeof(uint64_t), compare_times) != NULL;
+    }
+}
+
 enum storage_status archive_directory_list(struct archive_directory *archive, const char *path,
                                            FILE *warnings, struct storage_error *error)
 {
@@ -168,6 +202,10 @@ enum storage_status archive_directory_list(struct archive_directory *archive, co
     if (archive->logs_count > 0) {
         qsort(archive->logs, archive->logs_count, sizeof *archive->logs, compare_logs);
     }
+    if (archive->extras_count > 0) {
+        qsort(archive->extras_ms, archive->extras_count, sizeof *archive->extras_ms, compare_times);
+    }
+    archive_directory_mark_extras(archive, archive);
     archive_directory_sort_backups(archive);
     return status;
 }
@@ -205,6 +243,7 @@ void archive_directory_deinit(struct archive_directory *archive)
     }
     free(archive->left_out_path);
     free(archive->earlier);
+    free(archive->extras_ms);
     free(archive->logs);
     free(archive->backups);
     *archive = (struct archive_directory){0};
@@ -225,28 +264,59 @@ uint64_t archive_directory_follow(const struct archive_directory *archive, uint6
     return index;
 }
 
-/* Ages count from the newest backup, and not from now: an archive that has stood still keeps what it has. But
- * after a sudden leap they count from the one before, because one machine may supply both clocks. */
+const struct archive_backup *archive_directory_last_regular(const struct archive_directory *archive,
+                                                            const struct archive_backup *end)
+{
+    for (uint32_t i = end == NULL ? archive->backups_count : (uint32_t)(end - archive->backups); i-- > 0;) {
+        if (!archive->backups[i].is_extra) {
+            return &archive->backups[i];
+        }
+    }
+    return NULL;
+}
+
+bool archive_backup_is_older(const struct archive_backup *backup, const struct archive_backup *present,
+                             uint64_t age_ms)
+{
+    return backup->asked_ms + age_ms <= present->asked_ms &&
+           backup->summary.head.created_ms + age_ms <= present->summary.head.created_ms;
+}
+
+/* A restore chooses by dates. So if a clock was set back between the two, it may not find its way. */
+bool archive_directory_can_spare(const struct archive_directory *archive, const struct archive_backup *backup,
+                                 const struct archive_backup *base, uint64_t reach)
+{
+    return backup != archive_directory_newest(archive) && reach >= backup[1].summary.applied_index &&
+           archive_backup_is_older(base, backup, 0) &&
+           backup_moment_ms(&base->summary) <= backup_moment_ms(&backup->summary);
+}
+
+/* Ages count from the newest regular backup, and not from now: an archive that has stood still keeps what it
+ * has. But after a sudden leap they count from the one before, because one machine may supply both clocks.
+ * Extra backups would cut that delay short. */
 static const struct archive_backup *find_present(const struct archive_directory *archive, uint64_t keep_ms)
 {
-    const struct archive_backup *newest = archive_directory_newest(archive);
-    if (archive->backups_count < 3 || newest->asked_ms <= newest[-1].asked_ms + keep_ms) {
+    const struct archive_backup *newest = archive_directory_last_regular(archive, NULL);
+    const struct archive_backup *second =
+        newest == NULL ? NULL : archive_directory_last_regular(archive, newest);
+    const struct archive_backup *third =
+        second == NULL ? NULL : archive_directory_last_regular(archive, second);
+    if (third == NULL || newest->asked_ms <= second->asked_ms + keep_ms) {
         return newest;
     }
-    const uint64_t usual_ms = newest[-1].asked_ms - min_u64(newest[-2].asked_ms, newest[-1].asked_ms);
-    return newest->asked_ms - newest[-1].asked_ms > 2 * usual_ms ? &newest[-1] : newest;
+    const uint64_t usual_ms = second->asked_ms - min_u64(third->asked_ms, second->asked_ms);
+    return newest->asked_ms - second->asked_ms > 2 * usual_ms ? second : newest;
 }
 
 /* The clocks of the archive's machine and of the nodes must agree on an age, so a single wrong one removes
- * nothing. The newest backup that is too old stays, because the moments after it need it. */
+ * nothing. The newest regular backup that is too old stays, because the moments after it need it. */
 uint32_t archive_directory_count_too_old(const struct archive_directory *archive, uint64_t keep_ms)
 {
     const struct archive_backup *present = find_present(archive, keep_ms);
     uint32_t count = 0;
-    for (uint32_t i = 1; i < archive->backups_count; i++) {
-        const struct archive_backup *backup = &archive->backups[i];
-        if (backup->asked_ms + keep_ms <= present->asked_ms &&
-            backup->summary.head.created_ms + keep_ms <= present->summary.head.created_ms) {
+    for (uint32_t i = 1; present != NULL && i < archive->backups_count; i++) {
+        if (!archive->backups[i].is_extra &&
+            archive_backup_is_older(&archive->backups[i], present, keep_ms)) {
             count = i;
         }
     }
@@ -293,7 +363,8 @@ static enum storage_status move_file(void *context, const char *path, const char
                                      struct storage_error *error)
 {
     if (!is_named(name, ARCHIVE_LOG_NAMES) && !is_named(name, ARCHIVE_BACKUP_NAMES) &&
-        !is_named(name, ARCHIVE_BUCKET_MARK) && !is_named(name, DOWNLOAD_NOTE_NAME)) {
+        !is_named(name, ARCHIVE_EXTRA_NAMES) && !is_named(name, ARCHIVE_BUCKET_MARK) &&
+        !is_named(name, DOWNLOAD_NOTE_NAME)) {
         return STORAGE_OK;
     }
     char *target = allocate_format("%s/%s", (const char *)context, name);
@@ -351,7 +422,7 @@ static enum storage_status clean_file(void *context, const char *path, const cha
         return finish_move(context, path, error);
     }
     const bool is_unfinished =
-        is_named(name, ARCHIVE_LOG_NAMES ".part") || is_named(name, ARCHIVE_BACKUP_NAMES ".part");
+        is_named(name, ARCHIVE_LOG_NAMES ".part") || is_named(name, ARCHIVE_BACKUP_NAMES "+(.part)");
     return !is_unfinished || unlink(path) == 0 ? STORAGE_OK
                                                : storage_fail_errno(error, path, "remove the file");
 }

@@ -1,12 +1,16 @@
 /* archive_directory.h: the files of an archive, which `kvcli archive` writes and `kvd restore` reads.
  *
  *   backup-20261228T174238Z.kvd              a backup (backup_form.h), named by when it was asked for
+ *   backup-20261228T174238Z.extra            empty: that backup is an extra one
  *   log-000000000101-000000000250.kvdlog     the entries from 101 to 250 (archive_log.h)
  *   until-20261228T180000Z/                  the archive of the cluster before it was restored
  *   bucket-folder                            where their copy is (client/bucket/bucket_mark.h)
  *
  * A file has ".part" behind its name until it is durable, and never changes afterwards. There is no index:
  * the names, and the heads of the backups, say all. Other files in the directory are left alone.
+ *
+ * An extra backup only shortens the replay, and goes after a day. Without its mark it is a regular one, as it
+ * is for 0.6.0. The mark comes before the backup, and may outlast it for the sake of the copy in a bucket.
  */
 #ifndef ARCHIVE_DIRECTORY_H
 #define ARCHIVE_DIRECTORY_H
@@ -18,6 +22,7 @@
 
 #define ARCHIVE_LOG_NAMES     "log-+([0-9])-+([0-9]).kvdlog"
 #define ARCHIVE_BACKUP_NAMES  "backup-+([0-9])T+([0-9])Z.kvd"
+#define ARCHIVE_EXTRA_NAMES   "backup-+([0-9])T+([0-9])Z.extra"
 #define ARCHIVE_EARLIER_NAMES "until-+([0-9])T+([0-9])Z"
 #define ARCHIVE_TIME_IN_NAMES "%Y%m%dT%H%M%SZ"
 #define ARCHIVE_BUCKET_MARK   "bucket-folder"
@@ -32,13 +37,23 @@ struct archive_backup {
     uint64_t asked_ms;             /* from its name: by the clock of the archive's machine */
     struct backup_summary summary; /* as of backup_file_peek() */
     uint64_t rank;                 /* backup_ranks.h; 0 in an archive */
+    bool is_extra;
 };
+
+/* Tests link a kvcli with smaller ones. */
+struct archive_scale {
+    uint64_t day_ms;        /* between regular backups by default, and the life of an extra one */
+    uint64_t log_bytes_min; /* before an extra backup */
+};
+struct archive_scale archive_scale(void);
 
 struct archive_directory {
     struct archive_log_name *logs; /* by their first index */
     uint32_t logs_count, logs_capacity;
     struct archive_backup *backups; /* by their rank, then by their position, then by their time */
     uint32_t backups_count, backups_capacity;
+    uint64_t *extras_ms; /* the marks, in order */
+    uint32_t extras_count, extras_capacity;
     char *earlier;                /* the latest of the "until" directories; NULL: there is none */
     enum storage_status left_out; /* why a backup is not among them; STORAGE_OK: all are */
     char *left_out_path;
@@ -78,6 +93,19 @@ const struct archive_backup *archive_directory_find_rival(const struct archive_d
 uint64_t archive_directory_follow(const struct archive_directory *archive, uint64_t index, uint32_t *begin,
                                   uint32_t *end);
 
+/* Sets `is_extra` in the backups of `archive` by the marks of `marked`. */
+void archive_directory_mark_extras(struct archive_directory *archive, const struct archive_directory *marked);
+/* The last regular backup before `end`, or of all if that is NULL. NULL: there is none. */
+const struct archive_backup *archive_directory_last_regular(const struct archive_directory *archive,
+                                                            const struct archive_backup *end);
+/* By both clocks, `backup` was made at least `age_ms` before `present`. */
+bool archive_backup_is_older(const struct archive_backup *backup, const struct archive_backup *present,
+                             uint64_t age_ms);
+/* Every moment of `backup` can also be restored from the earlier `base`, whose log leads to entry `reach`.
+ * That never holds for the newest one. */
+bool archive_directory_can_spare(const struct archive_directory *archive, const struct archive_backup *backup,
+                                 const struct archive_backup *base, uint64_t reach);
+
 /* How many of the oldest backups no restore within `keep_ms` needs. */
 uint32_t archive_directory_count_too_old(const struct archive_directory *archive, uint64_t keep_ms);
 
@@ -99,5 +127,6 @@ enum storage_status archive_directory_clean(const char *path, struct storage_err
 /* The caller frees these. */
 char *archive_log_path(const char *directory, uint64_t first, uint64_t last);
 char *archive_backup_path(const char *directory, uint64_t time_ms);
+char *archive_extra_path(const char *directory, uint64_t time_ms);
 
 #endif

@@ -12,7 +12,7 @@ import threading
 
 from http_port import ask
 from kvcli import OK, Started, kvcli
-from kvd_cluster import run_kvd, wait_until
+from kvd_cluster import REPOSITORY, run_kvd, wait_until
 from workload import FollowingClient, Workload
 
 
@@ -21,13 +21,23 @@ def files(directory, kind):
     return sorted(glob.glob(os.path.join(glob.escape(str(directory)), {"backup": "backup-*.kvd", "log": "log-*.kvdlog"}[kind])))
 
 
+def extras(directory):
+    """Those of the backups that are extra ones."""
+    return [path for path in files(directory, "backup") if os.path.exists(path.removesuffix("kvd") + "extra")]
+
+
+def hasty(day_seconds):
+    """The words that start a kvcli with such days. It makes an extra backup after 32 KiB of log."""
+    return "env", f"HASTY_DAY_MS={day_seconds * 1000:.0f}", os.path.join(REPOSITORY, "build", "kvcli-hasty")
+
+
 def span(path):
     return tuple(map(int, re.search(r"log-(\d+)-(\d+)\.kvdlog$", path).groups()))
 
 
 class Archive(Started):
-    def __init__(self, nodes, directory, *arguments):
-        super().__init__(nodes, "archive", directory, "--interval", "100ms", *arguments)
+    def __init__(self, nodes, directory, *arguments, program=()):
+        super().__init__(nodes, "archive", directory, "--interval", "100ms", *arguments, program=program)
         self.directory = str(directory)
 
     def wait_for(self, condition, what):
@@ -41,6 +51,13 @@ class Archive(Started):
 
     def wait_for_entry(self, index):
         self.wait_for(lambda: any(span(path)[1] >= index for path in files(self.directory, "log")), "entry %d" % index)
+
+    def make_extra(self, cluster):
+        """With a hasty kvcli. Returns the state before the writes that cause it, and the state in it."""
+        before, known = write(cluster, "INCR", "count"), set(extras(self.directory))
+        after = write(cluster, "MSET", *(word for _ in range(4) for word in ("filler", os.urandom(10000))))
+        self.wait_for(lambda: set(extras(self.directory)) - known, "an extra backup")
+        return [before, after]
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)

@@ -35,9 +35,11 @@ def kvcli(nodes, *arguments, stdin=None, text=True):
 class Started:
     """One that runs beside the test. Use it in a `with` statement."""
 
-    def __init__(self, nodes, *arguments):
+    def __init__(self, nodes, *arguments, program=()):
+        """`program`: the words that start another kvcli."""
+        words = command(nodes, *arguments)
         self.out = tempfile.TemporaryFile("w+")
-        self.process = subprocess.Popen(command(nodes, *arguments), stdin=subprocess.DEVNULL, stdout=self.out,
+        self.process = subprocess.Popen([*(program or words[:1]), *words[1:]], stdin=subprocess.DEVNULL, stdout=self.out,
                                         stderr=subprocess.PIPE, text=True, env=environment())
 
     def __enter__(self):

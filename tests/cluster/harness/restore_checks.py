@@ -28,10 +28,12 @@ def demand(holds: object, what: str, *details: object) -> None:
 class Checks(contextlib.ExitStack):
     """`ways` to back up: "script" is kvd-backup, "manual" is kvcli backup and upload, and "archive"."""
 
-    def __init__(self, store: Store, directory: Path, seed: int, ways: list[str]) -> None:
+    def __init__(self, store: Store, directory: Path, seed: int, ways: list[str], has_extras: bool) -> None:
         super().__init__()
         self.directory, self.seed, self.ways, self.draw = directory, seed, ways, random.Random(seed)
         self.kept, self.keep = self.draw.randint(1, 3), self.draw.choice(["1s", "1s", "1h"])
+        self.has_extras, self.keep = has_extras, self.draw.choice(["1h", "1h", "4s"]) if has_extras else self.keep
+        self.extras: set[str] = set()  # the names of backups that have had a mark
         self.trouble_share = self.draw.choice([0.1, 0.4, 0.6])
         self.files, self.past = Files(), Past()
         self.bucket = Bucket(store, self.files)
@@ -41,7 +43,8 @@ class Checks(contextlib.ExitStack):
         self.known_newest: dict[str, File] = {}  # by folder; see Place
         self.known_until: dict[str, float] = {}
         self.folders: dict[str, Place] = {}  # these two as of the last check
-        self.local: dict[tuple[Machine, str], set[File]] = {}
+        self.local: dict[tuple[Machine, str], dict[File, str]] = {}  # with their names
+        self.restorable: dict[Machine, set[Write]] = {}  # from its archive
 
     def say(self, text: str) -> None:
         self.steps.append(text)
@@ -68,22 +71,40 @@ class Checks(contextlib.ExitStack):
             for way in self.ways:
                 # An archive moves files from the directory to an unfinished one, and then renames that.
                 directories = (path for pattern in ("", "/until-*.part", "/until-*Z") for path in Path(machine.disk.path).glob(way + pattern))
-                present = {file for directory in directories for file in self.files.in_directory(directory).files.values()}
-                lost = self.local.get((machine, way), set()) - present
+                places = [self.files.in_directory(directory) for directory in directories]
+                present = {file: name for place in places for name, file in place.files.items()}
+                self.extras |= {mark.stem + ".kvd" for mark in Path(machine.disk.path).glob("archive/*.extra")}
+                lost = {file for file, name in self.local.get((machine, way), {}).items() if file not in present and name not in self.extras}
                 demand(not lost or lost <= self.bucket.has_had(), f"{machine} has removed files that the bucket lacks", *lost)
                 self.local[machine, way] = present
+                if way == "archive" and self.keeps_all() and not machine.was_ever_full:
+                    demand(not lost, f"{machine} has removed files too early", *lost)
         before, self.folders = self.folders, self.bucket.folders()
         for name, old in before.items():
             self.check_retention(old, self.folders.get(name, Place(name, old.is_archive)))
         for name, folder in self.folders.items():
             folder.known_newest, folder.known_until = self.known_newest.get(name), self.known_until.get(name, -math.inf)
 
+    def keeps_all(self) -> bool:
+        """No file of an archive is too old."""
+        return self.keep == "1h" and self.past.wrong_clock_until < 0
+
+    def check_moments(self, machine: Machine) -> None:
+        """While its archive does not run."""
+        directories = [machine.place("archive"), *machine.place("archive").glob("until-*")]
+        now = {write for directory in directories for write in self.files.in_directory(directory).restorable()}
+        if self.keeps_all() and not machine.was_ever_full and not any(path.suffix == ".part" for path in directories):
+            demand(self.restorable.get(machine, set()) <= now, f"{machine} can no longer restore", *self.restorable.get(machine, set()) - now)
+            self.restorable[machine] = now
+
     def check_retention(self, old: Place, new: Place) -> None:
         was, now = old.newest(), new.newest()
         demand(not was or (now and now.number >= was.number), "a folder has lost its newest data. It had:", old)
+        if old.is_archive and self.keeps_all():
+            demand(old.restorable() <= new.restorable(), "a folder has lost moments. It had:", old)
         for gone in set(old.backups()) - set(new.backups()):
             if old.is_archive:
-                may_go = self.keep == "1s" or self.past.wrong_clock_until > 0
+                may_go = not self.keeps_all() or any(old.files.get(name) is gone for name in self.extras)
             else:
                 may_go = sum(backup.time > gone.time for backup in new.backups()) >= self.kept
             demand(may_go, f"a folder has lost the backup of write {gone.writes[0].number} too early. It had:", old)

@@ -3,6 +3,7 @@
 A seed decides the steps. It does not decide how processes interleave, so a fault may need a few runs to show again.
 """
 
+import contextlib
 import math
 import os
 import random
@@ -14,7 +15,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import restore_rule as rule
-from archives import copy_data, position, restore
+from archives import copy_data, extras, hasty, position, restore
 from kvd_cluster import Failure, wait_until
 from object_store import BUCKET, Store
 from restore_checks import Checks, demand
@@ -22,6 +23,7 @@ from restore_rule import YEAR, Outcomes, Write
 from restore_stage import Bucket, Machine, Run, kill
 
 MARGIN = 0.01  # seconds between a moment and the writes around it
+DAY = 3  # seconds, for an archive with extra backups
 
 
 def seeds(*usual: int) -> list[int]:
@@ -31,8 +33,8 @@ def seeds(*usual: int) -> list[int]:
 
 
 class History(Checks):
-    def __init__(self, store: Store, directory: Path, seed: int, ways: list[str]) -> None:
-        super().__init__(store, directory, seed, ways)
+    def __init__(self, store: Store, directory: Path, seed: int, ways: list[str], has_extras: bool) -> None:
+        super().__init__(store, directory, seed, ways, has_extras)
         # Each seed leaves out some mishaps, so that the others meet more often, and are no excuse for each other.
         self.mishaps = [step for step in (self.restart, self.set_clock, self.clone, self.restore_cluster, self.fill_disk, self.lock)
                         if self.draw.random() < 0.6]
@@ -50,9 +52,9 @@ class History(Checks):
         self.past.timelines.append(self.machines[-1].timeline)
         return self.machines[-1]
 
-    def write(self, machine: Machine, parent: Write | None = None) -> None:
+    def write(self, machine: Machine, parent: Write | None = None, filler: tuple[object, ...] = ()) -> None:
         number, now = len(self.files.writes) + 1, time.time()
-        reply = machine.node.command("MSET", "last", f"<write {number}>", number % 5, self.draw.randbytes(self.draw.choice([10, 10000])))
+        reply = machine.node.command("MSET", *filler, "last", f"<write {number}>", number % 5, self.draw.randbytes(self.draw.choice([10, 10000])))
         assert reply in ("OK", b"OK"), reply
         status = machine.node.status()
         parent = parent or (machine.timeline[-1] if machine.timeline else None)
@@ -61,6 +63,27 @@ class History(Checks):
         machine.timeline.append(self.files.writes[number])
         self.note_moment()
         self.say(f"{machine}: write {number}, entry {status['applied_index']}; then it is {self.moments[-1]:.3f}")
+
+    def write_much(self, machine: Machine) -> None:
+        """More log than a backup has, until an extra backup comes. Mostly it then waits for that to go. A mishap may prevent both."""
+        def within(seconds: float, condition: Callable[[], object]) -> bool:
+            with contextlib.suppress(Failure):
+                wait_until(condition, seconds, "an extra backup", interval=0.05)
+            self.check_files()
+            return bool(condition())
+
+        def made() -> set[str]:
+            return {Path(path).name for path in extras(machine.place("archive"))} - known
+
+        known, waits = set(self.extras), self.draw.random() < 0.6
+        for _ in range(1 if machine.is_full else 3):
+            self.write(machine, filler=("filler", bytes(70000), "filler", ""))
+            if within(1.5, made):
+                name = min(made(), default="nothing")
+                is_sent = within(DAY, lambda: self.bucket.store.keys(name))
+                has_gone = waits and within(3 * DAY, lambda: name not in made() and not self.bucket.store.keys(name))
+                self.say(f"{machine}: the extra {name} is made{', uploaded' * is_sent}{', removed' * has_gone}")
+                return
 
     def stop_node(self, machine: Machine) -> None:
         if self.draw.random() < 0.5:
@@ -117,7 +140,7 @@ class History(Checks):
         machine.is_full = not machine.is_full
         self.say(f"{machine}: the disk is {'full' if machine.is_full else 'free again'}")
         if machine.is_full:
-            machine.was_full = True
+            machine.was_full = machine.was_ever_full = True
             machine.disk.take(self.draw.choice([0, 0, 8192, 40960]))
         else:
             machine.disk.give_back()
@@ -183,12 +206,15 @@ class History(Checks):
 
     def start_archive(self, machine: Machine, options: list[str]) -> Run:
         machine.was_full = machine.is_full
-        return machine.kvcli("archive", machine.place("archive"), "--bucket", BUCKET, *options)
+        words = "archive", machine.place("archive"), "--bucket", BUCKET, *options
+        return machine.kvcli(*words, program=hasty(DAY)) if self.has_extras else machine.kvcli(*words)
 
     def keep_archives(self, machines: list[Machine], trouble: str, events_count: int) -> None:
         """They run at the same time, while things happen, and are then stopped or killed."""
         options = ["--interval", "100ms", "--keep", self.keep, "--backup-every", self.draw.choice(["1s", "1s", "1h"])]
         events = [self.write] * 4 + [step for step in self.mishaps if step not in (self.clone, self.lock)]
+        makes_extras = self.has_extras and self.draw.random() < 0.9
+        options = options[:-2] if makes_extras else options
         with self.bucket.troubled(trouble, self.draw) as described:
             self.steps += [f"{machine}: kvcli archive {' '.join(options)}{described}" for machine in machines]
             runs = [self.start_archive(machine, options) for machine in machines]
@@ -197,6 +223,8 @@ class History(Checks):
                 time.sleep(self.draw.choice([0.05, 0.3, 0.7]))
                 self.draw.choice(events)(self.draw.choice(machines))
                 self.check_files()
+                if makes_extras and self.draw.random() < 0.6:
+                    self.write_much(self.draw.choice(machines))
             for machine, run in zip(machines, runs):
                 if trouble in Bucket.LASTING or (events_count > 0 and self.draw.random() < 0.2):
                     self.say(f"{machine}: the archive is killed")
@@ -205,6 +233,7 @@ class History(Checks):
                     run.code()
                 else:
                     self.stop_archive(machine, run, options)
+                self.check_moments(machine)
 
     def has_uploaded_what_waits(self, machine: Machine) -> bool:
         return set(self.files.in_directory(machine.place("archive")).files.values()) <= self.bucket.has_had()
@@ -299,8 +328,8 @@ class History(Checks):
         self.finish()
 
 
-def play(store: Store, directory: Path, seed: int, ways: list[str], steps_count: int) -> None:
-    with History(store, directory, seed, ways) as history:
+def play(store: Store, directory: Path, seed: int, ways: list[str], steps_count: int, has_extras: bool = False) -> None:
+    with History(store, directory, seed, ways, has_extras) as history:
         try:
             history.play(steps_count)
         except Exception:

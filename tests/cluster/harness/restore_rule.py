@@ -113,6 +113,10 @@ class Place:
     def newest(self) -> Write | None:
         return self.reach(self.backups()[-1]) if self.backups() else None
 
+    def restorable(self) -> set[Write]:
+        return {write for backup in self.backups() for file in self.chain(backup) for write in file.writes
+                if write.number >= backup.writes[0].number}
+
     def has_gap_after(self, backup: File) -> bool:
         return self.chain(backup)[-1].last < max(file.last for file in self.files.values())
 

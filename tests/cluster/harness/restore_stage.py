@@ -21,7 +21,7 @@ from restore_rule import CUT_INDEX, NO_INDEX, YEAR, File, Place, Write
 from small_disk import SmallDisk
 
 ZSTD = ctypes.CDLL("libzstd.so.1")
-FILE_BYTES_MAX = 1 << 20
+FILE_BYTES_MAX = 4 << 20
 OBJECT = re.compile(r"shop/([^/]+)/((?:backup|log)-.*)\.(\d+)\.zst")
 INDEX = re.compile(r"shop/([^/]+)/indexes/.*\.index\.(\d+)")
 
@@ -179,7 +179,7 @@ class Machine(contextlib.ExitStack):
         self.socket = os.path.join(self.node.directory, "admin.sock")
         self.installed = Installed(directory, self.socket)
         self.disk = self.enter_context(SmallDisk(16))
-        self.is_full = self.was_full = False  # the second: since its archive has started
+        self.is_full = self.was_full = self.was_ever_full = False  # the second: since its archive has started
 
     def __str__(self) -> str:
         return self.name
@@ -213,8 +213,8 @@ class Machine(contextlib.ExitStack):
         self.callback(kill, process)
         return Run(process, log)
 
-    def kvcli(self, *words: object) -> "Run":
-        return self.start(KVCLI, "-s", self.socket, *words)
+    def kvcli(self, *words: object, program: tuple[str, ...] = (KVCLI,)) -> "Run":
+        return self.start(*program, "-s", self.socket, *words)
 
     def script(self, word: str, kept: int) -> "Run":
         return self.start("sh", self.installed.script, word, KVD_BACKUP_DIRECTORY=str(self.place("script")), KVD_BACKUP_BUCKET=BUCKET,

@@ -293,6 +293,35 @@ TEST(test_one_leap_of_both_clocks_makes_no_backup_too_old)
     assert_int_equal(archive_directory_count_too_old(&files, 500), 0);
 }
 
+TEST(test_extra_backups_make_no_backup_too_old)
+{
+    struct archive_backup backups[] = {backup_at(1, 100),  backup_at(2, 200),  backup_at(3, 250),
+                                       backup_at(4, 9000), backup_at(5, 9001), backup_at(6, 9100)};
+    struct archive_directory files = {
+        .backups = backups, .backups_count = 5, .extras_ms = (uint64_t[]){250, 9001}, .extras_count = 2};
+    archive_directory_mark_extras(&files, &files);
+    assert_ptr_equal(archive_directory_last_regular(&files, NULL), &backups[3]);
+    assert_int_equal(archive_directory_count_too_old(&files, 500), 0); /* the leap is still in doubt */
+    files.backups_count = 6;
+    assert_int_equal(archive_directory_count_too_old(&files, 500), 1);
+    files = (struct archive_directory){.backups = &backups[2], .backups_count = 1};
+    assert_int_equal(archive_directory_count_too_old(&files, 500), 0);
+}
+
+TEST(test_a_backup_can_be_spared_only_if_the_log_and_the_dates_lead_past_it)
+{
+    struct archive_backup backups[] = {backup_at(10, 100), backup_at(20, 200), backup_at(30, 300)};
+    const struct archive_directory files = {.backups = backups, .backups_count = 3};
+    assert_true(archive_directory_can_spare(&files, &backups[1], &backups[0], 30));
+    assert_false(archive_directory_can_spare(&files, &backups[1], &backups[0], 29));
+    assert_false(archive_directory_can_spare(&files, &backups[2], &backups[1], 99));
+    backups[0].summary.log_time_ms = 201;
+    assert_false(archive_directory_can_spare(&files, &backups[1], &backups[0], 30));
+    backups[0] = backup_at(10, 100);
+    backups[0].asked_ms = 201;
+    assert_false(archive_directory_can_spare(&files, &backups[1], &backups[0], 30));
+}
+
 TEST(test_a_backup_is_later_than_a_moment_only_if_both_clocks_say_so)
 {
     struct archive_backup backups[] = {backup_at(1, 100), backup_at(2, 200), backup_at(3, 300)};
