@@ -457,6 +457,8 @@ enum raft_next_committed raft_next_committed(struct raft *raft, const struct raf
 /* The same, but the entry stays the next one. */
 enum raft_next_committed raft_peek_committed(struct raft *raft, const struct raft_entry **entry)
     __attribute__((warn_unused_result));
+/* Any that is still to be handed out. NULL: it is not committed, or not in memory. */
+const struct raft_entry *raft_find_committed(const struct raft *raft, uint64_t index);
 
 /* How far one follower is (leader only). */
 struct raft_peer_status {

@@ -64,6 +64,16 @@ enum raft_next_committed raft_peek_committed(struct raft *raft, const struct raf
     return RAFT_NEXT_ENTRY;
 }
 
+const struct raft_entry *raft_find_committed(const struct raft *raft, uint64_t index)
+{
+    const struct raft_log *log = &raft->log;
+    if (index <= log->handed || index > log->commit || raft->lacks_state) {
+        return NULL;
+    }
+    const struct raft_entry *found = find_read_entry(&raft->apply, index);
+    return found != NULL ? found : raft_log_cached(log, index);
+}
+
 enum raft_next_committed raft_next_committed(struct raft *raft, const struct raft_entry **entry)
 {
     const enum raft_next_committed next = raft_peek_committed(raft, entry);

@@ -304,7 +304,7 @@ static inline void add(struct map *map, struct map_part *part, struct hash_cache
 
 void map_draft_on(struct map *map)
 {
-    assert(!map->in_entry && !map->is_drafting);
+    assert(!map->is_drafting && !(map->in_entry && map->has_draft));
     if (!map->has_draft) {
         map_begin_lookups(map);
         memcpy(map->draft_places, map->places, sizeof map->places);
@@ -315,6 +315,11 @@ void map_draft_on(struct map *map)
 bool map_draft_is_on(const struct map *map)
 {
     return map->is_drafting;
+}
+
+bool map_has_draft(const struct map *map)
+{
+    return map->has_draft;
 }
 
 void map_draft_off(struct map *map)

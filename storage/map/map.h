@@ -208,12 +208,13 @@ void map_tell_before_forgetting(struct map *map, map_forgetting *tell, void *con
 /* ---- drafts ---- */
 
 /* What is written while a draft is on is seen while it is on, and is in no other respect there: nothing of it
- * is written to the disk, or counts. It can be on only between entries. Entries may be applied below it, if
- * they do what the draft did first. */
+ * is written to the disk, or counts. Entries may be applied below one that is kept, if they do what it did
+ * first. Within an entry, only an empty one can be put on, between two commands. */
 void map_draft_on(struct map *map);  /* the one that was kept, or an empty one */
 void map_draft_off(struct map *map); /* keeps it */
 void map_draft_drop(struct map *map);
 bool map_draft_is_on(const struct map *map);
+bool map_has_draft(const struct map *map); /* one that is on, or kept */
 
 /* ---- checkpoints ---- */
 

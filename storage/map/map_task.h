@@ -40,6 +40,7 @@ struct map_task {
 
     struct page_list missing;   /* the owner takes them out */
     uint64_t bytes_max;         /* lookups add no more pages when `missing` has so many bytes */
+    uint64_t misses_count;      /* of checks that have missed a page */
     uint32_t late_checks_count; /* since it stopped for a missed page */
     bool checks_all;            /* pages are checked also while data is not cold */
 };

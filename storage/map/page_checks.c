@@ -134,6 +134,7 @@ static bool has_bytes(struct page_checks *checks, const void *bytes, size_t size
     if (page_cache_has(&checks->cache, bytes, size, missing)) {
         return true;
     }
+    checks->task->misses_count++;
     turn_cold(checks);
     return false;
 }

@@ -4,6 +4,16 @@
 #include "batch.h"
 #include "replica_state.h"
 
+void application_note_running(const struct replica *replica, struct skip_place place,
+                              const struct command *command)
+{
+    if (replica->options.running != NULL) {
+        *replica->options.running =
+            command == NULL ? (struct running_command){0}
+                            : (struct running_command){place.index, place.number, command->opcode};
+    }
+}
+
 void application_put_batch_back(struct replica *replica)
 {
     if (replica->application->batch != NULL) {

@@ -5,6 +5,7 @@
 #include "apply_chains.h"
 #include "entry_commands.h"
 #include "key_events.h"
+#include "look_ahead.h"
 #include "raft.h"
 #include "requester.h"
 #include "task.h"
@@ -44,6 +45,7 @@ struct application {
     struct argument_list read_arguments; /* of a read that rides in the entry */
     bool is_left;                        /* more can be applied, in the next turn */
     struct task task;
+    struct look_ahead look_ahead;
     bool has_applied;            /* a whole entry, in this part of the task */
     uint64_t work_end;           /* in map_work_bytes(): then the turn's work is used up */
     struct byte_buffer deferred; /* values of `reply`: large_replies.h */
@@ -51,6 +53,9 @@ struct application {
     struct key_events events;    /* of the last command */
 };
 
+/* If the process dies now, its next start names this command (crash_note.h). NULL: none runs. */
+void application_note_running(const struct replica *replica, struct skip_place place,
+                              const struct command *command);
 /* Returns the batch that is being applied to the batches in flight. */
 void application_put_batch_back(struct replica *replica);
 /* Forgets an entry that is half applied. Its map must not be used again. */

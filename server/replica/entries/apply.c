@@ -11,7 +11,6 @@
 #include "caches.h"
 #include "channels.h"
 #include "checkpoint.h"
-#include "command_preload.h"
 #include "disk_space.h"
 #include "feeding.h"
 #include "forwarding.h"
@@ -34,11 +33,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-enum {
-
-    PRELOAD_ROUNDS = 2, /* mostly only leaves are missing, and then the pages of large values */
-};
 
 /* ---- one entry ----------------------------------------------------------------------------------- */
 
@@ -76,27 +70,6 @@ static void run_read(struct replica *replica, struct requester requester, const 
     if (!apply_command(replica, &call, requester, 0, true)) {
         give_up(replica, requester, true, encoded);
     }
-}
-
-/* While data is cold, the pages of the next commands are read together. */
-static void maybe_preload(struct replica *replica)
-{
-    struct application *application = replica->application;
-    const struct entry_commands *commands = &application->commands;
-    const uint32_t first = application->next_command;
-    if (first % COMMAND_PRELOAD_STEP != 0 || !map_is_cold(replica->map)) {
-        return;
-    }
-    (void)map_set_task(replica->map, &application->task.map);
-    bool has_waited = true;
-    for (int round = 0; round < PRELOAD_ROUNDS && has_waited; round++) {
-        for (uint32_t i = first; i < commands->count && i < first + COMMAND_PRELOAD_STEP; i++) {
-            const struct command_call call = entry_commands_call(commands, i);
-            (void)command_preload(replica->map, &call);
-        }
-        has_waited = map_await_pages(replica->map);
-    }
-    (void)map_set_task(replica->map, NULL);
 }
 
 /* Takes the client that waits at the next place of the entry. It gets its answer now. */
@@ -216,16 +189,12 @@ static void note_origin(struct replica *replica, const struct argument *argument
     }
 }
 
-/* If the process dies now, its next start names this command (crash_note.h). NULL: none runs. */
+/* NULL: none runs. */
 static void note_running(const struct replica *replica, const struct command *command)
 {
     const struct application *application = replica->application;
-    if (replica->options.running != NULL) {
-        *replica->options.running =
-            command == NULL ? (struct running_command){0}
-                            : (struct running_command){application->entry.id.index,
-                                                       application->next_command - 1, command->opcode};
-    }
+    application_note_running(
+        replica, (struct skip_place){application->entry.id.index, application->next_command - 1}, command);
 }
 
 static void apply_next_command(struct replica *replica)
@@ -360,7 +329,10 @@ static bool continue_entry(struct replica *replica)
             (replica->channels->delivery.logged_count > 0 && notifications_are_far_behind(replica))) {
             return false;
         }
-        maybe_preload(replica);
+        if (look_ahead_is_due(&application->look_ahead,
+                              (struct skip_place){application->entry.id.index, application->next_command})) {
+            look_ahead_run(replica);
+        }
         apply_next_command(replica);
     }
     return false;
@@ -464,7 +436,7 @@ bool apply_committed(struct replica *replica)
         replica->page_reads->locks_count > (task->locks_map ? 1 : 0)) {
         return false;
     }
-    if (task->function == NULL) { /* apply_offline() leaves it without pauses */
+    if (task->function == NULL) { /* apply_offline() needs no fiber */
         task_init(task, replica, apply_entries, is_turn_over, replica);
     }
     const uint64_t begun_us = replica_now_us(replica);
@@ -483,11 +455,27 @@ bool apply_committed(struct replica *replica)
     return application->has_applied;
 }
 
+/* Nobody else is served, so the pages are read in place. */
+static void read_missing_pages(struct map_task *task, bool holds_bytes)
+{
+    struct replica *replica = task->context;
+    (void)holds_bytes;
+    if (task->missing.count > 0) {
+        page_list_read(&task->missing, map_file(replica->map));
+        map_note_read(replica->map, &task->missing);
+    }
+    page_list_deinit(&task->missing);
+}
+
 /* Memberships are those of another cluster, so their entries count as empty ones. */
 bool apply_offline(struct replica *replica, const struct raft_entry *entry)
 {
     assert(replica->raft == NULL && !replica->is_within_entry);
-    replica->application->task.map.is_final = true;
+    struct map_task *task = &replica->application->task.map;
+    task->is_final = true;
+    task->pause = read_missing_pages;
+    task->context = replica;
+    task->bytes_max = PAGE_WAIT_BYTES;
     if (entry->type != RAFT_ENTRY_COMMANDS) {
         return begin_entry(replica, &(struct raft_entry){.id = entry->id, .type = RAFT_ENTRY_NOOP});
     }
@@ -495,9 +483,10 @@ bool apply_offline(struct replica *replica, const struct raft_entry *entry)
         return false;
     }
     replica->application->events.note_message = NULL;
-    replica->application->work_end = UINT64_MAX;
-    const bool is_whole = continue_entry(replica);
-    assert(is_whole);
+    do { /* a command that has paused ends the turn */
+        assert(task->stop == TASK_GOES_ON);
+        replica->application->work_end = UINT64_MAX;
+    } while (!continue_entry(replica));
     return true;
 }
 
@@ -510,6 +499,7 @@ void apply_destroy(struct replica *replica)
         (void)task_run(&application->task);
     }
     task_deinit(&application->task);
+    page_list_deinit(&application->task.map.missing);
     byte_buffer_deinit(&application->reply);
     byte_buffer_deinit(&application->deferred);
     application_drop_entry(replica);

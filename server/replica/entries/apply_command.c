@@ -216,6 +216,7 @@ bool apply_command(struct replica *replica, const struct command_call *call, str
     const bool has_paused = application->task.map.pauses_count != pauses_count;
     if (has_paused) {
         application->work_end = 0; /* reads get their turn before the next command */
+        look_ahead_note_pause(replica);
     }
     if (is_pop) {
         if (has_reply) {

@@ -372,6 +372,12 @@ bool skips_cover(struct replica *replica, struct skip_place place, const struct 
     return true;
 }
 
+bool skips_may_cover(const struct replica *replica)
+{
+    return replica->options.skipped_commands != NULL || replica->skips->are_in_force ||
+           byte_buffer_size(&replica->skips->decided) > 0;
+}
+
 bool skips_will_cover(const struct replica *replica, const struct command_call *call)
 {
     const struct skip_place next = {raft_last_index(replica->raft) + 1, UINT32_MAX};

@@ -48,6 +48,8 @@ bool skips_check_entry(struct replica *replica, const struct entry_commands *com
 void skips_begin_entry(struct replica *replica, const struct entry_commands *commands, uint64_t index);
 /* Only while they are in force. True: the command must not run. */
 bool skips_cover(struct replica *replica, struct skip_place place, const struct command_call *call);
+/* False: this node knows of no rule, in its setting or in the log. */
+bool skips_may_cover(const struct replica *replica);
 /* At the leader. True: it would be skipped in the next entry. */
 bool skips_will_cover(const struct replica *replica, const struct command_call *call);
 

@@ -11,13 +11,17 @@
 
 struct log_replay;
 
-/* Takes the map over, also if it fails. The map must not check its pages (PAGE_CHECKS_NEVER). */
+/* Takes the map over, also if it fails. */
 enum storage_status log_replay_create(struct map *map, struct log_replay **replay,
                                       struct storage_error *error) STORAGE_MUST_CHECK;
 void log_replay_destroy(struct log_replay *replay); /* NULL is allowed */
 
 /* Shows it entries before they are applied: a later one may say that a command is to be skipped. */
 void log_replay_read_ahead(struct log_replay *replay, const struct archive_entry *entry);
+/* Before log_replay_apply() of the entry that `log` has just read. The pages that the next entries of that
+ * file need are then read together (look_ahead.h). */
+void log_replay_expect(struct log_replay *replay, const struct archive_entry *entry,
+                       const struct archive_log *log);
 /* The entry follows the map's last one. STORAGE_INCOMPATIBLE: it needs a newer kvd. STORAGE_CORRUPT: it
  * makes no sense, or the digest after it is not the cluster's. After an error only destroying is allowed. */
 enum storage_status log_replay_apply(struct log_replay *replay, const struct archive_entry *entry,

@@ -213,7 +213,8 @@ struct replica_options {
     const char *queues;                        /* stays the caller's; queue_names.h */
     const char *skipped_commands;              /* stays the caller's; skip_rule.h. NULL: none */
     struct running_command
-        *running; /* the replica keeps it up to date, for a crash to be told. May be NULL */
+        *running;           /* the replica keeps it up to date, for a crash to be told. May be NULL */
+    uint64_t died_at_index; /* an earlier process has died at a command of this entry; 0: at none */
 
     uint32_t election_timeout_ms;
     uint32_t heartbeat_interval_ms;

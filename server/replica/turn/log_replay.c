@@ -49,9 +49,18 @@ enum storage_status log_replay_create(struct map *map, struct log_replay **repla
     return STORAGE_OK;
 }
 
+static void forget_expected(struct log_replay *replay)
+{
+    struct look_ahead *ahead = &replay->replica->application->look_ahead;
+    while (ahead->given_count > 0) {
+        raft_payload_unref(replay->expected[--ahead->given_count].payload);
+    }
+}
+
 void log_replay_destroy(struct log_replay *replay)
 {
     if (replay != NULL) {
+        forget_expected(replay);
         replica_destroy(replay->replica);
         free(replay);
     }
@@ -79,11 +88,34 @@ void log_replay_read_ahead(struct log_replay *replay, const struct archive_entry
     }
 }
 
+static struct raft_entry copy_entry(const struct archive_entry *archived)
+{
+    return (struct raft_entry){.id = {.term = archived->term, .index = archived->index},
+                               .type = (enum raft_entry_type)archived->type,
+                               .payload = raft_payload_copy(archived->bytes, archived->size)};
+}
+
+void log_replay_expect(struct log_replay *replay, const struct archive_entry *entry,
+                       const struct archive_log *log)
+{
+    struct look_ahead *ahead = &replay->replica->application->look_ahead;
+    if ((ahead->given_count > 0 && entry->index <= replay->expected[ahead->given_count - 1].id.index) ||
+        !look_ahead_is_wanted(replay->replica)) {
+        return;
+    }
+    struct archive_log rest = *log; /* it reads on by itself */
+    struct archive_entry next;
+    forget_expected(replay);
+    ahead->given = replay->expected;
+    for (size_t bytes = 0; ahead->given_count < LOOK_AHEAD_COMMANDS && archive_log_next(&rest, &next) &&
+                           (bytes += next.size) <= LOOK_AHEAD_ENTRY_BYTES_MAX;) {
+        replay->expected[ahead->given_count++] = copy_entry(&next);
+    }
+}
+
 static bool try_apply(struct replica *replica, const struct archive_entry *archived)
 {
-    const struct raft_entry entry = {.id = {.term = archived->term, .index = archived->index},
-                                     .type = (enum raft_entry_type)archived->type,
-                                     .payload = raft_payload_copy(archived->bytes, archived->size)};
+    const struct raft_entry entry = copy_entry(archived);
     const bool is_applied = apply_offline(replica, &entry);
     raft_payload_unref(entry.payload);
     return is_applied;

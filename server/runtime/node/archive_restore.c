@@ -233,6 +233,7 @@ static enum storage_status apply_entries(struct replay_run *run, struct archive_
             run->is_reached = true;
             break;
         }
+        log_replay_expect(run->replay, &entry, log);
         status = log_replay_apply(run->replay, &entry, error);
         run->next++;
         restore->time_ms = entry.time_ms != 0 ? entry.time_ms : restore->time_ms;
@@ -298,7 +299,7 @@ enum storage_status archive_restore_go_on(void *context, const char *map_directo
                                         .buffer_bytes_max = (size_t)restore->config->write_buffer_bytes,
                                         .dirty_bytes_max = process_memory_limit_bytes() / 16,
                                         .compression = (enum compression)restore->config->compression,
-                                        .checks = PAGE_CHECKS_NEVER};
+                                        .checks = PAGE_CHECKS_COLD_DATA};
     struct replay_run run = {.restore = restore, .next = summary->applied_index + 1, .shown = time(NULL)};
     struct map *map = NULL;
     restore->has_begun = true;

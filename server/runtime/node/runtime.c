@@ -154,8 +154,10 @@ static void pause_for_clients(void)
 static void choose_crash_note(struct runtime *runtime)
 {
     const struct map *map = replica_map(runtime->loop.replica);
+    struct replica_options *options = replica_options(runtime->loop.replica);
 
-    replica_options(runtime->loop.replica)->running =
+    options->died_at_index = runtime->crash_note.fatal_index;
+    options->running =
         crash_note_place(&runtime->crash_note, map == NULL ? 0 : map_get_meta(map)->applied_index);
 }
 

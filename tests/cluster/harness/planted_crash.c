@@ -5,6 +5,7 @@
  *   assert:     by SIGABRT
  *   overflow:   of a stack that overflows
  *   memory:     by SIGKILL, as a node without memory does
+ * At a key that begins with "draft:", it dies by SIGSEGV only when it looks ahead (look_ahead.h).
  */
 #include "command.h"
 #include "request_memory.h"
@@ -43,6 +44,10 @@ void run_planted(struct command_context *context)
         } else if (begins_with(key, "memory:")) {
             (void)raise(SIGKILL);
         }
+    }
+    if (at != 0 && context->mode == COMMAND_ON_DRAFT && context->session.replica == NULL &&
+        begins_with(&context->arguments[at], "draft:")) {
+        (void)raise(SIGSEGV);
     }
     run_real(context);
 }
