@@ -36,6 +36,7 @@ def command(*words: str) -> tuple[str]:
 def cells(pipeline: int) -> list[Load]:
     return [Load("set", 50, pipeline, keys=KEYS), Load("get", 50, pipeline, keys=KEYS),
             Load("lpush", 50, pipeline, keys=KEYS, commands=command("LPUSH", KEY + ":list", "x" * 20)),
+            Load("zadd", 50, pipeline, keys=KEYS, commands=command("ZADD", KEY + ":sorted", "1", "999999999999")),
             Load("script", 50, pipeline, keys=KEYS, commands=command("EVAL", SCRIPT, "1", KEY, "x" * 20))]
 
 
