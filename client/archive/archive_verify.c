@@ -12,6 +12,7 @@
 
 #include <inttypes.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum { QUIET_MS = 1000 };
 
@@ -53,12 +54,13 @@ static void reach(struct verifying *run, uint64_t first, uint64_t last, uint64_t
     run->last_index = max_u64(run->last_index, last);
 }
 
+/* A running archive may have removed an extra one since the listing. */
 static void verify_backup(struct verifying *run, const struct archive_backup *backup)
 {
     struct storage_error inner = {{0}}, error;
     enum storage_status status =
         backup_file_verify(backup->path, show, run, &(struct backup_summary){0}, &inner);
-    if (status != STORAGE_OK &&
+    if (status != STORAGE_OK && (!backup->is_extra || access(backup->path, F_OK) == 0) &&
         storage_fail(&error, status, "%s is not sound: %s", backup->path, inner.text) != STORAGE_OK) {
         complain(run, &error);
     }

@@ -96,7 +96,7 @@ monitoring:
 archive:
   enabled: false
   keep: 7d
-  backupEvery: 1d
+  backupEvery: "" # such as 6h. Empty: daily, and extra backups while the log grows fast
   interval: 10s
   directory: archive # on its volume. Another cluster needs a new one
   bucket: "" # REMOTE:PATH, for a copy in object storage

@@ -36,7 +36,9 @@ spec:
             - archive
             - /var/lib/kvd/{{ $archive.directory }}
             - --keep={{ $archive.keep }}
+            {{- if $archive.backupEvery }}
             - --backup-every={{ $archive.backupEvery }}
+            {{- end }}
             - --interval={{ $archive.interval }}
             {{- if $archive.bucket }}
             - {{ print "--bucket=" $archive.bucket | replace "$" "$$" | quote }}
