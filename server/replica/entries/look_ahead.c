@@ -3,6 +3,7 @@
 
 #include "application.h"
 #include "command_preload.h"
+#include "minimum.h"
 #include "replica_state.h"
 #include "request_memory.h"
 #include "skips.h"
@@ -19,6 +20,10 @@ enum {
     TRIED_ARGUMENTS_MAX = 128,
     TRIED_BYTES_MAX = 256 * 1024,
     TRIED_MEMORY_BYTES = 1024 * 1024,
+    /* A draft that misses a page pays for so many drafts. Each unpaid one leaves later commands without. */
+    DRAFTS_PER_MISS = 32,
+    RESTS_PER_DRAFT = 8,
+    UNPAID_DRAFTS_MAX = 2 * LOOK_AHEAD_COMMANDS, /* of one look: a transaction may be very long */
 };
 
 struct coming_command {
@@ -32,6 +37,7 @@ struct look {
     struct replica *replica;
     uint32_t count;
     uint64_t arguments_count;
+    int64_t unpaid_drafts;
     struct coming_command commands[LOOK_AHEAD_COMMANDS];
     struct argument_list arguments; /* of the last command that was decoded */
 };
@@ -181,10 +187,13 @@ static bool ask_for_pages(struct look *look, const struct coming_command *coming
         }
         if (task->map.misses_count != misses_count) {
             has_pages = false;
-        } else if (is_worth_a_draft(&walk.call) && may_try_drafts(replica)) {
+        } else if (is_worth_a_draft(&walk.call) && look->unpaid_drafts < UNPAID_DRAFTS_MAX &&
+                   may_try_drafts(replica)) {
             application_note_running(replica, coming->place, call.command);
-            has_pages &= try_on_draft(replica, &walk.call, coming->place);
+            const bool has_missed = !try_on_draft(replica, &walk.call, coming->place);
             application_note_running(replica, coming->place, NULL);
+            look->unpaid_drafts += has_missed ? 1 - DRAFTS_PER_MISS : 1;
+            has_pages &= !has_missed;
         }
     }
     return has_pages;
@@ -214,7 +223,7 @@ static void __attribute__((noinline)) look_at_cold_data(struct replica *replica)
     struct look_ahead *ahead = &application->look_ahead;
     struct look look = {.replica = replica};
 
-    ahead->has_drafts = ahead->wants_drafts;
+    ahead->has_drafts = ahead->wants_drafts && ahead->rests_count == 0;
     ahead->wants_drafts = false;
     gather(&look);
     (void)map_set_task(replica->map, &application->task.map);
@@ -223,6 +232,8 @@ static void __attribute__((noinline)) look_at_cold_data(struct replica *replica)
     application->task.map.checks_all = false;
     ahead->misses_count = application->task.map.misses_count;
     (void)map_set_task(replica->map, NULL);
+    ahead->rests_count -= min_u64(ahead->rests_count, look.count);
+    ahead->rests_count += look.unpaid_drafts > 0 ? (uint64_t)look.unpaid_drafts * RESTS_PER_DRAFT : 0;
     for (uint32_t i = 0; i < look.count; i++) {
         raft_payload_unref(look.commands[i].payload);
     }
@@ -240,7 +251,7 @@ void look_ahead_note_pause(struct replica *replica)
     if (ahead->misses_count != replica->application->task.map.misses_count) {
         ahead->misses_count = replica->application->task.map.misses_count;
         ahead->wants_drafts = true;
-        ahead->end = ahead->has_drafts ? ahead->end : (struct skip_place){0};
+        ahead->end = ahead->has_drafts || ahead->rests_count > 0 ? ahead->end : (struct skip_place){0};
     }
 }
 

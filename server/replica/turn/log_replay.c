@@ -96,7 +96,7 @@ static struct raft_entry copy_entry(const struct archive_entry *archived)
 }
 
 void log_replay_expect(struct log_replay *replay, const struct archive_entry *entry,
-                       const struct archive_log *log)
+                       const struct archive_log *log, struct log_replay_end end)
 {
     struct look_ahead *ahead = &replay->replica->application->look_ahead;
     if ((ahead->given_count > 0 && entry->index <= replay->expected[ahead->given_count - 1].id.index) ||
@@ -108,6 +108,7 @@ void log_replay_expect(struct log_replay *replay, const struct archive_entry *en
     forget_expected(replay);
     ahead->given = replay->expected;
     for (size_t bytes = 0; ahead->given_count < LOOK_AHEAD_COMMANDS && archive_log_next(&rest, &next) &&
+                           !log_replay_ends_at(end, &next) &&
                            (bytes += next.size) <= LOOK_AHEAD_ENTRY_BYTES_MAX;) {
         replay->expected[ahead->given_count++] = copy_entry(&next);
     }

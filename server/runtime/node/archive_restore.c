@@ -224,16 +224,17 @@ static enum storage_status apply_entries(struct replay_run *run, struct archive_
                                          struct storage_error *error)
 {
     struct archive_restore *restore = run->restore;
+    const struct log_replay_end end = {restore->before_index, restore->until_ms};
     enum storage_status status = STORAGE_OK;
     for (struct archive_entry entry; status == STORAGE_OK && archive_log_next(log, &entry);) {
         if (entry.index < run->next) {
             continue;
         }
-        if (entry.index >= restore->before_index || entry.time_ms > restore->until_ms) {
+        if (log_replay_ends_at(end, &entry)) {
             run->is_reached = true;
             break;
         }
-        log_replay_expect(run->replay, &entry, log);
+        log_replay_expect(run->replay, &entry, log, end);
         status = log_replay_apply(run->replay, &entry, error);
         run->next++;
         restore->time_ms = entry.time_ms != 0 ? entry.time_ms : restore->time_ms;

@@ -62,42 +62,57 @@ static void add_items(struct archive_log *log, const struct kind *kind, int keys
 }
 
 struct outcome {
-    uint64_t digest, waits_count;
+    uint64_t digest, waits_count, work;
+    uint64_t last_seen; /* the last entry that was looked at */
 };
 
-/* There is a checkpoint after the entry `saved`. The waits after it are counted. `skipped` is the setting,
- * and `decided` has a decision that stands later in the log. */
-static struct outcome replay_log(struct archive_log *log, uint64_t saved, enum page_checks_mode checks,
-                                 const char *skipped, struct archive_log *decided)
+struct plan {
+    uint64_t saved; /* there is a checkpoint after this entry. Waits and work count from there */
+    enum page_checks_mode checks;
+    const char *skipped;         /* the setting */
+    struct archive_log *decided; /* has a decision that stands later in the log */
+    struct log_replay_end end;
+};
+
+static struct plan plan_of(uint64_t saved, enum page_checks_mode checks)
+{
+    return (struct plan){.saved = saved, .checks = checks, .end = {UINT64_MAX, UINT64_MAX}};
+}
+
+static struct outcome replay_log(struct archive_log *log, struct plan plan)
 {
     char *directory = temp_directory_create();
     const struct map_options options = {
-        .directory = directory, .map_bytes = 1 << 28, .buffer_bytes_max = 1 << 26, .checks = checks};
+        .directory = directory, .map_bytes = 1 << 28, .buffer_bytes_max = 1 << 26, .checks = plan.checks};
     struct storage_error error = {{0}};
     struct map *map = NULL;
     struct log_replay *replay = NULL;
     assert_int_equal(map_open(&options, &map, &error), STORAGE_OK);
     assert_int_equal(log_replay_create(map, &replay, &error), STORAGE_OK);
     struct map_task *task = &replay->replica->application->task.map;
-    replay->replica->options.skipped_commands = skipped;
-    if (decided != NULL) {
+    replay->replica->options.skipped_commands = plan.skipped;
+    if (plan.decided != NULL) {
         struct archive_entry decision;
-        archive_log_rewind(decided);
-        assert_true(archive_log_next(decided, &decision));
+        archive_log_rewind(plan.decided);
+        assert_true(archive_log_next(plan.decided, &decision));
         log_replay_read_ahead(replay, &decision);
     }
+    uint64_t work_begin = 0;
     archive_log_rewind(log);
-    for (struct archive_entry entry; archive_log_next(log, &entry);) {
-        if (entry.index > saved) {
-            log_replay_expect(replay, &entry, log);
+    for (struct archive_entry entry;
+         archive_log_next(log, &entry) && !log_replay_ends_at(plan.end, &entry);) {
+        if (entry.index > plan.saved) {
+            log_replay_expect(replay, &entry, log, plan.end);
         }
         assert_int_equal(log_replay_apply(replay, &entry, &error), STORAGE_OK);
-        if (entry.index == saved) {
+        if (entry.index == plan.saved) {
             assert_int_equal(log_replay_save(replay, &error), STORAGE_OK);
             task->pauses_count = 0;
+            work_begin = map_work_bytes(map);
         }
     }
-    const struct outcome outcome = {map_digest(map), task->pauses_count};
+    const struct outcome outcome = {map_digest(map), task->pauses_count, map_work_bytes(map) - work_begin,
+                                    replay->replica->application->look_ahead.end.index};
     log_replay_destroy(replay);
     temp_directory_remove(directory);
     return outcome;
@@ -110,8 +125,8 @@ TEST(small_entries_of_each_type_share_their_waits_for_the_disk)
         add_items(&log, kind, KEYS_COUNT, 0, ITEMS_COUNT);
         const uint64_t saved = log.last;
         add_items(&log, kind, KEYS_COUNT, ITEMS_COUNT, ITEMS_COUNT + 1);
-        const struct outcome cold = replay_log(&log, saved, PAGE_CHECKS_SIMULATED, NULL, NULL);
-        assert_int_equal(cold.digest, replay_log(&log, saved, PAGE_CHECKS_NEVER, NULL, NULL).digest);
+        const struct outcome cold = replay_log(&log, plan_of(saved, PAGE_CHECKS_SIMULATED));
+        assert_int_equal(cold.digest, replay_log(&log, plan_of(saved, PAGE_CHECKS_NEVER)).digest);
         assert_in_range(cold.waits_count, 1, KEYS_COUNT * 15 / 100);
         archive_log_deinit(&log);
     }
@@ -123,15 +138,45 @@ TEST(no_command_is_tried_while_one_may_be_skipped)
     add_items(&log, &KINDS[0], KEYS_COUNT, 0, ITEMS_COUNT);
     const uint64_t saved = log.last;
     add_items(&log, &KINDS[0], KEYS_COUNT, ITEMS_COUNT, ITEMS_COUNT + 1);
-    assert_true(replay_log(&log, saved, PAGE_CHECKS_SIMULATED, "99999.0:hset", NULL).waits_count >
-                KEYS_COUNT / 4);
+    struct plan plan = plan_of(saved, PAGE_CHECKS_SIMULATED);
+    plan.skipped = "99999.0:hset";
+    assert_true(replay_log(&log, plan).waits_count > KEYS_COUNT / 4);
 
     struct archive_log decided = {0};
     const struct command *skip = command_by_opcode(COMMAND_OPCODE_SKIP);
     const struct argument words[] = {command_name_argument(skip), argument_of_text("99999.0:hset")};
     add_entry(&decided, &(struct command_call){skip, words, 2, 0});
-    assert_true(replay_log(&log, saved, PAGE_CHECKS_SIMULATED, NULL, &decided).waits_count > KEYS_COUNT / 4);
+    plan.skipped = NULL;
+    plan.decided = &decided;
+    assert_true(replay_log(&log, plan).waits_count > KEYS_COUNT / 4);
     archive_log_deinit(&decided);
+    archive_log_deinit(&log);
+}
+
+TEST(a_restore_tries_nothing_beyond_its_end)
+{
+    struct archive_log log = {0};
+    add_items(&log, &KINDS[0], KEYS_COUNT, 0, ITEMS_COUNT);
+    struct plan plan = plan_of(log.last, PAGE_CHECKS_SIMULATED);
+    add_items(&log, &KINDS[0], KEYS_COUNT, ITEMS_COUNT, ITEMS_COUNT + 1);
+    plan.end.before_index = plan.saved + LOOK_AHEAD_COMMANDS / 2;
+    assert_int_equal(replay_log(&log, plan).last_seen, plan.end.before_index - 1);
+    archive_log_deinit(&log);
+}
+
+/* All drafts of a look pop the same item, so none finds the next leaf. */
+TEST(drafts_that_find_no_pages_add_little_work)
+{
+    enum { POPS_COUNT = 10000 };
+    struct archive_log log = {0};
+    add_items(&log, &KINDS[1], 1, 0, POPS_COUNT);
+    struct plan plan = plan_of(log.last, PAGE_CHECKS_SIMULATED);
+    for (int i = 0; i < POPS_COUNT; i++) {
+        add_line(&log, (char[]){"rpop k0"});
+    }
+    const uint64_t work = replay_log(&log, plan).work;
+    plan.skipped = "99999.0:hset"; /* so there are no drafts */
+    assert_in_range(work, 1, replay_log(&log, plan).work * 5 / 4);
     archive_log_deinit(&log);
 }
 
@@ -167,8 +212,8 @@ TEST(each_write_of_a_collection_gives_the_same_data_after_its_drafts)
                 }
             }
         }
-        assert_int_equal(replay_log(&log, saved, PAGE_CHECKS_SIMULATED, NULL, NULL).digest,
-                         replay_log(&log, saved, PAGE_CHECKS_NEVER, NULL, NULL).digest);
+        assert_int_equal(replay_log(&log, plan_of(saved, PAGE_CHECKS_SIMULATED)).digest,
+                         replay_log(&log, plan_of(saved, PAGE_CHECKS_NEVER)).digest);
         archive_log_deinit(&log);
     }
 }
