@@ -5,9 +5,9 @@
 #include "apply_chains.h"
 #include "entry_commands.h"
 #include "key_events.h"
-#include "look_ahead.h"
 #include "raft.h"
 #include "requester.h"
+#include "skip_rule.h"
 #include "task.h"
 
 #include <stdbool.h>
@@ -21,6 +21,17 @@ enum {
     APPLY_WORK_PER_TURN = 4 << 20,      /* in map_work_bytes(): a turn may end within an entry */
     APPLY_WORK_PER_ANSWERS = 256 << 10, /* ... while clients wait: half a millisecond */
     APPLY_ENTRIES_PER_TURN = 4096,
+};
+
+/* See look_ahead.h. */
+struct look_ahead {
+    struct skip_place end; /* of the commands that were looked at */
+    uint64_t misses_count; /* of the task that applies, after the last look or pause */
+    /* A draft doubles the work of a command. That pays only while keys alone do not find all pages. */
+    bool has_drafts, wants_drafts; /* the last look, and the next one */
+    uint64_t rests_count; /* of commands that get no draft, because the last drafts have found too little */
+    const struct raft_entry *given; /* without Raft: the entries that come, in order */
+    uint32_t given_count;
 };
 
 /* An entry of commands that is being applied, perhaps over several turns: a few small commands can be much

@@ -15,6 +15,7 @@
 #include "feeding.h"
 #include "forwarding.h"
 #include "gateway_table.h"
+#include "look_ahead.h"
 #include "membership.h"
 #include "minimum.h"
 #include "modules.h"

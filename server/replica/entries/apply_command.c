@@ -4,6 +4,7 @@
 #include "apply_marked.h"
 #include "apply_waiters.h"
 #include "batch.h"
+#include "look_ahead.h"
 #include "modules.h"
 #include "repair.h"
 #include "replica_state.h"
@@ -224,9 +225,8 @@ bool apply_command(struct replica *replica, const struct command_call *call, str
         }
         pop_ticket_end(&pop.content);
     } else if (has_reply) { /* after a pause the reply may belong elsewhere */
-        const bool has_moved = has_paused && requester.client != NULL;
-        end_command(replica, &context, requester,
-                    has_moved ? replica->requesters->begin_answer(replica, requester).reply.out : out);
+        out = has_paused && requester.client != NULL ? begin_answer(replica, requester).reply.out : out;
+        end_command(replica, &context, requester, out);
     }
     clear_reply(application);
     application->is_skipped = false;

@@ -1,7 +1,6 @@
 /* look_ahead.c: see look_ahead.h. */
 #include "look_ahead.h"
 
-#include "application.h"
 #include "command_preload.h"
 #include "minimum.h"
 #include "replica_state.h"

@@ -10,22 +10,11 @@
 #ifndef LOOK_AHEAD_H
 #define LOOK_AHEAD_H
 
-#include "raft.h"
-#include "skip_rule.h"
+#include "application.h"
 
 struct replica;
 
 enum { LOOK_AHEAD_COMMANDS = 256, LOOK_AHEAD_ENTRY_BYTES_MAX = 1024 * 1024 };
-
-struct look_ahead {
-    struct skip_place end; /* of the commands that were looked at */
-    uint64_t misses_count; /* of the task that applies, after the last look or pause */
-    /* A draft doubles the work of a command. That pays only while keys alone do not find all pages. */
-    bool has_drafts, wants_drafts; /* the last look, and the next one */
-    uint64_t rests_count; /* of commands that get no draft, because the last drafts have found too little */
-    const struct raft_entry *given; /* without Raft: the entries that come, in order */
-    uint32_t given_count;
-};
 
 /* Within an entry, before its next command. It may pause the task that applies. */
 void look_ahead_run(struct replica *replica);
