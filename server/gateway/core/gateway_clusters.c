@@ -21,6 +21,18 @@ static bool is_in_cluster_of(const struct gateway_node *node, uint32_t place)
     return place == node->place || (node->named_places >> place & 1) != 0;
 }
 
+/* A load balancer or NAT stands for a member, also while the gateway uses an address that it has learnt. */
+void clusters_note_answer(struct gateway_node *node, const char *line)
+{
+    struct candidate *candidate = &node->gateway->candidates[node->place];
+    node->named_places = members_find_places(node->gateway, line);
+    memcpy(candidate->alias_of, node->cluster_id, sizeof candidate->alias_of);
+    if (node->place >= node->gateway->options.nodes_count || is_name(node->address.host) ||
+        (node->named_places >> node->place & 1) != 0) {
+        candidate->alias_of[0] = '\0';
+    }
+}
+
 /* A standby without a leader stays so until the operator acts. */
 static bool may_be_own(const struct gateway_node *other, uint32_t place)
 {

@@ -253,8 +253,8 @@ struct gateway {
         struct gateway_address address;
         struct gateway_node *node; /* NULL: there is no connection */
         uint64_t next_ms, logged_ms;
-        bool is_standby; /* a learnt one: it is far away, so it is used only after a takeover */
-        bool is_member;  /* when the gateway last heard of its cluster, this address led there */
+        bool is_member, is_standby; /* when the gateway last heard of its cluster */
+        char alias_of[33];          /* the cluster at this given IP address, if it does not name it */
         enum candidate_try { TRY_NONE, TRY_NO_LEADER, TRY_FAILED } last_try; /* since it was last ready */
     } candidates[2 * GATEWAY_NODES_MAX]; /* those of the options, then those that it has learnt */
     uint32_t candidates_count;
@@ -575,9 +575,9 @@ void failover_time_out(struct gateway *gateway);
 
 /* ---- gateway_clusters.c ---- */
 
-/* Of a node that can serve. NULL: the gateway may attach to it now. */
-const char *clusters_find_objection(const struct gateway_node *node);
-void clusters_tell_of_others(const struct gateway_node *chosen); /* in the log, before it attaches */
+void clusters_note_answer(struct gateway_node *node, const char *line); /* to GATEWAY NODES */
+const char *clusters_find_objection(const struct gateway_node *node);   /* NULL: it may attach now */
+void clusters_tell_of_others(const struct gateway_node *chosen);        /* in the log, before it attaches */
 
 /* ---- gateway_members.c ---- */
 

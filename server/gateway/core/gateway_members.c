@@ -71,7 +71,7 @@ static void add_candidate(struct gateway *gateway, const struct stored_member *m
     (void)snprintf(added.address.host, sizeof added.address.host, "%s", member->host);
     for (uint32_t i = 0; i < gateway->candidates_count; i++) {
         if (gateway_address_is(&gateway->candidates[i].address, &added.address)) {
-            gateway->candidates[i].is_standby &= member->is_standby; /* it may have been promoted */
+            gateway->candidates[i].is_standby = member->is_standby; /* it may have been promoted */
             gateway->candidates[i].is_member = true;
             return;
         }
@@ -95,16 +95,23 @@ void members_add_named(struct gateway *gateway, const char *line)
     members_add(gateway, &members);
 }
 
-/* Its node may have another address than it announces, as behind NAT. And if the node does not know the
- * address of some member, it may be any of those that were known. */
+/* A node may have another address than it announces, as behind NAT. And if the node does not know the
+ * address of some member, it may be any of those that were known. Nothing tells whether such a given address
+ * is the standby's. */
 static void add_unnamed(const struct gateway *gateway, struct stored_members *members, bool has_unmet)
 {
+    bool has_standby = false;
+    for (uint32_t i = 0; i < members->count; i++) {
+        has_standby |= members->list[i].is_standby;
+    }
     for (uint32_t i = 0; i < gateway->candidates_count; i++) {
         const struct candidate *known = &gateway->candidates[i];
         const bool is_in_use =
             i < gateway->options.nodes_count && gateway_address_is(&known->address, &gateway->node->address);
-        if ((is_in_use || (has_unmet && known->is_member)) && !has_address(members, &known->address)) {
-            (void)stored_members_add(members, known->address.host, known->address.port, known->is_standby);
+        const bool leads_there = is_in_use || strcmp(known->alias_of, gateway->cluster_id) == 0;
+        if ((leads_there || (has_unmet && known->is_member)) && !has_address(members, &known->address)) {
+            (void)stored_members_add(members, known->address.host, known->address.port,
+                                     (leads_there && has_standby) || (has_unmet && known->is_standby));
         }
     }
 }

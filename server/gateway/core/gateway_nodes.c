@@ -185,6 +185,12 @@ static bool has_taken_over(const struct gateway *gateway, const char *line)
     return replaced_clusters_have(&replaced, gateway->cluster_id);
 }
 
+/* A standby that is not among the given addresses is far away, so it is used only after a takeover. */
+static bool is_far(const struct gateway *gateway, uint32_t place)
+{
+    return place >= gateway->options.nodes_count && gateway->candidates[place].is_standby;
+}
+
 static const char *refuse(struct gateway_node *node, const char *reason)
 {
     node->gateway->candidates[node->place].next_ms = node->gateway->now_ms + REFUSED_RETRY_MS;
@@ -196,18 +202,17 @@ static const char *refuse(struct gateway_node *node, const char *reason)
 static const char *take_cluster(struct gateway_node *node, const char *line)
 {
     struct gateway *gateway = node->gateway;
-    const struct candidate *candidate = &gateway->candidates[node->place];
     const bool is_own = strcmp(node->cluster_id, gateway->cluster_id) == 0;
     if (is_replaced(node)) {
         return refuse(node, REPLACED_CLUSTERS_PROBLEM);
     }
     node->is_unrelated = !is_own && gateway->cluster_id[0] != '\0' && !has_taken_over(gateway, line);
-    node->named_places = members_find_places(gateway, line);
+    clusters_note_answer(node, line);
     if ((!is_own && node->is_doubted) ||
         (node->is_unrelated && node->place >= gateway->options.nodes_count)) {
         return refuse(node, "it belongs to another cluster");
     }
-    if (is_own && candidate->is_standby) {
+    if (is_own && is_far(gateway, node->place)) {
         members_add_named(gateway, line); /* all others that were known may be gone, or it may vote now */
         return refuse(node, "it is a standby, and has not taken over");
     }
@@ -336,7 +341,7 @@ static void follow_probe(struct gateway *gateway)
         close_candidates(gateway);
     }
     for (uint32_t i = 0; i < gateway->candidates_count && step == PROBE_BEGINS; i++) {
-        if (!gateway->candidates[i].is_standby) {
+        if (!is_far(gateway, i)) {
             open_candidate(gateway, i);
         }
     }

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from gateways import Gateway
+from gateways import Gateway, Service
 from growing import Growing
 from kvd_cluster import Cluster, wait_until
 from secured import PASSWORD, SecuredCluster
@@ -134,17 +134,40 @@ def test_it_serves_a_new_cluster_in_the_place_of_its_own(scratch, how):
                     assert one.command("GET", "n") is None
 
 
-def test_a_standby_that_is_left_over_does_not_keep_it_from_a_new_cluster(scratch):
+def test_it_serves_a_new_cluster_behind_the_ip_address_of_a_service(scratch):
     state = scratch + "/state"
-    with with_standby() as (cluster, first, standby), Gateway(cluster, nodes=first.address, state_file=state) as gateway:
-        assert gateway.command("INCR", "n") == 1
-        wait_for_line(state, "standby 127.0.0.1 %d\n" % standby.client_port)
-        for process in gateway, first:
-            process.kill9()
-        with stranger_at(first):
+    with Cluster(3) as cluster, Cluster(1) as new, Service(cluster.followers()[0]) as service:
+        with Gateway(cluster, nodes=service.address, state_file=state) as gateway, Gateway(cluster, nodes=service.address) as running:
+            for node in cluster.nodes:
+                wait_for_line(state, " %d\n" % node.client_port)
+            time.sleep(1.5)  # they hear of the members about once a second
+            first, service.node = service.node, None
+            first.kill9()
+            assert [one.command("INCR", "n") for one in (gateway, running)] == [1, 2]  # at addresses that they have learnt
+            time.sleep(2.5)
+            for process in gateway, *cluster.running:
+                process.kill9()
+            service.node = new.wait_for_leader()
             restart(gateway)
-            wait_for_log(gateway, "cluster-changed")
-            assert gateway.command("GET", "n") is None
+            for one in gateway, running:
+                wait_for_log(one, "cluster-changed")
+                assert one.command("GET", "n") is None
+
+
+@pytest.mark.parametrize("how", ["learnt", "given", "behind NAT"])
+def test_a_standby_that_is_left_over_does_not_keep_it_from_a_new_cluster(scratch, how):
+    state = scratch + "/state"
+    with with_standby() as (cluster, first, standby), Service(standby) as service:
+        given = first.address + {"learnt": "", "given": "," + standby.address, "behind NAT": "," + service.address}[how]
+        with Gateway(cluster, nodes=given, state_file=state) as gateway:
+            assert gateway.command("INCR", "n") == 1
+            wait_for_line(state, "standby 127.0.0.1 %d\n" % standby.client_port)
+            for process in gateway, first:
+                process.kill9()
+            with stranger_at(first):
+                restart(gateway)
+                wait_for_log(gateway, "cluster-changed")
+                assert gateway.command("GET", "n") is None
 
 
 def test_it_finds_a_stored_member_by_tls_and_logs_in_there(scratch):

@@ -4,6 +4,7 @@ import contextlib
 import itertools
 import select
 import socket
+import socketserver
 import threading
 import time
 import urllib.request
@@ -54,6 +55,27 @@ class Gateway(Node):
         wait_until(lambda: self.metric("ready"), 30, "the gateway")
         line = self.log_text().rsplit("event=attached", 1)[1].splitlines()[0]
         return next(node for node in self.cluster.nodes if {"port=%s" % node.client_port, "port=%s" % node.plain_port} & set(line.split()))
+
+
+class Service(socketserver.ThreadingTCPServer):
+    """An address that no node announces, as that of a load balancer. It leads to `node`, and hangs up while that is None."""
+
+    daemon_threads = True
+
+    def __init__(self, node):
+        super().__init__(("127.0.0.1", 0), None)
+        self.node, self.address = node, "127.0.0.1:%d" % self.server_address[1]
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+    def finish_request(self, near, _):
+        if node := self.node:
+            with contextlib.suppress(OSError), socket.create_connection(split_address(node.address)) as far:
+                while (ready := select.select([near, far], [], [], 60)[0]) and (data := ready[0].recv(1 << 20)):
+                    (far if ready[0] is near else near).sendall(data)
 
 
 class LossyProxy(threading.Thread):
