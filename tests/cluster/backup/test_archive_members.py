@@ -113,12 +113,13 @@ def test_it_keeps_its_connection_until_it_has_a_write_to_compare(tmp_path):
             archive.wait_for_backups()
             archive.stop()
         restore_in_place(cluster, tmp_path / "first")
-        with Archive(cluster.nodes, tmp_path / "second", "--interval", "1h") as archive:
+        with Archive(cluster.nodes, tmp_path / "second", "--interval", "1s") as archive:
             archive.wait_for(lambda: "following" in archive.text(), "a node")
             time.sleep(0.1)  # it has the entries without commands, and has not asked for more
             archive.process.send_signal(signal.SIGSTOP)
             wanted = [write(cluster, "INCR", "k") for _ in range(3)]
             archive.process.send_signal(signal.SIGCONT)
+            archive.wait_for_entry(wanted[-1][0])  # SIGTERM during a request would end the connection
             assert "cannot tell" not in archive.stop()
     assert position(restore(tmp_path / "second", tmp_path / "data")) == wanted[-1]
 
