@@ -105,7 +105,7 @@ def test_a_gateway_beside_redis_and_one_that_joins_again(installed):
 def test_a_ca_that_is_not_valid_yet_and_an_upgrade(installed, tmp_path):
     first = installed()["node1"]
     first.shell("kvd-setup init")
-    debian.run("faketime", "+30 days", debian.TREE / "build/kvd", "new-ca", tmp_path / "ca.crt", tmp_path / "ca.key")
+    debian.run("faketime", "+30 days", first.root / "usr/local/bin/kvd", "new-ca", tmp_path / "ca.crt", tmp_path / "ca.key")
     for name in "ca.crt", "ca.key":
         first.shell(f"cat > /etc/kvd/{name}", stdin=(tmp_path / name).read_text())
     assert "clock" in unchanged(first, "kvd-setup init", code=1)
