@@ -112,6 +112,7 @@ def test_a_user_who_is_confined_only_in_reading_or_in_writing(site, rule, said, 
     site.run(["ACL", "SETUSER", "half", "reset", *APPLICATION, "~a:*", rule])
     finding, = findings(site)
     assert said in str(finding) and not_said not in str(finding)
+    site.run(["ACL", "DELUSER", "half"])
 
 
 def test_many_findings_and_few_rights(site):

@@ -122,6 +122,7 @@ def test_all_nodes_have_new_addresses():
         for node in members:
             site.run([*at_socket(node).split()[:2], "CONFIG", "SET", majority.setting("member-addresses"),
                       ",".join("%d=%s" % (other.id, bus_of(other)) for other in members)])
+        site.wait_for_leader()
         advice = site.wait_for("address-not-stored")
         for node in members:
             site.run(advice.command("kvcli", {"ID": node.id, "HOST:PORT": bus_of(node)}))
