@@ -59,6 +59,31 @@ void lmdb_insides_end_transaction(MDB_txn *transaction)
     }
 }
 
+/* MDB_env. */
+struct environment_insides {
+    int numbers[11];
+    const char *path;
+    const void *others[7];
+    size_t map_bytes, file_bytes, pages_max;
+};
+
+/* mdb_env_set_mapsize() would map the file anew, under its readers. */
+bool lmdb_insides_limit_file(MDB_env *environment, uint64_t bytes)
+{
+    struct environment_insides *insides = (struct environment_insides *)environment;
+    const size_t page_bytes = lmdb_environment_page_bytes(environment);
+    const char *path = NULL;
+    MDB_envinfo information;
+
+    if (!lmdb_insides_are_known() || mdb_env_get_path(environment, &path) != 0 || insides->path != path ||
+        mdb_env_info(environment, &information) != 0 || insides->map_bytes != information.me_mapsize ||
+        (bytes != 0 && insides->pages_max != insides->map_bytes / page_bytes)) {
+        return false;
+    }
+    insides->pages_max = (bytes != 0 && bytes < insides->map_bytes ? bytes : insides->map_bytes) / page_bytes;
+    return true;
+}
+
 /* MDB_cursor. */
 struct cursor_insides {
     const void *lists[2];

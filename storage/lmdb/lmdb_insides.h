@@ -24,6 +24,11 @@ bool lmdb_insides_are_known(void);
  * its list of the pages that it has written out early: a mebibyte for each such transaction (ITS#9155). */
 void lmdb_insides_end_transaction(MDB_txn *transaction);
 
+/* From now on a transaction that would write beyond so many bytes of the file gets MDB_MAP_FULL. They must
+ * include all that was committed. 0: up to the map size again. False: not with this release. Only the thread
+ * that writes, between its transactions. */
+bool lmdb_insides_limit_file(MDB_env *environment, uint64_t bytes);
+
 /* The pages from a root to a record, as the transaction has them: those that it has changed are copies. */
 struct lmdb_way {
     unsigned levels; /* 0: not known */

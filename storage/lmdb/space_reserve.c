@@ -2,6 +2,7 @@
 #include "space_reserve.h"
 
 #include "free_pages.h"
+#include "lmdb_insides.h"
 #include "storage_file.h"
 #include "storage_lmdb_error.h"
 
@@ -285,6 +286,34 @@ enum storage_status space_reserve_ensure(struct space_reserve *reserve, const st
                         "%s: no room left on the disk: %llu bytes may be needed beside free pages, %llu are "
                         "there. Nothing was changed. Make room on the disk, or remove keys",
                         reserve->directory, (unsigned long long)needed, (unsigned long long)room);
+}
+
+/* Room for one small transaction is left: only that lets others use the pages which this one frees. */
+enum storage_status space_reserve_begin_trial(struct space_reserve *reserve, const struct space_need *need,
+                                              struct storage_error *error)
+{
+    assert(need->unlikely_pages < need->pages);
+    const struct space_need likely = {.pages = need->pages - need->unlikely_pages,
+                                      .run_pages = need->run_pages};
+    const enum storage_status status = space_reserve_ensure(reserve, &likely, error);
+    if (status != STORAGE_OK) {
+        return status;
+    }
+    const struct account account = make_account(reserve, need);
+    const uint64_t room = room_at_end(reserve, &account);
+    const uint64_t left = account.list_bytes + SPACE_SMALL_PAGES * account.page_bytes;
+
+    reserve->has_ample_room = false;
+    reserve->is_on_trial =
+        lmdb_insides_limit_file(reserve->environment, end_for(&account, room > left ? room - left : 0));
+    return reserve->is_on_trial ? STORAGE_OK : STORAGE_FULL;
+}
+
+bool space_reserve_end_trial(struct space_reserve *reserve)
+{
+    const bool was_begun = reserve->is_on_trial;
+    reserve->is_on_trial = false;
+    return was_begun && lmdb_insides_limit_file(reserve->environment, 0);
 }
 
 void space_reserve_get(const struct space_reserve *reserve, struct storage_space *space)

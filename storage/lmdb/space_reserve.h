@@ -19,7 +19,7 @@
  * full disk, which stops the node. Without fallocate() it is the same; then the free space of the filesystem
  * is compared with what is needed.
  *
- * Threads: opening and space_reserve_ensure() belong to the thread that writes to the environment.
+ * Threads: opening, space_reserve_ensure() and trials belong to the thread that writes to the environment.
  */
 #ifndef SPACE_RESERVE_H
 #define SPACE_RESERVE_H
@@ -40,6 +40,7 @@ struct space_reserve {
     uint64_t written_bytes;         /* zeros were written up to here */
     bool unsupported;               /* the filesystem has no fallocate() */
     bool has_ample_room;            /* at the last call: for the optional pages too, with a whole reserve */
+    bool is_on_trial;
     atomic_bool low;
     _Atomic uint64_t room_bytes;
 };
@@ -47,6 +48,7 @@ struct space_reserve {
 /* The most that one transaction may write. */
 struct space_need {
     uint64_t pages;
+    uint64_t unlikely_pages;  /* of these: only the worst case takes them */
     uint64_t run_pages;       /* the longest run that must lie side by side; 0 counts as 1 */
     uint64_t optional_pages;  /* more, for work that can wait */
     bool spares_last_quarter; /* leaves the last quarter of the reserve to more urgent transactions */
@@ -66,6 +68,13 @@ enum storage_status space_reserve_open(struct space_reserve *reserve, MDB_env *e
  * used yet. STORAGE_FAILED: the disk fails. */
 enum storage_status space_reserve_ensure(struct space_reserve *reserve, const struct space_need *need,
                                          struct storage_error *error) STORAGE_MUST_CHECK;
+
+/* After STORAGE_FULL. STORAGE_OK: there is room without the unlikely pages. Until space_reserve_end_trial(),
+ * a transaction that needs more than there is gets MDB_MAP_FULL, and changes nothing. */
+enum storage_status space_reserve_begin_trial(struct space_reserve *reserve, const struct space_need *need,
+                                              struct storage_error *error) STORAGE_MUST_CHECK;
+/* False: none was begun. */
+bool space_reserve_end_trial(struct space_reserve *reserve);
 
 static inline bool space_reserve_is_small(const struct space_reserve *reserve)
 {

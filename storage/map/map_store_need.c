@@ -10,6 +10,9 @@
  *   what write_buffer.page_bytes counts.
  * - A large value gets pages of its own.
  *
+ * Few neighbours change, and few old pages split. Those pages are unlikely: a checkpoint that lacks only them
+ * is tried all the same, or deletions would often wait for room that they do not need.
+ *
  * Pages that it frees, as FLUSHALL does, count for nothing here. Which free pages it may use, and the list
  * of them, are the affair of space_reserve.h.
  */
@@ -22,14 +25,15 @@
 
 /* For a change in `expiry`, where the keys of one time may be a tree: the leaf, the root and a leaf of that
  * tree, and a neighbour or a split. Other branches in such trees are shared by many changes. */
-enum { PAGES_PER_EXPIRY = 4 };
+enum { PAGES_PER_EXPIRY = 4, LIKELY_PAGES_PER_EXPIRY = 3 };
 
 /* For the tables of one checkpoint, in pages. */
 struct tally {
     uint64_t pages;
+    uint64_t unlikely_pages; /* of these */
     uint64_t optional_pages;
     /* In `expiry` and `outdated`, where the sum of all parts has a limit. */
-    uint64_t expiry_pages, optional_expiry_pages;
+    uint64_t expiry_pages, likely_expiry_pages, optional_expiry_pages;
     uint64_t expiry_puts, optional_expiry_puts;
     uint64_t expiry_leaves;
     uint64_t value_bytes_max;
@@ -40,12 +44,22 @@ static uint64_t pages_for(const struct map_store *store, uint64_t bytes)
     return (bytes + store->page_bytes - 1) / store->page_bytes;
 }
 
-/* Copies of so many leaves and of their branches. Each of those may split, even in a removal: that can give
- * it a longer key. */
-static uint64_t copied_pages(const struct lmdb_tree *tree, uint64_t branches, uint64_t changed_leaves)
+static void add_pages(struct tally *tally, uint64_t most, uint64_t likely)
 {
-    const uint64_t leaves = min_u64(changed_leaves, tree->leaves_count);
-    return leaves + 2 * min_u64(leaves * tree->levels, branches);
+    tally->pages += most;
+    tally->unlikely_pages += most - min_u64(likely, most);
+}
+
+/* Copies of so many leaves, of the neighbours of some, and of their branches. Each of those may split, even
+ * in a removal: that can give it a longer key. */
+static void add_copies(struct tally *tally, const struct lmdb_tree *tree, uint64_t branches,
+                       uint64_t changed_leaves, uint64_t neighbours)
+{
+    const uint64_t likely = min_u64(changed_leaves, tree->leaves_count);
+    const uint64_t most = min_u64(changed_leaves + neighbours, tree->leaves_count);
+
+    add_pages(tally, most + 2 * min_u64(most * tree->levels, branches),
+              likely + min_u64(likely * tree->levels, branches));
 }
 
 /* Splits among so many old leaves, and large values. */
@@ -53,8 +67,10 @@ static void add_values(struct tally *tally, const struct map_store *store, const
                        uint64_t leaves)
 {
     const uint64_t puts = min_u64(table->puts_count, table->entries_count);
-    tally->pages += min_u64(puts, leaves + pages_for(store, table->shared_page_bytes)) +
-                    pages_for(store, table->own_page_bytes);
+    const uint64_t shared = pages_for(store, table->shared_page_bytes);
+
+    add_pages(tally, min_u64(puts, leaves + shared), shared);
+    tally->pages += pages_for(store, table->own_page_bytes);
     tally->value_bytes_max = max_u64(tally->value_bytes_max, table->value_bytes_max);
 }
 
@@ -72,10 +88,9 @@ static void add_old_keys(struct tally *tally, const struct map_store *store, uns
     const uint64_t created = min_u64(table->created_count, table->entries_count);
     const uint64_t scan_changes = min_u64(created + deleted, table->entries_count);
 
-    tally->pages +=
-        copied_pages(&store->reading.data[number], part->data_branches, table->entries_count + deleted) +
-        copied_pages(&store->reading.scan[number], part->scan_branches, scan_changes + deleted) +
-        min_u64(created, part->scan_leaves);
+    add_copies(tally, &store->reading.data[number], part->data_branches, table->entries_count, deleted);
+    add_copies(tally, &store->reading.scan[number], part->scan_branches, scan_changes, deleted);
+    add_pages(tally, min_u64(created, part->scan_leaves), 0);
 }
 
 /* With ample room a checkpoint also removes an outdated row for each change, and all at the front. */
@@ -88,9 +103,10 @@ static void add_expiries(struct tally *tally, const struct map_store *store, uns
     const uint64_t removals = min_u64(table->entries_count, part->expiring_count);
     const uint64_t changes = table->expiring_count + removals;
     const uint64_t urgent = min_u64(outdated_rows_count_urgent(changes), outdated->records_count);
+    const uint64_t branches = min_u64((changes + urgent) * expiry->levels, part->expiry_branches);
 
-    tally->expiry_pages += (changes + urgent) * PAGES_PER_EXPIRY +
-                           2 * min_u64((changes + urgent) * expiry->levels, part->expiry_branches);
+    tally->expiry_pages += (changes + urgent) * PAGES_PER_EXPIRY + 2 * branches;
+    tally->likely_expiry_pages += (changes + urgent) * LIKELY_PAGES_PER_EXPIRY + branches;
     tally->optional_expiry_pages +=
         (min_u64(changes, outdated->records_count) + outdated->leaves_count) * PAGES_PER_EXPIRY;
     tally->expiry_puts += table->expiring_count;
@@ -105,8 +121,9 @@ static void add_nodes(struct tally *tally, const struct map_store *store, const 
         min_u64(min_u64(nodes->old_tree_changes, nodes->entries_count), store->nodes.leaves);
 
     add_values(tally, store, nodes, changed + 1);
-    tally->pages += name_pages(store, nodes) + min_u64(nodes->deletes_count, changed) +
-                    min_u64(changed * store->nodes.levels, store->nodes.branch_pages);
+    tally->pages += name_pages(store, nodes);
+    add_pages(tally, min_u64(nodes->deletes_count, changed), 0);
+    add_pages(tally, min_u64(changed * store->nodes.levels, store->nodes.branch_pages), 0);
 }
 
 static void add_part(struct tally *tally, const struct map_store *store, unsigned number,
@@ -160,8 +177,10 @@ struct space_need map_store_need(const struct map_store *store, const struct wri
     const uint64_t ample_expiry =
         limit_expiry_pages(store, &tally, tally.expiry_pages + tally.optional_expiry_pages,
                            tally.expiry_puts + tally.optional_expiry_puts);
+    add_pages(&tally, expiry, min_u64(tally.likely_expiry_pages, store->expiry_pages_max));
     struct space_need need = {
-        .pages = tally.pages + expiry + MAP_MEMBERSHIP_BYTES_MAX / page + 1 + SPACE_SMALL_PAGES,
+        .pages = tally.pages + MAP_MEMBERSHIP_BYTES_MAX / page + 1 + SPACE_SMALL_PAGES,
+        .unlikely_pages = tally.unlikely_pages,
         .run_pages = (MAP_RECORD_HEAD_BYTES + tally.value_bytes_max) / page + 2,
         .optional_pages = tally.optional_pages + ample_expiry - expiry,
     };

@@ -378,17 +378,20 @@ static enum storage_status map_store_fail_write(struct map_store *store, int res
     return status;
 }
 
+static enum storage_status note_reserved(struct map_store *store, enum storage_status status)
+{
+    if (status != STORAGE_OK && status != STORAGE_FULL) {
+        atomic_store(&store->write_failed, true);
+    }
+    return status;
+}
+
 enum storage_status map_store_reserve(struct map_store *store, const struct space_need *need,
                                       struct storage_error *error)
 {
-    enum storage_status status = map_store_refuse_write(store, error);
-    if (status == STORAGE_OK) {
-        status = space_reserve_ensure(&store->space, need, error);
-        if (status != STORAGE_OK && status != STORAGE_FULL) {
-            atomic_store(&store->write_failed, true);
-        }
-    }
-    return status;
+    const enum storage_status status = map_store_refuse_write(store, error);
+    return status != STORAGE_OK ? status
+                                : note_reserved(store, space_reserve_ensure(&store->space, need, error));
 }
 
 static void evict_stretch(void *context, uint64_t page, uint64_t count)
@@ -473,31 +476,37 @@ static enum storage_status map_store_recycle_pages(struct map_store *store, stru
     return map_store_fail_write(store, result, "freeing pages of the map", error);
 }
 
-/* STORAGE_FULL: there is no room now, but the next try may find the pages that are recycled here. */
+/* There is no room now, but the next try may find the pages that are recycled here. */
+static enum storage_status map_store_give_up(struct map_store *store, struct storage_error *error)
+{
+    struct storage_error second;
+    const enum storage_status status = map_store_recycle_pages(store, &second);
+    if (status == STORAGE_OK || status == STORAGE_FULL) {
+        return STORAGE_FULL;
+    }
+    *error = second;
+    return status;
+}
+
+/* May begin a trial (space_reserve.h). `error` then says what is lacking, in case that fails. */
 static enum storage_status map_store_make_room(struct map_store *store,
                                                const struct write_buffer *const *tables,
                                                const struct space_need *need, struct storage_error *error)
 {
-    struct storage_error second;
+    struct space_need less = *need;
     enum storage_status status = map_store_reserve(store, need, error);
     /* To count what is not written takes a while. But who removes a tree to make room must get it. */
     const uint64_t dead_pages =
         status == STORAGE_FULL ? node_checkpoint_dead_bytes(tables) / store->page_bytes : 0;
     if (dead_pages > 0) {
         assert(dead_pages < need->pages);
-        struct space_need less = *need;
-
         less.pages -= dead_pages;
         status = map_store_reserve(store, &less, error);
     }
-    if (status == STORAGE_FULL) {
-        enum storage_status turned = map_store_recycle_pages(store, &second);
-        if (turned != STORAGE_OK && turned != STORAGE_FULL) {
-            *error = second;
-            return turned;
-        }
+    if (status == STORAGE_FULL && less.unlikely_pages > 0) {
+        status = note_reserved(store, space_reserve_begin_trial(&store->space, &less, error));
     }
-    return status;
+    return status == STORAGE_FULL ? map_store_give_up(store, error) : status;
 }
 
 enum storage_status map_store_write(struct map_store *store, const struct map_store_changes *changes,
@@ -530,6 +539,9 @@ enum storage_status map_store_write(struct map_store *store, const struct map_st
         } else {
             mdb_txn_abort(transaction);
         }
+    }
+    if (space_reserve_end_trial(&store->space) && result == MDB_MAP_FULL) {
+        return map_store_give_up(store, error);
     }
     if (result == 0) {
         const struct write_buffer *scrubbed = changes->tables[store->scrub.part];

@@ -757,6 +757,56 @@ TEST_IN_DIRECTORY(a_deletion_has_room_for_the_neighbour_of_its_leaf)
     map_close(map);
 }
 
+/* The file can have so many pages behind those that were written. */
+static void leave_room(struct map *map, uint64_t pages)
+{
+    MDB_envinfo information;
+    assert_int_equal(mdb_env_info(map->store->environment, &information), 0);
+    const uint64_t end = (information.me_last_pgno + 1 + pages) * PAGE;
+    disk.free_bytes = 0;
+    int file = -1;
+    assert_int_equal(mdb_env_get_fd(map->store->environment, &file), 0);
+    disk_find(file, false)->allocated_bytes = map->store->space.allocated_bytes = end;
+}
+
+/* Each key takes a leaf of `data` and one of `scan`, and no neighbour. */
+TEST_IN_DIRECTORY(scattered_deletions_do_not_wait_for_room_that_they_do_not_need)
+{
+    enum { KEYS = 20000, STEP = 20, ROOM = 2 * KEYS / STEP + 700 };
+    const struct shape shape = {KEYS, 200, 700, 0};
+    struct map *map = open_packed_map(*state, &shape);
+    change_shaped(map, &shape, DELETE, 0, STEP);
+    leave_room(map, ROOM);
+    struct map_checkpoint *checkpoint = map_freeze(map);
+    assert_true(checkpoint->need.pages > ROOM);
+    assert_int_equal(write_checkpoint(map, checkpoint), STORAGE_OK);
+    testing_assert_counts(map);
+    map_close(map);
+    assert_false(disk.written_beyond);
+}
+
+/* Each leaf splits. Pages are written out early, as with little memory. */
+TEST_IN_DIRECTORY(a_checkpoint_that_is_tried_with_too_little_room_changes_nothing)
+{
+    enum { LEAVES = 2000 };
+    const struct shape shape = {3 * LEAVES, 8, 900, 0};
+    struct map *map = open_packed_map(*state, &shape);
+    map->store->dirty.bytes_max = MIB;
+    for (int i = 0; i < LEAVES; i++) {
+        put_shaped(map, &shape, 6 * i + 1, 1300, 0);
+    }
+    struct map_checkpoint *checkpoint = map_freeze(map);
+    leave_room(map, 2 * LEAVES - 100);
+    disk.written_bytes = 0;
+    assert_int_equal(write_checkpoint(map, checkpoint), STORAGE_FULL);
+    assert_true(disk.written_bytes > MIB);
+    disk.free_bytes = 64 * MIB;
+    assert_int_equal(write_checkpoint(map, checkpoint), STORAGE_OK);
+    testing_assert_counts(map);
+    map_close(map);
+    assert_false(disk.written_beyond);
+}
+
 TEST_IN_DIRECTORY(nodes_that_grow_have_room_to_split_their_leaves)
 {
     enum { NODES = 20000 };
