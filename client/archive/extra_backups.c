@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -73,10 +74,12 @@ static bool has_room(const struct extra_backups *extras)
                extras->backup_bytes + max_u64(day_bytes, extras->log_bytes) + reserve_bytes(extras);
 }
 
+/* A try loads the cluster. So after every second failure, the log must grow to twice its size. */
 bool extra_backups_want_one(struct extra_backups *extras)
 {
     if (extras->options->archive.backup_every_ms != 0 || deadline_clock_ms() < extras->retry_ms ||
-        extras->log_bytes < max_u64(extras->backup_bytes, archive_scale().log_bytes_min)) {
+        extras->log_bytes >> (extras->failures_count / 2) <
+            max_u64(extras->backup_bytes, archive_scale().log_bytes_min)) {
         return false;
     }
     const bool is_possible = has_room(extras);
@@ -91,12 +94,17 @@ bool extra_backups_want_one(struct extra_backups *extras)
     return is_possible;
 }
 
-bool extra_backups_try_unmark(const struct extra_backups *extras, uint64_t asked_ms)
+static bool try_unmark(const char *directory, uint64_t asked_ms)
 {
-    char *mark = archive_extra_path(directory_of(extras), asked_ms);
+    char *mark = archive_extra_path(directory, asked_ms);
     const bool is_gone = unlink(mark) == 0 || errno == ENOENT;
     free(mark);
     return is_gone;
+}
+
+bool extra_backups_try_unmark(const struct extra_backups *extras, uint64_t asked_ms)
+{
+    return try_unmark(directory_of(extras), asked_ms);
 }
 
 /* After a clock was set back, a name may come again. A regular backup must not get a mark by that. */
@@ -125,12 +133,14 @@ void extra_backups_note_backup(struct extra_backups *extras, const char *path, u
     extras->log_bytes =
         extras->log_index > extras->backup_index ? extras->log_bytes - extras->begun_log_bytes : 0;
     extras->retry_ms = extras->pause_ms = 0;
+    extras->failures_count = 0;
     extras->is_removal_due = true;
 }
 
 void extra_backups_note_failure(struct extra_backups *extras, uint64_t asked_ms)
 {
     (void)extra_backups_try_unmark(extras, asked_ms);
+    extras->failures_count++;
     pause_extras(extras);
 }
 
@@ -160,8 +170,9 @@ static enum storage_status read_way(struct extra_backups *extras, const struct a
     return status;
 }
 
-static bool try_remove(struct extra_backups *extras, const struct archive_directory *files,
-                       const struct archive_backup *backup, const struct archive_backup *base)
+static bool try_remove(struct extra_backups *extras, const char *directory,
+                       const struct archive_directory *files, const struct archive_backup *backup,
+                       const struct archive_backup *base)
 {
     struct storage_error error = {{0}};
     uint32_t begin, end;
@@ -173,13 +184,13 @@ static bool try_remove(struct extra_backups *extras, const struct archive_direct
     const enum storage_status status = read_way(extras, files, base, backup->summary.applied_index, &error);
     if (status == STORAGE_CORRUPT) { /* it is kept as a regular one, so this is said once */
         extras->problem = error;
-        (void)extra_backups_try_unmark(extras, backup->asked_ms);
+        (void)try_unmark(directory, backup->asked_ms);
     }
     if (status != STORAGE_OK || unlink(backup->path) != 0) {
         return false;
     }
     if (extras->options->archive.bucket == NULL) {
-        (void)extra_backups_try_unmark(extras, backup->asked_ms);
+        (void)try_unmark(directory, backup->asked_ms);
     }
     return true;
 }
@@ -195,25 +206,57 @@ static void remove_old_marks(const struct extra_backups *extras, const struct ar
     }
 }
 
+static bool is_crowded(const struct extra_backups *extras)
+{
+    return storage_free_bytes(directory_of(extras)) < extras->reserve_bytes;
+}
+
+static void remove_due(struct extra_backups *extras, const char *directory,
+                       const struct archive_directory *files)
+{
+    const struct archive_backup *base = files->backups, *newest = archive_directory_newest(files);
+    for (uint32_t i = 1; i + 1 < files->backups_count; i++) {
+        const struct archive_backup *backup = &files->backups[i];
+        const bool is_due =
+            backup->is_extra &&
+            (archive_backup_is_older(backup, newest, archive_scale().day_ms) || is_crowded(extras));
+        if (is_due && !atomic_load(&extras->is_cancelled) &&
+            try_remove(extras, directory, files, backup, base)) {
+            extras->removed_count++;
+        } else {
+            base = backup;
+        }
+    }
+}
+
+/* No newer backup ever comes into a directory that was set aside, so its extra ones go only for room. */
+static enum storage_status remove_from_earlier(void *context, const char *path, const char *name,
+                                               struct storage_error *error)
+{
+    struct extra_backups *extras = context;
+    struct archive_directory files = {0};
+    if (fnmatch(ARCHIVE_EARLIER_NAMES, name, FNM_EXTMATCH) == 0 && is_crowded(extras) &&
+        archive_directory_list(&files, path, NULL, error) == STORAGE_OK) {
+        extras->read_base_ms = 0; /* a backup of another directory may have the same name */
+        remove_due(extras, path, &files);
+        extras->read_base_ms = 0;
+    }
+    archive_directory_deinit(&files);
+    return STORAGE_OK;
+}
+
 static void *remove_extras(void *context)
 {
     struct extra_backups *extras = context;
     struct archive_directory files;
-    if (archive_directory_list(&files, directory_of(extras), NULL, &(struct storage_error){{0}}) ==
-            STORAGE_OK &&
+    struct storage_error error = {{0}};
+    if (archive_directory_list(&files, directory_of(extras), NULL, &error) == STORAGE_OK &&
         files.backups_count > 0) {
-        const struct archive_backup *base = files.backups, *newest = archive_directory_newest(&files);
-        for (const struct archive_backup *backup = base + 1; backup < newest; backup++) {
-            const bool is_due =
-                backup->is_extra && (archive_backup_is_older(backup, newest, archive_scale().day_ms) ||
-                                     storage_free_bytes(directory_of(extras)) < extras->reserve_bytes);
-            if (is_due && !atomic_load(&extras->is_cancelled) && try_remove(extras, &files, backup, base)) {
-                extras->removed_count++;
-            } else {
-                base = backup;
-            }
-        }
+        remove_due(extras, directory_of(extras), &files);
         remove_old_marks(extras, &files);
+    }
+    if (files.earlier != NULL) {
+        (void)!storage_visit_directory(directory_of(extras), remove_from_earlier, extras, &error);
     }
     archive_directory_deinit(&files);
     atomic_store(&extras->has_ended, true);

@@ -4,7 +4,7 @@
  * much more. It must cost nothing that the archive would have had without it:
  *
  *   - It begins only if the disk then has a reserve, and room for a day's log. If the free space falls below
- *     the reserve, extra backups go early.
+ *     the reserve, extra backups go early, also those that were set aside.
  *   - It goes only if an earlier backup and the log lead past it. A thread reads those files first, because
  *     archive_check.h looks only at what follows the newest backup.
  */
@@ -27,6 +27,7 @@ struct extra_backups {
     uint64_t log_index;                  /* the last entry that was noted */
     uint64_t begun_log_bytes;            /* when the last backup began */
     uint64_t retry_ms, pause_ms;         /* monotonic */
+    unsigned failures_count;             /* since the last backup */
     bool has_told_of_room;
     /* The removal. */
     bool is_removal_due, is_removing;

@@ -347,15 +347,36 @@ static enum storage_status take_files(struct run *run, const struct bucket_files
     return status;
 }
 
-enum storage_status bucket_download_run(struct bucket_download *download)
+/* The log may take hours to come, and a running archive may remove an extra backup meanwhile. */
+static bool has_lost_backup(const struct run *run)
+{
+    if (!run->folder.index.is_archive || run->order->salvages || run->named[0] != '\0' ||
+        run->backups.count != 1) {
+        return false;
+    }
+    const struct storage_error cause = run->work->error;
+    struct bucket_files held = {0};
+    const bool is_lost = bucket_files_list(run->work, run->folder.path, &held) == STORAGE_OK &&
+                         bucket_files_find(&held, run->backups.items[0]) == NULL;
+    bucket_files_deinit(&held);
+    run->work->error = cause;
+    return is_lost;
+}
+
+static enum storage_status download_once(struct bucket_download *download, bool *is_lost)
 {
     struct run run = {.order = download, .work = download->work};
+    download->bytes = download->latest_ms = 0;
     enum storage_status status = find_folder(&run);
     status = status == STORAGE_OK ? plan(&run) : status;
     status = status == STORAGE_OK ? open_directory(&run) : status;
     status = status == STORAGE_OK ? take_files(&run, &run.logs) : status;
     status = status == STORAGE_OK ? check_reach(&run) : status;
-    status = status == STORAGE_OK ? take_files(&run, &run.backups) : status;
+    *is_lost = false;
+    if (status == STORAGE_OK) {
+        status = take_files(&run, &run.backups);
+        *is_lost = status != STORAGE_OK && has_lost_backup(&run);
+    }
     if (status == STORAGE_OK && run.backups_count == 0) {
         status = BUCKET_FAIL(run.work, "%s has no sound backup, so nothing can be restored", run.folder.path);
     }
@@ -364,4 +385,17 @@ enum storage_status bucket_download_run(struct bucket_download *download)
     bucket_folder_deinit(&run.folder);
     free(run.spool);
     return status;
+}
+
+enum storage_status bucket_download_run(struct bucket_download *download)
+{
+    for (;;) {
+        bool is_lost;
+        const enum storage_status status = download_once(download, &is_lost);
+        if (!is_lost) {
+            return status;
+        }
+        progress_say(&download->work->progress, "warning",
+                     "the backup has just left the bucket, so the download looks for another one");
+    }
 }

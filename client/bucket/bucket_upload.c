@@ -129,14 +129,17 @@ static enum storage_status maybe_finish_backup(struct bucket_upload *upload)
     return status;
 }
 
-/* The newest goes first. But on a slow link, extra backups must hold up nothing else. So they wait for the
- * regular ones and for the log, and leave one round after each backup for the removals. */
+/* The newest goes first. But on a slow link, extra backups must hold up nothing else. So they give way to the
+ * regular ones, wait for the log, and leave one round after each backup for the removals. One that has left
+ * the directory is dropped, because it takes its room as long as it is being sent. */
 static void choose_backup(struct bucket_upload *upload, struct round *round, bool was_sending)
 {
     const struct archive_directory *local = &round->local->files;
     const struct archive_backup *regular = NULL, *extra = NULL;
+    bool is_extra_there = false;
     for (uint32_t i = 0; i < local->backups_count; i++) {
         const struct archive_backup *backup = &local->backups[i];
+        is_extra_there |= backup->asked_ms == upload->extra_ms;
         if (!is_to_be_sent(upload, bucket_file_of_backup(backup->asked_ms))) {
             continue;
         }
@@ -148,6 +151,10 @@ static void choose_backup(struct bucket_upload *upload, struct round *round, boo
             upload->copied_index =
                 min_u64(upload->copied_index, max_u64(backup->summary.applied_index, 1) - 1);
         }
+    }
+    if (upload->extra_ms != 0 && (regular != NULL || !is_extra_there)) {
+        stop_sender(upload);
+        upload->extra_ms = upload->backup_due_ms = upload->backup_pause_ms = 0;
     }
     if (upload->sender == NULL && deadline_clock_ms() >= upload->backup_due_ms) {
         round->backup = regular != NULL ? regular : was_sending || upload->has_more ? NULL : extra;
@@ -224,6 +231,7 @@ static enum storage_status take_turn(struct bucket_upload *upload, const struct 
     if (status == STORAGE_OK && round->backup != NULL) {
         upload->sender =
             backup_sender_start(writer->work, upload->directory, writer->folder.path, round->backup);
+        upload->extra_ms = round->backup->is_extra ? round->backup->asked_ms : 0;
         status = upload->sender == NULL ? STORAGE_FAILED : STORAGE_OK;
     }
     return status;

@@ -31,6 +31,7 @@ struct bucket_upload {
 
     char *directory, *spool;
     uint64_t backup_pause_ms;
+    uint64_t extra_ms; /* of the backup that was last begun; 0: it is a regular one */
     uint64_t list_due_ms, backup_due_ms, removal_due_ms; /* monotonic */
     bool has_warned_of_removal;
     struct bucket_files damaged; /* in the directory */

@@ -7,10 +7,12 @@
 #include "storage_error.h"
 #include "storage_file.h"
 
+#include <errno.h>
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -87,6 +89,9 @@ static void add_backup(const struct listing *listing, const char *path, const ch
     struct backup_summary summary;
     struct storage_error error = {{0}};
     const enum storage_status status = backup_file_peek(path, &summary, &error);
+    if (status != STORAGE_OK && lstat(path, &(struct stat){0}) != 0 && errno == ENOENT) {
+        return; /* a running archive has just removed it */
+    }
     if (status != STORAGE_OK) {
         archive->left_out = status;
         free(archive->left_out_path);

@@ -2,12 +2,14 @@
 
 import json
 import os
+import shutil
 import subprocess
 import time
 from datetime import datetime
 from pathlib import Path
 
 import earlier
+from archive_damage import flip
 from archives import Archive, extras, files, hasty, position, restore, restore_in_place, span, state, write
 from kvcli import kvcli
 from kvd_cluster import Cluster
@@ -107,6 +109,39 @@ def test_extra_backups_are_set_aside_with_their_marks(tmp_path):
     assert len(extras(aside)) == 1 and not list(directory.glob("*.extra"))
 
 
+def test_extra_backups_that_were_set_aside_give_way_on_a_crowded_disk(tmp_path):
+    with Cluster(1) as cluster, SmallDisk(4) as disk:
+        directory = Path(disk.path, "archive")
+        with Archive(cluster.nodes, directory, program=LONG_DAYS) as archive:
+            archive.wait_for_backups()
+            states = archive.make_extra(cluster) + archive.make_extra(cluster)
+            restore_in_place(cluster, files(directory, "backup")[0])
+            aside, = archive.wait_for(lambda: list(directory.glob("until-*Z")), "a new beginning")
+            archive.wait_for_backups()
+            oldest, _, newest = files(aside, "backup")
+            disk.take(40000)
+            archive.wait_for(lambda: files(aside, "backup") == [oldest, newest], "the removal")
+        for index, digest in states:
+            assert position(restore(aside, tmp_path / str(index), "--before", index + 1)) == (index, digest)
+
+
+def test_extra_backups_that_fail_wait_for_more_log(tmp_path):
+    with Cluster(1) as cluster:
+        leader = cluster.wait_for_leader()
+        with Archive(cluster.nodes, tmp_path, program=LONG_DAYS) as archive:
+            archive.wait_for_entry(1)  # the first backup has ended
+            taken = [tmp_path / time.strftime("backup-%Y%m%dT%H%M%SZ.kvd.part", time.gmtime(time.time() + later)) for later in range(120)]
+            for path in taken:
+                path.mkdir()
+            leader.command("MSET", "k", bytes(40000), "k", "")
+            archive.wait_for(lambda: archive.text().count("is given up") == 2, "two failures")
+            time.sleep(4)
+            assert archive.text().count("is given up") == 2
+            for path in taken:
+                path.rmdir()
+            archive.make_extra(cluster)
+
+
 def fill_bucket(cluster, store, directory):
     """With a regular backup and three extra ones. Returns the state at some moments."""
     moments = {}
@@ -148,6 +183,45 @@ def test_extra_backups_leave_the_bucket(store, tmp_path):
             archive.stop()
     assert store.keys(kept) and store.keys(newest) and len(store.folders()) == 1
     assert_restores(moments, tmp_path / "after")
+
+
+def test_a_download_goes_on_if_its_extra_backup_is_removed(store, tmp_path):
+    with Cluster(1) as cluster:
+        moments = fill_bucket(cluster, store, tmp_path / "archive")
+    first = Path(extras(tmp_path / "archive")[0]).name
+
+    def remove_with_first_log(request):
+        if "/log-" in request.key:
+            for key in store.keys(first):
+                store.ask("DELETE", key)
+    store.refuses = remove_with_first_log
+    assert_restores(dict([min(moments.items())]), tmp_path)
+    assert not store.keys(first)
+
+
+def test_the_upload_of_an_extra_backup_gives_way_to_a_regular_one(store, tmp_path, monkeypatch):
+    directory, stalled = tmp_path / "archive", tmp_path / "stalled"
+    with Cluster(1) as cluster:
+        with Archive(cluster.nodes, directory, program=LONG_DAYS) as archive:
+            archive.wait_for_backups()
+            archive.make_extra(cluster)
+            archive.stop()
+        rclone = tmp_path / "bin" / "rclone"
+        rclone.parent.mkdir()
+        rclone.write_text(f"""#!/bin/sh
+case "$*" in *upload-backup.part*) ls {directory}/upload-backup.part | grep -q {Path(extras(directory)[0]).name} && touch {stalled} && exec sleep 100;; esac
+exec {shutil.which("rclone")} "$@"
+""")
+        rclone.chmod(0o755)
+        monkeypatch.setenv("PATH", f"{rclone.parent}:{os.environ['PATH']}")
+        with Archive(cluster.nodes, directory, "--bucket", BUCKET, program=LONG_DAYS) as archive:
+            archive.wait_for(stalled.exists, "the upload of the extra backup")
+            index = write(cluster, "INCR", "count")[0]
+            archive.wait_for_entry(index)
+            flip(next(path for path in files(directory, "log") if span(path)[1] >= index), -50)  # so a regular one is needed
+            archive.wait_for(lambda: len(regular(directory)) == 2 and store.keys(Path(regular(directory)[1]).name), "the regular backup")
+            archive.process.terminate()
+            archive.end()
 
 
 def test_regular_backups_are_uploaded_first(store, tmp_path):

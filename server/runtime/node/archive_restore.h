@@ -17,8 +17,9 @@ struct archive_restore {
     struct download_note note;
     bool has_only_backups; /* it is no archive */
     const struct archive_backup *backup;
-    bool has_begun;   /* the backup is loaded, and the replay has begun */
-    uint64_t time_ms; /* of the last restored write */
+    bool has_begun;       /* the backup is loaded, and the replay has begun */
+    bool has_lost_backup; /* it was an extra one, and was removed before it could be loaded */
+    uint64_t time_ms;     /* of the last restored write */
 };
 
 /* Chooses the backup, and checks that no file is missing after it. STORAGE_CORRUPT: one is.

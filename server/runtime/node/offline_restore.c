@@ -112,6 +112,12 @@ static void say_restored(const char *source, const struct archive_restore *archi
     }
 }
 
+static bool has_lost_backup(const struct archive_restore *archive)
+{
+    return archive->backup != NULL && archive->backup->is_extra && !archive->has_begun &&
+           access(archive->backup->path, F_OK) != 0;
+}
+
 /* `archive->backup` is NULL if the source is a backup itself. */
 static enum replica_exit restore(const char *source, struct archive_restore *archive)
 {
@@ -141,19 +147,36 @@ static enum replica_exit restore(const char *source, struct archive_restore *arc
     if (progress.shown >= 0) {
         (void)fputc('\n', stderr);
     }
-    if (status != STORAGE_OK) { /* the replay names its files itself */
+    if (status == STORAGE_OK) {
+        say_restored(backup_input_name(source), archive, &identity, &summary);
+        return exit_code(status);
+    }
+    archive->has_lost_backup = has_lost_backup(archive);
+    if (!archive->has_lost_backup) { /* the replay names its files itself */
         (void)fprintf(stderr, "kvd: %s is not restored: %s\n",
                       archive->has_begun ? source : backup_input_name(restore.file), error.text);
-    } else {
-        say_restored(backup_input_name(source), archive, &identity, &summary);
     }
     return exit_code(status);
+}
+
+/* False: a running archive has removed the chosen backup before it was opened, and nothing is restored. */
+static bool try_restore_directory(struct archive_restore archive, enum replica_exit *code)
+{
+    struct storage_error error = {{0}};
+    const enum storage_status status = archive_restore_plan(&archive, &error);
+
+    if (status != STORAGE_OK) {
+        (void)fprintf(stderr, "kvd: %s is not restored: %s\n", archive.directory, error.text);
+    }
+    *code = status == STORAGE_OK ? restore(archive.directory, &archive) : exit_code(status);
+    archive_restore_deinit(&archive);
+    return !archive.has_lost_backup;
 }
 
 static enum replica_exit restore_source(const char *source, struct archive_restore *archive)
 {
     struct stat information;
-    struct storage_error error = {{0}};
+    enum replica_exit code;
     const bool has_moment = archive->until_ms != UINT64_MAX || archive->before_index != UINT64_MAX;
     const bool is_there = !backup_path_is_standard(source) && stat(source, &information) == 0;
 
@@ -165,14 +188,11 @@ static enum replica_exit restore_source(const char *source, struct archive_resto
         return restore(source, archive);
     }
     archive->directory = source;
-    const enum storage_status status = archive_restore_plan(archive, &error);
-
-    if (status != STORAGE_OK) {
-        (void)fprintf(stderr, "kvd: %s is not restored: %s\n", source, error.text);
+    while (!try_restore_directory(*archive, &code)) {
+        (void)fputs(
+            "note: an extra backup has just been removed, so the restore begins with an earlier one\n",
+            stderr);
     }
-    const enum replica_exit code = status == STORAGE_OK ? restore(source, archive) : exit_code(status);
-
-    archive_restore_deinit(archive);
     return code;
 }
 

@@ -2,6 +2,7 @@
 
 import os
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -59,3 +60,21 @@ def test_the_log_counts_across_a_restart_but_not_with_backup_every(tmp_path):
             archive.wait_for_backups(2)
             archive.stop()
     assert len(extras(tmp_path)) == 1
+
+
+def test_a_restore_goes_on_if_its_extra_backup_is_removed_while_it_plans(tmp_path):
+    directory = tmp_path / "archive"
+    with Cluster(1) as cluster, Archive(cluster.nodes, directory, program=LONG_DAYS) as archive:
+        archive.wait_for_backups()
+        archive.make_extra(cluster)
+        wanted = archive.make_extra(cluster)[0]
+        archive.stop()
+    pause = directory / "download-note"  # which a restore reads after it has listed the backups
+    os.mkfifo(pause)
+    with ThreadPoolExecutor() as pool:
+        result = pool.submit(restore, directory, tmp_path / "data", "--before", wanted[0] + 1)
+        with open(pause, "w") as note:
+            note.write(f"kvd-download {2 ** 64 - 1} 0 0 0\n")
+            os.unlink(extras(directory)[0])
+            pause.unlink()
+        assert position(result.result()) == wanted and "is not restored" not in result.result().stderr
