@@ -219,10 +219,10 @@ class Run:
         return Measured(self.size.overwrites, counts)
 
     def backup_rate(self, seconds: float) -> float:
-        """MB a second, of a backup that is ended after that time, but not before it has 10 MB."""
-        begun, size = time.monotonic(), 0
+        """MB a second, of a backup that is ended after that time, but not before it has 10 MB. Its first byte starts the clock."""
         with subprocess.Popen([f"{self.build}/kvcli", "-c", self.node.address, "backup", "-"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as process:
             assert process.stdout is not None
+            size, begun = len(os.read(process.stdout.fileno(), 1)), time.monotonic()
             while (time.monotonic() - begun < seconds or size < 10e6) and (piece := os.read(process.stdout.fileno(), 1 << 20)):
                 size += len(piece)
             rate = size / 1e6 / (time.monotonic() - begun)
