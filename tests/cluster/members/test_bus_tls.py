@@ -105,7 +105,7 @@ def test_a_cluster_goes_over_to_tls_and_changes_its_certificates_and_clients_not
         cluster.join(stranger, cluster.node(1))
         wait_until(lambda: "it does not know the authority that signed our certificate" in stranger.log_text(), 40,
                    "the stranger to say why it cannot join")
-        assert "signed by an authority that is not known here" in cluster.node(1).log_text()
+        wait_until(lambda: "signed by an authority that is not known here" in cluster.node(1).log_text(), 10, "the member to say so too")
 
 
 def test_rounds_that_follow_each_other_at_once_harm_nobody(scratch, capsys):
