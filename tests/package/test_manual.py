@@ -79,7 +79,7 @@ def test_members(start: Start) -> None:
                     machine.run("systemctl", "stop", "d3")
                 elif command.startswith(("kvcli add ", "kvcli replace ")):
                     waiting.append(terminals.submit(machine.shell, environment + command))
-                    member = f"member_{re.search('127.0.0.1:3900(.)', command)[1]}:"
+                    member = f"member_{command.partition(':3900')[2][0]}:"
                     eventually(lambda: member in machine.shell(environment + "kvcli RAFT STATUS"), "the command has not begun")
                     continue
                 elif command.endswith(" status"):
