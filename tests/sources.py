@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 LAST_CHECKED_RELEASE = "cc0a0854"  # 0.6.0
-LAST_CHECKED_COMMIT = "013f680861898d878db7a88b87b9c6a48b491f24"  # only a commit that has passed CI may stand here
+LAST_CHECKED_COMMIT = "bac7e753e7c92b146b3ac17a0901f5736a382fbe"  # its C files and its mutants must have passed these checks in CI
 
 
 def tracked(pattern: str) -> list[Path]:
