@@ -10,7 +10,7 @@
 #include <sys/resource.h>
 
 enum {
-    BATCH_LEAVES = 128,
+    BATCH_PAGES = 128,
     BATCH_KEYS = 4096,
     CACHED_BATCH_KEYS = 64,        /* then it looks again whether the disk was needed */
     VALUE_AHEAD_BYTES = 32 * 1024, /* the rest of a value is asked for when the walk comes to it */
@@ -62,24 +62,48 @@ static long count_disk_reads(void)
     return getrusage(RUSAGE_THREAD, &usage) == 0 ? usage.ru_inblock + usage.ru_majflt : 0;
 }
 
-/* Returns the place after the last key whose leaf was asked for. */
-static size_t ask_for_leaves(const struct read_ahead_list *ahead, size_t place)
+struct level {
+    const struct lmdb_tree *tree;
+    struct request request;
+    unsigned pages_above; /* on the rest of the present way */
+    const uint8_t *last;
+    size_t asked_count;
+};
+
+static bool pass_or_ask(void *context, const uint8_t *page, size_t size)
 {
-    struct request request = {0};
-    const uint8_t *last = NULL, *leaf = NULL;
-    uint8_t room[sizeof(uint64_t)];
-    const size_t end = min_u64(ahead->count, place + BATCH_KEYS);
+    struct level *level = context;
 
-    for (size_t count = 0; place < end && count < BATCH_LEAVES; place++, last = leaf) {
-        const MDB_val key = ahead->key_at(ahead->list, place, room);
-
-        if (lmdb_tree_get_leaves(ahead->tree, &key, &leaf, 1) > 0 && leaf != last) {
-            add_to_request(&request, ahead->tree, leaf, 1);
-            count++;
-        }
+    if (level->pages_above > 0) {
+        level->pages_above--;
+        return true;
     }
-    send_request(&request);
-    return place;
+    if (page != level->last) {
+        add_to_request(&level->request, level->tree, page, size);
+        level->asked_count++;
+    }
+    level->last = page;
+    return false;
+}
+
+/* Asks for the pages at this depth on the ways of the keys from `place` on; the root has depth 0. If they are
+ * too many for a batch, *end becomes smaller. Returns the number of pages. */
+static size_t ask_for_level(const struct read_ahead_list *ahead, unsigned depth, size_t place, size_t *end)
+{
+    struct level level = {.tree = ahead->tree};
+    uint8_t room[sizeof(uint64_t)];
+
+    for (; place < *end && level.asked_count < BATCH_PAGES; place++) {
+        const struct lmdb_target target = {
+            .key = ahead->key_at(ahead->list, place, room),
+            .value = ahead->value_at == NULL ? (MDB_val){0} : ahead->value_at(ahead->list, place)};
+
+        level.pages_above = depth;
+        (void)lmdb_tree_has_way(ahead->tree, &target, pass_or_ask, &level);
+    }
+    send_request(&level.request);
+    *end = place;
+    return level.asked_count;
 }
 
 /* LMDB reads the first page of a large value to free it. This waits for the leaves. */
@@ -101,9 +125,17 @@ static void ask_for_old_values(const struct read_ahead_list *ahead, size_t place
     send_request(&request);
 }
 
+/* Many values of one key are a tree of their own. Each round waits for one level, and asks for the next. */
+static void ask_for_value_trees(struct read_ahead_list *ahead, size_t place)
+{
+    for (unsigned depth = ahead->tree->levels;
+         depth < LMDB_LEVELS_MAX && ask_for_level(ahead, depth, place, &ahead->batch_end) > 0; depth++) {
+    }
+}
+
 void read_ahead_in_list(struct read_ahead_list *ahead, size_t place)
 {
-    if (place < ahead->batch_end || ahead->tree->levels < 2) {
+    if (place < ahead->batch_end || ahead->tree->levels < (ahead->value_at == NULL ? 2U : 1U)) {
         return;
     }
     const long before = ahead->disk_reads;
@@ -113,8 +145,22 @@ void read_ahead_in_list(struct read_ahead_list *ahead, size_t place)
         ahead->batch_end = place + CACHED_BATCH_KEYS;
         return;
     }
-    ahead->batch_end = ask_for_leaves(ahead, place);
-    ask_for_old_values(ahead, place);
+    const unsigned leaves = ahead->tree->levels - 1;
+    ahead->batch_end = min_u64(ahead->count, place + BATCH_KEYS);
+    /* The lowest branches are so many that they leave memory too. At first, all may be cached. */
+    if (place > 0 && leaves > 1) {
+        if (place >= ahead->branches_end) {
+            ahead->branches_end = ahead->batch_end;
+            (void)ask_for_level(ahead, leaves - 1, place, &ahead->branches_end);
+        }
+        ahead->batch_end = ahead->branches_end;
+    }
+    (void)ask_for_level(ahead, leaves, place, &ahead->batch_end);
+    if (ahead->value_at == NULL) {
+        ask_for_old_values(ahead, place);
+    } else {
+        ask_for_value_trees(ahead, place);
+    }
 }
 
 /* ---- a walk ---- */
@@ -160,7 +206,7 @@ static void ask_for_values_of_leaf(const struct read_ahead_walk *ahead, struct r
 
 static void maybe_enter_leaf(struct read_ahead_walk *ahead, const MDB_val *key, struct request *request)
 {
-    const uint8_t *leaves[BATCH_LEAVES];
+    const uint8_t *leaves[BATCH_PAGES];
 
     if (lmdb_tree_get_leaves(&ahead->tree, key, leaves, 1) == 0 || leaves[0] == ahead->leaf) {
         return;
@@ -171,7 +217,7 @@ static void maybe_enter_leaf(struct read_ahead_walk *ahead, const MDB_val *key, 
     }
     if (ahead->passed_count++ == ahead->asked_count) {
         const size_t count =
-            lmdb_tree_get_leaves(&ahead->tree, key, leaves, min_u64(ahead->passed_count, BATCH_LEAVES));
+            lmdb_tree_get_leaves(&ahead->tree, key, leaves, min_u64(ahead->passed_count, BATCH_PAGES));
 
         for (size_t i = 1; i < count; i++) {
             add_to_request(request, &ahead->tree, leaves[i], 1);

@@ -15,14 +15,15 @@
 /* Has these whole pages of a mapped file read. Does not wait for them. */
 void read_ahead_ask(const void *pages, size_t size);
 
-/* For a list of ascending keys that will be changed. The last two fields begin as 0. */
+/* For a list of ascending keys that will be changed. The last three fields begin as 0. */
 struct read_ahead_list {
     const struct lmdb_tree *tree;
     MDB_val (*key_at)(const void *list, size_t place, uint8_t room[sizeof(uint64_t)]);
+    MDB_val (*value_at)(const void *list, size_t place); /* in a table with MDB_DUPSORT; else NULL */
     const void *list;
     size_t count;
-    size_t batch_end;
-    long disk_reads; /* of this thread, when the batch began */
+    size_t batch_end, branches_end; /* places up to which leaves, and their branches, were asked for */
+    long disk_reads;                /* of this thread, when the batch began */
 };
 
 /* Before each key. While the thread reads nothing from the disk, this costs next to nothing. */

@@ -17,6 +17,12 @@ static MDB_val expiry_at(const void *rows, size_t place, uint8_t room[sizeof(uin
     return (MDB_val){sizeof(uint64_t), room};
 }
 
+static MDB_val name_at(const void *rows, size_t place)
+{
+    const struct write_buffer_entry *entry = ((const struct write_buffer_sorted *)rows)[place].entry;
+    return map_store_borrow(entry->key, entry->key_size);
+}
+
 /* An index has a row exactly if there is such a key, or the row is outdated. Anything else is damage. */
 static int change_row(const struct index_checkpoint *index, const struct write_buffer_sorted *row,
                       MDB_val key)
@@ -53,6 +59,7 @@ int index_checkpoint_write(const struct index_checkpoint *index, const struct wr
     struct read_ahead_list ahead = {
         .tree = &index->guard->tree,
         .key_at = index->table == MAP_TABLE_SCAN ? hash_at : expiry_at,
+        .value_at = index->table == MAP_TABLE_SCAN ? NULL : name_at,
         .list = rows,
         .count = count,
     };

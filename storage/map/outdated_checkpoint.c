@@ -68,6 +68,11 @@ static MDB_val index_key_at(const void *rows, size_t place, uint8_t room[sizeof(
     return make_index_key(((const struct expiry_row *)rows)[place].expiry_ms, room);
 }
 
+static MDB_val name_at(const void *rows, size_t place)
+{
+    return ((const struct expiry_row *)rows)[place].name;
+}
+
 /* From both tables, unless this checkpoint has done so already. */
 static int remove_row(struct outdated_checkpoint *outdated, struct expiry_row row)
 {
@@ -120,8 +125,11 @@ static int remove_next_rows(struct outdated_checkpoint *outdated, size_t *wanted
     struct outdated_progress *progress = &outdated->store->outdated[outdated->part];
     const struct expiry_row from = {progress->expiry_ms, {progress->name_size, progress->name}};
     struct expiry_row *rows = allocate_zeroed(*wanted, sizeof *rows);
-    struct read_ahead_list ahead = {
-        .tree = &outdated->index->tree, .key_at = index_key_at, .list = rows, .count = *wanted};
+    struct read_ahead_list ahead = {.tree = &outdated->index->tree,
+                                    .key_at = index_key_at,
+                                    .value_at = name_at,
+                                    .list = rows,
+                                    .count = *wanted};
     int result = outdated_rows_list(&outdated->guard.tree, from, rows, &ahead.count);
 
     for (size_t i = 0; i < ahead.count && result == 0; i++) {
@@ -217,15 +225,39 @@ static bool may_wait(const struct write_buffer_sorted *change, uint32_t count)
            entry->key_size <= OUTDATED_NAME_BYTES_MAX;
 }
 
+/* One row for each leaf that are_scattered() has to read. Returns how many. */
+static size_t list_crowded_leaves(const struct lmdb_tree *index, const struct write_buffer_sorted *changes,
+                                  uint32_t count, struct expiry_row *rows)
+{
+    size_t rows_count = 0;
+
+    for (uint32_t i = 0, neighbours; i < count; i += neighbours) {
+        neighbours = count_neighbours(index, changes + i, count - i);
+        if (neighbours > SCATTERED_MAX) {
+            rows[rows_count++].expiry_ms = changes[i].digits;
+        }
+    }
+    return rows_count;
+}
+
 static int leave_scattered_rows(struct outdated_checkpoint *outdated, struct write_buffer_sorted *changes,
                                 uint32_t *count)
 {
     const struct lmdb_tree *index = &outdated->index->tree;
-    uint32_t kept = 0;
+    struct expiry_row *crowded = allocate_zeroed(*count / SCATTERED_MAX + 1, sizeof *crowded);
+    struct read_ahead_list ahead = {.tree = index,
+                                    .key_at = index_key_at,
+                                    .list = crowded,
+                                    .count = list_crowded_leaves(index, changes, *count, crowded)};
+    uint32_t kept = 0, passed_count = 0;
     int result = MDB_SUCCESS;
 
     for (uint32_t i = 0; i < *count && result == 0;) {
         const uint32_t neighbours = count_neighbours(index, changes + i, *count - i);
+
+        if (neighbours > SCATTERED_MAX) {
+            read_ahead_in_list(&ahead, passed_count++);
+        }
         const bool may_stay = are_scattered(index, changes[i].digits, neighbours);
 
         for (const uint32_t end = i + neighbours; i < end && result == 0; i++) {
@@ -236,6 +268,7 @@ static int leave_scattered_rows(struct outdated_checkpoint *outdated, struct wri
             }
         }
     }
+    free(crowded);
     *count = kept;
     return result;
 }

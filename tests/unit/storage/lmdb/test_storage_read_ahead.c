@@ -90,6 +90,88 @@ TEST_IN_DIRECTORY(a_cold_checkpoint_asks_for_its_own_pages_and_no_others)
     map_close(map);
 }
 
+static void put_expiring_keys(struct map *map, int step, uint64_t expiry_ms)
+{
+    char name[32];
+
+    for (int i = 0; i < KEYS; i += step) {
+        (void)snprintf(name, sizeof name, "expiring:%020d", i);
+        testing_put_text(map, name, "", expiry_ms);
+    }
+}
+
+/* The keys of a bulk load share their expiry. In the index they are a tree below one record. */
+TEST_IN_DIRECTORY(a_cold_checkpoint_asks_for_the_pages_of_keys_that_expire_together)
+{
+    struct map *map = open_map(*state, true);
+    const struct lmdb_tree *index = &map->store->reading.expiry[0];
+    size_t tree_pages = 0;
+
+    put_expiring_keys(map, 1, 1000);
+    testing_checkpoint(map);
+    const uint64_t leaves = lmdb_tree_count_value_leaves(index, index->root);
+    bool *is_in_tree = calloc(PAGES_MAX, sizeof *is_in_tree);
+
+    for (size_t i = 0; i < index->pages_count; i++) {
+        is_in_tree[i] = index->owners[i] == LMDB_PAGE_OF_VALUES;
+        asked.any_pages[i] = false;
+    }
+    put_expiring_keys(map, 20, 2000);
+    testing_checkpoint(map);
+    for (size_t i = 0; i < PAGES_MAX; i++) {
+        tree_pages += is_in_tree[i] && asked.any_pages[i];
+    }
+    assert_true(leaves > 20);
+    assert_int_equal(tree_pages, leaves + 1);
+    free(is_in_tree);
+    map_close(map);
+}
+
+/* It reads that leaf only to see whether the old rows may stay. */
+TEST_IN_DIRECTORY(a_cold_checkpoint_asks_for_a_leaf_of_the_index_that_it_does_not_change)
+{
+    struct map *map = open_map(*state, true);
+    uint8_t expiry[sizeof(uint64_t)];
+    const uint8_t *leaf = NULL;
+    char name[32];
+
+    testing_begin(map);
+    map_set_rules_version(map, OUTDATED_RULES_VERSION);
+    map_end_entry(map, 1);
+    for (int i = 0; i < KEYS; i++) {
+        (void)name_key(name, i);
+        testing_put_text(map, name, "", 1 + (uint64_t)i);
+    }
+    put_expiring_keys(map, 1, KEYS / 2);
+    testing_checkpoint(map);
+    storage_put_u64_big(expiry, KEYS / 2);
+    assert_int_equal(
+        lmdb_tree_get_leaves(&map->store->reading.expiry[0], &(MDB_val){sizeof expiry, expiry}, &leaf, 1), 1);
+    const size_t page = (size_t)(leaf - asked.tree->file) / PAGE;
+
+    asked.any_pages[page] = false;
+    put_expiring_keys(map, KEYS / 10, (uint64_t)2 * KEYS);
+    testing_checkpoint(map);
+    assert_int_equal(map->store->reading.outdated[0].records_count, 10);
+    assert_true(asked.any_pages[page]);
+    map_close(map);
+}
+
+TEST_IN_DIRECTORY(a_cold_checkpoint_asks_for_the_lowest_branches_after_its_first_batch)
+{
+    struct map *map = open_map(*state, true);
+    char name[32];
+    const MDB_val last = {name_key(name, KEYS - 1), name};
+    const size_t branch =
+        (size_t)(lmdb_tree_step(asked.tree, asked.tree->root, &last) - asked.tree->file) / PAGE;
+
+    assert_int_equal(asked.tree->levels, 3);
+    put_keys(map, 1);
+    testing_checkpoint(map);
+    assert_true(asked.any_pages[branch]);
+    map_close(map);
+}
+
 TEST_IN_DIRECTORY(a_checkpoint_of_cached_pages_stops_asking)
 {
     struct map *map = open_map(*state, false);
