@@ -250,7 +250,7 @@ $(B)/kvcli-hasty: $(B)/objects/client/main.o $(B)/objects/tests/cluster/harness/
 $(B)/objects/tests/cluster/harness/planted_crash.o: INCLUDES = $(addprefix -iquote ,$(SEES_server/state/commands))
 $(B)/kvd-crashing: $(B)/objects/server/main.o $(B)/objects/tests/cluster/harness/planted_crash.o $(SERVER_LIBRARIES)
 	$(call say,LD,$@)
-	$(Q)$(link) -Wl,--wrap=command_run $(SERVER_LINK)
+	$(Q)$(link) -Wl,--wrap=command_run,--wrap=map_open $(SERVER_LINK)
 
 # Programs with one more type of value: a row, and tests/cluster/harness/note_type.c.
 NOTES := $(patsubst %,$(B)/objects/notes/%.o,storage/format/map_types server/common/collections/value_types tests/cluster/harness/note_type)

@@ -10,14 +10,19 @@
 #include "map.h"
 
 struct log_replay;
+struct running_command;
 
 /* Takes the map over, also if it fails. */
 enum storage_status log_replay_create(struct map *map, struct log_replay **replay,
                                       struct storage_error *error) STORAGE_MUST_CHECK;
 void log_replay_destroy(struct log_replay *replay); /* NULL is allowed */
 
+/* It notes each command in `running` while it applies or tries it. Without `tries_drafts`, no command runs
+ * ahead of its turn (look_ahead.h). */
+void log_replay_watch(struct log_replay *replay, struct running_command *running, bool tries_drafts);
+
 /* Shows it entries before they are applied: a later one may say that a command is to be skipped. */
-void log_replay_read_ahead(struct log_replay *replay, const struct archive_entry *entry);
+void log_replay_note_skips(struct log_replay *replay, const struct archive_entry *entry);
 
 /* A replay stops before the first entry that has this index, or a later time. */
 struct log_replay_end {
@@ -32,8 +37,8 @@ static inline bool log_replay_ends_at(struct log_replay_end end, const struct ar
 /* Before log_replay_apply() of the entry that `log` has just read. The pages that the next entries of that
  * file need are then read together (look_ahead.h). Nothing from `end` on is tried: a command there may be the
  * reason for the restore. */
-void log_replay_expect(struct log_replay *replay, const struct archive_entry *entry,
-                       const struct archive_log *log, struct log_replay_end end);
+void log_replay_look_ahead(struct log_replay *replay, const struct archive_entry *entry,
+                           const struct archive_log *log, struct log_replay_end end);
 /* The entry follows the map's last one. STORAGE_INCOMPATIBLE: it needs a newer kvd. STORAGE_CORRUPT: it
  * makes no sense, or the digest after it is not the cluster's. After an error only destroying is allowed. */
 enum storage_status log_replay_apply(struct log_replay *replay, const struct archive_entry *entry,

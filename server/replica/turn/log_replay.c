@@ -49,6 +49,12 @@ enum storage_status log_replay_create(struct map *map, struct log_replay **repla
     return STORAGE_OK;
 }
 
+void log_replay_watch(struct log_replay *replay, struct running_command *running, bool tries_drafts)
+{
+    replay->replica->options.running = running;
+    replay->replica->options.died_at_index = tries_drafts ? 0 : UINT64_MAX;
+}
+
 static void forget_expected(struct log_replay *replay)
 {
     struct look_ahead *ahead = &replay->replica->application->look_ahead;
@@ -81,7 +87,7 @@ enum storage_status log_replay_save(struct log_replay *replay, struct storage_er
     return status;
 }
 
-void log_replay_read_ahead(struct log_replay *replay, const struct archive_entry *entry)
+void log_replay_note_skips(struct log_replay *replay, const struct archive_entry *entry)
 {
     if (entry->type == RAFT_ENTRY_COMMANDS) {
         skips_note_entry(replay->replica, entry->bytes, entry->size);
@@ -95,8 +101,8 @@ static struct raft_entry copy_entry(const struct archive_entry *archived)
                                .payload = raft_payload_copy(archived->bytes, archived->size)};
 }
 
-void log_replay_expect(struct log_replay *replay, const struct archive_entry *entry,
-                       const struct archive_log *log, struct log_replay_end end)
+void log_replay_look_ahead(struct log_replay *replay, const struct archive_entry *entry,
+                           const struct archive_log *log, struct log_replay_end end)
 {
     struct look_ahead *ahead = &replay->replica->application->look_ahead;
     if ((ahead->given_count > 0 && entry->index <= replay->expected[ahead->given_count - 1].id.index) ||
@@ -114,10 +120,20 @@ void log_replay_expect(struct log_replay *replay, const struct archive_entry *en
     }
 }
 
-static bool try_apply(struct replica *replica, const struct archive_entry *archived)
+static struct raft_entry take_entry(const struct log_replay *replay, const struct archive_entry *archived)
 {
-    const struct raft_entry entry = copy_entry(archived);
-    const bool is_applied = apply_offline(replica, &entry);
+    const uint64_t place = archived->index - replay->expected[0].id.index;
+    if (place >= replay->replica->application->look_ahead.given_count) {
+        return copy_entry(archived);
+    }
+    raft_payload_ref(replay->expected[place].payload);
+    return replay->expected[place];
+}
+
+static bool try_apply(struct log_replay *replay, const struct archive_entry *archived)
+{
+    const struct raft_entry entry = take_entry(replay, archived);
+    const bool is_applied = apply_offline(replay->replica, &entry);
     raft_payload_unref(entry.payload);
     return is_applied;
 }
@@ -128,7 +144,7 @@ enum storage_status log_replay_apply(struct log_replay *replay, const struct arc
     struct map *map = replay->replica->map;
     assert(entry->index == map_get_meta(map)->applied_index + 1);
     const bool is_known = entry->type >= RAFT_ENTRY_NOOP && entry->type <= RAFT_ENTRY_MEMBERSHIP;
-    if (!is_known || !try_apply(replay->replica, entry)) {
+    if (!is_known || !try_apply(replay, entry)) {
         return !is_known || replay->stopped_with == REPLICA_EXIT_START
                    ? storage_fail(error, STORAGE_INCOMPATIBLE, "entry %" PRIu64 " needs a newer kvd",
                                   entry->index)

@@ -27,10 +27,10 @@ static struct archive_entry as_archived(const struct log_entry *entry)
                                   .bytes = entry->bytes};
 }
 
-static void read_ahead(void *context, const struct log_entry *entry)
+static void note_skips(void *context, const struct log_entry *entry)
 {
     const struct archive_entry archived = as_archived(entry);
-    log_replay_read_ahead(context, &archived);
+    log_replay_note_skips(context, &archived);
 }
 
 static const char *find_obstacle(const struct salvaging *salvaging, const struct log_entry *entry)
@@ -131,7 +131,7 @@ enum storage_status log_salvage_run(struct log_salvage *salvage, struct storage_
                                             .tell = salvage->tell_write,
                                             .context = salvage->context};
     if (salvage->log != NULL) {
-        salvaged_log_read(salvage->log, first_index, read_ahead, salvage->replay);
+        salvaged_log_read(salvage->log, first_index, note_skips, salvage->replay);
         salvaged_log_read(salvage->log, first_index, take_entry, &salvaging);
         if (salvage->obstacle == NULL &&
             salvage->applied.index < salvaged_log_get_facts(salvage->log)->last.index) {

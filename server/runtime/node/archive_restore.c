@@ -7,6 +7,7 @@
 #include "archive_clock.h"
 #include "backup_choice.h"
 #include "backup_ranks.h"
+#include "crash_note.h"
 #include "log_replay.h"
 #include "minimum.h"
 #include "process_memory.h"
@@ -234,7 +235,7 @@ static enum storage_status apply_entries(struct replay_run *run, struct archive_
             run->is_reached = true;
             break;
         }
-        log_replay_expect(run->replay, &entry, log, end);
+        log_replay_look_ahead(run->replay, &entry, log, end);
         status = log_replay_apply(run->replay, &entry, error);
         run->next++;
         restore->time_ms = entry.time_ms != 0 ? entry.time_ms : restore->time_ms;
@@ -261,13 +262,13 @@ static enum storage_status apply_file(struct replay_run *run, const struct archi
 }
 
 /* A file that cannot be read is reported when its turn comes. */
-static void read_ahead(const struct replay_run *run, const struct archive_log_name *name)
+static void note_skips(const struct replay_run *run, const struct archive_log_name *name)
 {
     struct archive_log log = {0};
     struct storage_error ignored;
     if (archive_log_read(&log, name, &ignored) == STORAGE_OK) {
         for (struct archive_entry entry; archive_log_next(&log, &entry);) {
-            log_replay_read_ahead(run->replay, &entry);
+            log_replay_note_skips(run->replay, &entry);
         }
     }
     archive_log_deinit(&log);
@@ -284,11 +285,28 @@ static enum storage_status apply_files(struct replay_run *run, struct storage_er
         for (; ahead < end &&
                restore->files.logs[ahead].first <= restore->files.logs[at].last + ARCHIVE_READ_AHEAD_ENTRIES;
              ahead++) {
-            read_ahead(run, &restore->files.logs[ahead]);
+            note_skips(run, &restore->files.logs[ahead]);
         }
         status = apply_file(run, &restore->files.logs[at], error);
     }
     return status == STORAGE_OK ? log_replay_save(run->replay, error) : status;
+}
+
+/* A command that the cluster has survived may still crash when it is tried ahead of its turn. */
+static enum storage_status apply_watched(struct replay_run *run, struct storage_error *error)
+{
+    const bool tries_drafts = run->restore->config->skip_command[0] == '\0';
+    struct crash_note note = {0};
+    crash_note_open_offline(
+        &note, tries_drafts
+                   ? "kvd: restore again into an empty directory, with --skip-command ENTRY.NUMBER:NAME "
+                     "of that command. Then no command is tried ahead of its turn.\n"
+                   : "kvd: --before with that entry restores all up to there.\n");
+    log_replay_watch(run->replay, &note.running, tries_drafts);
+    const enum storage_status status = apply_files(run, error);
+    log_replay_watch(run->replay, NULL, tries_drafts);
+    crash_note_close(&note);
+    return status;
 }
 
 enum storage_status archive_restore_go_on(void *context, const char *map_directory,
@@ -310,7 +328,7 @@ enum storage_status archive_restore_go_on(void *context, const char *map_directo
         status = log_replay_create(map, &run.replay, error);
     }
     if (status == STORAGE_OK) {
-        status = apply_files(&run, error);
+        status = apply_watched(&run, error);
     }
     if (status == STORAGE_OK) {
         backup_summarize(map_get_meta(map), summary);

@@ -140,6 +140,12 @@ void crash_note_open(struct crash_note *note, const char *data, struct log_store
     of_thread = note;
 }
 
+void crash_note_open_offline(struct crash_note *note, const char *advice)
+{
+    (void)snprintf(note->advice, sizeof note->advice, "%s", advice);
+    of_thread = note;
+}
+
 /* ---- while the node runs ---- */
 
 struct running_command *crash_note_place(struct crash_note *note, uint64_t applied_index)
@@ -180,6 +186,8 @@ void crash_note_on_signal(void (*say)(const char *line))
     if (note->file != NULL) {
         say(is_same(&running, &note->file->fatal) ? note->advice : "");
         note->file->running = running;
+    } else if (note->path[0] == '\0') {
+        say(note->advice);
     }
 }
 

@@ -36,6 +36,8 @@ struct crash_note {
 /* Logs where the last process has died, if that was within a command. */
 void crash_note_open(struct crash_note *note, const char *data, struct log_store *store,
                      const struct log *log);
+/* For a restore, which has no file. After the command, the handler says `advice`. */
+void crash_note_open_offline(struct crash_note *note, const char *advice);
 /* Where the replica is to note its commands, when it has applied so much. Only the thread of the loop. */
 struct running_command *crash_note_place(struct crash_note *note, uint64_t applied_index);
 /* For a signal's handler. If its thread is applying a command: notes that, and says it. */

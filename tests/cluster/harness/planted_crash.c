@@ -1,4 +1,4 @@
-/* planted_crash.c: a bug for build/kvd-crashing. The linker sends calls of command_run() here.
+/* planted_crash.c: a bug for build/kvd-crashing. The linker sends calls of command_run() and map_open() here.
  *
  * When a node applies a write to a key that begins with one of these words, it dies:
  *   crash:      by SIGSEGV
@@ -6,8 +6,10 @@
  *   overflow:   of a stack that overflows
  *   memory:     by SIGKILL, as a node without memory does
  * At a key that begins with "draft:", it dies by SIGSEGV only when it looks ahead (look_ahead.h).
+ * With PRETEND_COLD in the environment, it looks ahead as if the page cache were empty.
  */
 #include "command.h"
+#include "map.h"
 #include "request_memory.h"
 
 #include <signal.h>
@@ -16,6 +18,18 @@
 
 void run_real(struct command_context *context) __asm__("__real_command_run");
 void run_planted(struct command_context *context) __asm__("__wrap_command_run");
+enum storage_status open_real(const struct map_options *options, struct map **map,
+                              struct storage_error *error) __asm__("__real_map_open");
+enum storage_status open_planted(const struct map_options *options, struct map **map,
+                                 struct storage_error *error) __asm__("__wrap_map_open");
+
+enum storage_status open_planted(const struct map_options *options, struct map **map,
+                                 struct storage_error *error)
+{
+    struct map_options changed = *options;
+    changed.checks = getenv("PRETEND_COLD") != NULL ? PAGE_CHECKS_SIMULATED : options->checks;
+    return open_real(&changed, map, error);
+}
 
 static bool begins_with(const struct argument *key, const char *word)
 {

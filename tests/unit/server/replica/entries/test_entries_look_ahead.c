@@ -95,14 +95,14 @@ static struct outcome replay_log(struct archive_log *log, struct plan plan)
         struct archive_entry decision;
         archive_log_rewind(plan.decided);
         assert_true(archive_log_next(plan.decided, &decision));
-        log_replay_read_ahead(replay, &decision);
+        log_replay_note_skips(replay, &decision);
     }
     uint64_t work_begin = 0;
     archive_log_rewind(log);
     for (struct archive_entry entry;
          archive_log_next(log, &entry) && !log_replay_ends_at(plan.end, &entry);) {
         if (entry.index > plan.saved) {
-            log_replay_expect(replay, &entry, log, plan.end);
+            log_replay_look_ahead(replay, &entry, log, plan.end);
         }
         assert_int_equal(log_replay_apply(replay, &entry, &error), STORAGE_OK);
         if (entry.index == plan.saved) {
