@@ -5,11 +5,13 @@
     make bench-programs && tests/bench/instructions.py /tmp/before/build
 
 Three nodes run under callgrind (Debian package: valgrind), which counts what they execute outside the kernel. The figure is their
-sum, for 50 clients. It depends a little on how many requests share a turn, so it is the median of several rounds.
+sum, for 50 clients. It depends by a few hundredths on how many requests share a turn, so it is the median of several rounds.
+For less than that, use --clients 1 --pipeline 16.
 With --gateway, the requests go through a gateway, and only that is counted.
 """
 import argparse
 import contextlib
+import dataclasses
 import glob
 import os
 import re
@@ -113,7 +115,8 @@ def measure_gateway(build: str, options: argparse.Namespace) -> list[float]:
 
 
 def chosen_cells(options: argparse.Namespace) -> list[Load]:
-    return [load for load in options.cells(options.pipeline) if not options.only or load.operation in options.only]
+    return [dataclasses.replace(load, clients=options.clients) for load in options.cells(options.pipeline)
+            if not options.only or load.operation in options.only]
 
 
 def measure(build: str, options: argparse.Namespace) -> list[float]:
@@ -135,6 +138,7 @@ def main() -> int:
     parser.add_argument("--build", default="build", help="where kvd and bench/load are (build)")
     parser.add_argument("--rounds", type=int, default=5, help="how often each cell is measured (5)")
     parser.add_argument("--requests", type=int, default=10000, help="of a round (10000)")
+    parser.add_argument("--clients", type=int, default=50, help="with 1, each run has the same turns (50)")
     parser.add_argument("--pipeline", type=int, default=1, help="requests that a client sends at once (1)")
     parser.add_argument("--stored", dest="cells", action="store_const", const=stored_cells, default=cells, help="keys in the data file")
     parser.add_argument("--gateway", action="store_true", help="count a gateway")
