@@ -146,7 +146,7 @@ void extra_backups_note_failure(struct extra_backups *extras, uint64_t asked_ms)
 
 /* ---- removing, on its thread --------------------------------------------------------------------- */
 
-/* Reads `base`, and its log up to the entry `last`. Successive removals share that work. */
+/* Reads `base`, and its log up to the entry `last`. The removals of one round share that work. */
 static enum storage_status read_way(struct extra_backups *extras, const struct archive_directory *files,
                                     const struct archive_backup *base, uint64_t last,
                                     struct storage_error *error)
@@ -215,6 +215,7 @@ static void remove_due(struct extra_backups *extras, const char *directory,
                        const struct archive_directory *files)
 {
     const struct archive_backup *base = files->backups, *newest = archive_directory_newest(files);
+    extras->read_base_ms = 0; /* what was read hours ago may be damaged now */
     for (uint32_t i = 1; i + 1 < files->backups_count; i++) {
         const struct archive_backup *backup = &files->backups[i];
         const bool is_due =
@@ -237,9 +238,7 @@ static enum storage_status remove_from_earlier(void *context, const char *path, 
     struct archive_directory files = {0};
     if (fnmatch(ARCHIVE_EARLIER_NAMES, name, FNM_EXTMATCH) == 0 && is_crowded(extras) &&
         archive_directory_list(&files, path, NULL, error) == STORAGE_OK) {
-        extras->read_base_ms = 0; /* a backup of another directory may have the same name */
         remove_due(extras, path, &files);
-        extras->read_base_ms = 0;
     }
     archive_directory_deinit(&files);
     return STORAGE_OK;

@@ -93,8 +93,10 @@ static void restore(struct restored_node *node)
     if (exit_code != 0) {
         move_end(move, exit_code == EXIT_CODE_USAGE ? EXIT_CODE_USAGE : EXIT_CODE_SERVER_ERROR,
                  "no key was copied, because %s",
-                 exit_code == CHILD_PROCESS_NOT_FOUND
-                     ? "kvd is not installed here"
+                 exit_code == CHILD_PROCESS_NOT_FOUND ? "kvd is not installed here"
+                 : exit_code > CHILD_PROCESS_NOT_FOUND
+                     ? "a signal has ended the restore. Run kvd restore yourself, start that node, and pull "
+                       "from it"
                      : "the restore has failed. If it lacks room, --spool names another place");
     }
 }

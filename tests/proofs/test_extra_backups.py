@@ -79,6 +79,22 @@ def test_regular_backups_keep_their_times_and_stay(tmp_path):
     assert regular(tmp_path)[:len(asked_for)] == asked_for and made - set(extras(tmp_path))
 
 
+def test_each_removal_reads_the_earlier_backup_anew(tmp_path):
+    with Cluster(1) as cluster, Archive(cluster.nodes, tmp_path, program=hasty(10)) as archive:
+        archive.wait_for_backups()
+        archive.make_extra(cluster)
+        regular, first = files(tmp_path, "backup")[:2]
+        time.sleep(5)
+        archive.make_extra(cluster)
+        second = extras(tmp_path)[-1]
+        time.sleep(5.1)
+        archive.make_extra(cluster)
+        archive.wait_for(lambda: not os.path.exists(first), "the first removal")
+        flip(regular, -50)
+        archive.wait_for(lambda: second not in extras(tmp_path), "the second one's turn")
+    assert os.path.exists(second)
+
+
 def test_extra_backups_give_way_on_a_crowded_disk(tmp_path):
     with Cluster(1) as cluster, SmallDisk(4) as disk:
         directory = Path(disk.path, "archive")

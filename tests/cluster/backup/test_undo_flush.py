@@ -1,11 +1,12 @@
 """kvcli pull undoes a flush, whichever passwords the backup has, and also where the cluster has TLS."""
 
 import os
+import shutil
 import subprocess
 
 from archives import Archive, find, restore, write
 from certificates import Authority
-from kvcli import DENIED, KVCLI, OK, SERVER_ERROR, USAGE, environment, kvcli
+from kvcli import DENIED, KVCLI, OK, SERVER_ERROR, USAGE, command, environment, kvcli
 from kvd_cluster import Cluster, free_ports, kvd_binary, release_ports, server_environment, spawn, wait_until
 
 
@@ -20,6 +21,17 @@ def test_one_command_undoes_a_flush(tmp_path, scratch, monkeypatch):
             result = kvcli(cluster.nodes, "pull", tmp_path, "--spool", scratch, *moment)
             assert (result.returncode, os.listdir(scratch)) == (code, []), result
         assert [cluster.nodes[0].command("GET", key) for key in ("order", "later")] == [b"tea", b"1"]
+
+
+def test_a_restore_that_a_signal_ends_is_not_blamed_on_the_disk(tmp_path, scratch):
+    (tmp_path / "kvd").write_text("#!/bin/sh\nkill -9 $$\n")
+    (tmp_path / "kvd").chmod(0o755)
+    with Cluster(1) as cluster:
+        node = cluster.wait_for_leader()
+        assert kvcli([node], "backup", tmp_path / "backup").returncode == OK
+        result = subprocess.run([shutil.copy(KVCLI, tmp_path), *command([node], "pull", tmp_path / "backup", "--spool", scratch)[1:]],
+                                env=environment(), capture_output=True, text=True, timeout=60)
+    assert result.returncode == SERVER_ERROR and "Run kvd restore yourself" in result.stderr, result
 
 
 def test_with_tls_and_a_new_password(tmp_path, scratch):
