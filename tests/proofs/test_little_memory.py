@@ -120,6 +120,22 @@ def test_a_large_reply_finds_the_memory_that_large_scripts_have_left():
         assert "request-memory" in connection.command("COMMAND", "INFO", *["set"] * 1000000)
 
 
+def test_a_large_reply_does_not_run_beside_the_changes_of_a_large_write():
+    requests = {name: encode_command(*words) for name, words in large_requests.single_requests() if name.startswith(("ZADD", "COMMAND DOCS"))}
+    with Limits() as limits, Cluster(1, {"command-timeout": "60s"}) as cluster:
+        adds, _, count, words = large_requests.COLLECTIONS["zset"]
+        connection = cluster.wait_for_leader().connect(120)
+        for first in range(0, count, 10000):
+            connection.command(adds, "zset", *(word for n in range(first, first + 10000) for word in words(n)))
+        limits.reboot(cluster, 512)
+        connection, watch = cluster.wait_for_leader().connect(120), MemoryWatch(cluster.nodes)
+        assert ask(connection, requests.pop("ZADD"), 1) == 0
+        watch.start()
+        assert "request-memory" in ask(connection, *requests.values(), 1)
+        watch.is_over.set()
+        assert watch.take_mib() < 360
+
+
 def refusals(binary, names=None):
     """Yields (name, error) for the requests that one node of 512 MiB refuses, or at which it ends."""
     def configure(cluster):

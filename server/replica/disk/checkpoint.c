@@ -255,6 +255,7 @@ void checkpoint_on_done(struct replica *replica, const struct disk_job *job)
     struct checkpointing *checkpointing = replica->checkpointing;
     assert(checkpointing->frozen == job->checkpoint && checkpointing->is_out);
     checkpointing->is_out = false;
+    replica_wake(replica);
     if (job->status != STORAGE_OK && job->status != STORAGE_FULL) {
         replica_note_map_failure(replica, job->status, job->error.text);
         return;
@@ -275,7 +276,6 @@ void checkpoint_on_done(struct replica *replica, const struct disk_job *job)
     map_checkpoint_finish(replica->map, checkpointing->frozen);
     checkpointing->frozen = NULL;
     replica->statistics->checkpoints_total++;
-    replica_wake(replica);
 }
 
 void checkpoint_on_map_replaced(struct replica *replica)

@@ -4,6 +4,7 @@
 #include "all_nodes.h"
 #include "audit.h"
 #include "backup.h"
+#include "checkpoint.h"
 #include "command_local.h"
 #include "databases.h"
 #include "disk_waits.h"
@@ -84,12 +85,34 @@ static enum wait_reason begin_log(const struct request *request, const struct co
     return BEGUN;
 }
 
+/* The reply to so many arguments may take all of request-memory, as in COMMAND DOCS. So may the changes of a
+ * large write, until a checkpoint has written them, and the next turns have freed them. */
+static bool awaits_memory(struct replica *replica, const struct command_call *call, enum wait_reason *reason)
+{
+    enum { HARMLESS_ARGUMENTS_MAX = 1024 };
+    const struct map *map = replica->map;
+    if (call->count <= HARMLESS_ARGUMENTS_MAX || replica->raft == NULL || map == NULL) {
+        return false;
+    }
+    if (map_has_retired_memory(map)) {
+        replica_wake(replica);
+        *reason = WAIT_TURN;
+        return true;
+    }
+    *reason = WAIT_DISKS;
+    return replica->checkpointing->is_out && (map_frozen_is_oversized(map) || map_is_full(map));
+}
+
 static enum wait_reason run_in_turn(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
+    enum wait_reason reason;
 
     if (disk_waits_hold(replica, client, &request->call)) {
         return WAIT_DISKS;
+    }
+    if (awaits_memory(replica, &request->call, &reason)) {
+        return reason;
     }
     if (all_nodes_hold(client, &request->call)) {
         return WAIT_NODES;
