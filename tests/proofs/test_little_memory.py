@@ -12,7 +12,7 @@ import earlier
 import large_requests
 import pytest
 from control_groups import Limits
-from kvd_cluster import Cluster
+from kvd_cluster import Cluster, wait_until
 from memory_watch import MemoryWatch
 from pings import Pings
 from resp import Connection, ConnectionLost, ErrorReply, encode_command
@@ -183,6 +183,8 @@ def refusals(binary, names=None):
                 yield name, errors[0]
             for _ in range(TRIES):  # an earlier release may end here, too
                 try:
+                    if binary is not None and not errors:  # it has taken a write only if it also survives the checkpoint
+                        wait_until(lambda: b"checkpoint_in_progress:0" in connection.command("INFO"), 120, "the checkpoint")
                     large_requests.remove_made_keys(connection)
                     large_requests.fill(connection, keys)
                     break
@@ -194,7 +196,8 @@ def refusals(binary, names=None):
 
 @pytest.mark.seconds(3 * 3600)
 def test_512_mib_take_what_an_earlier_release_took():
-    refused = {name: error for name, error in refusals(None) if not re.search(r"^X|stream", name)}  # the earlier release has no streams
+    # The earlier release has no streams and no Bloom filters. A script that calls them with pcall would seem to work there.
+    refused = {name: error for name, error in refusals(None) if not re.search(r"^X|stream|^BF\.", name)}
     refused_before = dict(refusals(earlier.released(earlier.THIRD_RELEASE), refused))
     print("%d requests are refused; the earlier release refused %d of them" % (len(refused), len(refused_before)))
     assert {name: error for name, error in refused.items() if name not in refused_before} == {}
