@@ -6,7 +6,7 @@
 
 Three nodes run under callgrind (Debian package: valgrind), which counts what they execute outside the kernel. The figure is their
 sum, for 50 clients. It depends by a few hundredths on how many requests share a turn, so it is the median of several rounds.
-For less than that, use --clients 1 --pipeline 16.
+For less than that, use --clients 1 --pipeline 16, and keep it on one processor with taskset -c 0.
 With --gateway, the requests go through a gateway, and only that is counted.
 """
 import argparse
