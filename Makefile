@@ -1,7 +1,7 @@
 # kvd: see README.md. `make run` starts a three-node cluster, `make test` runs the main tests.
 #
 #   make            build/kvd, build/kvcli and what else can be built
-#   make run        a three-node cluster on 127.0.0.1, clients on 7000, 7001, 7002
+#   make run        kvd dev: a three-node cluster on 127.0.0.1, clients on 7000, 7001, 7002
 #   make install    programs, manual pages and what a service needs, below PREFIX (/usr/local), or DESTDIR and PREFIX
 #   make deb        a Debian package in build/, for the Debian that this machine runs
 #   make dist       the files of a release in build/dist, on Debian 12; PARTS="tarballs package chart images" chooses
@@ -149,7 +149,9 @@ $(call layer,server/replica/session,queue pubsub blocking sentinel auth tracking
 $(call layer,server/replica,turn,server/replica/session/request)
 $(call layer,server/runtime,http system bus clients settings node salvage,server/replica/turn)
 $(call layer,server/gateway,core,server/state/plan)
-$(call layer,server,gateway/process .,server/gateway/core server/runtime/salvage)
+$(call layer,server,dev,server/runtime/settings)
+$(call layer,server,gateway/process,server/gateway/core server/runtime/salvage)
+$(call layer,server,.,server/dev server/gateway/process)
 $(call layer,client,cluster status words commands bucket archive move/servers move/keys move/files move/live move .,server/common/load)
 $(call layer,tests,bench,server/common/protocol)
 $(call layer,tests,world sim,server/replica/turn server/gateway/core client/cluster)

@@ -5,6 +5,7 @@
 #include "byte_buffer.h"
 #include "cluster_client.h"
 #include "command_line.h"
+#include "eval_option.h"
 #include "fitness_command.h"
 #include "help.h"
 #include "interactive.h"
@@ -64,14 +65,18 @@ static size_t size_without_line_end(const struct byte_buffer *content)
 static int run_help(struct cluster_client *client, const struct command_line *line)
 {
     struct byte_buffer text = {0};
-    if (!cluster_client_learn_commands(client, client->options.timeout_ms)) {
+    const bool is_told = help_is_own(line->arguments + 1, line->count - 1) ||
+                         cluster_client_learn_commands(client, client->options.timeout_ms);
+    const bool found = help_print(&text, &client->commands, line->arguments + 1, line->count - 1, 80);
+    if (found || is_told) {
+        text_write(&text, found ? stdout : stderr);
+    }
+    byte_buffer_deinit(&text);
+    if (!is_told) {
         fputs("kvcli: no node told its commands: none could be reached, or the user may not run COMMAND\n",
               stderr);
         return EXIT_CODE_NOT_EXECUTED;
     }
-    bool found = help_print(&text, &client->commands, line->arguments + 1, line->count - 1, 80);
-    text_write(&text, found ? stdout : stderr);
-    byte_buffer_deinit(&text);
     return found ? EXIT_CODE_OK : EXIT_CODE_USAGE;
 }
 
@@ -80,8 +85,13 @@ static int run_command(struct runner *runner, const struct options *options, int
     struct command_line line = {0};
     struct byte_buffer content = {0};
     int exit_code = EXIT_CODE_USAGE;
-    for (int i = options->first_argument; i < argc; i++) {
+    for (int i = options->first_argument; i < argc && options->script_file == NULL; i++) {
         command_line_add(&line, argv[i], strlen(argv[i]));
+    }
+    if (options->script_file != NULL &&
+        !eval_option_make_command(&line, options->script_file, argv + options->first_argument,
+                                  argc - options->first_argument, stderr)) {
+        goto out;
     }
     if (options->last_argument_from_stdin) {
         if (!read_whole_stdin(&content)) {
@@ -107,7 +117,7 @@ static int run_client(const struct options *options, int argc, char **argv)
                                                           .cancel_fd = -1,
                                                           .access = options->access};
     struct cluster_client client;
-    bool one_command = options->first_argument < argc;
+    bool one_command = options->first_argument < argc || options->script_file != NULL;
     bool terminal = isatty(STDOUT_FILENO) == 1;
     struct runner runner = {.client = &client,
                             .form = options->output != OUTPUT_AUTOMATIC ? options->output
@@ -171,11 +181,23 @@ static int print_text(void (*append)(struct byte_buffer *text))
     return EXIT_CODE_OK;
 }
 
+static int print_usage(const struct options *options)
+{
+    if (options->word == NULL) {
+        return print_text(usage_append);
+    }
+    struct byte_buffer text = {0};
+    usage_append_word(&text, own_words_find(options->word));
+    text_write(&text, stdout);
+    byte_buffer_deinit(&text);
+    return EXIT_CODE_OK;
+}
+
 static int run_action(const struct options *options, int argc, char **argv)
 {
     switch (options->action) {
     case OPTIONS_HELP:
-        return print_text(usage_append);
+        return print_usage(options);
     case OPTIONS_PRINT_TABLES:
         return print_text(option_table_append_lines);
     case OPTIONS_VERSION:

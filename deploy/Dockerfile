@@ -44,7 +44,7 @@ RUN apt-get update \
     && useradd --uid 7000 --gid 7000 --home-dir /var/lib/kvd --no-create-home --shell /usr/sbin/nologin kvd \
     && install -d -o kvd -g kvd -m 0750 /var/lib/kvd
 COPY --from=build /src/build/kvd /src/build/kvcli /usr/local/bin/
-ENV KVD_DATA=/var/lib/kvd KVD_LISTEN=0.0.0.0:7000 TMPDIR=/tmp
+ENV KVD_DATA=/var/lib/kvd KVD_LISTEN=0.0.0.0:7000 KVD_DEV_BIND=0.0.0.0 TMPDIR=/tmp
 USER 7000:7000
 WORKDIR /var/lib/kvd
 VOLUME /var/lib/kvd
@@ -52,6 +52,7 @@ EXPOSE 7000 17000
 STOPSIGNAL SIGTERM
 # Healthy: it can serve, for it leads or knows who does. An election is over before five tries have failed. A node that has not
 # got so far since its start, as when it waits for the others to form the cluster, is "starting", for as long as that takes.
+# With the argument `dev`, the container is healthy while its gateway takes writes.
 HEALTHCHECK --interval=2s --timeout=3s --start-period=24h --retries=5 \
-    CMD kvcli --timeout 2s -s "$KVD_DATA/admin.sock" raft status | grep -q '^leader_id:[1-9]'
+    CMD kvcli --timeout 2s -s "$KVD_DATA/admin.sock" raft status | grep -q '^leader_id:[1-9]' || kvd dev status 2>/dev/null
 ENTRYPOINT ["kvd"]

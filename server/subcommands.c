@@ -1,6 +1,7 @@
 /* subcommands.c: see subcommands.h. */
 #include "subcommands.h"
 
+#include "dev_main.h"
 #include "gateway_main.h"
 #include "offline.h"
 #include "offline_salvage.h"
@@ -8,6 +9,8 @@
 #include <string.h>
 
 static const struct subcommand commands[] = {
+    {"dev", "[--faults] [-- COMMAND]", "runs three nodes and a gateway, to try kvd and to test against it",
+     dev_main},
     {"restore", "FILE | ARCHIVE [--until TIME | --before ENTRY] --data DIRECTORY [settings]",
      "makes a backup or an archive the data of a new cluster of one node, and ends", offline_restore},
     {"force-new-cluster", "[--from FOLDER] [--accept-data-loss] [settings]",

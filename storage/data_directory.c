@@ -82,6 +82,14 @@ bool data_directory_parse_map_name(const char *name, uint64_t *generation)
     return true;
 }
 
+static bool is_temporary(const char *path)
+{
+    char *mark = allocate_format("%s/" DATA_DIRECTORY_TEMPORARY, path);
+    const bool has_mark = access(mark, F_OK) == 0;
+    free(mark);
+    return has_mark;
+}
+
 static enum storage_status data_directory_check_filesystem(const char *path, struct storage_error *error)
 {
     struct statfs information;
@@ -89,7 +97,7 @@ static enum storage_status data_directory_check_filesystem(const char *path, str
         return storage_fail_errno(error, path, "examine the filesystem");
     }
     const char *name = data_directory_refused_filesystem((uint32_t)information.f_type);
-    if (name != NULL) {
+    if (name != NULL && !(strcmp(name, "overlayfs") == 0 && is_temporary(path))) {
         return storage_fail(
             error, STORAGE_INCOMPATIBLE,
             "%s: lies on %s, where a database file is not safe (locks and memory maps do not hold "

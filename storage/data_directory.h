@@ -24,6 +24,8 @@ struct map;
 #define DATA_DIRECTORY_ADMIN_SOCKET "admin.sock"
 /* Where the other members were last seen. */
 #define DATA_DIRECTORY_ADDRESSES "ADDRESSES"
+/* An empty file, by which `kvd dev` says that the data will be thrown away. Then it may lie on an overlay. */
+#define DATA_DIRECTORY_TEMPORARY "TEMPORARY"
 
 /* Creates what is missing (mode 0700), syncs the parents of what it created, takes the lock. Then empties the
  * files that an interrupted first start has left unused (uncommitted_file.h), and removes what an interrupted

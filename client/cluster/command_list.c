@@ -16,6 +16,7 @@ static void command_entries_free(struct command_entry *entries, size_t count)
         free(entries[i].name);
         free(entries[i].summary);
         free(entries[i].syntax);
+        free(entries[i].complexity);
         free(entries[i].since);
         free(entries[i].group);
         command_entries_free(entries[i].subcommands, entries[i].subcommands_count);
@@ -256,6 +257,7 @@ static void syntax_append_arguments(struct byte_buffer *syntax, const struct ans
 static void command_entry_document(struct command_entry *entry, const struct answer *documentation, int depth)
 {
     documentation_set(&entry->summary, documentation, "summary");
+    documentation_set(&entry->complexity, documentation, "complexity");
     documentation_set(&entry->since, documentation, "since");
     documentation_set(&entry->group, documentation, "group");
     documentation_set(&entry->syntax, documentation, "syntax");

@@ -15,6 +15,7 @@ struct command_entry {
     char *name;    /* lower case; of a subcommand: without its container */
     char *summary; /* these may be NULL */
     char *syntax;  /* "key value [NX | XX]" */
+    char *complexity;
     char *since;
     char *group;
     bool is_unknown; /* the server has no such command: not to be offered to anybody */

@@ -5,6 +5,7 @@
 #include "answer_print.h"
 #include "answer_shape.h"
 #include "command_line.h"
+#include "document_print.h"
 #include "json.h"
 #include "server_error.h"
 #include "stream_print.h"
@@ -72,7 +73,7 @@ static bool reply_is_plain_text(const struct command_argument *arguments, size_t
             return true;
         }
     }
-    return false;
+    return document_print_asks_for_layout(arguments, count);
 }
 
 const char *runner_outcome_name(int exit_code)
@@ -223,18 +224,20 @@ static bool is_kind_of(const char *name, const char *word)
            (name[0] != '\0' && strchr("pPsS", name[0]) != NULL && strcasecmp(name + 1, word) == 0);
 }
 
-static bool maybe_print_stream(const struct runner *runner, const struct answer *answer,
-                               const struct command_argument *arguments, size_t count)
+/* Streams and JSON documents have forms of their own for people. */
+static bool maybe_print_special(const struct runner *runner, const struct answer *answer,
+                                const struct command_argument *arguments, size_t count)
 {
     struct byte_buffer text = {0};
-    const bool is_stream =
-        runner->form == OUTPUT_HUMAN && stream_print_reply(&text, answer, arguments, count);
-    if (is_stream) {
+    const bool is_special =
+        runner->form == OUTPUT_HUMAN && (stream_print_reply(&text, answer, arguments, count) ||
+                                         document_print_reply(&text, answer, arguments, count));
+    if (is_special) {
         text_write(&text, runner->out);
         fflush(runner->out);
     }
     byte_buffer_deinit(&text);
-    return is_stream;
+    return is_special;
 }
 
 static int runner_execute_one(const struct runner *runner, const struct command_argument *arguments,
@@ -250,7 +253,7 @@ static int runner_execute_one(const struct runner *runner, const struct command_
         char name[ENDPOINT_TEXT_BYTES_MAX];
         fprintf(runner->out, "-> redirected to %s\n", endpoint_format(&result.node, name));
     }
-    int exit_code = maybe_print_stream(runner, &result.answer, arguments, count)
+    int exit_code = maybe_print_special(runner, &result.answer, arguments, count)
                         ? EXIT_CODE_OK
                         : runner_print(runner, &result, reply_is_plain_text(arguments, count));
     if (runner->form != OUTPUT_JSON) {

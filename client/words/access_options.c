@@ -149,6 +149,26 @@ static int open_user(const struct options *options, const char *environment_pass
     return EXIT_CODE_OK;
 }
 
+/* The user and password of -u count like --user and -a. */
+static bool take_login(struct options *options, const char *environment_password, FILE *errors)
+{
+    const bool has_option =
+        options->password != NULL || options->password_file != NULL || options->asks_password;
+    const bool has_other = has_option || (environment_password != NULL && environment_password[0] != '\0');
+    char *user = NULL, *password = NULL;
+    const char *problem = server_url_read_login(options->url.login, has_other, &user, &password);
+    server_url_hide_login(options->url.argument);
+    if (problem == NULL && ((password != NULL && has_option) || (user != NULL && options->user != NULL))) {
+        problem = "the URL and an option both give the user or the password: use one of them";
+    }
+    if (problem != NULL) {
+        fprintf(errors, "kvcli: -u: %s\n", problem);
+    }
+    options->user = user != NULL ? user : options->user;
+    options->password = password != NULL ? password : options->password;
+    return problem == NULL;
+}
+
 static int open_tls(const struct options *options, struct node_access *access, FILE *errors)
 {
     char error[TLS_PROBLEM_BYTES_MAX];
@@ -182,6 +202,9 @@ int access_options_open(struct options *options, const char *environment_passwor
 {
     *access = (struct node_access){0};
     options->access = access;
+    if (options->url.login[0] != '\0' && !take_login(options, environment_password, errors)) {
+        return EXIT_CODE_USAGE;
+    }
     const int exit_code = options->uses_tls ? open_tls(options, access, errors) : EXIT_CODE_OK;
     return exit_code == EXIT_CODE_OK ? open_user(options, environment_password, access, errors) : exit_code;
 }

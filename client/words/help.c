@@ -3,7 +3,9 @@
 
 #include "own_words.h"
 #include "text.h"
+#include "usage.h"
 
+#include <ctype.h>
 #include <string.h>
 
 static const char *group_of(const struct command_entry *entry)
@@ -68,9 +70,51 @@ static void help_append_entry(struct byte_buffer *text, const char *container,
     if (entry->summary != NULL) {
         text_append_format(text, "  %s\n", entry->summary);
     }
+    if (entry->complexity != NULL) {
+        text_append_format(text, "  cost: %s\n", entry->complexity);
+    }
     if (entry->since != NULL && container[0] == '\0') {
         text_append_format(text, "  group: %s, since: %s\n", group_of(entry), entry->since);
     }
+}
+
+/* "sorted-set", "sorted_set" and "sortedset" are the same. */
+static bool is_group(const char *group, const char *typed)
+{
+    for (;; group++, typed++) {
+        group += strspn(group, "-_");
+        typed += strspn(typed, "-_");
+        if (*group == '\0' || tolower((unsigned char)*group) != tolower((unsigned char)*typed)) {
+            return *group == '\0' && *typed == '\0';
+        }
+    }
+}
+
+static bool help_append_members(struct byte_buffer *text, const struct command_list *list, const char *group)
+{
+    bool is_found = false;
+    for (size_t i = 0; i < list->count; i++) {
+        if (!list->entries[i].is_unknown && is_group(group_of(&list->entries[i]), group)) {
+            help_append_entry(text, "", &list->entries[i]);
+            is_found = true;
+        }
+    }
+    if (!is_found) {
+        text_append(text, list->count == 0 ? "no such group (no node could be asked)"
+                                           : "no such group. There are:");
+        for (size_t i = 0; i < list->count; i++) {
+            if (group_is_first(list, i) && !list->entries[i].is_unknown) {
+                text_append_format(text, " @%s", group_of(&list->entries[i]));
+            }
+        }
+        text_append(text, "\n");
+    }
+    return is_found;
+}
+
+bool help_is_own(const struct command_argument *arguments, size_t count)
+{
+    return count == 1 && own_words_find(arguments[0].bytes) != NULL;
 }
 
 bool help_print(struct byte_buffer *text, const struct command_list *list,
@@ -80,18 +124,19 @@ bool help_print(struct byte_buffer *text, const struct command_list *list,
         help_append_all(text, list, columns < 20 ? 20 : columns);
         return true;
     }
+    if (help_is_own(arguments, count)) {
+        usage_append_word(text, own_words_find(arguments[0].bytes));
+        return true;
+    }
+    if (arguments[0].bytes[0] == '@') {
+        return help_append_members(text, list, arguments[0].bytes + 1);
+    }
     const struct command_entry *entry = command_list_find(list, arguments[0].bytes, arguments[0].size);
     entry = entry != NULL && entry->is_unknown ? NULL : entry;
     const struct command_entry *subcommand =
         entry != NULL && count > 1
             ? command_entry_find_subcommand(entry, arguments[1].bytes, arguments[1].size)
             : NULL;
-    const struct own_word *word = own_words_find(arguments[0].bytes);
-    if (entry == NULL && count == 1 && word != NULL) {
-        text_append_format(text, "%s %s\n  %s\n  group: kvcli's own words\n", word->name, word->syntax,
-                           word->summary);
-        return true;
-    }
     if (entry == NULL || (count > 1 && subcommand == NULL)) {
         text_append(text, "no such command: ");
         for (size_t i = 0; i < count && i < 2; i++) {

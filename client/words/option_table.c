@@ -2,7 +2,6 @@
 #include "option_table.h"
 
 #include "option_values.h"
-#include "own_words.h"
 #include "text.h"
 
 #include <assert.h>
@@ -35,6 +34,9 @@ const struct option_row OPTION_ROWS[] = {
     {'h', NULL, "HOST", "one node to ask first; default: 127.0.0.1", TEXT(host)},
     {'p', NULL, "PORT", "its port; default: 7000", TEXT(port)},
     {'s', NULL, "SOCKET", "the node with this Unix socket", TEXT(socket)},
+    {'u', NULL, "URL",
+     "redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE], or rediss:// for TLS; default port: 6379",
+     TEXT(url.argument)},
     {'n', NULL, "NUMBER", "the database, 0 to 255; default: 0", .kind = OPTION_IS_DATABASE},
     {0, "user", "NAME", "log in as this user, not as 'default'", TEXT(user)},
     {0, "passfile", "FILE", "the password is in this file", TEXT(password_file)},
@@ -60,6 +62,8 @@ const struct option_row OPTION_ROWS[] = {
     {0, "raw", NULL, "print replies as they are; default, but not on a terminal", CHOICE(output, OUTPUT_RAW)},
     {0, "no-raw", NULL, "print replies as for people; default on a terminal", CHOICE(output, OUTPUT_HUMAN)},
     {'x', NULL, NULL, "read the last argument from standard input", FLAG(last_argument_from_stdin)},
+    {0, "eval", "FILE", "run this Lua script. Its keys follow, then a comma by itself, then its arguments",
+     TEXT(script_file)},
     {'3', NULL, NULL, "speak RESP3", CHOICE(protocol, 3)},
     {0, "watch", NULL, "status: again and again, until q or Ctrl-C", FLAG(watch)},
     {0, "interval", "TIME",
@@ -236,12 +240,49 @@ static void append_wrapped(struct byte_buffer *text, const char *help, size_t co
     text_append(text, "\n");
 }
 
-void option_table_append_help(struct byte_buffer *text)
+static unsigned tasks_of(const char *word)
+{
+    static const struct {
+        const char *word;
+        unsigned tasks;
+    } words[] = {{"import", IMPORTS | MOVE_IMPORT_USERS | MOVE_IMPORT_ABORT | MOVE_CHECK},
+                 {"export", EXPORTS},
+                 {"diff", MOVE_DIFF},
+                 {"switch", SWITCHES},
+                 {"pull", MOVE_PULL},
+                 {"upload", MOVE_UPLOAD},
+                 {"download", MOVE_DOWNLOAD},
+                 {"backups", MOVE_LIST_BACKUPS}};
+    unsigned tasks = 0;
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        tasks |= strcmp(words[i].word, word) == 0 ? words[i].tasks : 0;
+    }
+    return tasks;
+}
+
+/* Without tasks, the help names the words: "backup, archive: ...". There "add" stands for all changes. */
+static bool is_for(const struct option_row *row, const struct own_word *word)
+{
+    if (row->tasks != 0) {
+        return (row->tasks & tasks_of(word->name)) != 0;
+    }
+    const char *name = word->kind == OWN_WORD_CHANGE ? "add" : word->name;
+    for (const char *at = row->help; (at = strstr(at, name)) != NULL; at++) {
+        const char *end = at + strlen(name);
+        if ((at == row->help || at[-1] == ' ') &&
+            (*end == ':' || *end == ',' || strncmp(end, " --", 3) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void option_table_append_help(struct byte_buffer *text, const struct own_word *word)
 {
     for (size_t i = 0; i < OPTION_ROWS_COUNT; i++) {
         const struct option_row *row = &OPTION_ROWS[i];
         char form[80], letter[8] = "   ";
-        if (row->help == NULL) {
+        if (row->help == NULL || (word != NULL && !is_for(row, word))) {
             continue;
         }
         if (row->letter != 0) {

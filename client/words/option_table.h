@@ -4,6 +4,7 @@
 #define OPTION_TABLE_H
 
 #include "byte_buffer.h"
+#include "own_words.h"
 
 #include <getopt.h>
 #include <stdbool.h>
@@ -50,8 +51,8 @@ void option_table_make_forms(struct option_forms *forms, const char *word);
 /* By what getopt_long() has returned for it. */
 const struct option_row *option_table_find(int code);
 
-/* All options, each with its help beside it. */
-void option_table_append_help(struct byte_buffer *text);
+/* The options that are meant for this word, each with its help beside it. NULL: all options. */
+void option_table_append_help(struct byte_buffer *text, const struct own_word *word);
 /* Options and kvcli's own words for other programs: a line for each, with tabs between the fields:
  *   option  LETTER  NAME  ARGUMENT  HELP
  *   word    NAME    SYNTAX  SUMMARY */

@@ -5,6 +5,7 @@
 #include "endpoint.h"
 #include "move_options.h"
 #include "node_tls.h"
+#include "server_url.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -48,6 +49,11 @@ struct options {
     const char *host, *port; /* -h and -p, as given; they are in `nodes` too */
     const char *socket;      /* -s, the same */
     bool cluster_given;      /* -c */
+    struct {                 /* -u. Its hosts, database and TLS are in the other fields */
+        char *argument;      /* in argv; NULL: not given */
+        char login[SERVER_URL_BYTES_MAX];
+    } url;
+    const char *script_file; /* --eval */
     unsigned database;       /* -n */
     bool database_given;
     bool uses_tls;

@@ -12,6 +12,8 @@
 #include <string.h>
 #include <strings.h>
 
+#define NO_CLUSTER_MODE "kvcli always follows redirects, so leave out the -c of redis-cli."
+
 static const char default_nodes[] = "127.0.0.1:7000,127.0.0.1:7001,127.0.0.1:7002";
 
 static bool options_parse_time(const char *text, double milliseconds_max, uint64_t *milliseconds)
@@ -93,12 +95,42 @@ static bool options_set_socket(struct options *options, char *error, size_t erro
     return true;
 }
 
+static bool options_set_url(struct options *options, char *error, size_t error_bytes)
+{
+    char *text = allocate_copy(options->url.argument, strlen(options->url.argument));
+    struct server_url url = {0};
+    options->nodes.count = 0;
+    const char *problem = strlen(text) >= sizeof options->url.login
+                              ? "the URL is too long"
+                              : server_url_split(text, SERVER_URL_PORT, &url, &options->nodes);
+    if (problem == NULL && url.database != NULL && !options->database_given) {
+        options->database_given = true;
+        problem =
+            database_choice_parse(url.database, &options->database) ? NULL : "the URL has no valid database";
+    }
+    snprintf(options->url.login, sizeof options->url.login, "%s", url.login != NULL ? url.login : "");
+    options->uses_tls |= url.uses_tls;
+    if (problem != NULL) {
+        snprintf(error, error_bytes, "-u: %s", problem);
+    }
+    free(text);
+    return problem == NULL;
+}
+
 /* One node, if it was named. */
 static bool options_set_node(struct options *options, char *error, size_t error_bytes)
 {
     bool host_given = options->host != NULL || options->port != NULL;
+    if (options->url.argument != NULL && (options->cluster_given || host_given || options->socket != NULL)) {
+        snprintf(error, error_bytes, "-u names a node, and so do -c, -h, -p and -s: use one of them");
+        return false;
+    }
+    if (options->url.argument != NULL) {
+        return options_set_url(options, error, error_bytes);
+    }
     if (options->cluster_given && host_given) {
-        snprintf(error, error_bytes, "-c names nodes, and so do -h and -p: use one of them");
+        snprintf(error, error_bytes,
+                 "-c names nodes, and so do -h and -p: use one of them. " NO_CLUSTER_MODE);
         return false;
     }
     if (options->socket != NULL && (options->cluster_given || host_given)) {
@@ -192,6 +224,19 @@ static bool options_apply(struct options *options, const struct option_row *row,
     return true;
 }
 
+/* No host begins with a dash. So in "-c -p 7000", the value of -c is missing. */
+static bool lacks_address(const struct option_row *row, char *error, size_t error_bytes)
+{
+    const bool takes_address =
+        row->kind == OPTION_IS_FROM || (row->letter != 0 && strchr("chsu", row->letter));
+    if (!takes_address || optarg[0] != '-') {
+        return false;
+    }
+    snprintf(error, error_bytes, "%s is missing before %.20s%s", row->argument, optarg,
+             row->letter == 'c' ? ". " NO_CLUSTER_MODE : "");
+    return true;
+}
+
 /* The options from `optind` up to the first word that is none. */
 static bool options_parse_run(struct options *options, int argc, char *const *argv, char *error,
                               size_t error_bytes)
@@ -207,6 +252,9 @@ static bool options_parse_run(struct options *options, int argc, char *const *ar
         if (option == ':' && optopt == 'h') { /* -h alone asks for help */
             options->action = OPTIONS_HELP;
             return true;
+        }
+        if (option != '?' && option != ':' && lacks_address(option_table_find(option), error, error_bytes)) {
+            return false;
         }
         if (option == '?' || option == ':') {
             const char *word = at > 0 && at < argc ? argv[at] : argv[optind - 1];
@@ -298,11 +346,6 @@ static bool options_parse_word(struct options *options, const struct own_word *w
         snprintf(error, error_bytes, "archive: '%.80s' is one argument too many", options->arguments[1]);
         return false;
     }
-    if ((archives || options->action == OPTIONS_MOVE) && options->database != 0) {
-        snprintf(error, error_bytes, "%s works on all databases, so it takes no -n%s", word->name,
-                 archives ? "" : ". import, diff and pull take --database");
-        return false;
-    }
     return options->action != OPTIONS_MOVE || options_check_move(options, error, error_bytes);
 }
 
@@ -346,6 +389,7 @@ static bool options_check_place(const struct options *options, char *error, size
         {options->watch, OPTIONS_STATUS, "--watch is for 'kvcli status'"},
         {options->from_given && options->action != OPTIONS_ARCHIVE, OPTIONS_BACKUP,
          "--from is for 'kvcli backup' and archive"},
+        {options->script_file != NULL, OPTIONS_COMMAND, "--eval takes only keys and arguments"},
         {options->stale, OPTIONS_BACKUP, "--stale is for 'kvcli backup'"},
         {options->no_wait, OPTIONS_CHANGE, "--no-wait is for changes of the members, as 'kvcli add'"},
         {options->pattern != NULL && !scans && !pulls, OPTIONS_SCAN,
@@ -390,6 +434,17 @@ const char *options_take_authority(struct options *options, const char *environm
     return NULL;
 }
 
+static bool options_check_database(const struct options *options, char *error, size_t error_bytes)
+{
+    const bool archives = options->action == OPTIONS_ARCHIVE && !options->archive.finds;
+    if ((archives || options->action == OPTIONS_MOVE) && options->database != 0) {
+        snprintf(error, error_bytes, "%s works on all databases, so it takes no -n%s", options->word,
+                 archives ? "" : ". import, diff and pull take --database");
+        return false;
+    }
+    return true;
+}
+
 static bool options_check_access(const struct options *options, char *error, size_t error_bytes)
 {
     const struct node_tls_settings *tls = &options->tls;
@@ -423,7 +478,8 @@ bool options_parse(struct options *options, int argc, char *const *argv, const c
     }
     options->first_argument = optind;
     bool asks = options->action != OPTIONS_COMMAND;
-    const struct own_word *word = !asks && optind < argc ? own_words_find(argv[optind]) : NULL;
+    const bool has_script = options->script_file != NULL;
+    const struct own_word *word = !asks && !has_script && optind < argc ? own_words_find(argv[optind]) : NULL;
     bool own = word != NULL && options_word_action(word->kind) != OPTIONS_COMMAND &&
                !(optind + 1 < argc && options_name_subcommand(word, argv[optind + 1]));
     if (own) {
@@ -438,7 +494,8 @@ bool options_parse(struct options *options, int argc, char *const *argv, const c
     }
     if (!options_check_place(options, error, error_bytes) ||
         !options_check_access(options, error, error_bytes) ||
-        !options_set_node(options, error, error_bytes)) {
+        !options_set_node(options, error, error_bytes) ||
+        !options_check_database(options, error, error_bytes)) {
         return false;
     }
     const char *alone = options->action == OPTIONS_PIPE ? "--pipe" : options_scanning_option(options);
@@ -446,7 +503,8 @@ bool options_parse(struct options *options, int argc, char *const *argv, const c
         snprintf(error, error_bytes, "%s takes no command, but got '%.80s'", alone, argv[optind]);
         return false;
     }
-    if (options->last_argument_from_stdin && (own || (!asks && options->first_argument >= argc))) {
+    if (options->last_argument_from_stdin &&
+        (own || (!asks && !has_script && options->first_argument >= argc))) {
         snprintf(error, error_bytes, "-x needs a command whose last argument it is to read");
         return false;
     }

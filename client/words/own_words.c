@@ -25,7 +25,7 @@ const struct own_word OWN_WORDS[] = {
      OWN_WORD_FINALIZE, 0, 0},
     {"follow", "key [id]", "prints a stream as it grows: from now, or after an id (0: all)", OWN_WORD_FOLLOW,
      1, 2},
-    {"help", "[command]", "this list, or one command", OWN_WORD_HELP, 0, 2},
+    {"help", "[command | @group]", "this list, one command, or a group such as @list", OWN_WORD_HELP, 0, 2},
     {"import", "file | url", "copies the data of Redis, and follows its writes", OWN_WORD_MOVE, 0, 1},
     {"promote", "id", "makes a learner a voter, when it has caught up", OWN_WORD_CHANGE, 1, 1},
     {"pull", "archive | file | host:port", "copies keys from a backup, an archive or another cluster",

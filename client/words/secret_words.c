@@ -31,7 +31,7 @@ static bool has_password_option(const struct command_line *line)
     for (size_t i = 1; own_words_find(line->arguments[0].bytes) != NULL && i < line->count; i++) {
         const char *word = line->arguments[i].bytes;
         found = found || strncmp(word, "--pas", 5) == 0 ||
-                (word[0] == '-' && word[1] != '-' && strchr(word, 'a'));
+                (word[0] == '-' && word[1] != '-' && strpbrk(word, "au"));
     }
     return found;
 }

@@ -28,14 +28,15 @@ void usage_append(struct byte_buffer *text)
               "       kvcli [options] pull ARCHIVE | FILE | HOST:PORT [--pattern 'user:*'] [--replace]\n"
               "       kvcli [options] --pipe < COMMANDS\n"
               "       kvcli [options] --scan | --bigkeys | --memkeys [--pattern 'user:*'] [--count N]\n"
-              "       kvcli [options] help [command]\n"
+              "       kvcli [options] --eval FILE [KEY...] [, ARGUMENT...]\n"
+              "       kvcli [options] help [command | @group]\n"
               "\n"
               "A client of kvd. It finds the leader from any node, follows redirects, and goes on to\n"
               "other nodes when one fails. Without a command it is interactive on a terminal; otherwise\n"
               "it executes one command per line of its standard input.\n"
               "\n"
               "options:\n");
-    option_table_append_help(text);
+    option_table_append_help(text, NULL);
     text_append(text, "\n"
                       "exit codes:\n"
                       "  0  the command was answered         status: a leader, and all nodes are well\n"
@@ -58,4 +59,17 @@ void usage_append(struct byte_buffer *text)
                       "  KVCLI_REDIS_AUTH  the password of the server that a redis:// URL names\n"
                       "  KVCLI_SENTINEL_AUTH  the password of its Sentinels, if they have their own\n"
                       "  NO_COLOR        no colours\n");
+}
+
+void usage_append_word(struct byte_buffer *text, const struct own_word *word)
+{
+    struct byte_buffer options = {0};
+    option_table_append_help(&options, word);
+    text_append_format(text, "%s %s\n  %s\n  group: kvcli's own words\n", word->name, word->syntax,
+                       word->summary);
+    if (byte_buffer_size(&options) > 0) {
+        text_append_format(text, "\noptions:\n%skvcli --help also lists those for connecting.\n",
+                           text_c_string(&options));
+    }
+    byte_buffer_deinit(&options);
 }

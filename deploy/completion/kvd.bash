@@ -7,6 +7,7 @@ declare -gA _kvd_value=() _kvd_kind=() _kvd_options=() _kvd_words=()
 @command@ _kvd_words[kvcli]+='{name} '
 @subcommand@ _kvd_words[kvcli {command}]+='{name} '
 _kvd_words[kvcli help]=${_kvd_words[kvcli]}
+_kvd_words[kvd dev]='kill freeze wake restart wait status quit'
 _kvd_words[kvd-setup]='init invite join user rotate start'
 
 _kvd_complete_value() {

@@ -1,14 +1,13 @@
-/* redis_url.c: see redis_url.h. Messages never repeat the URL, because it may hold a password. */
+/* redis_url.c: see redis_url.h. */
 #include "redis_url.h"
 
 #include "access_options.h"
 #include "allocate.h"
-#include "typed_text.h"
+#include "server_url.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 
-enum { REDIS_PORT = 6379, SENTINEL_PORT = 26379 };
+enum { SENTINEL_PORT = 26379 };
 
 #define PASSWORD_ADVICE "Give the password in KVCLI_REDIS_AUTH, or with --redis-passfile."
 
@@ -19,76 +18,26 @@ static void require(struct move *move, bool holds, const char *otherwise)
     }
 }
 
-static void read_hosts(struct move *move, char *rest, struct endpoint_list *addresses)
+static void read_login(struct move *move, char *login, struct options *options, const char **password)
 {
-    require(move, strchr(rest, '?') == NULL,
-            "the URL has a library's options after '?'. Leave them out; see --redis-cacert and --redis-sni.");
-    char *hosts = strsep(&rest, "/");
-    char database[24];
-    (void)snprintf(database, sizeof database, "%lu", move->database);
-    require(move, rest == NULL || rest[0] == '\0' || strcmp(rest, database) == 0,
-            "the URL must end after the port: all databases move together, unless --database names one");
-    for (const char *host; (host = strsep(&hosts, ",")) != NULL;) {
-        struct endpoint address;
-        require(move,
-                endpoint_parse(host, strlen(host),
-                               move_has(move, OPTION_SENTINEL) ? SENTINEL_PORT : REDIS_PORT, &address) &&
-                    address.host[0] != '\0',
-                "the URL has no valid HOST:PORT");
-        (void)endpoint_list_add(addresses, &address);
+    const bool has_other = (*password != NULL && (*password)[0] != '\0') || options->password_file != NULL;
+    const bool names_user = login[0] != ':';
+    char *user = NULL, *own = NULL;
+    const char *problem = server_url_read_login(login, has_other, &user, &own);
+    require(move, problem == NULL, problem);
+    require(move, own == NULL || options->password_file == NULL,
+            "the URL has a password, so --redis-passfile does not fit");
+    require(move, !names_user || own != NULL || has_other, "the URL names a user. " PASSWORD_ADVICE);
+    options->user = user;
+    if (own == NULL) {
+        return;
     }
-}
-
-/* %40 is '@'. A percent sign before anything else stays. */
-static char *decode(struct move *move, char *text)
-{
-    char *to = text;
-    for (const char *from = text; *from != '\0'; to++) {
-        if (from[0] == '%' && isxdigit((unsigned char)from[1]) && isxdigit((unsigned char)from[2])) {
-            *to = (char)strtoul((const char[]){from[1], from[2], '\0'}, NULL, 16);
-            require(move, *to != '\0', "the URL has %00 in its user or password");
-            from += 3;
-        } else {
-            *to = *from++;
-        }
-    }
-    *to = '\0';
-    return text;
-}
-
-/* The next user who lists processes finds nothing any more. */
-static void hide_login(struct move *move, const char *login)
-{
-    char *in_arguments = strstr(strstr(move->argument, "://"), login);
-    if (in_arguments != NULL) {
-        memset(in_arguments, 'x', strlen(login));
-    }
+    *password = own;
+    server_url_hide_login(strchr(move->argument, ':'));
     if (!move->options->hides_password_warning) {
         (void)fputs("kvcli: warning: other users of this machine may have seen the password in the URL; use "
                     "KVCLI_REDIS_AUTH or --redis-passfile\n",
                     stderr);
-    }
-}
-
-/* A single word is the password, as for redis-cli, unless one is given elsewhere. Then it is the user. */
-static void read_login(struct move *move, char *login, struct options *options, const char **password)
-{
-    char *colon = strchr(login, ':');
-    const bool has_other = (*password != NULL && (*password)[0] != '\0') || options->password_file != NULL;
-    const bool has_own = colon != NULL ? colon[1] != '\0' : !has_other;
-    require(move, !has_own || options->password_file == NULL,
-            "the URL has a password, so --redis-passfile does not fit");
-    if (has_own) {
-        hide_login(move, login);
-        *password = decode(move, colon != NULL ? colon + 1 : login);
-    }
-    if (colon != NULL) {
-        *colon = '\0';
-    }
-    if (login[0] != '\0' && (colon != NULL || !has_own)) {
-        require(move, has_own || has_other, "the URL names a user. " PASSWORD_ADVICE);
-        /* Before Redis 6, AUTH takes no user. */
-        options->user = strcmp(decode(move, login), "default") == 0 ? NULL : login;
     }
 }
 
@@ -102,7 +51,7 @@ static void open_access(struct move *move, char *login, bool uses_tls, struct no
                                       .key_file = move_option(move, OPTION_REDIS_KEY),
                                       .server_name = move_option(move, OPTION_REDIS_SERVER_NAME),
                                       .is_for_redis = true}};
-    if (login != NULL && login[0] != '\0') {
+    if (login != NULL) {
         read_login(move, login, &options, &password);
     }
     require(move, (options.tls.certificate_file == NULL) == (options.tls.key_file == NULL),
@@ -118,23 +67,15 @@ static void open_access(struct move *move, char *login, bool uses_tls, struct no
 
 void redis_url_read(struct move *move, struct endpoint_list *addresses, struct node_access *access)
 {
-    char *copy = allocate_format("%s", move->argument), *rest = typed_text_clean(copy, false);
-    const struct argument scheme = argument_of_text(strsep(&rest, ":"));
-    require(move, word_is_among(scheme, "redis rediss valkey valkeys unix") && strncmp(rest, "//", 2) == 0,
-            "a URL begins with redis://, rediss:// or unix://");
-    rest += 2;
-    char *login_end = rest[0] == '/' ? NULL : strrchr(rest, '@'), *login = login_end != NULL ? rest : NULL;
-    if (login_end != NULL) {
-        *login_end = '\0';
-        rest = login_end + 1;
-    }
-    if (word_is_among(scheme, "unix")) {
-        require(move, endpoint_set_socket(&addresses->items[addresses->count++], rest),
-                "the URL has no valid path");
-    } else {
-        read_hosts(move, rest, addresses);
-    }
-    open_access(move, login, word_is_among(scheme, "rediss valkeys"), access);
+    char *copy = allocate_format("%s", move->argument), database[24];
+    struct server_url url;
+    const char *problem = server_url_split(
+        copy, move_has(move, OPTION_SENTINEL) ? SENTINEL_PORT : SERVER_URL_PORT, &url, addresses);
+    require(move, problem == NULL, problem);
+    (void)snprintf(database, sizeof database, "%lu", move->database);
+    require(move, url.database == NULL || strcmp(url.database, database) == 0,
+            "the URL must end after the port: all databases move together, unless --database names one");
+    open_access(move, url.login, url.uses_tls, access);
     free(copy);
 }
 

@@ -1,4 +1,4 @@
-/* redis_url.h: redis://[USER[:PASSWORD]@]HOST[:PORT][,HOST[:PORT]...], rediss:// for TLS, or unix:///PATH. */
+/* redis_url.h: how a move reaches the server that its URL names (server_url.h). */
 #ifndef REDIS_URL_H
 #define REDIS_URL_H
 

@@ -24,6 +24,7 @@
  */
 #include "formation.h"
 
+#include "eviction_policy.h"
 #include "membership.h"
 #include "peers.h"
 #include "replica_state.h"
@@ -302,6 +303,11 @@ void formation_on_stored(struct replica *replica, const struct log_identity *ide
     if (replica->options.id_source == REPLICA_ID_WANTED) {
         replica_stop(replica, REPLICA_AGAIN, "it has its number");
         return;
+    }
+    /* A new cluster has no cache. At its start, this node did not know yet that the cluster would be new. */
+    if (identity->members_count != 0 && replica->options.eviction_policy != EVICT_NOTHING) {
+        replica_log(replica, REPLICA_LOG_WARNING, "policy-without-cache", "reason=\"%s\"",
+                    EVICTION_POLICY_WITHOUT_CACHE);
     }
     if (formation_is_proposer(replica)) {
         send_step_to_all(replica, BUS_FORMATION_COMMIT);

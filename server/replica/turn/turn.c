@@ -86,7 +86,9 @@ static void note_leader_change(struct replica *replica)
     }
     if (leader != replica->seen.leader || (leader != RAFT_NODE_NONE && term != replica->seen.term)) {
         replica_log(replica, REPLICA_LOG_INFO, leader == RAFT_NODE_NONE ? "leader-lost" : "leader-known",
-                    "leader=%llu term=%llu", (unsigned long long)leader, (unsigned long long)term);
+                    "leader=%llu term=%llu",
+                    (unsigned long long)(leader == RAFT_NODE_NONE ? replica->seen.leader : leader),
+                    (unsigned long long)term);
     }
     if (leader != RAFT_NODE_NONE) {
         replica->leaderless_since_ms = 0;

@@ -431,15 +431,24 @@ static void tell_that_it_only_joins(const struct runtime *runtime)
 static void log_start(const struct runtime *runtime)
 {
     const struct config *config = runtime->config;
+    const char *const ports[][2] = {{"listen", config->listen},
+                                    {"tls-listen", config->tls_listen},
+                                    {"plain-listen", config->plain_listen},
+                                    {"tls-plain-listen", config->tls_plain_listen},
+                                    {"sentinel-listen", config->sentinel_listen},
+                                    {"tls-sentinel-listen", config->tls_sentinel_listen},
+                                    {"role-listen", config->role_listen},
+                                    {"tls-role-listen", config->tls_role_listen}};
     struct log_fields fields = {0};
 
     log_fields_add_number(&fields, "pid", (uint64_t)getpid());
+    log_fields_add_text(&fields, "version", KVD_VERSION);
+    log_fields_add_text(&fields, "build", KVD_BUILD);
     log_fields_add_text(&fields, "data", config->data);
-    if (config->listen[0] != '\0') {
-        log_fields_add_text(&fields, "listen", config->listen);
-    }
-    if (config->tls_listen[0] != '\0') {
-        log_fields_add_text(&fields, "tls-listen", config->tls_listen);
+    for (size_t i = 0; i < sizeof ports / sizeof ports[0]; i++) {
+        if (ports[i][1][0] != '\0') {
+            log_fields_add_text(&fields, ports[i][0], ports[i][1]);
+        }
     }
     if (config->http_listeners_count > 0) {
         const struct config_listener *listener = &config->http_listeners[0];

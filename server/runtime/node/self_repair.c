@@ -31,6 +31,7 @@ static struct {
     struct note note;
     char variable[sizeof NOTE_NAME + 2 * sizeof(struct note)];
     atomic_bool has_begun;
+    int parent_death_signal; /* only the first thread has it, and any thread may start the program again */
 } restart;
 
 /* ---- the note ---- */
@@ -143,6 +144,7 @@ void self_repair_start(char **arguments, char **environment)
     restart.environment[0] = restart.variable;
     memcpy(restart.environment + 1, environment, count * sizeof(char *));
     restart.arguments = arguments;
+    (void)prctl(PR_GET_PDEATHSIG, &restart.parent_death_signal);
     if (has_note) {
         (void)prctl(PR_SET_NAME, program_invocation_short_name); /* or it would be "exe" */
         judge(&restart.note);
@@ -186,6 +188,7 @@ void self_repair_restart(const struct self_repair_failure *failure)
     next.failure = *failure;
     write_note(&next);
     close_files_at_exec();
+    (void)prctl(PR_SET_PDEATHSIG, (unsigned long)restart.parent_death_signal);
     (void)sigemptyset(&blocked);
     (void)sigaddset(&blocked, SIGHUP);
     (void)pthread_sigmask(SIG_SETMASK, &blocked, &before);

@@ -321,7 +321,7 @@ static const char *environment_value(char *const *environment, const char *name)
     return NULL;
 }
 
-/* A node passes over the variables of a gateway, so that both can share an environment. */
+/* A node passes over the variables of a gateway and of kvd dev, so that all can share an environment. */
 static void read_environment(struct source *source, char *const *environment)
 {
     const char *prefix = source->config->table->prefix;
@@ -332,7 +332,8 @@ static void read_environment(struct source *source, char *const *environment)
         }
         const char *name = *environment + strlen(prefix);
         if (strncmp(name, "CONFIG=", strlen("CONFIG=")) != 0 &&
-            strncmp(name, "GATEWAY_", strlen("GATEWAY_")) != 0) {
+            strncmp(name, "GATEWAY_", strlen("GATEWAY_")) != 0 &&
+            strncmp(name, "DEV_", strlen("DEV_")) != 0) {
             read_variable(source, *environment, (size_t)(equals - *environment), equals + 1);
         }
     }

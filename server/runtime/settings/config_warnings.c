@@ -3,6 +3,7 @@
 
 #include "config_certificates.h"
 #include "config_internal.h"
+#include "eviction_policy.h"
 #include "gateway_frames.h"
 #include "process_memory.h"
 #include "queue_names.h"
@@ -268,8 +269,7 @@ void config_find_warnings(const struct config *config, const struct config_facts
              "this node begins with an empty directory, until it knows the users");
     }
     if (facts->lacks_caches) {
-        warn(context, "policy-without-cache",
-             "maxmemory-policy evicts nothing, because no database is a cache: set cache-databases");
+        warn(context, "policy-without-cache", EVICTION_POLICY_WITHOUT_CACHE);
     }
     if (facts->relies_on_hints) {
         warn(context, "address-not-stored",

@@ -20,6 +20,9 @@ static const struct hint HINTS[] = {
      "kvd has no DEBUG. Use OBJECT ENCODING and MEMORY USAGE for a key, RAFT STATUS for the digest, and "
      "CLIENT PAUSE to hold clients."},
     {"", "failover", OTHER_LEADER},
+    {"", "help ?",
+     "Try SET key value, GET key, DEL key and QUIT. COMMAND DOCS SET explains a command, and so does kvcli "
+     "help set."},
     {"", "lolwut", "Use INFO server to see the version."},
     {"", "migrate", "Use kvcli export for all keys, or DUMP, RESTORE and DEL for one."},
     {"", "psync sync replconf",
