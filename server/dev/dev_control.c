@@ -90,56 +90,62 @@ static bool try_answer(struct dev_control *control, const struct dev_caller *cal
 
 /* ---- the terminal ---- */
 
-static void on_terminal(evutil_socket_t file, short what, void *context)
+/* A job in the background must not read: the terminal would stop it. */
+static bool may_read_terminal(void)
 {
-    (void)file;
-    struct dev_control *control = context;
     const pid_t foreground = tcgetpgrp(STDIN_FILENO);
-    /* As a job in the background it must not read: the terminal would stop it. It looks again later. */
-    const bool may_read = foreground < 0 || foreground == getpgrp();
-    if (may_read && (what & EV_READ) != 0) {
-        char line[DEV_ORDER_BYTES_MAX];
-        const ssize_t size = read(STDIN_FILENO, line, sizeof line - 1);
-        if (size == 0 || (size < 0 && errno != EAGAIN && errno != EINTR)) {
-            control->wants_stop = size == 0; /* Ctrl-D */
-            return;
-        }
-        line[size > 0 ? size : 0] = '\0';
-        line[strcspn(line, "\n")] = '\0';
-        (void)snprintf(control->typed, sizeof control->typed, "%s", line + strspn(line, " \t\r"));
-    }
-    (void)event_assign(control->terminal, control->story->cluster->base, may_read ? STDIN_FILENO : -1,
-                       may_read ? EV_READ : 0, on_terminal, control);
-    (void)event_add(control->terminal, may_read ? NULL : &(struct timeval){.tv_usec = 250000});
+    return foreground < 0 || foreground == getpgrp();
 }
 
-void dev_control_read_terminal(struct dev_control *control)
+static void on_terminal(evutil_socket_t file, short what, void *context)
 {
-    control->terminal = event_new(control->story->cluster->base, STDIN_FILENO, EV_READ, on_terminal, control);
-    if (control->terminal == NULL || event_add(control->terminal, NULL) != 0) {
-        abort();
+    struct dev_control *control = context;
+    char line[4096]; /* no line of a terminal is longer */
+    if ((what & EV_READ) == 0 || !may_read_terminal()) {
+        return;
+    }
+    const ssize_t size = read(file, line, sizeof line - 1);
+    control->wants_stop |= size == 0; /* Ctrl-D */
+    control->reads_terminal = size > 0 || (size < 0 && (errno == EAGAIN || errno == EINTR));
+    line[size > 0 ? size : 0] = '\0';
+    const char *order = line + strspn(line, " \t\r");
+    (void)snprintf(control->typed, sizeof control->typed, "%.*s", (int)strcspn(order, "\n"), order);
+}
+
+/* The next line stays unread while an order waits. In the background, it looks again after a while. */
+static void follow_terminal(struct dev_control *control)
+{
+    if (control->typed[0] != '\0' && run(control, control->typed, stdout) != DEV_NOT_YET) {
+        control->typed[0] = '\0';
+        (void)fflush(stdout);
+    }
+    if (control->reads_terminal && control->typed[0] == '\0' &&
+        !event_pending(control->terminal, EV_READ | EV_TIMEOUT, NULL)) {
+        const bool may_read = may_read_terminal();
+        (void)event_assign(control->terminal, control->story->cluster->base, may_read ? STDIN_FILENO : -1,
+                           may_read ? EV_READ : 0, on_terminal, control);
+        (void)event_add(control->terminal, may_read ? NULL : &(struct timeval){.tv_usec = 250000});
     }
 }
 
 /* ---- both ---- */
 
-void dev_control_init(struct dev_control *control, struct dev_story *story)
+void dev_control_init(struct dev_control *control, struct dev_story *story, bool reads_terminal)
 {
     const struct dev_cluster *cluster = story->cluster;
     *control = (struct dev_control){.story = story,
                                     .listener = event_new(cluster->base, cluster->launch->ports->control,
-                                                          EV_READ | EV_PERSIST, on_caller, control)};
-    if (control->listener == NULL || event_add(control->listener, NULL) != 0) {
+                                                          EV_READ | EV_PERSIST, on_caller, control),
+                                    .terminal = event_new(cluster->base, -1, 0, on_terminal, control),
+                                    .reads_terminal = reads_terminal};
+    if (control->listener == NULL || control->terminal == NULL || event_add(control->listener, NULL) != 0) {
         abort();
     }
 }
 
 void dev_control_follow(struct dev_control *control)
 {
-    if (control->typed[0] != '\0' && run(control, control->typed, stdout) != DEV_NOT_YET) {
-        control->typed[0] = '\0';
-        (void)fflush(stdout);
-    }
+    follow_terminal(control);
     for (struct dev_caller *caller = LIST_FIRST(&control->callers), *next; caller != NULL; caller = next) {
         next = LIST_NEXT(caller, link);
         if (caller->is_gone || (strchr(caller->order, '\n') != NULL && try_answer(control, caller))) {
@@ -155,9 +161,7 @@ void dev_control_deinit(struct dev_control *control)
         next = LIST_NEXT(caller, link);
         drop(caller);
     }
-    if (control->terminal != NULL) {
-        event_free(control->terminal);
-    }
+    event_free(control->terminal);
     event_free(control->listener);
 }
 

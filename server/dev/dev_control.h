@@ -12,17 +12,15 @@
 
 struct dev_control {
     struct dev_story *story;
-    struct event *listener;
-    struct event *terminal;          /* NULL: it reads none */
+    struct event *listener, *terminal;
+    bool reads_terminal;             /* on standard input */
     char typed[DEV_ORDER_BYTES_MAX]; /* an order from there that has to wait; "": none */
     LIST_HEAD(, dev_caller) callers;
     bool wants_stop;
 };
 
-void dev_control_init(struct dev_control *control, struct dev_story *story);
+void dev_control_init(struct dev_control *control, struct dev_story *story, bool reads_terminal);
 void dev_control_deinit(struct dev_control *control);
-/* From now on it takes orders from standard input, which is a terminal. */
-void dev_control_read_terminal(struct dev_control *control);
 /* After each turn of the loop: it tries the orders that wait. */
 void dev_control_follow(struct dev_control *control);
 

@@ -230,13 +230,10 @@ static int run(const struct dev_launch *launch, int signals)
     dev_output_init(&dev.output, options->command != NULL);
     dev_cluster_init(&dev.cluster, base, launch, &dev.output);
     dev_story_init(&dev.story, &dev.cluster);
-    dev_control_init(&dev.control, &dev.story);
+    dev_control_init(&dev.control, &dev.story, dev.has_terminal);
     dev_faults_init(&dev.faults, &dev.story, options->has_seed ? options->seed : draw_seed());
     if (options->command == NULL) {
         dev_banner_print(launch, dev.has_terminal, stdout);
-    }
-    if (dev.has_terminal) {
-        dev_control_read_terminal(&dev.control);
     }
     serve(&dev, signals);
     if (options->command == NULL && dev.exit_code < 0) {

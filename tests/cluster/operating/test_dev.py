@@ -1,0 +1,339 @@
+"""kvd dev: on a terminal, for scripts, around a command, and with faults. `make run` is in limits/test_bounds.py."""
+
+import contextlib
+import os
+import pty
+import re
+import select
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+
+from kvcli import KVCLI
+from kvd_cluster import PATIENCE, deaf_to_nothing, free_ports, kvd_binary, release_ports, server_environment, wait_until
+from resp import Connection
+
+NOBODY = 65534
+needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="it needs root")
+
+
+@pytest.fixture
+def environment(scratch):
+    """Scripts find both programs by their names, and temporary data lies in scratch/tmp."""
+    for name in "bin", "tmp":
+        os.mkdir(f"{scratch}/{name}")
+    os.symlink(kvd_binary(), f"{scratch}/bin/kvd")
+    os.symlink(KVCLI, f"{scratch}/bin/kvcli")
+    return {**server_environment(f"{scratch}/sanitizer"), "PATH": f"{scratch}/bin:{os.environ['PATH']}", "TMPDIR": f"{scratch}/tmp"}
+
+
+@pytest.fixture
+def dev(environment):
+    def run(*words, prefix=(), **variables):
+        return subprocess.run([*prefix, "kvd", "dev", *map(str, words)], stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                              env={**environment, **variables}, timeout=120 * PATIENCE)
+    return run
+
+
+@pytest.fixture
+def port():
+    ports = free_ports(57, second_at=10000)
+    yield ports[0]
+    release_ports(port + above for port in ports for above in (0, 10000))
+
+
+@contextlib.contextmanager
+def started(environment, *words, **options):
+    options = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "preexec_fn": deaf_to_nothing, **options}
+    with subprocess.Popen(["kvd", "dev", *map(str, words)], env=environment, text=True, **options) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+class Terminal:
+    """A program whose controlling terminal is ours to type on."""
+
+    def __init__(self, environment, *words):
+        self.file, theirs = pty.openpty()
+        self.process = subprocess.Popen(["setsid", "--ctty", *map(str, words)], stdin=theirs, stdout=theirs, stderr=theirs, env=environment,
+                                        preexec_fn=deaf_to_nothing)
+        os.close(theirs)
+        self.unread = ""
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait()
+        os.close(self.file)
+
+    def type(self, text):
+        os.write(self.file, text.encode())
+
+    def expect(self, pattern):
+        deadline = time.monotonic() + 30 * PATIENCE
+        while not (match := re.search(pattern, self.unread)):
+            assert select.select([self.file], [], [], max(0, deadline - time.monotonic()))[0], (pattern, self.unread)
+            self.unread += os.read(self.file, 65536).decode()
+        self.unread = self.unread[match.end():]
+        return match
+
+
+def is_alive(pid):
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0] != "Z"
+    except (FileNotFoundError, ProcessLookupError):
+        return False
+
+
+def leader_of(status):
+    return int(re.search(r"Node (\d) leads", status)[1])
+
+
+# ---- on a terminal ----
+
+def test_a_person_writes_by_telnet_kills_the_leader_and_brings_it_back(environment, dev, port):
+    with Terminal(environment, "kvd", "dev", "--port", port, "--leader-priority", 0, "--election-timeout", "3s") as terminal:
+        terminal.expect(rf"telnet 127\.0\.0\.1 {port} ")
+        terminal.expect(r"Node \d stands for election \(term \d\)\.")
+        old = int(terminal.expect(r"Node (\d) leads \(term \d\)\.")[1])
+        terminal.expect(rf"The cluster is ready: redis://127\.0\.0\.1:{port + 40}\r\n")
+        with Terminal(environment, "telnet", "127.0.0.1", port + old - 1) as telnet:
+            telnet.expect("Escape character")
+            for typed, reply in (("SET k v", r"\+OK"), ("GET k", r"\$1\r*\nv"), ("DEL k", ":1"), ("GET k", r"\$-1"), ("SET kept 1", r"\+OK"),
+                                 ("HELP", "-ERR unknown command 'HELP'.*Try SET key value")):
+                telnet.type(typed + "\n")
+                telnet.expect(reply)
+        with Terminal(environment, "telnet", "127.0.0.1", port + old % 3) as telnet:
+            telnet.expect("Escape character")
+            telnet.type("GET k\n")
+            telnet.expect(rf"-MOVED \d+ 127\.0\.0\.1:{port + old - 1}")
+
+        terminal.type("kill leader\n")
+        terminal.expect(rf"Node {old} was killed\.")
+        terminal.expect(r"Node \d stands for election")
+        new = int(terminal.expect(r"Node (\d) leads \(term \d+\)\.")[1])
+        terminal.expect(r"Nothing could be written for (\d+ ms|[\d.]+ s)\.")
+        with Connection(f"127.0.0.1:{port + new - 1}") as connection:
+            assert new != old and connection.command("INCR", "kept") == 2
+        terminal.type("restart\n")
+        terminal.expect(rf"Node {old} starts again\.")
+        terminal.expect(rf"Node {old} has caught up, and follows node {new}\.")
+        terminal.expect(r"The cluster is healthy again\.")
+
+        terminal.type("SET k v\n")
+        terminal.expect("Those of Redis go to one of its ports")
+        terminal.type("\x03")
+        terminal.expect("The cluster has stopped")
+        assert terminal.process.wait(30) == 0
+    assert not os.listdir(environment["TMPDIR"])
+
+
+def test_pasted_lines_are_carried_out_in_their_order(environment, port):
+    with Terminal(environment, "kvd", "dev", "--port", port) as terminal:
+        terminal.type("wait\nkill leader\nwait\nstatus\nrestart\nwait\nstatus\n\x04")
+        for pattern in "The cluster is ready", "was killed", "is down", "The gateway takes writes", "starts again", "healthy again", "takes writes":
+            terminal.expect(pattern)
+        assert terminal.process.wait(30) == 0
+
+
+def test_as_a_job_in_the_background_it_leaves_the_terminal_to_the_shell(environment, dev, port):
+    with Terminal({**environment, "PS1": "> "}, "bash", "--norc", "-i") as shell:
+        shell.type(f"kvd dev --port {port} &\n")
+        shell.expect("The cluster is ready")
+        try:
+            shell.type("sleep 0.5\necho $((6 * 7))\n")
+            shell.expect("42")
+            assert dev("status", "--port", port).returncode == 0
+        finally:
+            shell.type("kill -9 %1; echo $((7 * 8))\n")
+            shell.expect("56")
+
+
+# ---- for scripts ----
+
+def test_a_script_freezes_wakes_and_restarts(environment, dev, port):
+    def order(*words):
+        done = dev(*words, "--port", port)
+        return done.returncode, done.stdout + done.stderr
+
+    with started(environment, "--port", port, "--leader-priority", 0) as process:
+        assert order("wait") == (0, "")
+        old = leader_of(order("status")[1])
+        begun = time.monotonic()
+        assert order("freeze", "leader")[0] == order("wait")[0] == 0
+        waited = time.monotonic() - begun
+        code, status = order("status")
+        assert code == 0 and leader_of(status) != old and f"Node {old} is frozen" in status
+        assert order("freeze", old) == (1, f"Node {old} is frozen already.\n")
+        assert order("kill", old % 3 + 1)[0] == 0
+        assert order("status")[0] == order("wait")[0] == order("kill", "leader")[0] == 1
+        assert order("kill", 4) == (1, "There is no node 4.\n")
+        assert order("kill")[0] == order("murder", 1)[0] == 2
+        assert order("wake")[0] == order("restart")[0] == order("wait")[0] == order("restart", "gateway")[0] == order("wait")[0] == 0
+        with Connection(f"127.0.0.1:{port + 40}") as gateway:
+            assert gateway.command("SET", "k", "v") == "OK"
+        assert order("quit")[0] == 0
+        story = process.communicate(timeout=60)[0]
+    assert process.returncode == 0
+    number, unit = re.search(r"is frozen.*?Nothing could be written for ([\d.]+) (m?s)", story, re.DOTALL).groups()
+    assert 0.5 < float(number) / (1000 if unit == "ms" else 1) < waited + 0.06
+    assert "Nothing can be written until a majority runs: 2 of 3 nodes." in story
+
+
+def test_a_settled_cluster_gets_no_commands_from_it(dev):
+    done = dev("--election-timeout", "5s", "--", "sh", "-c", "kvcli config resetstat; sleep 1; kvcli info commandstats")
+    assert "cmdstat_config" in done.stdout and "cmdstat_raft" not in done.stdout, done
+
+
+def test_the_preferred_leader_takes_the_lead_back(environment, dev, port):
+    with started(environment, "--port", port):
+        assert [dev(*words.split(), "--port", port).returncode for words in ("wait", "kill 1", "wait", "restart 1")] == [0] * 4
+        wait_until(lambda: "Node 1 leads" in dev("status", "--port", port).stdout, 60, "node 1", 0.2)
+
+
+# ---- around a command ----
+
+@pytest.mark.parametrize("script, code", [("exit 0", 0), ("exit 7", 7), ("kill -TERM $$", 143)])
+def test_it_ends_with_the_code_of_its_command_and_leaves_nothing(environment, dev, script, code):
+    done = dev("--", "sh", "-c", f'kvcli -u "$REDIS_URL" set k v; kvcli get k; cat "$TMPDIR"/*/node*.pid; {script}')
+    ok, value, *pids = done.stdout.split()
+    assert (done.returncode, ok, value, len(pids)) == (code, "OK", "v", 3)
+    assert not any(map(is_alive, pids)) and not os.listdir(environment["TMPDIR"])
+
+
+def test_a_command_that_cannot_run_gives_the_codes_of_a_shell(dev, scratch):
+    assert dev("--nodes", 1, "--", "no-such-program").returncode == 127
+    assert dev("--nodes", 1, "--", scratch).returncode == 126
+
+
+def test_the_command_gets_a_signal_and_can_still_use_the_cluster(environment):
+    script = "trap 'kvcli set k v; exit 9' TERM; echo begun; for i in $(seq 600); do sleep 0.1; done"
+    with started(environment, "--nodes", 1, "--", "sh", "-c", script, stderr=subprocess.DEVNULL) as process:
+        assert process.stdout.readline() == "begun\n"
+        process.terminate()
+        assert process.communicate(timeout=60)[0] == "OK\n" and process.returncode == 9
+
+
+def test_eight_run_side_by_side_each_with_its_own_data(environment, scratch):
+    script = f'kvcli incr n; echo "$REDIS_URL"; touch {scratch}/$$.up; until [ "$(ls {scratch}/*.up | wc -l)" = 8 ]; do sleep 0.1; done; kvd dev kill 3'
+    with contextlib.ExitStack() as stack:
+        processes = [stack.enter_context(started(environment, "--", "sh", "-c", script, stderr=subprocess.DEVNULL)) for _ in range(8)]
+        counts, urls = zip(*(process.communicate(timeout=120 * PATIENCE)[0].split() for process in processes))
+    assert [process.returncode for process in processes] == [0] * 8 and set(counts) == {"1"} and len(set(urls)) == 8
+
+
+def test_all_die_with_it_even_if_they_are_frozen(environment):
+    script = "kvd dev freeze 2; kvd dev freeze gateway; kvd dev status; echo process $$.; echo end; kill -STOP $$"
+    with started(environment, "--", "sh", "-c", script, stderr=subprocess.DEVNULL) as process:
+        pids = re.findall(r"process (\d+)\.", "".join(iter(process.stdout.readline, "end\n")))
+        assert len(pids) == 5 and all(map(is_alive, pids))
+        process.kill()
+        wait_until(lambda: not any(map(is_alive, pids)), 10, "their end")
+
+
+def listening_hosts(port):
+    lines = subprocess.check_output(["ss", "-Hltn"], text=True).splitlines()
+    addresses = [line.split()[3].rsplit(":", 1) for line in lines]
+    return {kind: {host for host, number in addresses if int(number) - port in offsets} for kind, offsets in (("clients", range(57)), ("bus", range(10000, 10003)))}
+
+
+@pytest.mark.parametrize("flags, host", [((), "127.0.0.1"), (("--bind", "127.0.0.2"), "127.0.0.2")])
+def test_it_listens_only_where_it_is_told_to(environment, dev, port, flags, host):
+    with started({**environment, "KVD_LISTEN": "127.0.0.3:%d" % port}, "--port", port, *flags):
+        assert dev("wait", "--port", port).returncode == 0
+        assert listening_hosts(port) == {"clients": {host}, "bus": {"127.0.0.1"}}
+
+
+def test_kept_data_comes_back_at_other_ports(dev, scratch, port):
+    data = f"{scratch}/kept data/here"
+    assert dev("--data", data, "--nodes", 5, "--port", port, "--", "kvcli", "set", "k", "v").returncode == 0
+    assert dev("--data", data, "--", "kvcli", "get", "k").stdout == "v\n"
+    assert "has the data of 5 nodes" in dev("--data", data, "--nodes", 3, "--", "true").stderr
+    assert "another kvd dev uses" in dev("--data", data, "--", "kvd", "dev", "--data", data, "--", "true").stderr
+
+
+def test_a_password_reaches_the_gateway_and_the_url(dev):
+    program = "import os, redis; print(redis.from_url(os.environ['REDIS_URL']).incr('n')); os.system('kvcli get n')"
+    done = dev("--requirepass", "p@ss/ w%41", "--", sys.executable, "-c", program)
+    assert done.stdout == "1\n" and "NOAUTH" in done.stderr and "w%41" not in done.stderr
+
+
+@pytest.mark.parametrize("words, problem", [
+    ("--nodes 8", "from 1 to 7"), ("--port 55534", "from 1 to 55533"), ("--bind nowhere", "not an IP address"), ("--data", "needs a value"),
+    ("--faults --nodes 2", "three nodes or more"), ("--seed 1", "is for --faults"), ("--", "a command must follow"), ("--id 4", "kvd dev sets it"),
+    ("--maxmemori 1mb", 'Did you mean "maxmemory"'), ("pytest", "kvd dev -- PROGRAM"), ("--faults pytest", "put -- before it")])
+def test_wrong_use_is_named(environment, dev, words, problem):
+    done = dev(*words.split())
+    assert done.returncode == 2 and problem in done.stderr and not os.listdir(environment["TMPDIR"]), done
+
+
+def test_a_start_that_fails_says_why_and_runs_no_command(environment, dev, port):
+    with socket.create_server(("127.0.0.1", port + 21)):
+        taken = dev("--port", port, "--", "echo", "ran")
+    assert (taken.returncode, taken.stdout) == (1, "") and f"port {port + 21} is taken" in taken.stderr
+    refused = dev("--secret-file", "/no/such/file", "--", "echo", "ran")
+    assert (refused.returncode, refused.stdout) == (1, "") and "/no/such/file" in refused.stderr and not os.listdir(environment["TMPDIR"])
+
+
+@needs_root
+def test_any_user_can_run_it_and_others_cannot_give_it_orders(environment, dev, scratch, port):
+    os.remove(f"{scratch}/bin/kvd")
+    shutil.copy(kvd_binary(), f"{scratch}/bin/kvd")
+    os.chmod(scratch, 0o755)
+    os.chmod(environment["TMPDIR"], 0o1777)
+    as_nobody = ["setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups"]
+    assert dev("--", "kvd", "dev", "kill", "leader", prefix=as_nobody).returncode == 0
+    refused = dev("--nodes", 1, "--", *as_nobody, "kvd", "dev", "kill", 1)
+    assert refused.returncode == 1 and "Another user runs this cluster" in refused.stderr and "killed" not in refused.stderr
+
+
+@needs_root
+def test_only_temporary_data_may_lie_on_an_overlay(dev, scratch):
+    mount = (f"cd {scratch} && mount -t tmpfs -o size=64m none tmp && mkdir tmp/lower tmp/upper tmp/work tmp/all && "
+             'mount -t overlay -o lowerdir=tmp/lower,upperdir=tmp/upper,workdir=tmp/work none tmp/all && TMPDIR=tmp/all exec "$@"')
+    on_overlay = ["unshare", "--mount", "sh", "-c", mount, "sh"]
+    assert dev("--", "kvcli", "set", "k", "v", prefix=on_overlay).stdout == "OK\n"
+    kept = dev("--data", "tmp/all/data", "--", "true", prefix=on_overlay)
+    assert kept.returncode == 1 and "lies on overlayfs" in kept.stderr
+
+
+# ---- faults ----
+
+def faults_of(environment, seed):
+    """The first three, and all that it has said."""
+    faults, lines = [], []
+    with started(environment, "--faults", "--seed", seed, "--", "sleep", 200) as process:
+        while len(faults) < 3 or "healthy" not in lines[-1]:
+            lines.append(process.stdout.readline())
+            assert lines[-1], lines
+            faults += re.findall(r"was killed|is frozen|is asked to stop", lines[-1])
+        process.send_signal(signal.SIGINT)
+        return faults, "".join(lines) + process.stdout.read()
+
+
+def test_faults_strike_only_the_leader_of_a_healthy_cluster_and_a_seed_repeats_them(environment):
+    (faults, story), (again, _) = faults_of(environment, 5), faults_of(environment, 5)
+    assert faults == again and len(set(faults)) == 3
+    leader, is_healthy = None, True
+    for line in story.splitlines():
+        if match := re.search(r"Node (\d) (still )?leads", line):
+            leader = match[1]
+        if match := re.search(r"s  (.*) (was killed|is frozen|is asked to stop)\.", line):
+            assert is_healthy and match[1] == f"Node {leader}", story
+            is_healthy = False
+        is_healthy |= "healthy again" in line
+    assert re.search(r"The leader was killed \d times?, frozen \d times?, and restarted \d times?\.\n.*--seed 5 repeats", story)
+
+
+def test_it_says_when_there_was_no_time_for_a_fault(dev):
+    assert re.search("no time for a fault|The leader was killed", dev("--faults", "--", "true").stderr)
