@@ -292,9 +292,10 @@ static int start(const struct dev_options *options, char *const *environment)
 
 int dev_main(int arguments_count, char **arguments, char *const *environment)
 {
+    (void)arguments_count;
     struct dev_options options;
     int exit_code = 0;
-    if (!dev_options_parse(&options, arguments_count, arguments)) {
+    if (!dev_options_parse(&options, arguments)) {
         exit_code = EXIT_USAGE;
     } else if (options.wants_help ||
                (options.order.count == 1 && strcmp(options.order.items[0], "help") == 0)) {

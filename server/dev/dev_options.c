@@ -131,12 +131,12 @@ static bool check(const struct dev_options *options)
     return true;
 }
 
-bool dev_options_parse(struct dev_options *options, int count, char **arguments)
+bool dev_options_parse(struct dev_options *options, char **arguments)
 {
     const char *host = getenv(HOST_VARIABLE), *inherited_port = getenv(DEV_PORT_VARIABLE), *port = NULL;
     *options = (struct dev_options){0};
     bool is_read = read_host(options, HOST_VARIABLE, host != NULL && host[0] != '\0' ? host : "127.0.0.1");
-    for (char **at = arguments + 1; is_read && at < arguments + count && options->command == NULL;) {
+    for (char **at = arguments + 1; is_read && *at != NULL && options->command == NULL;) {
         if (strcmp(*at, "--") == 0) {
             options->command = at + 1;
         } else if ((*at)[0] == '-') {

@@ -28,8 +28,8 @@ struct dev_options {
     char *const *command;        /* NULL: none */
 };
 
-/* False: it has said what is wrong. In both cases, call dev_options_deinit(). */
-bool dev_options_parse(struct dev_options *options, int count, char **arguments);
+/* `arguments` end with NULL. False: it has said what is wrong. In both cases, call dev_options_deinit(). */
+bool dev_options_parse(struct dev_options *options, char **arguments);
 void dev_options_deinit(struct dev_options *options);
 void dev_options_print_help(FILE *to);
 
