@@ -438,8 +438,8 @@ static bool options_check_database(const struct options *options, char *error, s
 {
     const bool archives = options->action == OPTIONS_ARCHIVE && !options->archive.finds;
     if ((archives || options->action == OPTIONS_MOVE) && options->database != 0) {
-        snprintf(error, error_bytes, "%s works on all databases, so it takes no -n%s", options->word,
-                 archives ? "" : ". import, diff and pull take --database");
+        snprintf(error, error_bytes, "%s works on all databases, so it takes no -n, and no database in -u%s",
+                 options->word, archives ? "" : ". import, diff and pull take --database");
         return false;
     }
     return true;

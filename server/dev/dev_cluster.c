@@ -162,6 +162,7 @@ static void on_end(struct dev_process *process, int status, uint64_t since_ms)
         tell_of_end(process, is_clean ? 0 : status);
     }
     process->has_failed = is_stopping ? !is_clean : !process->is_ending;
+    process->was_terminated = is_clean;
     process->is_ending = process->starts_again = false;
     set_pid(process, 0);
     set_state(process, DEV_DOWN, since_ms);

@@ -23,9 +23,10 @@ struct dev_process {
     pid_t pid;
     uint64_t changed_ms; /* since when it has that state */
     bool was_started;
-    bool is_ending;    /* kvd dev has told it to */
-    bool starts_again; /* when it has ended */
-    bool has_failed;   /* it is down, and nobody here wanted that */
+    bool is_ending;      /* kvd dev has told it to */
+    bool starts_again;   /* when it has ended */
+    bool has_failed;     /* it is down, and nobody here wanted that */
+    bool was_terminated; /* ... but somebody has stopped it cleanly */
     struct event *log_event;
     struct evbuffer *log;
 };

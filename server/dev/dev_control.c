@@ -4,6 +4,7 @@
 #include "allocate.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -81,6 +82,10 @@ static bool try_answer(struct dev_control *control, const struct dev_caller *cal
         (void)fputs("Another user runs this cluster.\n", reply);
     }
     (void)fclose(reply);
+    if (control->wants_stop && outcome == DEV_DONE) {
+        /* The caller reads up to the end of the connection. That now comes with the end of this process. */
+        (void)fcntl(event_get_fd(caller->event), F_DUPFD_CLOEXEC, 0);
+    }
     text[0] = (char)('0' + outcome);
     if (outcome != DEV_NOT_YET) {
         (void)send(event_get_fd(caller->event), text, strlen(text), MSG_NOSIGNAL);

@@ -94,7 +94,8 @@ void dev_faults_sum_up(const struct dev_faults *faults)
     const unsigned kills = faults->counts[DEV_FAULT_KILL], freezes = faults->counts[DEV_FAULT_FREEZE],
                    restarts = faults->counts[DEV_FAULT_RESTART];
     if (kills + freezes + restarts == 0) {
-        dev_output_say(output, "There was no time for a fault. Let it run for ten seconds or more.");
+        dev_output_say(output,
+                       "There was no fault: the command ended too soon, or the cluster was not healthy.");
         return;
     }
     dev_output_say(output, "The leader was killed %u %s, frozen %u %s, and restarted %u %s.", kills,

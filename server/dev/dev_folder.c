@@ -15,15 +15,38 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* `make run` of earlier releases wrote no number. */
 unsigned dev_folder_count_nodes(const char *path)
 {
-    unsigned highest = 0;
+    bool has_data = false;
     for (unsigned node = 1; path != NULL && node <= DEV_NODES_MAX; node++) {
         char *log = allocate_format("%s/node%u/log", path, node);
-        highest = access(log, F_OK) == 0 ? node : highest;
+        has_data |= access(log, F_OK) == 0;
         free(log);
     }
-    return highest;
+    if (!has_data) {
+        return 0;
+    }
+    char *name = allocate_format("%s/nodes", path), digit = '\0';
+    const int file = open(name, O_RDONLY | O_CLOEXEC);
+    const bool is_read =
+        file >= 0 && read(file, &digit, 1) == 1 && digit >= '1' && digit <= '0' + DEV_NODES_MAX;
+    (void)close(file);
+    free(name);
+    return is_read ? (unsigned)(digit - '0') : DEV_USUAL_NODES;
+}
+
+/* `number` 0: it only removes the file. */
+static void write_number(const struct dev_folder *folder, const char *name, unsigned number)
+{
+    char *path = allocate_format("%s/%s", folder->path, name);
+    (void)unlink(path);
+    const int file = number != 0 ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666) : -1;
+    if (file >= 0) {
+        (void)dprintf(file, "%u\n", number);
+        (void)close(file);
+    }
+    free(path);
 }
 
 /* With its parents. */
@@ -89,8 +112,17 @@ bool dev_folder_open(struct dev_folder *folder, const char *path, unsigned nodes
         return false;
     }
     folder->path = realpath(path, NULL);
-    return folder->path != NULL ? take_lock(folder)
-                                : dev_output_fail("cannot open the folder %s: %s", path, strerror(errno));
+    if (folder->path == NULL) {
+        return dev_output_fail("cannot open the folder %s: %s", path, strerror(errno));
+    }
+    if (!take_lock(folder)) {
+        return false;
+    }
+    folder->has_data = dev_folder_count_nodes(folder->path) != 0;
+    if (!folder->has_data) {
+        write_number(folder, "nodes", nodes_count);
+    }
+    return true;
 }
 
 static int remove_entry(const char *path, const struct stat *facts, int kind, struct FTW *place)
@@ -113,12 +145,7 @@ void dev_folder_close(struct dev_folder *folder)
 
 void dev_folder_note_pid(const struct dev_folder *folder, unsigned node, pid_t pid)
 {
-    char *path = allocate_format("%s/node%u.pid", folder->path, node);
-    (void)unlink(path);
-    const int file = pid != 0 ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666) : -1;
-    if (file >= 0) {
-        (void)dprintf(file, "%d\n", (int)pid);
-        (void)close(file);
-    }
-    free(path);
+    char name[32];
+    (void)snprintf(name, sizeof name, "node%u.pid", node);
+    write_number(folder, name, (unsigned)pid);
 }

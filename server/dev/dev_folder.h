@@ -1,4 +1,5 @@
-/* dev_folder.h: the folder with the data of all nodes: node1/, node1.pid, node2/ and so on. */
+/* dev_folder.h: the folder with the data of all nodes: node1/, node1.pid, node2/ and so on.
+ * The file `nodes` has their number, since a node may have lost its folder. */
 #ifndef DEV_FOLDER_H
 #define DEV_FOLDER_H
 
@@ -8,10 +9,11 @@
 struct dev_folder {
     char *path; /* absolute; NULL: it is not open */
     bool is_temporary;
+    bool has_data; /* of an earlier run */
     int lock;
 };
 
-/* How many nodes have data in it. `path` may be NULL. */
+/* How many nodes the cluster in it has. 0: there is none. `path` may be NULL. */
 unsigned dev_folder_count_nodes(const char *path);
 /* Creates what is missing. `path` NULL: a temporary one. False: it has said why. */
 bool dev_folder_open(struct dev_folder *folder, const char *path, unsigned nodes_count);

@@ -178,6 +178,9 @@ void dev_launch_command(const struct dev_launch *launch, struct dev_words *envir
     dev_words_set(environment, "REDIS_URL", url);
     dev_words_set(environment, "KVCLI_CLUSTER", list_nodes(ports, DEV_PORT_CLUSTER).text);
     dev_words_set(environment, DEV_PORT_VARIABLE, first);
+    if (launch->password != NULL) {
+        dev_words_set(environment, "KVCLI_AUTH", launch->password);
+    }
     byte_buffer_deinit(&login);
     free(url);
 }

@@ -33,7 +33,7 @@ struct dev {
     struct dev_story story;
     struct dev_control control;
     struct dev_faults faults;
-    bool has_terminal, is_ready;
+    bool has_terminal, is_ready, was_interrupted;
     unsigned gateway_looks; /* at which a node led, and the gateway had none */
     pid_t command;          /* 0: it does not run */
     int exit_code;          /* -1: it depends on how the nodes end */
@@ -74,12 +74,13 @@ static void on_signal(evutil_socket_t file, short what, void *context)
     struct signalfd_siginfo signal;
     while (read(file, &signal, sizeof signal) == sizeof signal) {
         const int number = (int)signal.ssi_signo;
+        const bool is_typed = (number == SIGINT || number == SIGQUIT) && signal.ssi_code == SI_KERNEL;
+        dev->was_interrupted |= number == SIGINT;
         if (number == SIGCHLD) {
             reap(dev);
         } else if (dev->command != 0) {
-            const bool has_it = number == SIGINT && signal.ssi_code == SI_KERNEL; /* from the terminal */
-            (void)kill(dev->command, has_it ? 0 : number);
-        } else if (dev->cluster.is_stopping && number == SIGINT && signal.ssi_code == SI_KERNEL) {
+            (void)kill(dev->command, is_typed ? 0 : number); /* the terminal tells the command itself */
+        } else if (dev->cluster.is_stopping && is_typed) {
             dev_cluster_stop(&dev->cluster);
         } else {
             stop(dev, dev->options->command != NULL ? EXIT_SIGNALLED + number : -1);
@@ -90,7 +91,7 @@ static void on_signal(evutil_socket_t file, short what, void *context)
 /* A signal that was ignored at the start stays so, as under nohup. */
 static int open_signals(void)
 {
-    static const int stopping[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
+    static const int stopping[] = {SIGINT, SIGQUIT, SIGTERM, SIGHUP, SIGPIPE};
     sigset_t taken;
     (void)signal(SIGCHLD, SIG_DFL);
     (void)sigemptyset(&taken);
@@ -103,6 +104,17 @@ static int open_signals(void)
     }
     (void)sigprocmask(SIG_BLOCK, &taken, NULL);
     return signalfd(-1, &taken, SFD_CLOEXEC | SFD_NONBLOCK);
+}
+
+static void close_signals(int file, int exit_code)
+{
+    sigset_t interrupt;
+    (void)close(file);
+    (void)sigemptyset(&interrupt);
+    (void)sigaddset(&interrupt, SIGINT);
+    if (exit_code == EXIT_SIGNALLED + SIGINT) {
+        (void)sigprocmask(SIG_UNBLOCK, &interrupt, NULL);
+    }
 }
 
 /* ---- the loop ---- */
@@ -129,7 +141,9 @@ static void follow_start(struct dev *dev)
     if (dev->story.leader != 0 && !gateway->was_started) {
         dev_cluster_start(gateway);
     }
-    if (dev_cluster_has_failure(&dev->cluster)) {
+    /* It takes all nodes to form a cluster, but only most of them to go on with one. */
+    if (dev_cluster_has_failure(&dev->cluster) &&
+        (!dev->cluster.launch->folder->has_data || !dev->story.has_majority || gateway->has_failed)) {
         (void)dev_output_fail("the cluster could not start");
         stop(dev, EXIT_FAILED);
     } else if (dev_story_has_settled(&dev->story) && dev_story_takes_writes(&dev->story)) {
@@ -165,12 +179,12 @@ static void on_slow_start(evutil_socket_t file, short what, void *context)
     }
 }
 
-/* A script may end the cluster by the process ids of its nodes. */
+/* A script may end the cluster with SIGTERM to each of its nodes. */
 static bool is_deserted(const struct dev *dev)
 {
-    bool is_deserted = !dev->has_terminal && dev->options->command == NULL;
+    bool is_deserted = dev->options->command == NULL;
     for (unsigned node = 1; node <= dev->cluster.nodes_count; node++) {
-        is_deserted &= dev->cluster.processes[node].has_failed;
+        is_deserted &= dev->cluster.processes[node].has_failed && dev->cluster.processes[node].was_terminated;
     }
     return is_deserted;
 }
@@ -181,11 +195,8 @@ static void follow(struct dev *dev)
         follow_start(dev);
     }
     dev_control_follow(&dev->control);
-    if (dev->control.wants_stop && dev->command != 0) {
-        dev->control.wants_stop = false;
-        (void)kill(dev->command, SIGTERM);
-    } else if (dev->control.wants_stop || is_deserted(dev)) {
-        stop(dev, dev->options->command != NULL ? EXIT_FAILED : -1);
+    if (dev->control.wants_stop || is_deserted(dev)) {
+        stop(dev, -1);
     } else if (dev->options->has_faults && dev->is_ready && !dev->cluster.is_stopping) {
         dev_faults_follow(&dev->faults);
     }
@@ -245,6 +256,9 @@ static int run(const struct dev_launch *launch, int signals)
     dev_control_deinit(&dev.control);
     dev_story_deinit(&dev.story);
     event_base_free(base);
+    if (dev.was_interrupted && dev.exit_code == EXIT_SIGNALLED + SIGINT) {
+        (void)raise(SIGINT); /* it waits for close_signals(). A shell's loop ends only if we die of it */
+    }
     return dev.exit_code >= 0 ? dev.exit_code : dev_cluster_has_failure(&dev.cluster) ? EXIT_FAILED : 0;
 }
 
@@ -282,9 +296,9 @@ static int start(const struct dev_options *options, char *const *environment)
         exit_code = has_ports && dev_folder_open(&folder, options->data, ports.nodes_count)
                         ? run(&launch, signals)
                         : EXIT_FAILED;
-        (void)close(signals);
+        dev_folder_close(&folder);
+        close_signals(signals, exit_code);
     }
-    dev_folder_close(&folder);
     dev_ports_release(&ports);
     dev_launch_deinit(&launch);
     return exit_code;

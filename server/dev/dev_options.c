@@ -90,6 +90,8 @@ static bool read_flag(struct dev_options *options, char ***at, const char **port
     static const char *const chosen_here[] = {"--id",         "--cluster",      "--join",
                                               "--join-as",    "--bus-listen",   "--member-addresses",
                                               "--log-format", "--admin-socket", NULL};
+    static const char *const ports[] = {"--listen",          "--plain-listen", "--http-listen",
+                                        "--sentinel-listen", "--role-listen",  NULL};
     const char *flag = *(*at)++, *equals = strchr(flag, '=');
     char name[64];
     (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(flag, "="), flag);
@@ -98,6 +100,10 @@ static bool read_flag(struct dev_options *options, char ***at, const char **port
     }
     if (is_among(name, chosen_here)) {
         return dev_output_fail("%s cannot be given: kvd dev sets it for each node", name);
+    }
+    if (is_among(name, ports)) {
+        return dev_output_fail("%s cannot be given: each node needs a port of its own. Use --port and --bind",
+                               name);
     }
     if (strcmp(flag, "--faults") == 0) {
         options->has_faults = true;

@@ -12,8 +12,6 @@
 /* A command that runs under kvd dev gets it, so that its orders go to its own cluster. */
 #define DEV_PORT_VARIABLE "KVD_DEV_FIRST_PORT"
 
-enum { DEV_USUAL_NODES = 3 };
-
 /* Strings are borrowed from the arguments. */
 struct dev_options {
     bool wants_help;

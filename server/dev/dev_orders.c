@@ -115,7 +115,7 @@ static enum dev_outcome act(struct dev_story *story, struct order order, FILE *r
         }
         return DEV_DONE;
     }
-    if (order.target == LEADER && story->leader == 0) {
+    if (order.target == LEADER && (story->leader == 0 || cluster->processes[story->leader].is_ending)) {
         if (story->has_majority) {
             return DEV_NOT_YET;
         }
@@ -138,10 +138,10 @@ static enum dev_outcome tell_status(const struct dev_story *story, FILE *reply)
         const struct dev_process *process = &cluster->processes[i % (cluster->nodes_count + 1)];
         const unsigned port = process->number == DEV_GATEWAY ? dev_ports_of(ports, DEV_PORT_GATEWAY, 1)
                                                              : dev_ports_of(ports, DEV_PORT_CLUSTER, i);
-        (void)fprintf(reply, "%s %s at %s:%u", process->name,
+        (void)fprintf(reply, "%s %s: %s:%u", process->name,
                       i == story->leader ? "leads" : state_name(process), ports->hosts.reached, port);
         if (process->pid != 0) {
-            (void)fprintf(reply, ", as process %d", (int)process->pid);
+            (void)fprintf(reply, ", process %d", (int)process->pid);
         }
         (void)fputs(".\n", reply);
     }
@@ -163,6 +163,10 @@ enum dev_outcome dev_orders_run(struct dev_story *story, const char *line, FILE 
     }
     if (order.verb == WAIT && !story->has_majority) {
         (void)fputs("No node can lead: too few of them run.\n", reply);
+        return DEV_REFUSED;
+    }
+    if (order.verb == QUIT && story->cluster->launch->options->command != NULL) {
+        (void)fputs("This cluster ends with its command.\n", reply);
         return DEV_REFUSED;
     }
     if (order.verb == HELP) {

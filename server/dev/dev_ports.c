@@ -15,8 +15,8 @@
 
 #define CONTROL_NAME "kvd-dev-"
 
-/* Even the bus stays below 32768, where Linux begins to hand out ports for outgoing connections. */
-enum { FREE_FIRST = 10000, FREE_STEP = 100, FREE_COUNT = 127 };
+/* The buses lie above all other ports, and below 32768, where those of outgoing connections begin. */
+enum { FREE_FIRST = 13000, FREE_STEP = 100, FREE_COUNT = 97 };
 
 bool dev_ports_parse_host(const char *text, struct dev_hosts *hosts)
 {
@@ -127,9 +127,10 @@ bool dev_ports_take_free(struct dev_ports *ports, bool prefers_usual)
     if (prefers_usual && try_take(ports, DEV_USUAL_PORT, false) == 0) {
         return true;
     }
-    for (unsigned i = 0; i < FREE_COUNT; i++) {
+    /* After many short runs, all blocks have connections that were just closed. So there is a second pass. */
+    for (unsigned i = 0; i < 2 * FREE_COUNT; i++) {
         const unsigned first = FREE_FIRST + ((unsigned)getpid() + i) % FREE_COUNT * FREE_STEP;
-        const unsigned failed = try_take(ports, first, true);
+        const unsigned failed = try_take(ports, first, i < FREE_COUNT);
         if (failed == 0 || errno != EADDRINUSE) {
             return failed == 0 || fail_to_listen(ports, failed);
         }

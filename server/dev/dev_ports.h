@@ -20,7 +20,7 @@ enum dev_port {
     DEV_PORT_BUS = 10000,
 };
 
-enum { DEV_NODES_MAX = 7, DEV_USUAL_PORT = 7000, DEV_NODE_PORTS = 6 };
+enum { DEV_USUAL_NODES = 3, DEV_NODES_MAX = 7, DEV_USUAL_PORT = 7000, DEV_NODE_PORTS = 6 };
 
 /* The bus has no secret, so it never leaves the machine. */
 #define DEV_BUS_HOST "127.0.0.1"

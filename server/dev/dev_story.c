@@ -74,6 +74,7 @@ static void note_news(struct dev_story *story)
         dev_probe_cancel(&story->nodes[node].probe);
         story->nodes[node].is_level = false;
         story->nodes[node].goal_index = 0;
+        story->nodes[node].status = (struct dev_status){0};
     }
     look_soon(story, 0);
 }
@@ -99,9 +100,22 @@ static void take_leader(struct dev_story *story, unsigned node, uint64_t term)
     story->term = term;
 }
 
+/* A leader that has lost its majority takes a while to notice. */
+static bool is_followed(const struct dev_story *story, unsigned node, uint64_t term)
+{
+    unsigned count = 0;
+    for (unsigned other = 1; other <= story->cluster->nodes_count; other++) {
+        count += story->nodes[other].status.leader == node && story->nodes[other].status.term == term;
+    }
+    return count > story->cluster->nodes_count / 2;
+}
+
 static void follow_leader(struct dev_story *story, unsigned node, const struct dev_status *status)
 {
     if (node != story->leader || status->term != story->term) {
+        if (!is_followed(story, node, status->term)) {
+            return;
+        }
         take_leader(story, node, status->term);
     }
     for (unsigned other = 1; other <= story->cluster->nodes_count; other++) {
@@ -153,6 +167,7 @@ static void on_status(void *context, unsigned node, const struct dev_status *sta
     if (story->cluster->is_stopping) {
         return;
     }
+    story->nodes[node].status = *status;
     if (status->can_commit && status->term >= story->term) {
         follow_leader(story, node, status);
     } else if (node == story->leader) {
@@ -187,8 +202,7 @@ static void on_change(void *context, const struct dev_process *process)
         lose_leader(story, process->changed_ms);
     }
     if (had_majority && !story->has_majority && story->term != 0) {
-        SAY(story, "Nothing can be written until a majority runs: %u of %u nodes.",
-            cluster->nodes_count / 2 + 1, cluster->nodes_count);
+        SAY(story, "Nothing can be written until most nodes run again.");
     }
     note_news(story);
 }

@@ -13,8 +13,9 @@ enum { DEV_STORY_WARNINGS_KEPT = 16 };
 
 struct dev_story_node {
     struct dev_probe probe;
-    uint64_t goal_index; /* what the leader had committed after the last news; 0: not known yet */
-    bool is_level;       /* it has been seen there since */
+    uint64_t goal_index;      /* what the leader had committed after the last news; 0: not known yet */
+    bool is_level;            /* it has been seen there since */
+    struct dev_status status; /* its last one since the news */
     bool was_away, was_behind;
 };
 

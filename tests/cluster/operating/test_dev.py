@@ -159,7 +159,53 @@ def test_as_a_job_in_the_background_it_leaves_the_terminal_to_the_shell(environm
             shell.expect("56")
 
 
+@pytest.mark.parametrize("key", ["\x03", "\x1c"], ids=["Ctrl-C", "Ctrl-backslash"])
+def test_a_key_ends_the_command_and_the_data_is_removed(environment, key):
+    with Terminal(environment, "kvd", "dev", "--nodes", 1, "--", "sh", "-c", "ulimit -c 0; echo begun; exec sleep 60") as terminal:
+        terminal.expect("begun")
+        terminal.type(key)
+        assert terminal.process.wait(30) == (-signal.SIGINT if key == "\x03" else 128 + signal.SIGQUIT)  # so Ctrl-C ends a shell's loop
+    assert not os.listdir(environment["TMPDIR"])
+
+
 # ---- for scripts ----
+
+def test_the_next_cluster_can_start_as_soon_as_quit_returns(environment, dev, scratch, port):
+    with contextlib.ExitStack() as stack:
+        for count in range(1, 4):
+            stack.enter_context(started(environment, "--port", port, "--data", f"{scratch}/data"))
+            assert dev("wait", "--port", port).returncode == 0
+            with Connection(f"127.0.0.1:{port + 40}") as gateway:
+                assert gateway.command("INCR", "n") == count
+            assert dev("quit", "--port", port).returncode == 0
+    assert "ends with its command" in dev("--nodes", 1, "--", "kvd", "dev", "quit").stderr
+
+
+def test_it_outlives_a_kill_of_all_nodes_but_ends_when_all_are_stopped(environment, dev, scratch, port):
+    with started(environment, "--port", port, "--nodes", 1, "--data", scratch) as process:
+        assert dev("wait", "--port", port).returncode == 0
+        os.kill(int(Path(scratch, "node1.pid").read_text()), signal.SIGKILL)
+        wait_until(lambda: "Node 1 is down" in dev("status", "--port", port).stdout, 30, "its end")
+        assert dev("restart", "--port", port).returncode == dev("wait", "--port", port).returncode == 0
+        os.kill(int(Path(scratch, "node1.pid").read_text()), signal.SIGTERM)
+        assert process.wait(60) == 1
+
+
+def test_a_leader_counts_only_when_most_nodes_follow_it_again(dev):
+    """The leader does not notice that it is alone for a moment."""
+    program = """if 1:
+        import os, redis, subprocess, time
+        order = lambda *words: subprocess.run(["kvd", "dev", *words], check=True, capture_output=True, text=True).stdout
+        leader = order("status").split(" leads")[0][-1]
+        first, second = sorted(set("123") - {leader})
+        order("kill", first), order("kill", second), order("restart", first)
+        while subprocess.run(["kvd", "dev", "status"], capture_output=True).returncode:
+            pass
+        node = redis.Redis("127.0.0.1", int(os.environ["KVD_DEV_FIRST_PORT"]) + int(first) - 1)
+        print(b"leader_id:0" not in node.execute_command("RAFT", "STATUS"))
+    """
+    assert dev("--election-timeout", "10s", "--", sys.executable, "-c", program).stdout == "True\n"
+
 
 def test_a_script_freezes_wakes_and_restarts(environment, dev, port):
     def order(*words):
@@ -187,7 +233,7 @@ def test_a_script_freezes_wakes_and_restarts(environment, dev, port):
     assert process.returncode == 0
     number, unit = re.search(r"is frozen.*?Nothing could be written for ([\d.]+) (m?s)", story, re.DOTALL).groups()
     assert 0.5 < float(number) / (1000 if unit == "ms" else 1) < waited + 0.06
-    assert "Nothing can be written until a majority runs: 2 of 3 nodes." in story
+    assert "Nothing can be written until most nodes run again." in story
 
 
 def test_a_settled_cluster_gets_no_commands_from_it(dev):
@@ -262,15 +308,30 @@ def test_kept_data_comes_back_at_other_ports(dev, scratch, port):
     assert "another kvd dev uses" in dev("--data", data, "--", "kvd", "dev", "--data", data, "--", "true").stderr
 
 
+def test_kept_data_starts_without_a_node_that_has_lost_its_folder(dev, scratch):
+    assert dev("--data", scratch, "--", "kvcli", "set", "k", "v").returncode == 0
+    shutil.rmtree(f"{scratch}/node3")
+    done = dev("--data", scratch, "--", "kvcli", "get", "k")
+    assert done.stdout == "v\n" and "Node 3" in done.stderr
+
+
+@needs_root
+def test_more_runs_than_blocks_of_ports_follow_each_other(dev):
+    """Closed connections keep their ports for a minute. In a network of its own, no other test meets those."""
+    loop = 'ip link set lo up && for i in $(seq 130); do "$@" || exit; done'
+    assert dev("--nodes", 1, "--", "kvcli", "quit", prefix=["unshare", "--net", "sh", "-c", loop, "sh"]).returncode == 0
+
+
 def test_a_password_reaches_the_gateway_and_the_url(dev):
-    program = "import os, redis; print(redis.from_url(os.environ['REDIS_URL']).incr('n')); os.system('kvcli get n')"
+    program = "import os, redis; print(redis.from_url(os.environ['REDIS_URL']).incr('n'), flush=True); os.system('kvcli get n')"
     done = dev("--requirepass", "p@ss/ w%41", "--", sys.executable, "-c", program)
-    assert done.stdout == "1\n" and "NOAUTH" in done.stderr and "w%41" not in done.stderr
+    assert done.stdout == "1\n1\n" and "w%41" not in done.stderr
 
 
 @pytest.mark.parametrize("words, problem", [
     ("--nodes 8", "from 1 to 7"), ("--port 55534", "from 1 to 55533"), ("--bind nowhere", "not an IP address"), ("--data", "needs a value"),
     ("--faults --nodes 2", "three nodes or more"), ("--seed 1", "is for --faults"), ("--", "a command must follow"), ("--id 4", "kvd dev sets it"),
+    ("--listen 127.0.0.1:1", "Use --port and --bind"),
     ("--maxmemori 1mb", 'Did you mean "maxmemory"'), ("pytest", "kvd dev -- PROGRAM"), ("--faults pytest", "put -- before it")])
 def test_wrong_use_is_named(environment, dev, words, problem):
     done = dev(*words.split())
@@ -317,7 +378,7 @@ def faults_of(environment, seed):
             lines.append(process.stdout.readline())
             assert lines[-1], lines
             faults += re.findall(r"was killed|is frozen|is asked to stop", lines[-1])
-        process.send_signal(signal.SIGINT)
+        process.terminate()
         return faults, "".join(lines) + process.stdout.read()
 
 
@@ -335,5 +396,5 @@ def test_faults_strike_only_the_leader_of_a_healthy_cluster_and_a_seed_repeats_t
     assert re.search(r"The leader was killed \d times?, frozen \d times?, and restarted \d times?\.\n.*--seed 5 repeats", story)
 
 
-def test_it_says_when_there_was_no_time_for_a_fault(dev):
-    assert re.search("no time for a fault|The leader was killed", dev("--faults", "--", "true").stderr)
+def test_it_says_when_there_was_no_fault(dev):
+    assert "There was no fault" in dev("--faults", "--", "true").stderr
