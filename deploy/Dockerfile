@@ -54,5 +54,6 @@ STOPSIGNAL SIGTERM
 # got so far since its start, as when it waits for the others to form the cluster, is "starting", for as long as that takes.
 # With the argument `dev`, the container is healthy while its gateway takes writes.
 HEALTHCHECK --interval=2s --timeout=3s --start-period=24h --retries=5 \
-    CMD kvcli --timeout 2s -s "$KVD_DATA/admin.sock" raft status | grep -q '^leader_id:[1-9]' || kvd dev status 2>/dev/null
+    CMD test -S "$KVD_DATA/admin.sock" && kvcli --timeout 2s -s "$KVD_DATA/admin.sock" raft status | grep -q '^leader_id:[1-9]' \
+        || kvd dev status 2>/dev/null
 ENTRYPOINT ["kvd"]
