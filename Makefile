@@ -24,14 +24,14 @@
 #   make bench      the benchmark of tests/bench, thirty-five to forty-five minutes; BENCH=--quick: three
 #   make figures    measures the figures of the manual, and writes their tables; 50 GB. FIGURES="--only failover", or --quick
 #   make test-kubernetes
-#                   the chart under load, on a Kubernetes of four machines: needs root, a Docker engine and Go 1.26
+#                   the chart under load, on a Kubernetes of four machines: needs root, a Docker engine and Go 1.27
 #   make test-docker
 #                   the manual's commands for Docker, also those that CI leaves out
-#   make test-chart each option of the Helm chart, before Kubernetes' API server: needs Go 1.26
+#   make test-chart each option of the Helm chart, before Kubernetes' API server: needs Go 1.27
 #   make manifests  writes deploy/kubernetes from the chart
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: over an hour; PYTEST="-k RQ"
-#   make stream-suites  the stream tests of go-redis, redis-py and centrifuge, beside Redis 8.0; needs Go 1.26
-#   make module-suites  the JSON and Bloom filter tests of go-redis, rueidis and redis-py; needs Go 1.26
+#   make stream-suites  the stream tests of go-redis, redis-py and centrifuge, beside Redis 8.0; needs Go 1.27
+#   make module-suites  the JSON and Bloom filter tests of go-redis, rueidis and redis-py; needs Go 1.27
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
 #   make disk-faults
 #                   10,000 faults in the files of one node, and 300 with real servers that repair themselves; each kind of
@@ -44,7 +44,7 @@
 #   make move-versions
 #                   migrations from six versions of Redis and Valkey, also with random commands; VERSIONS=valkey-9.1
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
-#   make bucket     backups in an S3 server that is down, slow or damaged; 35 minutes; needs Go 1.26
+#   make bucket     backups in an S3 server that is down, slow or damaged; 35 minutes; needs Go 1.27
 #   make restore-model
 #                   random histories of backups, wrong clocks, clones and a failing store: they must find three planted
 #                   faults, and then none with new seeds for MINUTES (30); as root

@@ -63,14 +63,7 @@ def applications() -> None:
     """clients and libraries of several languages, through 20 failovers"""
     prepare("applications", "programs", os.path.relpath(BUILD / "applications" / "hiredis", TREE))
     build_go("go", "build", "./...")
-    proxy = "github.com/oauth2-proxy/oauth2-proxy/v7@v7.15.6"
-    optional: dict[str, Callable[[], None]] = {"rueidis": lambda: build_go("rueidis", "build", "."),
-                                               "oauth2-proxy": lambda: step(GO, "install", proxy, GOBIN=f"{BUILD}/applications")}
-    for name, build in optional.items():
-        try:
-            build()
-        except subprocess.CalledProcessError:
-            print(f"{name} is left out: it needs a recent Go")
+    step(GO, "install", "github.com/oauth2-proxy/oauth2-proxy/v7@v7.15.6", GOBIN=f"{BUILD}/applications")
     pytest("-v", "tests/applications", *(f"--ignore={path}" for path in (*QUEUE_TESTS, STREAM_SUITES, MODULE_SUITES)))
 
 
@@ -136,10 +129,7 @@ def figures() -> None:
     step("tests/get-server", "valkey", BUILD / "newest", DEBIAN_RELEASE=os.environ.get("DEBIAN_RELEASE", "sid"))
     words = shlex.split(os.environ.get("FIGURES", ""))
     if "--quick" not in words and not (BUILD / "etcd" / "etcd").exists():
-        try:
-            step("tests/bench/build-etcd", PATH=f"{Path(GO).parent}:{os.environ['PATH']}", CGO_ENABLED="0")
-        except subprocess.CalledProcessError:
-            print("Debian's etcd is measured: a newer one needs a recent Go")
+        step("tests/bench/build-etcd", PATH=f"{Path(GO).parent}:{os.environ['PATH']}", CGO_ENABLED="0")
     step("tests/bench/figures.py", "--valkey", BUILD / "newest" / "valkey" / "valkey-server", *words)
 
 
@@ -207,7 +197,7 @@ def monitoring() -> None:
 def bucket() -> None:
     """backups in an S3 server that is down, slow or damaged, and the loss of all machines"""
     prepare("monitoring", "programs")
-    step(GO, "install", "github.com/johannesboyne/gofakes3/cmd/gofakes3@v1.2.0", GOBIN=f"{BUILD}/bucket", CGO_ENABLED="0")
+    step(GO, "install", "github.com/johannesboyne/gofakes3/cmd/gofakes3@v1.4.0", GOBIN=f"{BUILD}/bucket", CGO_ENABLED="0")
     pytest("-vs", "tests/bucket", KVD_TEST_GOFAKES3=f"{BUILD}/bucket/gofakes3")
 
 

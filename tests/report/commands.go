@@ -53,12 +53,10 @@ func (r *runner) start(name string, work func()) {
 		return
 	}
 	r.slots <- struct{}{}
-	r.running.Add(1)
-	go func() {
+	r.running.Go(func() {
 		work()
 		<-r.slots
-		r.running.Done()
-	}()
+	})
 }
 
 // run fails for any finding or crash of kvd, unless it is a build with a planted bug.
@@ -103,7 +101,7 @@ func (r *runner) startAll(count int, plan func(number int) runs.Plan) page.Runs 
 
 // hunt runs a build with a planted bug until it is caught.
 func (r *runner) hunt(bug *page.Bug) {
-	for attempt := 0; attempt < plantedRunsMax; attempt++ {
+	for attempt := range plantedRunsMax {
 		result := r.runAndTell(r.planted(*bug, attempt))
 		bug.Faults += len(result.Faults)
 		for _, finding := range result.Findings {

@@ -1,9 +1,9 @@
 module report
 
-go 1.19
+go 1.27
 
 require (
 	github.com/anishathalye/porcupine v1.3.1
-	github.com/gomodule/redigo v1.8.9
-	golang.org/x/sys v0.10.0
+	github.com/gomodule/redigo v1.9.3
+	golang.org/x/sys v0.51.0
 )

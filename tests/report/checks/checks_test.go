@@ -22,7 +22,7 @@ func parse(load, text string) (ops []history.Op) {
 		}
 		return list
 	}
-	for _, part := range strings.Split(text, ";") {
+	for part := range strings.SplitSeq(text, ";") {
 		words := strings.Fields(part)
 		times := numbers(strings.Replace(words[0], "-", ",", 1))
 		op := history.Op{Load: load, Kind: words[1], Outcome: history.OK,
@@ -189,7 +189,7 @@ func TestEachHistoryGetsItsVerdict(t *testing.T) {
 // Porcupine needs no theory of anomalies: it tries the orders. Here each transaction runs on a snapshot, which is sometimes old.
 func TestTheCheckOfAppendsAgreesWithPorcupine(t *testing.T) {
 	random, verdicts := rand.New(rand.NewSource(1)), map[bool]int{}
-	for round := 0; round < 2000; round++ {
+	for range 2000 {
 		ops := randomAppends(random)
 		theirs := Verdict{Pictures: map[string][]byte{}}
 		linearize(&theirs, ops, func(state [2]string, op *history.Op) (bool, [2]string) {
@@ -214,7 +214,7 @@ func TestTheCheckOfAppendsAgreesWithPorcupine(t *testing.T) {
 
 func randomAppends(random *rand.Rand) (ops []history.Op) {
 	var now, before [2][]int
-	for i := 0; i < 6; i++ {
+	for i := range 6 {
 		begin := time.Duration(2*i + random.Intn(6))
 		op, view := history.Op{Load: "appends", Begin: begin, End: begin + time.Duration(random.Intn(6)), Outcome: history.OK}, now
 		if random.Intn(4) == 0 {

@@ -1,7 +1,7 @@
 package checks
 
 import (
-	"sort"
+	"slices"
 	"time"
 
 	"report/history"
@@ -41,7 +41,7 @@ func Measure(ops []history.Op) (f Figures) {
 		}
 	}
 	for _, times := range [][]time.Duration{f.Kept, f.Lost} {
-		sort.Slice(times, func(i, j int) bool { return times[i] < times[j] })
+		slices.Sort(times)
 	}
 	return f
 }

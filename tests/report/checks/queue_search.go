@@ -61,7 +61,7 @@ func (s *queueSearch) see(op history.Op) {
 
 func (s *queueSearch) wouldOvertake(q queue, value int) bool {
 	exit, isKnown := s.exits[strconv.Itoa(value)]
-	for _, ahead := range strings.Fields(q.items) {
+	for ahead := range strings.FieldsSeq(q.items) {
 		if isKnown && exit[1] < s.exits[ahead][0] {
 			return true
 		}

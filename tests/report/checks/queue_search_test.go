@@ -13,7 +13,7 @@ import (
 func randomQueue(random *rand.Rand, count, doubts, values int) (ops []history.Op) {
 	var items []int
 	fault := random.Intn(count - doubts)
-	for i := 0; i < count; i++ {
+	for i := range count {
 		at := time.Duration(10 + 2*i)
 		op := history.Op{Load: "queues", Kind: "pop", Outcome: history.OK,
 			Begin: at - time.Duration(random.Intn(4)), End: at + time.Duration(random.Intn(4))}
@@ -37,7 +37,7 @@ func randomQueue(random *rand.Rand, count, doubts, values int) (ops []history.Op
 
 func TestTheShortSearchOfAQueueAgreesWithTheWholeOne(t *testing.T) {
 	random, verdicts := rand.New(rand.NewSource(1)), map[bool]int{}
-	for round := 0; round < 1000; round++ {
+	for round := range 1000 {
 		ops := randomQueue(random, 10, random.Intn(6), []int{3, 10}[round%2])
 		if op := &ops[random.Intn(10)]; op.Outcome == history.OK {
 			op.Seen = random.Intn(4)
@@ -58,7 +58,7 @@ func TestTheShortSearchOfAQueueAgreesWithTheWholeOne(t *testing.T) {
 func TestTheLargestHistoriesOfAQueueAreDecided(t *testing.T) {
 	const stepsMax = 200_000
 	random, most := rand.New(rand.NewSource(1)), 0
-	for round := 0; round < 10; round++ {
+	for round := range 10 {
 		ops := randomQueue(random, 70, QueueDoubtsMax, 70)
 		ops[70].List = append(ops[70].List, 1000)
 		v, search, steps := Verdict{Pictures: map[string][]byte{}}, newQueueSearch(ops), 0

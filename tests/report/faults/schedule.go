@@ -51,7 +51,7 @@ func Mixed(seed int64, rounds int) []Step {
 		}
 		steps = append(steps, Step{names, random.Intn(3) > 0 || names[0] == reset, time.Duration(ms) * time.Millisecond, random.Int63()})
 	}
-	for round := 0; round < rounds; round++ {
+	for range rounds {
 		surroundings := shuffled(random, ofSurroundings)
 		for i, name := range shuffled(random, ofProcesses) {
 			// While all nodes are down, only the wall clock can tell when a lock expires.
@@ -106,14 +106,12 @@ func (p *Player) Play(step Step) error {
 		}
 		s := p.newScene(step, random.Int63())
 		scenes = append(scenes, s)
-		running.Add(1)
-		go func(name string, isLast bool) {
-			defer running.Done()
+		running.Go(func() {
 			p.cause(name, s, len(step.Names) > 1)
-			if isLast {
+			if i == len(step.Names)-1 {
 				p.startAll()
 			}
-		}(name, i == len(step.Names)-1)
+		})
 	}
 	running.Wait()
 	for _, s := range scenes {

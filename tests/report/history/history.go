@@ -3,6 +3,7 @@ package history
 
 import (
 	"errors"
+	"slices"
 	"sort"
 	"sync"
 	"time"
@@ -118,10 +119,8 @@ func (r *Recorder) AddFault(fault Fault) {
 func (r *Recorder) AddFinding(finding Finding) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	for _, known := range r.findings {
-		if known == finding {
-			return
-		}
+	if slices.Contains(r.findings, finding) {
+		return
 	}
 	r.findings = append(r.findings, finding)
 }

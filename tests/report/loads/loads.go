@@ -74,7 +74,7 @@ func Start(system systems.System, recorder *history.Recorder, names []string, co
 		}
 		w.Close()
 		r.loads[name] = l
-		for number := 0; number < count; number++ {
+		for number := range count {
 			r.newWorker(name, number, clients.Timeout).start(&r.workers, l.work)
 		}
 	}
@@ -115,12 +115,10 @@ func (w *worker) twin(timeout time.Duration) *worker {
 }
 
 func (w *worker) start(group *sync.WaitGroup, work func(*worker)) {
-	group.Add(1)
-	go func() {
-		defer group.Done()
+	group.Go(func() {
 		defer w.Close()
 		work(w)
-	}()
+	})
 }
 
 // rests pauses for so many milliseconds on average, and says whether the run goes on.

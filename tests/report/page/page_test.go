@@ -9,7 +9,7 @@ import (
 )
 
 func result(system string, findings ...string) runs.Result {
-	r := runs.Result{Plan: runs.Plan{System: system}}
+	r := runs.Result{System: system}
 	for _, finding := range findings {
 		subject, kind, _ := strings.Cut(finding, ": ")
 		r.Findings = append(r.Findings, history.Finding{Subject: subject, Kind: kind})

@@ -69,7 +69,7 @@ func (k *Kvd) Version() string {
 func (k *Kvd) Start(machine *lab.Machine) {
 	if machine == k.lab.Clients {
 		words := []string{k.programs[machine], "gateway", "--nodes", k.listOthers(nil, (*lab.Machine).Host)}
-		for i := 0; i < 2; i++ {
+		for i := range 2 {
 			machine.Start(fmt.Sprint("gateway-", i), append(words, "--listen", fmt.Sprint(gatewayPort+i))...)
 		}
 		return

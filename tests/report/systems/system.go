@@ -31,7 +31,7 @@ type System interface {
 func fields(reply any, err error) (map[string]string, error) {
 	text, err := redis.String(reply, err)
 	result := map[string]string{}
-	for _, line := range strings.Split(text, "\n") {
+	for line := range strings.SplitSeq(text, "\n") {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
 		result[name] = value
 	}

@@ -1,6 +1,6 @@
 module suites
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/centrifugal/centrifuge v0.40.1
@@ -10,5 +10,5 @@ require (
 require (
 	github.com/redis/rueidis v1.0.79 // indirect
 	github.com/redis/rueidis/rueidiscompat v1.0.79 // indirect
-	golang.org/x/sys v0.50.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
 )

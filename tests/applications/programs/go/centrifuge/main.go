@@ -22,6 +22,7 @@ type browser struct {
 }
 
 func (*browser) Name() string                                { return "test" }
+func (*browser) AcceptProtocol() string                      { return "" }
 func (*browser) Protocol() centrifuge.ProtocolType           { return centrifuge.ProtocolTypeJSON }
 func (*browser) ProtocolVersion() centrifuge.ProtocolVersion { return centrifuge.ProtocolVersion2 }
 func (*browser) Unidirectional() bool                        { return true }

@@ -21,8 +21,7 @@ func main() {
 			return "", err
 		}
 		err := mutex.Lock()
-		var taken *redsync.ErrTaken
-		if errors.As(err, &taken) {
+		if _, ok := errors.AsType[*redsync.ErrTaken](err); ok {
 			return "0", nil
 		}
 		return "1", err
