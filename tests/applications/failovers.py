@@ -21,8 +21,8 @@ def node_program(name):
 
 
 def chosen_names(request):
-    """Of the tests of this module that were chosen."""
-    return [item.callspec.params["name"] for item in request.session.items if item.module is request.module]
+    """Of the tests of this module that were chosen, and that use this fixture."""
+    return [item.callspec.params["name"] for item in request.session.items if item.module is request.module and request.fixturename in item.fixturenames]
 
 
 def hand_over(cluster, node):
