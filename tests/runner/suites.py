@@ -151,7 +151,7 @@ def marked(mark: str, needs: list[Job], **environment: str) -> list[Job]:
 def applications() -> list[Job]:
     """Only the clients that other tests need too. `make applications` runs all."""
     return pytest([path for path in files("applications") if topic(path) not in LONG_APPLICATIONS], [TOOLS],
-                  "-k", "(redis-py or hiredis or RQ-lose or killed-leader) and not (cutoffs or oneport)",
+                  "-k", "(redis-py or hiredis or RQ-lose or killed-leader or dev_faults) and not (cutoffs or oneport)",
                   KVD_TEST_ROUNDS=at_most(6), KVD_TEST_JOBS="100")
 
 
