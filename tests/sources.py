@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 LAST_CHECKED_RELEASE = "cc0a0854"  # 0.6.0
-LAST_CHECKED_COMMIT = "bac7e753e7c92b146b3ac17a0901f5736a382fbe"  # its C files and its mutants must have passed these checks in CI
+LAST_CHECKED_COMMIT = "7cfb556751010c4aff5710fc698ed8bbf8222e5b"  # its C files and its mutants must have passed these checks in CI
 
 
 def tracked(pattern: str) -> list[Path]:
