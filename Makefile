@@ -10,6 +10,8 @@
 #   make test-all   the rest of what CI runs: sanitizers, linters, a browser, containers. Before a release: CHECK_ALL=1
 #   make test-package
 #                   the Debian package and the tarballs, in fresh systems of Debian 12 and 13; PYTEST="-k trixie" and the like are handed on
+#   make test-profile
+#                   the package's program beside one without a profile, and in the tests of whole clusters
 #   make unit       unit tests only; TEST=name: one test or program; V=asan: under address/leak/UB sanitizers
 #   make fuzz       the fuzzers, FUZZ_SECONDS (60) each
 #   make coverage   lines of raft/ and storage/ that the tests run
@@ -57,6 +59,7 @@
 #   make compile_commands.json     for editors
 #   make clean
 #
+# PROFILED=1: gcc optimises kvd for the load of deploy/train, which it runs first. That is the default of V=package; PROFILED= turns it off.
 # V=<variant>: release (default, in build/), debug (for gdb), asan, tsan, clang, coverage, fuzz, package, arm64 (each in build-<variant>/).
 
 # Otherwise make looks for a way to build each header, which takes most of its own time.
@@ -105,6 +108,19 @@ ifneq ($(filter release-gcc release-%-gcc package-gcc package-%-gcc,$(V)-$(CC)),
 CFLAGS += -fno-plt $(if $(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),-mstringop-strategy=libcall)
 LTO = $(if $(filter server/% storage/% raft/%,$(filter-out %/http_page.c,$<)),-flto $(PLAIN_CODE) -frandom-seed=$<)
 LDFLAGS += $(if $(and $(PLAIN_CODE),$(filter-out %/kvd,$@)),-fno-lto,-flto=auto)
+endif
+
+# A second build in TRAINED counts what the load runs. gcc names the counts after -dumpbase, so both builds give the same one.
+PROFILED ?= $(filter package,$(V))
+TRAINED ?= $(B)/training
+PROFILED_FOLDERS := raft storage server
+ifeq ($(PROFILED),generate)
+PROFILE_FLAGS = -fprofile-generate -fprofile-update=atomic -dumpbase $(TRAINED)/counts/$*
+LDFLAGS += -fprofile-generate
+else ifneq ($(PROFILED),)
+# Without partial training, gcc would optimise for size whatever the load has not run. Warnings have had their say in the first build.
+PROFILE_FLAGS = $(if $(realpath $(TRAINED)/counts/$*.gcda),-fprofile-use -fprofile-partial-training -dumpbase $(TRAINED)/counts/$* -Wno-error)
+PROFILE := $(TRAINED)/done
 endif
 
 # Commands are shown in short; VERBOSE=1 shows them whole.
@@ -189,13 +205,26 @@ INCLUDES = $(addprefix -iquote ,$(SEES_$(<D)))
 $(B)/objects/%.o: %.c
 	$(if $(realpath $(@D)),,@mkdir -p $(@D))
 	$(call say,CC,$<)
-	$(Q)$(CC) $(CFLAGS) $(LTO) $(INCLUDES) $(if $(filter $<,$(VERSIONED)),$(VERSION_FLAGS)) -MMD -MP -c $< -o $@
+	$(Q)$(CC) $(CFLAGS) $(LTO) $(if $(filter $(PROFILED_FOLDERS:=/%),$<),$(PROFILE_FLAGS)) $(INCLUDES) $(if $(filter $<,$(VERSIONED)),$(VERSION_FLAGS)) -MMD -MP -c $< -o $@
 # The page is a part of the program, as one file.
 $(B)/objects/server/runtime/http/http_page.o: $(B)/page.html
 $(B)/objects/server/runtime/http/http_page.o: CFLAGS += -Wa,-I$(B)
 $(B)/page.html: $(wildcard server/runtime/http/page/*)
 	@mkdir -p $(@D)
 	@server/runtime/http/page/join > $@.new && mv $@.new $@
+
+ifdef PROFILE
+PROFILED_SOURCES := $(shell find $(PROFILED_FOLDERS) -name '*.[ch]')
+$(patsubst %.c,$(B)/objects/%.o,$(filter %.c,$(PROFILED_SOURCES))): $(PROFILE)
+$(PROFILE): $(PROFILED_SOURCES) deploy/train
+ifeq ($(filter $(shell uname -m)-%,$(shell $(CC) -dumpmachine)),)
+	@echo "This machine cannot run what $(firstword $(CC)) builds, so kvd is built without a profile."
+else
+	@$(MAKE) --no-print-directory B=$(TRAINED) TRAINED=$(TRAINED) PROFILED=generate DEBUG= PLAIN_CODE= programs
+	@deploy/train $(TRAINED)
+endif
+	@mkdir -p $(@D) && touch $@
+endif
 
 $(B)/kvd: $(B)/objects/server/main.o $(SERVER_LIBRARIES)
 	$(call say,LD,$@)
@@ -461,8 +490,8 @@ pictures:
 # What CI leaves out: tests/long_runs.py.
 report demo queues stream-suites module-suites proofs disk-faults troubles advice large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
-.PHONY: bucket figures restore-model test-docker
-bucket figures restore-model test-docker:
+.PHONY: bucket figures restore-model test-docker test-profile
+bucket figures restore-model test-docker test-profile:
 	@BUILD=$(B) tests/run $@
 applications:
 	@BUILD=$(B) tests/run applications-all

@@ -26,10 +26,13 @@ COPY raft raft
 COPY storage storage
 COPY server server
 COPY client client
+COPY deploy/train deploy/
 ARG BUILD_NAME=unknown
+# 1 makes kvd faster, and the build twice as long. `make image` sets it.
+ARG PROFILED=
 RUN tools=$(cat /tools-prefix) \
     && GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=0x400000 \
-        make -j"$(nproc)" CC="${tools}gcc" AR="${tools}gcc-ar" BUILD_NAME="${BUILD_NAME}" DEBUG= PLAIN_CODE= programs \
+        make -j"$(nproc)" CC="${tools}gcc" AR="${tools}gcc-ar" BUILD_NAME="${BUILD_NAME}" PROFILED="${PROFILED}" DEBUG= PLAIN_CODE= programs \
     && "${tools}strip" build/kvd build/kvcli
 
 FROM --platform=${PLATFORM} ${BASE_IMAGE}

@@ -22,7 +22,7 @@ QUEUE_TESTS = [f"tests/applications/test_{name}.py" for name in ("lost_replies",
 STREAM_SUITES, MODULE_SUITES = (f"tests/applications/test_{name}_suites.py" for name in ("stream", "module"))
 OWN_NETWORK = ("unshare", "--net", "--map-root-user", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
 DISK_FAULTS = [f"tests/proofs/test_{name}.py" for name in ("disk_faults", "failing_calls", "full_btrfs")]
-TROUBLES = "tests/proofs/test_troubles.py"
+TROUBLES, PROFILE = (f"tests/proofs/test_{name}.py" for name in ("troubles", "profile"))
 LARGE, MIGRATION, RANDOM_MOVES = (f"tests/proofs/test_{name}.py" for name in ("large_things", "migration", "random_moves"))
 RESTORE_MODEL = [f"tests/cluster/backup/test_restore_model_{name}.py" for name in ("manual", "script", "archive", "mixed")]
 EXTRAS_MODEL = "tests/proofs/test_restore_model_extras.py"
@@ -91,7 +91,7 @@ def module_suites() -> None:
 def proofs() -> None:
     """failovers, little memory, cold data"""
     prepare("test", "programs", "build/kvcli-hasty")
-    pytest("-vs", "tests/proofs", *(f"--ignore={path}" for path in (MIGRATION, LARGE, *DISK_FAULTS, TROUBLES, EXTRAS_MODEL)))
+    pytest("-vs", "tests/proofs", *(f"--ignore={path}" for path in (MIGRATION, LARGE, *DISK_FAULTS, TROUBLES, PROFILE, EXTRAS_MODEL)))
 
 
 def disk_faults() -> None:
@@ -124,13 +124,16 @@ def report() -> None:
 
 def figures() -> None:
     """measures the figures of the manual, beside Debian's newest Valkey, and writes their tables"""
-    prepare("bench", "programs", "bench-programs")
+    prepare("package")
+    prepare("queues")
+    prepare("bench", "V=package", "programs", "bench-programs")
     server("redis")
     step("tests/get-server", "valkey", BUILD / "newest", DEBIAN_RELEASE=os.environ.get("DEBIAN_RELEASE", "sid"))
     words = shlex.split(os.environ.get("FIGURES", ""))
     if "--quick" not in words and not (BUILD / "etcd" / "etcd").exists():
         step("tests/bench/build-etcd", PATH=f"{Path(GO).parent}:{os.environ['PATH']}", CGO_ENABLED="0")
-    step("tests/bench/figures.py", "--valkey", BUILD / "newest" / "valkey" / "valkey-server", *words)
+    etcd = ("--etcd", str(BUILD / "etcd" / "etcd")) if (BUILD / "etcd" / "etcd").exists() else ()
+    step("tests/bench/figures.py", "--valkey", BUILD / "newest" / "valkey" / "valkey-server", *etcd, *words)
 
 
 def demo() -> None:
@@ -236,6 +239,14 @@ def package() -> None:
     pytest("-v", "tests/package")
 
 
+def profile() -> None:
+    """the package's program, which has a profile: beside one without, and in the tests of whole clusters"""
+    prepare("package", "V=package", "programs")
+    prepare("test", "programs")
+    pytest("-v", PROFILE)
+    step("tests/run", "cluster", KVD_BINARY="build-package/kvd")
+
+
 def docker() -> None:
     """the commands of the page on Docker, in the image that the first step builds"""
     prepare("test")
@@ -264,7 +275,8 @@ LONG_RUNS: dict[str, Callable[[], None]] = {
     "disk-faults": disk_faults, "troubles": troubles, "upgrades": upgrades, "migration": migration, "report": report, "demo": demo,
     "module-suites": module_suites, "restore-model": restore_model, "advice": advice,
     "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis, "bucket": bucket, "figures": figures,
-    "monitoring": monitoring, "test-package": package, "test-docker": docker, "test-chart": chart, "test-kubernetes": kubernetes}
+    "monitoring": monitoring, "test-package": package, "test-profile": profile,
+    "test-docker": docker, "test-chart": chart, "test-kubernetes": kubernetes}
 
 
 def run(name: str) -> int:

@@ -21,6 +21,7 @@ import cost
 import failover
 import gateway_bench
 import headline
+import job_queues
 import operations
 import plan
 import recovery
@@ -117,6 +118,7 @@ TABLES: dict[str, tuple[str, Callable[[Bench], Rows]]] = {
     "headline": ("README.md", headline.rows),
     "redis": (BENCHMARKS, beside_redis),
     "valkey": (BENCHMARKS, beside_valkey),
+    "queues": (BENCHMARKS, job_queues.rows),
     "failover": (BENCHMARKS, failovers),
     "gateway": (BENCHMARKS, gateway),
     "distance": (BENCHMARKS, far_apart),
@@ -165,7 +167,9 @@ def main() -> None:
     parser.add_argument("--quick", action="store_true", help="does it run? The figures mean nothing, and no page is written")
     parser.add_argument("--directory", default="/var/tmp", help="for the data: a disk with 50 GB of room")
     parser.add_argument("--valkey", metavar="PROGRAM", help="instead of that of tests/get-server")
-    parser.set_defaults(build=str(TREE / "build"), systems=list(SYSTEMS), kvd_option=[], kvd=None, etcd=None, before=None,
+    parser.add_argument("--build", type=os.path.abspath, default=str(TREE / "build-package"), help="the programs; by default the package's")
+    parser.add_argument("--etcd", metavar="PROGRAM", help="instead of Debian's")
+    parser.set_defaults(systems=list(SYSTEMS), kvd_option=[], kvd=None, before=None,
                         workloads=",".join(WORKLOADS))
     options = parser.parse_args()
     if resources.filesystem_of(options.directory)[0] in ("tmpfs", "ramfs", "overlay"):

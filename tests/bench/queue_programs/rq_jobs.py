@@ -1,0 +1,10 @@
+"""Pushes jobs for `rq worker`."""
+import os
+
+import redis
+import rq
+
+import jobs
+
+queue = rq.Queue(connection=redis.Redis.from_url(os.environ["REDIS_URL"]))
+jobs.serve(lambda: queue.enqueue(jobs.note))
