@@ -105,6 +105,7 @@ def build_package(release: str, version: str) -> Path:
         run("tar", "--extract", f"--file={archive}", f"--directory={target}")
         inside(root, "/src/tests/install-packages", "package", seconds=3000)
         inside(root, "make", "-C", "/src", "deb", f"RELEASE={version}", "BUILD_NAME=test", seconds=3000)
+        assert any(target.glob("build-package/training/counts/**/*.gcda")), "the package has no profile"
         built, = (target / "build").glob("kvd_*.deb")
         kept = CACHE / f"{release}-packages"
         kept.mkdir(exist_ok=True)
