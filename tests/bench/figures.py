@@ -167,11 +167,12 @@ def main() -> None:
     parser.add_argument("--quick", action="store_true", help="does it run? The figures mean nothing, and no page is written")
     parser.add_argument("--directory", default="/var/tmp", help="for the data: a disk with 50 GB of room")
     parser.add_argument("--valkey", metavar="PROGRAM", help="instead of that of tests/get-server")
-    parser.add_argument("--build", type=os.path.abspath, default=str(TREE / "build-package"), help="the programs; by default the package's")
+    parser.add_argument("--build", default=str(TREE / "build-package"), help="the programs; by default the package's")
     parser.add_argument("--etcd", metavar="PROGRAM", help="instead of Debian's")
     parser.set_defaults(systems=list(SYSTEMS), kvd_option=[], kvd=None, before=None,
                         workloads=",".join(WORKLOADS))
     options = parser.parse_args()
+    options.build = os.path.abspath(options.build)
     if resources.filesystem_of(options.directory)[0] in ("tmpfs", "ramfs", "overlay"):
         parser.error(f"{options.directory} is not on a disk")
     os.environ["KVD_BINARY"] = f"{options.build}/kvd"

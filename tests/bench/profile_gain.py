@@ -63,13 +63,14 @@ def compare(rows: list[Row], options: argparse.Namespace) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("build", type=os.path.abspath, help="the folder with the profiled kvd, and bench/load")
-    parser.add_argument("before", type=os.path.abspath, help="the folder with the other kvd")
+    parser.add_argument("build", help="the folder with the profiled kvd, and bench/load")
+    parser.add_argument("before", help="the folder with the other kvd")
     parser.add_argument("--seconds", type=float, default=1, help="of each run (1)")
     parser.add_argument("--rounds", type=int, default=9, help="of which the median is told (9)")
     parser.add_argument("--only", nargs="+", choices=[row.name for row in ROWS], metavar="ROW", help="such as: script-x16 BITCOUNT")
     parser.set_defaults(systems=["kvd"], kvd_option=[])
     options = parser.parse_args()
+    options.build, options.before = os.path.abspath(options.build), os.path.abspath(options.before)
     end_on_sigterm()
     raise_open_files()
     os.environ["KVD_BINARY"] = os.path.join(options.build, "kvd")
