@@ -59,7 +59,8 @@
 #   make compile_commands.json     for editors
 #   make clean
 #
-# PROFILED=1: gcc optimises kvd for the load of deploy/train, which it runs first. That is the default of V=package; PROFILED= turns it off.
+# PROFILED=1: gcc optimises kvd for the load of deploy/train, which it runs first. That is the default of V=package and
+#   of `make image`. PROFILED= turns it off; what was built with a profile keeps it until `make clean`.
 # V=<variant>: release (default, in build/), debug (for gdb), asan, tsan, clang, coverage, fuzz, package, arm64 (each in build-<variant>/).
 
 # Otherwise make looks for a way to build each header, which takes most of its own time.
@@ -117,7 +118,7 @@ PROFILED_FOLDERS := raft storage server
 ifeq ($(PROFILED),generate)
 PROFILE_FLAGS = -fprofile-generate -fprofile-update=atomic -dumpbase $(TRAINED)/counts/$*
 LDFLAGS += -fprofile-generate
-else ifneq ($(PROFILED),)
+else ifneq ($(filter-out 0 no,$(PROFILED)),)
 # Without partial training, gcc would optimise for size whatever the load has not run. Warnings have had their say in the first build.
 PROFILE_FLAGS = $(if $(realpath $(TRAINED)/counts/$*.gcda),-fprofile-use -fprofile-partial-training -dumpbase $(TRAINED)/counts/$* -Wno-error)
 PROFILE := $(TRAINED)/done

@@ -125,7 +125,6 @@ def report() -> None:
 def figures() -> None:
     """measures the figures of the manual, beside Debian's newest Valkey, and writes their tables"""
     prepare("package")
-    prepare("queues")
     prepare("bench", "V=package", "programs", "bench-programs")
     server("redis")
     step("tests/get-server", "valkey", BUILD / "newest", DEBIAN_RELEASE=os.environ.get("DEBIAN_RELEASE", "sid"))
@@ -133,7 +132,8 @@ def figures() -> None:
     if "--quick" not in words and not (BUILD / "etcd" / "etcd").exists():
         step("tests/bench/build-etcd", PATH=f"{Path(GO).parent}:{os.environ['PATH']}", CGO_ENABLED="0")
     etcd = ("--etcd", str(BUILD / "etcd" / "etcd")) if (BUILD / "etcd" / "etcd").exists() else ()
-    step("tests/bench/figures.py", "--valkey", BUILD / "newest" / "valkey" / "valkey-server", *etcd, *words)
+    step("tests/bench/figures.py", "--valkey", BUILD / "newest" / "valkey" / "valkey-server", *etcd, *words,
+         KVD_BINARY=str(TREE / "build-package" / "kvd"))  # the harness takes the kvcli beside it
 
 
 def demo() -> None:
