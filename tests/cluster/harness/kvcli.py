@@ -14,7 +14,7 @@ if not os.path.exists(KVCLI):
 
 
 def environment():
-    kept = {name: value for name, value in os.environ.items() if not name.startswith(("KVCLI_", "KVD_TEST_"))}
+    kept = {name: value for name, value in os.environ.items() if not name.startswith(("KVCLI_", "KVD_TEST_", "KVD_BINARY"))}
     kept["TERM"] = "xterm"
     return kept
 
