@@ -235,7 +235,7 @@ def spawn(arguments, log_path, prefix=(), environment=None):
 def deaf_to_nothing():
     """For preexec_fn of what is to be ended by a signal: nohup and shells that start something in the background make
     it deaf to SIGHUP and SIGINT, we hand that on, and neither a shell script nor kvd undoes it."""
-    for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
+    for number in (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT, signal.SIGTERM):
         signal.signal(number, signal.SIG_DFL)
 
 
