@@ -111,7 +111,7 @@ LTO = $(if $(filter server/% storage/% raft/%,$(filter-out %/http_page.c,$<)),-f
 LDFLAGS += $(if $(and $(PLAIN_CODE),$(filter-out %/kvd,$@)),-fno-lto,-flto=auto)
 endif
 
-# A second build in TRAINED counts what the load runs. gcc names the counts after -dumpbase, so both builds give the same one.
+# A second build in TRAINED counts what the load runs. gcc names the counts after -dumpbase, so both builds pass the same value.
 PROFILED ?= $(filter package,$(V))
 TRAINED ?= $(B)/training
 PROFILED_FOLDERS := raft storage server
@@ -119,7 +119,7 @@ ifeq ($(PROFILED),generate)
 PROFILE_FLAGS = -fprofile-generate -fprofile-update=atomic -dumpbase $(TRAINED)/counts/$*
 LDFLAGS += -fprofile-generate
 else ifneq ($(filter-out 0 no,$(PROFILED)),)
-# Without partial training, gcc would optimise for size whatever the load has not run. Warnings have had their say in the first build.
+# Without partial training, gcc would optimise for size whatever the load has not run. The first build has already checked the warnings.
 PROFILE_FLAGS = $(if $(realpath $(TRAINED)/counts/$*.gcda),-fprofile-use -fprofile-partial-training -dumpbase $(TRAINED)/counts/$* -Wno-error)
 PROFILE := $(TRAINED)/done
 endif
