@@ -10,10 +10,11 @@ A session is a ```text block with lines that start with a prompt:
 
 A command without lines below it blocks, and a bare prompt shows its reply later. A connection that has subscribed is closed at the
 end of its block, as by Ctrl-C. Empty lines before a prompt mean nothing. A block that starts with a shell's prompt, `$ `, is no session.
+The page's function libraries, which are ```lua blocks that start with #!lua, are loaded first.
 
 A reply must equal the page's, with three exceptions:
 
-- A stream ID that comes from the clock stands for one real ID throughout the page, also in later commands.
+- A stream ID that comes from the clock, or the reply to CLIENT ID, stands for one real ID throughout the page, also in later commands.
 - A time left, in the reply to one of TIMES_LEFT, may differ by SLACK_S. Both must be above 0.
 - The columns `idle` and `inactive` in the tables of XPENDING and XINFO may hold any number.
 """
@@ -33,6 +34,7 @@ PROMPT = re.compile(r"([A-Z]?)>(?: (.*))?")
 PAUSE = re.compile(r"# (\d+) seconds? later")
 KILL = "# The leader is killed."
 CLOCK_ID = re.compile(r"\b\d{13}-\d+\b")
+CLIENT_ID = re.compile(r"\b\d{13,}\b(?!-)")
 TIMES_LEFT = {"TTL": 1, "HTTL": 1, "PTTL": 1000, "HPTTL": 1000}  # units in a second
 SLACK_S = 5 * PATIENCE
 REPLY_S = 10 * PATIENCE
@@ -66,6 +68,17 @@ def sessions_of(page: str) -> list[list[Step]]:
                 step.reply.pop()
         sessions.append(steps)
     return sessions
+
+
+def code_of(page: str, language: str) -> list[str]:
+    return re.findall(rf"^```{language}\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)
+
+
+def load_libraries(page: str, address: str) -> None:
+    for code in code_of(page, "lua"):
+        if code.startswith("#!lua"):
+            result = kvcli.kvcli([address], "-x", "FUNCTION", "LOAD", "REPLACE", stdin=code)
+            assert result.returncode == kvcli.OK, result.stderr
 
 
 class Terminal:
@@ -132,10 +145,11 @@ class Player:
         self.differences: list[str] = []
 
     def with_real_ids(self, text: str) -> str:
-        return CLOCK_ID.sub(lambda found: self.real_ids.get(found[0], found[0]), text)
+        return re.sub(f"{CLOCK_ID.pattern}|{CLIENT_ID.pattern}", lambda found: self.real_ids.get(found[0], found[0]), text)
 
     def is_same(self, command: str, shown: list[str], real: list[str]) -> bool:
-        for shown_id, real_id in zip(CLOCK_ID.findall("\n".join(shown)), CLOCK_ID.findall("\n".join(real))):
+        ids = CLIENT_ID if command.upper() == "CLIENT ID" else CLOCK_ID
+        for shown_id, real_id in zip(ids.findall("\n".join(shown)), ids.findall("\n".join(real))):
             if real_id not in self.real_ids.values():
                 self.real_ids.setdefault(shown_id, real_id)
         shown = [self.with_real_ids(line.rstrip()) for line in shown]
@@ -188,6 +202,7 @@ class Player:
 
 def differences(page: str, cluster: Cluster, address: str) -> list[str]:
     """Between the replies on the page and the real ones."""
+    load_libraries(page, address)
     with contextlib.closing(Player(cluster, address)) as player:
         for steps in sessions_of(page):
             player.play(steps)
