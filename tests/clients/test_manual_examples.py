@@ -169,11 +169,10 @@ def test_tokens_of_the_lock_rise_and_fence_off_holders_that_pause():
                 (written if report.update(report.write, token, body + 1) else refused).append(token)
             ask("DELIFEQ", LOCK_KEYS[0], owner)
 
-    compete(work, lambda: len(written))
+    compete(work, lambda: len(written) if refused else 0)
     assert len({token for _, _, token in grants}) == len(grants), "a token was given out twice"
     assert_rising(grants)
     assert report.read() == len(written), "a holder has overwritten the work of another"
-    assert refused
 
 
 def test_the_election_has_one_leader_at_a_time_and_in_each_term():
