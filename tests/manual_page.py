@@ -13,6 +13,9 @@ from pathlib import Path
 
 SECONDS_MAX = 120
 END = b"\x1e"  # in front of the exit code of a command
+TYPED = re.compile(r"[A-Z]+( |$)")  # a line of a session that begins with a word in capitals
+LEFT_OUT = "..."  # in a telnet session: lines that the page does not show
+LOG_LINE = re.compile(r"^ *\d+\.\d{3} s  (.*)", re.MULTILINE)  # of kvd dev
 
 
 def _goes_on(command: str) -> bool:
@@ -57,7 +60,7 @@ def converse(command: str, lines: list[str], directory: str, environment: dict[s
 
     try:
         for line in ["Escape character", *lines] if is_telnet else lines:
-            if re.match(r"[A-Z]+( |$)", line):
+            if TYPED.match(line):
                 os.write(ours, line.encode() + b"\n")
                 continue
             while line.encode() not in printed:
@@ -72,6 +75,43 @@ def converse(command: str, lines: list[str], directory: str, environment: dict[s
         process.kill()
         process.wait()
         os.close(ours)
+
+
+def telnet(command: str, lines: list[str]) -> str:
+    """As converse(), but the server must send exactly the lines that are not typed, and then close. Returns what went wrong.
+
+    A session may begin with a request in the form of an array, which is typed too. Commands that follow each other are sent at once.
+    """
+    array_lines = 1 + 2 * int(lines[0][1:]) if lines[0].startswith("*") else 0
+    with subprocess.Popen(["timeout", str(SECONDS_MAX), *shlex.split(command)], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                          stderr=subprocess.DEVNULL, text=True) as process:
+        assert process.stdin and process.stdout
+        try:
+            received = (line.removesuffix("\n") for line in process.stdout)
+            if not any(line.startswith("Escape character") for line in received):
+                return "telnet has not connected"
+            may_skip = False
+            for number, line in enumerate(lines):
+                if number < array_lines or TYPED.match(line):
+                    process.stdin.write(line + "\n")
+                elif line == LEFT_OUT:
+                    may_skip = True
+                else:
+                    process.stdin.flush()
+                    found = next((one for one in received if one == line or not may_skip), None)
+                    if found != line:
+                        return f"line {number + 1} of the session is {line!r}, but the server sent {found!r}"
+                    may_skip = False
+            process.stdin.flush()
+            rest = list(received)
+            return f"the server also sent {rest}" if rest else ""
+        finally:
+            process.terminate()
+
+
+def log_lines(text: str) -> list[str]:
+    """The lines of kvd dev in a page or a log, without what differs from run to run: numbers, units of time, why a connection broke."""
+    return [plain(re.sub(r'[\d.]+ m?s\b|reason=".*"', "", line)) for line in LOG_LINE.findall(text)]
 
 
 class Shell:
