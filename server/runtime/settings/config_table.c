@@ -52,28 +52,30 @@ _Static_assert(LOG_FORMAT_TEXT == 0 && LOG_FORMAT_JSON == 1, "log_format_choices
 
 const struct setting config_settings[] = {
     {GROUP_CLUSTER, "id", FIXED, SETTING_NUMBER, AT(set_id), "1", 1, INT64_MAX, auto_words, "NUMBER|auto",
-     "This node's id: one from `cluster`, or a new one with `join`. A data directory keeps its id forever. "
-     "auto: the cluster assigns it."},
+     "This node's id. Use one of the ids in `cluster`, or a new one with `join`. A data directory keeps its "
+     "id forever. auto: the cluster assigns the id."},
     {GROUP_CLUSTER, "cluster", FIXED, SETTING_LIST, AT(cluster), "", 0, 0, NULL, "ID=HOST:PORT,...",
-     "The ids and bus addresses of the members that form a new cluster; the same on every node. Empty: this "
-     "node alone. Once the cluster exists, editing it changes no members, but `id auto` and the default of "
-     "`bus-listen` still use it."},
+     "The ids and bus addresses of the members that form a new cluster. Give every node the same list. "
+     "Empty: this node runs alone. Once the cluster exists, editing the list changes no members, but `id "
+     "auto` and the default of `bus-listen` still use it."},
     {GROUP_CLUSTER, "join", FIXED, SETTING_LIST, AT(join), "", 0, 0, NULL, "HOST:PORT,...",
-     "Instead of `cluster`: bus addresses of members through which this node joins. It may stay in the "
-     "settings afterwards."},
+     "Joins an existing cluster through the members at these bus addresses. Use it instead of `cluster`. It "
+     "may stay in the settings afterwards."},
     {GROUP_CLUSTER, "join-as", FIXED, SETTING_CHOICE, AT(replica.joins_as_standby), "voter", 0, 0,
      role_choices, "voter|standby",
-     "Its role if it joins. A node that replaces a member, or that `kvcli add` has announced, has its role "
-     "already."},
+     "The role in which this node joins. It does not apply to a node that replaces a member, or that `kvcli "
+     "add` has announced."},
     {GROUP_CLUSTER, "bus-listen", FIXED, SETTING_TEXT, AT(bus_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
-     "Where this node listens for other members; 0.0.0.0:PORT or [::]:PORT for every interface. After @: the "
-     "address that it announces when it joins or is alone. Empty: its address in `cluster`; with `join`, the "
-     "first port of `listen` plus 10000; otherwise no bus port is opened."},
+     "The bus port, where this node listens for other members. 0.0.0.0:PORT or [::]:PORT means every "
+     "interface. After @ comes the address that the node announces when it joins or runs alone. Empty: the "
+     "node uses its address in `cluster`. With `join`, it uses the first port of `listen` plus 10000. With "
+     "neither, it opens no bus port."},
     {GROUP_CLUSTER, "member-addresses", LIVE, SETTING_LIST, AT(member_addresses), "", 0, 0, NULL,
      "ID=HOST:PORT,...",
-     "After members have moved: their new bus addresses. This node tries them for members that it does not "
-     "find at their old ones. It changes no members: `kvcli address` does that, once there is a leader."},
+     "The new bus addresses of members that have moved. This node tries them when it does not find a member "
+     "at its old address. The membership stays as it is: update it with `kvcli address` once there is a "
+     "leader."},
     {GROUP_CLUSTER, "leader-priority", LIVE, SETTING_NUMBER, AT(replica.leader_priority), "0", 0, 1000000,
      NULL, "NUMBER",
      "The leader hands over to a healthy voter whose priority is higher than its own. Any voter can still "
@@ -81,29 +83,30 @@ const struct setting config_settings[] = {
      "an election."},
     {GROUP_CLUSTER, "leader-priority-delay", LIVE, SETTING_DURATION, AT(replica.leader_priority_delay_ms),
      "10s", 2000, 10 * MINUTE, NULL, "TIME",
-     "How long that voter must have been healthy and caught up. It doubles each time the voter loses the "
-     "lead. "
-     "The leader's setting applies."},
+     "How long a voter with a higher `leader-priority` must be healthy and caught up before it gets the "
+     "leadership. The delay doubles each time that voter loses the leadership. The leader's setting "
+     "applies."},
     {GROUP_CLUSTER, "secret-file", LIVE, SETTING_PATH, AT(secret_file), "", 0, 0, NULL, "FILE",
-     "A file with the cluster secret, by which members authenticate each other. All members have the same "
-     "one, or none. Trailing line ends are ignored."},
+     "A file with the cluster secret, by which members authenticate each other. Either all members have the "
+     "same secret, or none has one. Trailing line ends are ignored."},
     {GROUP_CLUSTER, "old-secret-file", LIVE, SETTING_PATH, AT(old_secret_file), "", 0, 0, NULL, "FILE|none",
-     "During a rotation: a file with the old secret, which is accepted too. none: accept members without a "
-     "secret."},
+     "A file with the previous secret, which is also accepted while you rotate the secret. none: accept "
+     "members that have no secret."},
     {GROUP_CLUSTER, "cluster-secret", LIVE, SETTING_SECRET, AT(cluster_secret), "", 0, 0, NULL, "TEXT",
      "The secret itself, 16 to 1024 bytes, instead of `secret-file`. Prefer the file or the environment: "
      "a flag can be seen by every user of the machine until kvd has started."},
 
     {GROUP_CLIENTS, "listen", FIXED, SETTING_LIST, AT(listen), "127.0.0.1:7000", 0, 0, NULL,
      "[NAME=]HOST:PORT[@HOST:PORT]",
-     "The cluster ports, for Redis Cluster clients and kvcli; up to 4. After @: the address to use in "
-     "redirects. The default is the listening address, or the machine's name if it listens on every "
-     "interface. A redirect names the leader's port of the same NAME (\"client\" by default)."},
+     "The cluster ports, for Redis Cluster clients and kvcli. A node can have up to 4. After @ comes the "
+     "address to use in redirects. Without it, kvd uses the listening address, or the machine's name if it "
+     "listens on every interface. A redirect names the leader's port that has the same NAME (\"client\" by "
+     "default)."},
     {GROUP_CLIENTS, "plain-listen", FIXED, SETTING_LIST, AT(plain_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
-     "The standalone ports, where each node acts as one Redis server with all the data. After @: the address "
-     "that Sentinel clients are told. The default is the listening address. If that is every interface, it "
-     "is the host of `listen` or the machine's name."},
+     "The standalone ports, where each node acts as one Redis server with all the data. After @ comes the "
+     "address that Sentinel clients are told. Without it, kvd uses the listening address. If that is every "
+     "interface, kvd uses the host of `listen`, or the machine's name."},
     {GROUP_CLIENTS, "plain-outage", LIVE, SETTING_CHOICE, AT(replica.outage_closes), "error", 0, 0,
      outage_choices, "error|close",
      "What a standalone client gets if its command finds no majority in time. error: -CLUSTERDOWN or "
@@ -111,99 +114,102 @@ const struct setting config_settings[] = {
      "libraries then retry a write that may have happened."},
     {GROUP_CLIENTS, "role-listen", FIXED, SETTING_LIST, AT(role_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
-     "The role ports: standalone ports that report the leader as the master, and the others as its replicas. "
-     "Sentinel clients are told these, if there are any."},
+     "The role ports. They work like standalone ports, but report the leader as the master and the other "
+     "nodes as its replicas. If there are role ports, Sentinel clients are sent to them."},
     {GROUP_CLIENTS, "sentinel-listen", FIXED, SETTING_LIST, AT(sentinel_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
-     "Ports that answer Sentinel commands and serve no data. They pair up with the ports of `role-listen` or "
-     "`plain-listen`, "
-     "in order: that decides which address a client is told."},
+     "Ports that answer Sentinel commands and serve no data. A client that asks at the first of them is "
+     "sent to the first port of `role-listen` or `plain-listen`, and so on."},
     {GROUP_CLIENTS, "replica-listen", FIXED, SETTING_LIST, AT(replica_listen), "auto", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]|auto|no",
-     "Standalone ports that report the role of a replica, for Sentinel clients that read from replicas. They "
-     "pair up with the ports of `plain-listen`, in order. auto: kvd picks free ports if all standalone ports "
-     "are on loopback and there is no `role-listen`."},
+     "Standalone ports that report the role of a replica, for Sentinel clients that read from replicas. The "
+     "first belongs to the first port of `plain-listen`, and so on. auto: kvd picks free ports if all "
+     "standalone ports are on loopback and there is no `role-listen`."},
     {GROUP_CLIENTS, "sentinel-master-name", FIXED, SETTING_TEXT, AT(sentinel_master_name), "mymaster", 0, 0,
-     NULL, "NAME", "The master name that Sentinel clients ask for; the same on all nodes."},
+     NULL, "NAME", "The master name that Sentinel clients ask for. Give all nodes the same one."},
     {GROUP_CLIENTS, "sentinel-login", FIXED, SETTING_CHOICE, AT(sentinel_login), "yes", 0, 0, yes_choices,
      "yes|no",
-     "no: anyone may send `SENTINEL` commands, and subscribe on `sentinel-listen`, without a password. This "
-     "reveals the nodes' addresses."},
+     "Whether Sentinel clients must log in. no: anyone may send `SENTINEL` commands, and subscribe on "
+     "`sentinel-listen`, without a password. This reveals the nodes' addresses."},
     {GROUP_CLIENTS, "http-listen", FIXED, SETTING_TEXT, AT(http_listen), "", 0, 0, NULL,
      "[HOST:]PORT[@HOST:PORT]",
-     "The port for the web UI, metrics and probes. Without a host: loopback only. After @: the address that "
-     "other nodes announce for it."},
+     "The port for the web UI, metrics and probes. Without a host, it listens on loopback only. After @ "
+     "comes the address that other nodes announce for it."},
     {GROUP_CLIENTS, "admin-socket", FIXED, SETTING_PATH, AT(admin_socket), "", 0, 0, NULL, "FILE|no",
-     "A Unix socket that allows everything without a password. Not set: admin.sock in the data directory. "
-     "no: there is none."},
+     "A Unix socket that allows every command without a password. By default, it is admin.sock in the data "
+     "directory. no: there is no such socket."},
     {GROUP_CLIENTS, "protected-mode", LIVE, SETTING_CHOICE, AT(replica.protected_mode), "no", 0, 0,
-     yes_choices, "yes|no", "yes: while there is no password, only loopback clients are served."},
+     yes_choices, "yes|no", "yes: as long as no password is set, only clients on loopback are served."},
     {GROUP_CLIENTS, "requirepass", LIVE, SETTING_SECRET, AT(requirepass), "", 0, 0, NULL, "TEXT",
-     "The password of the user `default`, until an ACL sets one; the same on all nodes. You can also give # "
-     "and the 64 digits of its SHA-256."},
+     "The password of the user `default`, until an ACL sets one. Give all nodes the same one. Instead of "
+     "the password, you can give # and the 64 digits of its SHA-256."},
     {GROUP_CLIENTS, "acllog-max-len", LIVE, SETTING_NUMBER, AT(replica.acl_log_entries_max), "128", 0, 128,
      NULL, "NUMBER", "How many entries ACL LOG keeps."},
     {GROUP_CLIENTS, "slowlog-log-slower-than", LIVE, SETTING_LIMIT, AT(replica.slow_command_us), "10000", 0,
      INT64_MAX, NULL, "MICROSECONDS",
-     "SLOWLOG keeps commands that take at least this long. 0: all. -1: none."},
+     "SLOWLOG keeps the commands that take at least this long. 0: it keeps all commands. -1: it keeps none."},
     {GROUP_CLIENTS, "slowlog-max-len", LIVE, SETTING_NUMBER, AT(replica.slow_commands_max), "128", 0, 10000,
-     NULL, "NUMBER", "How many of them it keeps."},
+     NULL, "NUMBER", "How many commands SLOWLOG keeps."},
     {GROUP_CLIENTS, "latency-monitor-threshold", LIVE, SETTING_NUMBER, AT(latency_event_ms), "10", 0,
      INT64_MAX / 1000, NULL, "MILLISECONDS",
-     "LATENCY reports commands that take at least this long. 0: none."},
+     "LATENCY reports the commands that take at least this long. 0: it reports none."},
     {GROUP_CLIENTS, "timeout", LIVE, SETTING_NUMBER, AT(idle_timeout_s), "0", 0, INT32_MAX, NULL, "SECONDS",
-     "A client that is idle for this long is disconnected. Subscribers, monitors and clients that wait for a "
-     "reply stay. 0: never."},
+     "A client that is idle for this long is disconnected, unless it is a subscriber, runs MONITOR or waits "
+     "for a reply. 0: idle clients are never disconnected."},
     {GROUP_CLIENTS, "queues", LIVE, SETTING_LIST, AT(queues), "", 0, 0, NULL, "[DATABASE=]KEY,...",
      "Lists, sorted sets and streams to report in INFO, the metrics and the web UI. The default database is "
      "0."},
     {GROUP_CLIENTS, "max-clients", LIVE, SETTING_NUMBER, AT(clients_max), "10000", 1, 1000000, NULL, "NUMBER",
-     "The maximum number of clients. Further ones get an error; the admin socket takes 16 more. It is "
-     "lowered, with a warning, if the system allows fewer open files."},
+     "The maximum number of clients. Further clients get an error, but the admin socket accepts 16 more. If "
+     "the system allows too few open files, kvd lowers this number and logs a warning."},
     {GROUP_CLIENTS, "io-threads", FIXED, SETTING_NUMBER, AT(io_threads), "0", 0, 64, NULL, "NUMBER",
-     "Threads that read from clients and write to them. 0: the main thread does it. Not set: 0 with up to 3 "
-     "processors; otherwise half of them, and at most 4."},
+     "How many threads read from clients and write to them. 0: the main thread does that. If you do not set "
+     "it, kvd uses 0 on machines with up to 3 processors. On larger ones it uses half of the processors, "
+     "but at most 4."},
     {GROUP_CLIENTS, "client-pending-bytes", LIVE, SETTING_SIZE, AT(replica.client_pending_bytes_max), "4MiB",
      64 * KIB, 4 * GIB, NULL, "SIZE",
      "kvd stops reading from a client while this much of its requests and replies is in flight."},
     {GROUP_CLIENTS, "pending-bytes", LIVE, SETTING_SIZE, AT(replica.pending_bytes_max), "256MiB", 1 * MIB,
      64 * GIB, NULL, "SIZE",
-     "The same for all clients together. Requests and replies count separately, and replies to writes may "
-     "reach twice this. Clients that do not read their replies are disconnected when others need this "
-     "memory. Not set: at most a 20th of the memory left after request-memory."},
+     "Like `client-pending-bytes`, but for all clients together. Requests and replies count separately, and "
+     "replies to writes may reach twice this size. Clients that do not read their replies are disconnected "
+     "when others need this memory. If you do not set it, it is at most a 20th of the memory that "
+     "`request-memory` leaves."},
     {GROUP_CLIENTS, "client-memory", LIVE, SETTING_SIZE, AT(client_memory_bytes), "256MiB", 1 * MIB, 64 * GIB,
      NULL, "SIZE",
      "Memory for the incomplete requests of all clients. With less than 32MiB, the largest requests may not "
-     "fit even alone. Not set: at most a tenth of the memory left after request-memory, or 32MiB if that is "
-     "more."},
+     "fit even alone. If you do not set it, it is at most a tenth of the memory that `request-memory` "
+     "leaves, but at least 32MiB."},
     {GROUP_CLIENTS, "pipeline-memory", LIVE, SETTING_SIZE, AT(pipeline_memory_bytes), "1GiB", 1 * MIB,
      1024 * GIB, NULL, "SIZE",
-     "Memory for long pipelines whose clients send everything before they read. Not set: at most an eighth "
-     "of the memory."},
+     "Memory for long pipelines whose clients send everything before they read. If you do not set it, it is "
+     "at most an eighth of the machine's memory."},
     {GROUP_CLIENTS, "request-memory", LIVE, SETTING_SIZE, AT(replica.request_bytes_max), "4GiB", 32 * MIB,
      64 * GIB, NULL, "SIZE",
      "Memory that one command, transaction or script may take for its reply and its changes. It also limits "
-     "the size of values. Not set: 32MiB on a machine with 256MiB, 1152MiB with 2GiB, and at most 4GiB. For "
-     "writes, the lowest value of all members applies."},
+     "the size of values. If you do not set it, it depends on the machine's memory: 32MiB with 256MiB, "
+     "1152MiB with 2GiB, and at most 4GiB. For writes, the lowest value of all members applies."},
     {GROUP_CLIENTS, "tracking-table-max-keys", LIVE, SETTING_NUMBER, AT(replica.tracked_keys_max), "1000000",
      0, INT64_MAX, NULL, "NUMBER",
-     "How many keys this node tracks for client-side caches. Beyond that, the oldest are invalidated. 0: "
-     "only their memory is limited."},
+     "How many keys this node tracks for client-side caches. Beyond that number, the oldest keys are "
+     "invalidated. 0: there is no limit on their number, only on their memory."},
     {GROUP_CLIENTS, "follower-reads", LIVE, SETTING_CHOICE, AT(replica.follower_reads_stale), "linearizable",
      0, 0, follower_reads_choices, "linearizable|stale",
-     "How a follower answers reads after READONLY. linearizable: after asking the leader. stale: at once, "
-     "with what it has."},
+     "How a follower answers reads after READONLY. linearizable: it asks the leader first, so the read sees "
+     "every acknowledged write. stale: it answers at once from its own data, which may be behind."},
     {GROUP_CLIENTS, "standby-reads", LIVE, SETTING_CHOICE, AT(replica.standby_reads_stale), "linearizable", 0,
      0, follower_reads_choices, "linearizable|stale",
-     "The same for the standalone ports of this node, if it is a standby."},
+     "Like `follower-reads`, but for the standalone ports of this node while it is a standby."},
     {GROUP_CLIENTS, "leader-reads", LIVE, SETTING_CHOICE, AT(replica.leader_reads_lease), "confirmed", 0, 0,
      leader_reads_choices, "confirmed|lease",
      "How the leader answers reads. confirmed: after a round trip to a majority. lease: at once, while it "
-     "holds a lease. Then reads can be stale if its clock stands still, as in a paused virtual machine."},
+     "holds a lease. With a lease, reads can be stale if the leader's clock stands still, as in a paused "
+     "virtual machine."},
     {GROUP_CLIENTS, "pops-in-doubt", LIVE, SETTING_CHOICE, AT(replica.puts_doubts_back), "lose", 0, 0,
      doubt_choices, "lose|put-back",
-     "What happens to the item of a blocking pop if this node dies before it is sure that the reply was "
-     "sent. lose: at-most-once delivery. put-back: at-least-once delivery."},
+     "What happens to the element of a blocking pop if this node dies before it is sure that the reply was "
+     "sent. lose: the element stays removed, so it is delivered at most once. put-back: the element returns "
+     "to its key, so it is delivered at least once."},
 
     {GROUP_TLS, "tls-listen", FIXED, SETTING_LIST, AT(tls_listen), "", 0, 0, NULL,
      "[NAME=]HOST:PORT[@HOST:PORT]",
@@ -218,30 +224,34 @@ const struct setting config_settings[] = {
      "Like `sentinel-listen`, with TLS. Its clients are told a standalone port with TLS, if there is one."},
     {GROUP_TLS, "tls-replica-listen", FIXED, SETTING_LIST, AT(tls_replica_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
-     "Like `replica-listen`, with TLS. They pair up with the ports of `tls-plain-listen`."},
+     "Like `replica-listen`, with TLS. The first belongs to the first port of `tls-plain-listen`, and so "
+     "on."},
     {GROUP_TLS, "tls-http-listen", FIXED, SETTING_TEXT, AT(tls_http_listen), "", 0, 0, NULL,
      "[HOST:]PORT[@HOST:PORT]", "Like `http-listen`, with TLS. It asks for no client certificate."},
     {GROUP_TLS, "tls-cert-file", LIVE, SETTING_PATH, AT(tls_cert_file), "", 0, 0, NULL, "FILE",
      "This node's certificate in PEM form, followed by any intermediate certificates."},
     {GROUP_TLS, "tls-key-file", LIVE, SETTING_PATH, AT(tls_key_file), "", 0, 0, NULL, "FILE",
-     "The key of that certificate, in PEM form."},
+     "The private key of `tls-cert-file`, in PEM form."},
     {GROUP_TLS, "tls-key-file-pass", LIVE, SETTING_SECRET, AT(tls_key_file_pass), "", 0, 0, NULL, "TEXT",
-     "The password of the key, if it is encrypted."},
+     "The password of `tls-key-file`, if that key is encrypted."},
     {GROUP_TLS, "tls-client-cert-file", LIVE, SETTING_PATH, AT(tls_client_cert_file), "", 0, 0, NULL, "FILE",
-     "Another certificate for the connections that this node makes to other members. Empty: the same."},
+     "A separate certificate for the connections that this node makes to other members. Empty: the node "
+     "shows the same certificate as to its clients."},
     {GROUP_TLS, "tls-client-key-file", LIVE, SETTING_PATH, AT(tls_client_key_file), "", 0, 0, NULL, "FILE",
-     "The key of that one."},
+     "The private key of `tls-client-cert-file`."},
     {GROUP_TLS, "tls-client-key-file-pass", LIVE, SETTING_SECRET, AT(tls_client_key_file_pass), "", 0, 0,
-     NULL, "TEXT", "The password of that key."},
+     NULL, "TEXT", "The password of `tls-client-key-file`, if that key is encrypted."},
     {GROUP_TLS, "tls-ca-cert-file", LIVE, SETTING_PATH, AT(tls_ca_cert_file), "", 0, 0, NULL, "FILE",
      "The trusted CA certificates, in PEM form."},
     {GROUP_TLS, "tls-ca-cert-dir", LIVE, SETTING_PATH, AT(tls_ca_cert_dir), "", 0, 0, NULL, "DIRECTORY",
-     "The same as a directory, with file names as `openssl rehash` makes them."},
+     "A directory of trusted CA certificates, with file names as `openssl rehash` makes them."},
     {GROUP_TLS, "tls-ca-key-file", LIVE, SETTING_PATH, AT(tls_ca_key_file), "", 0, 0, NULL, "FILE",
-     "Instead of `tls-cert-file`: the key of a CA in `tls-ca-cert-file`. With it the node makes and renews "
-     "its own certificate, for the hosts that it announces."},
+     "The private key of a CA in `tls-ca-cert-file`. With it, the node makes and renews its own certificate "
+     "for the hosts that it announces. Use it instead of `tls-cert-file`."},
     {GROUP_TLS, "tls-cert-lifetime", LIVE, SETTING_DURATION, AT(tls_cert_lifetime_ms), "90d", MINUTE,
-     365 * DAY, NULL, "TIME", "How long such a certificate is valid. It is renewed after a third of that."},
+     365 * DAY, NULL, "TIME",
+     "How long a certificate that the node makes with `tls-ca-key-file` is valid. The node renews it after "
+     "a third of this time."},
     {GROUP_TLS, "tls-auth-clients", LIVE, SETTING_CHOICE, AT(tls_auth_clients), "yes", 0, 0,
      tls_auth_clients_choices, "yes|no|optional",
      "Whether clients must show a certificate from a trusted CA (mutual TLS). optional: a certificate is "
@@ -252,16 +262,17 @@ const struct setting config_settings[] = {
      "alternative names."},
     {GROUP_TLS, "tls-replication", LIVE, SETTING_CHOICE, AT(tls_replication), "no", 0, 0,
      tls_replication_choices, "yes|no|optional",
-     "Whether members use mutual TLS with each other. optional: with those that can, while you turn it on."},
+     "Whether members use mutual TLS with each other. optional: this node uses TLS with the members that "
+     "can. Use that while you turn TLS on."},
     {GROUP_TLS, "tls-member-name", LIVE, SETTING_TEXT, AT(tls_member_name), "", 0, 0, NULL, "NAME",
      "A DNS name or common name that only the members' certificates have. Empty: any certificate from a "
      "trusted CA can be a member's."},
     {GROUP_TLS, "tls-protocols", LIVE, SETTING_TEXT, AT(tls_protocols), "", 0, 0, NULL, "TEXT",
-     "The versions that are allowed, of TLSv1.2 and TLSv1.3, separated by blanks. Empty: both."},
+     "The allowed TLS versions, separated by blanks: TLSv1.2, TLSv1.3 or both. Empty: both."},
     {GROUP_TLS, "tls-ciphers", LIVE, SETTING_TEXT, AT(tls_ciphers), "", 0, 0, NULL, "TEXT",
      "The ciphers of TLS 1.2, as OpenSSL writes them. Empty: OpenSSL's default."},
     {GROUP_TLS, "tls-ciphersuites", LIVE, SETTING_TEXT, AT(tls_ciphersuites), "", 0, 0, NULL, "TEXT",
-     "The ciphers of TLS 1.3, likewise."},
+     "The cipher suites of TLS 1.3, as OpenSSL writes them. Empty: OpenSSL's default."},
     {GROUP_TLS, "tls-prefer-server-ciphers", LIVE, SETTING_CHOICE, AT(tls_prefer_server_ciphers), "no", 0, 0,
      yes_choices, "yes|no",
      "Whether this node chooses the cipher by its own order, and not by the client's."},
@@ -271,7 +282,7 @@ const struct setting config_settings[] = {
      NULL, "NUMBER",
      "How many TLS sessions this node stores for clients that cannot store their own. 0: without limit."},
     {GROUP_TLS, "tls-session-cache-timeout", LIVE, SETTING_NUMBER, AT(tls_session_s), "300", 1, 100000000,
-     NULL, "SECONDS", "How long a session can be resumed."},
+     NULL, "SECONDS", "For how long a TLS session can be resumed."},
 
     {GROUP_TIMING, "election-timeout", FIXED, SETTING_DURATION, AT(election_timeout_ms), "1s", 50,
      10 * MINUTE, NULL, "TIME",
@@ -282,10 +293,10 @@ const struct setting config_settings[] = {
      "How often the leader sends a heartbeat. At most a third of the election timeout."},
     {GROUP_TIMING, "unreachable-delay", FIXED, SETTING_DURATION, AT(unreachable_delay_ms), "50ms", 1, MINUTE,
      NULL, "TIME",
-     "An election starts within this time after the connection with the leader broke. If it elects no "
-     "leader, it is repeated after about this time."},
+     "When its connection with the leader breaks, a follower starts an election within this time. If no "
+     "leader is elected, it tries again after about this time."},
     {GROUP_TIMING, "parking-time", LIVE, SETTING_DURATION, AT(replica.parking_ms), "1750ms", 0, MINUTE, NULL,
-     "TIME", "How long a command waits for a leader to be elected before it is answered -CLUSTERDOWN."},
+     "TIME", "How long a command waits for a leader to be elected. After that, it gets -CLUSTERDOWN."},
     {GROUP_TIMING, "command-timeout", LIVE, SETTING_DURATION, AT(replica.command_timeout_ms), "1750ms", 100,
      10 * MINUTE, NULL, "TIME",
      "How long a command may wait for a leader and a majority. It then gets -UNKNOWN if it may have been "
@@ -299,7 +310,8 @@ const struct setting config_settings[] = {
      "After a script has run this long, the leader replies -BUSY to its other clients. 0: never."},
 
     {GROUP_STORAGE, "data", FIXED, SETTING_PATH, AT(data), "kvd-data", 0, 0, NULL, "DIRECTORY",
-     "Where everything is kept. Created if missing. On a local filesystem, used by one kvd."},
+     "The directory for the node's log and data. It is created if it is missing. It must be on a local "
+     "filesystem, and only one kvd may use it."},
     {GROUP_STORAGE, "compression", FIXED, SETTING_CHOICE, AT(compression), "lz4", 0, 0, compression_choices,
      "lz4|zstd|none",
      "How values are compressed in the data file. zstd is smaller and slower. Nodes may differ. A change "
@@ -307,77 +319,81 @@ const struct setting config_settings[] = {
      "new writes, and to all data after kvcli compact."},
     {GROUP_STORAGE, "entries-in-flight", LIVE, SETTING_NUMBER, AT(replica.entries_in_flight_max), "4", 1, 64,
      NULL, "NUMBER",
-     "How many log entries the leader may have in flight. Commands that arrive meanwhile share the next "
-     "entry."},
+     "How many log entries the leader may replicate at the same time. Commands that arrive meanwhile share "
+     "the next entry."},
     {GROUP_STORAGE, "entry-bytes", LIVE, SETTING_SIZE, AT(replica.entry_bytes_max), "1MiB", 4 * KIB, 16 * MIB,
-     NULL, "SIZE", "A log entry takes no more commands when it has this many bytes."},
+     NULL, "SIZE", "The size at which the leader stops adding commands to a log entry."},
     {GROUP_STORAGE, "checkpoint-log-bytes", LIVE, SETTING_SIZE, AT(replica.checkpoint_log_bytes), "1GiB",
      64 * KIB, 16 * GIB, NULL, "SIZE",
-     "A checkpoint writes the changes in memory to the data file. It starts after this much log; earlier if "
-     "write-buffer-bytes is full, if the changes outgrow the data, or if a restart would take too long. Not "
-     "set: at most a 32nd of the "
-     "memory."},
+     "A checkpoint writes the changes in memory to the data file. One starts after this much log. It starts "
+     "earlier if `write-buffer-bytes` is full, if the changes outgrow the data, or if a restart would take "
+     "too long. If you do not set it, it is at most a 32nd of the machine's memory."},
     {GROUP_STORAGE, "checkpoint-idle", LIVE, SETTING_DURATION, AT(replica.checkpoint_idle_ms), "10s", 100,
-     60 * MINUTE, NULL, "TIME", "A checkpoint is also due when there were no writes for this time."},
+     60 * MINUTE, NULL, "TIME", "A checkpoint also starts when there has been no write for this long."},
     {GROUP_STORAGE, "checkpoint-replay-time", FIXED, SETTING_DURATION, AT(checkpoint_replay_ms), "750ms", 10,
      10 * MINUTE, NULL, "TIME",
-     "Limits the number of changes between two checkpoints, not the time that a start takes. It counts 0.6 "
-     "microseconds for the first change of a key, and 0.3 for each further one. Replaying large values, or "
-     "data that is not in memory, can take over 100 times as long. Above 800 MB of data, the limit grows in "
-     "proportion. A higher value means fewer disk writes, more memory, and a slower start after a crash."},
+     "After a crash, a node replays the changes since its last checkpoint. A checkpoint starts when the "
+     "estimated time for that reaches this value. The estimate is 0.6 microseconds for the first change of "
+     "a key, and 0.3 for each further one. The real time can be over 100 times as long, with large values "
+     "or data that is not in memory. Above 800 MB of data, the limit grows in proportion to the data. A "
+     "higher value means fewer disk writes, more memory, and a slower start after a crash."},
     {GROUP_STORAGE, "log-tail-bytes", LIVE, SETTING_SIZE, AT(replica.log_tail_bytes), "auto", 1 * MIB,
      1 * TIB, auto_words, "SIZE|auto",
-     "How much log is kept for members and archives that were down; up to four times this while a member "
-     "lags. A "
-     "member that needs more gets a snapshot. On disk the log may take twice as much. auto: 1GiB, but "
-     "without an archive or a lagging member only as much as the data, at least 16MiB."},
+     "How much log is kept, so that members and archives can catch up after they were down. While a member "
+     "lags, up to four times as much is kept. A member that is further behind gets a snapshot. On disk, the "
+     "log may take twice its size. auto: 1GiB. But without an archive or a lagging member, auto keeps only "
+     "as much log as there is data, and at least 16MiB."},
     {GROUP_STORAGE, "snapshot-rate", LIVE, SETTING_SIZE, AT(snapshot_rate_bytes), "100MiB",
      STREAM_RATE_BYTES_MIN, 64 * GIB, NULL, "SIZE",
-     "The most that a snapshot or a backup sends in a second. The setting of the node that sends applies, "
-     "also to a copy that is under way. The default fits a link of 1 Gbit/s; try 200MiB on a faster one."},
+     "How many bytes a snapshot or a backup may send in a second. The setting of the sending node applies, "
+     "and a change also affects a copy that is under way. The default fits a link of 1 Gbit/s. Try 200MiB "
+     "on a faster one."},
     {GROUP_STORAGE, "snapshot-pinned-bytes", FIXED, SETTING_SIZE, AT(replica.pinned_bytes_max), "auto",
      1 * MIB, 64 * TIB, auto_words, "SIZE|auto",
-     "While a snapshot or backup is sent, the data file keeps the old pages. If they exceed this, or nearly "
-     "fill the disk, a snapshot "
-     "starts over and a backup fails. auto: only the disk counts, but a long read may keep 8GiB."},
+     "While a snapshot or backup is sent, the data file keeps the old versions of pages that change. If "
+     "those exceed this size, or nearly fill the disk, a snapshot starts over and a backup fails. auto: "
+     "only the disk limits snapshots and backups, and a long read may keep 8GiB."},
     {GROUP_STORAGE, "write-buffer-bytes", FIXED, SETTING_SIZE, AT(write_buffer_bytes), "1GiB", 1 * MIB,
      64 * GIB, NULL, "SIZE",
-     "Memory for writes that are not in the data file yet; twice this during a checkpoint. A higher value "
-     "makes writes to a large data set faster. Not set: at most a 32nd of the memory."},
+     "Memory for writes that are not in the data file yet. During a checkpoint, the node may use twice as "
+     "much. A higher value makes writes to a large data set faster. If you do not set it, it is at most a "
+     "32nd of the machine's memory."},
     {GROUP_STORAGE, "disk-reserve", FIXED, SETTING_SIZE, AT(disk_reserve_bytes), "32MiB", 1 * MIB, 1 * TIB,
      NULL, "SIZE",
-     "Extra disk space that is kept allocated, for the log and for the data each. If the disk cannot provide "
-     "it, commands that add data are refused; deletions continue. Not set: only 8MiB while the node "
-     "has hardly any data and its disk has room."},
+     "Spare disk space that the node keeps allocated, once for the log and once for the data. If the disk "
+     "cannot provide it, commands that add data are refused, but deletions still work. If you do not set "
+     "it, it is only 8MiB while the node has hardly any data and its disk has room."},
     {GROUP_STORAGE, "scrub-rate", FIXED, SETTING_SIZE, AT(replica.scrub_rate), "2MiB", 0, 16 * GIB, NULL,
-     "SIZE", "How much of the log and the data is reread each second, to find corruption. 0: none."},
+     "SIZE",
+     "The node rereads its log and data in the background to find corruption, which is called a scrub. This "
+     "is how much it reads each second. 0: there is no scrub."},
     {GROUP_STORAGE, "scrub-pause", FIXED, SETTING_DURATION, AT(replica.scrub_pause_ms), "10m", 10,
-     7 * 24 * 60 * MINUTE, NULL, "TIME", "The pause before each pass of that scrub."},
+     7 * 24 * 60 * MINUTE, NULL, "TIME", "The pause before each pass of the scrub."},
     {GROUP_STORAGE, "self-repair", FIXED, SETTING_CHOICE, AT(replica.self_repair), "yes", 0, 0, yes_choices,
-     "yes|no", "no: a damaged node waits for an operator, or exits."},
+     "yes|no",
+     "Whether a node that finds damage on its disk repairs itself from the other members. no: it waits for "
+     "an operator, or exits."},
     {GROUP_STORAGE, "skip-command", FIXED, SETTING_LIST, AT(skip_command), "", 0, 0, NULL,
      "ENTRY.NUMBER:WHAT,...",
-     "For a command of the log that crashes every node: the cluster skips it. Copy the value from the log "
-     "line "
+     "Makes the cluster skip a logged command that crashes every node. Copy the value from the log line "
      "died-at-command, and give it to all nodes."},
     {GROUP_STORAGE, "log-map-size", FIXED, SETTING_SIZE, AT(log_map_bytes), "64GiB", 16 * MIB, 16 * TIB, NULL,
      "SIZE",
-     "The most that the log may grow to. It takes address space, not disk space. At least four times the "
-     "larger of log-tail-bytes and checkpoint-log-bytes."},
+     "The maximum size of the log. It takes address space, not disk space. It must be at least four times "
+     "the larger of `log-tail-bytes` and `checkpoint-log-bytes`."},
     {GROUP_STORAGE, "data-map-size", FIXED, SETTING_SIZE, AT(data_map_bytes), "1TiB", 16 * MIB, 64 * TIB,
      NULL, "SIZE",
-     "The most that the data file may grow to; the same on all members. It takes address space, not disk "
-     "space. The data may fill a third of it."},
+     "The maximum size of the data file. The data may fill a third of it. It takes address space, not disk "
+     "space. Give all members the same value."},
     {GROUP_STORAGE, "maxmemory", LIVE, SETTING_BYTES, AT(replica.data_bytes_max), "0", 0, INT64_MAX, NULL,
      "SIZE",
-     "While the stored data is larger than this, keys of cache databases are evicted. If there are none, "
-     "commands that may add to the data are answered -OOM. It limits the data, and not the node's memory. "
-     "The same on all members. 0: no limit."},
+     "A limit on the stored data, not on the node's memory. Above it, keys of cache databases are evicted. "
+     "If there are none, commands that may add data get -OOM. Give all members the same value. 0: no limit."},
     {GROUP_STORAGE, "maxmemory-policy", LIVE, SETTING_CHOICE, AT(replica.eviction_policy), "noeviction", 0, 0,
      EVICTION_POLICY_NAMES, "POLICY",
      "Which keys are evicted above maxmemory: noeviction, allkeys-lru, allkeys-lfu, allkeys-random, "
      "volatile-lru, volatile-lfu, volatile-random or volatile-ttl. It applies only to the databases that "
-     "CONFIG SET cache-databases has named. The same on all members."},
+     "CONFIG SET cache-databases has named. Give all members the same value."},
 
     {GROUP_FORMS, "hash-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.hash.entries), "512", 0,
      INT64_MAX, NULL, "NUMBER",
@@ -406,7 +422,7 @@ const struct setting config_settings[] = {
     {GROUP_LOG, "log-level", LIVE, SETTING_CHOICE, AT(log_level), "info", 0, 0, log_level_choices,
      "debug|info|warning|error", "The least important messages that are written to standard error."},
     {GROUP_LOG, "log-format", FIXED, SETTING_CHOICE, AT(log_format), "text", 0, 0, log_format_choices,
-     "text|json", "One event is one line: key=value, or a JSON object."},
+     "text|json", "The format of log lines. Each event is one line, with key=value pairs or a JSON object."},
 };
 
 const size_t config_settings_count = sizeof config_settings / sizeof *config_settings;

@@ -348,6 +348,7 @@ struct command_subcommand {
     const char *summary;
     const char *syntax;
     const char *tips;
+    const char *complexity; /* NULL: O(1) */
 };
 
 static inline bool command_runs_script(const struct command *command)

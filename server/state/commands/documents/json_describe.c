@@ -88,10 +88,11 @@ void command_json_debug_help(struct command_context *context)
 }
 
 const struct command_subcommand COMMAND_JSON_DEBUG_SUBCOMMANDS[] = {
-    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_json_debug_help, "Prints this help.", "", NULL},
-    {"memory", -3, COMMAND_READ, debug_memory, "Tells how many bytes the text of a value has.", "key [path]",
+    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_json_debug_help, "Prints this help.", "", NULL,
      NULL},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+    {"memory", -3, COMMAND_READ, debug_memory, "Returns the size in bytes of the JSON text at a path.",
+     "key [path]", NULL, "At most O(N) where N is the size of the document"},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };
 
 /* ---- names and structure ---- */

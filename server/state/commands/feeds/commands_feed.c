@@ -120,11 +120,12 @@ enum { FOR_ADMINS = COMMAND_ADMIN | COMMAND_NOSCRIPT };
 
 const struct command_subcommand COMMAND_FEED_SUBCOMMANDS[] = {
     {"create", -3, COMMAND_WRITE | FOR_ADMINS, feed_create,
-     "Makes the key a stream of all changes of the keys with a prefix, or changes its limits.",
-     "key PREFIX prefix [MAXLEN count] [MAXAGE seconds] [VALUES]", NULL},
-    {"drop", 3, COMMAND_WRITE | FOR_ADMINS, feed_drop, "Removes a feed with its key.", "key", NULL},
-    {"help", 2, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+     "Creates a feed of the keys with a prefix, or changes the limits of an existing feed.",
+     "key PREFIX prefix [MAXLEN count] [MAXAGE seconds] [VALUES]", NULL, NULL},
+    {"drop", 3, COMMAND_WRITE | FOR_ADMINS, feed_drop, "Removes a feed and its entries.", "key", NULL, NULL},
+    {"help", 2, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL,
+     NULL},
     {"list", 2, COMMAND_ONLY_ASKS | COMMAND_LOCAL | FOR_ADMINS, feed_list,
-     "Lists the feeds of all databases.", "", NULL},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+     "Lists the feeds of all databases.", "", NULL, "O(N) where N is the number of feeds"},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };

@@ -157,14 +157,18 @@ static void object_idletime(struct command_context *context)
 }
 
 const struct command_subcommand COMMAND_OBJECT_SUBCOMMANDS[] = {
-    {"encoding", 3, COMMAND_READ, object_encoding, "Tells in which form Redis would hold the value.", "key",
-     "nondeterministic_output"},
-    {"freq", 3, COMMAND_READ, object_freq, "Tells how often a key of a cache is used, under an LFU policy.",
-     "key", "nondeterministic_output"},
-    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+    {"encoding", 3, COMMAND_READ, object_encoding,
+     "Returns the name of the encoding that Redis would use for the value.", "key", "nondeterministic_output",
+     "At most O(N) for a small collection of N elements, otherwise O(1)"},
+    {"freq", 3, COMMAND_READ, object_freq,
+     "Returns the access frequency of a key in a cache database. It needs an LFU policy.", "key",
+     "nondeterministic_output", NULL},
+    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL, NULL},
     {"idletime", 3, COMMAND_READ, object_idletime,
-     "Tells for how many seconds a key of a cache was not used.", "key", "nondeterministic_output"},
-    {"refcount", 3, COMMAND_READ, object_refcount, "Tells how many references Redis would have to the value.",
-     "key", "nondeterministic_output"},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+     "Returns the seconds since a key in a cache database was last used.", "key", "nondeterministic_output",
+     NULL},
+    {"refcount", 3, COMMAND_READ, object_refcount,
+     "Returns the reference count that Redis would report for the value.", "key", "nondeterministic_output",
+     NULL},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };

@@ -15,10 +15,11 @@ static void run_in_session(struct command_context *context)
 }
 
 const struct command_subcommand COMMAND_GATEWAY_SUBCOMMANDS[] = {
-    {"attach", 6, FLAGS, run_in_session, "Makes this connection carry the clients of a gateway.",
-     "version secret generation name", NULL},
-    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+    {"attach", 6, FLAGS, run_in_session,
+     "Turns this connection into the link that carries the clients of a gateway.",
+     "version secret generation name", NULL, NULL},
+    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL, NULL},
     {"nodes", 2, FLAGS, run_in_session, "Waits for a leader, and returns the addresses of the members.", "",
-     NULL},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+     NULL, "O(N) where N is the number of nodes"},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };

@@ -39,10 +39,11 @@ static void hotkeys_reset(struct command_context *context)
 
 const struct command_subcommand COMMAND_HOTKEYS_SUBCOMMANDS[] = {
     {"get", 2, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE,
-     hotkeys_get, "Returns the keys that were used most in the last minute, at all nodes.", "",
-     "nondeterministic_output"},
-    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+     hotkeys_get, "Returns the keys that were used most in the last minute, across all nodes.", "",
+     "nondeterministic_output", "O(N) where N is the number of sampled keys"},
+    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL, NULL},
     {"reset", 2, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE, hotkeys_reset,
-     "Makes this node's GET forget them.", "", "request_policy:all_nodes response_policy:all_succeeded"},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+     "Makes HOTKEYS GET at this node ignore all earlier uses.", "",
+     "request_policy:all_nodes response_policy:all_succeeded", NULL},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };

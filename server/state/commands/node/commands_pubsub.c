@@ -146,16 +146,18 @@ static void pubsub_shardnumsub(struct command_context *context)
 enum { ASKS = COMMAND_PUBSUB | COMMAND_LOADING | COMMAND_STALE };
 
 const struct command_subcommand COMMAND_PUBSUB_SUBCOMMANDS[] = {
-    {"channels", -2, ASKS, pubsub_channels, "Lists the channels that have subscribers.", "[pattern]", NULL},
-    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"numpat", 2, ASKS, pubsub_numpat, "Counts the patterns that have subscribers.", "", NULL},
-    {"numsub", -2, ASKS, pubsub_numsub, "Counts the subscribers of channels, without patterns.",
-     "[channel [channel ...]]", NULL},
+    {"channels", -2, ASKS, pubsub_channels, "Lists the channels that have subscribers.", "[pattern]", NULL,
+     "O(N) where N is the number of channels"},
+    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL, NULL},
+    {"numpat", 2, ASKS, pubsub_numpat, "Counts the patterns that have subscribers.", "", NULL, NULL},
+    {"numsub", -2, ASKS, pubsub_numsub,
+     "Counts the subscribers of channels. Subscribers of patterns do not count.", "[channel [channel ...]]",
+     NULL, "O(1) for each channel"},
     {"shardchannels", -2, ASKS, pubsub_shardchannels, "Lists the shard channels that have subscribers.",
-     "[pattern]", NULL},
+     "[pattern]", NULL, "O(N) where N is the number of shard channels"},
     {"shardnumsub", -2, ASKS, pubsub_shardnumsub, "Counts the subscribers of shard channels.",
-     "[shardchannel [shardchannel ...]]", NULL},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+     "[shardchannel [shardchannel ...]]", NULL, "O(1) for each shard channel"},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };
 
 bool command_channel_database(struct argument channel, uint8_t *database)

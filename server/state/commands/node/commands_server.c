@@ -71,14 +71,15 @@ static void memory_purge(struct command_context *context)
 }
 
 const struct command_subcommand COMMAND_MEMORY_SUBCOMMANDS[] = {
-    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL, NULL},
     {"purge", 2, COMMAND_LOCAL, memory_purge, "Gives this node's free memory back to the system.", "",
-     "request_policy:all_shards response_policy:all_succeeded"},
-    {"stats", 2, COMMAND_LOCAL, memory_stats_command, "Tells how much memory this node has, and for what.",
-     "", "nondeterministic_output request_policy:all_shards response_policy:special"},
-    {"usage", -3, COMMAND_READ, memory_usage, "Tells how many bytes of the data's file a key takes.",
-     "key [SAMPLES count]", NULL},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+     "request_policy:all_shards response_policy:all_succeeded", "Depends on how much memory is free"},
+    {"stats", 2, COMMAND_LOCAL, memory_stats_command, "Returns how much memory this node uses, and for what.",
+     "", "nondeterministic_output request_policy:all_shards response_policy:special", NULL},
+    {"usage", -3, COMMAND_READ, memory_usage,
+     "Estimates the bytes that a key and its value take in the data file, before compression.",
+     "key [SAMPLES count]", NULL, NULL},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };
 
 /* ---- TIME ---- */
@@ -99,8 +100,8 @@ static void module_list(struct command_context *context)
 }
 
 const struct command_subcommand COMMAND_MODULE_SUBCOMMANDS[] = {
-    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"list", 2, COMMAND_ADMIN | COMMAND_NOSCRIPT, module_list, "Names the built-in modules that are on.", "",
-     "nondeterministic_output_order"},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL, NULL},
+    {"list", 2, COMMAND_ADMIN | COMMAND_NOSCRIPT, module_list,
+     "Lists the built-in modules that are turned on.", "", "nondeterministic_output_order", NULL},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };

@@ -155,12 +155,13 @@ static void slowlog_reset(struct command_context *context)
 
 const struct command_subcommand COMMAND_SLOWLOG_SUBCOMMANDS[] = {
     {"get", -2, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_get,
-     "Returns the last commands that took longer than slowlog-log-slower-than.", "[count]",
-     "request_policy:all_nodes nondeterministic_output"},
-    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+     "Returns the latest commands that took at least slowlog-log-slower-than microseconds.", "[count]",
+     "request_policy:all_nodes nondeterministic_output", "O(N) where N is the number of entries returned"},
+    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL, NULL},
     {"len", 2, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_len,
-     "Counts them.", "", "request_policy:all_nodes response_policy:agg_sum nondeterministic_output"},
-    {"reset", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_reset, "Forgets them.", "",
-     "request_policy:all_nodes response_policy:all_succeeded"},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+     "Counts the entries of the slow log.", "",
+     "request_policy:all_nodes response_policy:agg_sum nondeterministic_output", NULL},
+    {"reset", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_reset, "Clears the slow log.", "",
+     "request_policy:all_nodes response_policy:all_succeeded", "O(N) where N is the number of entries"},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };

@@ -197,14 +197,16 @@ static void latency_histogram(struct command_context *context)
 #define LATENCY_TIPS  "nondeterministic_output request_policy:all_nodes response_policy:special"
 
 const struct command_subcommand COMMAND_LATENCY_SUBCOMMANDS[] = {
-    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"histogram", -2, LATENCY_FLAGS, latency_histogram, "Tells how long commands took, in powers of two.",
-     "[command [command ...]]", LATENCY_TIPS},
-    {"history", 3, LATENCY_FLAGS, latency_history, "Lists when commands were slow, for the event 'command'.",
-     "event", LATENCY_TIPS},
-    {"latest", 2, LATENCY_FLAGS, latency_latest, "Tells the last slow command's time, and the worst.", "",
-     LATENCY_TIPS},
-    {"reset", -2, LATENCY_FLAGS, latency_reset, "Forgets the event.", "[event [event ...]]",
-     "request_policy:all_nodes response_policy:all_succeeded"},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL, NULL},
+    {"histogram", -2, LATENCY_FLAGS, latency_histogram,
+     "Returns a histogram of the durations of each command.", "[command [command ...]]", LATENCY_TIPS,
+     "O(N) where N is the number of commands"},
+    {"history", 3, LATENCY_FLAGS, latency_history,
+     "Lists the times and durations of slow commands. The only event is 'command'.", "event", LATENCY_TIPS,
+     "O(N) where N is the number of samples"},
+    {"latest", 2, LATENCY_FLAGS, latency_latest,
+     "Returns the duration of the latest slow command, and of the slowest one.", "", LATENCY_TIPS, NULL},
+    {"reset", -2, LATENCY_FLAGS, latency_reset, "Clears the samples of LATENCY HISTORY and LATENCY LATEST.",
+     "[event [event ...]]", "request_policy:all_nodes response_policy:all_succeeded", NULL},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };

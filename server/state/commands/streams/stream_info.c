@@ -237,10 +237,13 @@ static void xinfo_stream(struct command_context *context)
 
 const struct command_subcommand COMMAND_XINFO_SUBCOMMANDS[] = {
     {"consumers", 4, COMMAND_READ, xinfo_consumers, "Describes the consumers of a group.", "key group",
-     "nondeterministic_output"},
+     "nondeterministic_output", "O(M log N) for M consumers"},
     {"groups", 3, COMMAND_READ, xinfo_groups, "Describes the groups of a stream, with their lag.", "key",
+     NULL, "O(M log N) for M groups"},
+    {"help", 2, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL,
      NULL},
-    {"help", 2, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"stream", -3, COMMAND_READ, xinfo_stream, "Describes a stream.", "key [FULL [COUNT count]]", NULL},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+    {"stream", -3, COMMAND_READ, xinfo_stream,
+     "Returns a stream's length, IDs, and first and last entries. FULL adds entries and groups.",
+     "key [FULL [COUNT count]]", NULL, "O(log N). With FULL, O(M log N) for M items that are returned"},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };

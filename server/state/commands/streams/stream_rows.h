@@ -19,7 +19,7 @@ STREAM_ROW(xack, 861, command_xdel_or_xack, COMMAND_WRITE | COMMAND_FAST | COMMA
 STREAM_ROW(xackdel, 862, command_xdelex_or_xackdel, COMMAND_WRITE | COMMAND_FAST, .arity = -6,
            ONE_KEY(KEY_RW | KEY_UPDATE | KEY_DELETE), .since = "8.2.0",
            .complexity = "O(log N) for each ID and group",
-           .summary = "Acknowledges entries, and removes them from the stream.",
+           .summary = "Acknowledges entries in a group, and removes them from the stream.",
            .syntax = "key group [KEEPREF | DELREF | ACKED] IDS numids id [id ...]", .example = "k g ids 1 1")
 STREAM_ROW(xadd, 863, command_xadd, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_TURNS,
            .arity = -5, ONE_KEY(KEY_RW | KEY_UPDATE), .cost = COST_TRIM, .tips = "nondeterministic_output",
@@ -33,17 +33,19 @@ STREAM_ROW(xautoclaim, 864, command_xautoclaim,
            COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS | COMMAND_ALLOW_FEED, .arity = -6,
            ONE_KEY(KEY_RW | KEY_DELETE), .tips = "nondeterministic_output", .cost = COST_DELIVERY,
            .since = "6.2.0", .complexity = "O(M log N) for a count of M",
-           .summary = "Gives a consumer the pending entries that have been idle for so long.",
+           .summary = "Finds pending entries that have been idle for a minimum time, and gives them to a "
+                      "consumer.",
            .syntax = "key group consumer min-idle-time start [COUNT count] [JUSTID]", .example = "k g c 0 0")
 STREAM_ROW(xcfgset, 865, command_xcfgset, COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS, .arity = -2,
            ONE_KEY(KEY_RW | KEY_UPDATE), .since = "8.6.0", .complexity = "O(M + log N) for M tokens",
-           .summary = "Sets for how long, and how many, tokens of XADD IDMP a stream remembers.",
+           .summary = "Sets how many tokens of XADD IDMP a stream remembers, and for how long.",
            .syntax = "key [IDMP-DURATION seconds] [IDMP-MAXSIZE count]", .example = "k idmp-maxsize 1")
 STREAM_ROW(xclaim, 866, command_xclaim,
            COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS | COMMAND_ALLOW_FEED | COMMAND_REPEATS,
            .arity = -6, ONE_KEY(KEY_RW | KEY_UPDATE), .tips = "nondeterministic_output", .since = "5.0.0",
            .complexity = "O(log N) for each ID",
-           .summary = "Gives these pending entries to a consumer, if they have been idle for so long.",
+           .summary = "Gives the named pending entries to a consumer, if they have been idle for a minimum "
+                      "time.",
            .syntax = "key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] "
                      "[RETRYCOUNT count] [FORCE] [JUSTID] [LASTID lastid]",
            .example = "k g c 0 1")
@@ -52,7 +54,8 @@ STREAM_ROW(xdel, 867, command_xdel_or_xack, COMMAND_WRITE | COMMAND_FAST, .arity
            .summary = "Removes entries from a stream.", .syntax = "key id [id ...]", .example = "k 1")
 STREAM_ROW(xdelex, 868, command_xdelex_or_xackdel, COMMAND_WRITE | COMMAND_FAST, .arity = -5,
            ONE_KEY(KEY_RW | KEY_DELETE), .since = "8.2.0", .complexity = "O(log N) for each ID and group",
-           .summary = "As XDEL, with a choice about entries that groups still need.",
+           .summary = "Removes entries from a stream, with a choice of what happens if groups still need "
+                      "them.",
            .syntax = "key [KEEPREF | DELREF | ACKED] IDS numids id [id ...]", .example = "k ids 1 1")
 CONTAINER_ROW(xgroup, 869, COMMAND_XGROUP_SUBCOMMANDS,
               COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_ALLOW_FEED | COMMAND_COLLECTION,
@@ -60,7 +63,7 @@ CONTAINER_ROW(xgroup, 869, COMMAND_XGROUP_SUBCOMMANDS,
               .since = "5.0.0", .summary = "Manages consumer groups.")
 STREAM_ROW(xidmprecord, 870, command_xidmprecord, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = 5,
            ONE_KEY(KEY_RW | KEY_UPDATE), .since = "8.6.2", .complexity = "O(log N)",
-           .summary = "Remembers a token of XADD IDMP for an entry that is there.",
+           .summary = "Records a token of XADD IDMP for an existing entry.",
            .syntax = "key producer token id", .example = "k p t 1")
 CONTAINER_ROW(xinfo, 871, COMMAND_XINFO_SUBCOMMANDS, COMMAND_READ | COMMAND_COLLECTION,
               KEYS(2, 2, 1, KEY_RO | KEY_ACCESS), OF_STREAMS, .since = "5.0.0",
@@ -86,7 +89,7 @@ STREAM_ROW(xread, 876, command_xread, COMMAND_READ | COMMAND_BLOCKS, .arity = -4
            .key_use = KEY_RO | KEY_ACCESS, .next_odd_key = command_xread_next_key,
            .key_words = XREAD_KEY_WORDS, .since = "5.0.0",
            .complexity = "O(M + log N) for M entries that are returned",
-           .summary = "Returns the entries after these IDs. With BLOCK, waits while there are none.",
+           .summary = "Returns the entries after the given IDs. With BLOCK, waits while there are none.",
            .syntax = "[COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]",
            .example = "streams k 0")
 STREAM_ROW(xreadgroup, 877, command_xread,
@@ -100,8 +103,8 @@ STREAM_ROW(xreadgroup, 877, command_xread,
            .example = "group g c streams k 0")
 STREAM_ROW(xrevrange, 878, command_xrange, COMMAND_READ, .arity = -4, ONE_KEY(KEY_RO | KEY_ACCESS),
            .since = "5.0.0", .complexity = "O(M + log N) for M entries that are returned",
-           .summary = "As XRANGE, but the newest entry comes first.", .syntax = "key end start [COUNT count]",
-           .example = "k + -")
+           .summary = "Returns the entries between two IDs, the newest first.",
+           .syntax = "key end start [COUNT count]", .example = "k + -")
 STREAM_ROW(xsetid, 879, command_xsetid, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = -3,
            ONE_KEY(KEY_RW | KEY_UPDATE), .since = "5.0.0", .complexity = "O(log N)",
            .summary = "Sets the last ID of a stream.",

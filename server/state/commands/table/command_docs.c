@@ -380,13 +380,13 @@ static void docs_reply_entry(struct reply *reply, const struct command *command,
                              const struct command_subcommand *subcommand)
 {
     const char *syntax = subcommand == NULL ? command->syntax : subcommand->syntax;
+    const char *complexity = subcommand == NULL ? command->complexity : subcommand->complexity;
     bool has_rows = subcommand == NULL && command->subcommands != NULL;
     reply_map(reply, 4u + (syntax[0] != '\0' ? 1u : 0u) + (has_rows ? 1u : 0u));
     reply_field_text(reply, "summary", subcommand == NULL ? command->summary : subcommand->summary);
     reply_field_text(reply, "since", command->since);
     reply_field_text(reply, "group", command_group_name(command));
-    reply_field_text(reply, "complexity",
-                     subcommand == NULL ? command->complexity : "O(1), or O(N) where N is what is listed");
+    reply_field_text(reply, "complexity", complexity == NULL ? "O(1)" : complexity);
     if (syntax[0] != '\0') {
         docs_reply_arguments(reply, command, syntax);
     }

@@ -132,15 +132,19 @@ enum { FOR_ADMINS = COMMAND_ADMIN | COMMAND_NOSCRIPT };
 
 const struct command_subcommand COMMAND_IMPORT_SUBCOMMANDS[] = {
     {"begin", -2, COMMAND_WRITE | FOR_ADMINS, run_begin,
-     "Opens an import, if so many have ended. With FOLLOW only its steps write, and nothing expires.",
-     "[FOLLOW] [ENDED count]", NULL},
+     "Opens an import. With FOLLOW, only the import may write, and no key expires.", "[FOLLOW] [ENDED count]",
+     NULL, NULL},
     {"end", -2, COMMAND_WRITE | FOR_ADMINS, run_end,
-     "Ends the import. With a source, only if that is at the position.", "[source position]", NULL},
-    {"help", 2, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+     "Ends the import. If a source is given, it must be at the given position.", "[source position]", NULL,
+     NULL},
+    {"help", 2, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL,
+     NULL},
     {"status", 2, COMMAND_ONLY_ASKS | COMMAND_LOCAL | FOR_ADMINS, run_status,
-     "Shows the state, positions and errors of the last import, as this node knows them.", "", NULL},
+     "Returns the state, positions and errors of the last import, as this node knows them.", "", NULL,
+     "O(N) where N is the number of sources"},
     {"step", STEP_WORDS, COMMAND_WRITE | FOR_ADMINS, run_step,
-     "Moves a source to its next position. Right after MULTI, the transaction runs only if that succeeds.",
-     "source from to", NULL},
-    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+     "Advances the position of a source. Directly after MULTI, it is a condition for the whole "
+     "transaction.",
+     "source from to", NULL, "O(N) where N is the number of sources"},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL, NULL},
 };

@@ -10,7 +10,8 @@ extern const struct command_key_word GEORADIUS_KEY_WORDS[], GEORADIUSBYMEMBER_KE
 
 TYPE_ROW(geoadd, 801, command_geoadd, COMMAND_WRITE | COMMAND_GROWS, .arity = -5,
          ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_GEO, .since = "3.2.0",
-         .complexity = "O(log N) for each member", .summary = "Adds places to a sorted set, or moves them.",
+         .complexity = "O(log N) for each member",
+         .summary = "Adds members with a longitude and latitude to a geo index, or moves them.",
          .syntax = "key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]",
          .example = "k 1 1 a")
 TYPE_ROW(geodist, 802, command_geodist, COMMAND_READ, .arity = -4, ONE_KEY(KEY_RO | KEY_ACCESS),
@@ -32,14 +33,14 @@ TYPE_ROW(georadius, 805, command_georadius,
          .next_odd_key = command_georadius_stored_at, .key_words = GEORADIUS_KEY_WORDS, .group = GROUP_GEO,
          .since = "3.2.0",
          .complexity = "O(log N + M log M) where M is the number of places in and near the area",
-         .summary = "Returns or stores the members within a distance of a place.",
+         .summary = "Returns or stores the members within a distance of a longitude and latitude.",
          .syntax = "key longitude latitude radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] "
                    "[COUNT count [ANY]] [ASC | DESC] [STORE key | STOREDIST key]",
          .example = "k 1 1 1 m")
 TYPE_ROW(georadius_ro, 806, command_georadius, COMMAND_READ, .arity = -6, ONE_KEY(KEY_RO | KEY_ACCESS),
          .group = GROUP_GEO, .since = "3.2.10",
          .complexity = "O(log N + M log M) where M is the number of places in and near the area",
-         .summary = "Returns the members within a distance of a place.",
+         .summary = "Returns the members within a distance of a longitude and latitude.",
          .syntax = "key longitude latitude radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] "
                    "[COUNT count [ANY]] [ASC | DESC]",
          .example = "k 1 1 1 m")
@@ -74,7 +75,7 @@ TYPE_ROW(geosearchstore, 810, command_geosearchstore,
          KEYS(1, 2, 1, KEY_OW | KEY_UPDATE), .other_key_use = KEY_RO | KEY_ACCESS, .group = GROUP_GEO,
          .since = "6.2.0",
          .complexity = "O(log N + M log M) where M is the number of places in and near the area",
-         .summary = "Stores what GEOSEARCH finds.",
+         .summary = "Stores the members within a circle or a box in another key.",
          .syntax = "destination source <FROMMEMBER member | FROMLONLAT longitude latitude> <BYRADIUS "
                    "radius <M | KM | FT | MI> | BYBOX width height <M | KM | FT | MI>> [ASC | DESC] "
                    "[COUNT count [ANY]] [STOREDIST]",

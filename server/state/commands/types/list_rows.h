@@ -21,7 +21,7 @@ TYPE_ROW(lmpop, 655, command_lmpop, COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAN
          .arity = -4, KEYS(2, -1, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .keys_count_at = 1,
          .group = GROUP_LIST, .since = "7.0.0",
          .complexity = "O(K + M + log N) for K keys and M elements that are returned",
-         .summary = "Removes elements from the first of these lists that has any, and returns them.",
+         .summary = "Pops elements from the first list that is not empty.",
          .syntax = "numkeys key [key ...] <LEFT | RIGHT> [COUNT count]", .example = "1 k left")
 TYPE_ROW(lpop, 656, command_lpop,
          COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, .arity = -2,
@@ -43,16 +43,17 @@ TYPE_ROW(lpushx, 659, command_lpushx,
          COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING | COMMAND_TAKES_LARGE,
          .stored_at = 2, .stored_step = 1, .arity = -3, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST,
          .since = "2.2.0", .complexity = "O(M + log N) for M elements",
-         .summary = "Adds elements at the beginning of a list that exists.",
+         .summary = "Adds elements at the beginning of a list, but only if the list exists.",
          .syntax = "key element [element ...]", .example = "k a")
 TYPE_ROW(lrange, 660, command_lrange, COMMAND_READ, .arity = 4, ONE_KEY(KEY_RO | KEY_ACCESS),
          .group = GROUP_LIST, .since = "1.0.0", .complexity = "O(M + log N) for M elements",
-         .summary = "Returns a range of a list.", .syntax = "key start stop", .example = "k 0 1")
+         .summary = "Returns the elements of a list between two positions.", .syntax = "key start stop",
+         .example = "k 0 1")
 TYPE_ROW(lrem, 661, command_lrem, COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_TAKES_LARGE, .arity = 4,
          ONE_KEY(KEY_RW | KEY_DELETE), .group = GROUP_LIST, .since = "1.0.0",
          .complexity = "O(1) for each element that is compared, and O(log N) for each that is removed",
-         .summary = "Removes the elements of a list that are equal to this one.",
-         .syntax = "key count element", .example = "k 0 a")
+         .summary = "Removes elements that equal a given value from a list.", .syntax = "key count element",
+         .example = "k 0 a")
 TYPE_ROW(lset, 662, command_lset, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .stored_at = 3,
          .arity = 4, ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_LIST, .since = "1.0.0",
          .complexity = "O(log N)", .summary = "Replaces the element at a position of a list.",
@@ -60,7 +61,8 @@ TYPE_ROW(lset, 662, command_lset, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_
 TYPE_ROW(ltrim, 663, command_ltrim, COMMAND_WRITE | COMMAND_TAKES_TURNS, .arity = 4,
          ONE_KEY(KEY_RW | KEY_DELETE), .group = GROUP_LIST, .since = "1.0.0",
          .complexity = "O(M + log N) for M elements that are removed",
-         .summary = "Keeps only a range of a list.", .syntax = "key start stop", .example = "k 0 1")
+         .summary = "Keeps only the elements of a list between two positions.", .syntax = "key start stop",
+         .example = "k 0 1")
 TYPE_ROW(rpop, 664, command_rpop,
          COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, .arity = -2,
          ONE_KEY(KEY_RW | KEY_ACCESS | KEY_DELETE), .group = GROUP_LIST, .since = "1.0.0",
@@ -81,5 +83,5 @@ TYPE_ROW(rpushx, 667, command_rpushx,
          COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING | COMMAND_TAKES_LARGE,
          .stored_at = 2, .stored_step = 1, .arity = -3, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST,
          .since = "2.2.0", .complexity = "O(M + log N) for M elements",
-         .summary = "Adds elements at the end of a list that exists.", .syntax = "key element [element ...]",
-         .example = "k a")
+         .summary = "Adds elements at the end of a list, but only if the list exists.",
+         .syntax = "key element [element ...]", .example = "k a")

@@ -5,11 +5,12 @@
 
 COMMANDS_TEST(a_command_is_documented)
 {
-    expect(*state, "COMMAND DOCS strlen",
-           "*2\r\n$6\r\nstrlen\r\n*10\r\n$7\r\nsummary\r\n$30\r\nTells a value's size in bytes.\r\n"
-           "$5\r\nsince\r\n$5\r\n2.2.0\r\n$5\r\ngroup\r\n$6\r\nstring\r\n$10\r\ncomplexity\r\n$4\r\nO(1)\r\n"
-           "$9\r\narguments\r\n*1\r\n*8\r\n$4\r\nname\r\n$3\r\nkey\r\n$4\r\ntype\r\n$3\r\nkey\r\n"
-           "$12\r\ndisplay_text\r\n$3\r\nkey\r\n$14\r\nkey_spec_index\r\n:0\r\n");
+    expect(
+        *state, "COMMAND DOCS strlen",
+        "*2\r\n$6\r\nstrlen\r\n*10\r\n$7\r\nsummary\r\n$41\r\nReturns the length of a string, in bytes.\r\n"
+        "$5\r\nsince\r\n$5\r\n2.2.0\r\n$5\r\ngroup\r\n$6\r\nstring\r\n$10\r\ncomplexity\r\n$4\r\nO(1)\r\n"
+        "$9\r\narguments\r\n*1\r\n*8\r\n$4\r\nname\r\n$3\r\nkey\r\n$4\r\ntype\r\n$3\r\nkey\r\n"
+        "$12\r\ndisplay_text\r\n$3\r\nkey\r\n$14\r\nkey_spec_index\r\n:0\r\n");
     expect(*state, "COMMAND DOCS dbsize",
            "*2\r\n$6\r\ndbsize\r\n*8\r\n$7\r\nsummary\r\n$32\r\nCounts the keys of the "
            "database.\r\n$5\r\nsince\r\n$5\r\n1.0.0\r\n"
@@ -74,6 +75,12 @@ COMMANDS_TEST(containers_document_their_subcommands)
     const char *reply = commands_run(*state, "COMMAND DOCS raft");
     assert_non_null(strstr(reply, "$11\r\nsubcommands\r\n*28\r\n$8\r\nraft|add\r\n"));
     assert_non_null(strstr(reply, "$11\r\nraft|status\r\n*10\r\n$7\r\nsummary\r\n"));
+}
+
+COMMANDS_TEST(a_subcommand_has_its_own_cost)
+{
+    assert_non_null(strstr(commands_run(*state, "COMMAND DOCS client|id"), "complexity\r\n$4\r\nO(1)\r\n"));
+    assert_non_null(strstr(commands_run(*state, "COMMAND DOCS xgroup|create"), "\r\nO(log N)\r\n"));
 }
 
 COMMANDS_TEST(without_names_all_are_documented)
