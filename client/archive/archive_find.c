@@ -130,9 +130,9 @@ static void print_reach(const struct search *search)
     char to[TIME_TEXT_BYTES];
     FILE *out = search->json ? stderr : stdout;
     if (search->to_ms != 0) {
-        (void)fprintf(out, "The archive's last write is of %s. ", time_text_seconds(search->to_ms, to));
+        (void)fprintf(out, "The archive's last write is from %s. ", time_text_seconds(search->to_ms, to));
     }
-    (void)fputs(search->is_running ? "It runs: if it is behind, later deletions are not listed yet.\n"
+    (void)fputs(search->is_running ? "The archive is running, so later deletions may not be listed yet.\n"
                                    : "No archive runs here, so later deletions are not listed.\n",
                 out);
 }

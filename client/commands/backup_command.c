@@ -203,8 +203,8 @@ static int backup_begin(struct backup_run *run)
     (void)snprintf(version, sizeof version, "%d", BACKUP_VERSION_KNOWN);
     struct deadline deadline = deadline_in(BACKUP_BEGIN_MS_MAX, run->cancel_fd);
     struct answer answer = {0};
-    progress_show(&run->progress, deadline_clock_ms(), "waiting",
-                  "waiting for %s to write down what it has in memory", run->node_name);
+    progress_show(&run->progress, deadline_clock_ms(), "waiting", "waiting for %s to finish a checkpoint",
+                  run->node_name);
     enum node_connection_result result = request_ask(&run->connection, words, 3, &answer, &deadline);
     if (result == NODE_CONNECTION_OK && server_error_begins(&answer, "ERR wrong number of arguments")) {
         answer_deinit(&answer);

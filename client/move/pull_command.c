@@ -288,7 +288,7 @@ void pull_keys(struct move *move, struct wire *kvd)
     if (pull.failed_count > 0) {
         MOVE_FAIL(move, "it has stopped, because %lu keys could not be copied", pull.failed_count);
     }
-    move_end(move, EXIT_CODE_OK, "Copied %lu keys. %lu exist already, and were left as they are%s",
-             pull.copied_count, pull.kept_count,
-             pull.kept_count > 0 && !pull.replaces ? ": --replace overwrites them." : ".");
+    move_end(move, EXIT_CODE_OK, "Copied %lu key%s. Skipped %lu that already existed%s", pull.copied_count,
+             pull.copied_count == 1 ? "" : "s", pull.kept_count,
+             pull.kept_count > 0 && !pull.replaces ? ": --replace overwrites existing keys." : ".");
 }

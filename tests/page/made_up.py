@@ -127,9 +127,9 @@ def no_majority(now: int) -> Status:
     text = "Down: 1 of 3 nodes answers, 2 are needed."
     status["problems"].insert(0, {
         "severity": "critical", "code": "no-majority", "node": None, "text": text,
-        "advice": "Start the others, or mend the network between them. Only if a majority is lost for good, save the data "
-                  "of the node whose log reaches furthest (kvcli backup --stale FILE), and make a new cluster of it (kvd "
-                  "force-new-cluster): acknowledged writes that it lacks are lost then."})
+        "advice": "Start the other nodes, or repair the network between them. Only if a majority is lost for good, save the data "
+                  "of the node whose log reaches furthest (kvcli backup --stale FILE), and make it a new cluster (kvd "
+                  "force-new-cluster). Acknowledged writes that it lacks are then lost."})
     status.update(state="critical", leader=None, leaderless_ms=31000, can_lose=0, summary=text, advice=status["problems"][0]["advice"])
     status["nodes"][0].update(role="follower", reads_per_second=0, writes_per_second=0)
     status["story"] = [{"id": 1, "time_ms": now - 75000, "kind": "node-lost", "node": 2},
@@ -143,9 +143,9 @@ def no_majority(now: int) -> Status:
 def open_ports(now: int) -> Status:
     """All is well, and everybody may come in."""
     status = well(now)
-    for code, text in (("clients-unprotected", "the port of clients is open to the network, and there is no password: set one, or "
-                                               "see that only your programs reach it."),
-                       ("bus-unprotected", "the port of the bus is open to the network, and members need no secret: set "
+    for code, text in (("clients-unprotected", "the client port is open to the network, and there is no password: set one, or "
+                                               "make sure that only your applications can reach the port."),
+                       ("bus-unprotected", "the bus port is open to the network, and members need no secret: set "
                                            "secret-file.")):
         status["problems"].append({"severity": "warning", "code": code, "node": None, "text": f"Nodes 1, 2, 3: {text}", "advice": ""})
     return status

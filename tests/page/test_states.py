@@ -106,7 +106,7 @@ def test_without_a_majority_it_says_for_how_long_and_charts_keep_that(browser: B
     began = int(time.time() * 1000) - 24000
     server.scene = lambda now: {**SCENES["no-majority"](now), "leaderless_ms": now - began}
     wait_until(lambda: re.match(r"Down for 2\d s: 1 of 3 nodes answers, 2 are needed\.", browser.text("h1")), 30, "the bad news")
-    assert "kvcli replace" not in browser.text("main") and "acknowledged writes that it lacks are lost" in browser.text("#advice")
+    assert "kvcli replace" not in browser.text("main") and "Acknowledged writes that it lacks are then lost" in browser.text("#advice")
     wait_until(lambda: browser.spoken().endswith("Down: 1 of 3 nodes answers, 2 are needed."), 30, "the news, without a clock")
     server.scene = SCENES["well"]
     wait_until(lambda: browser.text("h1") == "All 3 nodes are well.", 30, "the good end")
@@ -121,7 +121,7 @@ def test_warnings_look_like_warnings_while_all_is_well(browser: Browser, server:
     signs = browser.execute_script("""return [...document.querySelectorAll('#problems li')].map(item => [
         item.querySelector('svg').getAttribute('aria-label'), item.querySelector('use').getAttribute('href'), item.innerText])""")
     assert [sign[:2] for sign in signs] == [["Warning", "#mark-warning"]] * 2
-    assert all(text.strip().startswith("Nodes 1, 2, 3: the port of ") for *_, text in signs)
+    assert all(re.match("Nodes 1, 2, 3: the (client|bus) port is open", text.strip()) for *_, text in signs)
 
 
 def test_texts_of_a_server_stay_texts(browser: Browser, server: MadeUpServer) -> None:

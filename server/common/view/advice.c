@@ -8,8 +8,8 @@
 
 #define TO_FORCE                                                                                             \
     "save the data of the node whose log reaches furthest (kvcli -s DATA/admin.sock backup --stale FILE), "  \
-    "stop it, and make a new cluster of it (kvd force-new-cluster): acknowledged writes that it lacks are "  \
-    "lost then."
+    "stop it, and make it a new cluster (kvd force-new-cluster). Acknowledged writes that it lacks are "     \
+    "then lost."
 
 #define NOT_VALID    "certificate-is-not-valid"
 #define EXPIRES_SOON "certificate-expires-soon"
@@ -20,15 +20,15 @@ const struct advice_row advice_rows[] = {
     /* The cluster as a whole */
     [ADVICE_TOO_FEW_REMEMBER] =
         {"too-few-remember",
-         .text =
-             "Too many came back with an older copy of their data. Put newer data back if it is still there; "
-             "else " TO_FORCE},
-    [ADVICE_REGAIN_MAJORITY] = {"regain-majority",
-                                .text = "Start the others, or mend the network between them. If they have "
-                                        "new addresses, set member-addresses on each node. Only "
-                                        "if a majority is lost for good, " TO_FORCE},
-    [ADVICE_LOOK_FOR_CAUSE] = {"look-for-cause", .text = "Look at its log, and for the cause: kvcli top."},
-    [ADVICE_READ_LOGS] = {"read-logs", .text = "If this lasts, look into the logs of the nodes."},
+         .text = "Too many nodes came back with an older copy of their data. If their newer data still "
+                 "exists, put it back. Otherwise " TO_FORCE},
+    [ADVICE_REGAIN_MAJORITY] =
+        {"regain-majority",
+         .text = "Start the other nodes, or repair the network between them. If they have new addresses, set "
+                 "member-addresses on each node. Only if a majority is lost for good, " TO_FORCE},
+    [ADVICE_LOOK_FOR_CAUSE] = {"look-for-cause",
+                               .text = "Read the node's log, and look for the cause with kvcli top."},
+    [ADVICE_READ_LOGS] = {"read-logs", .text = "If this lasts, read the logs of the nodes."},
     [ADVICE_FINISH_SWITCH] = {"finish-switch",
                               .text =
                                   "Finish it with kvcli switch URL, or end it with kvcli import --abort."},
@@ -42,7 +42,8 @@ const struct advice_row advice_rows[] = {
              "and then set maxmemory-policy."},
     [ADVICE_READ_ERROR] =
         {"read-error",
-         .text = "Their error says whether the disks are full, or data-map-size or log-map-size is reached."},
+         .text = "A disk is full, or data-map-size or log-map-size is reached. The error of a refused write "
+                 "says which."},
     [ADVICE_CHECK_ARCHIVE] = {"check-archive",
                               .text = "Look at the output of kvcli archive, and at its disk."},
     [ADVICE_START_ARCHIVE] =
@@ -51,33 +52,41 @@ const struct advice_row advice_rows[] = {
                  "kvcli archive DIRECTORY (on Debian: systemctl enable --now kvd-archive)."},
     [ADVICE_CHECK_UPLOADS] = {"check-uploads",
                               .text = "Look at the output of kvcli archive, kvcli upload or kvd-backup."},
-    [ADVICE_CHECK_GATEWAY] = {"check-gateway", .text = "Check its process, and its network."},
-    [ADVICE_CORRECT_GATEWAY] = {"correct-gateway",
-                                .text = "Put the members' addresses into its setting nodes, and restart it. "
-                                        "With a state-file, it remembers them from then on."},
+    [ADVICE_CHECK_GATEWAY] = {"check-gateway", .text = "Check the gateway's process and its network."},
+    [ADVICE_CORRECT_GATEWAY] =
+        {"correct-gateway",
+         .text =
+             "Put the members' addresses into its setting nodes, and restart it. Give it a state-file, so "
+             "that it remembers the members by itself."},
     [ADVICE_FINISH_UPGRADE] = {"finish-upgrade", .text = "Finish the upgrade."},
-    [ADVICE_FINALIZE] = {"finalize", .text = "When you no longer need the way back: kvcli finalize."},
-    [ADVICE_UNPAUSE] = {"unpause", .text = "CLIENT UNPAUSE at the leader ends that"},
-    [ADVICE_SET_FOR_ALL] = {"set-for-all", .text = "CONFIG SET at a standalone port sets it for all"},
+    [ADVICE_FINALIZE] = {"finalize",
+                         .text = "When you are sure that you will not downgrade, run kvcli finalize."},
+    [ADVICE_UNPAUSE] = {"unpause", .text = "to let them continue, run CLIENT UNPAUSE at the leader"},
+    [ADVICE_SET_FOR_ALL] =
+        {"set-for-all",
+         .text = "to give all nodes the same value, run CONFIG SET at a gateway or a standalone port"},
     [ADVICE_COMPACT] = {"compact", .text = "kvcli compact would free up to {size} of disk space on {nodes}"},
 
     /* One member */
-    [ADVICE_JOIN_THIS_NODE] = {"join-this-node",
-                               .text =
-                                   "Start this node with the setting join {address}, in place of cluster."},
-    [ADVICE_JOIN_NODES] = {"join-nodes",
-                           .text = "Start {nodes} with the setting join {address}, in place of cluster."},
-    [ADVICE_START_FOUNDER] = {"start-founder",
-                              .text = "Start node {node}. All members have to be there once."},
+    [ADVICE_JOIN_THIS_NODE] =
+        {"join-this-node",
+         .text = "Start this node with the setting join {address}, in place of the setting cluster."},
+    [ADVICE_JOIN_NODES] =
+        {"join-nodes",
+         .text = "Start {nodes} with the setting join {address}, in place of the setting cluster."},
+    [ADVICE_START_FOUNDER] =
+        {"start-founder",
+         .text = "Start node {node}. A new cluster forms only when all of its members have started."},
     [ADVICE_START_ADDED] = {"start-added", .text = "Start node {node}, with the setting join."},
     [ADVICE_START_AGAIN] = {"start-again", .text = "Start node {node} again."},
     [ADVICE_START_OR_REPLACE] = {"start-or-replace",
                                  .text = "Start node {node} again. If its disk is lost, replace it: kvcli "
                                          "replace {node} NEW-ID HOST:PORT. "
                                          "If it runs at a new address: kvcli address {node} HOST:PORT."},
-    [ADVICE_MEND_REFUSAL] = {"mend-refusal",
-                             .text = "Its log says what to change. If its disk is lost, replace it: "
-                                     "kvcli replace {node} NEW-ID HOST:PORT."},
+    [ADVICE_MEND_REFUSAL] =
+        {"mend-refusal",
+         .text = "The log of that node says what to change. If its disk is lost, replace it: kvcli replace "
+                 "{node} NEW-ID HOST:PORT."},
     [ADVICE_SET_ADDRESS] = {"set-address", .text = "If it has moved, tell the cluster: kvcli address {node} "
                                                    "{address}. Otherwise check the firewall."},
     [ADVICE_OPEN_BUS_PORT] =
@@ -94,20 +103,20 @@ const struct advice_row advice_rows[] = {
         {"reach-standby",
          .text = "Check the link between the sites. If the standby is lost, replace it: kvcli replace {node} "
                  "NEW-ID HOST:PORT."},
-    [ADVICE_CHECK_STANDBY] = {"check-standby", .text = "Check its disk, and the link between the sites."},
+    [ADVICE_CHECK_STANDBY] = {"check-standby",
+                              .text = "Check the standby's disk, and the link between the sites."},
     [ADVICE_REPLACE] = {"replace", .text = "Replace node {node}: kvcli replace {node} NEW-ID HOST:PORT."},
     [ADVICE_REPLACE_LATER] = {"replace-later", .text = "It can be replaced when a majority answers."},
-    [ADVICE_REPLACE_WRONG_ONE] =
-        {"replace-wrong-one",
-         .text = "Find out which one is right, and replace the other: kvcli replace ID NEW-ID HOST:PORT."},
+    [ADVICE_REPLACE_WRONG_ONE] = {"replace-wrong-one",
+                                  .text = "Find out which node has the right data, and replace the other: "
+                                          "kvcli replace ID NEW-ID HOST:PORT."},
     [ADVICE_FREE_SPACE] = {"free-space", .text = "Remove keys, or free space on the disk of node {node}."},
     [ADVICE_SET_CLOCK] = {"set-clock", .text = "Set the clock of node {node}."},
 
     /* Damage */
     [ADVICE_SALVAGE_ONLY_NODE] = {"salvage-only-node",
-                                  .text = "No other node has the data: stop it, and save the sound keys (kvd "
-                                          "salvage FILE), or make it anew"
-                                          " from a backup (kvd restore FILE)."},
+                                  .text = "No other node has the data. Stop the node, and save the sound "
+                                          "keys (kvd salvage FILE), or restore a backup (kvd restore FILE)."},
     [ADVICE_CHECK_DISK] = {"check-disk", .text = "Check its disk."},
     [ADVICE_FIND_HEALTHY_COPY] =
         {"find-healthy-copy",
@@ -120,45 +129,48 @@ const struct advice_row advice_rows[] = {
         {"trust-log",
          .text =
              "Start all nodes. If one is lost for good, send RAFT TRUST to the admin socket of the node in "
-             "doubt: kvcli -s DATA/admin.sock RAFT TRUST. That write may be lost then."},
+             "doubt: kvcli -s DATA/admin.sock RAFT TRUST. The write that it cannot read may then be lost."},
     [ADVICE_FIND_LEADER_FOR_REPAIR] =
         {"find-leader-for-repair",
          .text =
              "Start the other nodes. If no majority is left, run kvd force-new-cluster on a healthy node. If "
              "none is healthy, save the sound keys (kvd salvage FILE), and restore them (kvd restore FILE)."},
     [ADVICE_FIND_MAJORITY_TO_REJOIN] =
-        {"find-majority-to-rejoin", .text =
-                                        "That needs a majority without it. If none is left, run kvd "
-                                        "force-new-cluster on a healthy node. "
-                                        "If all have moved their files, it checks them, and offers them."},
+        {"find-majority-to-rejoin",
+         .text = "To rejoin, it needs a majority without its own vote. If none is left, run kvd "
+                 "force-new-cluster on a healthy node. If all nodes have moved their files to damaged/, that "
+                 "command checks those files and offers to use them."},
 
     /* kvcli check and kvd check */
     [ADVICE_RUN_STATUS] = {"run-status", .text = "Run kvcli status."},
-    [ADVICE_UPGRADE_NODE] = {"upgrade-node", .text = "Upgrade it."},
-    [ADVICE_USE_SSD] = {"use-ssd", .text = "Give it a local SSD of its own."},
+    [ADVICE_UPGRADE_NODE] = {"upgrade-node", .text = "Upgrade that node."},
+    [ADVICE_USE_SSD] = {"use-ssd", .text = "Give the node a local SSD of its own."},
     [ADVICE_RAISE_TIMEOUTS] =
         {"raise-timeouts",
-         .text = "Move it closer, or raise election-timeout, command-timeout and parking-time."},
+         .text = "Move the node closer to the others, or raise election-timeout, command-timeout and "
+                 "parking-time."},
     [ADVICE_USE_LOCAL_DISK] = {"use-local-disk", .text = "Use ext4 or XFS on a local disk."},
     [ADVICE_RAISE_FILE_LIMIT] = {"raise-file-limit",
-                                 .text = "Raise it (ulimit -n, LimitNOFILE), or lower max-clients."},
+                                 .text = "Raise the limit (ulimit -n, LimitNOFILE), or lower max-clients."},
     [ADVICE_USE_TLS] = {"use-tls", .text = "Use tls-replication, tls-listen and the other TLS ports."},
     [ADVICE_SET_ROLE_PORT] = {"set-role-port", .text = "Set role-listen or tls-role-listen."},
     [ADVICE_MOVE_VOTER] = {"move-voter", .text = "Move one of them: kvcli replace {node} NEW-ID HOST:PORT."},
-    [ADVICE_EVEN_OUT_MEMORY] = {"even-out-memory",
-                                .text = "Give all the same: the smallest limits the size of writes."},
+    [ADVICE_EVEN_OUT_MEMORY] =
+        {"even-out-memory",
+         .text = "Give all nodes the same memory: the node with the least limits the size of a write."},
     [ADVICE_ADD_VOTERS] = {"add-voters", .text = "Add nodes until there are three."},
     [ADVICE_SEND_BACKUPS] = {"send-backups",
                              .text = "Send backups or the archive to object storage: man kvd-backup."},
     [ADVICE_CHECK_BACKUPS] = {"check-backups",
                               .text = "Look at the output of kvd-backup or kvcli archive. If their machine "
                                       "was replaced, set them up on another one: man kvd-backup."},
-    [ADVICE_KEEP_ONE_PASSWORD] = {"keep-one-password",
-                                  .text = "When all its clients and gateways use the same one, keep only "
-                                          "that: kvcli ACL SETUSER default resetpass '>PASSWORD'."},
+    [ADVICE_KEEP_ONE_PASSWORD] =
+        {"keep-one-password",
+         .text = "Once all its clients and gateways use the same password, keep only that one: kvcli ACL "
+                 "SETUSER default resetpass '>PASSWORD'."},
     [ADVICE_WITHDRAW_INVITATION] =
         {"withdraw-invitation",
-         .text = "If no machine is about to join, withdraw it: kvcli ACL DELUSER {user}."},
+         .text = "If no machine is about to join, withdraw the invitation: kvcli ACL DELUSER {user}."},
     [ADVICE_DELETE_GATEWAY_USER] =
         {"delete-gateway-user",
          .text = "If that gateway is gone for good, delete its user: kvcli ACL DELUSER {user}."},
@@ -170,7 +182,7 @@ const struct advice_row advice_rows[] = {
          .text = "Unless it needs these commands, add {rules} to its rules and to each of its selectors."},
     [ADVICE_CHANGE_DATA_DIRECTORY] =
         {"change-data-directory",
-         .text = "Run this as the user that will run kvd, or change the setting data."},
+         .text = "Run this as the user that will run kvd, or name another directory in the setting data."},
     [ADVICE_CHECK_ADDRESS] = {"check-address", .text = "Check its address, and the firewall."},
     [ADVICE_RUN_TIME_SERVICE] = {"run-time-service",
                                  .text = "Run a time service, such as chrony or systemd-timesyncd."},
@@ -179,13 +191,12 @@ const struct advice_row advice_rows[] = {
     [ADVICE_FIRST_WARNING] = {"secret-is-public", .text = "every user of the machine can read the members' "
                                                           "secret: keep it in a file that only kvd can read"
                                                           " (secret-file, chmod o-r)"},
-    {"secret-is-odd",
-     .text = "the members' secret has quotes, blanks or a variable's name in it, which may not be meant: the "
-             "log of the node says more"},
+    {"secret-is-odd", .text = "the members' secret has quotes, blanks or a variable's name in it, which may "
+                              "be a mistake: the log of the node says more"},
     {"password-is-odd",
-     .text = "requirepass has quotes, blanks or a variable's name in it, which may not be meant"},
+     .text = "requirepass has quotes, blanks or a variable's name in it, which may be a mistake"},
     {"password-is-old",
-     .text = "requirepass is no password of the user default any more: write the one that he has into the "
+     .text = "requirepass is no longer a password of the user default: put the current password into the "
              "settings, and send the node SIGHUP"},
     {"gateway-locked-out",
      .text =
@@ -196,34 +207,34 @@ const struct advice_row advice_rows[] = {
          "a gateway that uses the node could not connect again, so its clients will be down after the next"
          " failover: check its CA, its certificate and the firewall (its log says more)"},
     {"policy-without-cache",
-     .text = "maxmemory-policy evicts nothing, because no database is a cache: CONFIG SET cache-databases 0, "
-             "or writes will get -OOM"},
+     .text = "maxmemory-policy evicts nothing, because no database is a cache, so writes will get -OOM at "
+             "maxmemory: to allow eviction in database 0, run CONFIG SET cache-databases 0"},
     {"old-secret-accepted",
      .text = "the members' secret is being changed: when all members have the new one, CONFIG SET "
-             "old-secret-file '' on each, and remove it from their settings"},
+             "old-secret-file '' on each, and remove old-secret-file from their settings"},
     {"tls-is-optional",
-     .text = "members without TLS are accepted still: when all members have a certificate, CONFIG SET "
+     .text = "members without TLS are still accepted: when all members have a certificate, CONFIG SET "
              "tls-replication yes on each, and put that into their settings"},
     {"no-login-by-certificate",
      .text = "tls-auth-clients-user does nothing, because clients are not asked for a certificate: set "
              "tls-auth-clients optional"},
     {"clients-unprotected",
-     .text = "the port of clients is open to the network, and there is no password: set one (ACL SETUSER "
-             "default '>PASSWORD'), or see that only your programs reach it"},
+     .text = "the client port is open to the network, and there is no password: set one (ACL SETUSER "
+             "default '>PASSWORD'), or make sure that only your applications can reach the port"},
     {"bus-unprotected",
-     .text = "the port of the bus is open to the network, and members need no secret: CONFIG SET secret-file "
+     .text = "the bus port is open to the network, and members need no secret: CONFIG SET secret-file "
              "FILE old-secret-file none on each, then CONFIG SET old-secret-file '' on each, and put "
              "secret-file into their settings"},
     {"address-not-stored",
-     .text =
-         "it reaches a member only by member-addresses: store that address with kvcli address ID HOST:PORT"},
+     .text = "the node reaches a member only through member-addresses: store that address with kvcli "
+             "address ID HOST:PORT"},
     {"only-this-machine",
-     .text = "only its own machine reaches the node at the name or address in its settings: the log of the "
+     .text = "other machines cannot reach the node at the name or address in its settings: the log of the "
              "node says more"},
     /* Nodes of 0.6.0 do not tell the cases of these two apart. */
     {NOT_VALID,
-     .text =
-         "the certificate has expired, is not good yet, or cannot be read: kvd --check-config says which"},
+     .text = "the certificate has expired, is not valid yet, or cannot be read: kvd --check-config says "
+             "which"},
     {EXPIRES_SOON, .text = "the certificate or its CA expires soon: kvd --check-config says which"},
     {"ca-expires-soon",
      .text = "a CA in {setting} expires soon: renew it there, and on the gateways and clients that have it",
@@ -263,19 +274,18 @@ const struct advice_row advice_rows[] = {
              "says more)",
      .case_of = NOT_VALID},
     {"certificate-is-refused",
-     .text = "members refuse the certificate in its file: its authority is not in tls-ca-cert-file, or it is "
-             "not made for members (kvd --check-config says more)"},
+     .text = "members refuse the certificate in the node's file: its CA is not in tls-ca-cert-file, or it is "
+             "not a member certificate (kvd --check-config says more)"},
     {"certificate-may-be-refused",
-     .text =
-         "clients may refuse the certificate: that of whoever signed it is not behind it in tls-cert-file,"
-         " or it is not made for servers"},
+     .text = "clients may refuse the certificate: tls-cert-file lacks the certificate of its issuer, or "
+             "it is not a server certificate"},
     {"certificate-is-not-loaded",
-     .text = "another certificate is in the file than the one that the node shows: its log says why"},
-    {"file-size-limited",
-     .text = "no file may grow beyond a limit (ulimit -f), and all data is in one file: lift it, or writes "
-             "will be refused"},
+     .text = "the certificate file has changed, but the node still uses the old certificate: its log says "
+             "why"},
+    {"file-size-limited", .text = "the size of a file is limited (ulimit -f), and all data is in one file: "
+                                  "lift the limit, or writes will be refused when the file reaches it"},
     {"little-memory",
-     .text = "it may take less than 256 MiB of memory: with so little, the system may kill it under load"},
+     .text = "the node is limited to less than 256 MiB of memory: the system may kill it under load"},
 };
 const size_t advice_rows_count = sizeof advice_rows / sizeof *advice_rows;
 

@@ -193,17 +193,16 @@ static void print_found(const struct survivor *survivor)
     (void)printf("\n  its log ends at    entry %" PRIu64 " of term %" PRIu64 "\n", found->last.index,
                  found->last.term);
     (void)printf("  known as committed up to entry %" PRIu64 "\n", found->commit);
-    (void)printf("  written to its map up to entry %" PRIu64 ", %" PRIu64 " keys then\n", found->applied,
+    (void)printf("  in its data file   up to entry %" PRIu64 ", %" PRIu64 " keys then\n", found->applied,
                  found->key_count);
 }
 
 static void print_what_it_means(const struct forced_cluster *found)
 {
-    (void)printf(
-        "\nforce-new-cluster makes this node a cluster of its own, with a new id and no other member, of all "
-        "that is\nin its log.\n");
-    (void)printf("- LOST is what was acknowledged and is not in this log: everything after entry %" PRIu64
-                 ".\n",
+    (void)printf("\nforce-new-cluster makes this node a cluster of its own, with a new id and no other "
+                 "member. It keeps "
+                 "all\nthat is in its log.\n");
+    (void)printf("- Acknowledged writes after entry %" PRIu64 ", if there are any, are LOST.\n",
                  found->last.index);
     if (found->complete_ms != 0) {
         char moment[TIME_TEXT_BYTES];
@@ -211,9 +210,8 @@ static void print_what_it_means(const struct forced_cluster *found)
                      time_text_milliseconds(found->complete_ms, moment));
     }
     if (found->last.index > found->commit) {
-        (void)printf("- What stands after entry %" PRIu64
-                     " is taken as committed. Whether it was is not known here: "
-                     "among it may be\n  writes whose clients were never told OK.\n",
+        (void)printf("- The entries after %" PRIu64 " are kept, though they may not have been committed. "
+                     "They may hold\n  writes whose clients were never told OK.\n",
                      found->commit);
     }
     (void)printf("- The other members (");

@@ -351,7 +351,7 @@ def test_certificates_that_members_refuse_do_not_come_into_force(authority, tmp_
         shutil.copy(foreign[1], key)
         reload_and_wait(node, "event=not-reloaded .*what=certificates .*members would refuse the certificate")
         assert shown_name(node, authority.file) == "node-%d" % node.id
-        wait_until(lambda: "members refuse the certificate in its file" in kvcli(cluster.nodes, "status").stdout, 20, "the warning")
+        wait_until(lambda: "members refuse the certificate in the node's file" in kvcli(cluster.nodes, "status").stdout, 20, "the warning")
 
 
 def test_a_replaced_certificate_needs_no_signal_and_leaves_no_warning(authority):
@@ -360,7 +360,7 @@ def test_a_replaced_certificate_needs_no_signal_and_leaves_no_warning(authority)
         for new, old in zip(authority.issue("later"), (node.settings["tls-cert-file"], node.settings["tls-key-file"])):
             shutil.copy(new, old)
         wait_until(lambda: shown_name(node, authority.file) == "later", 20, "the new certificate")
-        assert "another certificate" not in kvcli(cluster.nodes, "status").stdout
+        assert "still uses the old certificate" not in kvcli(cluster.nodes, "status").stdout
 
 
 def test_a_bad_certificate_does_not_keep_the_log_level_from_being_read(authority, scratch):

@@ -48,7 +48,7 @@ def test_with_tls_and_a_new_password(tmp_path, scratch):
 
     def comes_back(source):
         run("FLUSHALL")
-        return "Copied 1 keys" in run("pull", source) and run("GET", "order") == "tea\n"
+        return "Copied 1 key." in run("pull", source) and run("GET", "order") == "tea\n"
 
     with Cluster(1, {"tls-listen": live, "tls-cert-file": certificate, "tls-key-file": key, "tls-ca-cert-file": authority.file,
                      "tls-auth-clients": "no"}):

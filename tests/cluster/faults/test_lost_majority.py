@@ -63,7 +63,7 @@ def test_pitfall_28_a_survivor_goes_on_alone_old_members_are_refused_and_new_one
         survivor.kill9()
         code, said = force(survivor)
         assert code == EXIT_USAGE and "Nothing was changed. To do it, add --accept-data-loss." in said, said
-        assert "LOST is what was acknowledged and is not in this log: everything after entry" in said
+        assert "Acknowledged writes after entry" in said and "if there are any, are LOST." in said
         assert force(survivor) == (code, said)
         wrong = {"id": other.id, "cluster": None}
         survivor.settings, settings = dict(survivor.settings, **wrong), survivor.settings

@@ -400,16 +400,16 @@ def test_keys_come_back_from_another_cluster(move):
         run_all(move.kvd, ["SET list newer", "SET mine 1", "SELECT 2", "SET set newer"])
         before = contents(move.kvd)
         assert "-c names" in move.run("pull", move.kvd.address.replace("127.0.0.1", "localhost"), code=2)
-        assert "Copied 1 keys" in move.run("pull", restored.address, "--pattern", "h*", "--skip", "hll", "--database", 2, "--into", 5)
+        assert "Copied 1 key." in move.run("pull", restored.address, "--pattern", "h*", "--skip", "hll", "--database", 2, "--into", 5)
         assert run_all(move.kvd, ["SELECT 5", "HLEN hash", "DEL hash"])[1:] == [40000, 1]
         text = move.run("pull", restored.address)
-        assert "2 exist already" in text and '"stream" is large, so its tokens' in text
+        assert "Skipped 2 that already existed" in text and '"stream" is large, so its tokens' in text
         assert contents(move.kvd) == {**contents(restored), **before}
         move.run("pull", restored.address, "--replace")
         assert contents(move.kvd) == {**before, **contents(restored)}
         for node in (restored, move.kvd):
             node.command("FEED", "CREATE", "changes", "PREFIX", "user:")
-        assert "1 exist already" in move.run("pull", restored.address, "--replace", "--pattern", "changes")
+        assert "Skipped 1 that already existed" in move.run("pull", restored.address, "--replace", "--pattern", "changes")
         move.kvd.command("FEED", "DROP", "changes")
 
 

@@ -111,7 +111,7 @@ def test_a_lost_node_is_named_and_a_lost_majority_too():
         status = wait_until(lambda: (s := ask(survivor, "/status.json").json())["state"] == "critical" and s, 30, "an alarm")
         assert status["problems"][0]["code"] == "no-majority" and status["leader"] is None
         assert status["summary"] == "Down: 1 of 3 nodes answers, 2 are needed."
-        assert "acknowledged writes" in status["advice"] and "kvcli replace" not in str(status["problems"])
+        assert "Acknowledged writes" in status["advice"] and "kvcli replace" not in str(status["problems"])
         said = kvcli([survivor], "status")
         assert said.returncode == NOT_EXECUTED and "\ndown: 1 of 3 nodes answers, 2 are needed. " in said.stdout, said
         not_ready = ask(survivor, "/ready")

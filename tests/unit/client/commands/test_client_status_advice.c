@@ -133,10 +133,9 @@ TEST(what_nodes_warn_of_is_said_and_they_stay_healthy)
     strcpy(status->nodes[2].status.warnings, "bus-unprotected");
     cluster_status_judge(status);
     assert_int_equal(status->health, CLUSTER_HEALTHY);
-    expect_advice(status,
-                  "nodes 1, 3: the port of the bus is open to the network, and members need no secret: "
-                  "CONFIG SET secret-file FILE old-secret-file none on each, then CONFIG SET "
-                  "old-secret-file '' on each, and put secret-file into their settings.\n");
+    expect_advice(status, "nodes 1, 3: the bus port is open to the network, and members need no secret: "
+                          "CONFIG SET secret-file FILE old-secret-file none on each, then CONFIG SET "
+                          "old-secret-file '' on each, and put secret-file into their settings.\n");
 }
 
 static void says_of(struct cluster_status *status, unsigned node, unsigned member, const char *problem)

@@ -131,13 +131,12 @@ TEST(without_a_majority_nobody_is_served)
     lose_leader(view);
     struct judgement *judgement = judge(view);
     expect(judgement, JUDGEMENT_CRITICAL, "Down: 1 of 3 nodes answers, 2 are needed.", 0);
-    expect_problem(
-        judgement, 0, "no-majority", 0,
-        "Start the others, or mend the network between them. If they have new addresses, set "
-        "member-addresses on each node. Only if a majority is lost for good, "
-        "save the data of the node whose log reaches furthest (kvcli -s DATA/admin.sock backup --stale "
-        "FILE), stop it, and make a new cluster of it (kvd force-new-cluster): acknowledged writes that "
-        "it lacks are lost then.");
+    expect_problem(judgement, 0, "no-majority", 0,
+                   "Start the other nodes, or repair the network between them. If they have new "
+                   "addresses, set member-addresses on each node. Only if a majority is lost for "
+                   "good, save the data of the node whose log reaches furthest (kvcli -s "
+                   "DATA/admin.sock backup --stale FILE), stop it, and make it a new cluster (kvd "
+                   "force-new-cluster). Acknowledged writes that it lacks are then lost.");
     expect_problem(judgement, 1, "node-lost", 2, "Start node 2 again.");
     assert_int_equal(judgement->problems_count, 3);
     free(judgement);
@@ -190,10 +189,10 @@ TEST(where_too_few_remember_a_new_cluster_is_left)
     assert_int_equal(judgement->problems_count, 3);
     expect_problem(
         judgement, 0, "no-majority", 0,
-        "Too many came back with an older copy of their data. Put newer data back if it is still "
-        "there; else save the data of the node whose log reaches furthest (kvcli -s DATA/admin.sock "
-        "backup --stale FILE), stop it, and make a new cluster of it (kvd force-new-cluster): "
-        "acknowledged writes that it lacks are lost then.");
+        "Too many nodes came back with an older copy of their data. If their newer "
+        "data still exists, put it back. Otherwise save the data of the node whose log "
+        "reaches furthest (kvcli -s DATA/admin.sock backup --stale FILE), stop it, and "
+        "make it a new cluster (kvd force-new-cluster). Acknowledged writes that it lacks are then lost.");
     expect_problem(judgement, 1, "lost-writes", 2, "It can be replaced when a majority answers.");
     free(judgement);
 }
@@ -296,8 +295,9 @@ TEST(settings_are_warned_of_and_the_nodes_are_well)
     expect(judgement, JUDGEMENT_OK, "All 3 nodes are well.", 1);
     expect_problem(judgement, 0, "clients-unprotected", 1, "");
     assert_string_equal(judgement->problems[0].text,
-                        "Node 1: the port of clients is open to the network, and there is no password: set "
-                        "one (ACL SETUSER default '>PASSWORD'), or see that only your programs reach it.");
+                        "Node 1: the client port is open to the network, and there is no password: set "
+                        "one (ACL SETUSER default '>PASSWORD'), or make sure that only your "
+                        "applications can reach the port.");
     free(judgement);
 }
 
@@ -344,7 +344,7 @@ TEST(members_that_warn_of_the_same_share_a_line)
     expect_problem(judgement, 0, "tls-is-optional", 2, "");
     expect_problem(judgement, 1, "bus-unprotected", 0, "");
     assert_string_equal(judgement->problems[1].text,
-                        "Nodes 1, 3: the port of the bus is open to the network, and members need no secret: "
+                        "Nodes 1, 3: the bus port is open to the network, and members need no secret: "
                         "CONFIG SET secret-file FILE old-secret-file none on each, then CONFIG SET "
                         "old-secret-file '' on each, and put secret-file into their settings.");
     free(judgement);
@@ -356,8 +356,8 @@ TEST(the_last_copy_is_restored_and_not_replaced)
     view->damage = "page 7 is damaged";
     struct judgement *judgement = judge(view);
     expect_problem(judgement, 0, "damaged", 1,
-                   "No other node has the data: stop it, and save the sound keys (kvd salvage FILE), or "
-                   "make it anew from a backup (kvd restore FILE).");
+                   "No other node has the data. Stop the node, and save the sound keys (kvd salvage "
+                   "FILE), or restore a backup (kvd restore FILE).");
     free(judgement);
 }
 
@@ -366,8 +366,9 @@ TEST(of_two_that_differ_nobody_knows_which_is_right)
     struct node_view *view = make_view(2);
     view->members[0].differs = view->members[1].differs = true;
     struct judgement *judgement = judge(view);
-    expect_problem(judgement, 1, "data-differs", 2,
-                   "Find out which one is right, and replace the other: kvcli replace ID NEW-ID HOST:PORT.");
+    expect_problem(
+        judgement, 1, "data-differs", 2,
+        "Find out which node has the right data, and replace the other: kvcli replace ID NEW-ID HOST:PORT.");
     free(judgement);
 }
 
@@ -412,7 +413,8 @@ TEST(a_cluster_that_is_being_formed)
     view->members[1].bus_problem = "Connection refused";
     struct judgement *judgement = judge(view);
     expect(judgement, JUDGEMENT_FORMING, "The cluster is being formed: 2 of 3 nodes are there.", 0);
-    expect_problem(judgement, 0, "node-awaited", 2, "Start node 2. All members have to be there once.");
+    expect_problem(judgement, 0, "node-awaited", 2,
+                   "Start node 2. A new cluster forms only when all of its members have started.");
     assert_string_equal(judgement->problems[0].text, "Node 2 is not there yet: Connection refused.");
     free(judgement);
 
