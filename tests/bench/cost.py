@@ -8,6 +8,7 @@ get       a cached GET through a socket, with each kind of compression
 import argparse
 import contextlib
 import ctypes
+import dataclasses
 import json
 import mmap
 import os
@@ -18,18 +19,18 @@ import subprocess
 import sys
 import tempfile
 import types
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
+import sizing_example
 from cost_data import KINDS, MANY_ITEMS, Command, session, token
 from cost_systems import PATIENCE_S, Rocks, Usage, redis, save, send  # it puts the harness of tests/cluster on the path
+from manual_tables import Rows, Tables, as_table, release_of
 
 import kvcli
 from control_groups import Limits, empty_page_cache
-from kvd_cluster import Cluster, test_directory_root
-
-Rows = Iterator[tuple[str, ...]]
+from kvd_cluster import Cluster, kvd_binary, test_directory_root
 
 REDIS = str(Path(__file__).resolve().parents[2] / "build" / "redis" / "redis-server")
 SETTINGS = {"scrub-rate": 0, "command-timeout": "10m"}
@@ -50,6 +51,17 @@ def folder() -> tempfile.TemporaryDirectory[str]:
 
 # ---- space ----
 
+@dataclasses.dataclass
+class Space:
+    """Bytes for each item of one kind."""
+    sent: float
+    lz4: list[float]  # before and after a compaction
+    zstd: list[float]
+    rocks: float
+    redis: float
+    lz4_share: float
+
+
 def lz4_share(commands: list[Command]) -> float:
     """What is left of values that are compressed alone."""
     library, room = ctypes.CDLL("liblz4.so.1"), ctypes.create_string_buffer(1 << 20)
@@ -67,21 +79,34 @@ def kvd_bytes(commands: list[Command], compression: str) -> tuple[int, int]:
         return before, cluster.nodes[0].status()["data_file_bytes"]
 
 
-def space(scale: float, only: list[str]) -> Rows:
-    yield "bytes for each item", "sent", "LZ4 leaves", "`lz4`; compacted", "`zstd`; compacted", "RocksDB", "Redis 8, in memory"
-    for kind in only or KINDS:
-        count = int(KINDS[kind].count * scale)
-        commands = list(items(kind, count, 20 if kind in MANY_ITEMS else count))
-        with folder() as directory, redis(REDIS, directory) as (_, client):
-            send(client, commands)
-            in_redis = int(re.findall(rb"used_memory:(\d+)", client.command("INFO", "memory"))[0])
-            rocks = Rocks(directory)
-            rocks.run(commands)
-            in_rocks = rocks.close()
-        sent = sum(len(word) for one in commands for word in one[1:])
-        yield (KINDS[kind].title, f"{sent / count:,.0f}", f"{lz4_share(commands):.2f}",
-               *("; ".join(f"{size / count:,.0f}" for size in kvd_bytes(commands, method)) for method in ("lz4", "zstd")),
-               f"{in_rocks / count:,.0f}", f"{in_redis / count:,.0f}")
+def space_of(kind: str, scale: float) -> Space:
+    count = int(KINDS[kind].count * scale)
+    commands = list(items(kind, count, 20 if kind in MANY_ITEMS else count))
+    with folder() as directory, redis(REDIS, directory) as (_, client):
+        send(client, commands)
+        in_redis = int(re.findall(rb"used_memory:(\d+)", client.command("INFO", "memory"))[0])
+        rocks = Rocks(directory)
+        rocks.run(commands)
+        in_rocks = rocks.close()
+    sent = sum(len(word) for one in commands for word in one[1:])
+    lz4, zstd = ([size / count for size in kvd_bytes(commands, method)] for method in ("lz4", "zstd"))
+    return Space(sent / count, lz4, zstd, in_rocks / count, in_redis / count, lz4_share(commands))
+
+
+def space_tables(release: str, measured: dict[str, Space]) -> Tables:
+    def cells(*sizes: float) -> list[str]:
+        return [f"{size:,.0f}" for size in sizes]
+
+    return {"space": [("bytes for each item", "sent by the client", release, "kvd, compacted", "RocksDB", "Redis 8, in memory"),
+                      *((KINDS[kind].title, *cells(one.sent, *one.lz4, one.rocks, one.redis)) for kind, one in measured.items())],
+            "zstd": [("bytes for each item", f"{release} with `zstd`", "kvd with `zstd`, compacted"),
+                     *((KINDS[kind].title, *cells(*one.zstd)) for kind, one in measured.items())],
+            "compressibility": [("item", "size of one value after LZ4"),
+                                *((KINDS[kind].title, f"{100 * one.lz4_share:.0f} %") for kind, one in measured.items())]}
+
+
+def space(scale: float, only: list[str]) -> Tables:
+    return space_tables(release_of(kvd_binary()), {kind: space_of(kind, scale) for kind in only or KINDS})
 
 
 # ---- requests ----
@@ -171,11 +196,24 @@ def redis_costs(kinds: list[str], scale: float) -> Iterator[tuple[Usage]]:
             yield (cost_of(pid, client, requests_of(kind, scale)),)
 
 
-def requests(scale: float, only: list[str]) -> Rows:
+def request_tables(release: str, measured: dict[str, list[Usage]]) -> Tables:
+    """Each kind has its costs in the order of the columns."""
+    def table(title: str, field: str, form: str) -> Rows:
+        yield title, f"{release}, cached", "kvd, cold", "RocksDB, cached", "RocksDB, cold", "Redis 8"
+        for kind, costs in measured.items():
+            yield REQUESTS[kind], *(format(getattr(one, field), form) for one in costs)
+
+    tables = {"written": table("bytes written", "written", ",.0f"), "read": table("pages read", "pages", ".1f"),
+              "processor": table("processor time in µs", "microseconds", ",.0f")}
+    if "session" in measured:
+        tables["load"] = sizing_example.load(measured["session"][1])
+    return tables
+
+
+def requests(scale: float, only: list[str]) -> Tables:
     kinds = only or list(REQUESTS)
-    yield "bytes written; pages read; µs", "kvd, cached", "kvd, cold", "RocksDB, cached", "RocksDB, cold", "Redis 8"
-    for kind, *systems in zip(kinds, *(list(costs(kinds, scale)) for costs in (kvd_costs, rocks_costs, redis_costs))):
-        yield REQUESTS[kind], *(f"{one.written:,.0f}; {one.pages:.1f}; {one.microseconds:.0f}" for system in systems for one in system)
+    systems = [list(costs(kinds, scale)) for costs in (kvd_costs, rocks_costs, redis_costs)]
+    return request_tables(release_of(kvd_binary()), {kind: [one for costs in row for one in costs] for kind, *row in zip(kinds, *systems)})
 
 
 # ---- a cached GET ----
@@ -183,7 +221,7 @@ def requests(scale: float, only: list[str]) -> Rows:
 def get(scale: float, only: list[str]) -> Rows:
     values = [value for value in map(session, range(5000)) if 900 <= len(value) <= 1200]
     keys, methods = int(50_000 * scale), ["none", *(only or ["lz4", "zstd"])]
-    yield "`GET` of 1 kB, 50 clients", "µs", "times that of `none`"
+    yield "`GET` of 1 kB, 50 clients", "processor time in µs", "relative to `none`"
     with contextlib.ExitStack() as stack:
         nodes = [stack.enter_context(Cluster(1, SETTINGS | {"compression": method})).wait_for_leader() for method in methods]
         times: list[list[float]] = [[] for _ in nodes]
@@ -200,7 +238,7 @@ def get(scale: float, only: list[str]) -> Rows:
 
 
 def main() -> None:
-    parts = {"space": space, "requests": requests, "get": get}
+    parts: dict[str, Callable[[float, list[str]], Tables]] = {"space": space, "requests": requests, "get": lambda *words: {"get": get(*words)}}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("part", choices=parts)
     parser.add_argument("--scale", type=float, default=1, help="of all counts")
@@ -210,8 +248,8 @@ def main() -> None:
     if options.rocks:
         print(json.dumps(vars(rocks_cost(options.rocks, options.only[0], options.scale))))
         return
-    for row in parts[options.part](options.scale, options.only):
-        print(f"| {' | '.join(row)} |", flush=True)
+    for rows in parts[options.part](options.scale, options.only).values():
+        print(as_table(rows))
 
 
 if __name__ == "__main__":

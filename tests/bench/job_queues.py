@@ -110,7 +110,7 @@ def measure(library: Library, bench: Any) -> list[list[float]]:
 def rows(bench: Any) -> Iterator[tuple[str, ...]]:
     valkey = find_valkey(bench.options)[1]
     yield ("jobs a second", f"{bench.options.release} with a gateway", f"{valkey} that syncs", "Valkey without a disk",
-           "kvd, times the one that syncs", "kvd, times the one without a disk")
+           "kvd relative to Valkey that syncs", "kvd relative to Valkey without a disk")
     for library in LIBRARIES:
         rounds = measure(library, bench)
         version = ".".join(run_program(["dpkg-query", "-W", "-f", "${Version}", library.package]).split(".")[:2])

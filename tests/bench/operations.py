@@ -1,21 +1,31 @@
-"""operations.py: the manual's table of what operators wait for: a restart, a new node, an import. Also TLS, and a compacted file."""
+"""operations.py: the manual's tables of what operators wait for: a restart, a new node, an import. Also TLS, and a compacted file."""
+import dataclasses
 import random
 import re
 import statistics
 import struct
 import sys
 import time
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import encryption
 import start
 from loads import FILL_TIME_LIMIT_S, run_program
+from manual_tables import Tables
 
 import kvcli
 from compacting import delete_and_compact
 from kvd_cluster import STEADY, Cluster
+
+
+@dataclasses.dataclass
+class Measured:
+    join: tuple[int, float]  # keys, seconds
+    imports: list[tuple[int, int, float]]  # keys, bytes of a value, seconds
+    restart: tuple[int, float]  # keys, seconds
+    compactions: list[tuple[int, int, float]]  # keys that are left, bytes of a value, ratio
+    tls: dict[str, float]  # the ratio for each command
 
 
 def join_seconds(keys: int, calm_seconds: float) -> float:
@@ -50,18 +60,26 @@ def compacted_ratio(keys: int, value_bytes: int) -> float:
     return float(max(result.sizes) / result.left_bytes)
 
 
-def rows(bench: Any) -> Iterator[tuple[str, str]]:
+def measure(bench: Any) -> Measured:
     thousand = 2 if bench.options.quick else 1000
-    yield bench.options.release, "result"
-    keys = 10_000 * thousand
-    yield f"A new node joins under load, with {keys:,} keys and `snapshot-rate 100MiB`", f"{join_seconds(keys, bench.level.seconds):.0f} s"
-    for keys, size in (3000 * thousand, 12), (500 * thousand, 20_000):
-        yield f"Import of {keys:,} values of {size:,} bytes", f"{import_seconds(keys, size):.0f} s"
-    for keys, size in (50 * thousand, 100_000), (10_000 * thousand, 200):
-        yield f"A compacted file with {keys // 10:,} values of {size:,} bytes", f"{compacted_ratio(keys, size):.2f} times the data"
+    join = 10_000 * thousand, join_seconds(10_000 * thousand, bench.level.seconds)
+    imports = [(keys, size, import_seconds(keys, size)) for keys, size in ((3000 * thousand, 12), (500 * thousand, 20_000))]
+    compactions = [(keys // 10, size, compacted_ratio(keys, size)) for keys, size in ((50 * thousand, 100_000), (10_000 * thousand, 200))]
     start.run(bench)
-    yield (f"Restart after all nodes were killed under load, with {bench.level.restart_keys:,} keys",
-           f"the first write after {statistics.median(bench.book.values('restart', 'first write')):.1f} s")
+    restart = bench.level.restart_keys, statistics.median(bench.book.values("restart", "first write"))
     encryption.run(bench)
-    shares = (bench.book.ratios(encryption.cell_name(name, True), "kvd", "kvd", other_cell=encryption.cell_name(name, False)) for name in ("set", "get"))
-    yield "`SET`; `GET` with TLS", "; ".join(f"{statistics.median(share):.2f}" for share in shares) + " times the rate without"
+    tls = {name.upper(): statistics.median(bench.book.ratios(encryption.cell_name(name, True), "kvd", "kvd", other_cell=encryption.cell_name(name, False)))
+           for name in encryption.OPERATIONS}
+    return Measured(join, imports, restart, compactions, tls)
+
+
+def tables(release: str, measured: Measured) -> Tables:
+    return {"operations": [(f"task ({release})", "keys", "time"),
+                           ("A new node joins", f"{measured.join[0]:,}", f"{measured.join[1]:.0f} s"),
+                           ("All nodes are killed, and start again", f"{measured.restart[0]:,}", f"{measured.restart[1]:.1f} s")],
+            "import": [(f"keys to import ({release})", "bytes in each value", "time"),
+                       *((f"{keys:,}", f"{size:,}", f"{seconds:.0f} s") for keys, size, seconds in measured.imports)],
+            "compaction": [(f"keys that are left ({release})", "bytes in each value", "size of the file, relative to the data"),
+                           *((f"{keys:,}", f"{size:,}", f"{ratio:.2f}") for keys, size, ratio in measured.compactions)],
+            "tls": [(f"command ({release})", "rate with TLS, relative to the rate without"),
+                    *((f"`{name}`", f"{ratio:.2f}") for name, ratio in measured.tls.items())]}

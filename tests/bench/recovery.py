@@ -1,8 +1,10 @@
-"""recovery.py: the manual's table of recovery: this tree beside the last release, on this disk and on a slow one. It needs root.
+#!/usr/bin/python3
+"""How fast a node recovers, on this disk and on a slow one. It needs root and FUSE.
 
-The release writes the data once: sessions, a backup, and then overwrites that only its log and its archive have. Each program gets a
-copy. They take turns within each row.
+figures.py measures this tree for the manual. As a program, this compares the tree with the last release. The older kvd then writes the
+data once: sessions, a backup, and then overwrites that only its log and its archive have. Each kvd gets a copy, and they take turns.
 """
+import argparse
 import contextlib
 import ctypes
 import dataclasses
@@ -14,16 +16,18 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
-from cost import SETTINGS, Rows, in_memory
+import sizing_example
+from cost import SETTINGS, in_memory
 from cost_data import DAY, POOL, Command, session, token
 from cost_systems import PATIENCE_S, save, send  # it puts the harness of tests/cluster on the path
 from loads import BenchError, Load, OwnLoadRunning, own_load, run_program
+from manual_tables import Rows, Tables, as_table, release_of
 from recovery_disks import Counts, Disk
-from systems import Kvd
+from systems import Kvd, end_on_sigterm, raise_open_files
 
 import archives
 from earlier import LAST_RELEASE
@@ -41,8 +45,12 @@ NO_CHECKPOINTS = {"write-buffer-bytes": "1GiB", "checkpoint-log-bytes": "1GiB", 
 UNLIMITED = {"snapshot-rate": "64GiB"}
 ADDITIONS: dict[str, Callable[[bytes, bytes], Command]] = {  # of a number and a text
     "ZADD": lambda number, text: (number, text), "HSET": lambda number, text: (number, text), "LPUSH": lambda _, text: (text,)}
-REPLAY, LOADING = "`kvd restore` replays an archive", "Before that it loads the backup, in MB/s"
-COLD_BACKUP, CATCHING_UP = "A cold backup without a limit, in MB/s", "A new node catches up"
+DISKS = "local SSD", "cloud volume"
+REPLAY, REBOOT, CATCHING_UP = "`kvd restore` replays an archive", "A node replays its log after a reboot", "A new node catches up"
+COLD_WRITES = {"SET": "Clients send `SET EX`"} | {name: f"Clients send `{name}`" for name in ADDITIONS}
+WRITES = REPLAY, REBOOT, CATCHING_UP, *COLD_WRITES.values()
+COLD_BACKUP, LOADING = "`kvcli backup` reads data that is not cached", "`kvd restore` loads a backup"
+SLOW_RATE, FAST_RATE = "50MiB", "200MiB"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -65,6 +73,15 @@ class Measured:
     @property
     def rate(self) -> float:
         return self.writes / self.counts.seconds
+
+
+@dataclasses.dataclass
+class Results:
+    """Of one kvd. A list has an item for each disk."""
+    release: str
+    writes: dict[str, list[Measured]] = dataclasses.field(default_factory=dict)
+    megabytes: dict[str, list[float]] = dataclasses.field(default_factory=dict)  # a second
+    cached_backups: dict[str, float] = dataclasses.field(default_factory=dict)  # MB a second, for each snapshot-rate that it accepts
 
 
 def last_release() -> Path:
@@ -120,10 +137,11 @@ def first_opening(path: str) -> Iterator[int]:
 class Run:
     """Node 1 is the only voter. Each disk has a learner."""
 
-    def __init__(self, cluster: Any, size: Size, build: str) -> None:
+    def __init__(self, cluster: Any, size: Size, build: str, before: Path | None) -> None:
+        """`before` has the kvd and kvcli to compare with."""
         self.cluster, self.node, self.size, self.build = cluster, cluster.nodes[0], size, build
-        self.directory, self.release = Path(cluster.directory), last_release()
-        self.programs = [str(self.release / "kvd"), kvd_binary()]
+        self.directory, self.first_kvcli = Path(cluster.directory), Path(before or build, "kvcli")
+        self.programs = [str(before / "kvd"), kvd_binary()] if before else [kvd_binary()]
         self.disks = [Disk(self.directory, is_slow) for is_slow in (False, True)]
         self.archive = self.directory / "archive"
         usual = min(range(POOL), key=lambda value: abs(len(session(value)) - 1200))
@@ -153,7 +171,8 @@ class Run:
             raise BenchError(f"an entry has {commands:.1f} commands")
 
     def copy(self, data: str) -> None:
-        run_program(["cp", "-a", self.node.directory, str(self.directory / f"{data}-1")])
+        for number in range(1, len(self.programs)):
+            run_program(["cp", "-a", self.node.directory, str(self.directory / f"{data}-{number}")])
 
     def write_sessions(self) -> None:
         self.use(self.programs[0], "sessions")
@@ -162,7 +181,7 @@ class Run:
             send(client, (set_session(b"key:%012d" % key, key) for key in range(self.size.sessions)))
         self.stop()
         self.start(UNLIMITED | NO_CHECKPOINTS)
-        archive = spawn([self.release / "kvcli", "-c", self.node.address, "archive", self.archive], self.directory / "archive.log")
+        archive = spawn([self.first_kvcli, "-c", self.node.address, "archive", self.archive], self.directory / "archive.log")
         wait_until(lambda: archives.files(self.archive, "backup"), PATIENCE_S, "the backup")
         before = checkpoints(self.node)
         self.overwrite()
@@ -232,15 +251,16 @@ class Run:
                 raise BenchError(f"a backup ended with {process.returncode}")
         return rate
 
-    def backups(self, program: str) -> tuple[str, str]:
+    def backups(self, program: str) -> dict[str, float]:
         self.use(program, "sessions")
-        self.start({"snapshot-rate": "50MiB"})
+        self.start({"snapshot-rate": SLOW_RATE})
         save(self.node)
         with in_memory(Path(self.node.directory).glob("map-*/data.mdb")):
-            slow = self.backup_rate(self.size.seconds)
-            fast = self.backup_rate(PATIENCE_S) if self.node.command("CONFIG", "SET", "snapshot-rate", "200MiB") == "OK" else None
+            rates = {SLOW_RATE: self.backup_rate(self.size.seconds)}
+            if self.node.command("CONFIG", "SET", "snapshot-rate", FAST_RATE) == "OK":
+                rates[FAST_RATE] = self.backup_rate(PATIENCE_S)
         self.stop()
-        return f"{slow:,.0f}", f"{fast:,.0f}, in {slow / fast:.2f} of the time" if fast else "refused"
+        return rates
 
     def cold_backup(self, program: str, disk: Disk) -> float:
         self.use(program, "sessions")
@@ -293,63 +313,91 @@ class Run:
         self.node.kill9()
         return measured
 
-    # ---- the table ----
+    # ---- all of them ----
 
-    def turns(self) -> list[tuple[str, Disk]]:
-        return [(program, disk) for disk in self.disks for program in self.programs]
+    def measure(self) -> list[Results]:
+        """For each kvd."""
+        def turns(title: str) -> Iterator[tuple[Results, str, Disk]]:
+            print(f"after {time.monotonic() - begun:.0f} s: {title}", file=sys.stderr, flush=True)
+            return ((results, program, disk) for disk in self.disks for results, program in zip(found, self.programs))
 
-    def rows(self) -> Rows:
-        old, new = (run_program([program, "--version"]).split()[1] for program in self.programs)
-        yield "writes a second; waits for each", *(f"{disk}, {one}" for disk in ("local SSD", "cloud volume") for one in (old, new)), f"there, times {old}'s rate"
+        found, begun = [Results(release_of(program)) for program in self.programs], time.monotonic()
         self.write_sessions()
-        loading, replays = zip(*(self.restore(*turn) for turn in self.turns()))
-        yield row(REPLAY, list(replays))
-        backup_bytes = os.path.getsize(archives.files(self.archive, "backup")[0])
-        yield LOADING, *(f"{backup_bytes / 1e6 / seconds:,.0f}" for seconds in loading), ""
-        yield row("A start after a reboot, with memory enough", [self.reboot(*turn) for turn in self.turns()])
-        slow, fast = zip(*map(self.backups, self.programs))
-        yield "A cached backup with `snapshot-rate 50MiB`, in MB/s", *slow, "", "", ""
-        yield "The same after `CONFIG SET snapshot-rate 200MiB`", *fast, "", "", ""
-        yield COLD_BACKUP, *(f"{self.cold_backup(*turn):,.0f}" for turn in self.turns()), ""
-        yield row("`SET EX`", [self.cold("SET", *turn) for turn in self.turns()])
-        self.write_collections()
-        for name in ADDITIONS:
-            measured = [self.cold(name, *turn) for turn in self.turns()]
-            yield row(f"`{name}`", measured)
-            yield "Its waits for each page that it reads", *(f"{one.counts.waits / one.counts.pages:.2f}" for one in measured), ""
-        yield row(CATCHING_UP, [one for of_disk in zip(*map(self.catch_up, self.programs)) for one in of_disk])
+        backup_megabytes = os.path.getsize(archives.files(self.archive, "backup")[0]) / 1e6
+        for results, program, disk in turns(REPLAY):
+            seconds, replay = self.restore(program, disk)
+            results.megabytes.setdefault(LOADING, []).append(backup_megabytes / seconds)
+            results.writes.setdefault(REPLAY, []).append(replay)
+        for results, program, disk in turns(REBOOT):
+            results.writes.setdefault(REBOOT, []).append(self.reboot(program, disk))
+        for results, program in zip(found, self.programs):
+            results.cached_backups = self.backups(program)
+        for results, program, disk in turns(COLD_BACKUP):
+            results.megabytes.setdefault(COLD_BACKUP, []).append(self.cold_backup(program, disk))
+        for name, title in COLD_WRITES.items():
+            if name == next(iter(ADDITIONS)):
+                self.write_collections()
+            for results, program, disk in turns(title):
+                results.writes.setdefault(title, []).append(self.cold(name, program, disk))
+        for results, program in zip(found, self.programs):
+            results.writes[CATCHING_UP] = self.catch_up(program)
+        return found
 
 
-def row(title: str, measured: list[Measured]) -> tuple[str, ...]:
-    return title, *(f"{round(one.rate, -1):,.0f}; {one.counts.waits / one.writes:.2f}" for one in measured), f"{measured[3].rate / measured[2].rate:.1f}"
-
-
-def rows(bench: Any) -> Rows:
+def measure(is_quick: bool, build: str, before: Path | None = None) -> list[Results]:
     with Growing(3, 1, SETTINGS | {"checkpoint-idle": "60m"}) as cluster:
-        begun = time.monotonic()
-        for one in Run(cluster, QUICK if bench.options.quick else FULL, bench.options.build).rows():
-            print(f"after {time.monotonic() - begun:.0f} s:", " | ".join(one), file=sys.stderr, flush=True)
-            yield one
+        return Run(cluster, QUICK if is_quick else FULL, build, before).measure()
 
 
-# ---- the example of docs/sizing.md ----
+# ---- the tables ----
 
-def duration(seconds: float) -> str:
-    return f"{seconds / 60:.0f} minutes" if seconds < 5400 else f"{seconds / 3600:.{int(seconds < 36000)}f} hours"
+def by_disk(title: str, found: list[Results], titles: Iterable[str], cells: Callable[[Results, str], list[str]]) -> Rows:
+    """A column for each disk and kvd."""
+    if len(found) == 1:
+        yield f"{title} ({found[0].release})", *DISKS
+    else:
+        yield title, *(f"{disk}, {results.release}" for disk in DISKS for results in found)
+    for row in titles:
+        yield row, *(cell for of_disk in zip(*(cells(results, row) for results in found)) for cell in of_disk)
 
 
-def times(table: str) -> Rows:
-    """From the rates of this tree in the text of the table."""
-    backup_mb, writes, write_bytes, snapshot_rate = 53_000, 5000, 1070, (100 << 20) / 1e6
-    cells = {title: rest for title, *rest in (line[2:-2].split(" | ") for line in table.splitlines())}
-    replay, loading, reading, applying = ([float(cells[title][column].split(";")[0].replace(",", "")) for column in (1, 3)]
-                                          for title in (REPLAY, LOADING, COLD_BACKUP, CATCHING_UP))
-    sending = [backup_mb / min(rate, snapshot_rate) for rate in reading]
-    yield "task", "arithmetic", "local SSD", "cloud volume"
-    yield "Make a backup, or send a snapshot", "53 GB at the default `snapshot-rate` of 100 MiB/s, or as fast as they are read", *map(duration, sending)
-    yield ("A new node then catches up", "the writes of that time, while 5,000 more arrive each second",
-           *(duration(seconds * writes / (rate - writes)) if rate > writes else "only with less load" for seconds, rate in zip(sending, applying)))
-    yield "Restore a backup", "53 GB", *(duration(backup_mb / rate) for rate in loading)
-    yield ("Then replay up to a moment of the last day", "at most 53 GB of log, or 50 million writes",
-           *(duration(backup_mb * 1e6 / write_bytes / rate) for rate in replay))
-    yield "Or up to an older moment", "at most a day's log, or 432 million writes", *(duration(writes * 86400 / rate) for rate in replay)
+def tables(found: list[Results]) -> dict[str, Rows]:
+    return {"recovery": by_disk("writes a second", found, WRITES, lambda results, row: [f"{round(one.rate, -1):,.0f}" for one in results.writes[row]]),
+            "waits": by_disk("waits for each write", found, WRITES,
+                             lambda results, row: [f"{one.counts.waits / one.writes:.2f}" for one in results.writes[row]]),
+            "backups": by_disk("MB a second", found, (COLD_BACKUP, LOADING), lambda results, row: [f"{rate:,.0f}" for rate in results.megabytes[row]]),
+            "snapshot-rate": [("`snapshot-rate`", *(f"MB a second ({results.release})" for results in found)),
+                              *((f"`{limit}`", *(f"{results.cached_backups[limit]:,.0f}" if limit in results.cached_backups else "refused"
+                                                 for results in found)) for limit in (SLOW_RATE, FAST_RATE))]}
+
+
+def for_manual(results: Results) -> Tables:
+    applying, replaying = ([one.rate for one in results.writes[title]] for title in (CATCHING_UP, REPLAY))
+    return tables([results]) | {"times": sizing_example.times(results.megabytes[COLD_BACKUP], results.megabytes[LOADING], applying, replaying)}
+
+
+def comparison(found: list[Results]) -> list[Rows]:
+    return [*tables(found).values(),
+            by_disk("waits for each page that is read", found, (COLD_WRITES[name] for name in ADDITIONS),
+                    lambda results, row: [f"{one.counts.waits / one.counts.pages:.2f}" for one in results.writes[row]])]
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--quick", action="store_true", help="does it run? The figures mean nothing")
+    parser.add_argument("--directory", default="/var/tmp", help="for the data: a disk with 50 GB of room")
+    parser.add_argument("--build", default=os.path.join(REPOSITORY, "build"), help="where kvd, kvcli and bench/load are")
+    parser.add_argument("--before", type=Path, metavar="FOLDER", help="a kvd and a kvcli, instead of those of the last release")
+    options = parser.parse_args()
+    build, before = os.path.abspath(options.build), (options.before or last_release()).resolve()
+    os.environ["KVD_BINARY"] = f"{build}/kvd"
+    kvd_binary()  # the harness copies it once, which must not be into the folder of the data
+    end_on_sigterm()
+    raise_open_files()
+    with tempfile.TemporaryDirectory(prefix="kvd-bench-", dir=options.directory) as directory:
+        os.environ["KVD_TEST_DIR"] = directory
+        print(*map(as_table, comparison(measure(options.quick, build, before))), sep="\n", end="")
+
+
+if __name__ == "__main__":
+    main()
