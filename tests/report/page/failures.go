@@ -1,9 +1,9 @@
 package page
 
 import (
+	"cmp"
 	"regexp"
-	"sort"
-	"strings"
+	"slices"
 
 	"report/history"
 	"report/runs"
@@ -21,7 +21,7 @@ var effects = []effect{
 	{".*: a lost job", "An acknowledged job was lost"},
 	{".*: a repeated job", "A job that a worker had taken came back"},
 	{".*: a job that was not pending", "The server forgot that a worker had taken a job"},
-	{".*: a lost job that was not acknowledged", "A worker got a job that then vanished, but its producer had no acknowledgement"},
+	{".*: a lost job that was not acknowledged", "A worker got a job that then vanished, but whose push had never been acknowledged"},
 	{"locks: two holders", "Two clients held one lock at once"},
 	{"locks: not linearizable", "Replies about a lock contradicted each other, but no two holders overlapped"},
 	{".*: not linearizable", "Replies about one key contradicted each other, as when a write is seen and then lost"},
@@ -43,7 +43,7 @@ var surprises = []effect{
 }
 
 // Failure is a row of the table that explains the failed checks of other systems.
-type Failure struct{ Where, Seen, IsPromised string }
+type Failure struct{ System, Checks, Seen, IsPromised string }
 
 // placeIn returns the place of a finding's effect, or -1.
 func placeIn(table []effect, finding history.Finding) int {
@@ -102,15 +102,16 @@ func (all Runs) failures() map[Failure]map[string]bool {
 	return rows
 }
 
-// Failures explains each failed check of the other systems.
+// Failures explains each failed check of the other systems. A row that both Valkeys have is given once.
 func (r Report) Failures() (rows []Failure) {
-	places := map[Failure][]string{}
-	add := func(title string, all Runs) {
+	add := func(system string, all Runs) {
 		for row, checks := range all.failures() {
-			if where := places[row]; title == runs.ValkeyWaitAOF && len(where) == 1 && where[0] == runs.Valkey+": "+list(checks) {
-				where[0] = "Both Valkeys: " + list(checks)
+			row.System, row.Checks = runs.Valkey, list(checks)
+			if place := slices.Index(rows, row); system == runs.ValkeyWaitAOF && place >= 0 {
+				rows[place].System = "Both Valkeys"
 			} else {
-				places[row] = append(where, title+": "+list(checks))
+				row.System = system
+				rows = append(rows, row)
 			}
 		}
 	}
@@ -118,10 +119,8 @@ func (r Report) Failures() (rows []Failure) {
 		add(all.System(), all)
 	}
 	add("Valkey with clock jumps", r.Clocks)
-	for row, where := range places {
-		row.Where = strings.Join(where, ". ")
-		rows = append(rows, row)
-	}
-	sort.Slice(rows, func(i, j int) bool { return rows[i].Where+rows[i].Seen < rows[j].Where+rows[j].Seen })
+	slices.SortFunc(rows, func(a, b Failure) int {
+		return cmp.Or(cmp.Compare(a.System, b.System), cmp.Compare(a.Checks, b.Checks), cmp.Compare(a.Seen, b.Seen))
+	})
 	return rows
 }

@@ -23,13 +23,6 @@ import (
 //go:embed page.tmpl
 var pageTemplate string
 
-// Bug is a planted bug, and how it was caught.
-type Bug struct {
-	Name, Finding string
-	CaughtBy      string // empty if it was not
-	Faults        int    // of all runs that it took
-}
-
 // Report is all that the page tells.
 type Report struct {
 	Seed                    int64
@@ -90,20 +83,6 @@ func (all Runs) Outage(name string) (mean float64) {
 		}
 	})
 	return mean
-}
-
-// LostAt names the faults during which the lost writes were acknowledged, or just before which.
-func (all Runs) LostAt() string {
-	const justBefore = 500 * time.Millisecond
-	names := map[string]bool{}
-	all.eachFault(func(result runs.Result, fault history.Fault, until time.Duration) {
-		for _, at := range result.Lost {
-			if at >= fault.Begin-justBefore && at < until-justBefore {
-				names[fault.Name] = true
-			}
-		}
-	})
-	return list(names)
 }
 
 // Failing counts the checks with a finding.
@@ -174,7 +153,7 @@ func (r Report) text() ([]byte, error) {
 	settings := map[string][]string{"valkey": systems.ValkeySettings, "sentinel": systems.SentinelSettings}
 	var text bytes.Buffer
 	err := template.Must(template.New("").Funcs(template.FuncMap{"n": withCommas, "counted": counted,
-		"settings": func(name string) string { return "`" + strings.Join(settings[name], "`, `") + "`" },
+		"settings": func(name string) []string { return settings[name] },
 	}).Parse(pageTemplate)).Execute(&text, r)
 	return text.Bytes(), err
 }
