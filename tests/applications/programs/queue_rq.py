@@ -8,7 +8,8 @@ import rq
 
 import queue_job
 
-queue = rq.Queue(connection=redis.Redis.from_url(queue_job.URL))
+TIMEOUT_S = 70 if "TEST_DEFAULTS" in os.environ else None  # through a gateway, as the manual advises
+queue = rq.Queue(connection=redis.Redis.from_url(queue_job.URL, socket_timeout=TIMEOUT_S))
 if sys.argv[1] == "results":
     for _ in sys.stdin:
         jobs = rq.job.Job.fetch_many(queue.finished_job_registry.get_job_ids(), queue.connection)
