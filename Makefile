@@ -2,7 +2,7 @@
 #
 #   make            build/kvd, build/kvcli and what else can be built
 #   make run        kvd dev: a three-node cluster on 127.0.0.1, clients on 7000, 7001, 7002
-#   make install    programs, manual pages and what a service needs, below PREFIX (/usr/local), or DESTDIR and PREFIX
+#   make install    programs, the manual and what a service needs, below PREFIX (/usr/local), or DESTDIR and PREFIX
 #   make deb        a Debian package in build/, for the Debian that this machine runs
 #   make dist       the files of a release in build/dist, on Debian 12; PARTS="tarballs package chart images" chooses
 #   make image      the container image for amd64 and arm64; IMAGE=registry.example.org/kvd names it, PUSH=1 pushes it
@@ -55,6 +55,7 @@
 #   make newer-redis
 #                   streams, migrations and fields that expire, beside Debian 13's Redis 8, or beside the server that NEWER_REDIS names
 #   make arm64      builds for arm64 in build-arm64/, and tries it in an emulator
+#   make site       the manual as web pages with a search, in build/site
 #   make pictures   the pictures of the manual
 #   make compile_commands.json     for editors
 #   make clean
@@ -337,6 +338,14 @@ documents: $(PAGES) $(COMPLETIONS)
 
 install: programs documents
 	@deploy/install $(B) "$(DESTDIR)" "$(PREFIX)" "$(SYSTEMD_UNITS)" "$(ZSH_FUNCTIONS)"
+
+SITE ?= build/site
+.PHONY: site
+site:
+	@tests/install-packages site
+	@pages=$$(mktemp -d) && trap 'rm -r "$$pages"' EXIT && deploy/manual/copy-pages "$$pages" && \
+		PAGES=$$pages /usr/bin/python3 -B -m mkdocs build --config-file deploy/site/mkdocs.yml --site-dir "$$(realpath -m "$(SITE)")"
+	@echo 'The search needs a web server, such as: python3 -m http.server --bind 127.0.0.1 --directory $(SITE)'
 
 # Installs what is missing first.
 deb:

@@ -56,6 +56,7 @@ def test_manual_pages_are_right_and_shells_complete(start: Start) -> None:
     for page, section in PAGES.items():
         shown = node.run("man", "--warnings", str(section), page)
         assert shown.stdout.startswith(f"{page}({section})".upper()) and shown.stderr == ""
+    assert node.shell("cat /usr/share/doc/kvd/docs/recipes.md").startswith("# Recipes")
     assert "--print-tables" not in node.shell("man kvd")
     for setting in re.findall(r"^(?:# )?([a-z-]+) (?:=|is)", node.shell("kvd --check-config"), re.MULTILINE):
         assert re.search(rf"^ +{setting} [^ ]", node.shell("MANWIDTH=100 man kvd.conf"), re.MULTILINE), setting
