@@ -47,9 +47,7 @@ static const char *find_obstacle(const struct replica *replica)
         return "ERR this node is streaming as many backups as it may at a time: ask another one, or later";
     }
     if (replica->disk_space->checkpoint_is_full) {
-        return "ERR this node's disk is full, so that it cannot write down what it has in memory: ask "
-               "another "
-               "one";
+        return "ERR this node's disk is full, so it cannot finish a checkpoint: ask another one";
     }
     return NULL;
 }

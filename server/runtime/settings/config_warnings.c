@@ -123,7 +123,7 @@ const char *config_bus_danger(const struct config *config)
         return NULL;
     }
     if (config->tls_replication != CONFIG_TLS_YES) {
-        return "members need no secret: whoever reaches the port of the bus can act as one of them; set "
+        return "members need no secret: whoever reaches the bus port can act as one of them; set "
                "secret-file";
     }
     if (clients_have_certificates(config) && config->tls_member_name[0] == '\0') {
@@ -144,8 +144,8 @@ static void find_open_ports(const struct config *config, bool has_password, conf
             !config_needs_certificate(config, i)) {
             warn(context, "clients-unprotected",
                  "this node has no password: unless ACL has given the default user one, whoever reaches the "
-                 "port of clients can read and write everything; set requirepass or protected-mode, or see "
-                 "that only your programs can reach it");
+                 "client port can read and write everything; set requirepass or protected-mode, or make sure "
+                 "that only your applications can reach it");
             break;
         }
     }
