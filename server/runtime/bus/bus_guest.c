@@ -167,8 +167,9 @@ static void welcome(struct bus_guest *guest)
         return;
     }
     uint32_t way = get_way(guest);
+    bool has_sent_proof = guest->secret.size > 0;
 
-    bus_member_take(peer, release(guest), &hello);
+    bus_member_take(peer, release(guest), &hello, has_sent_proof);
     bus_peer_see_way(peer, way);
     bus_peer_hurry(peer);
 }
@@ -324,7 +325,7 @@ static bool on_knock(struct bus_link *link)
     struct bus_guest *guest = link->owner;
     struct bus *bus = guest->bus;
 
-    if (link->transport.tls == NULL && !begins_tls(link)) {
+    if (link->is_secured || (link->transport.tls == NULL && !begins_tls(link))) {
         return true;
     }
     if (bus->ways.tls == NULL) {

@@ -151,7 +151,7 @@ static void on_readable(evutil_socket_t file, short what, void *context)
     if (link->close_when_sent) {
         return;
     }
-    if (!link->is_secured && link->handlers->on_knock != NULL && !link->handlers->on_knock(link)) {
+    if (link->handlers->on_knock != NULL && !link->handlers->on_knock(link)) {
         return;
     }
     if (!link->closed && secure(link)) {

@@ -24,8 +24,8 @@ enum bus_link_end {
 struct bus_link;
 
 struct bus_link_handlers {
-    /* Of an accepted one, again and again until frames may flow: something stands in the socket. At first,
-     * bus_link_encrypt() may follow. False: it stands there until the next turn. NULL is allowed. */
+    /* Of an accepted one, before each read: something stands in the socket. At first, bus_link_encrypt() may
+     * follow. False: it stays there until the next turn, or until a pause ends. NULL is allowed. */
     bool (*on_knock)(struct bus_link *link);
     /* Of one that we dialled: frames may be sent. */
     void (*on_connected)(struct bus_link *link);
@@ -75,7 +75,7 @@ void bus_link_flush(struct bus_link *link);
 void bus_link_close_when_sent(struct bus_link *link);
 /* Once what is queued has been sent, the other side is told that nothing follows. It may go on. */
 void bus_link_end_output(struct bus_link *link);
-/* To be called by on_message(): what follows is not for us, or not yet. Then, in a later callback, take the
+/* To be called by on_knock() or on_message(): what follows is not for us, or not yet. Then, in a later callback, take the
  * transport, or resume. */
 void bus_link_pause(struct bus_link *link);
 void bus_link_resume(struct bus_link *link);

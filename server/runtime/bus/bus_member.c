@@ -2,10 +2,13 @@
  *
  * A member may renew it, because the secret or a certificate has changed. Then what it has sent on the old
  * one is read to its end before anything on the new one, so nothing is lost and all stays in order.
+ *
+ * The old one may be dead, and then its end never comes. So it is closed when it is silent, but only after the
+ * member has spoken on the new one: a member that is busy or far away uses the old one until our answer arrives.
  */
 #include "bus_internal.h"
 
-enum { RENEWAL_MS = 100 }; /* how long the old connection may take to end */
+enum { RENEWAL_MS = 100 }; /* how long the old connection may be silent, while the new one waits */
 
 static void end_link(struct bus_peer *peer, struct bus_link **link)
 {
@@ -76,6 +79,19 @@ static void on_partial(struct bus_link *link)
     replica_on_peer_contact(peer->bus->loop->replica, peer->member.node_id);
 }
 
+static bool on_knock(struct bus_link *link)
+{
+    const struct bus_peer *peer = link->owner;
+
+    if (peer->accepted_before != NULL && link == peer->accepted) {
+        bus_link_pause(link);
+    }
+    if (peer->accepted_before != NULL && peer->accepted->paused) {
+        bus_link_set_deadline(peer->accepted_before, RENEWAL_MS);
+    }
+    return !link->paused;
+}
+
 static void on_end(struct bus_link *link, enum bus_link_end end, const char *reason)
 {
     struct bus_peer *peer = link->owner;
@@ -84,14 +100,14 @@ static void on_end(struct bus_link *link, enum bus_link_end end, const char *rea
         end_link(peer, &peer->accepted_before);
         bus_link_resume(peer->accepted);
     } else if (end != BUS_LINK_GARBAGE && bus_guest_renews(peer)) {
-        end_link(peer, &peer->accepted);
+        bus_member_stop(peer);
     } else {
         bus_member_drop(peer, end == BUS_LINK_GARBAGE ? "peer-not-understood" : "peer-disconnected", reason);
     }
 }
 
 static const struct bus_link_handlers handlers = {
-    .on_message = on_message, .on_partial = on_partial, .on_end = on_end};
+    .on_knock = on_knock, .on_message = on_message, .on_partial = on_partial, .on_end = on_end};
 
 /* ---- a new connection ------------------------------------------------------------------------ */
 
@@ -100,14 +116,13 @@ bool bus_member_renews(const struct bus_peer *peer, const struct bus_hello *hell
     return hello->process_id != 0 && hello->process_id == peer->accepted_process;
 }
 
-void bus_member_take(struct bus_peer *peer, struct bus_link *link, const struct bus_hello *hello)
+void bus_member_take(struct bus_peer *peer, struct bus_link *link, const struct bus_hello *hello,
+                     bool is_in_use)
 {
     end_link(peer, &peer->accepted_before);
     if (peer->accepted != NULL) {
         peer->accepted_before = peer->accepted;
         bus_link_resume(peer->accepted_before);
-        bus_link_set_deadline(peer->accepted_before, RENEWAL_MS);
-        bus_link_pause(link);
     }
     bus_link_set_deadline(link, 0);
     peer->accepted = link;
@@ -115,4 +130,7 @@ void bus_member_take(struct bus_peer *peer, struct bus_link *link, const struct 
     link->owner = peer;
     link->handlers = &handlers;
     link->body_bytes_max = BUS_FRAME_BYTES_MAX;
+    if (is_in_use) {
+        (void)on_knock(link); /* its first messages may have been read together with the proof */
+    }
 }

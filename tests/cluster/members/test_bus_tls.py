@@ -134,6 +134,26 @@ def test_rounds_that_follow_each_other_at_once_harm_nobody(scratch, capsys):
         expect_steady(cluster)
 
 
+def test_a_member_that_stands_still_during_a_renewal_keeps_its_connections(scratch):
+    """On a busy machine, a member may see the answer to its hello late."""
+    source = seeded_random()
+    authority = Authority(scratch)
+    certificates = [settings_of(authority, "member-%d" % number) for number in range(2)]
+    settings = {**STEADY, **as_flags(certificates[0]), "tls-replication": "yes"}
+    with Cluster(settings=settings, plain=True) as cluster, Load(cluster) as load:
+        wait_for_protection(cluster.nodes, "yes", "no")
+        forget_logs(cluster)
+        for number in range(40):
+            node = source.choice(cluster.nodes)
+            change(node, **certificates[number % 2])
+            time.sleep(source.uniform(0, 0.006))
+            node.pause()
+            time.sleep(0.2)
+            node.resume()
+        load.expect_no_error()
+        expect_steady(cluster)
+
+
 @pytest.mark.seconds(200)
 def test_a_member_that_was_away_gets_a_snapshot_by_tls(scratch):
     """From a leader that takes members by TLS only, with a secret that is proven there."""

@@ -35,30 +35,64 @@ TEST(a_member_is_dialled_again_and_again_and_greeted)
     bus_stage_stop(&stage);
 }
 
+static const struct bus_message heartbeat = {
+    .type = BUS_MESSAGE_RAFT, .raft = {.type = RAFT_MESSAGE_HEARTBEAT, .from = 2, .to = 1, .term = 1}};
+
+static int connect_as_member(const struct bus_stage *stage)
+{
+    struct bus_message message, hello = bus_stage_hello(stage);
+    int file = runtime_child_connect(stage->bus_port);
+
+    bus_stage_say(file, &hello);
+    bus_stage_expect_hello(file, &message);
+    return file;
+}
+
+/* Nothing has come back on it either. */
+static bool is_open(int file)
+{
+    char byte;
+
+    return recv(file, &byte, 1, MSG_DONTWAIT) == -1 && errno == EAGAIN;
+}
+
 TEST(a_member_that_dials_is_greeted_and_another_connection_replaces_the_first)
 {
     struct bus_stage stage;
-    struct bus_message message, hello;
 
     bus_stage_start(&stage, NULL);
-    hello = bus_stage_hello(&stage);
-    int first = runtime_child_connect(stage.bus_port), second = runtime_child_connect(stage.bus_port);
+    int first = connect_as_member(&stage), second = connect_as_member(&stage);
 
-    bus_stage_say(first, &hello);
-    bus_stage_expect_hello(first, &message);
-    bus_stage_say(second, &hello);
-    bus_stage_expect_hello(second, &message);
+    /* A member that is busy or far away has not seen the answer yet, and still uses the first one. */
+    (void)usleep(300000);
+    assert_true(is_open(first));
+    bus_stage_say(second, &heartbeat);
     bus_stage_expect_closed(first);
-    /* The second one is open: a raft message is taken, and nothing comes back on it. */
-    message = (struct bus_message){.type = BUS_MESSAGE_RAFT,
-                                   .raft = {.type = RAFT_MESSAGE_HEARTBEAT, .from = 2, .to = 1, .term = 1}};
-    bus_stage_say(second, &message);
-    char byte;
-
     (void)usleep(100000);
-    assert_int_equal(recv(second, &byte, 1, MSG_DONTWAIT), -1);
-    assert_int_equal(errno, EAGAIN);
+    assert_true(is_open(second));
     (void)close(second);
+    bus_stage_stop(&stage);
+}
+
+TEST(a_replaced_connection_stays_while_its_last_messages_arrive)
+{
+    struct bus_stage stage;
+    bool has_stayed = false;
+
+    bus_stage_start(&stage, NULL);
+    for (int round = 0; round < 10 && !has_stayed; round++) { /* a busy machine may hold up this test */
+        int first = connect_as_member(&stage), second = connect_as_member(&stage);
+
+        bus_stage_say(second, &heartbeat);
+        for (int i = 0; i < 30 && is_open(first); i++) {
+            bus_stage_say(first, &heartbeat);
+            (void)usleep(10000);
+            has_stayed = i == 29;
+        }
+        (void)close(first);
+        (void)close(second);
+    }
+    assert_true(has_stayed);
     bus_stage_stop(&stage);
 }
 
@@ -316,9 +350,6 @@ TEST(a_dialler_that_proves_the_secret_is_welcome_and_its_proof_is_good_once)
     assert_true(bus_proof_check(&bus_stage_secret, BUS_PROOF_ACCEPTOR, &subject, answer.hello.proof));
     bus_proof_make(&bus_stage_secret, BUS_PROOF_DIALLER, &subject, proof.proof);
     bus_stage_say(file, &proof);
-    struct bus_message heartbeat = {.type = BUS_MESSAGE_RAFT,
-                                    .raft = {.type = RAFT_MESSAGE_HEARTBEAT, .from = 2, .to = 1, .term = 1}};
-
     bus_stage_say(file, &heartbeat);
     char byte;
 
