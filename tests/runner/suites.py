@@ -23,7 +23,7 @@ LONG_APPLICATIONS = {"asynq_suite", "client_side_caches", "consumer_groups", "st
                      "python_redis_lock", "module_suites"}
 # These take a second or more. `make test` leaves them out, and CI runs them under the sanitizers.
 LONG_UNIT_TESTS = {
-    "client_cluster_client", "collections_equal_hashes", "commands_compression", "commands_glob", "commands_item_limits",
+    "bus", "client_cluster_client", "collections_equal_hashes", "commands_compression", "commands_glob", "commands_item_limits",
     "commands_streams", "connection", "disk_snapshot", "disk_space", "entries_apply", "entries_persist", "every_setting", "every_state",
     "members_forced_cluster", "members_formation", "members_membership", "members_priorities", "scripts_heap", "scripts_limits",
     "session_cold_reads", "session_dispatch", "session_large_things", "session_patience", "session_polling", "session_sent_scripts",

@@ -332,10 +332,12 @@ void bus_destroy(struct bus *bus)
     free(bus);
 }
 
-/* On the connection that it dialled; if the process there is the one that we dialled. */
+/* On the connection that it dialled; if the process there is the one that we dialled. A renewal counts
+ * once the member has spoken on it, because our answer may never arrive. */
 static bool takes_urgent(const struct bus_peer *peer)
 {
-    return peer->accepted != NULL && peer->accepted_process == peer->hello.process_id;
+    return peer->accepted != NULL && peer->accepted_process == peer->hello.process_id &&
+           (peer->accepted_before == NULL || peer->accepted->paused);
 }
 
 void bus_send(struct bus *bus, uint64_t node_id, const struct bus_message *message)

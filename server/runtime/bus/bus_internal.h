@@ -91,6 +91,7 @@ struct bus_peer {
     struct bus_link *accepted;
     struct bus_link *accepted_before; /* is read to its end first, while the member renews its connection */
     uint64_t accepted_process;        /* ... as its hello said */
+    uint64_t accepted_ms;             /* when the handshake ended */
     uint32_t accepted_way;            /* BUS_WAY_NONE: one that is not allowed any more */
     /* The last ones that were logged; none after success. Both directions may have one, in turns. */
     char complaints[BUS_COMPLAINTS_MAX][BUS_REASON_BYTES_MAX + 64];

@@ -3,8 +3,9 @@
  * A member may renew it, because the secret or a certificate has changed. Then what it has sent on the old
  * one is read to its end before anything on the new one, so nothing is lost and all stays in order.
  *
- * The old one may be dead, and then its end never comes. So it is closed when it is silent, but only after the
- * member has spoken on the new one: a member that is busy or far away uses the old one until our answer arrives.
+ * The old one may be dead, and then its end never comes. So it is closed when it is silent, but only after
+ * the member has spoken on the new one: a member that is busy or far away uses the old one until our answer
+ * arrives.
  */
 #include "bus_internal.h"
 
@@ -83,10 +84,14 @@ static bool on_knock(struct bus_link *link)
 {
     const struct bus_peer *peer = link->owner;
 
-    if (peer->accepted_before != NULL && link == peer->accepted) {
+    if (peer->accepted_before == NULL) {
+        return true;
+    }
+    if (link == peer->accepted) {
         bus_link_pause(link);
     }
-    if (peer->accepted_before != NULL && peer->accepted->paused) {
+    /* Not for ever: the old connection may have been made with a key that is withdrawn. */
+    if (peer->accepted->paused && peer->bus->loop->now_ms < peer->accepted_ms + BUS_HANDSHAKE_MS) {
         bus_link_set_deadline(peer->accepted_before, RENEWAL_MS);
     }
     return !link->paused;
@@ -123,9 +128,11 @@ void bus_member_take(struct bus_peer *peer, struct bus_link *link, const struct 
     if (peer->accepted != NULL) {
         peer->accepted_before = peer->accepted;
         bus_link_resume(peer->accepted_before);
+        bus_link_set_deadline(peer->accepted_before, BUS_HANDSHAKE_MS);
     }
     bus_link_set_deadline(link, 0);
     peer->accepted = link;
+    peer->accepted_ms = peer->bus->loop->now_ms;
     peer->accepted_process = hello->process_id;
     link->owner = peer;
     link->handlers = &handlers;

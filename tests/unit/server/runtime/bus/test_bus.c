@@ -96,6 +96,28 @@ TEST(a_replaced_connection_stays_while_its_last_messages_arrive)
     bus_stage_stop(&stage);
 }
 
+TEST(a_replaced_connection_ends_though_the_member_goes_on_using_it)
+{
+    for (int speaks = 0; speaks < 2; speaks++) {
+        struct bus_stage stage;
+
+        bus_stage_start(&stage, NULL);
+        int first = connect_as_member(&stage), second = connect_as_member(&stage);
+
+        if (speaks) {
+            bus_stage_say(second, &heartbeat);
+        }
+        for (int i = 0; is_open(first); i++) {
+            assert_true(i < 3000);
+            bus_stage_say(first, &heartbeat);
+            (void)usleep(10000);
+        }
+        (void)close(first);
+        (void)close(second);
+        bus_stage_stop(&stage);
+    }
+}
+
 TEST(garbage_and_large_frames_end_the_connection)
 {
     struct bus_stage stage;
