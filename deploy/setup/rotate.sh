@@ -18,6 +18,7 @@ look() {
     now=$(state)
     self=$(of_state node_id "$now") cluster=$(of_state cluster_id "$now")
     [ -n "$self" ] || fail "the node of this machine does not answer: systemctl status kvd"
+    order RAFT STATUS READ > /dev/null # the admin socket lists the users that this node knows, so let it catch up
     users=$(order ACL USERS) || exit 1
 }
 
@@ -208,6 +209,7 @@ use_up_invitation() {
 is_fresh() { printf '%s\n' "$users" | grep -qxF -e "$name" && [ "$(echo "$name" | cut -d: -f3)" -gt "$(date +%s)" ]; }
 
 take_new_key() {
+    look # in a pipe, the invitation is made after this command has begun
     how="ssh root@$(marks | awk '{ print $2; exit }') kvd-setup invite | kvd-setup rotate $kind"
     [ -n "$invitation" ] || fail "$(marks | name_nodes) has begun a rotation. To get its new key, run: $how"
     is_fresh || fail "this invitation is used up, expired, withdrawn or from another cluster. Run: $how"

@@ -15,7 +15,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+from typing import IO, Any
 
 TREE = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("KVD_SYSTEMS_CACHE", "/var/cache/kvd-test-systems"))
@@ -38,9 +38,10 @@ def environment() -> dict[str, str]:
             "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
 
 
-def run(*command: str | Path, stdin: str = "", check: bool = True, seconds: float = 900) -> subprocess.CompletedProcess:
-    result = subprocess.run([str(word) for word in command], input=stdin, capture_output=True, text=True, errors="replace",
-                            env=environment(), timeout=seconds, check=False)
+def run(*command: str | Path, stdin: str | IO[str] = "", check: bool = True, seconds: float = 900) -> subprocess.CompletedProcess:
+    source: dict[str, Any] = {"input" if isinstance(stdin, str) else "stdin": stdin}
+    result = subprocess.run([str(word) for word in command], capture_output=True, text=True, errors="replace",
+                            env=environment(), timeout=seconds, check=False, **source)
     if check and result.returncode != 0:
         raise AssertionError(f"{' '.join(map(str, command))} ended with {result.returncode}:\n{result.stdout[-3000:]}{result.stderr[-3000:]}")
     return result

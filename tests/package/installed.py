@@ -31,6 +31,12 @@ def kvcli(machine: Machine, *arguments: str) -> str:
     return machine.run("kvcli", "-s", SOCKET, *arguments, check=False).stdout.strip()
 
 
+def acl(machine: Machine, subcommand: str) -> str:
+    """The admin socket lists the users that its node knows, and a follower may be a moment behind."""
+    machine.run("kvcli", "-s", SOCKET, "RAFT", "STATUS", "READ")
+    return kvcli(machine, "--raw", "ACL", subcommand)
+
+
 def snapshot(machine: Machine) -> str:
     """Differs after a file in /etc/kvd was written, or a unit was started, stopped, enabled or disabled."""
     return machine.shell("find /etc/kvd -type f -printf '%p %i %T@ %C@ %m\\n' -exec sha256sum {} + | sort; "

@@ -1,9 +1,13 @@
 """Runs the manual's commands, word for word. `node2# COMMAND` is for the machine node2, as root."""
 from __future__ import annotations
 
+import os
 import re
+import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from subprocess import CompletedProcess
+from typing import IO
 
 from debian import TREE, Machine
 from installed import eventually, kvcli
@@ -35,10 +39,26 @@ def split_at_ssh(name: str, command: str) -> list[tuple[str, str]]:
     return [(name, command)]
 
 
-def execute(nodes: dict[str, Machine], name: str, command: str) -> str:
+def pipe(nodes: dict[str, Machine], sender: tuple[str, str], receiver: tuple[str, str]) -> str:
+    """As in a shell, both run at once. The sender begins later, as it does after the login of ssh."""
+    reading, writing = os.pipe()
+
+    def send() -> None:
+        with open(writing, "w") as file:
+            time.sleep(1.5)
+            file.write(execute(nodes, *sender))
+
+    with ThreadPoolExecutor(1) as pool, open(reading) as file:
+        sent = pool.submit(send)
+        printed = execute(nodes, *receiver, file)
+        sent.result()
+    return printed
+
+
+def execute(nodes: dict[str, Machine], name: str, command: str, stdin: str | IO[str] = "") -> str:
     """What the machines lack are a terminal, and ssh to each other."""
-    *before, (name, command) = split_at_ssh(name, command)
-    stdin = execute(nodes, *before[0]) if before else ""
+    if len(parts := split_at_ssh(name, command)) == 2:
+        return pipe(nodes, *parts)
     command = re.sub(r"^apt ", "apt -y ", command)
     if name in ("node1", "node4") and command.startswith("kvcli "):  # each command gets a new shell here
         command = f"{LOGIN}; {command}"

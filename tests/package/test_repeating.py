@@ -3,7 +3,7 @@ import shutil
 
 import debian
 import pytest
-from installed import eventually, kvcli, snapshot
+from installed import acl, eventually, kvcli, snapshot
 from manual import LOGIN, commands, execute, voters
 from test_secure_cluster import OWN_ARCHITECTURE, PAGE, application, fixture_installed, refusal
 
@@ -32,13 +32,13 @@ def test_a_second_run_changes_nothing(installed):
         assert changed == ([first] if "@node2" in command else []), command  # only now has it another member to write down
     eventually(lambda: voters(first) == 3, "no cluster of three")
     first.shell("kvd-setup invite | kvd-setup join; kvd-setup user billing '~b:*'")
-    before, users = [snapshot(machine) for machine in nodes.values()], kvcli(first, "ACL", "LIST")
+    before, users = [snapshot(machine) for machine in nodes.values()], acl(first, "LIST")
     assert [execute(nodes, name, command) for name, command in commands(PAGE, "Form a cluster")] == [""] * 4
     for machine in nodes.values():
         machine.shell("kvd-setup start")
     assert second.shell("kvd-setup user billing '~b:*' && kvd-setup user billing") == ""
     assert "other rules" in refusal(second, "kvd-setup user billing '~c:*'")
-    assert [snapshot(machine) for machine in nodes.values()] == before and kvcli(first, "ACL", "LIST") == users
+    assert [snapshot(machine) for machine in nodes.values()] == before and acl(first, "LIST") == users
 
     for machine, role in (second, "voter"), (app, "gateway"):
         invitation = first.shell(f"kvd-setup invite --role {role}")
@@ -49,7 +49,7 @@ def test_a_second_run_changes_nothing(installed):
     assert [first.shell(listed).count(machine.address) for machine in (second, third)] == [0, 2]
     assert kvcli(first, "ACL", "SETUSER", "default", "resetpass", ">changed") == "OK"
     unchanged(first, "kvd-setup init")
-    assert kvcli(first, "ACL", "LIST").split("\n")[1].count("#") == 1
+    assert acl(first, "LIST").split("\n")[1].count("#") == 1
 
 
 def test_wrong_machines_stay_as_they_are(installed):
@@ -95,9 +95,9 @@ def test_a_gateway_beside_redis_and_one_that_joins_again(installed):
 
     app.shell("rm /etc/kvd/gateway.conf; kvd-setup join --port 6380", stdin=first.shell("kvd-setup invite --role gateway"))
     assert application(app, url.replace(":6379", ":6380"), 0.1)[0] > 0
-    former = kvcli(first, "ACL", "USERS")
+    former = acl(first, "USERS")
     app.shell("rm /etc/kvd/gateway.password; kvd-setup join", stdin=first.shell("kvd-setup invite --role gateway"))
-    users = kvcli(first, "ACL", "USERS")
+    users = acl(first, "USERS")
     assert users != former and users.count("gateway") == former.count("gateway") == 1
     assert application(app, url.replace(":6379", ":6380"), 0.1)[0] > 0
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import debian
 import pytest
-from installed import SOCKET, eventually, kvcli, load, snapshot
+from installed import SOCKET, acl, eventually, kvcli, load, snapshot
 from manual import LOGIN, commands, execute, follow, voters
 from test_secure_cluster import fixture_installed, form, refusal
 
@@ -60,7 +60,7 @@ def test_the_manuals_rounds_under_load(installed):
     first, *_, app = nodes.values()
     members = list(nodes.values())[:3]
     names = ("secret", "ca.key", "ca.crt", "admin.env")
-    old, users = [read(first, name) for name in names], kvcli(first, "ACL", "USERS")
+    old, users = [read(first, name) for name in names], acl(first, "USERS")
     first.shell("cp /etc/kvd/ca.crt /etc/kvd/admin.env /root")
     first.shell("kvd-setup invite")  # it is withdrawn
     with load(app, url):
@@ -68,7 +68,7 @@ def test_the_manuals_rounds_under_load(installed):
             follow(nodes, PAGE, heading)  # once: the ship of Theseus runs each line twice
         time.sleep(11)  # links that an old key has made would end now
     new = [read(first, name) for name in names]
-    assert not set(old) & set(new) and kvcli(first, "ACL", "USERS") == users
+    assert not set(old) & set(new) and acl(first, "USERS") == users
     assert read(app, "ca.crt") == new[2] and new[2].count("BEGIN") == 1
     for member in members:
         assert [read(member, name) for name in names[:3]] == new[:3] and links(member) == ["yes", "yes"]
@@ -117,7 +117,7 @@ def test_wrong_machines_missing_machines_and_a_theft(installed):
     assert read(second, "old-secret") == read(third, "secret")
 
     follow(nodes, PAGE, "After a theft")
-    assert "invitation" not in kvcli(first, "ACL", "USERS")
+    assert "invitation" not in acl(first, "USERS")
     assert "node 2" in rotate(first, "secret") and "is finished" in rotate(second, "secret")
 
     make_ca(first, "company", extension="nameConstraints=critical,permitted;IP:10.215.0.0/255.255.0.0,permitted;DNS:node1")
@@ -190,7 +190,7 @@ def test_interruptions_a_standby_and_two_that_begin_at_once(installed):
             said = rotate(member, kind)
         assert "is finished" in said and read(first, file) == read(second, file) == read(far, file) != old
     interrupt_everywhere(first, "password")
-    assert kvcli(first, "--raw", "ACL", "LIST").split("\n")[0].count("#") == 1 and first.shell(f"{LOGIN}; kvcli set a b") == "OK\n"
+    assert acl(first, "LIST").split("\n")[0].count("#") == 1 and first.shell(f"{LOGIN}; kvcli set a b") == "OK\n"
 
     # The second one claims while the first one makes its key.
     first.shell("""mkdir /root/slow; printf '#!/bin/sh\\ntouch /root/waits; timeout 60 sh -c "until [ -e /root/go ]; do sleep 0.1; done"

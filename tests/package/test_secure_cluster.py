@@ -10,7 +10,7 @@ from pathlib import Path
 
 import debian
 import pytest
-from installed import eventually, kvcli
+from installed import acl, eventually, kvcli
 from manual import LOGIN, commands, execute, follow, section, voters
 
 PAGE = "install-debian.md"
@@ -86,7 +86,7 @@ def test_two_commands_on_each_machine_and_nothing_in_clear_text(installed, progr
     assert [text for text in (*keys, *passwords, "a-telling", "invitation") if text.encode() in capture] == []
     assert [text for text in keys + passwords if text in logs] == []
     assert app.shell("grep -rlFf - /etc/kvd; systemctl is-enabled kvd", stdin="\n".join(keys), check=False) == "disabled\n"
-    assert re.fullmatch(r"billing\ndefault\ngateway:node4:\w+\nshop", kvcli(first, "ACL", "USERS"))
+    assert re.fullmatch(r"billing\ndefault\ngateway:node4:\w+\nshop", acl(first, "USERS"))
     assert "NOAUTH" in refusal(app, "kvcli -p 6379 get text")
     report = json.loads(first.shell(f"{LOGIN}; kvcli --json check", check=False))
     assert {finding["code"] for finding in report["findings"]} - {"slow-disk", "shared-machine"} == {"no-backup"}, report
