@@ -91,6 +91,7 @@ struct bus_peer {
     struct bus_link *accepted;
     struct bus_link *accepted_before; /* is read to its end first, while the member renews its connection */
     uint64_t accepted_process;        /* ... as its hello said */
+    uint64_t accepted_ms;             /* when the handshake ended */
     uint32_t accepted_way;            /* BUS_WAY_NONE: one that is not allowed any more */
     /* The last ones that were logged; none after success. Both directions may have one, in turns. */
     char complaints[BUS_COMPLAINTS_MAX][BUS_REASON_BYTES_MAX + 64];
@@ -222,8 +223,9 @@ bool bus_guest_renews(const struct bus_peer *peer);
 /* The connection that a member has dialled. */
 /* True if that is a renewal of the one that stands: the same process is at the other end. */
 bool bus_member_renews(const struct bus_peer *peer, const struct bus_hello *hello);
-/* Its handshake is over. If there is another one, this is a renewal. */
-void bus_member_take(struct bus_peer *peer, struct bus_link *link, const struct bus_hello *hello);
+/* Its handshake is over. If there is another one, this is a renewal. `is_in_use`: the member has seen our answer. */
+void bus_member_take(struct bus_peer *peer, struct bus_link *link, const struct bus_hello *hello,
+                     bool is_in_use);
 void bus_member_drop(struct bus_peer *peer, const char *event, const char *reason);
 /* If it is not allowed any more. */
 void bus_member_drop_outdated(struct bus_peer *peer);
