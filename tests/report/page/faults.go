@@ -32,7 +32,7 @@ var machineFaults = []Fault{
 var networkFaults = []Fault{
 	{faults.Isolate, "The target is cut off from the other nodes, but clients still reach it"},
 	{"unplug", "The target is cut off from the other nodes and from the clients"},
-	{"isolate two", "The target and one other node are cut off from the rest. Of three nodes they are the majority, and of five a minority"},
+	{"isolate two", "The target and one other node are cut off from the rest. The two are a majority of three nodes, but a minority of five"},
 	{"bridge", "The nodes are split into two groups, except for one node that still reaches both"},
 	{"all apart", "No node can reach any other node"},
 	{"random cuts", "Links between the nodes are cut at random, some in only one direction"},
