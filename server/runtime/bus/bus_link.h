@@ -75,8 +75,8 @@ void bus_link_flush(struct bus_link *link);
 void bus_link_close_when_sent(struct bus_link *link);
 /* Once what is queued has been sent, the other side is told that nothing follows. It may go on. */
 void bus_link_end_output(struct bus_link *link);
-/* To be called by on_knock() or on_message(): what follows is not for us, or not yet. Then, in a later callback, take the
- * transport, or resume. */
+/* To be called by on_knock() or on_message(): what follows is not for us, or not yet. Then, in a later
+ * callback, take the transport, or resume. */
 void bus_link_pause(struct bus_link *link);
 void bus_link_resume(struct bus_link *link);
 /* The link is closed, and its transport the caller's; what has arrived and was not read stands in `input`. */
