@@ -18,6 +18,8 @@ GROUPS = {"generic": "Keys", "string": "Strings", "bitmap": "Bitmaps", "hyperlog
           "server": "Server", "cluster": "Cluster"}
 COLUMNS = 140
 SYNTAX_COLUMNS = 84  # a page shows so many without scrolling
+HEAD = ("Where an entry does not explain a command's options and replies, they are those of Redis, apart from some\n"
+        "[differences](../compatibility.md). Look them up in [Redis' command pages](https://redis.io/docs/latest/commands/).\n")
 ARITY_AT, CATEGORIES_AT, SUBCOMMANDS_AT = 1, 6, 9  # in a reply of COMMAND INFO
 GENERATED = re.compile(r"\A.*?^(?:- \*\*Cost:\*\*|Subcommands:) (?:[^\n]+\n)+", re.DOTALL | re.MULTILINE)
 
@@ -99,7 +101,7 @@ def written_parts(page: Path) -> dict[str, str]:
 
 def sections(group: str, page: Path) -> str:
     written = written_parts(page)
-    texts = []
+    texts = [HEAD]
     for command in [one for top in commands_of(group) for one in (top, *top.subcommands)]:
         texts.append(generated_part(command))
         texts += [written.pop(command.name) + "\n"] if command.name in written else []
