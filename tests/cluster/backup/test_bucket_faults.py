@@ -181,14 +181,15 @@ def test_an_upload_by_root_leaves_files_that_the_service_can_read(store, nightly
 @pytest.mark.skipif(runs_under_sanitizer(), reason="libfaketime and sanitizers both want to be loaded first")
 @pytest.mark.parametrize("since", ["the start", "the backup"])
 def test_writes_of_a_clock_that_is_behind_are_not_taken_for_early_ones(store, tmp_path, since):
-    clock = Clock(-86400 if since == "the start" else 0)
+    clock, begun = Clock(-86400 if since == "the start" else 0), time.monotonic()
     with Cluster(1, configure=clock.configure) as cluster, Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET) as archive:
         write(cluster, "SET", "k", "v")
         archive.wait_for_backups()
+        backup_seconds = time.monotonic() - begun  # a backup that begins late makes the clock seem less behind
         clock.set(-86400)
         time.sleep(1.3)  # the leader follows its clock once a second
         moment = now()
-        time.sleep(1)
+        time.sleep(1 + backup_seconds)
         write(cluster, "FLUSHALL")
         archive.stop()
     assert "ends earlier" in download(tmp_path / "saved", "--until", moment, code=SERVER_ERROR)
