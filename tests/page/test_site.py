@@ -13,16 +13,18 @@ import pytest
 
 from kvd_cluster import REPOSITORY, wait_until
 
+NO_PROSE = ("code", "script", "style", "nav")
+
 
 class Page(HTMLParser):
     def __init__(self, path):
         super().__init__()
-        self.anchors, self.links, self.loaded, self.menu, self.prose, self.code_depth = set(), [], [], set(), "", 0
+        self.anchors, self.links, self.loaded, self.menu, self.prose, self.no_prose_depth = set(), [], [], set(), "", 0
         self.feed(path.read_text(encoding="utf-8"))
 
     def handle_starttag(self, tag, attributes):
         values = dict(attributes)
-        self.code_depth += tag in ("code", "script", "style")
+        self.no_prose_depth += tag in NO_PROSE
         self.prose += "<>"
         self.anchors.add(values.get("id"))
         if target := values.get("href") or values.get("src"):
@@ -31,11 +33,11 @@ class Page(HTMLParser):
             self.menu.add(target)
 
     def handle_endtag(self, tag):
-        self.code_depth -= tag in ("code", "script", "style")
+        self.no_prose_depth -= tag in NO_PROSE
         self.prose += "<>"
 
     def handle_data(self, data):
-        self.prose += "" if self.code_depth else data
+        self.prose += "" if self.no_prose_depth else data
 
 
 @pytest.fixture(scope="module")
