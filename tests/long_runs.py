@@ -241,7 +241,7 @@ def package() -> None:
 
 def profile() -> None:
     """the package's program, which has a profile: beside one without, and in the tests of whole clusters"""
-    prepare("package", "V=package", "programs")
+    prepare("package", "V=package", "programs", "build-package/kvd-newer", "build-package/kvd-notes", "build-package/kvcli-notes")
     prepare("test", "programs")
     pytest("-v", PROFILE)
     step("tests/run", "cluster", KVD_BINARY="build-package/kvd")
