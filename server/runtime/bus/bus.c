@@ -332,8 +332,8 @@ void bus_destroy(struct bus *bus)
     free(bus);
 }
 
-/* On the connection that it dialled; if the process there is the one that we dialled. A renewal counts
- * once the member has spoken on it, because our answer may never arrive. */
+/* Urgent messages use the connection that the member dialled, if the same process is at both connections.
+ * They use a renewed one only after the member has spoken on it, because our answer may never arrive. */
 static bool takes_urgent(const struct bus_peer *peer)
 {
     return peer->accepted != NULL && peer->accepted_process == peer->hello.process_id &&

@@ -223,7 +223,8 @@ bool bus_guest_renews(const struct bus_peer *peer);
 /* The connection that a member has dialled. */
 /* True if that is a renewal of the one that stands: the same process is at the other end. */
 bool bus_member_renews(const struct bus_peer *peer, const struct bus_hello *hello);
-/* Its handshake is over. If there is another one, this is a renewal. `is_in_use`: it has our answer. */
+/* The handshake on `link` is over. If the member has a connection already, `link` renews it.
+ * `is_in_use`: the member has seen our answer, and so already sends on `link`. */
 void bus_member_take(struct bus_peer *peer, struct bus_link *link, const struct bus_hello *hello,
                      bool is_in_use);
 void bus_member_drop(struct bus_peer *peer, const char *event, const char *reason);

@@ -24,8 +24,8 @@ enum bus_link_end {
 struct bus_link;
 
 struct bus_link_handlers {
-    /* Of an accepted one, before each read: something stands in the socket. At first, bus_link_encrypt() may
-     * follow. False: it stays there until the next turn, or until a pause ends. NULL is allowed. */
+    /* Called before each read from an accepted link. It may call bus_link_encrypt() before the first read.
+     * False: the bytes stay in the socket until the next turn, or until a pause ends. NULL is allowed. */
     bool (*on_knock)(struct bus_link *link);
     /* Of one that we dialled: frames may be sent. */
     void (*on_connected)(struct bus_link *link);
