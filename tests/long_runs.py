@@ -160,6 +160,7 @@ def migration() -> None:
 def upgrades() -> None:
     """upgrades from every release, not only the last one"""
     prepare("test", "programs", "build/kvd-newer")
+    step("/usr/bin/python3", "-B", "tests/cluster/harness/earlier.py", "--all")
     files = sorted(str(path) for path in TREE.glob("tests/cluster/*/test_*.py") if "oldest_releases" in path.read_text())
     pytest("-v", *files, KVD_TEST_LONG="1")
 

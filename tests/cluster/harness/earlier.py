@@ -4,6 +4,7 @@ import fcntl
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 
 import pytest
@@ -17,6 +18,7 @@ THIRD_RELEASE = "c43f43a2"
 FOURTH_RELEASE = "bc410ea1"  # 0.4.0
 FIFTH_RELEASE = "eaefe2ce"  # 0.5.0
 LAST_RELEASE = "cc0a0854"  # 0.6.0
+RELEASES = (FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, FIFTH_RELEASE, LAST_RELEASE)
 
 
 def git(*arguments):
@@ -71,5 +73,7 @@ def released(name):
     return path
 
 
-if __name__ == "__main__" and find_commit(LAST_RELEASE):  # tests/run builds it before its tests begin
-    released(LAST_RELEASE)
+if __name__ == "__main__":  # tests/run builds them first, so that no build counts against a test's time limit
+    for release in filter(find_commit, RELEASES if "--all" in sys.argv else [LAST_RELEASE]):
+        print("building release", release, flush=True)
+        released(release)

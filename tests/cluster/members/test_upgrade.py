@@ -164,9 +164,10 @@ def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
 
 @pytest.mark.oldest_releases
 @pytest.mark.seconds(100)
-def test_members_that_are_too_old_are_refused_with_advice_and_their_data_opens():
+@pytest.mark.parametrize("release", [earlier.FIRST_RELEASE, earlier.SECOND_RELEASE])
+def test_members_that_are_too_old_are_refused_with_advice_and_their_data_opens(release):
     """All are stopped, and one stays away. A SCAN that was begun before goes on."""
-    older = earlier.released(earlier.FIRST_RELEASE)
+    older = earlier.released(release)
     with Growing(3, 3) as cluster:
         for node in cluster.nodes:
             node.binary = older
