@@ -48,7 +48,7 @@ func (e *Etcd) Start(machine *lab.Machine) {
 		"--listen-peer-urls", peerURL(machine), "--initial-advertise-peer-urls", peerURL(machine),
 		"--initial-cluster", strings.Join(members, ","), "--initial-cluster-state", e.state, "--pre-vote",
 		// This check delays members that start together by 14 s. So etcd gets it only where it helps.
-		fmt.Sprint("--experimental-initial-corrupt-check=", machine.IsDamaged))
+		fmt.Sprint("--feature-gates=InitialCorruptCheck=", machine.IsDamaged))
 }
 
 func askEtcd(node *lab.Machine, path string, request clients.Object, reply any) error {
