@@ -7,10 +7,13 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { WORDS_MAX = 3 };
+enum { WORDS_MAX = 4 };
 
 static const char LISTS[] = "list all keys", READS[] = "read the data of others",
-                  DELETES[] = "delete or move all keys", REPLACES[] = "flush or replace the functions";
+                  DELETES[] = "delete or move all keys", REPLACES[] = "flush or replace the functions",
+                  ADMINISTERS[] = "get at the data of others as an administrator";
+
+static const char NO_ADMIN[] = "-@admin";
 
 /* No prefix is meant to match it. A user who may read or write it is not confined in that. */
 static const char ANY_KEY[] = "\1";
@@ -35,6 +38,13 @@ static const struct way_out {
     {REPLACES, "'-function|delete'", {"FUNCTION", "DELETE", "library"}},
     {REPLACES, "'-function|load'", {"FUNCTION", "LOAD", "code"}},
     {REPLACES, "'-function|restore'", {"FUNCTION", "RESTORE", "dump"}},
+    {ADMINISTERS, NO_ADMIN, {"ACL", "SETUSER", "user"}},
+    {ADMINISTERS, NO_ADMIN, {"ACL", "INVITE", "member"}},
+    {ADMINISTERS, NO_ADMIN, {"CONFIG", "SET", "setting", "value"}},
+    {ADMINISTERS, NO_ADMIN, {"RAFT", "ADD", "1", "address"}},
+    {ADMINISTERS, NO_ADMIN, {"RAFT", "TOP"}},
+    {ADMINISTERS, NO_ADMIN, {"HOTKEYS", "GET"}},
+    {ADMINISTERS, NO_ADMIN, {"SLOWLOG", "GET"}},
 };
 enum { WAYS_COUNT = sizeof WAYS_OUT / sizeof *WAYS_OUT };
 
@@ -78,22 +88,31 @@ static bool receive(struct node_connection *connection, const struct deadline *d
     return has_told;
 }
 
+/* False: the user's keys allow as much anyway. */
+static bool gains_by(const struct way_out *way, const bool is_open[WAYS_COUNT])
+{
+    if (way->effect == ADMINISTERS) {
+        return !is_open[MAY_READ_ANY] || !is_open[MAY_WRITE_ANY];
+    }
+    return !is_open[way->effect == LISTS || way->effect == READS ? MAY_READ_ANY : MAY_WRITE_ANY];
+}
+
 static void note(struct judgement *findings, const struct listed_user *user, const bool is_open[WAYS_COUNT])
 {
     struct byte_buffer effects = {0}, rules = {0};
-    const char *last = NULL;
+    const struct way_out *last = NULL;
 
     for (size_t i = FIRST_WAY; i < WAYS_COUNT; i++) {
-        const bool only_reads = WAYS_OUT[i].effect == LISTS || WAYS_OUT[i].effect == READS;
+        const struct way_out *way = &WAYS_OUT[i];
 
-        if (!is_open[i] || is_open[only_reads ? MAY_READ_ANY : MAY_WRITE_ANY]) {
+        if (!is_open[i] || !gains_by(way, is_open) || (last != NULL && last->rule == way->rule)) {
             continue;
         }
-        text_append_format(&rules, "%s%s", last == NULL ? "" : " ", WAYS_OUT[i].rule);
-        if (last != WAYS_OUT[i].effect) {
-            text_append_format(&effects, "%s%s", last == NULL ? "" : ", and ", WAYS_OUT[i].effect);
+        text_append_format(&rules, "%s%s", last == NULL ? "" : " ", way->rule);
+        if (last == NULL || last->effect != way->effect) {
+            text_append_format(&effects, "%s%s", last == NULL ? "" : ", and ", way->effect);
         }
-        last = WAYS_OUT[i].effect;
+        last = way;
     }
     if (last != NULL) {
         struct judgement_problem *problem = problem_add(findings, false, "user-not-confined", 0,

@@ -91,6 +91,16 @@ def test_a_user_with_a_prefix(site, name, rules, database):
     assert log_in(site, name, "-n", database, "SET", "shop:k", "v").returncode == 0
 
 
+@pytest.mark.parametrize("rule", ["+acl|setuser", "+acl|invite", "+config|set", "+raft|add", "+slowlog|get", "+raft|top", "+hotkeys|get"])
+def test_a_user_with_an_administrative_way_out(site, rule):
+    site.run(["ACL", "SETUSER", "sly", "reset", *APPLICATION, "~a:*", "-keys", "-scan", "-randomkey", "-function", rule])
+    advice = site.wait_for("confine-user", "check")
+    assert advice.places["rules"] == "-@admin"
+    site.run(advice.command("kvcli"))
+    site.wait_until_over(advice)
+    site.run(["ACL", "DELUSER", "sly"])
+
+
 @pytest.mark.ends("confine-selectors")
 def test_a_user_with_selectors(site):
     site.run(["ACL", "SETUSER", "reader", "on", HASH, "(%R~shop:* +@read)"])
