@@ -419,11 +419,14 @@ bool membership_is_settled(const struct replica *replica)
 
 /* ---- changes ------------------------------------------------------------------------------------- */
 
-/* True: the leader has heard from the peer within an election timeout before this turn. A leader that stood
- * still handles old messages in its first turns, so the time of the turn counts. */
+/* True: the leader is connected to the peer, and has heard from it within an election timeout before this
+ * turn. A leader that stood still handles old messages in its first turns, so the time of the turn counts. */
 static bool is_there(const struct replica *replica, const struct raft_peer_status *peer)
 {
-    return peer->there_ms != 0 && replica->now_ms - peer->there_ms < replica->options.election_timeout_ms;
+    const struct peer *known = peers_find(replica, peer->id);
+
+    return known != NULL && known->dialled && peer->there_ms != 0 &&
+           replica->now_ms - peer->there_ms < replica->options.election_timeout_ms;
 }
 
 static bool is_alive(const struct replica *replica, const struct raft_status *status, raft_node_id id)

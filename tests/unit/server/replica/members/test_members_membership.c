@@ -243,6 +243,20 @@ TEST(test_changes_that_would_lose_the_quorum_are_refused)
     cluster_destroy(cluster);
 }
 
+TEST(a_voter_whose_connections_have_broken_counts_as_dead_at_once)
+{
+    struct cluster *cluster = cluster_create_led(3, 60);
+    struct cluster_node *dead = cluster_follower(cluster, 0), *alive = cluster_follower(cluster, 1);
+    char line[60];
+    cluster_write_some(cluster, "k", 10);
+    cluster_crash(dead);
+    cluster_run(cluster, 20);
+    (void)snprintf(line, sizeof line, "RAFT REMOVE %llu", (unsigned long long)alive->id);
+    cluster_tell_leader(cluster, line, "-ERR that would leave a cluster that cannot work");
+    cluster_tell_leader(cluster, "SET k v", "+OK");
+    cluster_destroy(cluster);
+}
+
 TEST(test_changes_that_make_no_sense_are_refused_with_the_reason)
 {
     static const struct {
