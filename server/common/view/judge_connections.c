@@ -44,13 +44,15 @@ static bool too_few_remember(const struct node_view *view, const struct votes *v
 static void judge_majority(struct judgement *judgement, const struct node_view *view)
 {
     const struct votes votes = votes_count(view);
-    const uint32_t quorum = votes_quorum(&votes);
+    /* While voters change, it may be only the new ones who lack a majority. */
+    const bool is_of_new = votes.reached_all >= votes_quorum(&votes);
+    const uint32_t reached = is_of_new ? votes.reached : votes.reached_all,
+                   voters = is_of_new ? votes.voters : votes.all_voters, quorum = voters / 2 + 1;
     struct judgement_problem *problem =
         problem_add(judgement, true, "no-majority", 0,
-                    "Down: %" PRIu32 " of %" PRIu32 " %snode%s answer%s, %" PRIu32 " %s needed.",
-                    votes.reached_all, votes.all_voters,
-                    votes.all_voters < view->members_count ? "voting " : "", votes.all_voters == 1 ? "" : "s",
-                    votes.reached_all == 1 ? "s" : "", quorum, quorum == 1 ? "is" : "are");
+                    "Down: %" PRIu32 " of %" PRIu32 " %snode%s answer%s, %" PRIu32 " %s needed.", reached,
+                    voters, voters < view->members_count ? "voting " : "", voters == 1 ? "" : "s",
+                    reached == 1 ? "s" : "", quorum, quorum == 1 ? "is" : "are");
     problem_advise(problem,
                    too_few_remember(view, &votes) ? ADVICE_TOO_FEW_REMEMBER : ADVICE_REGAIN_MAJORITY);
     if (find_self(view) != NULL && view->members_count > 1) {
