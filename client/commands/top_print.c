@@ -112,7 +112,7 @@ static void print_nodes(struct page *page, const cJSON *nodes)
         if (cJSON_IsTrue(field(node, "reports"))) {
             print_stages(page, nodes, node);
         } else {
-            text_append(&page->line, " is not counted: it is away, or its kvd is too old");
+            text_append(&page->line, " is not counted: it is away, has just started, or its kvd is too old");
         }
         end_line(page, false);
     }

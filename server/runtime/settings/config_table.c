@@ -303,8 +303,8 @@ const struct setting config_settings[] = {
      "executed, and -CLUSTERDOWN if not. Keep it at least 500ms above 1.2 times election-timeout."},
     {GROUP_TIMING, "script-timeout", LIVE, SETTING_DURATION, AT(replica.script_timeout_ms), "60s", 10,
      10 * MINUTE, NULL, "TIME",
-     "How long a script, or an EXEC with scripts, may run. Then it is stopped, and none of its writes are "
-     "kept. The leader's setting applies."},
+     "How much processor time a script, or an EXEC with scripts, may take. Then it is stopped, and none of "
+     "its writes are kept. The leader's setting applies."},
     {GROUP_TIMING, "busy-reply-threshold", LIVE, SETTING_NUMBER, AT(replica.busy_reply_ms), "0", 0, INT64_MAX,
      NULL, "MILLISECONDS",
      "After a script has run this long, the leader replies -BUSY to its other clients. 0: never."},
