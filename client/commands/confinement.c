@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { WORDS_MAX = 4 };
+enum { WORDS_MAX = 5 };
 
 static const char LISTS[] = "list all keys", READS[] = "read the data of others",
                   DELETES[] = "delete or move all keys", REPLACES[] = "flush or replace the functions",
@@ -39,7 +39,7 @@ static const struct way_out {
     {REPLACES, "'-function|load'", {"FUNCTION", "LOAD", "code"}},
     {REPLACES, "'-function|restore'", {"FUNCTION", "RESTORE", "dump"}},
     {ADMINISTERS, NO_ADMIN, {"ACL", "SETUSER", "user"}},
-    {ADMINISTERS, NO_ADMIN, {"ACL", "INVITE", "member"}},
+    {ADMINISTERS, NO_ADMIN, {"ACL", "INVITE", "member", "1", "hash"}},
     {ADMINISTERS, NO_ADMIN, {"CONFIG", "SET", "setting", "value"}},
     {ADMINISTERS, NO_ADMIN, {"RAFT", "ADD", "1", "address"}},
     {ADMINISTERS, NO_ADMIN, {"RAFT", "TOP"}},
