@@ -273,6 +273,11 @@ void sim_eviction_finish(struct sim *sim)
     }
 }
 
+uint64_t sim_eviction_missing_fills(const struct sim *sim)
+{
+    return sim->eviction == NULL ? 0 : FILLS_MIN - min_u64(sim->eviction->fills_count, FILLS_MIN);
+}
+
 bool sim_eviction_is_done(struct sim *sim)
 {
     return sim->eviction == NULL || sim->eviction->is_done;

@@ -415,14 +415,33 @@ static void settle_queues(struct sim *sim)
 }
 
 /* Clients that give up early and ask again may bring more writes than a slow cluster can ever take. */
-static void wait_and_calm_clients(struct sim *sim, bool (*is_true)(struct sim *sim), const char *what)
+static void calm_clients_unless_soon(struct sim *sim, bool (*is_true)(struct sim *sim))
 {
     const uint64_t end_us = sim->now_us + patience_us(sim) / 10;
     while (!is_true(sim) && sim->now_us < end_us) {
         sim_run_until(sim, sim->now_us + STEP_US);
     }
     sim->clients_are_patient |= !is_true(sim);
+}
+
+static void wait_and_calm_clients(struct sim *sim, bool (*is_true)(struct sim *sim), const char *what)
+{
+    calm_clients_unless_soon(sim, is_true);
     wait_until(sim, is_true, what);
+}
+
+/* The cache has to be filled first. In a slow cluster that may take long, but it has to go on. */
+static void finish_eviction(struct sim *sim)
+{
+    sim_eviction_finish(sim);
+    calm_clients_unless_soon(sim, sim_eviction_is_done);
+    uint64_t missing = sim_eviction_missing_fills(sim);
+    while (!comes_true(sim, sim_eviction_is_done)) {
+        if (sim_eviction_missing_fills(sim) == missing) {
+            fail_waiting(sim, "a cache does not come within maxmemory");
+        }
+        missing = sim_eviction_missing_fills(sim);
+    }
 }
 
 /* Each of them may keep those behind it from writing. */
@@ -430,8 +449,7 @@ static void finish_own_checks(struct sim *sim)
 {
     sim_imports_finish(sim);
     wait_and_calm_clients(sim, sim_imports_are_done, "no step of the import succeeds");
-    sim_eviction_finish(sim);
-    wait_and_calm_clients(sim, sim_eviction_is_done, "a cache does not come within maxmemory");
+    finish_eviction(sim);
     sim_applications_finish(sim);
     wait_and_calm_clients(sim, sim_applications_are_done,
                           "behind a gateway, a job is lost or a request is not answered");
