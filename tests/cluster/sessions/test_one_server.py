@@ -111,7 +111,7 @@ def test_status_names_what_differs_and_what_refuses_writes(cluster):
         wait_until(lambda: "if it leads" in status(cluster), 10, "the follower to report that its limit is too low")
         assert "above maxmemory" not in status(cluster) and client.command("SET", "k", "w") == "OK"
         assert client.command("CONFIG", "SET", "maxmemory", 1) == "OK"
-        wait_until(lambda: "above maxmemory" in status(cluster) and "differs" not in status(cluster), 10, "the status")
+        wait_until(lambda: "make it grow get -OOM" in status(cluster) and "differs" not in status(cluster), 10, "the status")
         assert client.pipeline([("CONFIG", "SET", "maxmemory", 0), ("CLIENT", "PAUSE", 60000, "WRITE")]) == ["OK"] * 2
         assert "CLIENT PAUSE" in status(cluster)
         assert client.command("CLIENT", "UNPAUSE") == "OK"
