@@ -273,7 +273,7 @@ void sim_eviction_finish(struct sim *sim)
     }
 }
 
-uint64_t sim_eviction_missing_fills(const struct sim *sim)
+uint64_t sim_eviction_missing_fills(struct sim *sim)
 {
     return sim->eviction == NULL ? 0 : FILLS_MIN - min_u64(sim->eviction->fills_count, FILLS_MIN);
 }

@@ -19,7 +19,7 @@ void sim_eviction_watch(const struct sim_node *node);
 void sim_eviction_set_options(const struct sim *sim, struct replica_options *options);
 void sim_eviction_finish(struct sim *sim);
 /* How many more times the clients have to fill the cache, before its size is judged. */
-uint64_t sim_eviction_missing_fills(const struct sim *sim);
+uint64_t sim_eviction_missing_fills(struct sim *sim);
 bool sim_eviction_is_done(struct sim *sim);
 
 #endif

@@ -80,6 +80,19 @@ static void wait_until(struct sim *sim, bool (*is_true)(struct sim *sim), const 
     }
 }
 
+/* In a slow cluster it may take long, but each wait has to leave less to do. */
+static void wait_while_it_gains(struct sim *sim, bool (*is_true)(struct sim *sim),
+                                uint64_t (*count_rest)(struct sim *sim), const char *what)
+{
+    uint64_t rest = count_rest(sim);
+    while (!comes_true(sim, is_true)) {
+        if (count_rest(sim) >= rest) {
+            fail_waiting(sim, what);
+        }
+        rest = count_rest(sim);
+    }
+}
+
 static bool all_run(struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
@@ -359,20 +372,32 @@ static void check_leader_stays(struct sim *sim)
     }
 }
 
+static uint64_t count_missing_entries(struct sim *sim)
+{
+    const uint64_t committed = sim_check_committed(sim);
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        const struct raft *raft = sim_node_raft(sim->nodes[i]);
+        count += raft == NULL ? 0 : committed - min_u64(committed, raft_get_commit(raft));
+    }
+    return count;
+}
+
 /* With disks that are slow, and a leader that keeps little in memory, a learner may never catch up with
  * clients that write on and on. When they rest it does. Nothing else is to wait for them. */
 static void settle_members(struct sim *sim)
 {
-    bool settled = comes_true(sim, is_settled);
-    if (!settled && sim_operator_waits_for_learner(sim)) {
-        sim_trace(sim, NULL, SIM_TRACE_STORY, "the clients rest, so that who is behind catches up");
-        sim->clients_rest = true;
-        settled = comes_true(sim, is_settled);
-        sim->clients_rest = false;
+    static const char fault[] = "the members are not what they are to be";
+    if (comes_true(sim, is_settled)) {
+        return;
     }
-    if (!settled) {
-        fail_waiting(sim, "the members are not what they are to be");
+    if (!sim_operator_waits_for_learner(sim)) {
+        fail_waiting(sim, fault);
     }
+    sim_trace(sim, NULL, SIM_TRACE_STORY, "the clients rest, so that who is behind catches up");
+    sim->clients_rest = true;
+    wait_while_it_gains(sim, is_settled, count_missing_entries, fault);
+    sim->clients_rest = false;
 }
 
 /* Several nodes may have to come back, one after the other. As a learner, each may need clients that rest. */
@@ -430,18 +455,13 @@ static void wait_and_calm_clients(struct sim *sim, bool (*is_true)(struct sim *s
     wait_until(sim, is_true, what);
 }
 
-/* The cache has to be filled first. In a slow cluster that may take long, but it has to go on. */
+/* The cache has to be filled first. */
 static void finish_eviction(struct sim *sim)
 {
     sim_eviction_finish(sim);
     calm_clients_unless_soon(sim, sim_eviction_is_done);
-    uint64_t missing = sim_eviction_missing_fills(sim);
-    while (!comes_true(sim, sim_eviction_is_done)) {
-        if (sim_eviction_missing_fills(sim) == missing) {
-            fail_waiting(sim, "a cache does not come within maxmemory");
-        }
-        missing = sim_eviction_missing_fills(sim);
-    }
+    wait_while_it_gains(sim, sim_eviction_is_done, sim_eviction_missing_fills,
+                        "a cache does not come within maxmemory");
 }
 
 /* Each of them may keep those behind it from writing. */
@@ -457,17 +477,12 @@ static void finish_own_checks(struct sim *sim)
     wait_and_calm_clients(sim, sim_large_is_done, "no large write and read succeed");
 }
 
-/* A gateway still runs the requests of clients that have left. That may take long, but it has to go on. */
+/* A gateway still runs the requests of clients that have left. */
 static void stop_gateways(struct sim *sim)
 {
     sim_gateways_stop(sim);
-    uint64_t count = sim_gateways_count_clients(sim);
-    while (!comes_true(sim, sim_gateways_have_stopped)) {
-        if (sim_gateways_count_clients(sim) >= count) {
-            fail_waiting(sim, "a gateway does not stop");
-        }
-        count = sim_gateways_count_clients(sim);
-    }
+    wait_while_it_gains(sim, sim_gateways_have_stopped, sim_gateways_count_clients,
+                        "a gateway does not stop");
 }
 
 static void check_histories(struct sim *sim, bool canary)
