@@ -74,6 +74,7 @@ def rest() -> list[Job]:
         simulate("damage that a compaction copies", "260:1", "snapshots=1 damage=1"),
         simulate("an archive that meets damage", "1799159160009:1", "snapshots=1 damage=1 standstills=2"),
         simulate("a cluster that is slow to fill its cache", "1799436750226:1"),
+        simulate("long replies while an entry is applied in slices", "1799444253683:1"),
         simulate("the status while writes wait", "1:12", "status_writers=4 duration_ms=20000 clients=1 think_ms=200", "--neutral"),
         simulate("two sites", "1:20", "sites=1 snapshots=1"),
         check("mutants apply and compile", "mutants/run --check"),

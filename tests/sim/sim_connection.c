@@ -3,6 +3,7 @@
 
 #include "plain_clients.h"
 #include "sim_gateway.h"
+#include "sim_memory.h"
 #include "sim_witness.h"
 
 #include "command.h"
@@ -277,9 +278,11 @@ static void take_output(struct sim_connection *connection)
             return;
         }
         const struct sim_node *node = connection->node;
+        sim_memory_ignore(true); /* what is on the wire has left the node */
         sim_connection_reply(
             connection, byte_buffer_front(output), size,
             sim_node_raft(node) == NULL ? 0 : map_get_meta(replica_map(node->replica))->applied_index);
+        sim_memory_ignore(false);
         replica_client_sent(connection->node->replica, connection->handle, size);
         sim_note(sim, 11, size);
     }
