@@ -19,32 +19,38 @@ static const char NO_ADMIN[] = "-@admin";
 static const char ANY_KEY[] = "\1";
 enum { MAY_READ_ANY, MAY_WRITE_ANY, FIRST_WAY };
 
+/* What a command lets a user do with the keys of others. */
+enum gain { GAIN_READ, GAIN_WRITE, GAIN_BOTH };
+
 static const struct way_out {
     const char *effect;
     const char *rule; /* that closes it, as a shell needs it */
     const char *words[WORDS_MAX];
+    enum gain gain;
 } WAYS_OUT[] = {
     [MAY_READ_ANY] = {.words = {"GET", ANY_KEY}},
     [MAY_WRITE_ANY] = {.words = {"SET", ANY_KEY, "value"}},
-    {LISTS, "-keys", {"KEYS", "*"}},
-    {LISTS, "-scan", {"SCAN", "0"}},
-    {LISTS, "-randomkey", {"RANDOMKEY"}},
-    {READS, "-monitor", {"MONITOR"}},
-    {READS, "'-raft|backup'", {"RAFT", "BACKUP"}},
-    {DELETES, "-flushall", {"FLUSHALL"}},
-    {DELETES, "-flushdb", {"FLUSHDB"}},
-    {DELETES, "-swapdb", {"SWAPDB", "0", "1"}},
-    {REPLACES, "'-function|flush'", {"FUNCTION", "FLUSH"}},
-    {REPLACES, "'-function|delete'", {"FUNCTION", "DELETE", "library"}},
-    {REPLACES, "'-function|load'", {"FUNCTION", "LOAD", "code"}},
-    {REPLACES, "'-function|restore'", {"FUNCTION", "RESTORE", "dump"}},
-    {ADMINISTERS, NO_ADMIN, {"ACL", "SETUSER", "user"}},
-    {ADMINISTERS, NO_ADMIN, {"ACL", "INVITE", "member", "1", "hash"}},
-    {ADMINISTERS, NO_ADMIN, {"CONFIG", "SET", "setting", "value"}},
-    {ADMINISTERS, NO_ADMIN, {"RAFT", "ADD", "1", "address"}},
-    {ADMINISTERS, NO_ADMIN, {"RAFT", "TOP"}},
-    {ADMINISTERS, NO_ADMIN, {"HOTKEYS", "GET"}},
-    {ADMINISTERS, NO_ADMIN, {"SLOWLOG", "GET"}},
+    {LISTS, "-keys", {"KEYS", "*"}, GAIN_READ},
+    {LISTS, "-scan", {"SCAN", "0"}, GAIN_READ},
+    {LISTS, "-randomkey", {"RANDOMKEY"}, GAIN_READ},
+    {READS, "-monitor", {"MONITOR"}, GAIN_READ},
+    {READS, "'-raft|backup'", {"RAFT", "BACKUP"}, GAIN_READ},
+    {DELETES, "-flushall", {"FLUSHALL"}, GAIN_WRITE},
+    {DELETES, "-flushdb", {"FLUSHDB"}, GAIN_WRITE},
+    {DELETES, "-swapdb", {"SWAPDB", "0", "1"}, GAIN_WRITE},
+    {REPLACES, "'-function|flush'", {"FUNCTION", "FLUSH"}, GAIN_WRITE},
+    {REPLACES, "'-function|delete'", {"FUNCTION", "DELETE", "library"}, GAIN_WRITE},
+    {REPLACES, "'-function|load'", {"FUNCTION", "LOAD", "code"}, GAIN_WRITE},
+    {REPLACES, "'-function|restore'", {"FUNCTION", "RESTORE", "dump"}, GAIN_WRITE},
+    {ADMINISTERS, NO_ADMIN, {"ACL", "SETUSER", "user"}, GAIN_BOTH},
+    {ADMINISTERS, NO_ADMIN, {"ACL", "INVITE", "member", "1", "hash"}, GAIN_BOTH},
+    {ADMINISTERS, NO_ADMIN, {"CONFIG", "SET", "setting", "value"}, GAIN_BOTH},
+    {ADMINISTERS, NO_ADMIN, {"RAFT", "ADD", "1", "address"}, GAIN_BOTH},
+    {ADMINISTERS, NO_ADMIN, {"RAFT", "REPLACE", "1", "2", "address"}, GAIN_BOTH},
+    {ADMINISTERS, NO_ADMIN, {"RAFT", "ADDRESS", "1", "address"}, GAIN_BOTH},
+    {ADMINISTERS, NO_ADMIN, {"RAFT", "TOP"}, GAIN_READ},
+    {ADMINISTERS, NO_ADMIN, {"HOTKEYS", "GET"}, GAIN_READ},
+    {ADMINISTERS, NO_ADMIN, {"SLOWLOG", "GET"}, GAIN_READ},
 };
 enum { WAYS_COUNT = sizeof WAYS_OUT / sizeof *WAYS_OUT };
 
@@ -91,10 +97,8 @@ static bool receive(struct node_connection *connection, const struct deadline *d
 /* False: the user's keys allow as much anyway. */
 static bool gains_by(const struct way_out *way, const bool is_open[WAYS_COUNT])
 {
-    if (way->effect == ADMINISTERS) {
-        return !is_open[MAY_READ_ANY] || !is_open[MAY_WRITE_ANY];
-    }
-    return !is_open[way->effect == LISTS || way->effect == READS ? MAY_READ_ANY : MAY_WRITE_ANY];
+    return (way->gain != GAIN_WRITE && !is_open[MAY_READ_ANY]) ||
+           (way->gain != GAIN_READ && !is_open[MAY_WRITE_ANY]);
 }
 
 static void note(struct judgement *findings, const struct listed_user *user, const bool is_open[WAYS_COUNT])

@@ -16,6 +16,7 @@ from secured import PASSWORD
 HASH = "#" + hashlib.sha256(PASSWORD.encode()).hexdigest()
 CODES = ("second-password", "open-invitation", "unused-gateway-user", "user-not-confined")
 APPLICATION = ["on", HASH, "+@all", "-@admin", "-flushall", "-flushdb", "-swapdb"]  # as by kvd-setup user
+PEEKS = ["+slowlog|get", "+raft|top", "+hotkeys|get"]  # administrative commands that only read
 
 
 def findings(site, *options):
@@ -91,7 +92,7 @@ def test_a_user_with_a_prefix(site, name, rules, database):
     assert log_in(site, name, "-n", database, "SET", "shop:k", "v").returncode == 0
 
 
-@pytest.mark.parametrize("rule", ["+acl|setuser", "+acl|invite", "+config|set", "+raft|add", "+slowlog|get", "+raft|top", "+hotkeys|get"])
+@pytest.mark.parametrize("rule", ["+acl|setuser", "+acl|invite", "+config|set", "+raft|add", "+raft|replace", "+raft|address", *PEEKS])
 def test_a_user_with_an_administrative_way_out(site, rule):
     site.run(["ACL", "SETUSER", "sly", "reset", *APPLICATION, "~a:*", "-keys", "-scan", "-randomkey", "-function", rule])
     advice = site.wait_for("confine-user", "check")
@@ -99,6 +100,14 @@ def test_a_user_with_an_administrative_way_out(site, rule):
     site.run(advice.command("kvcli"))
     site.wait_until_over(advice)
     site.run(["ACL", "DELUSER", "sly"])
+
+
+def test_a_user_who_may_read_all_keys_gains_nothing_by_a_peek(site):
+    site.run(["ACL", "SETUSER", "auditor", "reset", *APPLICATION, "%R~*", "%W~a:*", "-function", *PEEKS])
+    assert not findings(site)
+    site.run(["ACL", "SETUSER", "auditor", "+acl|setuser"])
+    assert [finding["code"] for finding in findings(site)] == ["user-not-confined"]
+    site.run(["ACL", "DELUSER", "auditor"])
 
 
 @pytest.mark.ends("confine-selectors")
