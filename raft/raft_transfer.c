@@ -10,7 +10,7 @@ static bool could_take_over(const struct raft *raft, uint32_t slot)
     const struct raft_progress *progress = &raft->progress[slot];
     bool votes = (raft->quorum.voters & raft_quorum_bit(slot)) != 0; /* and will when a change is done */
     return slot != RAFT_SLOT_SELF && votes && progress->state != RAFT_PROGRESS_SNAPSHOT &&
-           raft->now_ms - progress->contact_ms < raft->config.election_timeout_ms;
+           !progress->is_cut_off && raft->now_ms - progress->contact_ms < raft->config.election_timeout_ms;
 }
 
 static uint32_t find_target(const struct raft *raft, raft_node_id wanted)

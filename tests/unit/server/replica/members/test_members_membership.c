@@ -257,6 +257,26 @@ TEST(a_voter_whose_connections_have_broken_counts_as_dead_at_once)
     cluster_destroy(cluster);
 }
 
+TEST(leadership_is_not_handed_to_a_voter_whose_connections_have_broken)
+{
+    for (uint32_t which = 0; which < 2; which++) { /* both have the whole log, so either could be chosen */
+        struct cluster *cluster = cluster_create_led(3, 60);
+        struct cluster_node *dead = cluster_follower(cluster, which);
+        const struct cluster_node *alive = cluster_follower(cluster, 1 - which);
+        char line[60];
+        cluster_write_some(cluster, "k", 10);
+        cluster_run(cluster, 200);
+        cluster_crash(dead);
+        cluster_run(cluster, 20);
+        (void)snprintf(line, sizeof line, "RAFT TRANSFER %llu", (unsigned long long)dead->id);
+        cluster_tell_leader(cluster, line, "-ERR that node cannot take over");
+        cluster_tell_leader(cluster, "RAFT TRANSFER", "+OK");
+        cluster_run(cluster, 50);
+        assert_ptr_equal(cluster_find_leader(cluster), alive);
+        cluster_destroy(cluster);
+    }
+}
+
 TEST(test_changes_that_make_no_sense_are_refused_with_the_reason)
 {
     static const struct {
