@@ -106,6 +106,13 @@ bool raft_membership_is_joint(const struct raft_membership *membership)
     return membership->outgoing_count > 0;
 }
 
+bool raft_membership_is_incoming(const struct raft_membership *membership, raft_node_id id)
+{
+    return raft_membership_is_joint(membership) &&
+           contains(membership->voters, membership->voters_count, id) &&
+           !contains(membership->outgoing, membership->outgoing_count, id);
+}
+
 bool raft_membership_equals(const struct raft_membership *a, const struct raft_membership *b)
 {
     return lists_equal(a->voters, a->voters_count, b->voters, b->voters_count) &&

@@ -52,6 +52,8 @@ enum raft_member_kind {
 bool raft_membership_set(struct raft_membership *membership, raft_node_id id, enum raft_member_kind kind);
 enum raft_member_kind raft_membership_find(const struct raft_membership *membership, raft_node_id id);
 bool raft_membership_is_joint(const struct raft_membership *membership);
+/* It votes in C_new alone, and the change is not done yet. */
+bool raft_membership_is_incoming(const struct raft_membership *membership, raft_node_id id);
 bool raft_membership_equals(const struct raft_membership *a, const struct raft_membership *b);
 /* At least one voter; lists that rise strictly; no id 0; no voter of C_new is a learner; at most
  * RAFT_NODES_MAX nodes. */

@@ -176,6 +176,20 @@ static bool is_forming(const struct cluster_status *status)
     return false;
 }
 
+/* What an election needs. */
+static void summary_append_quorum(struct byte_buffer *line, const struct cluster_status *status)
+{
+    if (status->voters_are_changing) {
+        text_append(line, "and the voters are changing: both the old and the new ones need a majority");
+        return;
+    }
+    text_append_format(line, "a quorum is %zu%s", status->quorum,
+                       is_forming(status) ? ": the cluster forms when all are connected with each other"
+                       : status->has_majority && !judgement_has(&status->judgement, "cut-off", 0)
+                           ? ": an election should be under way"
+                           : "");
+}
+
 static void summary_append(struct byte_buffer *line, const struct cluster_status *status)
 {
     const char *up = status->members_count == 1 ? "node is up" : "nodes are up";
@@ -190,12 +204,8 @@ static void summary_append(struct byte_buffer *line, const struct cluster_status
             status->members_up, status->members_count, up, status->quorum, status->leader_id, status->term);
         break;
     case CLUSTER_NO_LEADER:
-        text_append_format(line, "no leader: %zu of %zu %s, a quorum is %zu%s", status->members_up,
-                           status->members_count, up, status->quorum,
-                           is_forming(status) ? ": the cluster forms when all are connected with each other"
-                           : status->has_majority && !judgement_has(&status->judgement, "cut-off", 0)
-                               ? ": an election should be under way"
-                               : "");
+        text_append_format(line, "no leader: %zu of %zu %s, ", status->members_up, status->members_count, up);
+        summary_append_quorum(line, status);
         break;
     case CLUSTER_UNREACHABLE:
         if (cluster_status_closed_leader(status) != NULL) {

@@ -409,8 +409,9 @@ static void status_judge_whole(struct cluster_status *status, const struct clust
     }
     const struct votes votes = votes_count(view);
     status->has_majority = votes_margin(&votes) >= 0;
-    status->quorum = votes.all_voters > 0 && !cluster_status_waits_to_rejoin(authority)
-                         ? votes_quorum(&votes)
+    status->voters_are_changing = authority != NULL && strcmp(authority->status.membership, "joint") == 0;
+    status->quorum = votes.old.count > 0 && !cluster_status_waits_to_rejoin(authority)
+                         ? votes.old.quorum
                          : status->members_count / 2 + 1;
     free(view);
 }

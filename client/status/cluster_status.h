@@ -38,6 +38,7 @@ struct cluster_status {
     size_t members_up;
     size_t quorum; /* of those that vote */
     bool has_majority;
+    bool voters_are_changing;
     struct judgement judgement;               /* without problems if nobody could be asked */
     uint64_t leader_id, term;                 /* 0: no node leads */
     const struct cluster_status_node *leader; /* NULL: none, or kvcli does not reach it */

@@ -259,8 +259,7 @@ static void find_starved_nodes(const struct search *search, bool needed)
         has_requests |=
             node->sum.stages[STAGE_WRITE_QUEUE].count + node->sum.stages[STAGE_READ_QUEUE].count > 0;
     }
-    if (worst != NULL &&
-        needed == (has_leader || has_requests || votes.reached_all < votes_quorum(&votes) + voters_count)) {
+    if (worst != NULL && needed == (has_leader || has_requests || votes_margin(&votes) < (int)voters_count)) {
         tell(search, "processor", "Node %" PRIu64 "%s %s.%s", worst->node_id,
              has_leader ? ", the leader," : "", say_waiting(&worst->sum.process).text,
              say_others(count - 1, "node").text);
@@ -390,7 +389,7 @@ static struct slow_voters find_slow_voters(const struct search *search, enum loa
 
         used += (size_t)snprintf(slow.names + used, sizeof slow.names - used, "%s%" PRIu64, before, ids[i]);
     }
-    slow.are_needed = votes.reached_all < votes_quorum(&votes) + slow.count;
+    slow.are_needed = votes_margin(&votes) < (int)slow.count;
     return slow;
 }
 

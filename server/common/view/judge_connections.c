@@ -38,21 +38,18 @@ static bool too_few_remember(const struct node_view *view, const struct votes *v
     for (uint32_t i = 0; i < view->members_count; i++) {
         forgetful += view->members[i].is_forgetful && strcmp(view->members[i].kind, "learner") != 0;
     }
-    return votes->all_voters < votes_quorum(votes) + forgetful;
+    return votes->old.count < votes->old.quorum + forgetful;
 }
 
 static void judge_majority(struct judgement *judgement, const struct node_view *view)
 {
     const struct votes votes = votes_count(view);
-    /* While voters change, it may be only the new ones who lack a majority. */
-    const bool is_of_new = votes.reached_all >= votes_quorum(&votes);
-    const uint32_t reached = is_of_new ? votes.reached : votes.reached_all,
-                   voters = is_of_new ? votes.voters : votes.all_voters, quorum = voters / 2 + 1;
-    struct judgement_problem *problem =
-        problem_add(judgement, true, "no-majority", 0,
-                    "Down: %" PRIu32 " of %" PRIu32 " %snode%s answer%s, %" PRIu32 " %s needed.", reached,
-                    voters, voters < view->members_count ? "voting " : "", voters == 1 ? "" : "s",
-                    reached == 1 ? "s" : "", quorum, quorum == 1 ? "is" : "are");
+    const struct voter_group voters = votes_weaker_group(&votes);
+    struct judgement_problem *problem = problem_add(
+        judgement, true, "no-majority", 0,
+        "Down: %" PRIu32 " of %" PRIu32 " %snode%s answer%s, %" PRIu32 " %s needed.", voters.reached,
+        voters.count, voters.count < view->members_count ? "voting " : "", voters.count == 1 ? "" : "s",
+        voters.reached == 1 ? "s" : "", voters.quorum, voters.quorum == 1 ? "is" : "are");
     problem_advise(problem,
                    too_few_remember(view, &votes) ? ADVICE_TOO_FEW_REMEMBER : ADVICE_REGAIN_MAJORITY);
     if (find_self(view) != NULL && view->members_count > 1) {
@@ -74,7 +71,7 @@ static bool lacks_verdict(const struct node_view *view)
 void judge_leader(struct judgement *judgement, const struct node_view *view)
 {
     const struct node_view_member *follower = member_links_find_follower(view);
-    const bool is_new = find_self(view) != NULL && votes_count(view).all_voters == 0; /* it has just joined */
+    const bool is_new = find_self(view) != NULL && votes_count(view).old.count == 0; /* it has just joined */
     if (!view->formed) {
         return;
     }

@@ -45,8 +45,8 @@ static bool holds_other_data(const struct node_view *view, const struct node_vie
             others += voter->condition->digest != own->digest;
         }
     }
-    return others > 0 && others * 2 >= votes.voters &&
-           (others * 2 > votes.voters || same + others == votes.voters);
+    return others > 0 && others * 2 >= votes.new.count &&
+           (others * 2 > votes.new.count || same + others == votes.new.count);
 }
 
 /* The leader names all voters when there are two: nobody can say which is right. */

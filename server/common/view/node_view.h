@@ -146,6 +146,7 @@ struct node_view_member {
     uint64_t silent_ms; /* for how long nothing has come from it; 0 for self */
     bool has_failed;    /* ... and that is too long */
     const char *kind;   /* "voter", "learner", "outgoing" (votes until the change is done), "none" */
+    bool is_incoming;   /* a voter only by the change that is under way */
     bool disk_known;    /* it has been there */
     bool becomes_voter, is_standby;
     uint64_t standby_lag_ms; /* 0: not known */

@@ -32,32 +32,47 @@ bool votes_is_not_following(const struct node_view *view, const struct node_view
            (told == NULL || told->leader_id != view->leader_id || told->term != view->term);
 }
 
-struct votes votes_count(const struct node_view *node)
+static bool is_old_voter(const struct node_view_member *member)
 {
-    struct votes votes = {0};
-    for (uint32_t i = 0; i < node->members_count; i++) {
-        const struct node_view_member *member = &node->members[i];
-        const bool votes_still = strcmp(member->kind, "voter") == 0;
-        const bool votes_yet = strcmp(member->kind, "outgoing") == 0;
-        const bool is_there = votes_reaches(member);
-        votes.voters += votes_still;
-        votes.reached += votes_still && is_there;
-        votes.all_voters += votes_still || votes_yet;
-        votes.reached_all += (votes_still || votes_yet) && is_there;
-    }
-    return votes;
+    return votes_has_vote(member) && !member->is_incoming;
 }
 
-uint32_t votes_quorum(const struct votes *votes)
+static bool is_new_voter(const struct node_view_member *member)
 {
-    return votes->all_voters / 2 + 1;
+    return strcmp(member->kind, "voter") == 0;
+}
+
+static struct voter_group count_group(const struct node_view *node,
+                                      bool (*belongs)(const struct node_view_member *member))
+{
+    struct voter_group group = {0};
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        const struct node_view_member *member = &node->members[i];
+        group.count += belongs(member);
+        group.reached += belongs(member) && votes_reaches(member);
+    }
+    group.quorum = group.count / 2 + 1;
+    return group;
+}
+
+struct votes votes_count(const struct node_view *node)
+{
+    return (struct votes){.old = count_group(node, is_old_voter), .new = count_group(node, is_new_voter)};
+}
+
+static int margin_of(struct voter_group group)
+{
+    return (int)group.reached - (int)group.quorum;
+}
+
+struct voter_group votes_weaker_group(const struct votes *votes)
+{
+    return margin_of(votes->new) < margin_of(votes->old) ? votes->new : votes->old;
 }
 
 int votes_margin(const struct votes *votes)
 {
-    const int of_new = (int)votes->reached - (int)(votes->voters / 2 + 1);
-    const int of_all = (int)votes->reached_all - (int)votes_quorum(votes);
-    return of_new < of_all ? of_new : of_all;
+    return margin_of(votes_weaker_group(votes));
 }
 
 bool votes_have_majority(const struct node_view *node)

@@ -7,10 +7,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* While voters change, the old ones and the new ones decide together. */
+struct voter_group {
+    uint32_t count, reached;
+    uint32_t quorum; /* so many have to answer */
+};
+
+/* While voters change, the old ones and the new ones each need a majority. At other times both are equal. */
 struct votes {
-    uint32_t voters, reached;         /* of the new ones */
-    uint32_t all_voters, reached_all; /* of both */
+    struct voter_group old, new;
 };
 
 /* The member answers, as far as this node can tell. */
@@ -21,8 +25,8 @@ bool votes_is_up(const struct node_view *view, const struct node_view_member *me
 bool votes_is_not_following(const struct node_view *view, const struct node_view_member *member);
 bool votes_has_vote(const struct node_view_member *member);
 struct votes votes_count(const struct node_view *node);
-/* So many have to answer, of those that vote. */
-uint32_t votes_quorum(const struct votes *votes);
+/* The group that can spare fewer voters. */
+struct voter_group votes_weaker_group(const struct votes *votes);
 /* How many more may go until there is no majority; negative: so many have to come back. */
 int votes_margin(const struct votes *votes);
 /* A majority answers, or at least follows a leader, as far as is known. */

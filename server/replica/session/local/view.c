@@ -147,6 +147,7 @@ static void fill_part(const struct replica *replica, const struct raft_status *s
     const struct replica_member *known = members_find_const(&replica->membership->members, member->node_id);
     enum raft_member_kind kind = raft_membership_find(&status->membership, member->node_id);
     member->kind = kind_name(kind);
+    member->is_incoming = raft_membership_is_incoming(&status->membership, member->node_id);
     if (known != NULL) {
         member->disk_known = known->disk_id != 0;
         member->becomes_voter = known->goal == MEMBER_GOAL_VOTER;

@@ -183,6 +183,12 @@ TEST(summaries_say_how_it_stands)
     cluster_status_judge(status);
     status_print_table(&text, status, false, 0);
     assert_non_null(strstr(text_c_string(&text), "no leader: 2 of 3 nodes are up, a quorum is 2"));
+    strcpy(status->nodes[0].status.membership, "joint");
+    strcpy(status->nodes[2].status.membership, "joint");
+    cluster_status_judge(status);
+    status_print_table(&text, status, false, 0);
+    assert_non_null(
+        strstr(text_c_string(&text), "no leader: 2 of 3 nodes are up, and the voters are changing"));
     status->nodes[0].reachable = false;
     status->nodes[2].reachable = false;
     cluster_status_judge(status);

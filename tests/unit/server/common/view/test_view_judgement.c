@@ -255,6 +255,18 @@ TEST(if_only_the_new_voters_lack_a_majority_they_are_the_ones_counted)
     free(judgement);
 }
 
+TEST(if_only_the_old_voters_lack_a_majority_they_are_the_ones_counted)
+{
+    struct node_view *view = make_view(3); /* 3 is being promoted */
+    view->members[2].is_incoming = true;
+    lose(view, 2);
+    lose_leader(view);
+    view->state_ok = false;
+    struct judgement *judgement = judge(view);
+    assert_string_equal(judgement->summary, "Down: 1 of 2 voting nodes answers, 2 are needed.");
+    free(judgement);
+}
+
 TEST(learners_do_not_vote)
 {
     struct node_view *view = make_view(4);
