@@ -12,6 +12,7 @@
 #include "peers.h"
 #include "replica_state.h"
 #include "sessions.h"
+#include "snapshot.h"
 #include "storage_hash.h"
 #include "waiters_row.h"
 
@@ -259,10 +260,14 @@ static bool has_vote_in(const struct sim_configuration *configuration, const str
 static void check_candidate(const struct sim_node *node, const struct seen *seen,
                             const struct raft_status *status)
 {
+    if (status->role == RAFT_LEADER && node->replica->lacks_map) {
+        sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 " leads without its data", node->id);
+    }
     if (status->role != RAFT_PRE_CANDIDATE && status->role != RAFT_CANDIDATE) {
         return;
     }
-    if (node->replica->lacks_map) {
+    /* A whole copy that is being installed will do: the node's own vote goes to the disk after it. */
+    if (node->replica->lacks_map && node->replica->snapshots->state != SNAPSHOT_INSTALLING) {
         sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 " stands for election without its data",
                  node->id);
     }
