@@ -377,6 +377,13 @@ static bool can_catch_up(const struct sim_node *node)
     return true;
 }
 
+/* A wrong value that was put right in memory stays in the node's last checkpoint until more is committed. */
+static bool can_give_copy(const struct sim_node *node)
+{
+    return is_sound(node) && can_catch_up(node) &&
+           (sim_node_raft(node) == NULL || sim_wrong_data_may_be_sent(node));
+}
+
 /* By each configuration that may count. */
 static bool can_repairs_end(const struct sim *sim)
 {
@@ -385,7 +392,7 @@ static bool can_repairs_end(const struct sim *sim)
     uint64_t logs = 0, sound = 0;
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         logs |= (uint64_t)has_sound_log(sim->nodes[i]) << i;
-        sound |= (uint64_t)(is_sound(sim->nodes[i]) && can_catch_up(sim->nodes[i])) << i;
+        sound |= (uint64_t)can_give_copy(sim->nodes[i]) << i;
     }
     for (size_t i = 0; (other = sim_members_at(sim, i)) != NULL; i++) {
         if (other->id.index >= committed && (!sim_members_is_majority(&other->membership, logs) ||
