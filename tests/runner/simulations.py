@@ -75,6 +75,7 @@ def rest() -> list[Job]:
         simulate("an archive that meets damage", "1799159160009:1", "snapshots=1 damage=1 standstills=2"),
         simulate("a wrong value in the only copy", "1799461060288:1", "snapshots=1 damage=1"),
         simulate("an election while a copy is installed", "1799461060451:1", "snapshots=1 damage=1"),
+        simulate("a message that comes after its node has stopped waiting", "1799477345325:1"),
         simulate("a cluster that is slow to fill its cache", "1799436750226:1"),
         simulate("long replies while an entry is applied in slices", "1799444253683:1"),
         simulate("the status while writes wait", "1:12", "status_writers=4 duration_ms=20000 clients=1 think_ms=200", "--neutral"),

@@ -49,6 +49,13 @@ static void on_end(void *owner)
     }
 }
 
+/* It has stalled for so long that it stopped waiting for some entries, and still lacks them. */
+static bool lacks_given_up_entries(const struct sim_node *node)
+{
+    const struct channels *channels = node->replica->channels;
+    return channels->delivery.applied_index < channels->relay.early.given_up_index;
+}
+
 static void watch_progress(struct sim_bystander *bystander, const struct sim_node *node)
 {
     const struct sim *sim = node->sim;
@@ -57,7 +64,8 @@ static void watch_progress(struct sim_bystander *bystander, const struct sim_nod
     if (commit != bystander->commit || (commit >= sim_check_committed(sim) && commit >= announced)) {
         bystander->commit = commit;
         bystander->progress_us = sim->now_us;
-    } else if (sim->now_us - bystander->progress_us >= STALL_US) {
+    }
+    if (sim->now_us - bystander->progress_us >= STALL_US || lacks_given_up_entries(node)) {
         bystander->excused_until_us = sim->now_us + EXCUSE_US;
     }
 }
