@@ -65,7 +65,8 @@ static void watch_progress(struct sim_bystander *bystander, const struct sim_nod
         bystander->commit = commit;
         bystander->progress_us = sim->now_us;
     }
-    if (sim->now_us - bystander->progress_us >= STALL_US || lacks_given_up_entries(node)) {
+    const bool stall_goes_on = sim->now_us <= bystander->excused_until_us && lacks_given_up_entries(node);
+    if (sim->now_us - bystander->progress_us >= STALL_US || stall_goes_on) {
         bystander->excused_until_us = sim->now_us + EXCUSE_US;
     }
 }
