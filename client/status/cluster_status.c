@@ -303,6 +303,7 @@ static void view_add(struct node_view *view, const struct cluster_status *status
     seen->is_leader = node->id == view->leader_id;
     seen->is_older = status->leader != NULL; /* some are, or else the leader's verdict counts */
     seen->kind = member_kind(authority, member);
+    seen->is_incoming = member != NULL && member->is_incoming;
     seen->disk_known = member == NULL || strcmp(member->goal, "join") != 0;
     seen->is_standby = node->is_standby;
     seen->standby_lag_ms = node->standby_lag_ms;

@@ -119,6 +119,7 @@ static void member_parse_field(struct node_status_member *member, struct span ke
         {"rules", .number = &member->rules},
         {"lag_ms", .number = &member->lag_ms},
         {"standby", .yes = &member->is_standby},
+        {"incoming", .yes = &member->is_incoming},
         {"loading", .yes = &member->is_loading},
         {"stalled_ms", .number = &member->stalled_ms},
         {"match", .number = &member->match_index},

@@ -33,7 +33,7 @@ struct node_status_member {
     bool progress_known;     /* the rest is known to a leader only */
     char progress[NODE_STATUS_WORD_BYTES_MAX];
     uint64_t match_index;
-    bool active, is_standby, is_loading;
+    bool active, is_standby, is_incoming, is_loading;
     uint64_t stalled_ms;
     uint64_t lag_ms;                       /* of a standby */
     uint64_t rules;                        /* the highest cluster version that it supports; 0: not known */

@@ -143,3 +143,22 @@ def test_a_leader_that_dies_in_the_middle_takes_nothing_with_it(capsys):
         assert code == OK, (out, errors)
         assert "node 5 is a voter" in lines_of(out)[-1]
         report(capsys, "\n".join(lines_of(out)))
+
+
+def test_the_status_says_so_if_only_the_old_voters_lack_a_majority():
+    """One of two voters dies while a third is promoted. Two of three nodes run, and still none can lead."""
+    with Growing(3, 2, {"election-timeout": "5s"}) as cluster:
+        cluster.start()
+        leader, (victim,), newcomer = cluster.leader(), cluster.followers(), cluster.node(3)
+        assert leader.command("RAFT", "ADD", 3, bus_of(newcomer), "LEARNER").startswith("OK")
+        cluster.join(newcomer, leader)
+        wait_until(lambda: "progress=replicate" in leader.status()["member_3"] and leader.status()["membership"] == "stable", 40, "the learner")
+        newcomer.pause()
+        assert leader.command("RAFT", "PROMOTE", 3).startswith("OK")
+        wait_until(lambda: leader.status()["membership"] == "stable", 40, "the wish to be committed")
+        victim.kill9()
+        newcomer.resume()
+        wait_until(lambda: leader.status()["membership"] == "joint" and leader.status()["role"] != "leader", 40, "the leader to give up")
+        text = kvcli(cluster.running, "status").stdout
+        assert "the voters are changing" in text and "down: 1 of 2 voting nodes answers, 2 are needed." in text, text
+        assert "force-new-cluster" in text, text

@@ -54,8 +54,8 @@
  *   member_<id>:host=,port=,bus_host=,bus_port=,self=yes|no,leader=yes|no,connected=yes|no,
  *               progress=,match=,next=,active=yes|no,kind=voter|learner|outgoing|none,goal=,rules=,
  *               snapshot_keys=,snapshot_keys_total=,snapshot_bytes=,bus_tls=yes|no,bus_secret=yes|old|no
- *               and for a standby standby=yes,lag_ms= (0: not known); loading=yes and stalled_ms=
- *               if they apply   (all in one line)
+ *               and for a standby standby=yes,lag_ms= (0: not known); incoming=yes, loading=yes and
+ *               stalled_ms= if they apply   (all in one line)
  *   problem_<id>       why this node could not connect to that member the last time; only while it is not
  *                      connected
  *   write_obstacles    if any, a sum: 1 above maxmemory, 2 there is no room, 4 CLIENT PAUSE; not in INFO
@@ -225,6 +225,9 @@ static void write_member(const struct status_writer *writer, const struct node_v
     if (member->is_standby) {
         command_text_append(writer->text, ",standby=yes,lag_ms=%llu",
                             (unsigned long long)member->standby_lag_ms);
+    }
+    if (member->is_incoming) {
+        command_text_append(writer->text, ",incoming=yes");
     }
     if (node_view_is_loading(member)) {
         command_text_append(writer->text, ",loading=yes");
