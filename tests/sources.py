@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 LAST_CHECKED_RELEASE = "cc0a0854"  # 0.6.0
-LAST_CHECKED_COMMIT = "02421c8e0cbc7ed64459852cbf8516c2fe15ec5c"  # its C files and its mutants must have passed these checks in CI
+LAST_CHECKED_COMMIT = "651824567e882f53af4d0ac300462e022494396f"  # its C files and its mutants must have passed these checks in CI
 
 
 def tracked(pattern: str) -> list[Path]:
