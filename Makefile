@@ -135,7 +135,7 @@ say = $(info $()  $(1)$(if $(filter CC AR LD,$(1)),  ) $(2))
 endif
 
 # Only what shows the version is compiled with it, and anew when it changes.
-RELEASE := 0.7.0
+RELEASE := 0.8.0
 BUILD_NAME ?= $(shell git describe --always --dirty 2>/dev/null || echo unknown)
 VERSION_FLAGS = -DKVD_VERSION='"$(RELEASE)"' -DKVD_BUILD='"$(BUILD_NAME)"'
 VERSIONED := $(shell grep -rlE 'KVD_VERSION|KVD_BUILD' --include='*.c' server client)

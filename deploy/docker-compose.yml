@@ -20,7 +20,7 @@
 # name several times.
 
 x-node: &node
-  image: ${COMPOSE_KVD_IMAGE:-kvd:0.7.0}
+  image: ${COMPOSE_KVD_IMAGE:-kvd:0.8.0}
   pull_policy: never
   restart: unless-stopped # ... also of one that ended with code 2, 4 or 6: see docs/install-docker.md
   stop_grace_period: 20s

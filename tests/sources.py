@@ -5,8 +5,8 @@ import re
 import subprocess
 from pathlib import Path
 
-LAST_CHECKED_RELEASE = "cc0a0854"  # 0.6.0
-LAST_CHECKED_COMMIT = "651824567e882f53af4d0ac300462e022494396f"  # its C files and its mutants must have passed these checks in CI
+LAST_CHECKED_RELEASE = "ea2527d8"  # 0.7.0
+LAST_CHECKED_COMMIT = "ea2527d8c117dbcfdcaf6ee88c5e140470c4af32"  # its C files and its mutants must have passed these checks in CI
 
 
 def tracked(pattern: str) -> list[Path]:

@@ -26,7 +26,7 @@ spec:
       initContainers:
         - name: gateway
           restartPolicy: Always # a sidecar: it starts before the application, and stops after it
-          image: "kvd:0.7.0"
+          image: "kvd:0.8.0"
           imagePullPolicy: IfNotPresent
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           args: [gateway]
@@ -49,7 +49,7 @@ spec:
             limits: {memory: 512Mi}
       containers:
         - name: counter
-          image: "kvd:0.7.0"
+          image: "kvd:0.8.0"
           imagePullPolicy: IfNotPresent
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           command: [sh, -c, "trap exit TERM; while sleep 1; do kvcli -p 6379 incr example:counter; done"]

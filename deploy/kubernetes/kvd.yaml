@@ -82,7 +82,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: kvd
-          image: "kvd:0.7.0"
+          image: "kvd:0.8.0"
           imagePullPolicy: IfNotPresent
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           env:

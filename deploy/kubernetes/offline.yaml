@@ -20,7 +20,7 @@ spec:
   terminationGracePeriodSeconds: 1
   containers:
     - name: kvd
-      image: "kvd:0.7.0"
+      image: "kvd:0.8.0"
       imagePullPolicy: IfNotPresent
       securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
       command: [sleep, infinity]

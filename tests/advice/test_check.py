@@ -123,7 +123,7 @@ def test_a_node_that_is_too_old_to_be_checked():
         site.start()
         advice = site.wait_for("upgrade-node", "check")
         for node in site.nodes:
-            node.binary = earlier.released(earlier.LAST_RELEASE)
+            node.binary = earlier.released(earlier.SIXTH_RELEASE)
             site.restart(node)
             site.wait_until_healthy()
         site.wait_until_over(advice)

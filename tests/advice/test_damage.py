@@ -216,7 +216,7 @@ def test_a_node_has_moved_its_files_and_no_majority_is_left(survivor):
     """Release 0.6.0 moves them without waiting for a leader. The damage then passes."""
     with Site(settings=NO_SCRUB, start=False) as site:
         for node in site.nodes:
-            node.binary = earlier.released(earlier.LAST_RELEASE)
+            node.binary = earlier.released(earlier.SIXTH_RELEASE)
         site.start()
         fill(site)
         kill(site.nodes)

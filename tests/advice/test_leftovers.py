@@ -158,10 +158,10 @@ def test_the_user_of_a_gateway_that_is_gone(site):
     site.run(["ACL", "DELUSER", used])
 
 
-def test_a_gateway_of_the_last_release_may_use_any_user(site):
+def test_a_gateway_of_0_6_0_may_use_any_user(site):
     user = redeem(site, "gateway", "old")
     gateway = Gateway(site, user=user, password=PASSWORD, tls_nodes="yes", tls_ca_cert_file=site.ca)
-    gateway.binary = earlier.released(earlier.LAST_RELEASE)
+    gateway.binary = earlier.released(earlier.SIXTH_RELEASE)
     with gateway:
         wait_until(lambda: "gateway_0" in site.wait_for_leader().status(), 20, "the gateway")
         assert not findings(site)

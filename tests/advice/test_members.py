@@ -131,10 +131,15 @@ def test_a_wrong_clock():
 @pytest.mark.seconds(900)
 @pytest.mark.ends("finish-upgrade", "finalize")
 def test_an_upgrade_is_finished_and_finalized():
+    """The last release has this cluster version. So only a cluster that is older has something to finalize."""
     with Site(start=False) as site:
         for node in site.nodes:
-            node.binary = earlier.released(earlier.LAST_RELEASE)
+            node.binary = earlier.released(earlier.SIXTH_RELEASE)
         site.start()
+        for node in site.nodes:
+            node.binary = earlier.released(earlier.LAST_RELEASE)
+            site.restart(node)
+            site.wait_until_healthy()
         for node in site.nodes:
             node.binary = None
             site.restart(node)

@@ -44,10 +44,10 @@ def test_the_backups_have_stopped(site, tmp_path, monkeypatch):
 @pytest.mark.ends("correct-gateway")
 @pytest.mark.parametrize("is_mixed", [False, True])
 def test_a_gateway_lists_only_a_node_that_was_removed(is_mixed):
-    """Beside a member of the last release, kvcli judges. Otherwise the leader does."""
+    """Beside a member of 0.6.0, kvcli judges. Otherwise the leader does."""
     with Site(start=False) as site:
         if is_mixed:
-            site.node(3).binary = earlier.released(earlier.LAST_RELEASE)
+            site.node(3).binary = earlier.released(earlier.SIXTH_RELEASE)
         site.start()
         site.run(["transfer", 2])
         login = {"name": "shop", "user": site.user, "password": PASSWORD, "tls_nodes": "yes", "tls_ca_cert_file": site.ca}

@@ -150,7 +150,7 @@ def test_nodes_of_0_5_0(store, tmp_path):
         with Archive(cluster.nodes, tmp_path / "archive", "--bucket", BUCKET, "--from", cluster.node(1).address) as archive:
             archive.wait_for(lambda: store.keys("backup-") and "older than 0.6.0" in archive.text(), "the upload")
             for node in cluster.nodes[:2]:
-                restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
+                restart_with(cluster, node, earlier.released(earlier.SIXTH_RELEASE))
             last = write(cluster, "SET", "k", "v")
             wait_for_upload(cluster.nodes[:2], time.time())
             wait_until(lambda: state(cluster.node(3))[1] == last[1], 30, "the old node")

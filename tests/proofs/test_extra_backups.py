@@ -253,7 +253,7 @@ def test_regular_backups_are_uploaded_first(store, tmp_path):
 
 
 def test_0_6_0_takes_extra_backups_for_regular_ones(store, tmp_path):
-    old, directory = earlier.released(earlier.LAST_RELEASE), tmp_path / "archive"
+    old, directory = earlier.released(earlier.SIXTH_RELEASE), tmp_path / "archive"
     with Cluster(1, configure=lambda cluster: setattr(cluster.nodes[0], "binary", old)) as cluster:
         moments = fill_bucket(cluster, store, directory)
         backups = files(directory, "backup")

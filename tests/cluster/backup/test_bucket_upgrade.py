@@ -1,4 +1,4 @@
-"""Folders that kvcli 0.6.0 has written go on, and it gives no old data from them after a downgrade."""
+"""Folders that an earlier kvcli has written go on. That of 0.6.0 gives no old data from them after a downgrade."""
 
 import subprocess
 import time
@@ -19,7 +19,7 @@ globals().update(FIXTURES)
 
 @pytest.fixture(name="old")
 def old_kvcli():
-    return earlier.released(earlier.LAST_RELEASE) + "-cli"
+    return earlier.released(earlier.SIXTH_RELEASE) + "-cli"
 
 
 def old_download(old, directory):
@@ -33,6 +33,19 @@ def has_old_index(store):
     return any(key.endswith("/index") for key in store.keys())
 
 
+def test_the_last_release_and_this_one_take_turns_in_a_folder(store, tmp_path):
+    last = earlier.released(earlier.LAST_RELEASE) + "-cli"
+    with Cluster(1) as cluster:
+        nightly, moments = Nightly(cluster, tmp_path / "backups"), {}
+        for number, program in enumerate((last, kvcli.KVCLI, last, kvcli.KVCLI)):
+            digest = nightly.make(str(number))[1]
+            moments["%.3f" % time.time()] = digest
+            nightly.upload("--last", 14, program=program)
+            assert len(store.folders()) == 1 and nightly.from_bucket() == old_download(last, nightly.scratch()) == digest
+        assert {moment: nightly.from_bucket("--until", moment) for moment in moments} == moments
+
+
+@pytest.mark.oldest_releases
 def test_nightly_backups(store, old, tmp_path):
     with Cluster(1) as cluster:
         nightly, moments = Nightly(cluster, tmp_path / "backups"), {}
@@ -49,6 +62,7 @@ def test_nightly_backups(store, old, tmp_path):
         assert {moment: nightly.from_bucket("--until", moment) for moment in moments} == moments
 
 
+@pytest.mark.oldest_releases
 def test_an_archive_under_load(store, old, tmp_path, monkeypatch):
     class Counting(Workload):
         def count(self):
@@ -79,6 +93,7 @@ def test_an_archive_under_load(store, old, tmp_path, monkeypatch):
     assert {moment: restored(tmp_path / moment, "--until", moment) for moment in states} == states
 
 
+@pytest.mark.oldest_releases
 def test_a_new_folder_begins_if_the_old_index_cannot_be_deleted(store, old, tmp_path):
     with Cluster(1) as cluster:
         nightly = Nightly(cluster, tmp_path / "backups")
@@ -92,6 +107,7 @@ def test_a_new_folder_begins_if_the_old_index_cannot_be_deleted(store, old, tmp_
         assert "has 2 folders" in download(tmp_path / "which", code=SERVER_ERROR)
 
 
+@pytest.mark.oldest_releases
 def test_a_restored_cluster_in_an_old_index(store, old, tmp_path):
     with Cluster(1) as cluster:
         nightly = Nightly(cluster, tmp_path / "backups")
@@ -108,6 +124,7 @@ def test_a_restored_cluster_in_an_old_index(store, old, tmp_path):
         assert nightly.from_bucket() == third[1] and len(store.folders()) == 1
 
 
+@pytest.mark.oldest_releases
 def test_a_clone_has_written_into_an_old_folder(store, old, tmp_path):
     """Its backup has the higher position, and would hide the next one of the original."""
     with Cluster(1) as cluster:
@@ -122,6 +139,7 @@ def test_a_clone_has_written_into_an_old_folder(store, old, tmp_path):
         assert original.from_bucket(bucket=original.folder()) == own[1]
 
 
+@pytest.mark.oldest_releases
 def test_a_clone_that_still_runs_the_old_release_is_noticed(store, old, tmp_path):
     with Cluster(1) as cluster:
         original, clone = Nightly(cluster, tmp_path / "original"), Nightly(cluster, tmp_path / "clone")

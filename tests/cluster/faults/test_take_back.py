@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from data_damage import flip, stored_part_of, value_of
-from earlier import LAST_RELEASE, released
+from earlier import SIXTH_RELEASE, released
 from kvd_cluster import EXIT_CORRUPT, EXIT_OK, Cluster, runs_under_sanitizer, wait_until
 from salvaging import COMPLETE, SETTINGS, content_of, files_of, run_offline, salvage
 from upgrades import keep_way_back_open
@@ -41,7 +41,7 @@ def give_up_sound_files(node, is_added=False):
     tables = Path(node.directory, "log", "data.mdb")
     sound = tables.read_bytes()
     flip(node, "log", b"hard_state")
-    node.binary = released(LAST_RELEASE)
+    node.binary = released(SIXTH_RELEASE)
     node.start()
     wait_until(lambda: (node.status() or {}).get("repair") == "rejoining", 30, "the node to give up its log")
     wait_until(lambda: not is_added or (node.status() or {}).get("node_id") == 4, 30, "its new id")
@@ -60,16 +60,23 @@ def serves(node, truth):
 
 
 @pytest.fixture
-def cluster():
+def new_cluster():
     with Cluster(3, SETTINGS) as made:
-        keep_way_back_open(made)
         yield made
 
 
+@pytest.fixture
+def cluster(new_cluster):
+    """0.6.0 can run on its data."""
+    keep_way_back_open(new_cluster, SIXTH_RELEASE)
+    return new_cluster
+
+
+@pytest.mark.oldest_releases
 @pytest.mark.parametrize("is_auto", [False, True])
 def test_sound_files_are_offered_and_taken_back(is_auto):
     with Cluster(3, {**SETTINGS, "id": "auto"} if is_auto else SETTINGS) as cluster:
-        keep_way_back_open(cluster)
+        keep_way_back_open(cluster, SIXTH_RELEASE)
         node, truth = fill(cluster)
         stop(cluster)
         folder = give_up_sound_files(node)
@@ -97,9 +104,10 @@ def test_sound_files_are_offered_and_taken_back(is_auto):
         assert Path(node.directory, "set-aside", other.name, "map-1", "data.mdb").exists()
 
 
+@pytest.mark.oldest_releases
 def test_a_node_that_was_added_but_has_got_nothing_offers_its_old_files():
     with Cluster(3, {**SETTINGS, "snapshot-rate": "64KiB", "log-tail-bytes": "1MiB", "checkpoint-log-bytes": "64KiB"}) as cluster:
-        keep_way_back_open(cluster)
+        keep_way_back_open(cluster, SIXTH_RELEASE)
         leader = cluster.wait_for_leader()
         for _ in range(12):
             assert leader.command("SET", "ballast", "x" * 1_000_000) == "OK"
@@ -117,6 +125,7 @@ def test_a_node_that_was_added_but_has_got_nothing_offers_its_old_files():
         assert node.status()["node_id"] == node.id
 
 
+@pytest.mark.oldest_releases
 def test_damaged_files_are_refused_and_salvaged(cluster):
     node, truth = fill(cluster)
     stop(cluster)
@@ -131,7 +140,8 @@ def test_damaged_files_are_refused_and_salvaged(cluster):
 
 
 @pytest.mark.parametrize("takes_old", [True, False])
-def test_the_operator_chooses_if_old_files_reach_further(cluster, takes_old):
+def test_the_operator_chooses_if_old_files_reach_further(new_cluster, takes_old):
+    cluster = new_cluster
     leader, earlier = fill(cluster)
     node, other = cluster.followers()
     cluster.wait_until_equal()
@@ -152,6 +162,7 @@ def test_the_operator_chooses_if_old_files_reach_further(cluster, takes_old):
     assert len(list(Path(node.directory, "set-aside").glob("*/map-1/data.mdb"))) == 1
 
 
+@pytest.mark.oldest_releases
 def test_a_crash_at_any_step_loses_nothing(cluster):
     if runs_under_sanitizer() or not shutil.which("strace"):
         pytest.skip("it needs strace, and a kvd without a sanitizer")
@@ -180,13 +191,14 @@ def test_a_crash_at_any_step_loses_nothing(cluster):
     assert crashes >= 8
 
 
+@pytest.mark.oldest_releases
 def test_data_that_is_marked_as_damaged_is_checked(cluster):
     node, truth = fill(cluster)
     stop(cluster)
     data = Path(node.directory, "map-1", "data.mdb")
     sound = data.read_bytes()
     flip(node, "map-1", b"meta\x01\0\0\0")
-    node.binary = released(LAST_RELEASE)
+    node.binary = released(SIXTH_RELEASE)
     node.start()
     wait_until(lambda: (node.status() or {}).get("repair", "none") != "none", 30, "the mark")
     node.kill9()

@@ -65,18 +65,20 @@ def test_a_gateway_is_lost_only_when_no_given_address_leads_to_a_member():
             expect([third], "shop", lost_at_restart="yes")
 
 
-def test_a_gateway_of_the_last_release_tells_nothing_and_skips_the_standby():
+@pytest.mark.oldest_releases
+def test_a_gateway_of_0_6_0_tells_nothing_and_skips_the_standby():
     with with_standby() as (cluster, first, _):
         old = Gateway(cluster, name="old", nodes=first.address)
-        old.binary = earlier.released(earlier.LAST_RELEASE)
+        old.binary = earlier.released(earlier.SIXTH_RELEASE)
         with old, Gateway(cluster, name="shop"):
             expect(cluster.nodes, "shop", user="default")
             assert shown(first)["old"] == {"node": "1"} and old.command("SET", "k", "v") == "OK" and "level=warning" not in old.log_text()
 
 
-def test_a_node_of_the_last_release_serves_a_gateway_that_tells():
+@pytest.mark.oldest_releases
+def test_a_node_of_0_6_0_serves_a_gateway_that_tells():
     with Cluster(1, STEADY, start=False) as cluster:
-        cluster.node(1).binary = earlier.released(earlier.LAST_RELEASE)
+        cluster.node(1).binary = earlier.released(earlier.SIXTH_RELEASE)
         cluster.start()
         with Gateway(cluster, name="shop") as gateway:
             assert gateway.command("SET", "k", "v") == "OK" and gateway.metric("failovers_total") == 0

@@ -17,8 +17,9 @@ SECOND_RELEASE = "05271df"
 THIRD_RELEASE = "c43f43a2"
 FOURTH_RELEASE = "bc410ea1"  # 0.4.0
 FIFTH_RELEASE = "eaefe2ce"  # 0.5.0
-LAST_RELEASE = "cc0a0854"  # 0.6.0
-RELEASES = (FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, FIFTH_RELEASE, LAST_RELEASE)
+SIXTH_RELEASE = "cc0a0854"  # 0.6.0
+LAST_RELEASE = "ea2527d8"  # 0.7.0
+RELEASES = (FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, FOURTH_RELEASE, FIFTH_RELEASE, SIXTH_RELEASE, LAST_RELEASE)
 
 
 def git(*arguments):
@@ -46,7 +47,7 @@ def build(commit, path):
                        if name not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "V", "B")}
         for name in "together.mk", "compile-together":  # the repository's path may have a blank, which make cannot take
             shutil.copy(os.path.join(REPOSITORY, "tests", name), os.path.join(folder, "tests"))
-        together = ["-f", "tests/together.mk", "-f", "Makefile"] if commit.startswith((FIFTH_RELEASE, LAST_RELEASE)) else []
+        together = ["-f", "tests/together.mk", "-f", "Makefile"] if commit.startswith((FIFTH_RELEASE, SIXTH_RELEASE, LAST_RELEASE)) else []
         done = subprocess.run(["make", "-j2", *together, "build/kvd", "build/kvcli", "BUILD_NAME=released", "OPTIMISE_release=-O0 -g0",
                                "LTO=", "say="],
                               cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
@@ -65,7 +66,7 @@ def released(name):
     os.makedirs(os.path.dirname(path), exist_ok=True)  # a clone may have only another variant
     with open(path + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # another test file may be building it
-        if not os.path.exists(path) or name in (FOURTH_RELEASE, FIFTH_RELEASE, LAST_RELEASE) and not os.path.exists(path + "-cli"):
+        if not os.path.exists(path) or name in (FOURTH_RELEASE, FIFTH_RELEASE, SIXTH_RELEASE, LAST_RELEASE) and not os.path.exists(path + "-cli"):
             commit = find_commit(name)
             if commit is None:
                 pytest.skip("this clone does not have the released commit " + name)

@@ -29,23 +29,23 @@ def restart_with(cluster, node, binary):
 
 
 def start_unfinalized(cluster):
-    """The cluster runs the last release, but still has the cluster version of the release before it."""
+    """The cluster runs 0.6.0, but still has the cluster version of 0.5.0. This release serves no clients under that."""
     for node in cluster.nodes:
         node.binary = earlier.released(earlier.FIFTH_RELEASE)
     cluster.start()
     wait_until(lambda: cluster.wait_for_leader().command("SET", "old", 1) == "OK" and set(rules(cluster)) == {10}, 40, "rules 10")
     for node in cluster.nodes:
-        restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
+        restart_with(cluster, node, earlier.released(earlier.SIXTH_RELEASE))
     assert set(rules(cluster)) == {10}
 
 
-def keep_way_back_open(cluster):
-    """A member of the last release takes part in a new cluster's first write. So that release can read all later data."""
+def keep_way_back_open(cluster, release):
+    """A member of that release takes part in a new cluster's first write. So the release can read all later data."""
     node = cluster.followers()[0]
     binary = node.binary
-    restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
+    restart_with(cluster, node, earlier.released(release))
     assert cluster.wait_for_leader().command("SWAPDB", 0, 0) == "OK"
-    wait_until(lambda: (status := node.status())["rules_version"] == status["rules_known"], 40, "the rules of the last release")
+    wait_until(lambda: (status := node.status())["rules_version"] == status["rules_known"], 40, "the rules of that release")
     restart_with(cluster, node, binary)
 
 

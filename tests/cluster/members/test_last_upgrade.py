@@ -18,7 +18,7 @@ from kvcli import command, kvcli
 from kvd_cluster import kvd_binary, wait_until
 from resp import Connection, ConnectionLost, encode_command
 from test_upgrade import LAST_RULES, PlainLoad, check_all, finalize_with_a_member_down, roll, start_rolling, tell_gaps, wait_for_rules
-from upgrades import expect_no_way_back, let_lead, plain, restart_with, rules
+from upgrades import expect_no_way_back, let_lead, plain, pretender, restart_with, rules
 from workload import Workload
 
 RULES_AFTER = 12
@@ -204,7 +204,8 @@ def begin_gateway(cluster, binary):
 
 
 @pytest.mark.seconds(400)
-@pytest.mark.parametrize("release, its_rules", [(earlier.LAST_RELEASE, LAST_RULES)])
+@pytest.mark.parametrize("release, its_rules", [(earlier.LAST_RELEASE, LAST_RULES),
+                                                pytest.param(earlier.SIXTH_RELEASE, 11, marks=pytest.mark.oldest_releases)])
 def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgrade_is_finalized(release, its_rules, capsys):
     """If the release has the same cluster version, there is nothing to finalize, and the way back stays open."""
     released, rises = earlier.released(release), its_rules < RULES_AFTER
@@ -282,6 +283,10 @@ def test_members_go_up_and_down_and_up_and_act_as_the_old_release_until_the_upgr
 
 
 def test_the_status_shows_mixed_releases_and_then_asks_to_finalize():
+    """The last release has this cluster version, so only the next one brings something to finalize."""
+    def has_no_advice():
+        return (done := kvcli(cluster.nodes, "status")).returncode == 0 and not re.search("finalize|runs 0", done.stdout)
+
     with Growing(3, 3, SETTINGS) as cluster:
         for node in cluster.nodes:
             node.binary = earlier.released(earlier.LAST_RELEASE)
@@ -289,10 +294,12 @@ def test_the_status_shows_mixed_releases_and_then_asks_to_finalize():
         cluster.wait_for_leader().command("SET", "k", "v")
         new, *old = cluster.nodes
         restart_with(cluster, new, None)
-        wait_until(lambda: "and node 2 runs 0.6.0" in kvcli(cluster.nodes, "status").stdout, 20, "mixed releases", 0.2)
+        wait_until(lambda: "and node 2 runs 0.7.0" in kvcli(cluster.nodes, "status").stdout, 20, "mixed releases", 0.2)
         for node in old:
             restart_with(cluster, node, None)
+        wait_until(has_no_advice, 20, "a status without advice", 0.2)
+        for node in cluster.nodes:
+            restart_with(cluster, node, pretender("kvd-newer"))
         wait_until(lambda: "finalize" in kvcli(cluster.nodes, "status").stdout, 20, "the advice to finalize", 0.2)
         wait_until(lambda: kvcli(cluster.nodes, "finalize").returncode == 0, 20, "the upgrade is finalized", 0.2)
-        wait_until(lambda: (done := kvcli(cluster.nodes, "status")).returncode == 0 and not re.search("finalize|runs 0", done.stdout),
-                   20, "a status without advice", 0.2)
+        wait_until(has_no_advice, 20, "a status without advice", 0.2)

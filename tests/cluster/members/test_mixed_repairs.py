@@ -21,7 +21,7 @@ def begin(cluster, is_new):
         node.binary = other
     cluster.start()
     if not is_new:
-        keep_way_back_open(cluster)
+        keep_way_back_open(cluster, earlier.LAST_RELEASE)
     fill(cluster)
     node = cluster.followers()[0]
     restart(node, own)

@@ -25,7 +25,7 @@ from resp import ConnectionLost, ReplyTimeout
 from upgrades import end_cleanly, let_lead, plain, pretender, restart_with, rules, start_unfinalized
 from workload import WriterLoad, Workload, describe_times
 
-LAST_RULES = 11  # of the last release
+LAST_RULES = 12  # of the last release
 SERVED_RULES = 11  # older ones rise to these unasked
 
 
@@ -270,9 +270,9 @@ class DrawingLoad(PlainLoad):
 @pytest.mark.oldest_releases
 @pytest.mark.seconds(300)
 @pytest.mark.parametrize("first", ["leads", "follows"])
-def test_an_older_release_is_upgraded_by_way_of_the_last_one_which_was_never_finalized(first, capsys):
+def test_an_older_release_is_upgraded_by_way_of_0_6_0_which_was_never_finalized(first, capsys):
     """Under load, at all kinds of listeners. The first new node has the rules raised, and the way back stays open."""
-    last = earlier.released(earlier.LAST_RELEASE)
+    last = earlier.released(earlier.SIXTH_RELEASE)
     with Growing(3, 3, {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "64KiB"}, plain=True) as cluster:
         with start_rolling(cluster, earlier.released(earlier.FIFTH_RELEASE)) as load:
             load.wait_for_success(0, wait_until)
@@ -313,7 +313,7 @@ def test_an_older_release_is_upgraded_by_way_of_the_last_one_which_was_never_fin
 
 @pytest.mark.oldest_releases
 @pytest.mark.seconds(200)
-def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_the_last_release_alone():
+def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_0_6_0_alone():
     """That leader cannot raise the rules while a member is away. It would hand over at each command that needs them."""
     with Growing(5, 5, STEADY, plain=True) as cluster:
         start_unfinalized(cluster)

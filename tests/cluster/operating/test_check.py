@@ -112,11 +112,13 @@ def test_a_slow_link():
 
 
 @pytest.mark.seconds(900)
-def test_mixed_releases():
+@pytest.mark.parametrize("release, more", [(earlier.LAST_RELEASE, set()),
+                                           pytest.param(earlier.SIXTH_RELEASE, {("links-not-checked", None)}, marks=pytest.mark.oldest_releases)])
+def test_mixed_releases(release, more):
     with Cluster(3, STEADY, start=False) as cluster:
-        cluster.node(3).binary = earlier.released(earlier.LAST_RELEASE)
+        cluster.node(3).binary = earlier.released(release)
         cluster.start()
-        expect(cluster, {("mixed-releases", None), ("links-not-checked", None)})
+        expect(cluster, {("mixed-releases", None), *more})
 
 
 @pytest.mark.parametrize("state, code", [("TIME_OK", 0), ("TIME_ERROR", 1)])

@@ -165,20 +165,22 @@ def test_the_archive_and_the_web_ui_do_not_count(tmp_path):
         assert reads()[0] > reads_before[0] and counted_after("third")["get"] == before.get("get", 0) + 1
 
 
-@pytest.mark.parametrize("old", [None, "node", "gateway"])
-def test_processes_and_gateways_are_shown_if_they_tell(old):
-    """With a node or a gateway of the last release, requests work and its figures are missing."""
+@pytest.mark.parametrize("old, release", [(None, None), ("node", earlier.LAST_RELEASE), ("gateway", earlier.LAST_RELEASE),
+                                          *(pytest.param(who, earlier.SIXTH_RELEASE, marks=pytest.mark.oldest_releases) for who in ("node", "gateway"))])
+def test_processes_and_gateways_are_shown_if_they_tell(old, release):
+    """With a node or a gateway of 0.6.0, requests work and its figures are missing."""
+    silent = old if release == earlier.SIXTH_RELEASE else None
     with Cluster(1, start=False) as cluster:
         node, gateway = cluster.node(1), Gateway(cluster, name="shop")
-        node.binary, gateway.binary = (earlier.released(earlier.LAST_RELEASE) if old == who else kvd_binary() for who in ("node", "gateway"))
+        node.binary, gateway.binary = (earlier.released(release) if old == who else kvd_binary() for who in ("node", "gateway"))
         cluster.start()
         with gateway, gateway.connect() as client:
             end_ms = top(node)["span_ms"] + 3000
             wait_until(lambda: client.command("SET", "k", "v") == "OK" and top(node)["span_ms"] >= end_ms, 20, "three seconds", 0.2)
             shown, text = top(node), kvcli([node], "top").stdout
             assert gateway.metric("failovers_total") == 0
-    assert (shown["nodes"][0].get("memory_bytes", 0) > 1 << 20) == ("MiB" in text and "  node 1\n" in text) == (old != "node")
-    assert [row["name"] for row in shown.get("gateways", [])] == ([] if old else ["shop"])
-    if not old:
+    assert (shown["nodes"][0].get("memory_bytes", 0) > 1 << 20) == ("MiB" in text and "  node 1\n" in text) == (silent != "node")
+    assert [row["name"] for row in shown.get("gateways", [])] == ([] if silent else ["shop"])
+    if not silent:
         times = shown["gateways"][0]["times_us"]
         assert times["write"] > 0 and 0 < times["network"] < 10 ** 6 and times["read"] is None and "  gateway shop\n" in text

@@ -15,9 +15,10 @@ from upgrades import let_lead, restart_with
 @pytest.mark.seconds(300)
 @pytest.mark.parametrize("in_doubt", ["lose", "put-back"])
 @pytest.mark.parametrize("first, between, rules", [
-    pytest.param(earlier.THIRD_RELEASE, [earlier.FOURTH_RELEASE, earlier.FIFTH_RELEASE, earlier.LAST_RELEASE], 10, marks=pytest.mark.oldest_releases),
-    pytest.param(earlier.FOURTH_RELEASE, [earlier.FIFTH_RELEASE, earlier.LAST_RELEASE], 10, marks=pytest.mark.oldest_releases),
-    pytest.param(earlier.FIFTH_RELEASE, [earlier.LAST_RELEASE], 10, marks=pytest.mark.oldest_releases), (earlier.LAST_RELEASE, [], 11)])
+    pytest.param(earlier.THIRD_RELEASE, [earlier.FOURTH_RELEASE, earlier.FIFTH_RELEASE, earlier.SIXTH_RELEASE], 10, marks=pytest.mark.oldest_releases),
+    pytest.param(earlier.FOURTH_RELEASE, [earlier.FIFTH_RELEASE, earlier.SIXTH_RELEASE], 10, marks=pytest.mark.oldest_releases),
+    pytest.param(earlier.FIFTH_RELEASE, [earlier.SIXTH_RELEASE], 10, marks=pytest.mark.oldest_releases),
+    pytest.param(earlier.SIXTH_RELEASE, [earlier.LAST_RELEASE], 11, marks=pytest.mark.oldest_releases), (earlier.LAST_RELEASE, [], 12)])
 def test_a_rolling_upgrade_loses_no_job(first, between, rules, in_doubt):
     """Also by way of a release that was never finalized. At version 8 blocked clients ask again by themselves, and their pops meet the rise."""
     released = earlier.released(first)
@@ -36,7 +37,7 @@ def test_a_rolling_upgrade_loses_no_job(first, between, rules, in_doubt):
                 restart_with(cluster, node, kvd_binary())
                 jobs.go_on()
                 let_lead(cluster, node)
-            assert cluster.leader().status()["rules_version"] == 11
+            assert cluster.leader().status()["rules_version"] == max(rules, 11)
             wait_until(lambda: kvcli(cluster.nodes, "finalize").returncode == 0, 20, "the upgrade is finalized")
             jobs.check()
 
