@@ -18,6 +18,12 @@
 /* The byte of FRAME_PING: why the gateway could not come again. */
 enum { GATEWAY_LOCKOUT_LOGIN = 1, GATEWAY_LOCKOUT_CONNECTION = 2 };
 
+/* The byte of FRAME_HANG_UP: the application has waited in an outage, or at a silent node, before it left.
+ * Then no further write of its lane begins, even one that was sent before this frame. Each is answered with
+ * -CLUSTERDOWN. If one has left the node and is not decided soon, the node closes the gateway's connection.
+ * Flights with FLIGHT_PUTS_BACK still run. Nodes before 0.8.0 skip the byte. */
+enum { HANG_UP_HAS_GIVEN_UP = 1 };
+
 /* In the reply to GATEWAY NODES, before the id of each cluster that this one has replaced. Older gateways
  * take the two words for a bad address. */
 #define GATEWAY_REPLACES " replaces "
@@ -56,7 +62,7 @@ enum frame_kind {
     FRAME_OLD_OPEN, /* of a gateway before 0.5.0: its clients get an error */
     FRAME_FLIGHT,   /* struct frame_flight */
     FRAME_CREDIT,   /* u32: so many more bytes may come */
-    FRAME_HANG_UP,  /* the application has left: its blocking command ends */
+    FRAME_HANG_UP,  /* the application has left: its blocking command ends. A u8 may follow */
     FRAME_PING, /* u8 lockout. A u64 of the gateway's clock may follow, and then its load (load_report.h) */
     FRAME_RELEASE, /* struct frame_release for each lane */
     FRAME_LEAVE,   /* the gateway stops for good */

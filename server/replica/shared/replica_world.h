@@ -108,6 +108,8 @@ struct replica_io {
     void (*client_ready)(void *context, struct replica_client *client, void *connection);
     /* Its client has closed this socket, although that has not been read yet. May be NULL. */
     bool (*has_hung_up)(int file_descriptor);
+    /* Of such a socket: the time from its last bytes to its end. 0: it is not known. May be NULL. */
+    uint64_t (*silence_before_end_ms)(int file_descriptor);
     /* True: much input is arriving, and the end of the connection may be behind it. It is read for a moment,
      * even if the replica wants no input. Ask again soon. May be NULL. */
     bool (*read_ahead)(void *connection);

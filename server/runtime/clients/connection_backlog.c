@@ -74,7 +74,7 @@ bool connection_read_ahead(void *context)
     if (flow->busy_ms != 0) {
         flow->ahead_until_ms = flow->busy_ms + 2 * ((uint64_t)LOOK_MS + socket_round_trip_ms(file));
     }
-    return is_read_ahead(connection);
+    return is_read_ahead(connection) || connection->on_resume_list;
 }
 
 bool connection_is_read_on(struct connection *connection)

@@ -313,6 +313,7 @@ struct replica_io runtime_io(struct runtime *runtime)
         .note_removed = io_note_removed,
         .read_credential = io_read_credential,
         .has_hung_up = socket_has_hung_up,
+        .silence_before_end_ms = socket_silence_before_end_ms,
         .read_ahead = connection_read_ahead,
         .has_unaccepted = io_has_unaccepted,
     };

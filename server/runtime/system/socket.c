@@ -263,6 +263,19 @@ bool socket_has_hung_up(int file)
     return poll(&(struct pollfd){.fd = file, .events = POLLRDHUP}, 1, 0) > 0;
 }
 
+/* The end carries an ACK, and no data. But if we have sent something since, the last ACK may be for that. */
+uint64_t socket_silence_before_end_ms(int file)
+{
+    struct tcp_info info = {0};
+
+    if (getsockopt(file, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info}) != 0 ||
+        info.tcpi_last_data_sent < info.tcpi_last_data_recv ||
+        info.tcpi_last_data_recv < info.tcpi_last_ack_recv) {
+        return 0;
+    }
+    return info.tcpi_last_data_recv - info.tcpi_last_ack_recv;
+}
+
 uint64_t socket_input_age_ms(int file)
 {
     struct tcp_info info = {0};

@@ -37,6 +37,9 @@ void socket_format_peer_ip(int file, char to[SOCKET_IP_BYTES_MAX]);
 bool socket_is_from_here(int file);
 /* The other side has closed or reset it. What it has sent may still be unread. */
 bool socket_has_hung_up(int file);
+/* Of such a socket: the time from its last bytes to its end. 0: it is not known. The last word of TLS counts
+ * as bytes. */
+uint64_t socket_silence_before_end_ms(int file);
 size_t socket_unread_bytes(int file);
 uint32_t socket_round_trip_ms(int file); /* 0: it is not known */
 

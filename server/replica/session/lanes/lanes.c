@@ -5,6 +5,7 @@
 #include "ended_subscriptions.h"
 #include "lane_opening.h"
 #include "lane_state.h"
+#include "late_writes.h"
 #include "logged_way.h"
 #include "minimum.h"
 #include "request_sizes.h"
@@ -323,6 +324,9 @@ bool lanes_take_frame(struct gateway_link *link, struct frame frame)
     if (frame.kind == FRAME_CLOSE) {
         replica_client_close(client->replica, client);
     } else if (frame.kind == FRAME_HANG_UP) {
+        if (frame.body.size > 0 && frame.body.bytes[0] == HANG_UP_HAS_GIVEN_UP) {
+            late_writes_give_up(client);
+        }
         client->has_hung_up = true;
         client_mark_ready(client->replica, client);
     } else if (frame.kind == FRAME_CREDIT && frame_take_fixed(&frame.body, &credit, sizeof credit)) {
@@ -511,6 +515,7 @@ void lanes_close_all(struct gateway_link *link)
                 logged_way_note_lost_gateway(link->client->replica);
             }
             link->lanes[i]->client->subscribers->subscriber.ended = NULL; /* all messages are logged now */
+            late_writes_give_up(link->lanes[i]->client);
             replica_client_close(link->client->replica, link->lanes[i]->client);
         }
     }

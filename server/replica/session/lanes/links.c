@@ -10,6 +10,7 @@
 #include "gateway_row.h"
 #include "gateway_story.h"
 #include "internal_writes.h"
+#include "late_writes.h"
 #include "link_facts.h"
 #include "logged_way.h"
 #include "membership.h"
@@ -282,6 +283,7 @@ bool links_take_frames(struct gateway_link *link, const struct argument *argumen
     struct frame frame;
     bool is_sound = count == 1 && link->is.id != 0;
     link->had_secret = false;
+    late_writes_note_frames(client);
     client->info.last_command_ms = client->replica->now_ms;
     while (is_sound && rest.size > 0 && !client->closing) {
         is_sound = frame_take(&rest, &frame) && take_frame(link, frame);

@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "batch.h"
+#include "late_writes.h"
 #include "logged_way.h"
 #include "subscribers.h"
 
@@ -229,6 +230,7 @@ static uint64_t send_frames(struct attempt *attempt)
 static bool may_try(struct replica *replica, const struct replica_client *client)
 {
     return !replica->batches->is_paused && gateway_table_admits(replica->gateways, &client->lane.mark) &&
+           !late_writes_are_dropped(client) && !late_writes_is_read_ahead(client) &&
            logged_way_has_shortcut(replica);
 }
 

@@ -2,6 +2,7 @@
  * client that asks for more than it reads is cut off. Clients that take nothing at all come first.
  */
 #include "client.h"
+#include "late_writes.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "request_sizes.h"
@@ -68,7 +69,8 @@ void client_maybe_spare_error(struct replica *replica, struct replica_client *cl
                            client->info.is_plain && !client->info.is_administrator &&
                            client->kind != CLIENT_REMOTE && client_is_connected(client) &&
                            client_takes_replies(client);
-    if (is_spared && (strncmp(error, "CLUSTERDOWN ", strlen("CLUSTERDOWN ")) == 0 ||
+    const bool wants_other_node = !client_is_lane(client) || !late_writes_has_given_up(client);
+    if (is_spared && ((wants_other_node && strncmp(error, "CLUSTERDOWN ", strlen("CLUSTERDOWN ")) == 0) ||
                       strncmp(error, "UNKNOWN ", strlen("UNKNOWN ")) == 0)) {
         client_cut_off(replica, client);
         client_send_gateway_away(replica, client);

@@ -24,7 +24,6 @@
 #include "batch.h"
 #include "client.h"
 #include "forwarding.h"
-#include "late_writes.h"
 #include "membership.h"
 #include "replica_state.h"
 
@@ -82,9 +81,6 @@ uint64_t patience_due_ms(const struct replica *replica, const struct replica_cli
     uint64_t limit_ms = replica->options.command_timeout_ms;
     uint64_t due_ms = client_slot(client, number)->waiting_since_ms + limit_ms;
     bool could_be_answered = !client->open || number == client->first_slot;
-    if (late_writes_are_dropped(client) && late_writes_include(client_slot(client, number)->command)) {
-        return replica->now_ms;
-    }
     if (replica->now_ms < client_patient_until_ms(client)) {
         return replica->now_ms + LATE_LOOK_MS;
     }

@@ -12,6 +12,7 @@
 #include "blocked_reads.h"
 #include "client.h"
 #include "cold_reads.h"
+#include "late_writes.h"
 #include "minimum.h"
 #include "old_rights.h"
 #include "page_reads.h"
@@ -91,11 +92,12 @@ static bool run(struct replica *replica, struct reader *reader)
     if (reader_drop_if_closed(replica, *reader)) {
         return true;
     }
-    if (has_waited_too_long(replica, *reader)) {
+    const struct slot *slot = client_slot(client, number);
+    if (has_waited_too_long(replica, *reader) ||
+        (slot->state == SLOT_SCRIPT && late_writes_are_dropped(client))) {
         client_answer_error(replica, client, number, REPLICA_CLUSTERDOWN_ERROR);
         return true;
     }
-    const struct slot *slot = client_slot(client, number);
     assert((slot->state == SLOT_READING || slot->state == SLOT_SCRIPT) && slot->encoded != NULL);
     if (slot->state == SLOT_SCRIPT) {
         run_script(replica, client, number);

@@ -12,6 +12,7 @@
 #include "disk_space.h"
 #include "hidden_request.h"
 #include "lanes.h"
+#include "late_writes.h"
 #include "links.h"
 #include "logged_way.h"
 #include "modules.h"
@@ -561,11 +562,13 @@ void replica_client_deny(struct replica *replica, struct replica_client *client,
 
 void replica_client_hang_up(struct replica *replica, struct replica_client *client)
 {
+    late_writes_note_end(client);
     client->has_hung_up = true;
     client_mark_ready(replica, client);
 }
 
 void replica_client_end_of_input(struct replica *replica, struct replica_client *client)
 {
+    late_writes_note_end(client);
     answer_last(replica, client, "+", true);
 }

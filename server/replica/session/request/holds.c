@@ -16,11 +16,11 @@
 #include "subscribers.h"
 #include "writes_in_flight.h"
 
-/* The clients of a gateway end with its connection. */
+/* The clients of a gateway that still wait end with its connection. */
 static enum wait_reason drop(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
-    if (!request_may(request, STEP_ALONE) || client_is_lane(client)) {
+    if (!request_may(request, STEP_ALONE) || (client_is_lane(client) && !late_writes_has_given_up(client))) {
         return WAIT_ORDER;
     }
     if (late_writes_are_dropped(client)) {
