@@ -120,9 +120,10 @@ static void on_terminal(evutil_socket_t file, short what, void *context)
 /* The next line stays unread while an order waits. In the background, it looks again after a while. */
 static void follow_terminal(struct dev_control *control)
 {
-    if (control->typed[0] != '\0' && run(control, control->typed, stdout) != DEV_NOT_YET) {
+    FILE *reply = control->story->cluster->output->file;
+    if (control->typed[0] != '\0' && run(control, control->typed, reply) != DEV_NOT_YET) {
         control->typed[0] = '\0';
-        (void)fflush(stdout);
+        (void)fflush(reply);
     }
     if (control->reads_terminal && control->typed[0] == '\0' &&
         !event_pending(control->terminal, EV_READ | EV_TIMEOUT, NULL)) {

@@ -6,13 +6,69 @@
 #include "config_internal.h"
 #include "data_directory.h"
 #include "dev_output.h"
+#include "gateway_settings.h"
 
 #include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-static void take_settings(struct dev_launch *launch, const struct config *config)
+/* ---- the user's settings ---- */
+
+#define FOR_EACH_NODE      "kvd dev sets it for each node."
+#define NO_CLUSTER_TO_JOIN "kvd dev forms a cluster of its own."
+#define OWN_PORTS          "each node needs a port of its own. Use --port and --bind."
+#define READS_LOGS         "kvd dev reads the log as text."
+
+/* A setting that kvd dev chooses itself. Each list ends with an empty row. */
+struct choice {
+    const char *name, *reason;
+};
+
+static const struct choice NODE_CHOICES[] = {{"id", FOR_EACH_NODE},
+                                             {"data", "each node needs a folder of its own. Use --data."},
+                                             {"admin-socket", FOR_EACH_NODE},
+                                             {"bus-listen", FOR_EACH_NODE},
+                                             {"cluster", FOR_EACH_NODE},
+                                             {"member-addresses", FOR_EACH_NODE},
+                                             {"join", NO_CLUSTER_TO_JOIN},
+                                             {"join-as", NO_CLUSTER_TO_JOIN},
+                                             {"listen", OWN_PORTS},
+                                             {"plain-listen", OWN_PORTS},
+                                             {"http-listen", OWN_PORTS},
+                                             {"sentinel-listen", OWN_PORTS},
+                                             {"role-listen", OWN_PORTS},
+                                             {"log-format", READS_LOGS},
+                                             {0}};
+
+static const struct choice GATEWAY_CHOICES[] = {
+    {"listen", "the gateway listens 40 above --port, on the address of --bind. For 6379, use --port 6339."},
+    {"nodes", "kvd dev gives the gateway its own nodes."},
+    {"log-format", READS_LOGS},
+    {0}};
+
+static void refuse_choices(const struct config *config, const struct choice *choices,
+                           struct config_errors *errors)
+{
+    for (; choices->name != NULL; choices++) {
+        if (config_is_set(config, choices->name)) {
+            config_complain(config, errors, choices->name, "cannot be given: %s", choices->reason);
+        }
+    }
+}
+
+/* The image sets these for a node that runs alone (deploy/Dockerfile). They are no wish of the user. */
+static void add_all_but_those_of_image(struct dev_words *to, char *const *environment)
+{
+    for (; *environment != NULL; environment++) {
+        if (strcmp(*environment, "KVD_DATA=/var/lib/kvd") != 0 &&
+            strcmp(*environment, "KVD_LISTEN=0.0.0.0:7000") != 0) {
+            dev_words_add(to, "%s", *environment);
+        }
+    }
+}
+
+static void take_node_settings(struct dev_launch *launch, const struct config *config)
 {
     if (config->requirepass[0] != '\0') {
         char hidden[CONFIG_HIDDEN_PASSWORD_BYTES + 1];
@@ -20,7 +76,8 @@ static void take_settings(struct dev_launch *launch, const struct config *config
         launch->password =
             strcmp(hidden, config->requirepass) != 0 ? allocate_format("%s", config->requirepass) : NULL;
     }
-    launch->wants_debug_log = config->log_level == REPLICA_LOG_DEBUG;
+    launch->node_log_level = (enum replica_log_level)config->log_level;
+    launch->chooses_priorities = !config_is_set(config, "leader-priority");
     /* Temporary data may have to fit into a container's /dev/shm. */
     if (launch->options->data == NULL && !config_is_set(config, "disk-reserve")) {
         dev_words_add(&launch->defaults, "--disk-reserve=1MiB");
@@ -30,23 +87,21 @@ static void take_settings(struct dev_launch *launch, const struct config *config
     }
 }
 
-bool dev_launch_init(struct dev_launch *launch)
+static bool read_node_settings(struct dev_launch *launch)
 {
-    launch->program = realpath("/proc/self/exe", NULL);
-    if (launch->program == NULL) {
-        return dev_output_fail("cannot find its own program, /proc/self/exe: %s", strerror(errno));
-    }
-    struct dev_words arguments = {0};
+    struct dev_words arguments = {0}, environment = {0};
     struct config config;
     struct config_errors errors;
     enum config_request request;
     dev_words_add(&arguments, "kvd");
     dev_words_add_all(&arguments, launch->options->node_flags.items);
+    add_all_but_those_of_image(&environment, launch->environment);
     (void)config_read_values(&config, &CONFIG_NODE_TABLE, (int)arguments.count, arguments.items,
-                             launch->environment, &request, &errors);
+                             environment.items, &request, &errors);
+    refuse_choices(&config, NODE_CHOICES, &errors);
     const bool is_sound = errors.count == 0 && request == CONFIG_RUN;
     if (is_sound) {
-        take_settings(launch, &config);
+        take_node_settings(launch, &config);
     } else {
         (void)dev_output_fail(
             "bad settings:\n%s\nkvd dev --help lists its own flags, and kvd --help the others.",
@@ -54,8 +109,40 @@ bool dev_launch_init(struct dev_launch *launch)
     }
     config_errors_deinit(&errors);
     config_deinit(&config);
+    dev_words_deinit(&environment);
     dev_words_deinit(&arguments);
     return is_sound;
+}
+
+static bool read_gateway_settings(struct dev_launch *launch)
+{
+    struct gateway_settings *settings = allocate_zeroed(1, sizeof *settings);
+    const struct config *config = &settings->config;
+    struct config_errors errors = {0};
+    char name[] = "gateway";
+    bool is_sound =
+        gateway_settings_read(settings, 1, (char *[]){name, NULL}, launch->environment, &(int){0});
+    refuse_choices(config, GATEWAY_CHOICES, &errors);
+    if (errors.count > 0) {
+        is_sound = dev_output_fail("bad settings of the gateway:\n%s", errors.text);
+    }
+    launch->gateway_log_level = (enum replica_log_level)config->log_level;
+    launch->names_gateway = !config_is_set(config, "name");
+    launch->gives_gateway_password = launch->password != NULL && !config_is_set(config, "password") &&
+                                     !config_is_set(config, "password-file");
+    config_errors_deinit(&errors);
+    config_deinit(&settings->config);
+    free(settings);
+    return is_sound;
+}
+
+bool dev_launch_init(struct dev_launch *launch)
+{
+    launch->program = realpath("/proc/self/exe", NULL);
+    if (launch->program == NULL) {
+        return dev_output_fail("cannot find its own program, /proc/self/exe: %s", strerror(errno));
+    }
+    return read_node_settings(launch) && read_gateway_settings(launch);
 }
 
 void dev_launch_deinit(struct dev_launch *launch)
@@ -67,8 +154,10 @@ void dev_launch_deinit(struct dev_launch *launch)
 
 bool dev_launch_prefers_first(const struct dev_launch *launch)
 {
-    return launch->options->command == NULL && !launch->options->has_faults;
+    return launch->options->command == NULL && !launch->options->has_faults && launch->chooses_priorities;
 }
+
+/* ---- arguments and environments ---- */
 
 struct list {
     char text[DEV_NODES_MAX * (sizeof(struct dev_hosts) + 16)];
@@ -92,11 +181,11 @@ static struct list list_nodes(const struct dev_ports *ports, enum dev_port kind)
     return list;
 }
 
-/* The story is told from the logs. The last of two equal flags counts. */
-static void add_log_flags(const struct dev_launch *launch, struct dev_words *arguments)
+/* The story is told from the logs, so it leaves out itself what the user does not want to see. The last of two equal flags counts. */
+static void add_log_flags(enum replica_log_level level, struct dev_words *arguments)
 {
     dev_words_add(arguments, "--log-format=text");
-    dev_words_add(arguments, "--log-level=%s", launch->wants_debug_log ? "debug" : "info");
+    dev_words_add(arguments, "--log-level=%s", level == REPLICA_LOG_DEBUG ? "debug" : "info");
 }
 
 void dev_launch_node(const struct dev_launch *launch, unsigned node, struct dev_words *arguments,
@@ -125,10 +214,12 @@ void dev_launch_node(const struct dev_launch *launch, unsigned node, struct dev_
         dev_words_add(arguments, "--%s=%s:%u", listeners[i].flag, ports->hosts.listening,
                       dev_ports_of(ports, listeners[i].kind, node));
     }
-    dev_words_add(arguments, "--leader-priority=%d", node == 1 && dev_launch_prefers_first(launch));
+    if (node == 1 && dev_launch_prefers_first(launch)) {
+        dev_words_add(arguments, "--leader-priority=1");
+    }
     dev_words_add_all(arguments, launch->defaults.items);
     dev_words_add_all(arguments, launch->options->node_flags.items);
-    add_log_flags(launch, arguments);
+    add_log_flags(launch->node_log_level, arguments);
     dev_words_add_all(environment, launch->environment);
 }
 
@@ -137,14 +228,15 @@ void dev_launch_gateway(const struct dev_launch *launch, struct dev_words *argum
 {
     dev_words_add(arguments, "%s", launch->program);
     dev_words_add(arguments, "gateway");
-    dev_words_add(arguments, "--name=local");
+    if (launch->names_gateway) {
+        dev_words_add(arguments, "--name=local");
+    }
     dev_words_add(arguments, "--listen=%s:%u", launch->ports->hosts.listening,
                   dev_ports_of(launch->ports, DEV_PORT_GATEWAY, 1));
     dev_words_add(arguments, "--nodes=%s", list_nodes(launch->ports, DEV_PORT_CLUSTER).text);
-    add_log_flags(launch, arguments);
+    add_log_flags(launch->gateway_log_level, arguments);
     dev_words_add_all(environment, launch->environment);
-    if (launch->password != NULL && getenv(CONFIG_GATEWAY_PREFIX "PASSWORD") == NULL &&
-        getenv(CONFIG_GATEWAY_PREFIX "PASSWORD_FILE") == NULL) {
+    if (launch->gives_gateway_password) {
         dev_words_set(environment, CONFIG_GATEWAY_PREFIX "PASSWORD", launch->password);
     }
 }

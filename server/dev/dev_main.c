@@ -36,6 +36,7 @@ struct dev {
     bool has_terminal, is_ready, was_interrupted;
     unsigned gateway_looks; /* at which a node led, and the gateway had none */
     pid_t command;          /* 0: it does not run */
+    uint64_t stopped_ms;    /* when the cluster was told to */
     int exit_code;          /* -1: it depends on how the nodes end */
 };
 
@@ -45,10 +46,8 @@ static void stop(struct dev *dev, int exit_code)
         return;
     }
     dev->exit_code = exit_code;
-    dev_cluster_stop(&dev->cluster); /* first of all: nobody may be left who reads the output */
-    if (dev->options->has_faults && dev->is_ready) {
-        dev_faults_sum_up(&dev->faults);
-    }
+    dev->stopped_ms = dev_output_now_ms();
+    dev_cluster_stop(&dev->cluster);
 }
 
 /* ---- signals ---- */
@@ -238,13 +237,13 @@ static int run(const struct dev_launch *launch, int signals)
         (void)dev_output_fail("cannot start: %s", strerror(errno));
         return EXIT_FAILED;
     }
-    dev_output_init(&dev.output, options->command != NULL);
+    dev_output_init(&dev.output, base, options->command != NULL);
     dev_cluster_init(&dev.cluster, base, launch, &dev.output);
     dev_story_init(&dev.story, &dev.cluster);
     dev_control_init(&dev.control, &dev.story, dev.has_terminal);
     dev_faults_init(&dev.faults, &dev.story, options->has_seed ? options->seed : draw_seed());
     if (options->command == NULL) {
-        dev_banner_print(launch, dev.has_terminal, stdout);
+        dev_banner_print(launch, dev.has_terminal, dev.output.file);
     }
     serve(&dev, signals);
     if (options->command == NULL && dev.exit_code < 0) {
@@ -252,9 +251,13 @@ static int run(const struct dev_launch *launch, int signals)
                        options->data != NULL ? " Its data is in " : "",
                        options->data != NULL ? launch->folder->path : "");
     }
+    if (options->has_faults && dev.is_ready) {
+        dev_faults_sum_up(&dev.faults, dev.stopped_ms);
+    }
     dev_faults_deinit(&dev.faults);
     dev_control_deinit(&dev.control);
     dev_story_deinit(&dev.story);
+    dev_output_deinit(&dev.output);
     event_base_free(base);
     if (dev.was_interrupted && dev.exit_code == EXIT_SIGNALLED + SIGINT) {
         (void)raise(SIGINT); /* it waits for close_signals(). A shell's loop ends only if we die of it */

@@ -15,7 +15,7 @@ static const char HELP[] =
     "\n"
     "  kvd dev                      runs three nodes and a gateway, until Ctrl-C\n"
     "  kvd dev -- COMMAND           runs the command with REDIS_URL set, and ends with its exit code\n"
-    "  kvd dev --faults -- COMMAND  the same, through failovers\n"
+    "  kvd dev --faults -- COMMAND  the same, through failovers and outages\n"
     "\n"
     "  --nodes NUMBER   how many nodes, 1 to 7. Default: 3, or as many as --data has\n"
     "  --data FOLDER    keeps the data there. Default: a temporary folder, which is removed at the end\n"
@@ -23,11 +23,14 @@ static const char HELP[] =
     "                   and there is no command; otherwise any free ports\n"
     "  --bind ADDRESS   where to listen; 0.0.0.0 is every interface. Default: " HOST_VARIABLE
     ", or 127.0.0.1\n"
-    "  --faults         kills, freezes and restarts the leader, again and again\n"
+    "  --faults         kills, freezes and restarts the leader, again and again. It also makes outages of\n"
+    "                   7 s, in which no majority runs. Its last line says what it has not tried\n"
     "  --seed NUMBER    repeats the faults of an earlier run\n"
     "  --verbose        shows the logs of the nodes and the gateway\n"
     "\n"
     "All other flags go to each node, such as --maxmemory 100mb. kvd --help lists them.\n"
+    "The gateway takes its variables, such as KVD_GATEWAY_OUTAGE_TIMEOUT. kvd dev refuses the settings\n"
+    "that it chooses itself, such as KVD_GATEWAY_LISTEN.\n"
     "\n"
     "While it runs, type these on its terminal. A script puts \"kvd dev\" before them.\n";
 
@@ -87,23 +90,11 @@ static bool read_value(struct dev_options *options, const char *name, const char
 static bool read_flag(struct dev_options *options, char ***at, const char **port)
 {
     static const char *const with_value[] = {"--nodes", "--data", "--port", "--bind", "--seed", NULL};
-    static const char *const chosen_here[] = {"--id",         "--cluster",      "--join",
-                                              "--join-as",    "--bus-listen",   "--member-addresses",
-                                              "--log-format", "--admin-socket", NULL};
-    static const char *const ports[] = {"--listen",          "--plain-listen", "--http-listen",
-                                        "--sentinel-listen", "--role-listen",  NULL};
     const char *flag = *(*at)++, *equals = strchr(flag, '=');
     char name[64];
     (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(flag, "="), flag);
     if (is_among(name, with_value)) {
         return read_value(options, name, equals != NULL ? equals + 1 : **at != NULL ? *(*at)++ : NULL, port);
-    }
-    if (is_among(name, chosen_here)) {
-        return dev_output_fail("%s cannot be given: kvd dev sets it for each node", name);
-    }
-    if (is_among(name, ports)) {
-        return dev_output_fail("%s cannot be given: each node needs a port of its own. Use --port and --bind",
-                               name);
     }
     if (strcmp(flag, "--faults") == 0) {
         options->has_faults = true;

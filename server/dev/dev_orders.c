@@ -116,7 +116,7 @@ static enum dev_outcome act(struct dev_story *story, struct order order, FILE *r
         return DEV_DONE;
     }
     if (order.target == LEADER && (story->leader == 0 || cluster->processes[story->leader].is_ending)) {
-        if (story->has_majority) {
+        if (dev_story_expects_leader(story)) {
             return DEV_NOT_YET;
         }
         (void)fputs("No node leads.\n", reply);
@@ -161,7 +161,7 @@ enum dev_outcome dev_orders_run(struct dev_story *story, const char *line, FILE 
         (void)fputs("The cluster is stopping.\n", reply);
         return DEV_REFUSED;
     }
-    if (order.verb == WAIT && !story->has_majority) {
+    if (order.verb == WAIT && !dev_story_expects_leader(story)) {
         (void)fputs("No node can lead: too few of them run.\n", reply);
         return DEV_REFUSED;
     }

@@ -24,6 +24,11 @@ bool dev_story_takes_writes(const struct dev_story *story)
            runs(story, story->gateway_node);
 }
 
+bool dev_story_expects_leader(const struct dev_story *story)
+{
+    return story->has_majority || story->is_in_planned_outage;
+}
+
 bool dev_story_has_settled(const struct dev_story *story)
 {
     const struct dev_process *gateway = &story->cluster->processes[DEV_GATEWAY];
@@ -268,19 +273,31 @@ static void maybe_show_warning(struct dev_story *story, const struct dev_process
     SAY(story, "%s warns: %.*s%s", process->name, name_size, event, fields);
 }
 
+static enum replica_log_level level_of(const char *field)
+{
+    return is_event(field, "Z level=error")     ? REPLICA_LOG_ERROR
+           : is_event(field, "Z level=warning") ? REPLICA_LOG_WARNING
+           : is_event(field, "Z level=info")    ? REPLICA_LOG_INFO
+                                                : REPLICA_LOG_DEBUG;
+}
+
 static void on_line(void *context, const struct dev_process *process, const char *line)
 {
     struct dev_story *story = context;
     const char *level = strstr(line, "Z level="), *event = level != NULL ? strstr(level, " event=") : NULL;
-    const bool is_verbose = story->cluster->launch->options->is_verbose;
-    if (is_verbose || event == NULL) {
+    const struct dev_launch *launch = story->cluster->launch;
+    const bool is_verbose = launch->options->is_verbose;
+    const bool is_wanted =
+        event == NULL || level_of(level) >= (process->number == DEV_GATEWAY ? launch->gateway_log_level
+                                                                            : launch->node_log_level);
+    if (is_wanted && (is_verbose || event == NULL)) {
         SAY(story, "%s: %s", process->name, event != NULL ? level + 2 : line);
     }
     if (event == NULL || story->cluster->is_stopping) {
         return;
     }
     event += strlen(" event=");
-    if (!is_verbose && (is_event(level, "Z level=warning") || is_event(level, "Z level=error"))) {
+    if (is_wanted && !is_verbose && level_of(level) >= REPLICA_LOG_WARNING) {
         maybe_show_warning(story, process, event);
     }
     if (process->number == DEV_GATEWAY) {

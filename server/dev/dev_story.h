@@ -29,6 +29,7 @@ struct dev_story {
     unsigned gateway_node; /* 0: it has none */
     unsigned told_gateway_node;
     bool has_majority, is_whole;
+    bool is_in_planned_outage; /* --faults will bring the majority back */
     uint64_t outage_since_ms, longest_outage_ms;
     uint64_t warnings[DEV_STORY_WARNINGS_KEPT]; /* hashes of the last ones. All nodes give the same */
     unsigned warnings_count;
@@ -40,6 +41,8 @@ void dev_story_deinit(struct dev_story *story);
 
 /* A write through the gateway would succeed. */
 bool dev_story_takes_writes(const struct dev_story *story);
+/* A node leads, or one will without anybody's help. */
+bool dev_story_expects_leader(const struct dev_story *story);
 /* A node leads, and all processes that run are in step with it. */
 bool dev_story_has_settled(const struct dev_story *story);
 /* ... and all run. */

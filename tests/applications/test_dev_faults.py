@@ -1,4 +1,4 @@
-"""Under `kvd dev --faults`, a counter of redis-py and a queue of RQ lose nothing and double nothing. Both have the manual's settings."""
+"""Under `kvd dev --faults`, a counter of redis-py and a queue of RQ lose nothing and double nothing. Both wait out its outages."""
 
 import os
 import re
@@ -20,13 +20,13 @@ def test_a_counter_and_a_queue_survive_the_faults(scratch):
             story = ""
             for line in process.stderr:
                 story += line
-                if story.count("healthy again") >= int(os.environ.get("FAULTS", "6")):
+                if story.count("healthy again") >= int(os.environ.get("FAULTS", "8")):
                     enough.touch()
             assert process.wait(60 * PATIENCE) == 0, story
             counted, pushed = map(int, process.stdout.read().split())
         finally:
             process.kill()
-    faults = re.search(r"killed (\d+) times?, frozen (\d+) times?, and restarted (\d+)", story)
+    faults = re.search(r"killed (\d+) times?, frozen (\d+) times?, and restarted (\d+) times?\. There \w+ (\d+) whole outage", story)
     print(f"{counted} increments and {pushed} jobs; {faults[0]}")
     assert min(map(int, faults.groups())) >= 2 and counted > 100 and pushed > 20
     assert sorted(map(int, Path(scratch, "jobs").read_text().split())) == list(range(pushed))

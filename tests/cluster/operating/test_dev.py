@@ -1,6 +1,8 @@
 """kvd dev: on a terminal, for scripts, around a command, and with faults. `make run` is in limits/test_bounds.py."""
 
+import concurrent.futures
 import contextlib
+import fcntl
 import os
 import pty
 import re
@@ -10,16 +12,19 @@ import signal
 import socket
 import subprocess
 import sys
+import termios
 import time
 from pathlib import Path
 
 import pytest
 
 from kvcli import KVCLI
-from kvd_cluster import PATIENCE, deaf_to_nothing, free_ports, kvd_binary, release_ports, server_environment, wait_until
+from kvd_cluster import PATIENCE, REPOSITORY, deaf_to_nothing, free_ports, kvd_binary, release_ports, server_environment, wait_until
 from resp import Connection
 
 NOBODY = 65534
+OUTAGE_FIRST = 1  # a seed whose first fault is an outage
+OF_IMAGE = dict(re.findall(r" (KVD_(?!DEV_)\w+)=(\S+)", re.search("^ENV .*", Path(REPOSITORY, "deploy", "Dockerfile").read_text(), re.MULTILINE)[0]))
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="it needs root")
 
 
@@ -247,6 +252,83 @@ def test_the_preferred_leader_takes_the_lead_back(environment, dev, port):
         wait_until(lambda: "Node 1 leads" in dev("status", "--port", port).stdout, 60, "node 1", 0.2)
 
 
+# ---- while nobody reads ----
+
+def fill(file):
+    """Through a description of its own, so that the writes of kvd dev would still wait."""
+    own = os.open(f"/proc/self/fd/{file}", os.O_WRONLY | os.O_NONBLOCK)
+    with contextlib.suppress(BlockingIOError):
+        while True:
+            os.write(own, b"\n")
+    os.close(own)
+
+
+@pytest.fixture(params=["pipe", "socket", "stopped terminal", "full terminal"])
+def unread(request):
+    """An output that takes nothing more."""
+    if request.param == "pipe":
+        reader, writer = os.pipe()
+        fill(writer)
+    elif request.param == "socket":
+        ours, theirs = socket.socketpair()
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                theirs.send(b"\n" * 100, socket.MSG_DONTWAIT)
+        reader, writer = ours.detach(), theirs.detach()
+    else:
+        reader, writer = pty.openpty()
+        if request.param == "stopped terminal":
+            termios.tcflow(writer, termios.TCOOFF)
+        else:
+            fill(writer)
+            os.read(reader, 100)  # poll() may see room, but not for all
+    yield writer
+    os.close(reader)
+    os.close(writer)
+
+
+@pytest.mark.parametrize("command, code", [((), 0), (("--", "sleep", 200), 128 + signal.SIGTERM)], ids=["stdout", "stderr"])
+def test_it_takes_commands_and_signals_though_nobody_reads(environment, dev, port, unread, command, code):
+    with started(environment, "--port", port, "--verbose", *command, stdout=unread, stderr=unread) as process:
+        assert [dev(*words.split(), "--port", port).returncode for words in ("wait", "kill leader", "wait")] == [0] * 3
+        assert not fcntl.fcntl(unread, fcntl.F_GETFL) & os.O_NONBLOCK, "the shell and the command share it"
+        process.terminate()
+        assert process.wait(30 * PATIENCE) == code
+    assert not os.listdir(environment["TMPDIR"])
+
+
+def test_a_start_that_fails_ends_though_nobody_reads_why(environment, port):
+    reader, writer = os.pipe()
+    with open(reader), open(writer, "w"), socket.create_server(("127.0.0.1", port)):
+        fill(writer)
+        with started(environment, "--port", port, stderr=writer) as process:
+            assert process.wait(30 * PATIENCE) == 1
+
+
+def test_a_late_reader_gets_the_newest_lines_and_is_told_of_the_rest(environment, dev, port):
+    """Each "help" on the terminal prints over 500 bytes, and the backlog takes 1 MiB."""
+    keyboard, terminal = pty.openpty()
+    with open(keyboard, "wb", buffering=0) as keys, open(terminal), started(environment, "--port", port, "--nodes", 1, stdin=terminal) as process:
+        termios.tcsetattr(terminal, termios.TCSANOW, [*(modes := termios.tcgetattr(terminal))[:3], modes[3] & ~termios.ECHO, *modes[4:]])
+        for line in [b"wait\n", *[b"help\n"] * 2500, b"kill 1\n"]:
+            keys.write(line)
+        wait_until(lambda: "Node 1 is down" in dev("status", "--port", port).stdout, 60, "the last command")
+        lines = []
+        while "Node 1 was killed" not in (line := process.stdout.readline()):
+            assert line
+            lines.append(line)
+    assert lines[0].startswith("A kvd cluster") and lines.count("Lines are missing here, because nobody read them.\n") == 1
+    assert 900 < sum(line.startswith("WHO is") for line in lines) < 2000
+
+
+def test_it_ends_when_its_reader_has_gone(environment, dev, port):
+    with started(environment, "--port", port) as process:
+        assert dev("wait", "--port", port).returncode == 0
+        process.stdout.close()
+        dev("kill", 2, "--port", port)
+        assert process.wait(30 * PATIENCE) == 0
+
+
 # ---- around a command ----
 
 @pytest.mark.parametrize("script, code", [("exit 0", 0), ("exit 7", 7), ("kill -TERM $$", 143)])
@@ -295,7 +377,7 @@ def listening_hosts(port):
 
 @pytest.mark.parametrize("flags, host", [((), "127.0.0.1"), (("--bind", "127.0.0.2"), "127.0.0.2")])
 def test_it_listens_only_where_it_is_told_to(environment, dev, port, flags, host):
-    with started({**environment, "KVD_LISTEN": "127.0.0.3:%d" % port}, "--port", port, *flags):
+    with started({**environment, **OF_IMAGE}, "--port", port, *flags):
         assert dev("wait", "--port", port).returncode == 0
         assert listening_hosts(port) == {"clients": {host}, "bus": {"127.0.0.1"}}
 
@@ -338,6 +420,32 @@ def test_wrong_use_is_named(environment, dev, words, problem):
     assert done.returncode == 2 and problem in done.stderr and not os.listdir(environment["TMPDIR"]), done
 
 
+@pytest.mark.parametrize("name, value", [
+    ("KVD_GATEWAY_LISTEN", "127.0.0.1:1"), ("KVD_GATEWAY_NODES", "127.0.0.1:1"), ("KVD_GATEWAY_LOG_FORMAT", "json"), ("KVD_LOG_FORMAT", "json"),
+    ("KVD_ID", "4"), ("KVD_DATA", "elsewhere"), ("KVD_ADMIN_SOCKET", "socket"), ("KVD_CLUSTER", "1=127.0.0.1:1"),
+    ("KVD_MEMBER_ADDRESSES", "1=127.0.0.1:1"), ("KVD_JOIN", "127.0.0.1:1"),
+    *((f"KVD_{kind}LISTEN", "127.0.0.1:1") for kind in ("", "BUS_", "PLAIN_", "HTTP_", "SENTINEL_", "ROLE_"))])
+def test_a_variable_that_it_would_override_is_refused(dev, name, value):
+    done = dev("--", "echo", "ran", **{name: value})
+    assert (done.returncode, done.stdout) == (2, "") and re.search(f"{name}: .* cannot be given", done.stderr), done
+
+
+@pytest.mark.parametrize("name", ["KVD_CONFIG", "KVD_GATEWAY_CONFIG"])
+def test_so_is_a_line_of_a_file(dev, scratch, name):
+    Path(scratch, "settings").write_text("listen 127.0.0.1:1\n")
+    done = dev("--", "true", **{name: f"{scratch}/settings"})
+    assert done.returncode == 2 and "settings:1: listen: cannot be given" in done.stderr, done
+
+
+def test_the_other_variables_are_obeyed(dev):
+    script = "kvcli config get leader-priority; until kvcli raft status | grep shop; do sleep 0.1; done"
+    done = dev("--nodes", 1, "--verbose", "--", "timeout", 20, "sh", "-c", script, KVD_GATEWAY_NAME="shop", KVD_LEADER_PRIORITY="7", KVD_LOG_LEVEL="warning")
+    assert done.returncode == 0 and done.stdout.split()[:2] == ["leader-priority", "7"], done
+    assert "The gateway: level=info" in done.stderr and "Node 1: level=info" not in done.stderr and "Node 1 leads" in done.stderr
+    done = dev("--nodes", 1, "--verbose", "--", "true", KVD_GATEWAY_LOG_LEVEL="error")
+    assert done.returncode == 0 and "The gateway: level=info" not in done.stderr and "Node 1: level=info" in done.stderr
+
+
 def test_a_start_that_fails_says_why_and_runs_no_command(environment, dev, port):
     with socket.create_server(("127.0.0.1", port + 21)):
         taken = dev("--port", port, "--", "echo", "ran")
@@ -371,30 +479,66 @@ def test_only_temporary_data_may_lie_on_an_overlay(dev, scratch):
 # ---- faults ----
 
 def faults_of(environment, seed):
-    """The first three, and all that it has said."""
-    faults, lines = [], []
+    """The first four, and all that it has said."""
+    lines = []
     with started(environment, "--faults", "--seed", seed, "--", "sleep", 200) as process:
-        while len(faults) < 3 or "healthy" not in lines[-1]:
+        while sum("healthy" in line for line in lines) < 4:
             lines.append(process.stdout.readline())
             assert lines[-1], lines
-            faults += re.findall(r"was killed|is frozen|is asked to stop", lines[-1])
         process.terminate()
-        return faults, "".join(lines) + process.stdout.read()
+        return re.findall(r"An outage|was killed|is frozen|is asked to stop", "".join(lines)), "".join(lines) + process.stdout.read()
 
 
-def test_faults_strike_only_the_leader_of_a_healthy_cluster_and_a_seed_repeats_them(environment):
-    (faults, story), (again, _) = faults_of(environment, 5), faults_of(environment, 5)
-    assert faults == again and len(set(faults)) == 3
-    leader, is_healthy = None, True
+def test_faults_strike_only_a_healthy_cluster_and_a_seed_repeats_them(environment):
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        (faults, story), (again, _) = pool.map(faults_of, [environment] * 2, [5, 5])
+    assert faults == again and len(set(faults)) == 4
+    leader, is_healthy, in_outage = None, True, 0
     for line in story.splitlines():
         if match := re.search(r"Node (\d) (still )?leads", line):
             leader = match[1]
-        if match := re.search(r"s  (.*) (was killed|is frozen|is asked to stop)\.", line):
-            assert is_healthy and match[1] == f"Node {leader}", story
-            is_healthy = False
+        if "An outage of 7 s begins" in line:
+            assert is_healthy, story
+            is_healthy, in_outage = False, 2
+        elif match := re.search(r"s  (.*) (was killed|is frozen|is asked to stop)\.", line):
+            assert in_outage or is_healthy and match[1] == f"Node {leader}", story
+            is_healthy, in_outage = False, max(0, in_outage - 1)
         is_healthy |= "healthy again" in line
-    assert re.search(r"The leader was killed \d times?, frozen \d times?, and restarted \d times?\.\n.*--seed 5 repeats", story)
+    assert re.search(r"The leader was killed \d times?, frozen \d times?, and restarted \d times?\. There was 1 whole outage\.\n.*--seed 5 repeats", story)
+    assert "Not tried: an outage of over 7 s, a gateway that dies" in story.splitlines()[-1]
+
+
+def read_up_to_an_outage(process):
+    for line in process.stdout:
+        if "Nothing can be written" in line:
+            return
+    raise AssertionError("there was no outage")
+
+
+@pytest.mark.parametrize("nodes", [3, 4])
+def test_an_outage_outlasts_a_timeout_of_five_seconds_and_wait_waits_for_its_end(environment, dev, port, nodes):
+    with started(environment, "--faults", "--nodes", nodes, "--port", port, "--seed", OUTAGE_FIRST) as process:
+        read_up_to_an_outage(process)
+        with Connection(f"127.0.0.1:{port + 40}", 60) as gateway:
+            gateway.send("INCR", "n")
+            assert dev("wait", "--port", port).returncode == 0
+            assert gateway.read_reply() == 1
+        process.terminate()
+        story = process.stdout.read()
+    assert float(re.search(r"The longest time without writes was ([\d.]+) s", story)[1]) > 6
+    assert "Not tried" in story.splitlines()[-1]
+
+
+def test_a_run_that_ends_in_an_outage_does_not_count_it(environment):
+    with started(environment, "--faults", "--seed", OUTAGE_FIRST, "--", "sleep", 200) as process:
+        read_up_to_an_outage(process)
+        process.terminate()
+        story = process.stdout.read()
+        assert process.wait(60) == 128 + signal.SIGTERM and not os.listdir(environment["TMPDIR"])
+    assert "There were 0 whole outages" in story
+    assert "Not tried: a killed leader, a frozen leader, a restarted leader, a whole outage of 7 s, " in story.splitlines()[-1]
 
 
 def test_it_says_when_there_was_no_fault(dev):
-    assert "There was no fault" in dev("--faults", "--", "true").stderr
+    *_, first, last = dev("--faults", "--", "true").stderr.splitlines()
+    assert "There was no fault" in first and "Not tried: a killed leader" in last
