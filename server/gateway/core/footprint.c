@@ -90,6 +90,14 @@ void footprint_add(struct footprint *footprint, const struct command_call *call)
     }
 }
 
+void footprint_limit(struct footprint *footprint, size_t keys_bytes_max)
+{
+    if (byte_buffer_size(&footprint->keys) > keys_bytes_max) {
+        footprint->all_keys |= footprint->any_key;
+        byte_buffer_deinit(&footprint->keys);
+    }
+}
+
 void footprint_clear(struct footprint *footprint)
 {
     byte_buffer_deinit(&footprint->keys);
@@ -142,4 +150,14 @@ bool footprint_conflicts(const struct footprint *later, const struct footprint_s
         conflicts = accesses_conflict(key.access, earlier->by_hash[key.hash]);
     }
     return conflicts;
+}
+
+bool footprint_writes_conflict(const struct footprint *later, const struct footprint_sum *earlier)
+{
+    unsigned shared = (later->any_key & earlier->all_keys) | (later->all_keys & earlier->any_key);
+    for (size_t at = 0; at < byte_buffer_size(&later->keys); at += sizeof(struct used_key)) {
+        const struct used_key key = key_at(later, at);
+        shared |= key.access & earlier->by_hash[key.hash];
+    }
+    return (shared & COMMAND_KEY_WRITE) != 0;
 }

@@ -27,6 +27,8 @@ struct footprint_sum {
 };
 
 void footprint_add(struct footprint *footprint, const struct command_call *call);
+/* If its keys take more, it counts with all keys. */
+void footprint_limit(struct footprint *footprint, size_t keys_bytes_max);
 void footprint_clear(struct footprint *footprint);
 bool footprint_writes(const struct footprint *footprint);
 bool footprint_may_publish(const struct footprint *footprint);
@@ -34,5 +36,7 @@ bool footprint_may_publish(const struct footprint *footprint);
 bool footprint_names_events(const struct argument *words, uint32_t count);
 void footprint_sum_add(struct footprint_sum *sum, const struct footprint *footprint);
 bool footprint_conflicts(const struct footprint *later, const struct footprint_sum *earlier);
+/* Both may write one key. */
+bool footprint_writes_conflict(const struct footprint *later, const struct footprint_sum *earlier);
 
 #endif

@@ -12,7 +12,6 @@
 
 enum {
     SEARCH_TURN_MS = 10,
-    OUTAGE_LOOK_MS = 50,
     RELEASE_MS = 1000,
     RELEASED_LANES_MAX = 512, /* in one frame */
     PAUSE_MS_MIN = 250,       /* between two turns: the process itself stood still */
@@ -42,6 +41,7 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
     TAILQ_INIT(&gateway->lines[LINE_OF_REQUESTS].waiting);
     TAILQ_INIT(&gateway->order.subscribing);
     TAILQ_INIT(&gateway->order.line);
+    TAILQ_INIT(&gateway->order.backlogged);
     TAILQ_INIT(&gateway->cached.by_age);
     seen_flights_init(&gateway->seen);
     resp_parser_init(&gateway->parser, &REQUEST_LIMITS);
@@ -68,6 +68,11 @@ const struct gateway_numbers *gateway_numbers(const struct gateway *gateway)
 void gateway_set_time(struct gateway *gateway, uint64_t now_ms)
 {
     const uint64_t passed_ms = now_ms - gateway->now_ms;
+    if (passed_ms >= PAUSE_MS_MIN) {
+        FOR_EACH_LANE (lane, gateway) {
+            libraries_end_silence(lane);
+        }
+    }
     gateway->now_ms = now_ms;
     if (passed_ms >= PAUSE_MS_MIN) { /* that is no fault of the cluster */
         gateway->ready_ms += passed_ms;
@@ -254,6 +259,8 @@ static void advance(struct gateway *gateway, struct gateway_lane *lane)
     }
     lane_count_memory(lane);
     (void)memory_admits(lane, LINE_OF_REQUESTS);
+    lane->quiet_since_ms = lane->is_unread ? gateway->now_ms : lane->quiet_since_ms;
+    lane->is_unread = !gateway_client_wants_input(lane);
     if (lane->connection != NULL) {
         gateway->io.client_ready(gateway->io.context, lane->connection);
     } else if (lane->is_over && lane->at_node == LANE_CLOSED) {
@@ -294,15 +301,12 @@ void gateway_end_turn(struct gateway *gateway)
 {
     gateway->unready_ms = gateway->numbers.is_ready ? gateway->unready_ms : gateway->now_ms;
     nodes_tick(gateway);
-    if (!gateway_is_attached(gateway) && gateway->now_ms >= gateway->outage_ms &&
-        gateway->now_ms - gateway->ready_ms >= gateway->options.outage_timeout_ms) {
-        gateway->outage_ms = gateway->now_ms + OUTAGE_LOOK_MS;
-        failover_time_out(gateway);
-    }
+    outage_tick(gateway);
     caches_shrink(gateway);
     memory_tick(gateway);
     waking_tick(gateway);
     multi_tick(gateway);
+    backlog_tick(gateway);
     advance_all(gateway);
     if (!gateway->numbers.is_ready) {
         gateway->order.outage_number = gateway->order.last_number;

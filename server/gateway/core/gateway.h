@@ -40,9 +40,10 @@ struct gateway_options {
     uint32_t nodes_count;
     struct gateway_address nodes[GATEWAY_NODES_MAX];
     uint64_t node_timeout_ms, outage_timeout_ms, memory_bytes_max, clients_max;
-    /* After outage_timeout_ms, commands get errors. Unless this is set: then they wait on, and their
-     * connection is closed after so long. Writes in flight get -UNKNOWN first. */
+    /* After outage_timeout_ms, commands get errors. Unless this is set: then they wait on, and a write that
+     * was never sent closes its connection after so long. See gateway_outage.c. */
     uint64_t close_after_ms;
+    bool has_raised_timeouts; /* the applications have: see gateway_libraries.c */
     bool keeps_subscribers;
     bool has_certificate;              /* it may stand for the user */
     struct replaced_clusters replaced; /* that an earlier run has known */
@@ -77,7 +78,7 @@ struct gateway_numbers {
     uint64_t is_ready, clients, memory_bytes;
     uint64_t clients_total, requests_total, failovers_total;
     uint64_t recovered_total, resent_total; /* requests that were in flight at a failover */
-    uint64_t unknown_total, refused_total, dropped_clients_total;
+    uint64_t unknown_total, refused_total, overdue_total, dropped_clients_total;
 };
 
 struct gateway *gateway_create(const struct gateway_options *options, const struct gateway_io *io,

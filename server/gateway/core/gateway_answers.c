@@ -114,6 +114,7 @@ static void end_request(struct gateway_lane *lane)
     lane->mode = request->mode;
     lane->is_worker = (request->traits & REQUEST_TAKES_JOB) != 0;
     lane->needs_login &= lane->has_error || (request->traits & REQUEST_CHANGES_STATE) != 0;
+    libraries_note_answered(lane, bytes, request->traits);
     lane_state_follow(lane, bytes, request->traits, lane->has_error);
     if ((request->traits & REQUEST_SELECTS) != 0 && lane->has_error) {
         lane->selected = 0;
@@ -141,7 +142,7 @@ static void end_request(struct gateway_lane *lane)
     lane->repeat.count -= lane->repeat.count > 0;
     lane->waiting_since_ms = flight_is_on(flight) ? lane->gateway->now_ms : 0;
     if (!flight_is_on(flight)) {
-        order_leave_line(lane);
+        order_end_flight(lane);
         if (lane->timing.arrived_ns != 0) {
             meter_note_flight(lane);
         }
@@ -160,7 +161,7 @@ static void end_restoring_request(struct gateway_lane *lane)
     drop_whole(lane);
     lane->messages.is_unsure = false;
     if (++flight->answered_count == flight->head.count && messages_are_lost(lane)) {
-        lane_drop(lane);
+        outage_close_subscriber(lane);
     } else if (flight->answered_count == flight->head.count) {
         lane->messages.lost_ms = 0;
         if (flight->awaits_messages) {
@@ -187,6 +188,27 @@ void answers_give(struct gateway_lane *lane, struct argument reply)
     byte_buffer_append(&lane->replies, reply.bytes, lane->whole_bytes);
     end_request(lane);
     lane_mark_due(lane);
+}
+
+void answers_refuse_pop(struct gateway_lane *lane, const struct flight_request *request)
+{
+    struct reply reply = {own_messages_are_awaited(lane) ? &lane->late_replies : &lane->output,
+                          lane->state.protocol == 3 ? 3 : 2};
+    assert(request->pops && !flight_is_on(&lane->flight) && lane->whole_bytes == 0);
+    if ((request->traits & REQUEST_BLOCKS) != 0) {
+        reply_null_array(&reply);
+    } else {
+        reply_error(&reply,
+                    "TRYAGAIN the pop was not executed: it has waited too long in an outage. " REPLY_ADVICE);
+    }
+    byte_buffer_consume(&lane->input, request->size);
+    lane->gateway->numbers.requests_total++;
+    lane->gateway->numbers.overdue_total++;
+    lane->is_worker = (request->traits & REQUEST_TAKES_JOB) != 0;
+    lane->rank = (struct wait_rank){0};
+    lane->timing = (struct lane_timing){0};
+    lane->waiting_since_ms = 0;
+    lane->client_moved_ms = lane->gateway->now_ms;
 }
 
 /* ---- what comes from the node ---- */

@@ -1,6 +1,5 @@
 /* gateway_failover.c: what becomes of the lanes and their requests when the node is lost. */
 #include "gateway_internal.h"
-#include "minimum.h"
 
 #include <string.h>
 
@@ -9,6 +8,10 @@
 #define REPLY_DROPPED                                                                                        \
     "-DONE the command was carried out, but its reply was too large to keep through a failover\r\n"
 #define REPLY_DOWN "-CLUSTERDOWN The cluster is down, or the gateway cannot reach it: see its log\r\n"
+#define REPLY_LIBRARY_DOWN                                                                                   \
+    "-CLUSTERDOWN The cluster is down, and Redisson would give up soon. " REPLY_ADVICE "\r\n"
+#define REPLY_LIBRARY_UNKNOWN                                                                                \
+    "-UNKNOWN the write may or may not have happened; do not retry it blindly. " REPLY_ADVICE "\r\n"
 
 void failover_begin(struct gateway *gateway)
 {
@@ -114,8 +117,7 @@ void failover_release_output(struct gateway *gateway)
     }
 }
 
-/* Its unanswered requests, up to the last write that may have run. A popped job goes back instead. */
-static uint32_t count_in_doubt(const struct gateway_lane *lane)
+uint32_t failover_count_in_doubt(const struct gateway_lane *lane)
 {
     const struct flight *flight = &lane->flight;
     uint32_t count = lane->repeat.count;
@@ -128,10 +130,19 @@ static uint32_t count_in_doubt(const struct gateway_lane *lane)
     return count;
 }
 
+static struct argument choose_error(const struct gateway_lane *lane, bool is_in_doubt)
+{
+    if (lane->gets_library_errors) {
+        lane->gateway->numbers.overdue_total++;
+        return argument_of_text(is_in_doubt ? REPLY_LIBRARY_UNKNOWN : REPLY_LIBRARY_DOWN);
+    }
+    return argument_of_text(is_in_doubt ? REPLY_UNKNOWN : REPLY_DOWN);
+}
+
 void failover_refuse_rest(struct gateway_lane *lane)
 {
     struct gateway *gateway = lane->gateway;
-    const uint32_t count = count_in_doubt(lane);
+    const uint32_t count = failover_count_in_doubt(lane);
     own_messages_end_wait(lane);
     if (lane->is_sent_away || lane->connection == NULL || lane->state.is_silent || lane->puts_back ||
         locals_are_asked(lane)) {
@@ -142,7 +153,7 @@ void failover_refuse_rest(struct gateway_lane *lane)
     struct command_call call;
     for (uint32_t i = 0; request_traits_try_parse(&gateway->parser, &rest, &call); i++) {
         const unsigned traits = request_traits_find(&mode, &call);
-        const struct argument reply = argument_of_text(i < count ? REPLY_UNKNOWN : REPLY_DOWN);
+        const struct argument reply = choose_error(lane, i < count);
         const bool is_silent = (traits & REQUEST_IS_SILENT) != 0 || (i == 0 && lane->has_answered_multi);
         byte_buffer_append(&lane->output, reply.bytes, is_silent ? 0 : reply.size);
         gateway->numbers.unknown_total += i < count && (traits & REQUEST_WRITES) != 0;
@@ -154,7 +165,7 @@ void failover_refuse_rest(struct gateway_lane *lane)
  * a reply is missing, or if the first is -CLUSTERDOWN. */
 static void answer_doubts(struct gateway_lane *lane)
 {
-    if (count_in_doubt(lane) > 0) {
+    if (failover_count_in_doubt(lane) > 0) {
         failover_refuse_rest(lane);
     }
 }
@@ -181,15 +192,15 @@ static bool fail_until_exec(struct gateway_lane *lane)
     if (end == flight->head.count || lane->state.is_silent) {
         return false;
     }
-    const char *error = count_in_doubt(lane) > 0 ? REPLY_UNKNOWN : REPLY_DOWN;
+    const bool is_in_doubt = failover_count_in_doubt(lane) > 0;
     while (flight->answered_count < end) {
-        answers_give(lane, argument_of_text(error));
+        answers_give(lane, choose_error(lane, is_in_doubt));
     }
     return true;
 }
 
 /* Later requests must not run in a state that they do not expect, as in another database. */
-static void fail_request(struct gateway_lane *lane)
+void failover_fail_request(struct gateway_lane *lane)
 {
     if (locals_are_asked(lane) || own_messages_are_awaited(lane)) {
         answer_doubts(lane);
@@ -197,7 +208,8 @@ static void fail_request(struct gateway_lane *lane)
         return;
     }
     const struct request_mode next = lane->flight.requests[lane->flight.answered_count].mode;
-    if (next.skips_reply) { /* CLIENT REPLY SKIP shows no reply, and is repeated with the next request */
+    /* CLIENT REPLY SKIP shows no reply, and MULTI has had its OK. Both are repeated at the next node. */
+    if (next.skips_reply || (lane->has_answered_multi && failover_count_in_doubt(lane) == 0)) {
         answers_give(lane, argument_of_text("+OK\r\n"));
         return;
     }
@@ -207,12 +219,12 @@ static void fail_request(struct gateway_lane *lane)
         return;
     }
     const unsigned traits = flight_next_traits(&lane->flight);
-    const bool prepares_doubt = (traits & REQUEST_PREPARES) != 0 && count_in_doubt(lane) > 0;
+    const bool prepares_doubt = (traits & REQUEST_PREPARES) != 0 && failover_count_in_doubt(lane) > 0;
     const bool is_in_doubt =
         lane->repeat.count > 0 || (lane->flight.stage == FLIGHT_HAS_LEFT && (traits & REQUEST_WRITES) != 0);
     lane->gateway->numbers.unknown_total += is_in_doubt;
     lane->gateway->numbers.refused_total += !is_in_doubt && (traits & REQUEST_PREPARES) == 0;
-    answers_give(lane, argument_of_text(is_in_doubt || prepares_doubt ? REPLY_UNKNOWN : REPLY_DOWN));
+    answers_give(lane, choose_error(lane, is_in_doubt || prepares_doubt));
     if ((traits & (REQUEST_CHANGES_STATE | REQUEST_SELECTS)) != 0) {
         answer_doubts(lane);
         lane_drop(lane);
@@ -242,11 +254,16 @@ void failover_end(struct gateway *gateway, bool is_known)
         seen_flights_clear(&gateway->seen);
     }
     FOR_EACH_LANE (lane, gateway) {
+        if (messages_are_lost(lane) && (is_known || !flight_has_sent_write(&lane->flight))) {
+            outage_close_subscriber(lane);
+        }
+    }
+    FOR_EACH_LANE (lane, gateway) {
         const struct flight *flight = &lane->flight;
         assert(lane->at_node == LANE_CLOSED && !flight_restores(flight));
-        while (!is_known && flight_is_on(flight) && flight->stage == FLIGHT_HAS_LEFT && flight->has_write &&
+        while (!is_known && flight_has_sent_write(flight) &&
                flight->answered_count <= flight->head.logged_count) {
-            fail_request(lane);
+            failover_fail_request(lane);
         }
         if (!can_go_on(lane) || (!is_known && needs_old_cluster(lane))) {
             lane_drop(lane);
@@ -266,106 +283,16 @@ void failover_end(struct gateway *gateway, bool is_known)
     order_begin_resending(gateway);
 }
 
-static bool has_write_in_doubt(const struct gateway_lane *lane)
-{
-    return flight_is_on(&lane->flight) && lane->flight.stage == FLIGHT_HAS_LEFT && lane->flight.has_write;
-}
-
-/* A write in flight is kept until its outcome is known: its job may have to be put back. */
-static void send_away(struct gateway_lane *lane)
+void failover_send_away(struct gateway_lane *lane)
 {
     own_messages_end_wait(lane);
     answer_doubts(lane);
-    if (!has_write_in_doubt(lane) || locals_are_asked(lane) || lane->gateway->life != GATEWAY_RUNS) {
+    if (!flight_has_sent_write(&lane->flight) || locals_are_asked(lane) ||
+        lane->gateway->life != GATEWAY_RUNS) {
         lane_drop(lane);
     } else if (!lane->is_sent_away) {
         lane->gateway->numbers.dropped_clients_total += !lane->has_left;
         lane->is_sent_away = lane->has_left = lane->has_given_up = true;
         lane_mark_due(lane);
-    }
-}
-
-/* Its caller may have given up, and nobody would read the job that it takes after the outage. A nil in its
- * place would claim that the queue was empty. */
-static bool has_blocked_too_long(struct gateway_lane *lane)
-{
-    enum { MINUTE_MS = 60 * 1000 };
-    struct gateway *gateway = lane->gateway;
-    const uint64_t in_outage_ms = gateway->now_ms - max_u64(lane->waiting_since_ms, gateway->ready_ms);
-    if ((flight_next_traits(&lane->flight) & REQUEST_BLOCKS) == 0 || in_outage_ms < MINUTE_MS) {
-        return false;
-    }
-    struct argument input = argument_of_buffer(&lane->input);
-    const struct command_call call = request_traits_parse(&gateway->parser, &input);
-    return gateway->now_ms - lane->waiting_since_ms >= request_timeout_ms(&call);
-}
-
-/* No library knows the errors of an outage, but all know a closed connection. */
-static void maybe_send_away(struct gateway_lane *lane)
-{
-    const struct gateway *gateway = lane->gateway;
-    const struct flight *flight = &lane->flight;
-    const bool is_late = lane->waiting_since_ms != 0 && (flight_next_traits(flight) & REQUEST_BLOCKS) == 0 &&
-                         (gateway->now_ms - lane->waiting_since_ms >= gateway->options.close_after_ms ||
-                          gateway->life != GATEWAY_RUNS);
-    if (!lane->is_over &&
-        (is_late || (lane->has_given_up && (!has_write_in_doubt(lane) || gateway->life != GATEWAY_RUNS)))) {
-        send_away(lane);
-    }
-}
-
-static bool is_lost_subscriber(const struct gateway_lane *lane)
-{
-    return messages_are_lost(lane) && !flight_is_on(&lane->flight);
-}
-
-/* An application that loses its subscriber takes that for a restart of the server. If its worker's connection
- * went on, Celery would drop the next job that comes there. So that one closes too. */
-static void drop_subscribers_with_workers(const struct gateway_lane *subscriber)
-{
-    FOR_EACH_LANE (lane, subscriber->gateway) {
-        const bool is_worker =
-            flight_is_on(&lane->flight)
-                ? flight_blocks(&lane->flight) && (flight_next_traits(&lane->flight) & REQUEST_TAKES_JOB) != 0
-                : lane->is_worker;
-        if (lane->login_hash != subscriber->login_hash ||
-            strcmp(lane->peer.host, subscriber->peer.host) != 0) {
-            continue;
-        }
-        if (is_lost_subscriber(lane)) {
-            lane_drop(lane);
-        } else if (is_worker && !lane->is_over && !lane->has_left &&
-                   lane->gateway->options.close_after_ms != 0) {
-            send_away(lane);
-        }
-    }
-}
-
-void failover_time_out(struct gateway *gateway)
-{
-    failover_release_output(gateway);
-    FOR_EACH_LANE (lane, gateway) {
-        const struct flight *flight = &lane->flight;
-        if (lane->has_left && flight->stage != FLIGHT_HAS_LEFT && flight_blocks(flight)) {
-            lane_end(lane);
-        }
-        if (is_lost_subscriber(lane)) {
-            drop_subscribers_with_workers(lane);
-        }
-        if (lane->puts_back ||
-            gateway->now_ms - lane->waiting_since_ms < gateway->options.outage_timeout_ms) {
-            continue;
-        }
-        if (has_blocked_too_long(lane)) {
-            send_away(lane);
-        }
-        if (gateway->options.close_after_ms != 0) {
-            maybe_send_away(lane);
-            continue;
-        }
-        while (flight_is_on(flight) && (flight_next_traits(flight) & REQUEST_BLOCKS) == 0) {
-            fail_request(lane);
-            flights_maybe_begin(lane);
-        }
     }
 }

@@ -64,6 +64,7 @@ static struct flight_request describe(const struct gateway_lane *lane, size_t si
         .subscribes = request_subscribes(call.command),
         .mode = flight->head.count == 0 ? lane->mode : flight->requests[flight->head.count - 1].mode};
     request.traits = request_traits_find(&request.mode, &call);
+    request.pops = request_pops(&call, request.traits);
     foreseen_describe(lane, &call, &request);
     own_messages_describe(lane, &call, &request);
     if (lane->state.is_silent) {
@@ -129,10 +130,17 @@ static void gather(struct gateway_lane *lane)
                                                                : GATEWAY_FLIGHT_REQUESTS_MAX;
     while (flight->head.count < count_max && (size = parse_next(lane)) > 0) {
         const struct flight_request request = describe(lane, size);
+        if (libraries_is_overdue(lane, &request, flight->unanswered_bytes)) {
+            if (flight->head.count > 0) {
+                return;
+            }
+            answers_refuse_pop(lane, &request);
+            continue;
+        }
         const size_t bytes_max =
             (flight->head.flags & FLIGHT_ONLY_PUBLISHES) != 0 ? GATEWAY_SHORTCUT_BYTES_MAX : FLIGHT_BYTES_MAX;
         if ((flight->head.count > 0 && flight->head.bytes + size > bytes_max) ||
-            !order_lets_gather(lane, size) || !own_messages_let_gather(lane, &request) ||
+            !order_lets_gather(lane, &request) || !own_messages_let_gather(lane, &request) ||
             (flight->subscriptions_count > 0 && !may_follow_subscription(flight, &request)) ||
             ((request.traits & REQUEST_WRITES) != 0 &&
              (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
@@ -169,14 +177,6 @@ static void gather_state(struct gateway_lane *lane)
     flight->setup_count = flight->head.count - lane_state_count_queued(lane);
 }
 
-/* Its remaining requests are dropped: they could undo what the application has written since. */
-static bool has_left_in_outage(const struct gateway_lane *lane)
-{
-    const struct gateway *gateway = lane->gateway;
-    return lane->given_up_wait_ms != 0 &&
-           (!gateway->numbers.is_ready || lane->given_up_wait_ms <= gateway->unready_ms);
-}
-
 static void begin(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
@@ -187,14 +187,18 @@ static void begin(struct gateway_lane *lane)
     if (flight_is_on(flight)) {
         return;
     }
-    if (lane->puts_back || !has_left_in_outage(lane)) {
+    if (!outage_is_abandoned(lane)) { /* else they could undo what the application has written since */
+        backlog_begin_flight(lane);
         gather(lane);
         lane->flight_requests_max =
             flight_is_on(flight)
                 ? (uint32_t)min_u64(UINT64_C(8) * lane->flight_requests_max, GATEWAY_FLIGHT_REQUESTS_MAX)
                 : 0;
+    } else if (lane->gateway->options.close_after_ms == 0) {
+        failover_refuse_rest(lane);
     }
     order_note_flight(lane);
+    backlog_note_flight(lane);
     if (flight_is_on(flight) && lane->waiting_since_ms == 0) {
         lane->waiting_since_ms = lane->gateway->now_ms;
     }
@@ -205,6 +209,9 @@ static void begin(struct gateway_lane *lane)
 
 void flights_maybe_begin(struct gateway_lane *lane)
 {
+    if (lane->flight.stage == FLIGHT_IS_NEW && outage_spoils_flight(lane)) {
+        lane_drop_flight(lane);
+    }
     if (!flight_is_on(&lane->flight) && !lane->is_over) {
         begin(lane);
     }
@@ -212,6 +219,7 @@ void flights_maybe_begin(struct gateway_lane *lane)
         order_keep_place(lane);
     }
     order_look_ahead(lane);
+    backlog_update(lane);
 }
 
 /* ---- sending ---- */
@@ -350,6 +358,22 @@ static void maybe_tell_of_input(struct gateway_lane *lane)
     }
 }
 
+/* When the gateway stops, applications still wait for their replies. Only their blocking commands end. */
+static void maybe_hang_up(struct gateway_lane *lane)
+{
+    const struct flight *flight = &lane->flight;
+    const bool gives_up = lane->gateway->life == GATEWAY_RUNS ? flight_is_on(flight) : flight_blocks(flight);
+    if (!lane->has_left || lane->puts_back || !gives_up || flight->is_held) {
+        return;
+    }
+    const uint8_t is_abandoned = outage_is_abandoned(lane);
+    if (!lane->has_hung_up || (is_abandoned && !lane->has_told_of_giving_up)) {
+        lane->has_hung_up = true;
+        lane->has_told_of_giving_up = is_abandoned;
+        send_bytes(lane, FRAME_HANG_UP, &is_abandoned, is_abandoned ? sizeof is_abandoned : 0);
+    }
+}
+
 void flights_advance(struct gateway_lane *lane)
 {
     const struct flight *flight = &lane->flight;
@@ -367,12 +391,7 @@ void flights_advance(struct gateway_lane *lane)
     }
     append_subscriptions(lane);
     maybe_tell_of_input(lane);
-    /* When the gateway stops, applications still wait for their replies. Only their blocking commands end. */
-    const bool gives_up = lane->gateway->life == GATEWAY_RUNS ? flight_is_on(flight) : flight_blocks(flight);
-    if (lane->has_left && !lane->has_hung_up && !lane->puts_back && gives_up && !flight->is_held) {
-        lane->has_hung_up = true;
-        send_bytes(lane, FRAME_HANG_UP, NULL, 0);
-    }
+    maybe_hang_up(lane);
     if (lane_needs_credit(lane) && byte_buffer_size(&lane->output) < GATEWAY_WINDOW_BYTES &&
         memory_admits(lane, LINE_OF_REPLIES)) {
         send_bytes(lane, FRAME_CREDIT, &lane->credit_bytes, sizeof lane->credit_bytes);

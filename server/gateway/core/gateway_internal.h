@@ -2,185 +2,17 @@
 #ifndef GATEWAY_INTERNAL_H
 #define GATEWAY_INTERNAL_H
 
-#include "footprint.h"
 #include "gateway.h"
+#include "lane.h"
 #include "probes.h"
-#include "reply_scanner.h"
-#include "request_traits.h"
 #include "seen_flights.h"
-#include "subscription_set.h"
-#include "timings.h"
 
 #include <assert.h>
 #include <sys/queue.h>
 
 #define REPLY_UNKNOWN "-UNKNOWN the write may or may not have happened; do not retry it blindly\r\n"
-
-enum memory_line { LINE_OF_REPLIES, LINE_OF_REQUESTS, MEMORY_LINES };
-
-struct flight_request {
-    uint32_t size;
-    uint16_t traits;
-    struct request_mode mode; /* after it */
-    uint8_t database;         /* with REQUEST_SELECTS */
-    bool subscribes;          /* see request_subscribes() */
-    bool ends_watch;          /* an EXEC or a ONCE, while keys are watched */
-    enum {
-        OWN_MESSAGE_NONE,
-        OWN_MESSAGE_OF_SCRIPT,
-        OWN_MESSAGE_ENDS_FLIGHT
-    } __attribute__((packed)) own_message;
-};
-
-/* Requests that go to the node together. The next flight begins when all are answered. */
-struct flight {
-    struct frame_flight head;        /* its number is 0 while it is new */
-    struct flight_request *requests; /* none if it restores */
-    uint32_t capacity;
-    uint32_t answered_count;
-    uint32_t unanswered_bytes, unsent_bytes; /* the last ones of the flight; the former begin `input` */
-    uint32_t setup_count;                    /* if it restores: so many must succeed, up to its MULTI */
-    enum { FLIGHT_IS_NEW, FLIGHT_AWAITS_GO, FLIGHT_HAS_LEFT } stage;
-    bool is_held;                 /* until order_release() lets it leave */
-    uint32_t subscriptions_count; /* among the unanswered requests, of which they are the last */
-    bool may_unsubscribe;         /* the next request may join it, though earlier flights wait */
-    uint32_t script_end;          /* the place behind its first script, if it is a subscriber's; else 0 */
-    bool awaits_messages;         /* it counts as restoring: see own_messages_write_request() */
-    bool has_write;               /* unless it is new, it is then the `kept_flight` of its slot */
-    /* It is a MULTI that is held until its EXEC comes: see gateway_multi.c. */
-    uint64_t exec_due_ms;  /* 0: it is not */
-    size_t searched_bytes; /* of the lane's input, for that EXEC */
-};
-
-/* How far a subscriber has come: see gateway_messages.c. */
-struct lane_messages {
-    struct message_place place; /* it has got all earlier ones; index 0: its node does not tell */
-    struct byte_buffer passed;  /* the subscriptions by which it has got the one at that place, u32 each */
-    bool may_repeat;            /* ... and they may come again */
-    bool is_unsure;             /* some of these are among the whole bytes */
-    bool is_behind;             /* while a FRAME_PLACE is taken */
-    struct place_note next;     /* of the message that follows; subscription 0: none does */
-    uint64_t lost_ms;           /* until when its subscriptions surely were at a node; 0: they are */
-};
-
-struct pending_subscription {
-    uint64_t number;
-    bool unsubscribes;
-};
-
-/* See gateway_caches.c. */
-struct lane_cache {
-    /* Of a connection that tracks: */
-    bool is_bcast, is_optin, is_optout;
-    bool said_yes, said_no; /* CLIENT CACHING, about its next command */
-    bool has_tracked;
-    uint64_t redirect_id;   /* with which it did so last */
-    uint16_t listener_hint; /* the lane to which its invalidations went last */
-    /* Of a connection that gets invalidations: */
-    bool listens, hears_broadcasts; /* as of the last failover */
-    bool has_unnamed_keys;          /* a script may have read them, or another listener has their names */
-    LIST_HEAD(, cached_key) keys;
-    size_t keys_count;
-};
-
-/* See gateway_order.c. */
-struct lane_order {
-    uint64_t received_bytes;
-    struct byte_buffer arrivals; /* of its input */
-    struct byte_buffer pending;  /* its unanswered subscriptions */
-    bool may_hear_of_writes;     /* by one of them */
-    size_t unseen_bytes;         /* at the end of its input: not searched for subscriptions yet */
-    struct resp_parser parser;   /* stands before these */
-    bool is_broken;              /* they are no request */
-    uint64_t number;             /* of its last flight */
-    bool is_in_line, is_described;
-    struct footprint footprint; /* if it is both */
-    TAILQ_ENTRY(gateway_lane) of_subscribing, of_line;
-};
-
-struct gateway_lane {
-    struct gateway *gateway;
-    void *connection; /* NULL: the application is gone */
-    uint16_t number;
-    struct frame_open open;
-    struct gateway_peer peer;
-    uint64_t created_ms;
-    enum {
-        LANE_CLOSED,
-        LANE_OPEN,
-        LANE_CLOSING
-    } at_node;           /* closed without a node; closing only if it is over */
-    bool has_left;       /* nothing more comes from the application */
-    bool has_given_up;   /* ... because it has waited for a reply in vain */
-    bool has_hung_up;    /* ... and the node knows that */
-    bool puts_back;      /* ... and `input` returns what was popped for it */
-    bool is_late;        /* it had closed when the gateway woke: see gateway_waking.c */
-    bool is_over;        /* no request is carried out any more: it has no input and no flight */
-    bool is_sent_away;   /* it has waited too long, and its connection is to be closed. Its flight stays */
-    bool needs_login;    /* the node has said so, and has served no ordinary request since */
-    bool has_logged_in;  /* with a password */
-    bool needs_restore;  /* its state is not at the node yet */
-    bool has_lost_state; /* it has changed in a way that the gateway does not know */
-    bool is_worker;      /* its last answered request had REQUEST_TAKES_JOB */
-    bool has_answered_multi; /* which is its first unanswered request: see gateway_multi.c */
-
-    struct byte_buffer input;  /* unanswered requests, as they came */
-    struct resp_parser parser; /* stands behind the flight */
-    uint64_t told_of_input_ms; /* when the node last heard that a request is arriving */
-
-    struct flight flight;
-    uint32_t flight_requests_max; /* low after NOTE_REFUSED, so that little is sent in vain; 0: no limit */
-    struct lane_order order;
-    struct byte_buffer restore; /* the requests of a flight that restores */
-    /* Its first so many requests may have taken the shortcut, and are the flight of this number. */
-    struct {
-        uint32_t count;
-        uint64_t number;
-    } repeat;
-    uint64_t given_up_wait_ms; /* what waiting_since_ms was when it gave up; 0: it has not, or gets errors */
-    uint64_t waiting_since_ms; /* of its first unanswered request; 0: it has none */
-    struct lane_timing timing;
-    struct wait_rank rank; /* of its request that blocks */
-
-    struct byte_buffer replies; /* from the node, and not passed on yet */
-    struct reply_scanner scanner;
-    size_t whole_bytes;    /* of those: whole ones, which wait for their note */
-    bool has_error;        /* among these */
-    uint32_t credit_bytes; /* that the node is owed */
-    bool is_narrow;        /* see FLIGHT_IS_NARROW */
-    uint32_t narrow_bytes; /* that have come since */
-    struct byte_buffer output;
-    struct byte_buffer late_replies; /* see gateway_own_messages.c */
-    bool holds_output;               /* see failover_release_output() */
-
-    /* What the answered requests have left: */
-    struct request_mode mode;
-    struct lane_state state;
-    struct byte_buffer state_bytes; /* what follows a struct lane_state */
-    uint32_t select_bytes;          /* the last of these are a SELECT that the gateway has added */
-    uint64_t selected;              /* a bit for each database that this login has selected */
-    struct byte_buffer token;       /* of NOTE_TOKEN */
-    struct byte_buffer login;       /* an AUTH, while it has no token */
-    uint64_t login_hash;            /* 0: it has given no password */
-    struct lane_messages messages;
-    struct subscription_set subscriptions;
-    struct lane_cache cache;
-    struct byte_buffer prepared; /* the last requests, if they have REQUEST_PREPARES */
-    uint32_t prepared_count;
-
-    /* Its first request is an EXEC that has run, and that is being completed: see gateway_locals.c. */
-    struct byte_buffer kept_exec; /* the reply that the cluster has kept; empty: it is not so */
-    struct byte_buffer is_asked;  /* a bool for each of its commands: it is sent again */
-
-    size_t counted_bytes;
-    bool is_promised;         /* its window counts in `promised_bytes` */
-    uint64_t arrival_ms;      /* when bytes came for it last, from either side */
-    uint64_t client_moved_ms; /* when its application last sent or took some, or had none to take */
-    bool is_in_line[MEMORY_LINES];
-    TAILQ_ENTRY(gateway_lane) of_line[MEMORY_LINES];
-    struct lanes *list; /* `due` or `sending`; NULL: neither */
-    TAILQ_ENTRY(gateway_lane) of_list, of_all;
-};
+#define REPLY_ADVICE                                                                                         \
+    "If you have raised your library's timeout, start the gateway with library-timeouts raised"
 
 TAILQ_HEAD(lanes, gateway_lane);
 
@@ -230,11 +62,11 @@ struct cached_keys {
 
 /* See gateway_order.c. */
 struct gateway_order {
-    struct lanes subscribing, line;
+    struct lanes subscribing, line, backlogged;
     uint64_t last_number;
     uint64_t outage_number;     /* input up to this number was there while the gateway was not ready */
     uint64_t unsubscribing_max; /* up to this number, UNSUBSCRIBE may join a flight that has left */
-    uint64_t resending_until_ms;
+    uint64_t resending_until_ms, backlog_look_ms;
     bool needs_room; /* at the node, for the line to move */
 };
 
@@ -263,6 +95,7 @@ struct gateway {
     uint32_t tries_count;     /* to attach, since the last success */
     uint64_t ready_ms;        /* when it last heard that its node can serve */
     uint64_t unready_ms;      /* when it last was not ready */
+    uint64_t silent_ms;       /* when its node last had been silent for a moment */
     uint64_t linked_ms;       /* when its node last surely had its subscriptions */
     uint64_t woken_ms;        /* when this process last went on after it stood still */
     uint64_t waking_since_ms; /* see gateway_waking.c; 0: it is awake */
@@ -273,6 +106,7 @@ struct gateway {
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
     uint64_t last_flight, released_flight;   /* the second is what the first was at the last release */
     struct cached_keys cached;
+    LIST_HEAD(, library_pool) pools;
     struct seen_flights seen;
     struct frame_receipt receipt, last_receipt; /* of now, and as the node knows it */
     struct byte_buffer frames; /* for the node, and not packed into a request yet; none after a turn */
@@ -330,6 +164,11 @@ static inline bool flight_blocks(const struct flight *flight)
            (flight->requests[flight->head.count - 1].traits & REQUEST_BLOCKS) != 0;
 }
 
+static inline bool flight_has_sent_write(const struct flight *flight)
+{
+    return flight_is_on(flight) && flight->stage == FLIGHT_HAS_LEFT && flight->has_write;
+}
+
 static inline bool lane_is_stranger(const struct gateway_lane *lane)
 {
     return lane->needs_login && !lane->has_logged_in;
@@ -339,6 +178,11 @@ static inline bool lane_needs_credit(const struct gateway_lane *lane)
 {
     return (lane->is_narrow && lane->narrow_bytes >= GATEWAY_NARROW_BYTES) ||
            lane->credit_bytes >= GATEWAY_WINDOW_BYTES / 2;
+}
+
+static inline bool lane_takes_no_replies(const struct gateway_lane *lane)
+{
+    return lane_needs_credit(lane) && byte_buffer_size(&lane->output) >= GATEWAY_WINDOW_BYTES;
 }
 
 /* ---- gateway_lists.c ---- */
@@ -364,24 +208,75 @@ void order_look_ahead(struct gateway_lane *lane);
 /* The first ones are answered. */
 void order_end_subscriptions(struct gateway_lane *lane, size_t count);
 void order_forget_input(struct gateway_lane *lane);
+/* The one that has completed the first `size` bytes of its input. A lane that puts back has none. */
+struct arrival order_arrival(const struct gateway_lane *lane, size_t size);
 /* The first `size` bytes of its input have waited in an outage. */
 bool order_has_seen_outage(const struct gateway_lane *lane, size_t size);
 /* Whether the request that the lane has just parsed may join its new flight. */
-bool order_lets_gather(const struct gateway_lane *lane, size_t size);
+bool order_lets_gather(const struct gateway_lane *lane, const struct flight_request *request);
 /* Whether its next subscription may join the flight that has left. If not, the lane is due when it may. */
 bool order_lets_append(const struct gateway_lane *lane);
 /* It has made a flight of its input, or has found no request. */
 void order_note_flight(struct gateway_lane *lane);
 /* For its input, while its connection is restored. */
 void order_keep_place(struct gateway_lane *lane);
-void order_leave_line(struct gateway_lane *lane);
+/* With the number of its flight, which has left. */
+void order_return_to_line(struct gateway_lane *lane);
+/* Its flight is answered. */
+void order_end_flight(struct gateway_lane *lane);
 /* After a failover has dropped all flights. */
 void order_begin_resending(struct gateway *gateway);
 /* While no lane is due. Sends the flights that may leave. False: nothing has changed. */
 bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *lane));
 
+/* ---- gateway_backlog.c ---- */
+
+/* What later writes have to wait for, apart from the lane's flight. NULL: nothing. */
+const struct footprint *backlog_find_writes(struct gateway_lane *lane);
+/* Before it gathers one. */
+void backlog_begin_flight(struct gateway_lane *lane);
+/* Whether a flight of its backlog may reach to `end` of its input. `next_number`: the lowest of the other lanes. */
+bool backlog_lets_gather(const struct gateway_lane *lane, size_t end, uint64_t next_number);
+/* With order_note_flight(). */
+void backlog_note_flight(struct gateway_lane *lane);
+/* Whenever the lane is due. */
+void backlog_update(struct gateway_lane *lane);
+void backlog_forget(struct gateway_lane *lane);
+void backlog_tick(struct gateway *gateway);
+
+/* ---- gateway_libraries.c ---- */
+
+/* Before it is added. */
+void libraries_note_input(struct gateway_lane *lane);
+/* Its first request. */
+void libraries_note_answered(struct gateway_lane *lane, struct argument request, unsigned traits);
+/* The gateway cannot tell whether the application stays silent from now on. */
+void libraries_end_silence(struct gateway_lane *lane);
+void libraries_forget(struct gateway_lane *lane);
+bool libraries_is_redisson(struct gateway_lane *lane);
+/* Of the request that begins at this offset of the lane's input: it is a pop that must not begin. */
+bool libraries_is_overdue(struct gateway_lane *lane, const struct flight_request *request, size_t at);
+bool libraries_has_overdue_flight(struct gateway_lane *lane);
+
+/* ---- gateway_outage.c ---- */
+
+/* Its application has given up in an outage, and may be sending its requests again on a new connection. */
+bool outage_is_abandoned(const struct gateway_lane *lane);
+/* Its flight has a request that must not begin any more. */
+bool outage_spoils_flight(struct gateway_lane *lane);
+/* For how long the gateway stays at a node that cannot serve. */
+uint64_t outage_leave_ms(const struct gateway *gateway);
+/* It has missed messages. */
+void outage_close_subscriber(struct gateway_lane *subscriber);
+void outage_tick(struct gateway *gateway);
+
 /* ---- gateway_lane.c ---- */
 
+struct input_cursor lane_input_begin(const struct gateway_lane *lane);
+/* Moves behind the next request, which is valid until the next use of `gateway->parser`. False: no whole one
+ * is left. */
+bool lane_input_next(struct gateway_lane *lane, struct input_cursor *cursor, struct command_call *call,
+                     unsigned *traits);
 /* Its node does not have it any more. */
 void lane_leave_node(struct gateway_lane *lane);
 void lane_leave_line(struct gateway_lane *lane, enum memory_line kind);
@@ -490,6 +385,8 @@ bool returns_maybe_begin(struct gateway_lane *lane, struct argument request);
 bool answers_take(struct gateway_lane *lane, struct argument data);
 /* Answers the first request without the node. */
 void answers_give(struct gateway_lane *lane, struct argument reply);
+/* The same for an overdue pop that is in no flight. */
+void answers_refuse_pop(struct gateway_lane *lane, const struct flight_request *request);
 /* Passes on the whole messages that have come, before the lane ends. */
 void answers_pass_rest(struct gateway_lane *lane);
 
@@ -570,8 +467,12 @@ void failover_end(struct gateway *gateway, bool is_known);
 void failover_release_output(struct gateway *gateway);
 /* Answers all its requests with -UNKNOWN or -CLUSTERDOWN. They stay in the lane. */
 void failover_refuse_rest(struct gateway_lane *lane);
-/* Without a node: ends the wait of those who have waited too long. */
-void failover_time_out(struct gateway *gateway);
+/* Without a node: the same for its first request, which is then done with. */
+void failover_fail_request(struct gateway_lane *lane);
+/* Its unanswered requests, up to the last write that may have run. A popped job goes back instead. */
+uint32_t failover_count_in_doubt(const struct gateway_lane *lane);
+/* Closes its connection. A write in flight is kept until its outcome is known: its job may have to go back. */
+void failover_send_away(struct gateway_lane *lane);
 
 /* ---- gateway_clusters.c ---- */
 
@@ -592,6 +493,8 @@ void members_learn(struct gateway *gateway, const char *line);
 /* ---- gateway_nodes.c ---- */
 
 void nodes_tick(struct gateway *gateway);
+/* Leaves its node, which cannot serve. */
+void nodes_give_up(struct gateway *gateway);
 void nodes_close_all(struct gateway *gateway);
 /* A line that a node has answered before its frames. NULL, or why the node cannot be used. */
 const char *nodes_take_line(struct gateway_node *node, char *line);

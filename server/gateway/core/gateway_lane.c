@@ -9,6 +9,7 @@
 
 enum {
     INPUT_AHEAD_BYTES = 2 << 20,
+    OUTAGE_AHEAD_BYTES = 32 << 20, /* the end of a connection comes behind its requests */
     IDLE_BUFFER_BYTES = 4096,
     IDLE_REQUESTS = 64,
     TIMEOUT_MS_MIN = 50, /* an application that leaves sooner never meant to wait */
@@ -55,7 +56,8 @@ struct gateway_lane *gateway_client_open(struct gateway *gateway, const struct g
         .open = {.serial = (uint32_t)(++gateway->numbers.clients_total % GATEWAY_SERIALS),
                  .port = peer->port != 0 ? peer->port : (uint16_t)gateway->first_free},
         .peer = *peer,
-        .created_ms = gateway->now_ms};
+        .created_ms = gateway->now_ms,
+        .quiet_since_ms = gateway->now_ms};
     assert(gateway->slots[lane->number].lane == NULL);
     gateway->slots[lane->number].lane = lane;
     gateway->first_free = gateway->slots[lane->number].next_free;
@@ -67,6 +69,11 @@ struct gateway_lane *gateway_client_open(struct gateway *gateway, const struct g
     return lane;
 }
 
+static size_t input_ahead_bytes(const struct gateway_lane *lane)
+{
+    return byte_buffer_size(&lane->input) - lane->flight.unanswered_bytes;
+}
+
 /* An application may send a whole pipeline before it reads. So it is held back only while it takes its
  * replies. A worker is always read, to notice when it leaves. */
 bool gateway_client_wants_input(const struct gateway_lane *lane)
@@ -74,10 +81,13 @@ bool gateway_client_wants_input(const struct gateway_lane *lane)
     if (lane->has_left || flight_blocks(&lane->flight)) {
         return !lane->has_left;
     }
+    const struct gateway *gateway = lane->gateway;
+    const bool reads_far =
+        !gateway->numbers.is_ready && gateway->numbers.memory_bytes < gateway->options.memory_bytes_max / 4;
     return !lane->is_in_line[LINE_OF_REQUESTS] &&
            (!flight_is_on(&lane->flight) || lane->flight.exec_due_ms != 0 ||
             byte_buffer_size(&lane->output) > 0 ||
-            byte_buffer_size(&lane->input) < (size_t)lane->flight.unanswered_bytes + INPUT_AHEAD_BYTES);
+            input_ahead_bytes(lane) < (reads_far ? OUTAGE_AHEAD_BYTES : INPUT_AHEAD_BYTES));
 }
 
 bool gateway_client_drops_input(const struct gateway_lane *lane)
@@ -91,20 +101,48 @@ void gateway_client_input(struct gateway_lane *lane, const uint8_t *bytes, size_
         if (meter_wants_input(&lane->gateway->meter, &lane->timing)) {
             meter_time_input(lane);
         }
+        libraries_note_input(lane);
         byte_buffer_append(&lane->input, bytes, size);
         order_note_input(lane, size);
-        lane->arrival_ms = lane->client_moved_ms = lane->gateway->now_ms;
+        lane->arrival_ms = lane->client_moved_ms = lane->quiet_since_ms = lane->gateway->now_ms;
         lane_mark_due(lane);
     }
 }
 
+struct input_cursor lane_input_begin(const struct gateway_lane *lane)
+{
+    return (struct input_cursor){.at = lane->order.received_bytes - byte_buffer_size(&lane->input),
+                                 .mode = lane->mode};
+}
+
+bool lane_input_next(struct gateway_lane *lane, struct input_cursor *cursor, struct command_call *call,
+                     unsigned *traits)
+{
+    const uint64_t end = lane->order.received_bytes;
+    const size_t size = end - cursor->at;
+    assert(size <= byte_buffer_size(&lane->input));
+    struct argument rest = {byte_buffer_front(&lane->input) + (byte_buffer_size(&lane->input) - size), size};
+    if (cursor->lacking_end == end || !request_traits_try_parse(&lane->gateway->parser, &rest, call)) {
+        cursor->lacking_end = end;
+        return false;
+    }
+    cursor->at = end - rest.size;
+    *traits = request_traits_find(&cursor->mode, call);
+    return true;
+}
+
+/* A long pipeline takes time to arrive. Its application has not waited if it closes right behind it. */
 void gateway_client_end_of_input(struct gateway_lane *lane)
 {
     const struct gateway *gateway = lane->gateway;
+    const bool was_quiet = !lane->is_unread && gateway->now_ms - lane->quiet_since_ms >= TIMEOUT_MS_MIN;
+    libraries_end_silence(lane);
     if (!lane->has_left && gateway->life == GATEWAY_RUNS && lane->waiting_since_ms != 0 &&
-        gateway->now_ms - lane->waiting_since_ms >= TIMEOUT_MS_MIN) {
+        gateway->now_ms - lane->waiting_since_ms >= TIMEOUT_MS_MIN &&
+        (was_quiet || input_ahead_bytes(lane) < INPUT_AHEAD_BYTES)) {
+        lane->was_quiet = was_quiet;
         lane->has_given_up = true;
-        lane->given_up_wait_ms = gateway->options.close_after_ms != 0 ? lane->waiting_since_ms : 0;
+        lane->given_up_wait_ms = lane->waiting_since_ms;
     }
     lane->has_left = true;
     lane_mark_due(lane);
@@ -144,7 +182,8 @@ void gateway_client_close(struct gateway_lane *lane)
 void lane_leave_node(struct gateway_lane *lane)
 {
     lane->at_node = LANE_CLOSED;
-    lane->has_hung_up = lane->has_error = lane->needs_restore = lane->is_narrow = false;
+    lane->has_hung_up = lane->has_told_of_giving_up = false;
+    lane->has_error = lane->needs_restore = lane->is_narrow = false;
     lane->whole_bytes = lane->credit_bytes = 0;
     lane->scanner = (struct reply_scanner){0};
     byte_buffer_deinit(&lane->replies);
@@ -154,6 +193,7 @@ void lane_drop_flight(struct gateway_lane *lane)
 {
     free(lane->flight.requests);
     lane->flight = (struct flight){0};
+    lane->backlog.is_described = false;
     resp_parser_deinit(&lane->parser);
     resp_parser_init(&lane->parser, &REQUEST_LIMITS);
     byte_buffer_deinit(&lane->restore);
@@ -176,6 +216,7 @@ void lane_end(struct gateway_lane *lane)
     byte_buffer_deinit(&lane->login);
     byte_buffer_deinit(&lane->token);
     messages_forget(lane);
+    libraries_forget(lane);
     caches_forget(lane);
     byte_buffer_deinit(&lane->prepared);
     subscription_set_clear(&lane->subscriptions);
@@ -205,6 +246,7 @@ void lane_count_memory(struct gateway_lane *lane)
     size_t bytes = lane->subscriptions.bytes + resp_parser_memory_bytes(&lane->parser) +
                    resp_parser_memory_bytes(&lane->order.parser) + byte_buffer_size(&lane->order.pending) +
                    byte_buffer_size(&lane->order.footprint.keys) +
+                   byte_buffer_size(&lane->backlog.footprint.keys) +
                    lane->flight.capacity * sizeof *lane->flight.requests;
     for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++) {
         if (buffers[i]->capacity > IDLE_BUFFER_BYTES) {

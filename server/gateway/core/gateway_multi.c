@@ -7,7 +7,8 @@
  *   is dropped. If the node refuses it, the flight ends there (NOTE_REFUSED), and so does the connection.
  * - A MULTI that has waited in an outage without a reply runs only if its EXEC (or DISCARD) has come. Then
  *   the transaction ends. Otherwise the connection is closed. So the gateway sends a MULTI without its EXEC
- *   only when all earlier requests are answered: until then it can still hold it back.
+ *   only when all earlier requests are answered: until then it can still hold it back. A connection that
+ *   watches keys is never closed, because its library would send the transaction again without the WATCH.
  */
 #include "gateway_internal.h"
 
@@ -71,7 +72,8 @@ bool multi_has_to_wait(struct gateway_lane *lane, const struct flight_request *r
     const bool is_first = flight->head.count == 0;
     const struct request_mode before = is_first ? lane->mode : flight->requests[flight->head.count - 1].mode;
     size_t end = (size_t)flight->unanswered_bytes + request->size;
-    if (before.of_exec != 0 || request->mode.of_exec == 0 || (is_first && lane->has_answered_multi)) {
+    if (before.of_exec != 0 || request->mode.of_exec == 0 || (is_first && lane->has_answered_multi) ||
+        lane->state.watched_bytes > 0) {
         return false;
     }
     return (!is_first || order_has_seen_outage(lane, end)) && awaits_ok(lane, request) &&

@@ -274,7 +274,7 @@ static bool is_silent(const struct gateway_node *node)
     return node->gateway->now_ms - node->heard_ms >= node->gateway->options.node_timeout_ms;
 }
 
-static void give_up_node(struct gateway *gateway)
+void nodes_give_up(struct gateway *gateway)
 {
     gateway_node_broken(gateway->node,
                         is_silent(gateway->node) ? "it does not answer" : "it has no working leader");
@@ -292,7 +292,7 @@ static void attach(struct gateway *gateway, struct gateway_node *node)
         {(const uint8_t *)generation, number_write_uint64(generation, ++gateway->generation)},
         argument_of_text(gateway->options.name)};
     if (gateway->node != NULL) {
-        give_up_node(gateway);
+        nodes_give_up(gateway);
     }
     assert(node->stage == NODE_CAN_SERVE && gateway->candidates[node->place].node == node);
     clusters_tell_of_others(node);
@@ -370,8 +370,8 @@ static void watch_attached(struct gateway *gateway)
     if (gateway->numbers.is_ready) {
         gateway->ready_ms = gateway->node->heard_ms;
         follow_probe(gateway);
-    } else if (gateway->now_ms - gateway->ready_ms >= gateway->options.outage_timeout_ms) {
-        give_up_node(gateway);
+    } else if (gateway->now_ms - gateway->ready_ms >= outage_leave_ms(gateway)) {
+        nodes_give_up(gateway);
     } else if (was_ready) {
         close_candidates(gateway); /* what they have answered to a probe is old */
         caches_flush_all(gateway);
@@ -393,7 +393,7 @@ void nodes_tick(struct gateway *gateway)
             gateway->options.node_timeout_ms << min_u64(gateway->tries_count, ATTACH_DOUBLINGS_MAX)) {
             return;
         }
-        give_up_node(gateway);
+        nodes_give_up(gateway);
     }
     if (!gateway->numbers.is_ready && gateway->life != GATEWAY_HAS_LEFT) {
         search(gateway);

@@ -8,6 +8,8 @@
  * that may publish waits until both are answered: only then would its message reach the subscriber through a
  * failover, too. UNSUBSCRIBE waits until the earlier flights are sent that may publish on its channels.
  *
+ * In an outage, writes count behind their lane's flight too: see gateway_backlog.c.
+ *
  * Everything waits only for lower numbers, so there is no deadlock.
  */
 #include "allocate.h"
@@ -21,10 +23,6 @@
 enum { RESENDING_MS = 1000 };
 
 /* ---- arrivals ---- */
-
-struct arrival {
-    uint64_t number, received_bytes; /* of its lane, with this input */
-};
 
 static struct arrival arrival_at(const struct gateway_lane *lane, size_t place)
 {
@@ -49,10 +47,15 @@ static size_t find_arrival(const struct gateway_lane *lane, size_t size)
     return low;
 }
 
+struct arrival order_arrival(const struct gateway_lane *lane, size_t size)
+{
+    return arrival_at(lane, find_arrival(lane, size));
+}
+
 /* Its number. A job that goes back comes before all others. */
 static uint64_t number_of_input(const struct gateway_lane *lane, size_t size)
 {
-    return lane->puts_back ? 0 : arrival_at(lane, find_arrival(lane, size)).number;
+    return lane->puts_back ? 0 : order_arrival(lane, size).number;
 }
 
 bool order_has_seen_outage(const struct gateway_lane *lane, size_t size)
@@ -66,7 +69,8 @@ void order_note_input(struct gateway_lane *lane, size_t size)
     own->unseen_bytes += size;
     own->received_bytes += size;
     own->is_described &= !flight_restores(&lane->flight);
-    const struct arrival arrival = {++lane->gateway->order.last_number, own->received_bytes};
+    const struct arrival arrival = {++lane->gateway->order.last_number, lane->gateway->now_ms,
+                                    own->received_bytes};
     byte_buffer_append(&own->arrivals, &arrival, sizeof arrival);
 }
 
@@ -132,6 +136,17 @@ void order_look_ahead(struct gateway_lane *lane)
     resp_parser_deinit(&own->parser);
 }
 
+/* ---- the line ---- */
+
+static void order_leave_line(struct gateway_lane *lane)
+{
+    if (lane->order.is_in_line) {
+        lane->order.is_in_line = false;
+        TAILQ_REMOVE(&lane->gateway->order.line, lane, order.of_line);
+        footprint_clear(&lane->order.footprint);
+    }
+}
+
 void order_forget_input(struct gateway_lane *lane)
 {
     order_end_subscriptions(lane, order_subscriptions_count(lane));
@@ -139,17 +154,7 @@ void order_forget_input(struct gateway_lane *lane)
     byte_buffer_deinit(&lane->order.arrivals);
     lane->order.unseen_bytes = 0;
     order_leave_line(lane);
-}
-
-/* ---- the line ---- */
-
-void order_leave_line(struct gateway_lane *lane)
-{
-    if (lane->order.is_in_line) {
-        lane->order.is_in_line = false;
-        TAILQ_REMOVE(&lane->gateway->order.line, lane, order.of_line);
-        footprint_clear(&lane->order.footprint);
-    }
+    backlog_forget(lane);
 }
 
 static void join_line(struct gateway_lane *lane, uint64_t number)
@@ -192,17 +197,45 @@ void order_keep_place(struct gateway_lane *lane)
     }
 }
 
-bool order_lets_gather(const struct gateway_lane *lane, size_t size)
+void order_return_to_line(struct gateway_lane *lane)
+{
+    join_line(lane, lane->order.number);
+}
+
+/* A lane with a backlog keeps its place until it has made its next flight, later in this turn. */
+void order_end_flight(struct gateway_lane *lane)
+{
+    lane->order.is_described = false;
+    if (byte_buffer_size(&lane->input) == 0) {
+        order_leave_line(lane);
+    }
+}
+
+/* Of the first other lane in the line. */
+static uint64_t lowest_number_beside(const struct gateway_lane *lane)
+{
+    const struct gateway_lane *first = TAILQ_FIRST(&lane->gateway->order.line);
+    first = first == lane ? TAILQ_NEXT(lane, order.of_line) : first;
+    return first == NULL ? UINT64_MAX : first->order.number;
+}
+
+bool order_lets_gather(const struct gateway_lane *lane, const struct flight_request *request)
 {
     const struct flight *flight = &lane->flight;
+    const size_t size = request->size;
     const struct gateway_lane *next = lane->order.is_in_line ? TAILQ_NEXT(lane, order.of_line) : NULL;
     if (flight->subscriptions_count > 0) {
         const struct argument name = lane->parser.arguments[0];
         return !command_unsubscribes(command_find(name.bytes, name.size)) ||
                number_of_input(lane, flight->unanswered_bytes + size) == subscription_at(lane, 0).number;
     }
-    return next == NULL || flight->head.count == 0 || lane->repeat.count > 0 ||
-           number_of_input(lane, flight->unanswered_bytes + size) <= next->order.number;
+    if (flight->head.count == 0 || lane->repeat.count > 0) {
+        return true;
+    }
+    if (lane->backlog.is_leaving && (flight->has_write || (request->traits & REQUEST_WRITES) != 0)) {
+        return backlog_lets_gather(lane, flight->unanswered_bytes + size, lowest_number_beside(lane));
+    }
+    return next == NULL || number_of_input(lane, flight->unanswered_bytes + size) <= next->order.number;
 }
 
 struct numbered_lane {
@@ -264,11 +297,6 @@ static const struct footprint *footprint_of(struct gateway_lane *lane)
     return &lane->order.footprint;
 }
 
-static bool takes_no_replies(const struct gateway_lane *lane)
-{
-    return lane_needs_credit(lane) && byte_buffer_size(&lane->output) >= GATEWAY_WINDOW_BYTES;
-}
-
 /* The lowest number for which each kind of request has to wait. */
 struct awaited {
     uint64_t by_all, by_writes, by_messages, by_unsubscribing;
@@ -281,7 +309,7 @@ static struct awaited find_awaited(const struct gateway *gateway)
          lane = TAILQ_NEXT(lane, order.of_subscribing)) {
         const struct flight *flight = &lane->flight;
         if (lane_is_stranger(lane) || flight_blocks(flight) || flight->exec_due_ms != 0 ||
-            takes_no_replies(lane)) {
+            lane_takes_no_replies(lane)) {
             continue; /* its own client decides how long its subscriptions take */
         }
         first.by_messages = min_u64(first.by_messages, subscription_at(lane, 0).number);
@@ -302,21 +330,30 @@ static struct awaited find_awaited(const struct gateway *gateway)
 /* What stays in front of a place in the line. */
 struct ahead {
     struct awaited first;
-    struct footprint_sum *flights; /* NULL: there are none */
+    struct footprint_sum *flights, *backlogs; /* NULL: there are none */
 };
 
 static bool has_to_wait(struct gateway_lane *lane, const struct ahead *ahead)
 {
     const struct awaited *first = &ahead->first;
     const uint64_t number = lane->order.number;
-    if (ahead->flights == NULL && first->by_messages >= number) {
+    if (ahead->flights == NULL && ahead->backlogs == NULL && first->by_messages >= number) {
         return false;
     }
     const struct footprint *own = footprint_of(lane);
     return (own->uses_data && first->by_all < number) ||
            (footprint_writes(own) && first->by_writes < number) ||
            (footprint_may_publish(own) && first->by_messages < number) ||
-           (ahead->flights != NULL && footprint_conflicts(own, ahead->flights));
+           (ahead->flights != NULL && footprint_conflicts(own, ahead->flights)) ||
+           (ahead->backlogs != NULL && footprint_writes_conflict(own, ahead->backlogs));
+}
+
+static void add_to_sum(struct footprint_sum **sum, const struct footprint *footprint)
+{
+    if (*sum == NULL) {
+        *sum = allocate_zeroed(1, sizeof **sum);
+    }
+    footprint_sum_add(*sum, footprint);
 }
 
 /* Scripts may push to keys that they do not declare, and blocked clients have to be back in line before that.
@@ -324,10 +361,7 @@ static bool has_to_wait(struct gateway_lane *lane, const struct ahead *ahead)
 static void stay_ahead(struct gateway_lane *lane, struct ahead *ahead, bool is_resending)
 {
     const struct footprint *own = footprint_of(lane);
-    if (ahead->flights == NULL) {
-        ahead->flights = allocate_zeroed(1, sizeof *ahead->flights);
-    }
-    footprint_sum_add(ahead->flights, own);
+    add_to_sum(&ahead->flights, own);
     if (footprint_may_publish(own) || footprint_writes(own)) {
         ahead->first.by_unsubscribing = min_u64(ahead->first.by_unsubscribing, lane->order.number);
     }
@@ -359,9 +393,17 @@ static bool let_unsubscribe(struct gateway *gateway, uint64_t number_max)
     return has_waited;
 }
 
+/* Its flight holds up nobody any more. */
+static bool is_gone(const struct gateway_lane *lane)
+{
+    const struct flight *flight = &lane->flight;
+    return !flight->is_held && !flight_restores(flight) &&
+           (flight->unsent_bytes == 0 || lane->gateway->now_ms >= lane->gateway->order.resending_until_ms);
+}
+
 static bool stays_ahead(const struct gateway_lane *lane)
 {
-    return lane->flight.is_held || !takes_no_replies(lane);
+    return lane->flight.is_held || !(is_gone(lane) || lane_takes_no_replies(lane));
 }
 
 /* Whether the request behind its flight conflicts with these. */
@@ -424,24 +466,33 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
 {
     struct gateway_order *all = &gateway->order;
     const bool is_resending = gateway->now_ms < all->resending_until_ms;
-    struct ahead ahead = {find_awaited(gateway), NULL};
+    struct ahead ahead = {.first = find_awaited(gateway)};
     struct gateway_lane *lane = TAILQ_FIRST(&all->line);
     bool has_released = false;
     for (struct gateway_lane *next; lane != NULL && flights_have_room(gateway); lane = next) {
         struct flight *flight = &lane->flight;
         next = TAILQ_NEXT(lane, order.of_line);
-        if (flight->is_held && flight->exec_due_ms == 0 && !has_to_wait(lane, &ahead)) {
+        if (flight->is_held && libraries_has_overdue_flight(lane)) {
+            lane_mark_due(lane); /* it makes another flight */
+            has_released = true;
+        } else if (flight->is_held && flight->exec_due_ms == 0 && !has_to_wait(lane, &ahead)) {
             flight->is_held = false;
+            flight->left_ms = gateway->now_ms;
             has_released = true;
             send(lane);
         }
-        if (!flight->is_held && !flight_restores(flight) && (flight->unsent_bytes == 0 || !is_resending)) {
+        const struct footprint *backlog = backlog_find_writes(lane);
+        if (backlog != NULL) {
+            add_to_sum(&ahead.backlogs, backlog);
+        }
+        if (backlog == NULL && is_gone(lane)) {
             order_leave_line(lane);
         } else if (stays_ahead(lane)) {
             stay_ahead(lane, &ahead, is_resending);
         }
     }
     free(ahead.flights);
+    free(ahead.backlogs);
     all->needs_room = lane != NULL;
     const uint64_t reached = lane != NULL ? lane->order.number : all->last_number;
     has_released |= let_unsubscribe(gateway, min_u64(reached, ahead.first.by_unsubscribing));

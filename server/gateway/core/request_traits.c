@@ -3,11 +3,14 @@
 
 #include "blocking_pop.h"
 #include "command_text.h"
+#include "list_rows.h"
 #include "node_rows.h"
 #include "number_parse.h"
 #include "pop_ticket.h"
 #include "request_plan.h"
 #include "request_sizes.h"
+#include "set_rows.h"
+#include "sorted_set_rows.h"
 #include "transaction_rows.h"
 
 #include <assert.h>
@@ -61,6 +64,27 @@ bool request_needs_its_node(const struct command_call *call)
 {
     return call->command != NULL && command_arity_fits(call->command->arity, call->count) &&
            (request_plan_make(call).needs & NEEDS_NODE) != 0;
+}
+
+bool request_pops(const struct command_call *call, unsigned traits)
+{
+    if (call->command == NULL || (traits & (REQUEST_WRITES | REQUEST_IS_SILENT)) != REQUEST_WRITES) {
+        return false;
+    }
+    switch (call->command->opcode) {
+    case OPCODE_lpop:
+    case OPCODE_rpop:
+    case OPCODE_lmpop:
+    case OPCODE_lmove:
+    case OPCODE_rpoplpush:
+    case OPCODE_spop:
+    case OPCODE_zpopmin:
+    case OPCODE_zpopmax:
+    case OPCODE_zmpop:
+        return true;
+    default:
+        return (call->command->flags & COMMAND_BLOCKS) != 0;
+    }
 }
 
 uint64_t request_timeout_ms(const struct command_call *call)

@@ -30,6 +30,8 @@ static void write_metrics(const struct gateway_numbers *numbers, struct evbuffer
         {"kvd_gateway_taken_over_total", 0, "Always 0. Kept for compatibility."},
         {"kvd_gateway_unknown_total", numbers->unknown_total, "Writes that got -UNKNOWN."},
         {"kvd_gateway_refused_total", numbers->refused_total, "Requests that got -CLUSTERDOWN."},
+        {"kvd_gateway_overdue_total", numbers->overdue_total,
+         "Requests that got an error or nil because their library would give up: see library-timeouts."},
         {"kvd_gateway_dropped_clients_total", numbers->dropped_clients_total,
          "Connections that it had to close."},
     };

@@ -2,7 +2,6 @@
 #include "gateway_settings.h"
 
 #include "config_internal.h"
-#include "minimum.h"
 #include "number_parse.h"
 #include "process_memory.h"
 #include "typed_text.h"
@@ -15,8 +14,10 @@
 enum {
     DAY_MS = 24 * 60 * 60 * 1000,
     NODE_PORT = 7000,
-    OUTAGE_MS = 2500, /* then it leaves a node without a leader, unless outage-timeout is set */
+    CLOSE_AFTER_MS = 60 * 1000,
 };
+
+static const char *const TIMEOUT_CHOICES[] = {"default", "raised", NULL};
 
 #define ROW(name, ...)                                                                                       \
     {                                                                                                        \
@@ -48,10 +49,13 @@ static const struct setting ROWS[] = {
     ROW("state-file", SETTING_PATH, AT(gateway.state_file), "", 0, 0, NULL, "FILE",
         "A file in which the gateway records a standby's takeover, so that it does not return to the old "
         "site after a restart. The gateway also remembers the cluster's members, in FILE.members."),
-    ROW("outage-timeout", SETTING_DURATION, AT(gateway.outage_timeout_ms), "60s", 500, DAY_MS, NULL, "TIME",
-        "How long a command waits while no leader can be reached. Then its connection is closed. If you set "
-        "this yourself, even to 60s, the command gets an error instead. Keep it below your client library's "
-        "timeout."),
+    ROW("outage-timeout", SETTING_DURATION, AT(gateway.outage_timeout_ms), "", 500, DAY_MS, NULL, "TIME",
+        "A command gets an error when it has waited this long in an outage. Keep it below your client "
+        "library's timeout. Not set: commands wait."),
+    ROW("library-timeouts", SETTING_CHOICE, AT(gateway.has_raised_timeouts), "default", 0, 0, TIMEOUT_CHOICES,
+        "default|raised",
+        "Whether GLIDE, redis-rs, StackExchange.Redis and Redisson have their default timeouts. raised: the "
+        "gateway lets their commands wait in an outage like all others."),
     ROW("node-timeout", SETTING_DURATION, AT(gateway.node_timeout_ms), "500ms", 200, DAY_MS, NULL, "TIME",
         "If the node that the gateway uses is silent for this long, the gateway looks for another one."),
     ROW("keep-subscribers", SETTING_CHOICE, AT(gateway.keeps_subscribers), "yes", 0, 0, yes_choices, "yes|no",
@@ -220,7 +224,6 @@ static void finish(struct gateway_settings *settings, struct config_errors *erro
     const bool has_host_name = gethostname(settings->name, sizeof settings->name) == 0 &&
                                gateway_name_is_valid(argument_of_text(settings->name));
     config_fit_size(config, "client-memory", process_memory_limit_bytes() / 2 >> 20 << 20);
-    const bool gives_errors = config_is_set(config, "outage-timeout");
     const uint64_t outage_ms = config->gateway.outage_timeout_ms;
     settings->options = (struct gateway_options){
         .name = config->gateway.name[0] != '\0' ? config->gateway.name
@@ -229,8 +232,9 @@ static void finish(struct gateway_settings *settings, struct config_errors *erro
         .user = config->gateway.user,
         .password = settings->password,
         .node_timeout_ms = config->gateway.node_timeout_ms,
-        .outage_timeout_ms = gives_errors ? outage_ms : max_u64(OUTAGE_MS, config->gateway.node_timeout_ms),
-        .close_after_ms = gives_errors ? 0 : outage_ms,
+        .outage_timeout_ms = outage_ms != 0 ? outage_ms : UINT64_MAX,
+        .close_after_ms = outage_ms != 0 ? 0 : CLOSE_AFTER_MS,
+        .has_raised_timeouts = config->gateway.has_raised_timeouts != 0,
         .memory_bytes_max = config->client_memory_bytes,
         .clients_max = config->clients_max,
         .has_certificate = config->gateway.has_tls_to_nodes != 0 &&
@@ -249,7 +253,7 @@ static void finish(struct gateway_settings *settings, struct config_errors *erro
         settings->ports[0] = (struct gateway_address){"127.0.0.1", 6379};
         settings->ports_count = settings->plain_ports_count = 1;
     }
-    if (config->gateway.node_timeout_ms > config->gateway.outage_timeout_ms) {
+    if (outage_ms != 0 && config->gateway.node_timeout_ms > outage_ms) {
         config_complain(config, errors, "node-timeout", "must not be longer than outage-timeout.");
     }
     if (settings->options.nodes_count == 0) {

@@ -482,9 +482,10 @@ static void read_flags(struct source *source, int count, char *const *arguments)
 static void set_defaults(struct config *config)
 {
     for (size_t i = 0; i < config_table_of(config)->count; i++) {
+        const struct setting *setting = &config_table_of(config)->rows[i];
         char problem[PROBLEM_BYTES_MAX];
-        bool fine = config_set(config, &config_table_of(config)->rows[i],
-                               config_table_of(config)->rows[i].default_text, problem, sizeof problem);
+        bool fine = (!config_is_text(setting) && setting->default_text[0] == '\0') ||
+                    config_set(config, setting, setting->default_text, problem, sizeof problem);
 
         assert(fine);
     }

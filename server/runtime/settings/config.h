@@ -110,7 +110,7 @@ struct config {
     struct { /* of `kvd gateway`, which also uses some of the fields above */
         char *nodes, *name, *user, *password, *password_file, *unix_socket, *unix_socket_mode, *node_name,
             *state_file;
-        uint64_t node_timeout_ms, outage_timeout_ms, keeps_subscribers, has_tls_to_nodes;
+        uint64_t node_timeout_ms, outage_timeout_ms, has_raised_timeouts, keeps_subscribers, has_tls_to_nodes;
     } gateway;
 
     /* What follows from them. */

@@ -25,8 +25,8 @@ struct setting {
     const char *name;   /* as a flag, without the dashes */
     bool is_changeable; /* by CONFIG SET, and when the settings are read again */
     enum setting_type type;
-    size_t offset; /* in struct config: uint64_t, or char * for text */
-    const char *default_text;
+    size_t offset;            /* in struct config: uint64_t, or char * for text */
+    const char *default_text; /* of a number, "" means that it is not set: then it is 0 */
     uint64_t min, max;
     const char *const *choices; /* ends with NULL; of a number: the word for 0, which is below `min` */
     const char *placeholder;    /* for the help */

@@ -237,12 +237,12 @@ void config_print_effective(const struct config *config, FILE *to)
             (void)fprintf(to, "%s# %s\n", i == 0 ? "" : "\n", setting->group);
             group = setting->group;
         }
-        if (!config_is_text(setting)) {
+        if (!config_is_text(setting) && (setting->default_text[0] != '\0' || *(const uint64_t *)field != 0)) {
             config_format_value(setting, *(const uint64_t *)field, value);
             (void)fprintf(to, "%s = %s\n", setting->name, value);
             continue;
         }
-        const char *text = *(char *const *)field;
+        const char *text = config_is_text(setting) ? *(char *const *)field : "";
 
         if (text[0] == '\0') {
             (void)fprintf(to, "# %s is not set\n", setting->name);

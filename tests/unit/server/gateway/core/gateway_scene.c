@@ -7,16 +7,44 @@
 
 enum { ROUND_TRIPS_MS = 20, SOON_MS = 1000, NODE_TIMEOUT_MS = 20000 };
 
-static int create(void **state, struct cluster_node *node)
+static int start(void **state, struct cluster_node *node, struct gateway_options options)
 {
     struct gateway_scene *scene = *state = allocate(sizeof *scene);
-    struct gateway_options options = cluster_gateway_options(node);
-    options.node_timeout_ms = options.outage_timeout_ms = NODE_TIMEOUT_MS;
     scene->cluster = node->cluster;
     scene->gateway = cluster_start_gateway(node->cluster, options);
     scene->wire = scene->gateway->attached;
     cluster_run(scene->cluster, ROUND_TRIPS_MS);
     return scene->gateway->attached->node == node ? 0 : -1;
+}
+
+static int create(void **state, struct cluster_node *node)
+{
+    struct gateway_options options = cluster_gateway_options(node);
+    options.node_timeout_ms = options.outage_timeout_ms = NODE_TIMEOUT_MS;
+    return start(state, node, options);
+}
+
+static int create_with_defaults(void **state, uint32_t nodes_count, bool has_raised_timeouts)
+{
+    struct cluster_node *node = cluster_find_leader(cluster_create_led(nodes_count, 1));
+    struct gateway_options options = cluster_gateway_options(node);
+    options.has_raised_timeouts = has_raised_timeouts;
+    return start(state, node, options);
+}
+
+int scene_with_defaults(void **state)
+{
+    return create_with_defaults(state, 1, false);
+}
+
+int scene_of_three_with_defaults(void **state)
+{
+    return create_with_defaults(state, 3, false);
+}
+
+int scene_with_raised_timeouts(void **state)
+{
+    return create_with_defaults(state, 1, true);
 }
 
 int scene_at_only_node(void **state)

@@ -15,6 +15,10 @@ struct gateway_scene {
 int scene_at_only_node(void **state);
 int scene_at_leader(void **state);
 int scene_at_follower(void **state);
+/* These gateways have the default timeouts, so they leave a node that cannot serve. */
+int scene_with_defaults(void **state);
+int scene_of_three_with_defaults(void **state);
+int scene_with_raised_timeouts(void **state);
 int scene_destroy(void **state);
 #define SCENE(name, where) TEST_WITH(name, scene_##where, scene_destroy)
 #define SCENE_AT_BOTH(name)                                                                                  \

@@ -221,7 +221,7 @@ CASE(a_write_runs_although_an_equal_one_was_abandoned)
     expect(scene, SECOND, "");
 }
 
-CASE(writes_in_flight_get_unknown_before_their_connection_closes)
+CASE(after_a_minute_only_a_write_that_was_never_sent_closes_its_connection)
 {
     struct scene *scene = *state;
     ask(scene, FIRST, "GET n\nMULTI\nINCR n\nEXEC\nGET n\n");
@@ -230,12 +230,17 @@ CASE(writes_in_flight_get_unknown_before_their_connection_closes)
     ask(scene, FIRST, "\r\n*0\r\nINCR unsent\n");
     ask(scene, THIRD, "INCR unsent\n");
     pass_time(scene, MINUTE_MS - TURN_MS);
-    expect(scene, FIRST, "");
+    assert_false(gateway_client_is_over(scene->clients[THIRD]));
     pass_time(scene, 1000);
-    expect(scene, FIRST, "-UNKNOWN -UNKNOWN -UNKNOWN -UNKNOWN -CLUSTERDOWN -CLUSTERDOWN");
-    for (int i = 0; i <= THIRD; i++) {
-        assert_true(gateway_client_is_over(scene->clients[i]));
+    for (uint16_t i = 0; i <= THIRD; i++) {
+        expect(scene, i, "");
+        assert_int_equal(gateway_client_is_over(scene->clients[i]), i == THIRD);
     }
+
+    gateway_begin_stop(scene->gateway);
+    pass_time(scene, TURN_MS);
+    expect(scene, FIRST, "-UNKNOWN -UNKNOWN -UNKNOWN -UNKNOWN -CLUSTERDOWN -CLUSTERDOWN");
+    assert_true(gateway_client_is_over(scene->clients[FIRST]));
     assert_int_equal(gateway_numbers(scene->gateway)->unknown_total, 1);
 }
 
@@ -250,7 +255,7 @@ CASE(a_blocking_command_is_closed_after_a_minute_of_the_outage_and_its_own_timeo
     gateway_node_broken(scene->node, "");
     ask(scene, SECOND, "XREADGROUP GROUP g c BLOCK 70000 STREAMS s >\n");
     ask(scene, THIRD, "ONCE token 60 BLMOVE a b LEFT LEFT 0\n");
-    ask(scene, FOURTH, "WAIT 1 80000\n");
+    ask(scene, FOURTH, "WAIT 1 80000\nINCR n\n");
     static const uint16_t ORDER[] = {FIRST, SECOND, FOURTH};
     pass_time(scene, MINUTE_MS - 10000 + 500);
     for (size_t i = 0; i < sizeof ORDER / sizeof *ORDER; i++) {
@@ -294,6 +299,7 @@ CASE(no_second_reply_follows_unknown)
     ask(scene, FIRST, "INCR n\nINCR m\n");
     (void)sent(scene);
     gateway_node_broken(scene->node, "");
+    gateway_begin_stop(scene->gateway);
     pass_time(scene, MINUTE_MS);
     begin_attaching(scene);
     send_kept(scene, FIRST, ":1\r\n");

@@ -2,7 +2,8 @@
 #include "gateway_scene.h"
 #include "unit_test.h"
 
-#define DOWN "-CLUSTERDOWN The cluster is down, or the gateway cannot reach it: see its log\r\n"
+#define DOWN    "-CLUSTERDOWN The cluster is down, or the gateway cannot reach it: see its log\r\n"
+#define ABORTED "+QUEUED\r\n-EXECABORT Transaction discarded because of previous errors.\r\n"
 
 /* The lines are in flight when the outage begins. Their client leaves, and another one sends `again`. */
 static struct cluster_client *give_up(const struct gateway_scene *scene, const char *lines, const char *again)
@@ -78,21 +79,25 @@ SCENE(an_outage_accepts_no_part_of_a_transaction, at_only_node)
     struct cluster_gateway *gateway = cluster_start_gateway(scene->cluster, options);
     struct cluster_client *forbidden = cluster_connect_to_gateway(gateway),
                           *whole = cluster_connect_to_gateway(gateway),
+                          *early = cluster_connect_to_gateway(gateway),
                           *inside = cluster_connect_to_gateway(gateway);
     cluster_tell_leader(scene->cluster, "ACL SETUSER ann on >a ~* +@all -multi", "+OK");
     scene_ask(forbidden, "AUTH ann a", "+OK\r\n");
+    scene_ask(early, "AUTH ann a", "+OK\r\n");
     scene_ask(inside, "MULTI\r\nINCR n", "+OK\r\n+QUEUED\r\n");
     gateway->attached->is_cut = true;
     scene_begin_outage(scene);
 
+    scene_ask(early, "MULTI", "+OK\r\n");
     scene_ask(forbidden, "MULTI\r\nINCR n", "+OK\r\n" DOWN);
     scene_ask(whole, "CLIENT CACHING YES\r\nMULTI\r\nBLPOP l 0\r\nINCR n\r\nEXEC", DOWN DOWN DOWN DOWN DOWN);
     scene_ask(inside, "INCR n", DOWN);
-    assert_true(forbidden->ended_by_node);
 
     cluster_resume(scene->wire->node);
-    scene_ask(inside, "INCR n\r\nEXEC",
-              "+QUEUED\r\n-EXECABORT Transaction discarded because of previous errors.\r\n");
+    scene_ask(forbidden, "INCR n\r\nEXEC", ABORTED);
+    scene_ask(inside, "INCR n\r\nEXEC", ABORTED);
+    cluster_run(scene->cluster, 20);
+    assert_true(early->ended_by_node);
     scene_ask(whole, "INCR n", ":1\r\n");
 }
 

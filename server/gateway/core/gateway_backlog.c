@@ -1,0 +1,171 @@
+/* gateway_backlog.c: in an outage, the writes behind a flight keep their place in the order of arrival.
+ *
+ * A library may give such a write up, and write a newer value on another connection. The old write must not
+ * undo that one. So a lane with such a backlog stays in the line (gateway_order.c) when its flight has left,
+ * and later writes to its keys wait. The gateway notices an outage only after some time. So the same holds
+ * behind a flight that has had no answer for a moment.
+ *
+ * A lane has one flight at a time. So connections whose writes take turns need a round trip for each write,
+ * and the backlog of a long outage would take minutes. Only its first flights keep the exact order. Each
+ * later one takes a slice of time that is shorter than any library's timeout.
+ */
+#include "gateway_internal.h"
+#include "minimum.h"
+
+enum {
+    SLICE_MS = 200,
+    EXACT_MS = 250,
+    EXACT_FLIGHTS = 16, /* after an outage, however long they take */
+    LOOK_MS = 10,
+    KEYS_BYTES_MAX = 16 * 1024, /* a backlog with more keys counts with all */
+};
+
+/* Of the last input that keeps its place. */
+static uint64_t last_ordered(const struct gateway_lane *lane)
+{
+    const struct gateway *gateway = lane->gateway;
+    return !gateway->numbers.is_ready ? UINT64_MAX
+                                      : max_u64(gateway->order.outage_number, lane->backlog.stalled_number);
+}
+
+static bool is_ordered(const struct gateway_lane *lane, size_t size)
+{
+    return !lane->puts_back && byte_buffer_size(&lane->input) >= size &&
+           order_arrival(lane, size).number <= last_ordered(lane);
+}
+
+/* Behind a blocking command, the client itself has chosen to wait. */
+static bool has_backlog(const struct gateway_lane *lane)
+{
+    const struct flight *flight = &lane->flight;
+    return flight_is_on(flight) && !flight_restores(flight) && !flight_blocks(flight) &&
+           !lane_is_stranger(lane) && byte_buffer_size(&lane->input) > flight->unanswered_bytes;
+}
+
+/* For how long the cluster has served, and not answered its flight. */
+static uint64_t unanswered_ms(const struct gateway_lane *lane)
+{
+    const struct gateway *gateway = lane->gateway;
+    return lane->flight.is_held
+               ? 0
+               : gateway->now_ms -
+                     max_u64(max_u64(lane->waiting_since_ms, lane->flight.left_ms), gateway->unready_ms);
+}
+
+/* ---- its keys ---- */
+
+/* Goes on where it has stopped. Keys stay until the whole backlog has left. A transaction that the flight
+ * leaves open writes with its EXEC, so its earlier commands count too. */
+static void describe(struct gateway_lane *lane)
+{
+    const struct flight *flight = &lane->flight;
+    const bool is_open = flight->requests[flight->head.count - 1].mode.of_exec != 0;
+    const uint64_t behind_bytes = byte_buffer_size(&lane->input) - flight->unanswered_bytes;
+    struct lane_backlog *own = &lane->backlog;
+    struct command_call call;
+    if (!own->is_described || lane->order.received_bytes - own->cursor.at >= byte_buffer_size(&lane->input)) {
+        own->cursor = lane_input_begin(lane);
+        own->is_described = true;
+        own->has_blocked = false;
+        for (struct argument rest = argument_of_buffer(&lane->prepared);
+             is_open && request_traits_try_parse(&lane->gateway->parser, &rest, &call);) {
+            footprint_add(&own->footprint, &call);
+        }
+    }
+    for (unsigned traits; !own->has_blocked && lane_input_next(lane, &own->cursor, &call, &traits);) {
+        if (is_open || lane->order.received_bytes - own->cursor.at < behind_bytes) {
+            footprint_add(&own->footprint, &call);
+            footprint_limit(&own->footprint, KEYS_BYTES_MAX);
+        }
+        own->has_blocked = (traits & REQUEST_BLOCKS) != 0;
+    }
+}
+
+/* A flight that the cluster leaves unanswered though it serves is paused or slow. Nobody waits for that. */
+const struct footprint *backlog_find_writes(struct gateway_lane *lane)
+{
+    if (!has_backlog(lane) || !is_ordered(lane, (size_t)lane->flight.unanswered_bytes + 1) ||
+        lane_takes_no_replies(lane) || unanswered_ms(lane) >= 2 * lane->gateway->options.node_timeout_ms) {
+        return NULL;
+    }
+    describe(lane);
+    return footprint_writes(&lane->backlog.footprint) ? &lane->backlog.footprint : NULL;
+}
+
+/* ---- its flights ---- */
+
+void backlog_begin_flight(struct gateway_lane *lane)
+{
+    if (is_ordered(lane, 1)) {
+        lane->backlog.is_leaving = true;
+    } else {
+        backlog_forget(lane);
+    }
+}
+
+bool backlog_lets_gather(const struct gateway_lane *lane, size_t end, uint64_t next_number)
+{
+    const struct gateway *gateway = lane->gateway;
+    const struct lane_backlog *own = &lane->backlog;
+    const struct arrival first = order_arrival(lane, lane->flight.requests[0].size);
+    const struct arrival last = order_arrival(lane, end);
+    const bool is_exact =
+        own->flights_count == 0 || gateway->now_ms - own->first_flight_ms < EXACT_MS ||
+        (own->flights_count < EXACT_FLIGHTS && first.number <= gateway->order.outage_number);
+    return last.number == first.number ||
+           (last.number <= last_ordered(lane) &&
+            (last.number <= next_number || (!is_exact && last.ms - first.ms < SLICE_MS)));
+}
+
+void backlog_note_flight(struct gateway_lane *lane)
+{
+    struct lane_backlog *own = &lane->backlog;
+    if (!flight_is_on(&lane->flight)) {
+        backlog_forget(lane);
+    } else if (own->is_leaving && own->flights_count++ == 0) {
+        own->first_flight_ms = lane->gateway->now_ms;
+    }
+}
+
+/* ---- which lanes have one ---- */
+
+void backlog_forget(struct gateway_lane *lane)
+{
+    if (lane->backlog.is_listed) {
+        TAILQ_REMOVE(&lane->gateway->order.backlogged, lane, backlog.of_backlogged);
+    }
+    footprint_clear(&lane->backlog.footprint);
+    lane->backlog = (struct lane_backlog){0};
+}
+
+void backlog_update(struct gateway_lane *lane)
+{
+    struct lane_backlog *own = &lane->backlog;
+    if (!lane->gateway->numbers.is_ready) {
+        own->flights_count = 0;
+    }
+    if (!own->is_listed && has_backlog(lane)) {
+        own->is_listed = true;
+        TAILQ_INSERT_TAIL(&lane->gateway->order.backlogged, lane, backlog.of_backlogged);
+    }
+    if (own->is_listed && !lane->order.is_in_line && backlog_find_writes(lane) != NULL) {
+        order_return_to_line(lane);
+    }
+}
+
+/* The flights of a backlog that is leaving do not count. On a slow cluster it would never end. */
+void backlog_tick(struct gateway *gateway)
+{
+    struct gateway_order *all = &gateway->order;
+    if (gateway->now_ms < all->backlog_look_ms) {
+        return;
+    }
+    all->backlog_look_ms = gateway->now_ms + LOOK_MS;
+    for (struct gateway_lane *lane = TAILQ_FIRST(&all->backlogged); lane != NULL;
+         lane = TAILQ_NEXT(lane, backlog.of_backlogged)) {
+        if (!lane->backlog.is_leaving && has_backlog(lane) && unanswered_ms(lane) >= SLICE_MS) {
+            lane->backlog.stalled_number = all->last_number;
+            backlog_update(lane);
+        }
+    }
+}

@@ -1,0 +1,233 @@
+/* gateway_outage.c: how long the lanes wait while the gateway finds no leader.
+ *
+ * By default no request gets an error, since an error ends many applications. A connection is closed only if
+ * a write that was never sent has waited for long: its library may have given it up, and it must not run
+ * much later. With `outage-timeout`, and for Redisson, requests get errors instead.
+ *
+ * What an application has given up does not begin. If a node has it already, the gateway leaves that node.
+ * The fence at the next one then tells whether it has run.
+ */
+#include "gateway_internal.h"
+#include "minimum.h"
+
+#include <string.h>
+
+enum {
+    LOOK_MS = 10,
+    SILENT_MS = 200, /* two pings have had no answer */
+    LEAVE_MS = 2000, /* Redisson gives up after 3 s */
+    BLOCKED_MS = 60 * 1000,
+};
+
+/* ---- requests that were given up ---- */
+
+bool outage_is_abandoned(const struct gateway_lane *lane)
+{
+    const struct gateway *gateway = lane->gateway;
+    return lane->given_up_wait_ms != 0 && !lane->puts_back &&
+           (!gateway->numbers.is_ready || lane->given_up_wait_ms <= gateway->unready_ms ||
+            (lane->was_quiet && lane->given_up_wait_ms <= gateway->silent_ms));
+}
+
+bool outage_spoils_flight(struct gateway_lane *lane)
+{
+    return flight_is_on(&lane->flight) && !flight_restores(&lane->flight) &&
+           (outage_is_abandoned(lane) || libraries_has_overdue_flight(lane));
+}
+
+uint64_t outage_leave_ms(const struct gateway *gateway)
+{
+    return max_u64(gateway->options.node_timeout_ms, min_u64(gateway->options.outage_timeout_ms, LEAVE_MS));
+}
+
+/* ---- closing connections ---- */
+
+static bool is_in_transaction(const struct gateway_lane *lane)
+{
+    return lane->mode.of_exec != 0 || lane->has_answered_multi || lane->state.watched_bytes > 0;
+}
+
+/* Its caller may have given up, and nobody would read the job that it takes after the outage. A nil in its
+ * place would claim that the queue was empty. */
+static bool has_blocked_too_long(struct gateway_lane *lane)
+{
+    struct gateway *gateway = lane->gateway;
+    const uint64_t in_outage_ms = gateway->now_ms - max_u64(lane->waiting_since_ms, gateway->ready_ms);
+    if ((flight_next_traits(&lane->flight) & REQUEST_BLOCKS) == 0 || in_outage_ms < BLOCKED_MS) {
+        return false;
+    }
+    struct argument input = argument_of_buffer(&lane->input);
+    const struct command_call call = request_traits_parse(&gateway->parser, &input);
+    return gateway->now_ms - lane->waiting_since_ms >= request_timeout_ms(&call);
+}
+
+/* Goes on where it has stopped, unless a request has been answered since. */
+static const struct waiting_requests *survey(struct gateway_lane *lane)
+{
+    struct waiting_requests *own = &lane->waiting;
+    const struct input_cursor begin = lane_input_begin(lane);
+    struct command_call call;
+    if (own->begin != begin.at) {
+        *own = (struct waiting_requests){.begin = begin.at, .cursor = begin};
+    }
+    for (unsigned traits; lane_input_next(lane, &own->cursor, &call, &traits);) {
+        const uint64_t arrival_ms = order_arrival(lane, own->cursor.at - begin.at).ms;
+        if (own->write_ms == 0 && (traits & REQUEST_WRITES) != 0) {
+            own->write_ms = arrival_ms;
+        }
+        own->has_split_transaction |=
+            (traits & (REQUEST_IS_QUEUED | REQUEST_IS_EXEC)) != 0 && arrival_ms != own->last_ms;
+        own->last_ms = arrival_ms;
+    }
+    return own;
+}
+
+/* After a close, Lettuce sends the rest of a transaction without its MULTI, and ioredis without its WATCH. */
+static bool has_waited_too_long(struct gateway_lane *lane)
+{
+    const struct gateway *gateway = lane->gateway;
+    const uint64_t close_after_ms = gateway->options.close_after_ms;
+    const bool blocks = (flight_next_traits(&lane->flight) & REQUEST_BLOCKS) != 0;
+    if (!(blocks ? has_blocked_too_long(lane) : gateway->now_ms - lane->waiting_since_ms >= close_after_ms) ||
+        is_in_transaction(lane) || failover_count_in_doubt(lane) > 0) {
+        return false;
+    }
+    const struct waiting_requests *waiting = survey(lane);
+    return waiting->write_ms != 0 && (blocks || gateway->now_ms - waiting->write_ms >= close_after_ms) &&
+           waiting->cursor.mode.of_exec == 0 && !waiting->has_split_transaction;
+}
+
+static void maybe_send_away(struct gateway_lane *lane)
+{
+    const bool stops = lane->gateway->life != GATEWAY_RUNS;
+    if (lane->has_given_up ? stops || !flight_has_sent_write(&lane->flight)
+                           : has_waited_too_long(lane) ||
+                                 (stops && (flight_next_traits(&lane->flight) & REQUEST_BLOCKS) == 0)) {
+        failover_send_away(lane);
+    }
+}
+
+static bool is_worker(const struct gateway_lane *lane)
+{
+    const struct flight *flight = &lane->flight;
+    return !lane->is_over && !lane->has_left && !is_in_transaction(lane) &&
+           (flight_is_on(flight) && !flight_restores(flight)
+                ? (flight_next_traits(flight) & REQUEST_TAKES_JOB) != 0
+                : lane->is_worker);
+}
+
+static bool is_lost_subscriber(const struct gateway_lane *lane)
+{
+    return messages_are_lost(lane) && !flight_has_sent_write(&lane->flight);
+}
+
+/* An application that loses its subscriber takes that for a restart of the server. If its worker's connection
+ * went on, Celery would drop the next job that comes there. So that one closes too. */
+void outage_close_subscriber(struct gateway_lane *subscriber)
+{
+    lane_drop(subscriber);
+    FOR_EACH_LANE (lane, subscriber->gateway) {
+        if (lane->login_hash != subscriber->login_hash ||
+            strcmp(lane->peer.host, subscriber->peer.host) != 0) {
+            continue;
+        }
+        if (is_lost_subscriber(lane)) {
+            lane_drop(lane);
+        } else if (is_worker(lane)) {
+            failover_send_away(lane);
+        }
+    }
+}
+
+/* ---- errors ---- */
+
+/* A MULTI that has had its OK waits for no reply. The first error behind it aborts the transaction. */
+static bool awaits_error(struct gateway_lane *lane)
+{
+    if (!flight_is_on(&lane->flight) || (flight_next_traits(&lane->flight) & REQUEST_BLOCKS) != 0) {
+        return false;
+    }
+    struct argument rest = argument_of_buffer(&lane->input);
+    (void)request_traits_parse(&lane->gateway->parser, &rest);
+    return !lane->has_answered_multi ||
+           request_traits_try_parse(&lane->gateway->parser, &rest, &(struct command_call){0});
+}
+
+static void give_errors(struct gateway_lane *lane, bool is_for_library)
+{
+    lane->gets_library_errors = is_for_library;
+    if (!is_in_transaction(lane) && has_blocked_too_long(lane)) {
+        failover_send_away(lane);
+    }
+    while (awaits_error(lane)) {
+        failover_fail_request(lane);
+        flights_maybe_begin(lane);
+    }
+    lane->gets_library_errors = false;
+}
+
+/* ---- the turn ---- */
+
+static void time_out(struct gateway_lane *lane)
+{
+    const struct gateway *gateway = lane->gateway;
+    const struct flight *flight = &lane->flight;
+    const bool is_redisson = libraries_is_redisson(lane);
+    if (lane->has_left && flight->stage != FLIGHT_HAS_LEFT && flight_blocks(flight)) {
+        lane_end(lane);
+    }
+    if (is_lost_subscriber(lane)) {
+        outage_close_subscriber(lane);
+    }
+    if (lane->puts_back || lane->is_over || lane->waiting_since_ms == 0) {
+        return;
+    }
+    const uint64_t waited_ms = gateway->now_ms - max_u64(lane->waiting_since_ms, gateway->ready_ms);
+    const bool gives_errors = gateway->options.close_after_ms == 0;
+    if (gives_errors && waited_ms >= gateway->options.outage_timeout_ms) {
+        give_errors(lane, false);
+    } else if (is_redisson && waited_ms >= LEAVE_MS) {
+        give_errors(lane, true);
+    } else if (!gives_errors && waited_ms >= outage_leave_ms(gateway)) {
+        maybe_send_away(lane);
+    }
+}
+
+/* True: a node has one of its writes, which must not begin any more. */
+static bool look_at(struct gateway_lane *lane)
+{
+    if (!outage_spoils_flight(lane)) {
+        return false;
+    }
+    if (lane->flight.stage == FLIGHT_IS_NEW || (lane->at_node == LANE_OPEN && !lane->has_told_of_giving_up)) {
+        lane_mark_due(lane);
+    }
+    return lane->flight.stage != FLIGHT_IS_NEW && lane->flight.has_write;
+}
+
+void outage_tick(struct gateway *gateway)
+{
+    if (gateway_is_attached(gateway) && gateway->now_ms - gateway->node->heard_ms >= SILENT_MS) {
+        gateway->silent_ms = gateway->now_ms;
+    }
+    if ((gateway->numbers.is_ready && gateway->silent_ms != gateway->now_ms) ||
+        gateway->now_ms < gateway->outage_ms) {
+        return;
+    }
+    gateway->outage_ms = gateway->now_ms + LOOK_MS;
+    const bool has_no_node =
+        !gateway_is_attached(gateway) && gateway->now_ms - gateway->ready_ms >= outage_leave_ms(gateway);
+    bool must_leave = false;
+    if (has_no_node) {
+        failover_release_output(gateway);
+    }
+    FOR_EACH_LANE (lane, gateway) {
+        if (has_no_node) {
+            time_out(lane);
+        }
+        must_leave |= look_at(lane);
+    }
+    if (must_leave && gateway_is_attached(gateway) && !gateway->numbers.is_ready) {
+        nodes_give_up(gateway);
+    }
+}
