@@ -10,7 +10,8 @@
  * subscribers, and before the image's health check has failed five times. */
 enum { PAUSE_MS_MIN = 200, PAUSE_MS_MAX = 1000, OUTAGE_S = 7 };
 
-/* One of those that it has done least, so even a short run gets each kind. */
+/* One of those that it has done least, so even a short run gets each kind. Two outages in a row would be
+ * one long outage for a library that pauses between its tries. */
 static enum dev_fault draw(struct dev_faults *faults)
 {
     uint64_t least = UINT64_MAX;
@@ -20,7 +21,8 @@ static enum dev_fault draw(struct dev_faults *faults)
     enum dev_fault fault;
     do {
         fault = (enum dev_fault)raft_random_below(&faults->random, DEV_FAULTS_COUNT);
-    } while (faults->counts[fault] != least);
+    } while (faults->counts[fault] != least || (fault == DEV_FAULT_OUTAGE && faults->last == fault));
+    faults->last = fault;
     return fault;
 }
 

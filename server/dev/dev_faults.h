@@ -15,6 +15,7 @@ struct dev_faults {
     uint64_t seed;
     struct raft_random random;
     bool has_paused;
+    enum dev_fault last;
     unsigned first_victim, victims_count; /* they follow each other, and node 1 follows the last node */
     unsigned counts[DEV_FAULTS_COUNT];    /* an outage counts when it has had its whole time */
 };

@@ -181,7 +181,8 @@ static struct list list_nodes(const struct dev_ports *ports, enum dev_port kind)
     return list;
 }
 
-/* The story is told from the logs, so it leaves out itself what the user does not want to see. The last of two equal flags counts. */
+/* The story needs the logs' lines of the level info. It hides those that the user does not want to see.
+ * The last of two equal flags counts. */
 static void add_log_flags(enum replica_log_level level, struct dev_words *arguments)
 {
     dev_words_add(arguments, "--log-format=text");

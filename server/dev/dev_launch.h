@@ -22,7 +22,8 @@ struct dev_launch {
 };
 
 /* The borrowed fields are set; ports and folder need not be open yet. It checks the settings that go to the
- * nodes and to the gateway. None of them is overridden: it is obeyed or refused. False: it has said what is wrong. In both cases, call dev_launch_deinit(). */
+ * nodes and to the gateway. None of them is overridden: it is obeyed or refused.
+ * False: it has said what is wrong. In both cases, call dev_launch_deinit(). */
 bool dev_launch_init(struct dev_launch *launch);
 void dev_launch_deinit(struct dev_launch *launch);
 /* Node 1 is the preferred leader, unless the cluster is there for tests, or the user gives priorities. */

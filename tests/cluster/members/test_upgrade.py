@@ -4,6 +4,7 @@ that is too old.
 Released servers are built from the repository's history; without history these tests are skipped. kvd-newer is this tree's
 server, which pretends to be the next release (Makefile)."""
 
+import json
 import os
 import re
 import shutil
@@ -363,6 +364,17 @@ def test_the_clients_of_a_gateway_of_0_4_0_are_told_to_upgrade_it():
         gateway.binary = earlier.released(earlier.FOURTH_RELEASE)
         with gateway, wait_until(lambda: "attached" in gateway.log_text() and gateway.connect(), 30, "the gateway") as client:
             assert "upgrade it" in client.command("GET", "k")
+
+
+@pytest.mark.oldest_releases
+def test_check_says_that_a_member_of_0_6_0_tells_no_links():
+    def codes():
+        return {finding["code"] for finding in json.loads(kvcli(cluster.nodes, "--json", "check").stdout)["findings"]}
+
+    with Growing(3, 3, STEADY) as cluster:
+        cluster.node(3).binary = earlier.released(earlier.SIXTH_RELEASE)
+        cluster.start()
+        wait_until(lambda: codes() >= {"mixed-releases", "links-not-checked"}, 40, "both findings", 0.5)
 
 
 def value_for_the_way_back(number):

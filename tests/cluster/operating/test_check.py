@@ -112,13 +112,11 @@ def test_a_slow_link():
 
 
 @pytest.mark.seconds(900)
-@pytest.mark.parametrize("release, more", [(earlier.LAST_RELEASE, set()),
-                                           pytest.param(earlier.SIXTH_RELEASE, {("links-not-checked", None)}, marks=pytest.mark.oldest_releases)])
-def test_mixed_releases(release, more):
+def test_mixed_releases():
     with Cluster(3, STEADY, start=False) as cluster:
-        cluster.node(3).binary = earlier.released(release)
+        cluster.node(3).binary = earlier.released(earlier.LAST_RELEASE)
         cluster.start()
-        expect(cluster, {("mixed-releases", None), *more})
+        expect(cluster, {("mixed-releases", None)})
 
 
 @pytest.mark.parametrize("state, code", [("TIME_OK", 0), ("TIME_ERROR", 1)])
