@@ -224,6 +224,8 @@ def test_its_log_says_why_it_cannot_attach_and_it_lends_nobody_its_login(scratch
     (["--nodes", "[a, b:7001]"], {"KVD_ID": "1", "KVD_GATEWAY_OUTAGE_TIMEOUT": "30s"}, 0, "outage-timeout = 30s"),
     (["--node", "a"], {}, 2, 'Did you mean "nodes"'), ([], {"KVD_GATEWAY_NODE": "a"}, 2, "KVD_GATEWAY_NODES"),
     (["--nodes", "redis://a:1"], {}, 2, "is no address"), (["--tls-nodes", "yes"], {}, 2, "needs tls-ca-cert-file"),
+    (["--node-timeout", "100s"], {}, 0, "# outage-timeout is not set"),
+    (["--library-timeouts", "raised"], {}, 0, "library-timeouts = raised"),
     (["--node-timeout", "3s", "--outage-timeout", "2s"], {}, 2, "longer than outage-timeout"),
     (["--name", "a b"], {}, 2, "letters"), (["--password-file", "/nowhere"], {}, 2, "cannot be read")])
 def test_settings(flags, variables, code, text):
