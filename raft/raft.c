@@ -50,6 +50,7 @@ struct raft *raft_create(const struct raft_config *config, const struct raft_res
     raft->doubt_term = restore->doubt_term;
     raft_doubt_on_persisted(raft);
     raft_lease_init(raft);
+    raft_pause_init(raft);
     raft_transfer_abandon(raft);
     raft_election_calm(raft);
     raft_election_reset_timer(raft);
@@ -220,6 +221,7 @@ static void route(struct raft *raft, const struct raft_message *message)
         break;
     case RAFT_MESSAGE_READ_INDEX_RESPONSE:
         raft_read_on_response(raft, message);
+        raft_append_on_read_index(raft, message);
         break;
     }
 }

@@ -220,6 +220,9 @@ void raft_tick(struct raft *raft, uint64_t now_ms);
 /* Moves the clock only: before inputs that arrived together are given, so that after a pause the messages
  * that waited are heard before any time-out fires. */
 void raft_set_time(struct raft *raft, uint64_t now_ms);
+/* The node has stood still for an election timeout or more. To be called before the messages that have waited
+ * are given. See raft_pause.h. */
+void raft_note_pause(struct raft *raft);
 /* The time at which the next raft_tick() has something to do (UINT64_MAX: nothing is waiting). */
 uint64_t raft_deadline_ms(const struct raft *raft);
 
@@ -235,7 +238,8 @@ enum raft_propose_result {
     RAFT_PROPOSE_FULL,         /* unstable_bytes_max: certainly not appended, try again later */
 };
 /* Appends one entry of type RAFT_ENTRY_COMMANDS. On OK takes a reference of its own to `payload`
- * and sets *id; the entry may yet be lost (never tell a client anything by this alone). */
+ * and sets *id. The entry may yet be lost, and it may be committed even after it has left this node's log: a
+ * leader that loses its majority drops it. Only the committed log tells a client anything. */
 enum raft_propose_result raft_propose(struct raft *raft, struct raft_payload *payload,
                                       struct raft_entry_id *id) __attribute__((warn_unused_result));
 

@@ -17,6 +17,7 @@ static bool accept_leader(struct raft *raft, raft_node_id from)
         return false;
     }
     raft_follow_leader(raft, from);
+    raft_pause_maybe_ask(raft);
     return true;
 }
 
@@ -29,15 +30,16 @@ static void answer_round(struct raft *raft, const struct raft_message *message)
     raft_send(raft, &response);
 }
 
-static void refuse(struct raft *raft, const struct raft_message *message)
+/* Tells the leader that the log does not hold this entry. */
+static void refuse(struct raft *raft, raft_node_id leader, struct raft_entry_id id)
 {
     struct raft_entry_id hint;
     /* No such entry: the sender's log contradicts what was compacted here, and so committed. */
-    if (!raft_log_find_at_most(&raft->log, message->log.index, message->log.term, &hint)) {
+    if (!raft_log_find_at_most(&raft->log, id.index, id.term, &hint)) {
         return;
     }
-    struct raft_message response = raft_new_message(raft, RAFT_MESSAGE_APPEND_RESPONSE, message->from);
-    response.log = message->log;
+    struct raft_message response = raft_new_message(raft, RAFT_MESSAGE_APPEND_RESPONSE, leader);
+    response.log = id;
     response.hint = hint;
     response.reject = true;
     raft_send(raft, &response);
@@ -81,13 +83,14 @@ void raft_append_on_append(struct raft *raft, const struct raft_message *message
     bool before_base = message->log.index < log->base.index; /* what was compacted matches any leader */
     if (!before_base && !raft_log_holds(log, message->log)) {
         if (message->log.index > log->commit) { /* else a broken peer: committed entries do not differ */
-            refuse(raft, message);
+            refuse(raft, message->from, message->log);
         }
         return;
     }
     uint32_t known = count_known(raft, message);
-    uint64_t last_new = message->log.index + message->entries_count;
-    if (known < message->entries_count) {
+    uint32_t arrived = raft_pause_count_arrived(raft, message, known);
+    uint64_t last_new = message->log.index + arrived;
+    if (known < arrived) {
         uint64_t first_new = message->entries[known].id.index;
         if (first_new <= log->commit) {
             return; /* would truncate committed entries: a broken peer */
@@ -96,8 +99,8 @@ void raft_append_on_append(struct raft *raft, const struct raft_message *message
             raft_log_truncate(log, first_new);
             raft_configuration_on_truncate(raft, first_new);
         }
-        raft_log_append(log, message->entries + known, message->entries_count - known);
-        for (uint32_t i = known; i < message->entries_count; i++) {
+        raft_log_append(log, message->entries + known, arrived - known);
+        for (uint32_t i = known; i < arrived; i++) {
             raft_configuration_on_append(raft, &message->entries[i]);
         }
     }
@@ -125,6 +128,15 @@ void raft_append_on_heartbeat(struct raft *raft, const struct raft_message *mess
         (void)raft_configuration_commit_to(raft, message->commit);
     }
     answer_round(raft, message);
+}
+
+void raft_append_on_read_index(struct raft *raft, const struct raft_message *message)
+{
+    raft_assert(message->type == RAFT_MESSAGE_READ_INDEX_RESPONSE);
+    const struct raft_entry_id lost = raft_pause_on_answer(raft, message);
+    if (lost.index > raft->log.commit && message->from == raft->leader) {
+        refuse(raft, raft->leader, lost); /* or the leader would notice the loss only after a heartbeat */
+    }
 }
 
 void raft_append_refuse_old_leader(struct raft *raft, const struct raft_message *message)

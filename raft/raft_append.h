@@ -12,6 +12,8 @@
 
 void raft_append_on_append(struct raft *raft, const struct raft_message *message);
 void raft_append_on_heartbeat(struct raft *raft, const struct raft_message *message);
+/* If the answer ends the wariness after a pause (raft_pause.h), asks for the entries that were lost. */
+void raft_append_on_read_index(struct raft *raft, const struct raft_message *message);
 /* A leader of an older term does not know that there is a newer one: tell it, or it would never hear of
  * it, and this node would stay stuck in its term (pitfall 15). */
 void raft_append_refuse_old_leader(struct raft *raft, const struct raft_message *message);

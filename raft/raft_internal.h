@@ -19,6 +19,7 @@
 #include "raft_lease.h"
 #include "raft_log.h"
 #include "raft_outbox.h"
+#include "raft_pause.h"
 #include "raft_progress.h"
 #include "raft_quorum.h"
 #include "raft_random.h"
@@ -106,6 +107,7 @@ struct raft {
     struct raft_transfer transfer;
     struct raft_reads reads;
     struct raft_lease lease;
+    struct raft_pause pause;
     struct raft_apply apply;
 
     /* What the next raft_take_ready() gathers. */

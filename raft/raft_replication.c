@@ -274,14 +274,29 @@ static bool has_commit_news(const struct raft *raft)
     return false;
 }
 
+/* Steps down, and drops the writes that are not committed. Their clients may give up and send them again, and
+ * then they would run twice. Only here is that safe: this node's copy of an entry of its own term counts for
+ * nobody but this leader, which knows what it has committed. The entries stay on the disk until the next one
+ * overwrites them. See "A leader loses its majority" in docs/internals/why-it-works.md. */
+static void give_up_term(struct raft *raft)
+{
+    uint64_t kept = max_u64(raft->log.commit, raft->noop_index);
+    kept = max_u64(kept, raft_configuration_now(raft)->id.index);
+    kept = max_u64(kept, raft->held_by_voters); /* heartbeats have told that these stay */
+    raft_become_follower(raft, raft->hard_state.term);
+    if (kept < raft->log.last_index) {
+        raft_log_truncate(&raft->log, kept + 1);
+    }
+    raft_election_hurry(raft); /* who still hears this node learns that it leads no more */
+}
+
 void raft_replication_tick(struct raft *raft)
 {
     raft_assert(raft->role == RAFT_LEADER);
     if (raft->now_ms >= raft->quorum_deadline_ms) {
         raft->quorum_deadline_ms = raft_quorum_contact_ms(raft) + raft->config.election_timeout_ms;
         if (raft->now_ms >= raft->quorum_deadline_ms) { /* check-quorum: thesis 6.2 (pitfall 4) */
-            raft_become_follower(raft, raft->hard_state.term);
-            raft_election_hurry(raft); /* who still hears this node learns that it leads no more */
+            give_up_term(raft);
             return;
         }
     }

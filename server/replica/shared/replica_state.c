@@ -103,6 +103,13 @@ bool replica_leads(const struct replica *replica)
     return replica_can_propose(replica) && (!replica->shutting_down || replica->is_alone);
 }
 
+void replica_look_for_pause(struct replica *replica, uint64_t clock_ms)
+{
+    if (replica->raft != NULL && clock_ms >= replica->now_ms + replica->options.election_timeout_ms) {
+        raft_note_pause(replica->raft);
+    }
+}
+
 /* True: clients can be redirected to the leader. It is another node, and was heard of recently. If two nodes
  * redirected to each other, redis-cli would loop for ever (contract, rule 7), so an old hint does not count.
  * The Raft core forgets a leader whose connection broke until it hears of it again. */

@@ -163,6 +163,8 @@ void replica_try_restart(struct replica *replica, enum storage_part part, enum r
 void replica_hand_over(struct replica *replica, const char *reason);
 void replica_log(struct replica *replica, enum replica_log_level level, const char *event, const char *format,
                  ...) __attribute__((format(printf, 4, 5)));
+/* `clock_ms` was read just now. If the turn began an election timeout before, Raft hears of a pause. */
+void replica_look_for_pause(struct replica *replica, uint64_t clock_ms);
 /* Another node leads, and was heard of recently. */
 bool replica_has_fresh_leader(const struct replica *replica);
 bool replica_transfer_leadership(struct replica *replica, uint64_t target);

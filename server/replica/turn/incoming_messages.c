@@ -64,6 +64,9 @@ static void on_raft(struct replica *replica, uint64_t peer, const struct bus_mes
     bool was_stale = !replica_has_fresh_leader(replica);
     struct raft_message raft = message->raft; /* borrowed for the call */
     leases_count_from_now(replica, &raft);
+    if (raft.entries_count > 0) { /* the node may have stood still since this turn began */
+        replica_look_for_pause(replica, replica_now_us(replica) / 1000);
+    }
     raft_step(replica->raft, &raft);
     if (was_stale && replica_has_fresh_leader(replica)) {
         replica_wake(replica); /* waiting commands can be redirected again */

@@ -57,6 +57,7 @@ enum { TURN_ROUNDS_MAX = 8 }; /* rounds of work() in one turn */
 void replica_set_time(struct replica *replica, uint64_t now_ms, uint64_t wall_clock_ms)
 {
     assert(now_ms >= replica->now_ms);
+    replica_look_for_pause(replica, now_ms);
     replica->now_ms = now_ms;
     replica->wall_clock_ms = wall_clock_ms;
     if (replica->raft != NULL) {

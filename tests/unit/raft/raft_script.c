@@ -228,6 +228,16 @@ static void do_elect(struct raft_script *script)
     script_text_deinit(&quiet);
 }
 
+static void do_pause(struct raft_script *script)
+{
+    struct script_node *node = script_node_argument(script, false);
+    if (node != NULL) {
+        node->now_ms += script_number_at(script, 2, 0);
+        raft_set_time(node->raft, node->now_ms);
+        raft_note_pause(node->raft);
+    }
+}
+
 static void do_tick(struct raft_script *script)
 {
     uint64_t ms = script_number_at(script, 2, 0);
@@ -455,6 +465,7 @@ static const struct {
     {"campaign", do_campaign},
     {"elect", do_elect},
     {"tick", do_tick},
+    {"pause", do_pause},
     {"crash", do_crash},
     {"restart", do_restart},
     {"hold-disk", do_hold_disk},

@@ -188,6 +188,22 @@ static void tell_role(struct script_world *world, struct script_node *node, cons
     }
 }
 
+static void tell_dropped(struct script_world *world, struct script_node *node,
+                         const struct raft_status *status)
+{
+    struct script_log *memory = &node->memory;
+    if (node->shown.role != RAFT_LEADER || status->term != node->shown.term ||
+        status->last.index >= memory->last) {
+        return;
+    }
+    script_text_add(world->output, "  %" PRIu64 " drops ", node->id);
+    script_text_add_entry(world->output, &memory->entries[status->last.index + 1]);
+    script_text_add(world->output, status->last.index + 1 < memory->last ? " and later\n" : "\n");
+    while (memory->last > status->last.index) {
+        raft_payload_unref(memory->entries[memory->last--].payload);
+    }
+}
+
 /* Election safety, thesis 3.2. */
 static void check_leader(struct script_world *world, const struct script_node *node,
                          const struct raft_status *status)
@@ -210,6 +226,7 @@ void script_node_tell_changes(struct script_world *world, struct script_node *no
     raft_get_status(node->raft, &status);
     tell_role(world, node, &status);
     check_leader(world, node, &status);
+    tell_dropped(world, node, &status);
     if (status.transferee != node->shown.transferee && status.transferee != RAFT_NODE_NONE) {
         script_text_add(world->output, "  %" PRIu64 " is handing leadership to %" PRIu64 "\n", node->id,
                         status.transferee);
