@@ -3,6 +3,7 @@
 
 #include "map_inspection.h"
 #include "replicated_tables.h"
+#include "sim_drops.h"
 #include "sim_eviction.h"
 #include "sim_history.h"
 #include "sim_members.h"
@@ -50,6 +51,7 @@ struct leader {
 
 struct sim_check {
     struct seen seen[SIM_NODES_MAX];
+    struct sim_drops drops[SIM_NODES_MAX];
     struct committed *committed; /* by index; [0] is not used */
     size_t committed_count, committed_capacity;
     struct leader *leaders;
@@ -581,6 +583,7 @@ void sim_check_turn(struct sim_node *node)
     check_configuration(node, seen);
     check_candidate(node, seen, &status);
     check_leader(node, seen, &status);
+    sim_drops_check_turn(node->sim->check->drops, node, &status);
     check_durable(node, &status);
     check_blame(node, &status);
     if (!node->replica->lacks_map) {
@@ -592,6 +595,11 @@ void sim_check_turn(struct sim_node *node)
     seen->vote = status.vote;
     seen->commit = status.commit;
     seen->applied = status.applied;
+}
+
+void sim_check_sent(struct sim_node *node, const struct raft_message *message)
+{
+    sim_drops_note_sent(node->sim->check->drops, node->sim, message);
 }
 
 void sim_check_killed(struct sim_node *node)
@@ -608,6 +616,7 @@ void sim_check_start(struct sim_node *node)
 {
     struct seen *seen = &node->sim->check->seen[node->number];
     *seen = (struct seen){.leader_term = seen->leader_term};
+    sim_drops_check_start(node->sim->check->drops, node);
     if (sim_node_raft(node) != NULL && !node->is_successor) {
         sim_promise_check_data(node);
         sim_check_turn(node);

@@ -6,7 +6,7 @@
  * committed; a leader only appends; the map on disk is never ahead of the log on disk, nor behind its
  * beginning. (Thesis figure 3.2; design section 7.)
  *
- * What disks hold, and what messages promise, is sim_promise's.
+ * What disks hold, and what messages promise, is sim_promise's. Who may drop entries is sim_drops'.
  */
 #ifndef SIM_CHECK_H
 #define SIM_CHECK_H
@@ -17,6 +17,7 @@ void sim_check_create(struct sim *sim);
 void sim_check_destroy(struct sim *sim);
 
 void sim_check_turn(struct sim_node *node);
+void sim_check_sent(struct sim_node *node, const struct raft_message *message);
 /* It begins to lead, within a turn at whose end it may lead no more. */
 void sim_check_leads(struct sim_node *node, uint64_t term);
 /* A checkpoint up to this entry is on its disk, and it does not know yet. */

@@ -452,6 +452,7 @@ static void check_granted(struct sim_node *node, const struct raft_message *mess
 void sim_promise_sent(struct sim_node *node, const struct raft_message *message)
 {
     const struct disk *disk = disk_of(node);
+    sim_check_sent(node, message);
     for (uint32_t i = 0; i < message->entries_count; i++) {
         sim_entries_check(node, &message->entries[i],
                           i == 0 ? message->log.term : message->entries[i - 1].id.term);
