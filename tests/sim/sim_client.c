@@ -295,15 +295,11 @@ static bool leader_is_overloaded(const struct sim *sim)
 }
 
 /* Without snapshots a member that is further behind than eight tails of the log cannot catch up, so clients
- * wait before it comes to that. What is not committed yet is the rest. Patient clients wait sooner: a member
- * whose link carries less than they write would never get to the writes of its own clients. */
+ * wait before it comes to that. What is not committed yet is the rest. */
 bool sim_client_somebody_lags(const struct sim *sim)
 {
-    enum { PATIENT_LAG_BYTES_MAX = 32 * 1024 };
     for (uint32_t i = 0; i < sim->nodes_count && sim->knobs.snapshots == 0; i++) {
-        const uint64_t bytes = sim_promise_lag_bytes(sim->nodes[i]);
-        if (bytes > sim_node_log_tail_bytes(sim) * 4 ||
-            (sim->clients_are_patient && bytes > PATIENT_LAG_BYTES_MAX)) {
+        if (sim_promise_lag_bytes(sim->nodes[i]) > sim_node_log_tail_bytes(sim) * 4) {
             return true;
         }
     }
