@@ -205,11 +205,11 @@ const struct setting config_settings[] = {
      "How the leader answers reads. confirmed: after a round trip to a majority. lease: at once, while it "
      "holds a lease. With a lease, reads can be stale if the leader's clock stands still, as in a paused "
      "virtual machine."},
-    {GROUP_CLIENTS, "pops-in-doubt", LIVE, SETTING_CHOICE, AT(replica.puts_doubts_back), "lose", 0, 0,
+    {GROUP_CLIENTS, "pops-in-doubt", LIVE, SETTING_CHOICE, AT(replica.puts_doubts_back), "put-back", 0, 0,
      doubt_choices, "lose|put-back",
      "What happens to the element of a blocking pop if this node dies before it is sure that the reply was "
-     "sent. lose: the element stays removed, so it is delivered at most once. put-back: the element returns "
-     "to its key, so it is delivered at least once."},
+     "sent. put-back: the element returns to its key, so it is delivered at least once. lose: the element "
+     "stays removed, so it is delivered at most once. A list that serves as a lock needs lose."},
 
     {GROUP_TLS, "tls-listen", FIXED, SETTING_LIST, AT(tls_listen), "", 0, 0, NULL,
      "[NAME=]HOST:PORT[@HOST:PORT]",

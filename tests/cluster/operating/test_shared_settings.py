@@ -63,7 +63,7 @@ def test_each_setting_that_the_manual_marks_is_shared(cluster, client):
     with open(os.path.join(REPOSITORY, "docs", "settings.md"), encoding="utf-8") as page:
         names = re.findall(r"^\| `([a-z-]+)` †", page.read(), re.MULTILINE)
     assert len(names) > 20
-    others = {"follower-reads": "stale", "leader-reads": "lease", "plain-outage": "close", "pops-in-doubt": "put-back", "queues": "jobs", "parking-time": "9s",
+    others = {"follower-reads": "stale", "leader-reads": "lease", "plain-outage": "close", "pops-in-doubt": "lose", "queues": "jobs", "parking-time": "9s",
               "command-timeout": "9s", "script-timeout": "9s", "protected-mode": "no"}
     for name in sorted(set(names) - {"maxmemory-policy", "requirepass"}):
         before = value(cluster.node(1), name)
