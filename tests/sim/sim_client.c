@@ -6,6 +6,7 @@
 #include "sim_imports.h"
 #include "sim_keys.h"
 #include "sim_promise.h"
+#include "sim_waits.h"
 #include "sim_workload.h"
 
 #include "command.h"
@@ -45,6 +46,8 @@ struct sim_client {
     uint32_t commands_count, answered_count;
     uint64_t step_number, pipeline_number;
 };
+
+static struct sim_waits *waits_of_run;
 
 static void on_step(void *target, uint64_t number);
 
@@ -471,6 +474,7 @@ static bool draw_percent(struct sim *sim, uint64_t percent)
 void sim_client_create_all(struct sim *sim)
 {
     sim_connection_create_all(sim);
+    waits_of_run = sim_waits_create(sim);
     sim->clients_count = (uint32_t)sim->knobs.clients + sim->nodes_count + 1;
     sim->clients = sim_allocate(sim->clients_count * sizeof *sim->clients);
     for (uint32_t i = 0; i < sim->clients_count; i++) {
@@ -497,6 +501,7 @@ void sim_client_create_all(struct sim *sim)
 void sim_client_destroy_all(struct sim *sim)
 {
     sim_connection_destroy_all(sim);
+    sim_waits_destroy(waits_of_run);
     for (uint32_t i = 0; i < sim->clients_count; i++) {
         free(sim->clients[i]);
     }

@@ -7,6 +7,7 @@
 
 #include "client.h"
 #include "guesses.h"
+#include "patience.h"
 #include "replica_state.h"
 
 #include "allocate.h"
@@ -97,9 +98,8 @@ static bool let_go(struct replica *replica, struct requester requester, uint64_t
         return false;
     }
     client_requeue_slot(replica, client, requester.number, NULL);
-    struct slot *slot = client_slot(client, requester.number);
-    slot->waiting_since_ms = replica->now_ms; /* only now the cluster could answer */
-    slot->was_begun = false;
+    patience_note_wait(replica, client_slot(client, requester.number),
+                       WAIT_TURN); /* it was held on purpose */
     return true;
 }
 

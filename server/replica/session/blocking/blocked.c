@@ -4,6 +4,7 @@
 #include "copies.h"
 #include "minimum.h"
 #include "monitors.h"
+#include "patience.h"
 #include "replica_state.h"
 #include "statistics.h"
 
@@ -44,7 +45,7 @@ void blocked_wake(struct blocked *blocked)
     if (blocked->wait.is_asleep) {
         assert(!blocked_has_pop_in_flight(blocked));
         blocked->wait.is_asleep = false;
-        client_give_new_time(replica, blocked->client);
+        patience_give_new_time(replica, blocked->client);
         client_mark_parked(replica, blocked->client);
         replica_wake(replica);
     }

@@ -3,6 +3,7 @@
 
 #include "key_events.h"
 #include "monitors.h"
+#include "patience.h"
 #include "replica_state.h"
 #include "waiting_lines.h"
 
@@ -92,7 +93,7 @@ struct replica_client *blocked_reads_take_ready(struct replica *replica)
         if (reader->blocked->wait.is_asleep) { /* otherwise it has begun anew */
             assert(!blocked_has_pop_in_flight(reader->blocked));
             reader->blocked->wait.is_asleep = false;
-            client_give_new_time(replica, client);
+            patience_give_new_time(replica, client);
             client_move_slot(client, client_slot(client, client->first_slot), SLOT_READING);
             client->next_slot = client->first_slot + 1;
             return client;

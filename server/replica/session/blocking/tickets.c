@@ -223,7 +223,7 @@ void tickets_on_due(struct blocked *blocked)
         polling_pause(blocked);
     } else if (!is_cancelled) {
         ticket_reports_set_fate(replica, blocked->ticket, TICKET_CANCELLED);
-        client_give_new_time(replica, client);
+        patience_give_new_time(replica, client);
         blocked_look_at(blocked, replica->now_ms + LOOK_MS);
     } else if (patience_due_ms(replica, client, client->first_slot) > replica->now_ms) {
         blocked_look_at(blocked, replica->now_ms + LOOK_MS);

@@ -6,6 +6,7 @@
 #include "map_pace.h"
 #include "membership.h"
 #include "minimum.h"
+#include "patience.h"
 #include "pop_room.h"
 #include "replica_state.h"
 #include "ticket_reports.h"
@@ -112,7 +113,7 @@ void tried_pops_forget(struct requester requester, bool may_have_run)
         ticket_reports_remove(replica, ticket);
     }
     if (slot->ticket != 0) {
-        slot->waiting_since_ms = replica->now_ms;
+        patience_start(replica, slot);
         slot->ticket = 0;
     }
 }

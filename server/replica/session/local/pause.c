@@ -19,6 +19,7 @@
 #include "clocks.h"
 #include "command_rows.h"
 #include "minimum.h"
+#include "patience.h"
 #include "replica_state.h"
 #include "scripting.h"
 #include "shared_row.h"
@@ -109,7 +110,7 @@ bool pause_holds(struct replica *replica, struct replica_client *client, const s
         return true;
     }
     if (!holds && client->is_paused) {
-        client_give_new_time(replica, client);
+        patience_give_new_time(replica, client);
     }
     pause->clients_held += (uint32_t)holds - (uint32_t)client->is_paused;
     client->is_paused = holds;

@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "client.h"
 #include "minimum.h"
+#include "patience.h"
 #include "replica.h"
 #include "replica_state.h"
 
@@ -121,19 +122,10 @@ void clients_announce_ready(struct replica *replica)
     }
 }
 
-void client_give_new_time(const struct replica *replica, struct replica_client *client)
-{
-    for (uint64_t n = client->next_slot; n < client->end_slot; n++) {
-        struct slot *slot = client_slot(client, n);
-        slot->waiting_since_ms = replica->now_ms;
-        slot->arrived_ns = 0;
-    }
-}
-
 void client_end_wait(const struct replica *replica, struct replica_client *client)
 {
     if (client_is_blocked(client)) {
-        client_give_new_time(replica, client);
+        patience_give_new_time(replica, client);
     }
     client->wait = NULL;
     client->patient_until_ms = 0;

@@ -1,4 +1,4 @@
-/* patience.c: how long a client waits for an answer at most.
+/* patience.c: how long a client waits for an answer at most. docs/direct.md names each longer wait.
  *
  * Most clients give up after 2 to 5 seconds and send their command again. A write could then happen twice. So
  * a command has one time limit for everything that it waits for: a leader, a place in the log, a majority,
@@ -17,6 +17,9 @@
  * before what is on its way has had the time that it needs on a slow link. What has not begun, because too
  * much is on its way, waits as long as there is a leader.
  *
+ * Time does not count while scripts hold up the leader's writes, or while this node repairs itself. A follower
+ * that lags gets no such time: its commands wait for the follower itself (remote_scripts.c).
+ *
  * A plain client that is willing to wait for items also waits for the cluster (patient_until_ms).
  */
 #include "patience.h"
@@ -25,6 +28,7 @@
 #include "client.h"
 #include "forwarding.h"
 #include "membership.h"
+#include "minimum.h"
 #include "replica_state.h"
 
 enum {
@@ -35,21 +39,29 @@ enum {
     LATE_LOOK_MS = 100,
 };
 
-void patience_renew(const struct replica *replica, struct slot *slot)
+/* ---- what moves the clock ---- */
+
+inline void patience_start(const struct replica *replica, struct slot *slot)
 {
-    const uint64_t busy_ms = replica->batches->busy_ms;
-    slot->waiting_since_ms = slot->waiting_since_ms > busy_ms ? slot->waiting_since_ms : busy_ms;
+    slot->waiting_since_ms = replica->now_ms;
+    slot->renewed_ms = 0;
 }
 
-static uint64_t waited_ms(const struct replica *replica, const struct replica_client *client)
+void patience_give_new_time(const struct replica *replica, struct replica_client *client)
 {
-    return replica->now_ms - client_slot(client, client->next_slot)->waiting_since_ms;
+    for (uint64_t n = client->next_slot; n < client->end_slot; n++) {
+        struct slot *slot = client_slot(client, n);
+        patience_start(replica, slot);
+        slot->arrived_ns = 0;
+    }
 }
 
-/* Otherwise an earlier request must be answered first. */
-static bool next_could_be_answered(const struct replica_client *client)
+void patience_note_wait(const struct replica *replica, struct slot *slot, enum wait_reason why)
 {
-    return client->next_slot == client->first_slot;
+    if (!wait_reason_times_out(why)) {
+        patience_start(replica, slot);
+        slot->was_begun = false;
+    }
 }
 
 void patience_begin(const struct replica *replica, struct slot *slot)
@@ -60,6 +72,70 @@ void patience_begin(const struct replica *replica, struct slot *slot)
         slot->waiting_since_ms = replica->now_ms - waited_max_ms;
     }
     slot->was_begun = true;
+}
+
+void patience_renew(const struct replica *replica, struct slot *slot)
+{
+    const uint64_t busy_ms = replica->batches->busy_ms;
+    const uint64_t most_ms = LATE_TIMES * replica->options.command_timeout_ms;
+    if (busy_ms > slot->waiting_since_ms && slot->renewed_ms < most_ms) {
+        const uint64_t ms = min_u64(busy_ms - slot->waiting_since_ms, most_ms - slot->renewed_ms);
+        slot->waiting_since_ms += ms;
+        slot->renewed_ms += (uint32_t)ms;
+    }
+}
+
+void patience_follow(struct slot *slot, uint64_t served_ms)
+{
+    if (served_ms > slot->waiting_since_ms) {
+        slot->waiting_since_ms = served_ms;
+        slot->renewed_ms = 0;
+    }
+}
+
+static bool is_late(const struct replica_client *client, const struct slot *slot)
+{
+    const struct replica *replica = client->replica;
+    return replica->now_ms - slot->waiting_since_ms >=
+           min_u64(replica->options.command_timeout_ms, client_leader_wait_ms(replica, client));
+}
+
+uint64_t patience_end(struct replica_client *client, bool was_served, bool is_error)
+{
+    const struct slot *slot = client_slot(client, client->first_slot);
+    client->has_timed_out = !was_served && (client->has_timed_out || (is_error && is_late(client, slot)));
+    return was_served ? client->replica->now_ms : slot->waiting_since_ms;
+}
+
+void patience_pass_on(struct replica_client *client, uint64_t since_ms)
+{
+    if (client->first_slot == client->end_slot) {
+        client->has_timed_out = false;
+    } else if (!client->has_timed_out) {
+        patience_follow(client_slot(client, client->first_slot), since_ms);
+    }
+}
+
+void patience_restart_all(struct replica *replica)
+{
+    FOR_EACH_CLIENT (client, replica) {
+        for (uint64_t n = client->first_slot; n < client->end_slot; n++) {
+            patience_start(replica, client_slot(client, n));
+        }
+    }
+}
+
+/* ---- what it shows ---- */
+
+static uint64_t waited_ms(const struct replica *replica, const struct replica_client *client)
+{
+    return replica->now_ms - client_slot(client, client->next_slot)->waiting_since_ms;
+}
+
+/* Otherwise an earlier request must be answered first. */
+static bool next_could_be_answered(const struct replica_client *client)
+{
+    return client->next_slot == client->first_slot;
 }
 
 /* True: there is a leader, and what is on its way to it or from it may still arrive. */
@@ -79,12 +155,13 @@ static bool may_be_late(const struct replica *replica, uint64_t due_ms)
 uint64_t patience_due_ms(const struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     uint64_t limit_ms = replica->options.command_timeout_ms;
-    uint64_t due_ms = client_slot(client, number)->waiting_since_ms + limit_ms;
+    const struct slot *slot = client_slot(client, number);
+    uint64_t due_ms = slot->waiting_since_ms + limit_ms;
     bool could_be_answered = !client->open || number == client->first_slot;
     if (replica->now_ms < client_patient_until_ms(client)) {
         return replica->now_ms + LATE_LOOK_MS;
     }
-    if (due_ms <= replica->now_ms && may_be_late(replica, due_ms)) {
+    if (due_ms <= replica->now_ms && may_be_late(replica, due_ms - slot->renewed_ms)) {
         return replica->now_ms + LATE_LOOK_MS;
     }
     return could_be_answered || due_ms > replica->now_ms ? due_ms
@@ -104,13 +181,4 @@ bool patience_is_over(const struct replica *replica, const struct replica_client
     return client_slot(client, client->next_slot)->was_begun && next_could_be_answered(client) &&
            replica->now_ms >= client_patient_until_ms(client) &&
            waited_ms(replica, client) >= replica->options.command_timeout_ms;
-}
-
-void patience_restart_all(struct replica *replica)
-{
-    FOR_EACH_CLIENT (client, replica) {
-        for (uint64_t n = client->first_slot; n < client->end_slot; n++) {
-            client_slot(client, n)->waiting_since_ms = replica->now_ms;
-        }
-    }
 }

@@ -1,6 +1,8 @@
-/* patience.h: how long a client waits for an answer at most. See patience.c. */
+/* patience.h: the clock of a request. No other file sets it. See patience.c. */
 #ifndef REPLICA_PATIENCE_H
 #define REPLICA_PATIENCE_H
+
+#include "wait_reason.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -9,12 +11,29 @@ struct replica;
 struct replica_client;
 struct slot;
 
-/* It has come back. If the cluster was busy, that was no fault of its own: its time begins anew. */
-void patience_renew(const struct replica *replica, struct slot *slot);
-/* All who wait have their whole time again. */
-void patience_restart_all(struct replica *replica);
+/* ---- what moves the clock ---- */
+
+/* Its time begins now. It has just arrived, or has waited for its own sake. */
+void patience_start(const struct replica *replica, struct slot *slot);
+/* The same for all requests of this client that have not begun. They are not measured any more. */
+void patience_give_new_time(const struct replica *replica, struct replica_client *client);
+/* The client's first request cannot begin, for this reason. */
+void patience_note_wait(const struct replica *replica, struct slot *slot, enum wait_reason why);
 /* The command begins. If it has waited long for a leader, it gets a little more time, but only once. */
 void patience_begin(const struct replica *replica, struct slot *slot);
+/* It has come back. The time in which the cluster was busy does not count, up to a limit. */
+void patience_renew(const struct replica *replica, struct slot *slot);
+/* A request that it had to wait for was served at this time. */
+void patience_follow(struct slot *slot, uint64_t served_ms);
+/* The client's first request has its answer. Returns what patience_pass_on() needs. */
+uint64_t patience_end(struct replica_client *client, bool was_served, bool is_error);
+/* The answered requests are gone from the client's queue. */
+void patience_pass_on(struct replica_client *client, uint64_t since_ms);
+/* All who wait have their whole time again. The caller must know that its cause is what holds them up. */
+void patience_restart_all(struct replica *replica);
+
+/* ---- what it shows ---- */
+
 /* When a command that has begun must be answered, whatever is known by then. If an earlier request of its
  * client is still unanswered: when to ask again. */
 uint64_t patience_due_ms(const struct replica *replica, const struct replica_client *client, uint64_t number);

@@ -55,18 +55,19 @@ struct slot {
     bool is_silent;                    /* CLIENT REPLY: its reply is thrown away */
     bool ends_watch;                   /* an EXEC behind WATCH */
     /* Before SLOT_DONE: */
-    bool replies_alone; /* an EXEC that stands for one command: see led_requests.h */
-    bool ends_silent;   /* an EXEC whose last command is CLIENT REPLY OFF: see silence.c */
-    bool needs_audit;   /* the server's log has yet to tell of it: see audit.h */
-    bool was_begun;     /* it has left SLOT_QUEUED, and may have come back */
-    bool needs_entry;   /* a write or script that goes into the log, whatever it changes: see dry_runs.c */
-    bool is_taken;      /* `encoded` lies within the memory of its connection, whose address is in `room` */
-    uint8_t guess;      /* of a script: enum script_guess_kind */
-    uint8_t caching;    /* CACHING_ bits */
-    uint32_t arrival;   /* counts the requests of this node, and wraps */
-    uint32_t capitals;  /* in its name, as it was sent: see command_spell() */
-    uint32_t judged;    /* its client's access->version when it was found to be allowed; 0: never */
-    uint64_t waiting_since_ms; /* when its time began: see patience.c */
+    bool replies_alone;  /* an EXEC that stands for one command: see led_requests.h */
+    bool ends_silent;    /* an EXEC whose last command is CLIENT REPLY OFF: see silence.c */
+    bool needs_audit;    /* the server's log has yet to tell of it: see audit.h */
+    bool was_begun;      /* it has left SLOT_QUEUED, and may have come back */
+    bool needs_entry;    /* a write or script that goes into the log, whatever it changes: see dry_runs.c */
+    bool is_taken;       /* `encoded` lies within the memory of its connection, whose address is in `room` */
+    uint8_t guess;       /* of a script: enum script_guess_kind */
+    uint8_t caching;     /* CACHING_ bits */
+    uint32_t arrival;    /* counts the requests of this node, and wraps */
+    uint32_t capitals;   /* in its name, as it was sent: see command_spell() */
+    uint32_t judged;     /* its client's access->version when it was found to be allowed; 0: never */
+    uint32_t renewed_ms; /* how far the next one was moved because the cluster was busy */
+    uint64_t waiting_since_ms; /* when its time began. Only patience.c sets these two, and `was_begun` */
     uint64_t arrived_ns;       /* to measure how long its client waits; 0: it is not measured */
     struct awaited_writes awaited;
     uint32_t write_serial; /* see writes_in_flight.h; 0: it is no write */

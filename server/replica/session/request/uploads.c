@@ -8,6 +8,7 @@
 #include "dump_payload.h"
 #include "internal_writes.h"
 #include "minimum.h"
+#include "patience.h"
 #include "peers.h"
 #include "rdb_string.h"
 #include "replica_state.h"
@@ -264,7 +265,7 @@ static void tick(struct replica *replica)
         if (!is_current(upload)) {
             end(replica, upload->client);
         } else if (uploads_hold(upload->client)) {
-            client_give_new_time(replica, upload->client);
+            patience_give_new_time(replica, upload->client);
             upload->is_sending = upload->label.size < upload->size || has_pieces_in_flight(replica, upload);
             if (!upload->is_sending) {
                 replica_wake(replica);

@@ -9,11 +9,15 @@
 
 #include "client.h"
 #include "client_description.h"
+#include "page_reads.h"
 #include "patience.h"
 #include "peers.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "transaction_walk.h"
+
+/* No entry leaves while a script runs, so a node that only waits for scripts is hardly behind. */
+enum { LAG_ENTRIES_MAX = 16 };
 
 struct client_remote_scripts {
     TAILQ_ENTRY(replica_client) link;
@@ -52,8 +56,22 @@ bool remote_scripts_is_next(const struct replica_client *client)
     return before == NULL || before->first_slot == before->end_slot || before->proposed_count > 0;
 }
 
+static bool keeps_up(const struct raft_status *status, uint64_t node_id)
+{
+    for (uint32_t i = 0; i < status->peers_count; i++) {
+        const struct raft_peer_status *peer = &status->peers[i];
+        if (peer->id == node_id) {
+            return peer->recently_active && peer->match_index + LAG_ENTRIES_MAX >= status->commit;
+        }
+    }
+    return false;
+}
+
 /* A message of commands to who does not lead has no other meaning, and says nothing to older versions. Its
- * `first` is an enum script_busy. Its commands do not matter, but there must be one. */
+ * `first` is an enum script_busy. Its commands do not matter, but there must be one.
+ *
+ * It gives new time to all requests of its receiver. So a node that lags or is not heard gets none: its
+ * requests would wait without end, and not for scripts. */
 void remote_scripts_tell_of_wait(struct replica *replica)
 {
     if (replica->raft == NULL || raft_leader(replica->raft) != replica->options.node_id) {
@@ -67,9 +85,11 @@ void remote_scripts_tell_of_wait(struct replica *replica)
                                                      .term = raft_get_term(replica->raft),
                                                      .first = replica->sessions->remote_scripts->told,
                                                      .payload = payload}};
+    struct raft_status status;
+    raft_get_status(replica->raft, &status);
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
-        if (!peer->is_self && peer->hello_known) {
+        if (peer->hello_known && keeps_up(&status, peer->member.node_id)) {
             replica->io.send(replica->io.context, peer->member.node_id, &message);
         }
     }
@@ -84,11 +104,20 @@ void remote_scripts_tell_of_busy(struct replica *replica, enum script_busy busy)
     }
 }
 
+/* The leader sees only how far this node's log has come. */
+static bool applies_in_time(const struct replica *replica)
+{
+    return !replica_is_repairing(replica) && !page_reads_hang(replica) &&
+           map_get_meta(replica->map)->applied_index + LAG_ENTRIES_MAX >= raft_get_commit(replica->raft);
+}
+
 void remote_scripts_on_wait(struct replica *replica, uint64_t node_id, const struct bus_commands *message)
 {
     struct remote_scripts *remote = replica->sessions->remote_scripts;
     if (raft_leader(replica->raft) == node_id && raft_get_term(replica->raft) == message->term) {
-        patience_restart_all(replica);
+        if (applies_in_time(replica)) {
+            patience_restart_all(replica);
+        }
         remote->heard.busy =
             message->first <= SCRIPT_BUSY_WITH_FUNCTION ? (enum script_busy)message->first : SCRIPT_NOT_BUSY;
         remote->heard.term = message->term;

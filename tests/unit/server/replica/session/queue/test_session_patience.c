@@ -1,6 +1,11 @@
 /* test_session_patience.c: whatever a command waits for, its client hears something before it gives up and
  * sends the command again. */
+#include "batch.h"
+#include "minimum.h"
+#include "patience.h"
 #include "replica_cluster.h"
+#include "replica_state.h"
+#include "slot.h"
 #include "unit_test.h"
 
 #include <stdio.h>
@@ -159,6 +164,21 @@ TEST(test_a_write_behind_a_large_one_is_not_given_up)
     }
     cluster_expect(large, "+OK\r\n");
     cluster_expect(small, ":1\r\n");
+    cluster_destroy(cluster);
+}
+
+TEST(test_a_write_that_comes_back_again_and_again_gets_four_times_its_time_at_most)
+{
+    struct cluster *cluster = start(4);
+    struct replica *replica = cluster_find_leader(cluster)->replica;
+    struct slot slot = {0};
+    patience_start(replica, &slot);
+    const uint64_t begin_ms = slot.waiting_since_ms;
+    for (uint64_t busy_ms = 1000; busy_ms < 10 * COMMAND_TIMEOUT_MS; busy_ms += 1000) {
+        replica->batches->busy_ms = begin_ms + busy_ms;
+        patience_renew(replica, &slot);
+        assert_int_equal(slot.waiting_since_ms - begin_ms, min_u64(busy_ms, 3 * COMMAND_TIMEOUT_MS));
+    }
     cluster_destroy(cluster);
 }
 

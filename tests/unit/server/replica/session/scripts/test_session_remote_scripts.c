@@ -1,4 +1,5 @@
-/* test_session_remote_scripts.c: the leader runs the scripts of a follower's pipeline in their order. */
+/* test_session_remote_scripts.c: the leader runs the scripts of a follower's pipeline in their order, and
+ * tells followers that scripts hold up writes. */
 #include "replica_cluster.h"
 #include "replica_state.h"
 #include "scripting.h"
@@ -38,4 +39,54 @@ TEST(a_script_that_begins_again_is_not_passed)
 TEST(only_the_node_of_its_client_gives_a_script_up)
 {
     fail_to_hand_over(100);
+}
+
+enum { TIMEOUT_MS = 1000 };
+
+static void fall_behind(struct cluster_node *node)
+{
+    cluster_hold_disk(node, DISK_QUEUE_LOG, true);
+    for (int i = 0; i < 40; i++) {
+        cluster_tell_leader(node->cluster, "INCR ahead", ":");
+    }
+}
+
+static void fall_silent(struct cluster_node *node)
+{
+    cluster_cut(node->cluster, node->id, cluster_find_leader(node->cluster)->id);
+}
+
+static void write_behind_endless_script(void (*harm)(struct cluster_node *node))
+{
+    struct cluster *cluster = cluster_create(3, 2);
+    cluster->defaults.command_timeout_ms = TIMEOUT_MS;
+    cluster->defaults.script_timeout_ms = 600 * 1000;
+    cluster_start_all(cluster);
+    struct cluster_node *leader = cluster_await_leader(cluster);
+    struct cluster_client *harmed = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *sound = cluster_connect(cluster_follower(cluster, 1), CLUSTER_PLAIN_LISTENER);
+    cluster_assert_equal(cluster);
+    harm(harmed->node);
+
+    leader->clock_step_ns = 1000 * 1000;
+    cluster_send(cluster_connect(leader, 0), "EVAL \"while true do end\" 0");
+    cluster_run(cluster, 10);
+    cluster_send(harmed, "INCR other");
+    cluster_send(sound, "INCR n");
+    cluster_expect_nothing(sound, 4 * TIMEOUT_MS);
+    assert_true(scripting_is_busy(leader->replica));
+    assert_string_equal(cluster_received(harmed), "-" REPLICA_UNKNOWN_ERROR "\r\n");
+    cluster_tell_leader(cluster, "SCRIPT KILL", "+OK");
+    cluster_expect(sound, ":1\r\n");
+    cluster_destroy(cluster);
+}
+
+TEST(scripts_give_no_time_to_a_follower_that_lags)
+{
+    write_behind_endless_script(fall_behind);
+}
+
+TEST(scripts_give_no_time_to_a_follower_that_the_leader_does_not_hear)
+{
+    write_behind_endless_script(fall_silent);
 }
