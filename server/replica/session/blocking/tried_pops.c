@@ -6,7 +6,6 @@
 #include "map_pace.h"
 #include "membership.h"
 #include "minimum.h"
-#include "patience.h"
 #include "pop_room.h"
 #include "replica_state.h"
 #include "ticket_reports.h"

@@ -22,21 +22,6 @@ void client_mark_ready(struct replica *replica, struct replica_client *client)
     }
 }
 
-/* A plain client has nobody else to ask. */
-uint64_t client_leader_wait_ms(const struct replica *replica, const struct replica_client *client)
-{
-    const struct replica_options *options = &replica->options;
-    const enum wait_reason why = client->waits_for;
-
-    if (client->info.is_plain) {
-        return options->command_timeout_ms;
-    }
-    /* parking-time may be shorter than a round trip, for which requests also wait in a healthy cluster. */
-    const bool is_outage = why == BEGUN || why == WAIT_LEADER || why == WAIT_REPAIR || why == WAIT_VERSION ||
-                           (wait_reason_times_out(why) && replica->seen.leader == RAFT_NODE_NONE);
-    return is_outage ? options->parking_ms : max_u64(options->parking_ms, options->command_timeout_ms);
-}
-
 void client_mark_parked(struct replica *replica, struct replica_client *client)
 {
     if (!client->parked) {
@@ -46,8 +31,8 @@ void client_mark_parked(struct replica *replica, struct replica_client *client)
     /* Makes sure that the time-out of the waiting command is noticed. If an earlier request must be answered
      * first, this is called again when it is. */
     if (client->next_slot < client->end_slot && client->next_slot == client->first_slot) {
-        uint64_t due_ms =
-            client_slot(client, client->next_slot)->waiting_since_ms + client_leader_wait_ms(replica, client);
+        uint64_t due_ms = client_slot(client, client->next_slot)->waiting_since_ms +
+                          patience_leader_wait_ms(replica, client);
         due_ms = max_u64(due_ms, client_patient_until_ms(client));
         if (due_ms < replica->sessions->parked_next_ms) {
             replica->sessions->parked_next_ms = due_ms;

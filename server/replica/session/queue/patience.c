@@ -97,7 +97,7 @@ static bool is_late(const struct replica_client *client, const struct slot *slot
 {
     const struct replica *replica = client->replica;
     return replica->now_ms - slot->waiting_since_ms >=
-           min_u64(replica->options.command_timeout_ms, client_leader_wait_ms(replica, client));
+           min_u64(replica->options.command_timeout_ms, patience_leader_wait_ms(replica, client));
 }
 
 uint64_t patience_end(struct replica_client *client, bool was_served, bool is_error)
@@ -126,6 +126,21 @@ void patience_restart_all(struct replica *replica)
 }
 
 /* ---- what it shows ---- */
+
+/* A plain client has nobody else to ask. */
+uint64_t patience_leader_wait_ms(const struct replica *replica, const struct replica_client *client)
+{
+    const struct replica_options *options = &replica->options;
+    const enum wait_reason why = client->waits_for;
+
+    if (client->info.is_plain) {
+        return options->command_timeout_ms;
+    }
+    /* parking-time may be shorter than a round trip, for which requests also wait in a healthy cluster. */
+    const bool is_outage = why == BEGUN || why == WAIT_LEADER || why == WAIT_REPAIR || why == WAIT_VERSION ||
+                           (wait_reason_times_out(why) && replica->seen.leader == RAFT_NODE_NONE);
+    return is_outage ? options->parking_ms : max_u64(options->parking_ms, options->command_timeout_ms);
+}
 
 static uint64_t waited_ms(const struct replica *replica, const struct replica_client *client)
 {
@@ -173,7 +188,7 @@ bool patience_with_leader_is_over(const struct replica *replica, const struct re
     /* A removed node will not hear of a leader any more. */
     return replica->membership->left ||
            (next_could_be_answered(client) && replica->now_ms >= client_patient_until_ms(client) &&
-            waited_ms(replica, client) >= client_leader_wait_ms(replica, client));
+            waited_ms(replica, client) >= patience_leader_wait_ms(replica, client));
 }
 
 bool patience_is_over(const struct replica *replica, const struct replica_client *client)

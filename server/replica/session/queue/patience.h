@@ -13,9 +13,7 @@ struct slot;
 
 /* ---- what moves the clock ---- */
 
-/* Its time begins now. It has just arrived, or has waited for its own sake. */
-void patience_start(const struct replica *replica, struct slot *slot);
-/* The same for all requests of this client that have not begun. They are not measured any more. */
+/* Its requests have waited for its own sake. The time of those that have not begun begins anew. */
 void patience_give_new_time(const struct replica *replica, struct replica_client *client);
 /* The client's first request cannot begin, for this reason. */
 void patience_note_wait(const struct replica *replica, struct slot *slot, enum wait_reason why);
@@ -25,15 +23,13 @@ void patience_begin(const struct replica *replica, struct slot *slot);
 void patience_renew(const struct replica *replica, struct slot *slot);
 /* A request that it had to wait for was served at this time. */
 void patience_follow(struct slot *slot, uint64_t served_ms);
-/* The client's first request has its answer. Returns what patience_pass_on() needs. */
-uint64_t patience_end(struct replica_client *client, bool was_served, bool is_error);
-/* The answered requests are gone from the client's queue. */
-void patience_pass_on(struct replica_client *client, uint64_t since_ms);
 /* All who wait have their whole time again. The caller must know that its cause is what holds them up. */
 void patience_restart_all(struct replica *replica);
 
 /* ---- what it shows ---- */
 
+/* How long a command waits for a leader. */
+uint64_t patience_leader_wait_ms(const struct replica *replica, const struct replica_client *client);
 /* When a command that has begun must be answered, whatever is known by then. If an earlier request of its
  * client is still unanswered: when to ask again. */
 uint64_t patience_due_ms(const struct replica *replica, const struct replica_client *client, uint64_t number);

@@ -1,11 +1,11 @@
 /* test_session_patience.c: whatever a command waits for, its client hears something before it gives up and
  * sends the command again. */
 #include "batch.h"
+#include "client.h"
 #include "minimum.h"
 #include "patience.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
-#include "slot.h"
 #include "unit_test.h"
 
 #include <stdio.h>
