@@ -194,7 +194,8 @@ void answers_refuse_pop(struct gateway_lane *lane, const struct flight_request *
 {
     struct reply reply = {own_messages_are_awaited(lane) ? &lane->late_replies : &lane->output,
                           lane->state.protocol == 3 ? 3 : 2};
-    assert(request->pops && !flight_is_on(&lane->flight) && lane->whole_bytes == 0);
+    assert(request->pops && !flight_is_on(&lane->flight));
+    pass_whole(lane); /* messages that came while it was in a flight */
     if ((request->traits & REQUEST_BLOCKS) != 0) {
         reply_null_array(&reply);
     } else {
@@ -208,7 +209,6 @@ void answers_refuse_pop(struct gateway_lane *lane, const struct flight_request *
     lane->rank = (struct wait_rank){0};
     lane->timing = (struct lane_timing){0};
     lane->waiting_since_ms = 0;
-    lane->client_moved_ms = lane->gateway->now_ms;
 }
 
 /* ---- what comes from the node ---- */

@@ -107,13 +107,15 @@ static void maybe_send_away(struct gateway_lane *lane)
     }
 }
 
-static bool is_worker(const struct gateway_lane *lane)
+static bool is_worker(struct gateway_lane *lane)
 {
-    const struct flight *flight = &lane->flight;
-    return !lane->is_over && !lane->has_left && !is_in_transaction(lane) &&
-           (flight_is_on(flight) && !flight_restores(flight)
-                ? (flight_next_traits(flight) & REQUEST_TAKES_JOB) != 0
-                : lane->is_worker);
+    struct input_cursor cursor = lane_input_begin(lane);
+    unsigned traits = lane->is_worker ? REQUEST_TAKES_JOB : 0;
+    if (lane->is_over || lane->has_left || is_in_transaction(lane)) {
+        return false;
+    }
+    (void)lane_input_next(lane, &cursor, &(struct command_call){0}, &traits);
+    return (traits & REQUEST_TAKES_JOB) != 0;
 }
 
 static bool is_lost_subscriber(const struct gateway_lane *lane)

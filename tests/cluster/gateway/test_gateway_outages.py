@@ -48,6 +48,6 @@ def test_a_pop_of_glide_is_overdue_unless_its_timeout_was_raised():
         refusal = hasty.command("LPOP", "jobs")
         assert refusal.startswith("TRYAGAIN") and "library-timeouts raised" in refusal
         cluster.restart_all()
-        assert patient.read() == b"a"
+        assert patient.read_reply() == b"a"
         assert hasty.command("LRANGE", "jobs", 0, -1) == [b"b"]
         assert (plain.metric("overdue_total"), raised.metric("overdue_total")) == (1, 0)
