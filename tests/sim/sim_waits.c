@@ -55,7 +55,7 @@ static bool reason_is_named(enum wait_reason reason)
 {
     return reason == WAIT_OUTPUT || reason == WAIT_ITEMS || reason == WAIT_DISKS || reason == WAIT_PAUSE ||
            reason == WAIT_UPLOAD || reason == WAIT_ENTRIES || reason == WAIT_OTHER_WRITE ||
-           reason == WAIT_ROOM || reason == WAIT_EVICTION;
+           reason == WAIT_ROOM || reason == WAIT_EVICTION || reason == WAIT_MESSAGES;
 }
 
 static bool wait_is_named(const struct sim_waits *waits, const struct sim_node *node,
@@ -74,8 +74,10 @@ static void check(const struct sim_node *node, const struct replica_client *clie
                   const struct waiting *waiting)
 {
     const struct replica_options *options = &node->replica->options;
-    const uint64_t limit_ms = TIMES * options->command_timeout_ms + options->parking_ms +
-                              waiting->bytes / FORWARDING_BYTES_PER_MS + SLACK_MS;
+    /* Seeds also draw a command-timeout below election-timeout, which is how long a read index may take. */
+    const uint64_t limit_ms = max_u64(TIMES * options->command_timeout_ms,
+                                      options->command_timeout_ms + options->election_timeout_ms) +
+                              options->parking_ms + waiting->bytes / FORWARDING_BYTES_PER_MS + SLACK_MS;
     const uint64_t waited_ms = node->replica->now_ms - waiting->since_ms;
     if (waited_ms > limit_ms) {
         const struct slot *slot = client_slot(client, client->first_slot);
