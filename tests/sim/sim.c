@@ -3,6 +3,7 @@
 
 #include "sim_applications.h"
 #include "sim_archive.h"
+#include "sim_blackouts.h"
 #include "sim_bystanders.h"
 #include "sim_caches.h"
 #include "sim_channels.h"
@@ -30,6 +31,7 @@
 #include "sim_kills.h"
 #include "sim_large.h"
 #include "sim_ledger.h"
+#include "sim_libraries.h"
 #include "sim_marks.h"
 #include "sim_members.h"
 #include "sim_modules.h"
@@ -347,6 +349,7 @@ static void start_clients(struct sim *sim)
     sim_fan_out_start(sim);
     sim_impatient_start(sim);
     sim_impatient_subscribers_start(sim);
+    sim_libraries_start(sim);
     sim_marks_start(sim);
 }
 
@@ -365,7 +368,7 @@ static void play(struct sim *sim, const struct sim_options *options)
         sim_faults_begin(sim);
         sim_operator_begin(sim);
         sim_damage_begin(sim);
-        sim_run_until(sim, sim->now_us + sim->knobs.duration_ms * 1000);
+        sim_blackouts_play(sim, sim_libraries_gateway(sim));
     }
     sim_finish(sim, options->checker_is_canary);
 }

@@ -120,6 +120,7 @@ struct sim {
     struct sim_keyspace *keyspace;     /* NULL: the run has none */
     struct sim_archive *archive;       /* the same */
     struct sim_impatient *impatient;   /* the same */
+    struct sim_libraries *libraries;   /* the same */
     struct sim_sites *sites;           /* the same */
     struct sim_damage *damage;         /* the same */
     struct sim_wrong_data *wrong_data; /* NULL: none was made */

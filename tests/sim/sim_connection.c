@@ -107,9 +107,7 @@ struct sim_connection *sim_connection_open(struct sim_node *node, struct sim_gat
     answer_reader_init(&connection->reader, &answer_limits);
     connection->next = sim->connections->all;
     sim->connections->all = connection;
-    if (gateway != NULL) {
-        sim_gateway_accept(connection);
-    } else {
+    if (gateway == NULL) {
         connection->next_live = sim->connections->live;
         sim->connections->live = connection;
     }

@@ -29,6 +29,7 @@ struct sim_connection {
     struct sim_gateway *gateway; /* NULL: there is none */
     struct gateway_lane *lane;   /* NULL: it is closed */
     uint64_t passed_count;       /* replies */
+    uint64_t left_us, closed_us; /* when it saw the client's end, and when it closed; 0: it has not */
     /* the node's side */
     struct replica_client *handle; /* NULL: not accepted yet, or gone */
     bool accepted;
@@ -36,6 +37,7 @@ struct sim_connection {
     bool is_sent_away; /* as a plain one, by a node that has known no leader or is behind for seconds */
     bool met_outage;   /* its node was in that state; it may be closed only after its last reply */
     bool is_from_gateway;
+    bool is_broken; /* such a one: it has failed while its gateway used it */
     bool is_killed; /* CLIENT KILL has been sent for it */
     bool node_closed;
     bool is_read;     /* the replica wants input */
@@ -73,7 +75,8 @@ void sim_connection_forget(const struct sim_event *event);
 
 /* ---- for clients ---- */
 
-/* With a node that is not down, or with the gateway unless that is NULL. Lives as long as the run. */
+/* With a node that is not down, or with the gateway unless that is NULL: sim_gateway_accept() has to
+ * follow then. Lives as long as the run. */
 struct sim_connection *sim_connection_open(struct sim_node *node, struct sim_gateway *gateway);
 /* The owner is told when bytes have arrived, and when the other side is gone. */
 void sim_connection_tell(struct sim_connection *connection, void *owner, void (*on_bytes)(void *owner),

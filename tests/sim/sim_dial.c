@@ -70,6 +70,9 @@ static struct sim_connection *open_way(struct sim_node *node, struct sim_gateway
                                        const struct sim_wishes *wishes)
 {
     struct sim_connection *connection = sim_connection_open(node, gateway);
+    if (gateway != NULL) {
+        sim_gateway_accept(connection, wishes->host);
+    }
     connection->is_plain = is_plain || gateway != NULL;
     connection->client_is_slow = wishes->is_slow;
     connection->upload_bytes = wishes->upload_bytes;
@@ -87,6 +90,9 @@ struct sim_connection *sim_dial(struct sim_node *node, bool is_plain, const stru
 {
     struct sim *sim = node->sim;
     struct sim_gateway *gateway = NULL;
+    if (wishes->gateway != NULL) {
+        return open_way(node, wishes->gateway, is_plain, wishes);
+    }
     if (wishes->way == SIM_WAY_SECOND_GATEWAY) {
         gateway = sim_gateway_get(sim, true);
     } else if (wishes->way == SIM_WAY_GATEWAY ||

@@ -13,8 +13,10 @@
 /* What is not left to chance. {0}: nothing. */
 struct sim_wishes {
     enum { SIM_WAY_ANY, SIM_WAY_DIRECT, SIM_WAY_GATEWAY, SIM_WAY_SECOND_GATEWAY } way;
-    bool takes_any_gateway; /* also the one that keeps subscribers, and whose writes may be uploaded */
-    bool is_slow;           /* at times its socket takes no replies */
+    struct sim_gateway *gateway; /* NULL: as `way` says */
+    const char *host;            /* as a gateway sees it; NULL: that of all others */
+    bool takes_any_gateway;      /* also the one that keeps subscribers, and whose writes may be uploaded */
+    bool is_slow;                /* at times its socket takes no replies */
     bool has_own_login;
     bool has_own_protocol; /* it says HELLO itself */
     bool never_tracks;     /* a node that is cut off closes those who do */

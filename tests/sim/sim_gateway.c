@@ -11,7 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { GATEWAYS = 2, TURN_US = 100, BREAKS_PER_MILLE = 15, LATE_US = 4000, OUTAGE_MS = 3600000 };
+enum { FIRST, SECOND, THIRD, GATEWAYS };
+enum { TURN_US = 100, BREAKS_PER_MILLE = 15, LATE_US = 4000, OUTAGE_MS = 3600000 };
 
 /* Whose requests a flight has, and the number of its first one. */
 struct sim_flight {
@@ -21,7 +22,8 @@ struct sim_flight {
 
 struct sim_gateway {
     struct sim *sim;
-    struct gateway *core; /* NULL: it is not started */
+    struct gateway *core;               /* NULL: it is not started */
+    struct sim_gateway_watcher watcher; /* {0}: none */
     uint32_t upload_bytes;
     uint32_t cut_nodes;
     struct sim_gateway_line *lines; /* all that it had */
@@ -84,6 +86,9 @@ static void on_end(void *owner)
 {
     struct sim_gateway_line *line = owner;
     if (line->node != NULL) {
+        if (line->connection != NULL) {
+            line->connection->is_broken = true;
+        }
         wake(line->gateway);
         gateway_node_broken(line->node, "the connection broke");
     }
@@ -110,6 +115,16 @@ static void send_all(const struct sim_gateway_line *line, struct byte_buffer *by
         sim_connection_send(line->connection, byte_buffer_front(bytes), byte_buffer_size(bytes));
     }
     byte_buffer_deinit(bytes);
+}
+
+/* Before the output is taken from the core. */
+static void show_output(const struct sim_gateway_line *line)
+{
+    const struct sim_gateway_watcher *watcher = &line->gateway->watcher;
+    if (watcher->owner != NULL) {
+        watcher->on_output(watcher->owner, line->connection,
+                           argument_of_buffer(gateway_node_output(line->node)));
+    }
 }
 
 static void on_late(void *target, uint64_t closes)
@@ -145,6 +160,7 @@ static void disconnect(void *context, void *connection)
     struct sim *sim = gateway->sim;
     struct sim_gateway_line *line = connection;
     if (line->connection != NULL && !gateway->is_destroyed) {
+        show_output(line);
         byte_buffer_move(&line->late, gateway_node_output(line->node));
         sim_after(sim, sim_around(sim, (uint64_t)LATE_US << sim_random_below(&sim->random, 5)), on_late, line,
                   0);
@@ -169,8 +185,7 @@ static void write_log(void *context, bool is_warning, const char *event, const s
               node == NULL ? 0 : node->port + 1, reason == NULL ? "" : reason);
 }
 
-/* NULL: it is not attached. */
-static const struct sim_connection *link_of(const struct sim_gateway *gateway)
+const struct sim_connection *sim_gateway_link(const struct sim_gateway *gateway)
 {
     return gateway_is_attached(gateway->core)
                ? ((const struct sim_gateway_line *)gateway->core->node->connection)->connection
@@ -179,12 +194,13 @@ static const struct sim_connection *link_of(const struct sim_gateway *gateway)
 
 /* ---- towards the clients ---- */
 
-void sim_gateway_accept(struct sim_connection *connection)
+void sim_gateway_accept(struct sim_connection *connection, const char *host)
 {
     struct sim_gateway *gateway = connection->gateway;
+    struct gateway_peer peer = {.flags = ORIGIN_IS_LOCAL};
+    (void)snprintf(peer.host, sizeof peer.host, "%s", host == NULL ? "" : host);
     wake(gateway);
-    connection->lane =
-        gateway_client_open(gateway->core, &(struct gateway_peer){.flags = ORIGIN_IS_LOCAL}, connection);
+    connection->lane = gateway_client_open(gateway->core, &peer, connection);
     connection->next_live = gateway->clients;
     gateway->clients = connection;
 }
@@ -242,6 +258,7 @@ void sim_gateway_on_fin(struct sim_connection *connection)
     }
     wake(connection->gateway);
     pass_replies(connection);
+    connection->left_us = connection->sim->now_us;
     if (connection->is_reset) {
         close_lane(connection);
     } else {
@@ -265,7 +282,7 @@ static void note_flight(struct sim_gateway *gateway, struct sim_connection *conn
 
 static void serve_clients(struct sim_gateway *gateway)
 {
-    const struct sim_connection *link = link_of(gateway);
+    const struct sim_connection *link = sim_gateway_link(gateway);
     for (struct sim_connection **at = &gateway->clients, *connection; (connection = *at) != NULL;) {
         if (connection->lane == NULL) {
             *at = connection->next_live;
@@ -277,6 +294,7 @@ static void serve_clients(struct sim_gateway *gateway)
         note_flight(gateway, connection);
         if (gateway_client_is_over(connection->lane)) {
             close_lane(connection);
+            connection->closed_us = gateway->sim->now_us;
             sim_connection_end(connection);
         }
         at = &connection->next_live;
@@ -306,19 +324,24 @@ static void on_turn(void *target, uint64_t timer)
             on_end(line);
         }
         if (line->node != NULL) {
+            show_output(line);
             send_all(line, gateway_node_output(line->node));
         }
         at = &line->next;
     }
     serve_clients(gateway);
+    if (gateway->watcher.owner != NULL) {
+        gateway->watcher.on_turn(gateway->watcher.owner, gateway_numbers(gateway->core)->is_ready != 0);
+    }
     if (!gateway_has_stopped(gateway->core)) {
         wake_at(gateway, gateway_deadline_ms(gateway->core) * 1000);
     }
 }
 
-static void start(struct sim_gateway *gateway, bool is_second)
+/* `settings` NULL: it never gives up waiting. */
+static void start(struct sim *sim, uint32_t number, const struct sim_gateway_settings *settings)
 {
-    struct sim *sim = gateway->sim;
+    struct sim_gateway *gateway = &sim->gateways->list[number];
     const struct gateway_io io = {gateway, connect_to, disconnect, note_ready, note_ready, .log = write_log};
     struct gateway_options options = {.name = "simulated",
                                       .user = "",
@@ -328,9 +351,13 @@ static void start(struct sim_gateway *gateway, bool is_second)
                                       .outage_timeout_ms = OUTAGE_MS,
                                       .memory_bytes_max = UINT64_MAX,
                                       .clients_max = UINT64_MAX,
-                                      .keeps_subscribers = is_second};
-    /* As by default, an outage drops the writes of clients that have left. It may close workers too. */
-    if (sim->knobs.impatient_clients > 0 && sim->knobs.gateway_clients == 0) {
+                                      .keeps_subscribers = number != FIRST};
+    if (settings != NULL) {
+        options.outage_timeout_ms = settings->outage_timeout_ms;
+        options.close_after_ms = settings->close_after_ms;
+        /*RAISED*/
+    } else if (sim->knobs.impatient_clients > 0 && sim->knobs.gateway_clients == 0) {
+        /* As by default, an outage drops the writes of clients that have left. It may close workers too. */
         options.outage_timeout_ms = options.node_timeout_ms;
         options.close_after_ms = OUTAGE_MS;
     }
@@ -340,7 +367,8 @@ static void start(struct sim_gateway *gateway, bool is_second)
     for (size_t i = 0; i < sizeof options.secret; i++) {
         options.secret[i] = (uint8_t)sim_random_next(&sim->random);
     }
-    gateway->upload_bytes = is_second && sim->knobs.large_clients > 0 ? SIM_LARGE_UPLOAD_BYTES : 0;
+    gateway->sim = sim;
+    gateway->upload_bytes = number == SECOND && sim->knobs.large_clients > 0 ? SIM_LARGE_UPLOAD_BYTES : 0;
     gateway->core = gateway_create(&options, &io, 1 + sim->now_us / 1000);
     gateway->wake_us = UINT64_MAX;
     wake(gateway);
@@ -369,10 +397,25 @@ uint64_t sim_gateway_unready_us(const struct sim_gateway *gateway)
 bool sim_gateway_is_quiet(const struct sim_connection *connection)
 {
     const struct sim_gateway *gateway = connection->gateway;
-    const struct sim_connection *link = link_of(gateway);
+    const struct sim_connection *link = sim_gateway_link(gateway);
     const uint64_t now_us = gateway->sim->now_us;
     return link != NULL && link->handle != NULL && link->to_client_us < now_us &&
            gateway->woken_us + TURN_US < now_us && !flight_is_on(&connection->lane->flight);
+}
+
+bool sim_gateway_holds_for_blocked(const struct sim_gateway *gateway)
+{
+    uint32_t held_count = 0;
+    FOR_EACH_LANE (lane, gateway->core) {
+        const struct flight *flight = &lane->flight;
+        const bool is_blocked = (flight_next_traits(flight) & REQUEST_BLOCKS) != 0 &&
+                                flight->stage == FLIGHT_HAS_LEFT && flight->unsent_bytes == 0;
+        if (flight_is_on(flight) && !is_blocked && (!flight->is_held || flight->exec_due_ms != 0)) {
+            return false;
+        }
+        held_count += flight_is_on(flight) && flight->is_held;
+    }
+    return held_count > 0 && gateway->core->numbers.is_ready && flights_have_room(gateway->core);
 }
 
 uint64_t sim_gateway_timeout_ms(const struct sim_gateway *gateway)
@@ -380,7 +423,7 @@ uint64_t sim_gateway_timeout_ms(const struct sim_gateway *gateway)
     return gateway->core->options.node_timeout_ms;
 }
 
-/* ---- both of them ---- */
+/* ---- all of them ---- */
 
 static struct sim_gateways *all_of(struct sim *sim)
 {
@@ -397,9 +440,17 @@ struct sim_gateway *sim_gateway_get(struct sim *sim, bool is_second)
         return NULL;
     }
     if (gateway->core == NULL) {
-        gateway->sim = sim;
-        start(gateway, is_second);
+        start(sim, is_second ? SECOND : FIRST, NULL);
     }
+    return gateway;
+}
+
+struct sim_gateway *sim_gateway_start_third(struct sim *sim, const struct sim_gateway_settings *settings,
+                                            const struct sim_gateway_watcher *watcher)
+{
+    struct sim_gateway *gateway = &all_of(sim)->list[THIRD];
+    gateway->watcher = *watcher;
+    start(sim, THIRD, settings);
     return gateway;
 }
 
@@ -427,9 +478,13 @@ uint64_t sim_gateways_count_clients(struct sim *sim)
 
 bool sim_gateways_have_stopped(struct sim *sim)
 {
-    const struct sim_gateway *list = all_of(sim)->list;
-    return (list[0].core == NULL || gateway_has_stopped(list[0].core)) &&
-           (list[1].core == NULL || gateway_has_stopped(list[1].core));
+    for (uint32_t i = 0; i < GATEWAYS; i++) {
+        const struct gateway *core = all_of(sim)->list[i].core;
+        if (core != NULL && !gateway_has_stopped(core)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void note_place(void *context, const struct sim_logged *logged)

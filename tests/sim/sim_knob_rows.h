@@ -152,6 +152,8 @@ SIM_KNOB(partitions_per_minute, 0, 3, 80, 500, "the network cut in some way")
 SIM_KNOB(partition_ms, 800, 20, 6000, 700, "mean length of a partition")
 SIM_KNOB(doomed_leaders_per_minute, 0, 2, 40, 400,
          "a few leaders in a row are cut off with one other node when they send entries")
+SIM_KNOB(blackout_ms, 0, 500, 15000, 700, "with impatient_clients: the longest outage of their gateway")
+SIM_KNOB(long_blackouts, 0, 1, 1, 0, "1: instead, such outages last up to 70 s")
 SIM_KNOB(breaks_per_minute, 0, 3, 300, 400, "a connection between nodes broken with data in flight")
 SIM_KNOB(flaps_per_minute, 0, 2, 30, 200, "a link that goes down and up again and again for a while")
 SIM_KNOB(weather_percent, 0, 5, 70, 250,

@@ -24,6 +24,7 @@
 #include "sim_large.h"
 #include "sim_learner.h"
 #include "sim_ledger.h"
+#include "sim_libraries.h"
 #include "sim_network.h"
 #include "sim_node.h"
 #include "sim_operator.h"
@@ -473,6 +474,7 @@ static void finish_own_checks(struct sim *sim)
     sim_applications_finish(sim);
     wait_and_calm_clients(sim, sim_applications_are_done,
                           "behind a gateway, a job is lost or a request is not answered");
+    wait_and_calm_clients(sim, sim_libraries_are_done, "a gateway does not answer a library");
     sim_large_finish(sim);
     wait_and_calm_clients(sim, sim_large_is_done, "no large write and read succeed");
 }
@@ -497,6 +499,7 @@ static void check_histories(struct sim *sim, bool canary)
     sim_keyspace_check(sim);
     sim_archive_check(sim);
     sim_impatient_check(sim);
+    sim_libraries_check(sim);
 }
 
 static void check_standstills(struct sim *sim)
