@@ -236,6 +236,13 @@ bool sim_connection_has_hung_up(int file_descriptor)
     return connection == NULL || connection->fin_arrived;
 }
 
+/* Only a gateway sends more than a node reads in a few turns. */
+bool sim_connection_read_ahead(void *context)
+{
+    const struct sim_connection *connection = context;
+    return connection->is_from_gateway && has_input(connection);
+}
+
 bool sim_connection_has_unaccepted(void *node)
 {
     const struct sim_connection *connection = sockets->live;

@@ -105,8 +105,9 @@ void sim_connection_end(struct sim_connection *connection);
 /* ---- for nodes ---- */
 
 bool sim_connection_node_has_input(const struct sim_node *node);
-/* These two are for struct replica_io. */
+/* These three are for struct replica_io. */
 bool sim_connection_has_hung_up(int file_descriptor);
+bool sim_connection_read_ahead(void *context);
 bool sim_connection_has_unaccepted(void *node);
 void sim_connection_node_reads(struct sim_node *node);
 /* Connections whose last reply was taken are closed. */

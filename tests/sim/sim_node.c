@@ -274,6 +274,7 @@ void sim_node_start(struct sim_node *node)
         .submit = submit_job,
         .client_ready = client_ready,
         .has_hung_up = sim_connection_has_hung_up,
+        .read_ahead = sim_connection_read_ahead,
         .has_unaccepted = sim_connection_has_unaccepted,
         .stop = stop_node,
         .log = log_event,

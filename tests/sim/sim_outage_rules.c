@@ -4,8 +4,8 @@
 #include "sim_gateway.h"
 #include "sim_workload.h"
 
-#include "map_inspection.h"
 #include "minimum.h"
+#include "pieces.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -364,34 +364,41 @@ void sim_outage_rules_on_turn(void *owner, bool is_ready)
 
 /* ---- the end ---- */
 
-static bool find_key(struct sim *sim, const char *key, struct map_value *value)
+static bool find_key(struct map *map, const char *key, struct map_value *value)
 {
-    return map_get(replica_map(sim_find_leader(sim)->replica), SIM_OWN_DATABASE, (const uint8_t *)key,
-                   strlen(key), value);
+    return map_get(map, SIM_OWN_DATABASE, (const uint8_t *)key, strlen(key), value);
+}
+
+static void count_tags(struct sim_calls *calls, struct map *map, const struct map_value *value)
+{
+    const struct tree_home home = {.calls = &MAP_NODE_CALLS, .map = map, .database = SIM_OWN_DATABASE};
+    const struct pieces text = value->has_nodes
+                                   ? pieces_read_root(&home, value->bytes)
+                                   : pieces_of_bytes((struct argument){value->bytes, value->size});
+    struct byte_buffer room = {0};
+    const struct argument tags = pieces_join(&text, &room);
+    size_t at = 0;
+    for (struct sim_call *call; (call = next_tagged(calls, tags, &at)) != NULL;) {
+        call->runs_count++;
+    }
+    byte_buffer_deinit(&room);
 }
 
 static void count_runs(struct sim_calls *calls)
 {
+    struct map *map = replica_map(sim_find_leader(calls->sim)->replica);
     char key[SIM_CALL_TEXT_BYTES];
     struct map_value value;
     for (uint32_t i = 0; i < SIM_CALL_KEYS; i++) {
         (void)snprintf(key, sizeof key, "written%u", i);
-        if (!find_key(calls->sim, key, &value)) {
-            continue;
-        }
-        const struct map_value whole =
-            map_whole_value(replica_map(sim_find_leader(calls->sim)->replica), SIM_OWN_DATABASE,
-                            (const uint8_t *)key, strlen(key), &value);
-        size_t at = 0;
-        for (struct sim_call *call;
-             (call = next_tagged(calls, (struct argument){whole.bytes, whole.size}, &at)) != NULL;) {
-            call->runs_count++;
+        if (find_key(map, key, &value)) {
+            count_tags(calls, map, &value);
         }
     }
     for (struct sim_call *call = calls->list + 1; call <= calls->list + calls->last_id; call++) {
         if (call->job != NULL) {
             (void)snprintf(key, sizeof key, "q~%u~", call->job->id);
-            call->runs_count = !find_key(calls->sim, key, &value);
+            call->runs_count = !find_key(map, key, &value);
         }
     }
 }
