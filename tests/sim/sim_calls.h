@@ -52,18 +52,21 @@ struct sim_call_line {
     struct sim_connection *connection;
     struct sim_call *first_open, *last; /* the gateway has answered those before the first */
     uint64_t calls_count, opened_us;
-    uint64_t passed_count, passed_us; /* replies, and when the last one left the gateway */
-    uint64_t timeout_us;              /* of its library, if the gateway's table has that; else 0 */
-    bool needs_proof;                 /* that library also has connections that never give up */
+    uint64_t passed_count; /* replies, as of the last turn */
+    uint64_t passed_us;    /* the same */
+    uint64_t timeout_us;   /* of its library, if the gateway's table has that; else 0 */
+    bool needs_proof;      /* that library also has connections that never give up */
     bool may_be_proven, is_proven;
-    bool is_subscriber, has_left;
+    bool is_subscriber, has_subscribed;
+    bool has_left, may_have_given_up;
     const struct sim_call_line *subscriber; /* of a worker's application */
 };
 
 struct sim_calls {
     struct sim *sim;
     struct sim_gateway *gateway;
-    uint64_t close_after_us;
+    uint64_t close_after_us; /* 0: calls get errors instead */
+    uint64_t error_after_us; /* then: outage-timeout */
     struct sim_call_line *lines;
     uint64_t ready_us, unready_us;       /* the last turns of the gateway in which it was so */
     struct sim_call list[SIM_CALLS_MAX]; /* by id; [0] is not used */

@@ -29,6 +29,7 @@ struct sim_connection {
     struct sim_gateway *gateway; /* NULL: there is none */
     struct gateway_lane *lane;   /* NULL: it is closed */
     uint64_t passed_count;       /* replies */
+    uint64_t passed_us;          /* the last of them, or when it was accepted */
     uint64_t left_us, closed_us; /* when it saw the client's end, and when it closed; 0: it has not */
     /* the node's side */
     struct replica_client *handle; /* NULL: not accepted yet, or gone */
@@ -57,7 +58,7 @@ struct sim_connection {
     bool has_queued;  /* the last answer was QUEUED */
     uint8_t database; /* that it has selected */
     bool client_closed;
-    bool left_in_outage; /* it was closed while its gateway had no node, so it may get errors */
+    bool may_get_errors; /* of an outage: it was closed in one, or its gateway has an outage-timeout */
     bool is_reset;       /* in such a way that the node notices that nobody is there */
     uint32_t upload_bytes;
     bool client_is_slow;         /* now and then takes no replies for a while */

@@ -201,7 +201,7 @@ static bool read_answer(struct sim_connection *connection, struct answer *answer
 /* A node that is behind may not know the user. Then the client goes on as the default user, in RESP2. */
 static void take_greeting(struct sim_connection *connection, const struct answer *answer)
 {
-    if (answer->type != ANSWER_ERROR) {
+    if (answer->type != ANSWER_ERROR || connection->may_get_errors) {
         return;
     }
     if (connection->gateway != NULL || connection->answers_count == connection->select_number) {
@@ -219,7 +219,7 @@ static void look_at(const struct sim_connection *connection, const struct answer
     const bool is_outage_error = told == SIM_TOLD_DOWN || (told == SIM_TOLD_UNKNOWN &&
                                                            !sim_workload_is_dropped(answer) && !has_takeover);
     if (connection->gateway != NULL &&
-        (told == SIM_TOLD_MOVED || (is_outage_error && !connection->left_in_outage))) {
+        (told == SIM_TOLD_MOVED || (is_outage_error && !connection->may_get_errors))) {
         sim_fail(sim, SIM_HISTORY, "connection %" PRIu64 " is behind a gateway, and gets %s",
                  connection->number, answer->text);
     }

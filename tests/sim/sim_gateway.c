@@ -12,7 +12,7 @@
 #include <string.h>
 
 enum { FIRST, SECOND, THIRD, GATEWAYS };
-enum { TURN_US = 100, BREAKS_PER_MILLE = 15, LATE_US = 4000, OUTAGE_MS = 3600000 };
+enum { TURN_US = 100, BREAKS_PER_MILLE = 15, LATE_US = 4000, OUTAGE_MS = 3600000, SILENT_US = 199000 };
 
 /* Whose requests a flight has, and the number of its first one. */
 struct sim_flight {
@@ -30,7 +30,8 @@ struct sim_gateway {
     struct sim_connection *clients; /* that have a lane */
     struct sim_flight *flights;     /* by number */
     size_t flights_count;
-    uint64_t applied; /* the most that a node had when it sent something that has arrived */
+    uint64_t applied;               /* the most that a node had when it sent something that has arrived */
+    uint64_t heard_us, troubled_us; /* when it last was not ready, or its node was silent */
     uint64_t attached_us, timer, wake_us, woken_us;
     bool is_destroyed;
 };
@@ -103,6 +104,9 @@ static void on_bytes(void *owner)
     }
     if (line->node != NULL) {
         wake(line->gateway);
+        if (line->node == line->gateway->core->node) {
+            line->gateway->heard_us = line->gateway->sim->now_us;
+        }
         line->gateway->applied = max_u64(line->gateway->applied, line->connection->applied);
         gateway_node_input(line->node, byte_buffer_front(input), byte_buffer_size(input));
     }
@@ -201,6 +205,8 @@ void sim_gateway_accept(struct sim_connection *connection, const char *host)
     (void)snprintf(peer.host, sizeof peer.host, "%s", host == NULL ? "" : host);
     wake(gateway);
     connection->lane = gateway_client_open(gateway->core, &peer, connection);
+    connection->passed_us = gateway->sim->now_us;
+    connection->may_get_errors = gateway->watcher.owner != NULL && gateway->core->options.close_after_ms == 0;
     connection->next_live = gateway->clients;
     gateway->clients = connection;
 }
@@ -240,6 +246,7 @@ static void pass_replies(struct sim_connection *connection)
     const struct argument output = gateway_client_output(connection->lane);
     connection->passed_count += count_replies(connection, output);
     if (output.size > 0) {
+        connection->passed_us = connection->sim->now_us;
         sim_connection_reply(connection, output.bytes, output.size, connection->gateway->applied);
         gateway_client_sent(connection->lane, output.size);
     }
@@ -283,13 +290,17 @@ static void note_flight(struct sim_gateway *gateway, struct sim_connection *conn
 static void serve_clients(struct sim_gateway *gateway)
 {
     const struct sim_connection *link = sim_gateway_link(gateway);
+    if (!gateway->core->numbers.is_ready || gateway->sim->now_us >= gateway->heard_us + SILENT_US) {
+        gateway->troubled_us = gateway->sim->now_us;
+    }
     for (struct sim_connection **at = &gateway->clients, *connection; (connection = *at) != NULL;) {
         if (connection->lane == NULL) {
             *at = connection->next_live;
             continue;
         }
         connection->node = link != NULL ? link->node : connection->node;
-        connection->left_in_outage |= connection->client_closed && link == NULL;
+        connection->may_get_errors |=
+            connection->client_closed && gateway->troubled_us + TURN_US >= connection->passed_us;
         pass_replies(connection);
         note_flight(gateway, connection);
         if (gateway_client_is_over(connection->lane)) {
@@ -355,7 +366,7 @@ static void start(struct sim *sim, uint32_t number, const struct sim_gateway_set
     if (settings != NULL) {
         options.outage_timeout_ms = settings->outage_timeout_ms;
         options.close_after_ms = settings->close_after_ms;
-        /*RAISED*/
+        options.has_raised_timeouts = settings->has_raised_timeouts;
     } else if (sim->knobs.impatient_clients > 0 && sim->knobs.gateway_clients == 0) {
         /* As by default, an outage drops the writes of clients that have left. It may close workers too. */
         options.outage_timeout_ms = options.node_timeout_ms;

@@ -335,6 +335,10 @@ static void check_error(const struct sim_calls *calls, const struct sim_call *ca
     const enum sim_told told = sim_workload_told_on(call->line->connection, answer);
     if (sim_workload_is_error(answer, "TRYAGAIN ") && call->blocks_us == 0) {
         sim_outage_rules_check_refusal(calls, call);
+    } else if (told == SIM_TOLD_DOWN || told == SIM_TOLD_UNKNOWN) {
+        sim_outage_rules_check_error(calls, call);
+    } else if (sim_workload_is_error(answer, "EXECABORT ") && calls->close_after_us == 0) {
+        return; /* its queued call has got an error */
     } else if (!sim_workload_may_lack_room(calls->sim) || (told != SIM_TOLD_FULL && told != SIM_TOLD_EARLY)) {
         sim_outage_rules_fail(call, SIM_HISTORY, answer->text);
     }
@@ -354,6 +358,10 @@ static void on_answer(void *owner, uint32_t request, const struct answer *answer
     if (answer->type == ANSWER_ERROR) {
         check_error(&all->calls, call, answer);
     }
+    if (sim_workload_told(answer) == SIM_TOLD_UNKNOWN) {
+        return;
+    }
+    call->line->has_subscribed |= call->line->is_subscriber && answer->type != ANSWER_ERROR;
     if (call->kind == CALL_EXEC && answer->count == 1) {
         answer = &answer->elements[0];
     }
@@ -377,11 +385,13 @@ static void start_gateway(struct sim *sim)
     struct sim_libraries *all = sim->libraries;
     const bool is_hasty = sim->knobs.long_blackouts == 0 && sim_random_chance(&all->random, 600);
     const uint64_t outage_ms = is_hasty ? sim_random_between(&all->random, 600, 1000) : DEFAULT_OUTAGE_MS;
-    const uint64_t close_after_ms = is_hasty ? outage_ms * 3 / 2 : DEFAULT_CLOSE_AFTER_MS;
+    const bool gives_errors = is_hasty && sim_random_chance(&all->random, 200);
+    const uint64_t close_after_ms = gives_errors ? 0 : is_hasty ? outage_ms * 3 / 2 : DEFAULT_CLOSE_AFTER_MS;
     all->has_raised_timeouts = sim_random_chance(&all->random, 100);
     const struct sim_gateway_watcher watcher = {&all->calls, sim_outage_rules_on_output,
                                                 sim_outage_rules_on_turn};
     all->calls.sim = sim;
+    all->calls.error_after_us = gives_errors ? outage_ms * 1000 : 0;
     all->calls.close_after_us = close_after_ms * 1000;
     all->calls.gateway = sim_gateway_start_third(
         sim, &(struct sim_gateway_settings){outage_ms, close_after_ms, all->has_raised_timeouts}, &watcher);

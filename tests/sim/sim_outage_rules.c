@@ -89,11 +89,12 @@ static void note_leaving(const struct sim_calls *calls, struct sim_call_line *li
 {
     const uint64_t left_us = line->connection->left_us;
     line->has_left = true;
+    line->may_have_given_up = left_us + GRAIN_US >= line->opened_us + GIVES_UP_US;
     FOR_EACH_OPEN_CALL(call, line)
     {
         if (left_us >= waiting_since_us(line) + GIVES_UP_US + GRAIN_US) {
             call->given_up_us = call->given_up_us != 0 ? call->given_up_us : left_us;
-        } else if (left_us + GRAIN_US < line->opened_us + GIVES_UP_US && call->kind == CALL_WRITE &&
+        } else if (!line->may_have_given_up && call->kind == CALL_WRITE &&
                    !sim_workload_may_lack_room(calls->sim)) {
             call->fate = CALL_MUST_RUN;
             call->why = "its client had only sent it and closed";
@@ -134,6 +135,16 @@ void sim_outage_rules_check_refusal(const struct sim_calls *calls, const struct 
     }
 }
 
+void sim_outage_rules_check_error(const struct sim_calls *calls, const struct sim_call *call)
+{
+    /* With outage-timeout, the calls behind the first one get their errors together with it. */
+    const bool is_in_time = calls->close_after_us == 0 && call->has_met_outage &&
+                            calls->sim->now_us + GRAIN_US >= call->line->opened_us + calls->error_after_us;
+    if (!is_in_time && !call->line->may_have_given_up) {
+        sim_outage_rules_fail(call, SIM_HISTORY, "a call that has to wait gets the error of an outage");
+    }
+}
+
 static void follow_call(const struct sim_calls *calls, struct sim_call *call, bool is_ready)
 {
     const struct sim_call_line *line = call->line;
@@ -151,7 +162,7 @@ static void follow_call(const struct sim_calls *calls, struct sim_call *call, bo
     }
     /* Nobody sees whether the gateway closes a connection that its client has left. */
     if (line->has_left && !is_ready && call->fate == CALL_MUST_RUN &&
-        now_us + GRAIN_US >= line->opened_us + calls->close_after_us) {
+        now_us + GRAIN_US >= line->opened_us + calls->close_after_us + calls->error_after_us) {
         call->fate = CALL_MAY_RUN;
     }
 }
@@ -230,7 +241,8 @@ void sim_outage_rules_on_output(void *calls, const struct sim_connection *link, 
 
 /* What waits on a connection. */
 struct waiting {
-    bool has_write_in_flight, has_plain_write, has_transaction, has_only_reads;
+    bool has_write_in_flight, has_transaction, has_only_reads;
+    uint64_t first_write_us; /* 0: there is none, or all may be refused */
 };
 
 static struct waiting find_waiting(const struct sim_calls *calls, const struct sim_call_line *line)
@@ -239,7 +251,9 @@ static struct waiting find_waiting(const struct sim_calls *calls, const struct s
     FOR_EACH_OPEN_CALL(call, line)
     {
         found.has_write_in_flight |= writes(call) && is_in_flight(calls, call);
-        found.has_plain_write |= writes(call) && !may_be_refused(call);
+        if (found.first_write_us == 0 && writes(call) && !may_be_refused(call)) {
+            found.first_write_us = call->arrived_us;
+        }
         found.has_transaction |= call->is_in_transaction;
         found.has_only_reads &= call->kind == CALL_READ;
     }
@@ -257,7 +271,7 @@ static const char *find_objection(const struct sim_calls *calls, const struct si
     const struct sim_connection *connection = line->connection;
     const struct waiting waiting = find_waiting(calls, line);
     const bool greets = line->passed_count < connection->greetings_count;
-    if (line->is_subscriber ||
+    if (calls->close_after_us == 0 || line->is_subscriber ||
         (line->subscriber != NULL && line->subscriber->connection->closed_us == connection->closed_us)) {
         return NULL;
     }
@@ -285,35 +299,45 @@ static void check_close(const struct sim_calls *calls, struct sim_call_line *lin
                  line->connection->number, objection);
     }
     for (struct sim_call *call = line->first_open; call != NULL; call = call->next) {
-        forbid(call, "the gateway had closed its connection");
+        if (calls->close_after_us != 0 || call->effect->left_us == 0) {
+            forbid(call, "the gateway had closed its connection");
+        }
     }
 }
 
-/* Of an open connection, in an outage. */
-static void check_time(const struct sim_calls *calls, const struct sim_call_line *line)
+/* These two are of an open connection, in an outage. */
+static void check_subscriber(const struct sim_calls *calls, const struct sim_call_line *line)
 {
-    const uint64_t now_us = calls->sim->now_us;
-    const struct sim_call_line *subscriber = line->subscriber;
-    if (line->is_subscriber && line->passed_count > line->connection->greetings_count &&
-        now_us > calls->ready_us + SUBSCRIBER_US_MAX) {
+    const uint64_t outage_us = calls->sim->now_us - calls->ready_us;
+    const struct sim_call_line *subscriber = line->is_subscriber ? line : line->subscriber;
+    if (subscriber == NULL || subscriber->has_left || !subscriber->has_subscribed) {
+        return;
+    }
+    if (line->is_subscriber && outage_us > SUBSCRIBER_US_MAX + calls->error_after_us) {
         sim_fail(calls->sim, SIM_LIVENESS, "connection %" PRIu64 " still subscribes after 13 s of outage",
                  line->connection->number);
     }
-    if (!waits(line) || line->is_subscriber) {
-        return;
+    if (subscriber->connection->closed_us == calls->sim->now_us && calls->close_after_us != 0 &&
+        outage_us > SUBSCRIBER_US_MIN - LOOK_US && line->passed_count >= line->connection->greetings_count &&
+        waits(line) && line->first_open->arrived_us + LOOK_US < calls->sim->now_us) {
+        sim_outage_rules_fail(line->first_open, SIM_HISTORY,
+                              "a gateway closes a subscriber without its worker");
     }
+}
+
+static void check_time(const struct sim_calls *calls, const struct sim_call_line *line)
+{
     const struct sim_call *first = line->first_open;
-    if (subscriber != NULL && subscriber->connection->closed_us == now_us && !subscriber->has_left &&
-        subscriber->passed_count > subscriber->connection->greetings_count &&
-        line->passed_count >= line->connection->greetings_count &&
-        now_us > calls->ready_us + SUBSCRIBER_US_MIN - LOOK_US && first->arrived_us + LOOK_US < now_us) {
-        sim_outage_rules_fail(first, SIM_HISTORY, "a gateway closes a subscriber without its worker");
-    }
     const struct waiting waiting = find_waiting(calls, line);
-    const uint64_t limit_us = first->blocks_us == 0 ? calls->close_after_us : BLOCKED_US;
-    if (waiting.has_plain_write && !waiting.has_write_in_flight && !waiting.has_transaction &&
-        now_us > max_u64(max_u64(waiting_since_us(line), line->last->arrived_us), calls->ready_us) +
-                     limit_us + LOOK_US) {
+    const bool gets_error = calls->close_after_us == 0 && first->blocks_us == 0;
+    const bool is_closed =
+        waiting.first_write_us != 0 && !waiting.has_write_in_flight && !waiting.has_transaction;
+    const uint64_t outage_began_us = max_u64(calls->ready_us, sim_gateway_attached_us(calls->gateway));
+    const uint64_t since_us =
+        max_u64(max_u64(waiting_since_us(line), outage_began_us), gets_error ? 0 : waiting.first_write_us);
+    const uint64_t limit_us =
+        first->blocks_us != 0 ? BLOCKED_US : calls->close_after_us + calls->error_after_us;
+    if ((gets_error || is_closed) && calls->sim->now_us > since_us + limit_us + LOOK_US) {
         sim_outage_rules_fail(first, SIM_LIVENESS, "a gateway lets a call wait beyond its time");
     }
 }
@@ -351,7 +375,10 @@ void sim_outage_rules_on_turn(void *owner, bool is_ready)
         if (!line->has_left && connection->closed_us != 0) {
             check_close(calls, line);
         } else if (!line->has_left && !is_ready) {
-            check_time(calls, line);
+            check_subscriber(calls, line);
+            if (waits(line)) {
+                check_time(calls, line);
+            }
         }
         const bool is_over = line->has_left ? line->first_open == NULL : connection->closed_us != 0;
         *at = is_over ? line->next : line;

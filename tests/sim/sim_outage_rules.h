@@ -1,4 +1,4 @@
-/* sim_outage_rules.h: what a gateway with the default settings owes its clients in an outage or a failover.
+/* sim_outage_rules.h: what a gateway owes its clients in an outage or a failover.
  * The checks see the bytes that enter and leave the gateway, and whether it says that it is ready.
  *
  * - A client that has waited, and then disconnects, has given up. In an outage its writes do not leave the
@@ -10,6 +10,8 @@
  * - No connection is closed with a write in flight, with only reads, in a transaction, or before its time.
  *   What a closed connection had not sent never runs.
  * - Any other connection is closed when its time is over. So is a subscriber, together with its worker.
+ *
+ * With `outage-timeout`, a call gets an error when its time is over, and the last two rules do not hold.
  */
 #ifndef SIM_OUTAGE_RULES_H
 #define SIM_OUTAGE_RULES_H
@@ -21,6 +23,8 @@ void sim_outage_rules_on_output(void *calls, const struct sim_connection *link, 
 void sim_outage_rules_on_turn(void *calls, bool is_ready);
 /* The gateway has answered this call without running it. */
 void sim_outage_rules_check_refusal(const struct sim_calls *calls, const struct sim_call *call);
+/* The same for -CLUSTERDOWN and -UNKNOWN. */
+void sim_outage_rules_check_error(const struct sim_calls *calls, const struct sim_call *call);
 /* At the end: the leader's data shows which calls have run. */
 void sim_outage_rules_check_fates(struct sim_calls *calls);
 void sim_outage_rules_fail(const struct sim_call *call, enum sim_failure kind, const char *what)
