@@ -41,9 +41,10 @@ struct sim_call {
     const struct sim_connection *link; /* on which it left */
     struct sim_standing standing;      /* of that node, at that time */
     uint64_t given_up_us;              /* 0: the gateway cannot know that its caller has given it up */
-    bool has_met_outage;
-    bool must_stay;                   /* it must not leave any more */
-    const struct sim_call *passed_by; /* a later write to its key has left before it */
+    bool keeps_place;                  /* it has met an outage, or waits behind a stalled call */
+    bool has_timed_out;                /* by outage-timeout */
+    bool must_stay;                    /* it must not leave any more */
+    const struct sim_call *passed_by;  /* a later write to its key has left before it */
 };
 
 /* A connection. */

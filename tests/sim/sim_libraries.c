@@ -336,7 +336,9 @@ static void check_error(const struct sim_calls *calls, const struct sim_call *ca
     if (sim_workload_is_error(answer, "TRYAGAIN ") && call->blocks_us == 0) {
         sim_outage_rules_check_refusal(calls, call);
     } else if (told == SIM_TOLD_DOWN || told == SIM_TOLD_UNKNOWN) {
-        sim_outage_rules_check_error(calls, call);
+        if (!call->has_timed_out && !call->line->may_have_given_up) {
+            sim_outage_rules_fail(call, SIM_HISTORY, "a call that has to wait gets the error of an outage");
+        }
     } else if (sim_workload_is_error(answer, "EXECABORT ") && calls->close_after_us == 0) {
         return; /* its queued call has got an error */
     } else if (!sim_workload_may_lack_room(calls->sim) || (told != SIM_TOLD_FULL && told != SIM_TOLD_EARLY)) {

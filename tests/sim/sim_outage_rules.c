@@ -13,6 +13,7 @@
 /* The times of docs/gateway.md. */
 enum {
     GIVES_UP_US = 50000,
+    STALLED_US = 200000,
     PROOF_US = 250000,
     SUBSCRIBER_US_MIN = 10000000,
     SUBSCRIBER_US_MAX = 13000000,
@@ -21,6 +22,7 @@ enum {
 
 enum {
     GRAIN_US = 2000, /* the gateway counts milliseconds, and looks at input in its next turn */
+    TICK_US = 12000, /* it looks for stalled calls so often */
     NEWS_US = 30000, /* for a turn of the gateway, and the way to its node */
     LOOK_US = 100000 /* it looks for those who have waited too long only now and then */
 };
@@ -51,6 +53,13 @@ static bool is_in_flight(const struct sim_calls *calls, const struct sim_call *c
 static uint64_t waiting_since_us(const struct sim_call_line *line)
 {
     return max_u64(line->first_open->arrived_us, line->passed_us);
+}
+
+/* The same at the earliest. */
+static uint64_t first_sent_us(const struct sim_call_line *line)
+{
+    return line->passed_count < line->connection->greetings_count ? line->opened_us
+                                                                  : line->first_open->arrived_us;
 }
 
 static void forbid(struct sim_call *call, const char *why)
@@ -114,12 +123,9 @@ static bool may_be_refused(const struct sim_call *call)
 
 static void look_for_proof(struct sim_call_line *line)
 {
-    const uint64_t earliest_us = line->passed_count < line->connection->greetings_count
-                                     ? line->opened_us
-                                     : line->first_open->arrived_us;
     FOR_EACH_OPEN_CALL(call, line)
     {
-        line->may_be_proven |= call->arrived_us + GRAIN_US >= earliest_us + PROOF_US;
+        line->may_be_proven |= call->arrived_us + GRAIN_US >= first_sent_us(line) + PROOF_US;
         line->is_proven |= call->arrived_us >= waiting_since_us(line) + PROOF_US + GRAIN_US;
     }
 }
@@ -135,21 +141,20 @@ void sim_outage_rules_check_refusal(const struct sim_calls *calls, const struct 
     }
 }
 
-void sim_outage_rules_check_error(const struct sim_calls *calls, const struct sim_call *call)
+/* For so long the gateway has been ready, and the node has not answered its first call. */
+static uint64_t stalled_us(const struct sim_calls *calls, const struct sim_call_line *line)
 {
-    /* With outage-timeout, the calls behind the first one get their errors together with it. */
-    const bool is_in_time = calls->close_after_us == 0 && call->has_met_outage &&
-                            calls->sim->now_us + GRAIN_US >= call->line->opened_us + calls->error_after_us;
-    if (!is_in_time && !call->line->may_have_given_up) {
-        sim_outage_rules_fail(call, SIM_HISTORY, "a call that has to wait gets the error of an outage");
-    }
+    const uint64_t since_us = max_u64(max_u64(line->first_open->left_us, line->passed_us), calls->unready_us);
+    return is_in_flight(calls, line->first_open) ? calls->sim->now_us - since_us : 0;
 }
 
 static void follow_call(const struct sim_calls *calls, struct sim_call *call, bool is_ready)
 {
     const struct sim_call_line *line = call->line;
     const uint64_t now_us = calls->sim->now_us;
-    call->has_met_outage |= !is_ready;
+    call->keeps_place |=
+        !is_ready || (call != line->first_open && call->arrived_us + TICK_US < now_us &&
+                      !line->first_open->keeps_place && stalled_us(calls, line) >= STALLED_US + TICK_US);
     if (!is_ready && may_be_refused(call) && (line->is_proven || !line->needs_proof) &&
         now_us >= overdue_us(call) + GRAIN_US && call->given_up_us == 0) {
         call->given_up_us = now_us;
@@ -169,6 +174,13 @@ static void follow_call(const struct sim_calls *calls, struct sim_call *call, bo
 
 /* ---- calls that leave ---- */
 
+/* Nobody waits long for a call that is paused, or slow though the cluster serves. */
+static bool is_slow(const struct sim_calls *calls, const struct sim_call_line *line)
+{
+    const uint64_t since_us = max_u64(waiting_since_us(line), calls->unready_us);
+    return calls->sim->now_us + GRAIN_US >= since_us + 2 * sim_gateway_timeout_ms(calls->gateway) * 1000;
+}
+
 static void note_passed(const struct sim_calls *calls, const struct sim_call *later)
 {
     for (const struct sim_call_line *line = calls->lines; line != NULL; line = line->next) {
@@ -178,7 +190,7 @@ static void note_passed(const struct sim_calls *calls, const struct sim_call *la
                 break;
             }
             if (call->kind == CALL_WRITE && !call->is_queued && call->key == later->key &&
-                call->has_met_outage && !is_in_flight(calls, call)) {
+                call->keeps_place && !is_in_flight(calls, call) && !is_slow(calls, line)) {
                 call->passed_by = later;
             }
         }
@@ -286,9 +298,8 @@ static const char *find_objection(const struct sim_calls *calls, const struct si
     if (waiting.has_write_in_flight || waiting.has_only_reads) {
         return waiting.has_only_reads ? "on which only reads wait" : "with a write in flight";
     }
-    const uint64_t since_us = greets ? line->opened_us : line->first_open->arrived_us;
     const uint64_t limit_us = max_u64(calls->close_after_us, greets ? 0 : line->first_open->blocks_us);
-    return connection->closed_us + GRAIN_US < since_us + limit_us ? "before its time" : NULL;
+    return connection->closed_us + GRAIN_US < first_sent_us(line) + limit_us ? "before its time" : NULL;
 }
 
 static void check_close(const struct sim_calls *calls, struct sim_call_line *line)
@@ -344,8 +355,11 @@ static void check_time(const struct sim_calls *calls, const struct sim_call_line
 
 /* ---- each turn ---- */
 
-static void follow_replies(struct sim_call_line *line)
+/* With outage-timeout, the calls behind the first one get their errors together with it. */
+static void follow_replies(const struct sim_calls *calls, struct sim_call_line *line, bool is_ready)
 {
+    const bool has_timed_out = calls->error_after_us != 0 && !is_ready && line->first_open != NULL &&
+                               calls->sim->now_us + GRAIN_US >= first_sent_us(line) + calls->error_after_us;
     if (line->needs_proof && line->first_open != NULL) {
         look_for_proof(line);
     }
@@ -354,6 +368,7 @@ static void follow_replies(struct sim_call_line *line)
         line->passed_us = line->connection->sim->now_us;
     }
     while (line->first_open != NULL && line->first_open->number < line->passed_count) {
+        line->first_open->has_timed_out = has_timed_out;
         line->first_open = line->first_open->next;
     }
 }
@@ -364,7 +379,7 @@ void sim_outage_rules_on_turn(void *owner, bool is_ready)
     *(is_ready ? &calls->ready_us : &calls->unready_us) = calls->sim->now_us;
     for (struct sim_call_line **at = &calls->lines, *line; (line = *at) != NULL;) {
         const struct sim_connection *connection = line->connection;
-        follow_replies(line);
+        follow_replies(calls, line, is_ready);
         if (connection->left_us != 0 && !line->has_left) {
             note_leaving(calls, line);
         }

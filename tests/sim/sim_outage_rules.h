@@ -23,8 +23,6 @@ void sim_outage_rules_on_output(void *calls, const struct sim_connection *link, 
 void sim_outage_rules_on_turn(void *calls, bool is_ready);
 /* The gateway has answered this call without running it. */
 void sim_outage_rules_check_refusal(const struct sim_calls *calls, const struct sim_call *call);
-/* The same for -CLUSTERDOWN and -UNKNOWN. */
-void sim_outage_rules_check_error(const struct sim_calls *calls, const struct sim_call *call);
 /* At the end: the leader's data shows which calls have run. */
 void sim_outage_rules_check_fates(struct sim_calls *calls);
 void sim_outage_rules_fail(const struct sim_call *call, enum sim_failure kind, const char *what)
