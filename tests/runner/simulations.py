@@ -28,6 +28,7 @@ NODES_THAT_STOP = ("workers=8 push_ms=10 clients=1 think_ms=400 duration_ms=4000
 POLLERS = ("gateway_clients=8 pollers=6 clients=1 think_ms=400 crashes_per_minute=60 crashes_in_turns_percent=50 down_ms=10 "
            "transfers_per_minute=30")
 FAN_OUT = "fan_out_kib=2048 clients=1 think_ms=400 duration_ms=3000"
+LIBRARIES = "impatient_clients=4 clients=1 think_ms=400"
 PREFERRED_LEADERS = "priorities=9 clients=2 think_ms=100 duration_ms=24000 crashes_per_minute=10 partitions_per_minute=6"
 
 
@@ -64,6 +65,8 @@ def rest() -> list[Job]:
         simulate("workers beside planned changes", "1:10", PLANNED_CHANGES + " doubts=0", "--neutral"),
         simulate("workers in doubt beside planned changes", "1:10", PLANNED_CHANGES + " doubts=1", "--neutral"),
         simulate("workers that poll", "1:10", POLLERS, "--neutral"),
+        simulate("libraries in outages", "1:6", LIBRARIES + " blackout_ms=4000", "--neutral"),
+        simulate("libraries in outages of 70 s", "1:2", LIBRARIES + " long_blackouts=1 duration_ms=4000", "--neutral"),
         simulate("writes that are multiplied", "1:2", FAN_OUT, "--neutral"),
         simulate("workers whose nodes stop", "260:10", NODES_THAT_STOP, "--neutral"),
         simulate("preferred leaders that fail", "1:6", PREFERRED_LEADERS, "--neutral"),

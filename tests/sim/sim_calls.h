@@ -28,6 +28,7 @@ struct sim_call {
     uint64_t number;         /* on its connection */
     uint64_t arrived_us;     /* at the gateway; that may be in the future */
     uint64_t blocks_us;      /* 0: it does not block */
+    bool can_go_back;        /* its job, if its connection is closed */
     bool is_queued;          /* between MULTI and EXEC */
     bool is_in_transaction;  /* it follows a WATCH or a MULTI, or is their EXEC */
     struct sim_call *job;    /* of a pop: the push of its job; NULL: there is none */

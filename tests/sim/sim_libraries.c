@@ -149,6 +149,7 @@ static void send_pop(struct client *it)
                                     : send_call(it, CALL_POP, "%s q~%u~%s %.3f", WORDS[row][0], tag,
                                                 WORDS[row][1], (double)ms / 1000);
     call->blocks_us = ms * 1000;
+    call->can_go_back = row == FIRST_BLOCKING;
     call->job = job;
     if (has_job) {
         job->taker = call;

@@ -262,7 +262,7 @@ static struct waiting find_waiting(const struct sim_calls *calls, const struct s
     struct waiting found = {.has_only_reads = line->passed_count >= line->connection->greetings_count};
     FOR_EACH_OPEN_CALL(call, line)
     {
-        found.has_write_in_flight |= writes(call) && is_in_flight(calls, call);
+        found.has_write_in_flight |= writes(call) && !call->can_go_back && is_in_flight(calls, call);
         if (found.first_write_us == 0 && writes(call) && !may_be_refused(call)) {
             found.first_write_us = call->arrived_us;
         }
@@ -298,7 +298,8 @@ static const char *find_objection(const struct sim_calls *calls, const struct si
     if (waiting.has_write_in_flight || waiting.has_only_reads) {
         return waiting.has_only_reads ? "on which only reads wait" : "with a write in flight";
     }
-    const uint64_t limit_us = max_u64(calls->close_after_us, greets ? 0 : line->first_open->blocks_us);
+    const uint64_t limit_us =
+        !greets && line->first_open->blocks_us != 0 ? BLOCKED_US : calls->close_after_us;
     return connection->closed_us + GRAIN_US < first_sent_us(line) + limit_us ? "before its time" : NULL;
 }
 
@@ -451,7 +452,7 @@ void sim_outage_rules_check_fates(struct sim_calls *calls)
     count_runs(calls);
     for (const struct sim_call *call = calls->list + 1; call <= calls->list + calls->last_id; call++) {
         /* The push that returns a job may find no room. */
-        const bool may_lose_job = call->blocks_us != 0 && call->line->connection->closed_us != 0 &&
+        const bool may_lose_job = call->can_go_back && call->line->connection->closed_us != 0 &&
                                   sim_workload_may_lack_room(calls->sim);
         if (call->runs_count > 1) {
             sim_outage_rules_fail(call, SIM_HISTORY, "a write has run twice");
