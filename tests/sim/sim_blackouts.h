@@ -1,5 +1,5 @@
 /* sim_blackouts.h: outages as a gateway sees them. A majority is killed, frozen or cut off, with or without
- * the leader. Or one node freezes, or the gateway itself reaches no node.
+ * the leader. Or the gateway's node freezes, or the gateway reaches no node.
  */
 #ifndef SIM_BLACKOUTS_H
 #define SIM_BLACKOUTS_H

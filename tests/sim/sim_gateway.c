@@ -185,8 +185,9 @@ static void write_log(void *context, bool is_warning, const char *event, const s
     struct sim_gateway *gateway = context;
     (void)is_warning;
     gateway->attached_us = strcmp(event, "attached") == 0 ? gateway->sim->now_us : gateway->attached_us;
-    sim_trace(gateway->sim, NULL, SIM_TRACE_COMMANDS, "a gateway says %s of node %d: %s", event,
-              node == NULL ? 0 : node->port + 1, reason == NULL ? "" : reason);
+    sim_trace(gateway->sim, NULL, SIM_TRACE_COMMANDS, "gateway %d says %s of node %d: %s",
+              (int)(gateway - gateway->sim->gateways->list) + 1, event, node == NULL ? 0 : node->port + 1,
+              reason == NULL ? "" : reason);
 }
 
 const struct sim_connection *sim_gateway_link(const struct sim_gateway *gateway)

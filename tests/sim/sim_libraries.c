@@ -14,7 +14,7 @@
 
 enum {
     PAUSE_US = 120000,
-    PATIENCE_US_MIN = 60000,
+    PATIENCE_US_MIN = 55000,
     PATIENCE_US_MAX = 3000000,
     BLOCKS_MS_MIN = 20,
     BLOCKS_MS_MAX = 1000,
@@ -32,7 +32,7 @@ static const struct habit {
     bool needs_proof;
 } HABITS[] = {
     {MIXES, 6, "ioredis", 0, false},     {READS, 3, NULL, 0, false},
-    {TRANSACTS, 1, "Lettuce", 0, false}, {LEAVES, 1, "redis-py", 0, false},
+    {TRANSACTS, 3, "Lettuce", 0, false}, {LEAVES, 1, "redis-py", 0, false},
     {LEAVES, 3, NULL, 0, false},         {FORGETS, 1, NULL, 0, false},
     {MIXES, 10, "GlideJS", 250, false},  {MIXES, 10, "redis-rs", 500, true},
     {MIXES, 1, "redis-rs", 500, true},   {MIXES, 6, "SE.Redis", 5000, false},
@@ -166,8 +166,6 @@ static void go_on_with_transaction(struct client *it)
     if (it->stage == OUTSIDE && it->habit->work == TRANSACTS && below(it, 2) == 0) {
         (void)send_call(it, CALL_CONTROL, "WATCH unchanged");
         it->stage = WATCHES;
-    } else if (it->stage == WATCHES && below(it, 2) == 0) {
-        send_push(it);
     } else if (it->stage == OUTSIDE || it->stage == WATCHES) {
         (void)send_call(it, CALL_CONTROL, "MULTI");
         it->stage = QUEUES;
@@ -225,7 +223,11 @@ static void step(struct client *it)
         send_read(it);
         break;
     case TRANSACTS:
-        go_on_with_transaction(it);
+        if (it->stage == WATCHES && (below(it, 3) > 0 || sim_caller_open_count(&it->caller) > 0)) {
+            (below(it, 2) == 0 ? send_read : send_push)(it);
+        } else if (sim_caller_open_count(&it->caller) == 0) {
+            go_on_with_transaction(it);
+        }
         break;
     case FORGETS:
         send_write(it, 0);
@@ -308,7 +310,11 @@ static void on_timer(void *target, uint64_t number)
     } else if (may_send(it)) {
         step(it);
     }
-    sim_after(sim, 1 + below(it, 2 * PAUSE_US), on_timer, it, 0);
+    uint64_t pause_us = 1 + below(it, 2 * PAUSE_US);
+    if (it->habit->work == LEAVES && sim_caller_open_count(&it->caller) > 0) {
+        pause_us = min_u64(pause_us, it->caller.moved_us + it->patience_us - sim->now_us);
+    }
+    sim_after(sim, pause_us, on_timer, it, 0);
 }
 
 /* ---- replies ---- */

@@ -141,20 +141,11 @@ void sim_outage_rules_check_refusal(const struct sim_calls *calls, const struct 
     }
 }
 
-/* For so long the gateway has been ready, and the node has not answered its first call. */
-static uint64_t stalled_us(const struct sim_calls *calls, const struct sim_call_line *line)
-{
-    const uint64_t since_us = max_u64(max_u64(line->first_open->left_us, line->passed_us), calls->unready_us);
-    return is_in_flight(calls, line->first_open) ? calls->sim->now_us - since_us : 0;
-}
-
 static void follow_call(const struct sim_calls *calls, struct sim_call *call, bool is_ready)
 {
     const struct sim_call_line *line = call->line;
     const uint64_t now_us = calls->sim->now_us;
-    call->keeps_place |=
-        !is_ready || (call != line->first_open && call->arrived_us + TICK_US < now_us &&
-                      !line->first_open->keeps_place && stalled_us(calls, line) >= STALLED_US + TICK_US);
+    call->keeps_place |= !is_ready;
     if (!is_ready && may_be_refused(call) && (line->is_proven || !line->needs_proof) &&
         now_us >= overdue_us(call) + GRAIN_US && call->given_up_us == 0) {
         call->given_up_us = now_us;
@@ -173,6 +164,21 @@ static void follow_call(const struct sim_calls *calls, struct sim_call *call, bo
 }
 
 /* ---- calls that leave ---- */
+
+/* Of a line that waits. A gateway notices an outage only after some time, so a stall counts as one. */
+static void look_for_stall(const struct sim_calls *calls, const struct sim_call_line *line)
+{
+    const struct sim_call *first = line->first_open;
+    const uint64_t now_us = calls->sim->now_us;
+    const uint64_t since_us = max_u64(max_u64(first->left_us, line->passed_us), calls->unready_us);
+    if (first->keeps_place || !is_in_flight(calls, first) || now_us < since_us + STALLED_US + TICK_US) {
+        return;
+    }
+    for (struct sim_call *call = line->first_open;
+         call != NULL && call->blocks_us == 0 && call->arrived_us + TICK_US < now_us; call = call->next) {
+        call->keeps_place |= !is_in_flight(calls, call);
+    }
+}
 
 /* Nobody waits long for a call that is paused, or slow though the cluster serves. */
 static bool is_slow(const struct sim_calls *calls, const struct sim_call_line *line)
@@ -199,7 +205,7 @@ static void note_passed(const struct sim_calls *calls, const struct sim_call *la
 
 static void note_left(const struct sim_calls *calls, struct sim_call *call, const struct sim_connection *link)
 {
-    sim_trace(calls->sim, NULL, SIM_TRACE_COMMANDS, "a gateway sends node %" PRIu64 ": %s", link->node->id,
+    sim_trace(calls->sim, NULL, SIM_TRACE_COMMANDS, "gateway 3 sends node %" PRIu64 ": %s", link->node->id,
               call->text);
     if (call->must_stay) {
         sim_outage_rules_fail(call, SIM_HISTORY,
@@ -387,6 +393,9 @@ void sim_outage_rules_on_turn(void *owner, bool is_ready)
         FOR_EACH_OPEN_CALL(call, line)
         {
             follow_call(calls, call, is_ready);
+        }
+        if (waits(line) && connection->lane != NULL) {
+            look_for_stall(calls, line);
         }
         if (!line->has_left && connection->closed_us != 0) {
             check_close(calls, line);
