@@ -41,7 +41,8 @@ struct sim_call {
     uint64_t left_us;                  /* when it last left for a node; 0: never */
     const struct sim_connection *link; /* on which it left */
     struct sim_standing standing;      /* of that node, at that time */
-    uint64_t given_up_us;              /* 0: the gateway cannot know that its caller has given it up */
+    bool is_given_up;                  /* and the gateway can know that */
+    uint64_t told_us;                  /* when the gateway had to tell its node of that; 0: not yet */
     bool keeps_place;                  /* it has met an outage, or waits behind a stalled call */
     bool has_timed_out;                /* by outage-timeout */
     bool must_stay;                    /* it must not leave any more */

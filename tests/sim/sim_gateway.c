@@ -401,6 +401,11 @@ uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway)
     return gateway->attached_us;
 }
 
+uint64_t sim_gateway_heard_us(const struct sim_gateway *gateway)
+{
+    return gateway->heard_us;
+}
+
 uint64_t sim_gateway_unready_us(const struct sim_gateway *gateway)
 {
     return gateway->core->numbers.is_ready ? gateway->core->unready_ms * 1000 : gateway->sim->now_us;

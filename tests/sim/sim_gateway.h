@@ -42,6 +42,8 @@ const struct sim_connection *sim_gateway_link(const struct sim_gateway *gateway)
 bool sim_gateway_holds_for_blocked(const struct sim_gateway *gateway);
 /* When it came to its last node. */
 uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway);
+/* When its node last sent it something. */
+uint64_t sim_gateway_heard_us(const struct sim_gateway *gateway);
 /* When it last had no node that could serve. */
 uint64_t sim_gateway_unready_us(const struct sim_gateway *gateway);
 /* The node of its gateway has the state of this connection, and nothing is on its way from there. */

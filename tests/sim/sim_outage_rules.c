@@ -90,7 +90,7 @@ static bool is_stuck(const struct sim_calls *calls, const struct sim_call *call)
     const bool has_no_leader = then.has_no_leader && now.has_no_leader && now.term == then.term &&
                                now.contact_ms == then.contact_ms && byte_buffer_size(&link->input) == 0;
     return now.incarnation == then.incarnation && (is_frozen || has_no_leader) && !link->is_broken &&
-           calls->sim->now_us >= max_u64(call->given_up_us, call->left_us) + NEWS_US &&
+           calls->sim->now_us >= max_u64(call->told_us, call->left_us) + NEWS_US &&
            (link == sim_gateway_link(calls->gateway) || link->fin_arrived);
 }
 
@@ -102,7 +102,7 @@ static void note_leaving(const struct sim_calls *calls, struct sim_call_line *li
     FOR_EACH_OPEN_CALL(call, line)
     {
         if (left_us >= waiting_since_us(line) + GIVES_UP_US + GRAIN_US) {
-            call->given_up_us = call->given_up_us != 0 ? call->given_up_us : left_us;
+            call->is_given_up = true;
         } else if (!line->may_have_given_up && call->kind == CALL_WRITE &&
                    !sim_workload_may_lack_room(calls->sim)) {
             call->fate = CALL_MUST_RUN;
@@ -141,18 +141,26 @@ void sim_outage_rules_check_refusal(const struct sim_calls *calls, const struct 
     }
 }
 
+/* A shorter silence is no outage, but a slow moment. A client that sends until it closes has not waited. */
+static bool has_left_silent_node(const struct sim_calls *calls, const struct sim_call_line *line)
+{
+    return line->connection->left_us >= line->last->arrived_us + GIVES_UP_US + GRAIN_US &&
+           calls->sim->now_us >= sim_gateway_heard_us(calls->gateway) + STALLED_US + TICK_US;
+}
+
 static void follow_call(const struct sim_calls *calls, struct sim_call *call, bool is_ready)
 {
     const struct sim_call_line *line = call->line;
     const uint64_t now_us = calls->sim->now_us;
     call->keeps_place |= !is_ready;
-    if (!is_ready && may_be_refused(call) && (line->is_proven || !line->needs_proof) &&
-        now_us >= overdue_us(call) + GRAIN_US && call->given_up_us == 0) {
-        call->given_up_us = now_us;
-    }
-    if (call->given_up_us != 0 && writes(call)) {
+    call->is_given_up |= !is_ready && may_be_refused(call) && (line->is_proven || !line->needs_proof) &&
+                         now_us >= overdue_us(call) + GRAIN_US;
+    if (call->is_given_up && writes(call)) {
         call->must_stay |= calls->unready_us >= waiting_since_us(line);
-        if (call->link != NULL && is_stuck(calls, call)) {
+        if (call->told_us == 0 && (call->must_stay || has_left_silent_node(calls, line))) {
+            call->told_us = now_us;
+        }
+        if (call->told_us != 0 && call->link != NULL && is_stuck(calls, call)) {
             forbid(call, "it was given up before its node could begin it");
         }
     }
@@ -362,11 +370,13 @@ static void check_time(const struct sim_calls *calls, const struct sim_call_line
 
 /* ---- each turn ---- */
 
-/* With outage-timeout, the calls behind the first one get their errors together with it. */
+/* With outage-timeout, the calls behind the first one get their errors together with it. That may be a MULTI
+ * which has had its OK. */
 static void follow_replies(const struct sim_calls *calls, struct sim_call_line *line, bool is_ready)
 {
     const bool has_timed_out = calls->error_after_us != 0 && !is_ready && line->first_open != NULL &&
-                               calls->sim->now_us + GRAIN_US >= first_sent_us(line) + calls->error_after_us;
+                               (line->first_open->is_in_transaction ||
+                                calls->sim->now_us + GRAIN_US >= first_sent_us(line) + calls->error_after_us);
     if (line->needs_proof && line->first_open != NULL) {
         look_for_proof(line);
     }
