@@ -32,6 +32,7 @@
 #   make test-chart each option of the Helm chart, before Kubernetes' API server: needs Go 1.27
 #   make manifests  writes deploy/kubernetes from the chart
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: over an hour; PYTEST="-k RQ"
+#   make outages    libraries with their defaults, through outages at a gateway; as root, needs Go 1.27; OUTAGES="2 8" PYTEST="-k frozen"
 #   make stream-suites  the stream tests of go-redis, redis-py and centrifuge, beside Redis 8.0; needs Go 1.27
 #   make module-suites  the JSON and Bloom filter tests of go-redis, rueidis and redis-py; needs Go 1.27
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
@@ -498,8 +499,8 @@ pictures:
 # What CI leaves out: tests/long_runs.py.
 report demo queues stream-suites module-suites proofs disk-faults troubles advice large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
-.PHONY: bucket figures restore-model test-docker test-profile
-bucket figures restore-model test-docker test-profile:
+.PHONY: bucket figures outages restore-model test-docker test-profile
+bucket figures outages restore-model test-docker test-profile:
 	@BUILD=$(B) tests/run $@
 applications:
 	@BUILD=$(B) tests/run applications-all

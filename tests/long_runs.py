@@ -20,6 +20,7 @@ PYTEST = ("/usr/bin/python3", "-B", "-m", "pytest", "-p", "no:cacheprovider", "-
 PROGRAMS = TREE / "tests" / "applications" / "programs"
 QUEUE_TESTS = [f"tests/applications/test_{name}.py" for name in ("lost_replies", "consumer_groups", "queues", "asynq_suite")]
 STREAM_SUITES, MODULE_SUITES = (f"tests/applications/test_{name}_suites.py" for name in ("stream", "module"))
+OUTAGES = "tests/applications/test_outages.py"
 OWN_NETWORK = ("unshare", "--net", "--map-root-user", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
 DISK_FAULTS = [f"tests/proofs/test_{name}.py" for name in ("disk_faults", "failing_calls", "full_btrfs")]
 TROUBLES, PROFILE = (f"tests/proofs/test_{name}.py" for name in ("troubles", "profile"))
@@ -64,7 +65,7 @@ def applications() -> None:
     prepare("applications", "programs", os.path.relpath(BUILD / "applications" / "hiredis", TREE))
     build_go("go", "build", "./...")
     step(GO, "install", "github.com/oauth2-proxy/oauth2-proxy/v7@v7.15.6", GOBIN=f"{BUILD}/applications")
-    pytest("-v", "tests/applications", *(f"--ignore={path}" for path in (*QUEUE_TESTS, STREAM_SUITES, MODULE_SUITES)))
+    pytest("-v", "tests/applications", *(f"--ignore={path}" for path in (*QUEUE_TESTS, STREAM_SUITES, MODULE_SUITES, OUTAGES)))
 
 
 def queues() -> None:
@@ -72,6 +73,14 @@ def queues() -> None:
     prepare("queues", "programs")
     build_go("asynq", "build", ".")
     pytest("-vs", *QUEUE_TESTS, GO=GO, KVD_TEST_JOBS=os.environ.get("JOBS", "10000"))
+
+
+def outages() -> None:
+    """libraries with their default settings, through outages at a gateway"""
+    prepare("outages", "programs")
+    build_go("go", "build", "./goredis")
+    build_go("asynq", "build", ".")
+    pytest("-vs", OUTAGES)
 
 
 def stream_suites() -> None:
@@ -274,7 +283,7 @@ def kubernetes() -> None:
 LONG_RUNS: dict[str, Callable[[], None]] = {
     "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
     "disk-faults": disk_faults, "troubles": troubles, "upgrades": upgrades, "migration": migration, "report": report, "demo": demo,
-    "module-suites": module_suites, "restore-model": restore_model, "advice": advice,
+    "module-suites": module_suites, "restore-model": restore_model, "advice": advice, "outages": outages,
     "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis, "bucket": bucket, "figures": figures,
     "monitoring": monitoring, "test-package": package, "test-profile": profile,
     "test-docker": docker, "test-chart": chart, "test-kubernetes": kubernetes}

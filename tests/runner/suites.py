@@ -20,7 +20,7 @@ FORKS = re.compile(r"flipped_bit\.h|disk_faults\.h|= fork\(\)")
 STRUCTURE_CHECKS = ("check-structure", "check-links", "check-manual-tables", "check-mutants")
 SHORT_CLUSTER_TESTS = {"failover", "protocol", "blocking", "against_redis", "streams_against_redis", "membership", "restart"}
 LONG_APPLICATIONS = {"asynq_suite", "client_side_caches", "consumer_groups", "stream_suites", "collections", "first_programs", "messages",
-                     "python_redis_lock", "module_suites"}
+                     "python_redis_lock", "module_suites", "outages"}
 # These take a second or more. `make test` leaves them out, and CI runs them under the sanitizers.
 LONG_UNIT_TESTS = {
     "bus", "client_cluster_client", "collections_equal_hashes", "commands_compression", "commands_glob", "commands_item_limits",

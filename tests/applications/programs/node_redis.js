@@ -11,6 +11,10 @@ function run(client, operation, words) {
       return client.incr(words[0]);
     case "set":
       return client.set(words[0], words[1]);
+    case "pop":
+      return client.rPop(words[0]);
+    case "wait":
+      return client.brPop(words[0], 1).then((job) => job?.element);
     case "multi":
       return client.multi().incr(words[0]).incr(words[1]).exec();
     default:

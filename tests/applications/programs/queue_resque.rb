@@ -2,7 +2,7 @@
 $LOAD_PATH.unshift(File.join(ENV.fetch("RESQUE_TREE"), "lib"))
 require "resque"
 require "socket"
-Resque.redis = Redis.new(url: "redis://127.0.0.1:#{ENV.fetch("TEST_PORT")}", timeout: 70) # after a timeout it would push a job again
+Resque.redis = Redis.new(url: "redis://127.0.0.1:#{ENV.fetch("TEST_PORT")}")
 
 class Job
   @queue = :jobs

@@ -8,8 +8,7 @@ import rq
 
 import queue_job
 
-TIMEOUT_S = 70 if "TEST_DEFAULTS" in os.environ else None  # through a gateway, as the manual advises
-queue = rq.Queue(connection=redis.Redis.from_url(queue_job.URL, socket_timeout=TIMEOUT_S))
+queue = rq.Queue(connection=redis.Redis.from_url(queue_job.URL))
 if sys.argv[1] == "results":
     for _ in sys.stdin:
         jobs = rq.job.Job.fetch_many(queue.finished_job_registry.get_job_ids(), queue.connection)

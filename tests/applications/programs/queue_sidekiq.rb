@@ -3,7 +3,6 @@ ENV["REDIS_URL"] = "redis://127.0.0.1:#{ENV.fetch("TEST_PORT")}/0"
 require "sidekiq"
 require "socket"
 Redis.silence_deprecations = true
-Sidekiq.redis = { network_timeout: 70 } if ENV["TEST_DEFAULTS"] # after a timeout it would push a job again
 
 class Job
   include Sidekiq::Worker

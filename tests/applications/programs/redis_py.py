@@ -36,6 +36,10 @@ def run(operation, *arguments):
         return "%s %s" % (client.get(*arguments).decode(), client.role()[0].decode())
     if operation == "set":
         return client.set(*arguments)
+    if operation == "pop":
+        return (client.rpop(*arguments) or b"").decode()
+    if operation == "wait":
+        return (client.brpop(arguments, 1) or [b""])[-1].decode()
     if operation == "multi":
         with client.pipeline() as pipe:
             for key in arguments:

@@ -25,6 +25,8 @@ $stdin.each_line do |line|
     when 'incr' then redis.incr(words[0])
     when 'read' then "#{redis.get(words[0])} #{redis.call('role')[0]}"
     when 'set' then redis.set(words[0], words[1])
+    when 'pop' then redis.rpop(words[0])
+    when 'wait' then redis.brpop(words[0], timeout: 1)&.last
     when 'multi' then redis.multi { |transaction| words.each { |key| transaction.incr(key) } }.join(' ')
     when 'script' then redis.eval(File.read(words[0]), keys: [words[1]], argv: [words[2]])
     end

@@ -131,6 +131,15 @@ class Network:
     def pull_cable(self, node_id):
         self._in(self.hub, "link", "set", "port%d" % node_id, "down")
 
+    def cut_clients(self):
+        """Nothing from us reaches a node any more. They still reach each other."""
+        for node_id in range(1, self.size + 1):
+            ip("neigh", "replace", self.client_address(node_id), "lladdr", NOBODY, "dev", self._our_end(node_id), "nud", "permanent")
+
+    def heal_clients(self):
+        for node_id in range(1, self.size + 1):
+            ip("neigh", "del", self.client_address(node_id), "dev", self._our_end(node_id), check=False)
+
     def heal(self):
         for node_id, name in enumerate(self.names, start=1):
             self._in(self.hub, "link", "set", "port%d" % node_id, "up")

@@ -28,8 +28,12 @@ func run(_ context.Context, task *asynq.Task) error {
 func main() {
 	server := asynq.RedisClientOpt{Addr: "127.0.0.1:" + os.Getenv("TEST_PORT")}
 	if os.Args[1] == "work" {
-		soon := func(int, error, *asynq.Task) time.Duration { return time.Second }
-		log.Fatal(asynq.NewServer(server, asynq.Config{Concurrency: 4, RetryDelayFunc: soon}).Run(asynq.HandlerFunc(run)))
+		var config asynq.Config
+		if os.Getenv("TEST_DEFAULTS") == "" {
+			config.Concurrency = 4
+			config.RetryDelayFunc = func(int, error, *asynq.Task) time.Duration { return time.Second }
+		}
+		log.Fatal(asynq.NewServer(server, config).Run(asynq.HandlerFunc(run)))
 	}
 	client := asynq.NewClient(server)
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {

@@ -5,10 +5,12 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"applications/protocol"
 
@@ -40,6 +42,14 @@ func script(ctx context.Context, client redis.UniversalClient, path, key, token 
 	}
 	answer, err := redis.NewScript(string(text)).Run(ctx, client, []string{key}, token).Int()
 	return strconv.Itoa(answer), err
+}
+
+// unlessEmpty drops the error that stands for an empty queue.
+func unlessEmpty(err error) error {
+	if errors.Is(err, redis.Nil) {
+		return nil
+	}
+	return err
 }
 
 // secure encrypts the connections, and logs in.
@@ -80,6 +90,15 @@ func main() {
 			return read(ctx, client, words[0])
 		case "set":
 			return client.Set(ctx, words[0], words[1], 0).Result()
+		case "pop":
+			job, err := client.RPop(ctx, words[0]).Result()
+			return job, unlessEmpty(err)
+		case "wait":
+			reply, err := client.BRPop(ctx, time.Second, words[0]).Result()
+			if err != nil {
+				return "", unlessEmpty(err)
+			}
+			return reply[1], nil
 		case "multi":
 			return multi(ctx, client, words[0], words[1])
 		default:
