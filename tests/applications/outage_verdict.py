@@ -61,6 +61,7 @@ class Verdict:
     def judge_client(self):
         self.attempts = collections.defaultdict(list)  # for each number, the requests that may have run with it
         self.deliveries = collections.defaultdict(list)  # for each job, the pops whose reply has it
+        self.usual_errors = set()
         for request in self.requests:
             if not request.is_queued and request.error not in REFUSALS:
                 for number in numbers_in(request.text):
@@ -133,9 +134,9 @@ class Verdict:
 
     def judge_error(self, request):
         name, outage = self.client.name, self.outage_at(request.answered_at)
-        is_usual = any((old.words[:2], old.reply) == (request.words[:2], request.reply) and old.sent_at < self.outages[0].began_at
-                       for old in self.requests if old.error == "ERR")
-        if is_usual or (request.name, request.error) == ("EVALSHA", "NOSCRIPT"):
+        if request.error == "ERR" and not outage:  # libraries try commands that a server may lack
+            self.usual_errors.add((request.name, request.reply))
+        if (request.name, request.reply) in self.usual_errors or (request.name, request.error) == ("EVALSHA", "NOSCRIPT"):
             return
         if name == "Redisson" and request.error in ("CLUSTERDOWN", "UNKNOWN", "EXECABORT") and outage:
             self.note(REDISSON_ERROR, self.story(request))
@@ -148,11 +149,11 @@ class Verdict:
         marks = [request.name for request in wire.requests if request.answered_at and not request.error]
         marks = [name for name in marks if name in ("MULTI", "WATCH", "EXEC", "DISCARD", "UNWATCH")]
         is_worker = any(request.name in ("BRPOP", "BLPOP") for request in waiting[:1]) and any(
-            other.subscribes() and other.closed_by == "gateway" and self.outage_at(other.closed_at) is outage for other in self.client.tap.wires)
+            other.subscribes and other.closed_by == "gateway" and self.outage_at(other.closed_at) is outage for other in self.client.tap.wires)
         lasted_s = min(wire.closed_at, outage.served_at) - outage.began_at if outage else 0
         if marks[-1:] in (["MULTI"], ["WATCH"]):
             self.note(None, "closed inside a transaction " + text)
-        elif (wire.subscribes() or is_worker) and lasted_s >= SUBSCRIBERS_S:
+        elif (wire.subscribes or is_worker) and lasted_s >= SUBSCRIBERS_S:
             self.note(SUBSCRIBER, text)
         elif lasted_s < CLOSE_S or all(request.name == "GET" for request in waiting):
             self.note(None, "closed " + text)

@@ -70,7 +70,7 @@ class Wire:
     def __init__(self):
         self.sent, self.received = [], []  # times and bytes
         self.closed_by = self.closed_at = None
-        self.requests = []
+        self.requests, self.subscribes = [], False
 
     def read_record(self):
         """Fills `requests`. Replies come in the order of their requests."""
@@ -84,15 +84,13 @@ class Wire:
                 transaction = []
             elif transaction is not None:
                 transaction.append(text)
+        self.subscribes = any(request.name.endswith("SUBSCRIBE") for request in self.requests)
         waiting = collections.deque(self.requests)
         for moment, reply in values(self.received):
-            is_message = self.subscribes() and isinstance(reply, list) and reply[:1] in ([b"message"], [b"pmessage"])
+            is_message = self.subscribes and isinstance(reply, list) and reply[:1] in ([b"message"], [b"pmessage"])
             if waiting and not is_message and (not isinstance(reply, Push) or waiting[0].name.endswith("SUBSCRIBE")):
                 request = waiting.popleft()
                 request.reply, request.answered_at = reply, moment
-
-    def subscribes(self):
-        return any(request.name.endswith("SUBSCRIBE") for request in self.requests[:8])
 
     def unanswered(self):
         return [request for request in self.requests if request.answered_at is None]
@@ -111,7 +109,7 @@ class Tap(socketserver.ThreadingTCPServer):
         threading.Thread(target=self.serve_forever, args=(60,), daemon=True).start()
 
     def handle_error(self, *arguments):
-        if self.gateway.running:  # clients connect again when it ends
+        if not self.gateway.told_to_end:  # clients connect again when it ends
             super().handle_error(*arguments)
 
     def finish_request(self, near, _):
