@@ -13,9 +13,9 @@ from stand_ins import stays_after, timeout_of
 IN_FLIGHT = "in flight"
 SLOW_REPLY = "slow reply"
 LATE_WRITE = "late write"
-UNACKNOWLEDGED = "job not acknowledged"
-REDISSON_ERROR = "error for Redisson"
-SUBSCRIBER = "subscriber closed"
+UNACKNOWLEDGED = "not acknowledged"
+REDISSON_ERROR = "Redisson's error"
+SUBSCRIBER = "subscriber"
 EXCEPTIONS = (IN_FLIGHT, SLOW_REPLY, LATE_WRITE, UNACKNOWLEDGED, REDISSON_ERROR, SUBSCRIBER)
 
 POPS = ("RPOP", "BRPOP", "LPOP", "BLPOP")
@@ -90,7 +90,8 @@ class Verdict:
         """When its caller stopped waiting for it. None: the caller has had no timeout."""
         habits, wire = self.client.habits, request.wire
         if habits and stays_after(habits, request.words):
-            return request.sent_at + timeout_of(habits, request.words)
+            # A call that has waited for its connection's greeting ends sooner.
+            return min(request.sent_at + timeout_of(habits, request.words), request.answered_at or math.inf)
         if wire.closed_by == "client" and (request.answered_at is None or request is wire.requests[-1]):
             return wire.closed_at
         return None
@@ -102,8 +103,14 @@ class Verdict:
             return None
         outage = self.outage_at(moment)
         if not outage or moment > outage.served_at:
-            return SLOW_REPLY
+            return None if outage and self.was_held(request, outage, moment) else SLOW_REPLY
         return IN_FLIGHT if max(request.sent_at, possible_at) < outage.doubt_ends_at else None
+
+    def was_held(self, request, outage, moment):
+        """Whether a pop was still behind requests of the outage. Then the gateway had not sent it, and could have refused it."""
+        return request.name in POPS and any(
+            other.sent_at < min(request.sent_at, outage.served_at) - 0.5 and (other.answered_at or 0) > moment
+            for other in request.wire.requests)
 
     def when(self, moment):
         outage = self.outage_at(moment + 1)

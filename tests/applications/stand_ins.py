@@ -1,6 +1,6 @@
 """stand_ins.py: clients that behave on the wire as libraries do with their defaults, for the libraries that Debian lacks.
 
-Each row of STAND_INS was observed with the real library. A stand-in knows the operations of the programs in programs/.
+Each row of STAND_INS describes its library. A stand-in knows the operations of the programs in programs/.
 """
 
 import collections
@@ -62,7 +62,7 @@ def timeout_of(habits, command):
 class Call(concurrent.futures.Future):
     def __init__(self, command):
         super().__init__()
-        self.command, self.begun_at = command, time.monotonic()
+        self.command, self.sent_at = command, None
 
     def end(self, reply):
         with contextlib.suppress(concurrent.futures.InvalidStateError):  # the caller has given up, so the reply is thrown away
@@ -91,6 +91,8 @@ class Link:
         return calls[-1]
 
     def write(self, calls):
+        for call in calls:
+            call.sent_at = time.monotonic()
         with contextlib.suppress(ConnectionLost):  # serve() sees that too
             self.connection.send_raw(b"".join(encode_command(*call.command) for call in calls))
 
@@ -130,12 +132,16 @@ class Link:
                 self.calls.popleft().end(ErrorReply("CLOSED"))
 
     def wait(self, call):
+        timeout_s = timeout_of(self.habits, call.command)
         with contextlib.suppress(TimeoutError):
-            return call.result(timeout_of(self.habits, call.command))
+            return call.result(timeout_s)
+        if call.sent_at and not self.habits.stays:  # these time each reply, so the wait for the greeting does not count
+            with contextlib.suppress(TimeoutError):
+                return call.result(call.sent_at + timeout_s - time.monotonic())
         with self.lock:
             if not call.cancel():
                 return call.result()
-            is_silent = self.habits.silence_s and self.is_greeted and time.monotonic() > self.calls[0].begun_at + self.habits.silence_s
+            is_silent = self.habits.silence_s and self.is_greeted and time.monotonic() > self.calls[0].sent_at + self.habits.silence_s
             if is_silent or not stays_after(self.habits, call.command):
                 self.close()
         return ErrorReply("TIMEOUT")

@@ -111,7 +111,7 @@ def test_pitfall_29_client(name, outcome, capsys):
 
 @pytest.mark.seconds(900)
 def test_go_redis_counts_no_write_twice_through_outages():
-    """With MaxRetries -1, as in the manual. The timeout is the short default, so that calls do time out."""
+    """With MaxRetries -1, not even a write that was in flight counts twice. The timeout is the short default, so that calls do time out."""
     with Cluster() as cluster, Gateway(cluster, outage_timeout=None) as gateway:
         programs = [Program("count:%d" % number, GO_REDIS, types.SimpleNamespace(port=gateway.client_port), ("-1",)) for number in range(8)]
         for program in programs:

@@ -101,7 +101,7 @@ def test_jobs_run_through_failovers(name, doubts, scratch):
 @pytest.mark.seconds(1500)
 @pytest.mark.parametrize("name", WITH_DEFAULTS)
 def test_an_outage_behind_a_gateway_fails_no_job(name, scratch):
-    """All settings are the defaults, but for the manual's timeout in Sidekiq, Resque and RQ. All nodes are away for 3 to 30 s."""
+    """All settings are the defaults, but for Resque's timeout. All nodes are away for 3 to 30 s."""
     outages_s = OUTAGES_S if JOBS > 1000 else [3, 11]
     library = WITH_DEFAULTS[name]._replace(environment={"TEST_DEFAULTS": "1"})
     with Cluster() as cluster, Gateway(cluster, outage_timeout=None) as gateway:
@@ -128,7 +128,7 @@ def test_an_outage_behind_a_gateway_fails_no_job(name, scratch):
 
 @pytest.mark.parametrize("name", WITH_DEFAULTS)
 def test_a_gateway_loses_and_repeats_no_job(name, scratch):
-    """All settings are the defaults, but for the manual's timeouts. The gateway's node is killed, and at least every second time it leads."""
+    """All settings are the defaults, but for Resque's timeout. The gateway's node is killed, and at least every second time it leads."""
     library = WITH_DEFAULTS[name]._replace(environment={"TEST_DEFAULTS": "1"})
     with Cluster() as cluster, Gateway(cluster, outage_timeout=None) as gateway:
         address = types.SimpleNamespace(port=gateway.client_port, plain_port=gateway.client_port)

@@ -2,7 +2,7 @@
 $LOAD_PATH.unshift(File.join(ENV.fetch("RESQUE_TREE"), "lib"))
 require "resque"
 require "socket"
-Resque.redis = Redis.new(url: "redis://127.0.0.1:#{ENV.fetch("TEST_PORT")}")
+Resque.redis = Redis.new(url: "redis://127.0.0.1:#{ENV.fetch("TEST_PORT")}", timeout: 70) # a busy worker nearly always has a pop in flight
 
 class Job
   @queue = :jobs

@@ -36,7 +36,7 @@ def push(queue):
 
 def main():
     url = os.environ["REDIS_URL"]
-    kvd = redis.Redis(connection_pool=redis.BlockingConnectionPool.from_url(url, socket_timeout=70))
+    kvd = redis.Redis.from_url(url)
     queue = rq.Queue(connection=kvd)
     with subprocess.Popen(["rq", "worker", "--quiet", "--url", url], stdout=sys.stderr) as worker, concurrent.futures.ThreadPoolExecutor() as pool:
         try:
