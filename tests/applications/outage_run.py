@@ -127,7 +127,7 @@ class Stage:
     def __init__(self, gateway, stack):
         self.gateway, self.stack = gateway, stack
         self.clients, self.threads, self.workers = [], [], {}
-        self.end = threading.Event()
+        self.begin, self.end = threading.Event(), threading.Event()
         stack.callback(self.end.set)
         for name, habits in STAND_INS.items():
             client = self.add(name, habits)
@@ -162,7 +162,7 @@ class Stage:
         return program.ask
 
     def start_thread(self, work, *arguments):
-        self.threads.append(threading.Thread(target=work, args=arguments, daemon=True))
+        self.threads.append(threading.Thread(target=lambda: self.begin.wait() and work(*arguments), daemon=True))
         self.threads[-1].start()
 
     def start_caller(self, client, ask, *operations):
@@ -254,9 +254,9 @@ def main(fault, path):
         cluster = stack.enter_context(networked_cluster(network) if network else Cluster())
         gateway = stack.enter_context(Gateway(cluster, outage_timeout=None))
         stage = Stage(gateway, stack)
-        known_at = time.time() + HEARTBEAT_S + 2  # from then on, the gateway knows Redisson
+        time.sleep(HEARTBEAT_S + 2)  # until the gateway knows Redisson
+        stage.begin.set()
         stage.wait_until_all_go_on("the start")
-        time.sleep(max(0, known_at - time.time()))
         outages = []
         for seconds in OUTAGES_S:
             outages.append(go_through(fault, seconds, network, gateway))
@@ -264,9 +264,9 @@ def main(fault, path):
         stage.finish()
         with gateway.connect() as connection:
             verdict = Verdict(stage.clients, outages, attachments(gateway), connection)
-        Path(path).write_text(json.dumps({"counts": verdict.counts, "faults": verdict.faults, "exceptions": verdict.exceptions}))
         if verdict.faults:
-            print("logs:", cluster.keep_logs())
+            print("logs:", cluster.keep_logs(), flush=True)
+    Path(path).write_text(json.dumps({"counts": verdict.counts, "faults": verdict.faults, "exceptions": verdict.exceptions}))
 
 
 if __name__ == "__main__":

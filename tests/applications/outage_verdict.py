@@ -152,8 +152,8 @@ class Verdict:
 
     def judge_close(self, wire):
         outage, waiting = self.outage_at(wire.closed_at), wire.unanswered()
-        text = "%s, with %s waiting" % (self.when(wire.closed_at), " ".join(request.name for request in waiting[:6]) or "nothing")
-        marks = [request.name for request in wire.requests if request.answered_at and not request.error]
+        text = "%s. Its last requests: %s" % (self.when(wire.closed_at), self.story(*wire.requests[-6:]))
+        marks = [request.name for request in wire.requests if request.answered_at and (request.name == "EXEC" or not request.error)]
         marks = [name for name in marks if name in ("MULTI", "WATCH", "EXEC", "DISCARD", "UNWATCH")]
         is_worker = any(request.name in ("BRPOP", "BLPOP") for request in waiting[:1]) and any(
             other.subscribes and other.closed_by == "gateway" and self.outage_at(other.closed_at) is outage for other in self.client.tap.wires)
@@ -180,7 +180,7 @@ class Verdict:
         elif runs > 1:
             self.judge_runs("a write", runs, attempts, is_acknowledged)
         elif runs == 1 and not is_acknowledged:
-            stayed = self.client.habits and self.client.habits.stays and any(request.answered_at for request in attempts)
+            stayed = self.client.habits and self.client.habits.stays and any(request.answered_at and not request.error for request in attempts)
             excuse = LATE_WRITE if stayed else next(filter(None, map(self.excuse, attempts)), None)
             self.note(excuse, "a write ran, though its call had failed: " + self.story(*attempts))
 
@@ -188,19 +188,20 @@ class Verdict:
         client = self.client
         queues = {queue for queue, _ in client.pushed_at.values() if queue}
         left = {int(job) for queue in queues for job in self.connection.command("LRANGE", queue, 0, -1)}
-        silent = [request for request in self.requests if request.name in POPS and request.answered_at is None]
+        silent = [request for request in self.requests if request.name in POPS and (not request.answered_at or request.error == "UNKNOWN")]
         for job in sorted(client.acknowledged - left - set(client.taken_at)):
             queue, pushed_at = client.pushed_at[job]
             pops = self.deliveries[job] or self.suspects(job, silent)
             excuse, pop = next(((excuse, pop) for pop in pops if (excuse := self.excuse(pop, pushed_at))), (None, None))
             silent = [other for other in silent if other is not pop]
-            self.note(excuse, "a job is lost that was pushed %s: %s" % (self.when(pushed_at), self.story(*([pop] if pop else pops[:3]))))
+            push = ", pushed " + self.when(pushed_at) if pushed_at else ""
+            self.note(excuse, "a job is lost%s: %s" % (push, self.story(*([pop] if pop else pops[:3]))))
         for job, moments in client.taken_at.items():
             if len(moments) + (job in left) > 1:
                 self.judge_repeated_job(job, moments, len(moments) + (job in left))
 
     def suspects(self, job, silent):
-        """The pops without a reply that may have taken a job. Jobs leave their queue in the order of their numbers."""
+        """The pops without a known outcome that may have taken a job. Jobs leave their queue in the order of their numbers."""
         queue, pushed_at = self.client.pushed_at[job]
         others = {other: pops[0] for other, pops in self.deliveries.items() if pops and self.client.pushed_at[other][0] == queue}
         after = max([pushed_at, *(pop.sent_at for other, pop in others.items() if other < job)])

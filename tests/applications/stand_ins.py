@@ -13,6 +13,7 @@ import time
 import typing
 from pathlib import Path
 
+from kvd_cluster import wait_until
 from resp import Connection, ConnectionLost, ErrorReply, encode_command
 
 HEARTBEAT_S = 30
@@ -170,6 +171,7 @@ class StandIn:
 
     def beat(self):
         """Busy connections skip their PING."""
+        wait_until(lambda: all(link.is_greeted for link in list(self.free)), 30, "the pool's connections")
         while True:
             time.sleep(HEARTBEAT_S)
             for link in list(self.free):

@@ -47,7 +47,7 @@ def outcomes(request, tmp_path_factory):
         for process in processes.values():
             process.terminate()
             process.wait(60)
-    verdicts = {name: json.loads((directory / name).read_text()) for name, process in processes.items() if process.returncode == 0}
+    verdicts = {name: json.loads((directory / name).read_text()) for name in processes if (directory / name).exists()}
     print("", *(line for verdict in verdicts.values() for line in verdict["exceptions"]), table(verdicts.values()), sep="\n")
     return {name: (verdicts.get(name), (directory / (name + ".log")).read_text()) for name in processes}
 
