@@ -44,6 +44,7 @@ struct sim_call {
     bool is_given_up;                  /* and the gateway can know that */
     uint64_t told_us;                  /* when the gateway had to tell its node of that; 0: not yet */
     bool keeps_place;                  /* it has met an outage, or waits behind a stalled call */
+    bool may_be_sliced;                /* in a long backlog, whose order is kept only roughly */
     bool has_timed_out;                /* by outage-timeout */
     bool must_stay;                    /* it must not leave any more */
     const struct sim_call *passed_by;  /* a later write to its key has left before it */
@@ -57,6 +58,7 @@ struct sim_call_line {
     uint64_t calls_count, opened_us;
     uint64_t passed_count; /* replies, as of the last turn */
     uint64_t passed_us;    /* the same */
+    uint64_t idle_us;      /* the last turn in which no call waited */
     uint64_t timeout_us;   /* of its library, if the gateway's table has that; else 0 */
     bool needs_proof;      /* that library also has connections that never give up */
     bool may_be_proven, is_proven;

@@ -12,7 +12,14 @@
 #include <string.h>
 
 enum { FIRST, SECOND, THIRD, GATEWAYS };
-enum { TURN_US = 100, BREAKS_PER_MILLE = 15, LATE_US = 4000, OUTAGE_MS = 3600000, SILENT_US = 199000 };
+enum {
+    TURN_US = 100,
+    BREAKS_PER_MILLE = 15,
+    LATE_US = 4000,
+    OUTAGE_MS = 3600000,
+    SILENT_US = 199000,
+    GRAIN_US = 1000
+};
 
 /* Whose requests a flight has, and the number of its first one. */
 struct sim_flight {
@@ -30,8 +37,8 @@ struct sim_gateway {
     struct sim_connection *clients; /* that have a lane */
     struct sim_flight *flights;     /* by number */
     size_t flights_count;
-    uint64_t applied;               /* the most that a node had when it sent something that has arrived */
-    uint64_t heard_us, troubled_us; /* when it last was not ready, or its node was silent */
+    uint64_t applied;             /* the most that a node had when it sent something that has arrived */
+    uint64_t heard_us, silent_us; /* when its node last sent something, and last was silent */
     uint64_t attached_us, timer, wake_us, woken_us;
     bool is_destroyed;
 };
@@ -291,17 +298,17 @@ static void note_flight(struct sim_gateway *gateway, struct sim_connection *conn
 static void serve_clients(struct sim_gateway *gateway)
 {
     const struct sim_connection *link = sim_gateway_link(gateway);
-    if (!gateway->core->numbers.is_ready || gateway->sim->now_us >= gateway->heard_us + SILENT_US) {
-        gateway->troubled_us = gateway->sim->now_us;
+    if (gateway->sim->now_us >= gateway->heard_us + SILENT_US) {
+        gateway->silent_us = gateway->sim->now_us;
     }
+    const uint64_t troubled_us = max_u64(gateway->silent_us, sim_gateway_unready_us(gateway)) + GRAIN_US;
     for (struct sim_connection **at = &gateway->clients, *connection; (connection = *at) != NULL;) {
         if (connection->lane == NULL) {
             *at = connection->next_live;
             continue;
         }
         connection->node = link != NULL ? link->node : connection->node;
-        connection->may_get_errors |=
-            connection->client_closed && gateway->troubled_us + TURN_US >= connection->passed_us;
+        connection->may_get_errors |= connection->client_closed && troubled_us >= connection->passed_us;
         pass_replies(connection);
         note_flight(gateway, connection);
         if (gateway_client_is_over(connection->lane)) {

@@ -264,6 +264,7 @@ static bool connect_client(struct client *it)
         (struct sim_call_line){.next = all->calls.lines,
                                .connection = it->caller.connection,
                                .opened_us = sim->now_us,
+                               .idle_us = sim->now_us,
                                .timeout_us = all->has_raised_timeouts ? 0 : it->habit->timeout_ms * 1000,
                                .needs_proof = it->habit->needs_proof,
                                .is_subscriber = it->habit->work == SUBSCRIBES,

@@ -10,10 +10,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* The times of docs/gateway.md. */
+/* The times of docs/gateway.md and docs/guarantees.md. */
 enum {
     GIVES_UP_US = 50000,
     STALLED_US = 200000,
+    EXACT_US = 250000,
+    SLICE_US = 200000,
     PROOF_US = 250000,
     SUBSCRIBER_US_MIN = 10000000,
     SUBSCRIBER_US_MAX = 13000000,
@@ -97,14 +99,15 @@ static bool is_stuck(const struct sim_calls *calls, const struct sim_call *call)
 static void note_leaving(const struct sim_calls *calls, struct sim_call_line *line)
 {
     const uint64_t left_us = line->connection->left_us;
+    /* As in Redis, CLIENT PAUSE drops the commands of a client that has closed. */
+    const bool may_drop = calls->sim->knobs.pausers > 0 || sim_workload_may_lack_room(calls->sim);
     line->has_left = true;
     line->may_have_given_up = left_us + GRAIN_US >= line->opened_us + GIVES_UP_US;
     FOR_EACH_OPEN_CALL(call, line)
     {
         if (left_us >= waiting_since_us(line) + GIVES_UP_US + GRAIN_US) {
             call->is_given_up = true;
-        } else if (!line->may_have_given_up && call->kind == CALL_WRITE &&
-                   !sim_workload_may_lack_room(calls->sim)) {
+        } else if (!line->may_have_given_up && call->kind == CALL_WRITE && !may_drop) {
             call->fate = CALL_MUST_RUN;
             call->why = "its client had only sent it and closed";
         }
@@ -153,6 +156,7 @@ static void follow_call(const struct sim_calls *calls, struct sim_call *call, bo
     const struct sim_call_line *line = call->line;
     const uint64_t now_us = calls->sim->now_us;
     call->keeps_place |= !is_ready;
+    call->may_be_sliced |= now_us + GRAIN_US >= max_u64(line->idle_us, calls->unready_us) + EXACT_US;
     call->is_given_up |= !is_ready && may_be_refused(call) && (line->is_proven || !line->needs_proof) &&
                          now_us >= overdue_us(call) + GRAIN_US;
     if (call->is_given_up && writes(call)) {
@@ -203,7 +207,9 @@ static void note_passed(const struct sim_calls *calls, const struct sim_call *la
             if (call->blocks_us != 0 || call->arrived_us >= later->arrived_us) {
                 break;
             }
-            if (call->kind == CALL_WRITE && !call->is_queued && call->key == later->key &&
+            const bool is_in_slice =
+                call->may_be_sliced && later->arrived_us < call->arrived_us + SLICE_US + GRAIN_US;
+            if (call->kind == CALL_WRITE && !call->is_queued && call->key == later->key && !is_in_slice &&
                 call->keeps_place && !is_in_flight(calls, call) && !is_slow(calls, line)) {
                 call->passed_by = later;
             }
@@ -404,7 +410,9 @@ void sim_outage_rules_on_turn(void *owner, bool is_ready)
         {
             follow_call(calls, call, is_ready);
         }
-        if (waits(line) && connection->lane != NULL) {
+        if (!waits(line)) {
+            line->idle_us = calls->sim->now_us;
+        } else if (connection->lane != NULL) {
             look_for_stall(calls, line);
         }
         if (!line->has_left && connection->closed_us != 0) {
