@@ -17,8 +17,8 @@
  * before what is on its way has had the time that it needs on a slow link. What has not begun, because too
  * much is on its way, waits as long as there is a leader.
  *
- * Time does not count while scripts hold up the leader's writes, or while this node repairs itself. A follower
- * that lags gets no such time: its commands wait for the follower itself (remote_scripts.c).
+ * Time does not count while scripts hold up the leader's writes, or while this node repairs itself. A
+ * follower that lags gets no such time: its commands wait for the follower itself (remote_scripts.c).
  *
  * A plain client that is willing to wait for items also waits for the cluster (patient_until_ms).
  */
