@@ -2,7 +2,7 @@
  *
  * - A leader that steps down for lack of a majority drops its uncommitted writes. It keeps its no-op and its
  *   members.
- * - Nobody else drops entries: no follower, no leader that has heard of a later term, and no node that starts.
+ * - Nobody else drops entries: no follower, no leader that hears of a later term, no node that starts.
  * - A node that wakes from a pause of an election timeout takes no entry that was dropped before it woke.
  */
 #ifndef SIM_DROPS_H

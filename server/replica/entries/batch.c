@@ -14,8 +14,8 @@
  * - The time is over before the command could be proposed: -CLUSTERDOWN, because it was certainly not
  *   appended.
  *
- * Truncation of this node's log proves nothing. Nor does it when the node drops its own entries, because it has
- * lost its majority: a follower may have them.
+ * Truncation of this node's log proves nothing. That holds too when a leader without a majority drops its own
+ * entries: a follower may have them.
  *
  * A *riding read* takes a place among the writes of an entry. It is not replicated: this node runs it when it
  * applies the entry. It must arrive before the batch is sealed. Otherwise a leader that was paused could find
