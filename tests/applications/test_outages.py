@@ -28,7 +28,8 @@ def table(verdicts):
         for name, counts in verdict["counts"].items():
             totals[name].update(counts)
     rows = [("library", *columns), *((name, *(str(counts[column]) for column in columns)) for name, counts in totals.items())]
-    return "\n".join("  ".join([row[0].ljust(20), *(cell.rjust(len(title)) for cell, title in zip(row[1:], columns))]) for row in rows)
+    rows.insert(1, ["---"] * len(rows[0]))
+    return "\n".join("| %-19s | %s |" % (row[0], " | ".join(cell.rjust(len(title)) for cell, title in zip(row[1:], columns))) for row in rows)
 
 
 @pytest.fixture(scope="module")
