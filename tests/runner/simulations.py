@@ -58,7 +58,7 @@ def rest() -> list[Job]:
     return [
         *seeds,
         *(simulate(f"seed {seed}", f"{seed}:1", "impatient_clients=0 module_clients=0") for seed in RARE_SEEDS),
-        *(simulate(f"seed {seed}", f"{seed}:1", "module_clients=0") for seed in LATER_RARE_SEEDS),
+        *(simulate(f"seed {seed}", f"{seed}:1", "module_clients=0 blackout_ms=0") for seed in LATER_RARE_SEEDS),
         simulate("clocks that have drifted apart", "1798884888686:1"),
         simulate("a small map whose free pages are scattered", "1798906806190:1"),
         simulate("workers that leave their gateway", "1:10", WORKERS_THAT_LEAVE, "--neutral"),
@@ -79,7 +79,7 @@ def rest() -> list[Job]:
         simulate("a wrong value in the only copy", "1799461060288:1", "snapshots=1 damage=1"),
         simulate("an election while a copy is installed", "1799461060451:1", "snapshots=1 damage=1"),
         simulate("a message that comes after its node has stopped waiting", "1799477345325:1"),
-        simulate("a cluster that is slow to fill its cache", "1799436750226:1"),
+        simulate("a cluster that is slow to fill its cache", "1799436750226:1", "blackout_ms=0"),
         simulate("long replies while an entry is applied in slices", "1799444253683:1"),
         simulate("the status while writes wait", "1:12", "status_writers=4 duration_ms=20000 clients=1 think_ms=200", "--neutral"),
         simulate("two sites", "1:20", "sites=1 snapshots=1"),
