@@ -204,16 +204,18 @@ void socket_format_local(int file, char *to, size_t to_bytes)
 
 uint16_t socket_local_port(int file)
 {
-    struct sockaddr_storage address = {0};
+    union {
+        struct sockaddr_in6 six;
+        struct sockaddr_in four;
+        struct sockaddr any;
+    } address;
     socklen_t size = sizeof address;
 
-    if (getsockname(file, (struct sockaddr *)&address, &size) != 0) {
+    memset(&address, 0, sizeof address);
+    if (getsockname(file, &address.any, &size) != 0) {
         return 0;
     }
-    if (address.ss_family == AF_INET6) {
-        return ntohs(((const struct sockaddr_in6 *)(const void *)&address)->sin6_port);
-    }
-    return ntohs(((const struct sockaddr_in *)(const void *)&address)->sin_port);
+    return ntohs(address.any.sa_family == AF_INET6 ? address.six.sin6_port : address.four.sin_port);
 }
 
 bool socket_is_from_here(int file)
