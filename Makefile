@@ -167,7 +167,7 @@ $(call layer,server/replica,messages shared members channels disk entries,raft s
 $(call layer,server/replica/session,queue pubsub blocking sentinel auth tracking lanes scripts local reads request,server/replica/entries)
 $(call layer,server/replica,turn,server/replica/session/request)
 $(call layer,server/runtime,http system bus clients settings node salvage,server/replica/turn)
-$(call layer,server/gateway,core,server/state/plan)
+$(call layer,server/gateway,base core,server/state/plan)
 $(call layer,server,gateway/process dev .,server/gateway/core server/runtime/salvage)
 $(call layer,client,cluster status words commands bucket archive move/servers move/keys move/files move/live move .,server/common/load)
 $(call layer,tests,bench,server/common/protocol)
@@ -176,7 +176,7 @@ $(call layer,tests,world sim,server/replica/turn server/gateway/core client/clus
 libraries = $(foreach f,$(1),$(B)/lib$(subst /,_,$(f)).a)
 # The command table and the commands know each other, so the linker looks at all libraries together.
 link = $(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
-DETERMINISTIC := $(filter raft storage% server/common/% server/state/% server/replica/% server/gateway/core,$(FOLDERS))
+DETERMINISTIC := $(filter raft storage% server/common/% server/state/% server/replica/% server/gateway/base server/gateway/core,$(FOLDERS))
 SERVER_LIBRARIES := $(call libraries,$(filter raft storage% server%,$(FOLDERS)))
 STORAGE_LINK := -llmdb -llz4 -lsodium -lxxhash -lzstd
 # Lua is linked statically, so that one of its functions can be replaced: server/state/scripts/lua/script_strings.h.

@@ -97,6 +97,8 @@ static bool take_for_lane(struct gateway_lane *lane, struct frame frame)
             lane->gateway->io.log(lane->gateway->io.context, true, "client-dropped", NULL,
                                   "its replies cannot be read");
             lane_drop(lane);
+        } else if (lane->has_missed_messages) {
+            outage_close_subscriber(lane);
         }
     } else if (frame.kind == FRAME_GO) {
         lane->flight.stage = lane->flight.stage == FLIGHT_AWAITS_GO ? FLIGHT_HAS_LEFT : lane->flight.stage;
@@ -301,7 +303,9 @@ void gateway_end_turn(struct gateway *gateway)
 {
     gateway->unready_ms = gateway->numbers.is_ready ? gateway->unready_ms : gateway->now_ms;
     nodes_tick(gateway);
-    outage_tick(gateway);
+    if (outage_tick(gateway)) {
+        nodes_give_up(gateway);
+    }
     caches_shrink(gateway);
     memory_tick(gateway);
     waking_tick(gateway);

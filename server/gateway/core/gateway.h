@@ -8,6 +8,7 @@
 
 #include "gateway_facts.h"
 #include "gateway_frames.h"
+#include "gateway_peer.h"
 #include "load_process.h"
 #include "replaced_clusters.h"
 #include "stored_members.h"
@@ -24,13 +25,6 @@ struct gateway_address {
 };
 
 bool gateway_address_is(const struct gateway_address *one, const struct gateway_address *other);
-
-/* Where an application's connection comes from. */
-struct gateway_peer {
-    char host[GATEWAY_APPLICATION_HOST_BYTES]; /* as in struct lane_origin */
-    uint16_t port;
-    uint8_t flags; /* ORIGIN_ bits */
-};
 
 /* Texts are borrowed. */
 struct gateway_options {

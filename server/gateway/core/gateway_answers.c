@@ -161,7 +161,8 @@ static void end_restoring_request(struct gateway_lane *lane)
     drop_whole(lane);
     lane->messages.is_unsure = false;
     if (++flight->answered_count == flight->head.count && messages_are_lost(lane)) {
-        outage_close_subscriber(lane);
+        lane->has_missed_messages = true;
+        lane_drop(lane);
     } else if (flight->answered_count == flight->head.count) {
         lane->messages.lost_ms = 0;
         if (flight->awaits_messages) {

@@ -31,7 +31,7 @@ static uint64_t last_ordered(const struct gateway_lane *lane)
 static bool is_ordered(const struct gateway_lane *lane, size_t size)
 {
     return !lane->puts_back && byte_buffer_size(&lane->input) >= size &&
-           order_arrival(lane, size).number <= last_ordered(lane);
+           input_arrival(lane, size).number <= last_ordered(lane);
 }
 
 /* Behind a blocking command, the client itself has chosen to wait. */
@@ -64,7 +64,7 @@ static void describe(struct gateway_lane *lane)
     struct lane_backlog *own = &lane->backlog;
     struct command_call call;
     if (!own->is_described || lane->order.received_bytes - own->cursor.at >= byte_buffer_size(&lane->input)) {
-        own->cursor = lane_input_begin(lane);
+        own->cursor = input_begin(lane);
         own->is_described = true;
         own->has_blocked = false;
         for (struct argument rest = argument_of_buffer(&lane->prepared);
@@ -72,7 +72,7 @@ static void describe(struct gateway_lane *lane)
             footprint_add(&own->footprint, &call);
         }
     }
-    for (unsigned traits; !own->has_blocked && lane_input_next(lane, &own->cursor, &call, &traits);) {
+    for (unsigned traits; !own->has_blocked && input_next(lane, &own->cursor, &call, &traits);) {
         if (is_open || lane->order.received_bytes - own->cursor.at < behind_bytes) {
             footprint_add(&own->footprint, &call);
             footprint_limit(&own->footprint, KEYS_BYTES_MAX);
@@ -107,8 +107,8 @@ bool backlog_lets_gather(const struct gateway_lane *lane, size_t end, uint64_t n
 {
     const struct gateway *gateway = lane->gateway;
     const struct lane_backlog *own = &lane->backlog;
-    const struct arrival first = order_arrival(lane, lane->flight.requests[0].size);
-    const struct arrival last = order_arrival(lane, end);
+    const struct arrival first = input_arrival(lane, lane->flight.requests[0].size);
+    const struct arrival last = input_arrival(lane, end);
     const bool is_exact =
         own->flights_count == 0 || gateway->now_ms - own->first_flight_ms < EXACT_MS ||
         (own->flights_count < EXACT_FLIGHTS && first.number <= gateway->order.outage_number);
@@ -148,9 +148,6 @@ void backlog_update(struct gateway_lane *lane)
         own->is_listed = true;
         TAILQ_INSERT_TAIL(&lane->gateway->order.backlogged, lane, backlog.of_backlogged);
     }
-    if (own->is_listed && !lane->order.is_in_line && backlog_find_writes(lane) != NULL) {
-        order_return_to_line(lane);
-    }
 }
 
 /* The flights of a backlog that is leaving do not count. On a slow cluster it would never end. */
@@ -165,7 +162,7 @@ void backlog_tick(struct gateway *gateway)
          lane = TAILQ_NEXT(lane, backlog.of_backlogged)) {
         if (!lane->backlog.is_leaving && has_backlog(lane) && unanswered_ms(lane) >= SLICE_MS) {
             lane->backlog.stalled_number = all->last_number;
-            backlog_update(lane);
+            lane_mark_due(lane);
         }
     }
 }

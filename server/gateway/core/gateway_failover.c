@@ -254,11 +254,6 @@ void failover_end(struct gateway *gateway, bool is_known)
         seen_flights_clear(&gateway->seen);
     }
     FOR_EACH_LANE (lane, gateway) {
-        if (messages_are_lost(lane) && (is_known || !flight_has_sent_write(&lane->flight))) {
-            outage_close_subscriber(lane);
-        }
-    }
-    FOR_EACH_LANE (lane, gateway) {
         const struct flight *flight = &lane->flight;
         assert(lane->at_node == LANE_CLOSED && !flight_restores(flight));
         while (!is_known && flight_has_sent_write(flight) &&

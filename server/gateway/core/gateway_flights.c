@@ -187,15 +187,13 @@ static void begin(struct gateway_lane *lane)
     if (flight_is_on(flight)) {
         return;
     }
-    if (!outage_is_abandoned(lane)) { /* else they could undo what the application has written since */
+    if (!lane_is_abandoned(lane)) { /* else they could undo what the application has written since */
         backlog_begin_flight(lane);
         gather(lane);
         lane->flight_requests_max =
             flight_is_on(flight)
                 ? (uint32_t)min_u64(UINT64_C(8) * lane->flight_requests_max, GATEWAY_FLIGHT_REQUESTS_MAX)
                 : 0;
-    } else if (lane->gateway->options.close_after_ms == 0) {
-        failover_refuse_rest(lane);
     }
     order_note_flight(lane);
     backlog_note_flight(lane);
@@ -209,17 +207,14 @@ static void begin(struct gateway_lane *lane)
 
 void flights_maybe_begin(struct gateway_lane *lane)
 {
-    if (lane->flight.stage == FLIGHT_IS_NEW && outage_spoils_flight(lane)) {
+    if (lane->flight.stage == FLIGHT_IS_NEW && lane_has_spoilt_flight(lane)) {
         lane_drop_flight(lane);
     }
     if (!flight_is_on(&lane->flight) && !lane->is_over) {
         begin(lane);
     }
-    if (flight_restores(&lane->flight)) {
-        order_keep_place(lane);
-    }
+    order_keep_place(lane);
     order_look_ahead(lane);
-    backlog_update(lane);
 }
 
 /* ---- sending ---- */
@@ -366,7 +361,7 @@ static void maybe_hang_up(struct gateway_lane *lane)
     if (!lane->has_left || lane->puts_back || !gives_up || flight->is_held) {
         return;
     }
-    const uint8_t is_abandoned = outage_is_abandoned(lane);
+    const uint8_t is_abandoned = lane_is_abandoned(lane);
     if (!lane->has_hung_up || (is_abandoned && !lane->has_told_of_giving_up)) {
         lane->has_hung_up = true;
         lane->has_told_of_giving_up = is_abandoned;

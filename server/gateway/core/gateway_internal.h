@@ -185,6 +185,15 @@ static inline bool lane_takes_no_replies(const struct gateway_lane *lane)
     return lane_needs_credit(lane) && byte_buffer_size(&lane->output) >= GATEWAY_WINDOW_BYTES;
 }
 
+/* Its application has given up in an outage, and may be sending its requests again on a new connection. */
+static inline bool lane_is_abandoned(const struct gateway_lane *lane)
+{
+    const struct gateway *gateway = lane->gateway;
+    return lane->given_up_wait_ms != 0 && !lane->puts_back &&
+           (!gateway->numbers.is_ready || lane->given_up_wait_ms <= gateway->unready_ms ||
+            (lane->was_quiet && lane->given_up_wait_ms <= gateway->silent_ms));
+}
+
 /* ---- gateway_lists.c ---- */
 
 void lane_move_to(struct gateway_lane *lane, struct lanes *list);
@@ -192,6 +201,18 @@ void lane_move_to(struct gateway_lane *lane, struct lanes *list);
 void lane_mark_due(struct gateway_lane *lane);
 /* Of the list that it is in. */
 void lane_move_to_front(struct gateway_lane *lane);
+
+/* ---- gateway_input.c ---- */
+
+/* The one that has completed the first `size` bytes of its input. A lane that puts back has none. */
+struct arrival input_arrival(const struct gateway_lane *lane, size_t size);
+/* Those of answered requests. */
+void input_drop_old_arrivals(struct gateway_lane *lane);
+struct input_cursor input_begin(const struct gateway_lane *lane);
+/* Moves behind the next request, which is valid until the next use of `gateway->parser`. False: no whole one
+ * is left. */
+bool input_next(struct gateway_lane *lane, struct input_cursor *cursor, struct command_call *call,
+                unsigned *traits);
 
 /* ---- gateway_order.c ---- */
 
@@ -208,8 +229,6 @@ void order_look_ahead(struct gateway_lane *lane);
 /* The first ones are answered. */
 void order_end_subscriptions(struct gateway_lane *lane, size_t count);
 void order_forget_input(struct gateway_lane *lane);
-/* The one that has completed the first `size` bytes of its input. A lane that puts back has none. */
-struct arrival order_arrival(const struct gateway_lane *lane, size_t size);
 /* The first `size` bytes of its input have waited in an outage. */
 bool order_has_seen_outage(const struct gateway_lane *lane, size_t size);
 /* Whether the request that the lane has just parsed may join its new flight. */
@@ -218,10 +237,8 @@ bool order_lets_gather(const struct gateway_lane *lane, const struct flight_requ
 bool order_lets_append(const struct gateway_lane *lane);
 /* It has made a flight of its input, or has found no request. */
 void order_note_flight(struct gateway_lane *lane);
-/* For its input, while its connection is restored. */
+/* Whenever it is due: for its input, while its connection is restored, and for its backlog. */
 void order_keep_place(struct gateway_lane *lane);
-/* With the number of its flight, which has left. */
-void order_return_to_line(struct gateway_lane *lane);
 /* Its flight is answered. */
 void order_end_flight(struct gateway_lane *lane);
 /* After a failover has dropped all flights. */
@@ -235,7 +252,8 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
 const struct footprint *backlog_find_writes(struct gateway_lane *lane);
 /* Before it gathers one. */
 void backlog_begin_flight(struct gateway_lane *lane);
-/* Whether a flight of its backlog may reach to `end` of its input. `next_number`: the lowest of the other lanes. */
+/* Whether a flight of its backlog may reach to `end` of its input. No other lane waits with a lower number
+ * than `next_number`. */
 bool backlog_lets_gather(const struct gateway_lane *lane, size_t end, uint64_t next_number);
 /* With order_note_flight(). */
 void backlog_note_flight(struct gateway_lane *lane);
@@ -258,25 +276,26 @@ bool libraries_is_redisson(struct gateway_lane *lane);
 bool libraries_is_overdue(struct gateway_lane *lane, const struct flight_request *request, size_t at);
 bool libraries_has_overdue_flight(struct gateway_lane *lane);
 
+/* Its flight has a request that must not begin any more. */
+static inline bool lane_has_spoilt_flight(struct gateway_lane *lane)
+{
+    return flight_is_on(&lane->flight) && !flight_restores(&lane->flight) &&
+           (lane_is_abandoned(lane) || libraries_has_overdue_flight(lane));
+}
+
 /* ---- gateway_outage.c ---- */
 
-/* Its application has given up in an outage, and may be sending its requests again on a new connection. */
-bool outage_is_abandoned(const struct gateway_lane *lane);
-/* Its flight has a request that must not begin any more. */
-bool outage_spoils_flight(struct gateway_lane *lane);
 /* For how long the gateway stays at a node that cannot serve. */
 uint64_t outage_leave_ms(const struct gateway *gateway);
 /* It has missed messages. */
 void outage_close_subscriber(struct gateway_lane *subscriber);
-void outage_tick(struct gateway *gateway);
+/* Before failover_end(). */
+void outage_end(struct gateway *gateway, bool is_known);
+/* True: the gateway has to leave its node. */
+bool outage_tick(struct gateway *gateway);
 
 /* ---- gateway_lane.c ---- */
 
-struct input_cursor lane_input_begin(const struct gateway_lane *lane);
-/* Moves behind the next request, which is valid until the next use of `gateway->parser`. False: no whole one
- * is left. */
-bool lane_input_next(struct gateway_lane *lane, struct input_cursor *cursor, struct command_call *call,
-                     unsigned *traits);
 /* Its node does not have it any more. */
 void lane_leave_node(struct gateway_lane *lane);
 void lane_leave_line(struct gateway_lane *lane, enum memory_line kind);
@@ -471,7 +490,7 @@ void failover_refuse_rest(struct gateway_lane *lane);
 void failover_fail_request(struct gateway_lane *lane);
 /* Its unanswered requests, up to the last write that may have run. A popped job goes back instead. */
 uint32_t failover_count_in_doubt(const struct gateway_lane *lane);
-/* Closes its connection. A write in flight is kept until its outcome is known: its job may have to go back. */
+/* Closes its connection. A write in flight stays until its outcome is known: its job may have to go back. */
 void failover_send_away(struct gateway_lane *lane);
 
 /* ---- gateway_clusters.c ---- */

@@ -109,28 +109,6 @@ void gateway_client_input(struct gateway_lane *lane, const uint8_t *bytes, size_
     }
 }
 
-struct input_cursor lane_input_begin(const struct gateway_lane *lane)
-{
-    return (struct input_cursor){.at = lane->order.received_bytes - byte_buffer_size(&lane->input),
-                                 .mode = lane->mode};
-}
-
-bool lane_input_next(struct gateway_lane *lane, struct input_cursor *cursor, struct command_call *call,
-                     unsigned *traits)
-{
-    const uint64_t end = lane->order.received_bytes;
-    const size_t size = end - cursor->at;
-    assert(size <= byte_buffer_size(&lane->input));
-    struct argument rest = {byte_buffer_front(&lane->input) + (byte_buffer_size(&lane->input) - size), size};
-    if (cursor->lacking_end == end || !request_traits_try_parse(&lane->gateway->parser, &rest, call)) {
-        cursor->lacking_end = end;
-        return false;
-    }
-    cursor->at = end - rest.size;
-    *traits = request_traits_find(&cursor->mode, call);
-    return true;
-}
-
 /* A long pipeline takes time to arrive. Its application has not waited if it closes right behind it. */
 void gateway_client_end_of_input(struct gateway_lane *lane)
 {

@@ -108,7 +108,7 @@ static void follow_greeting(struct gateway_lane *lane, const struct command_call
 {
     struct lane_library *own = &lane->library;
     const enum greeting_stage stage = own->stage;
-    const uint64_t after_ms = max_u64(order_arrival(lane, size).ms, own->pong_ms) - own->pong_ms;
+    const uint64_t after_ms = max_u64(input_arrival(lane, size).ms, own->pong_ms) - own->pong_ms;
     own->stage = GREETING_IS_OVER;
     own->pong_ms = lane->gateway->now_ms;
     if (call->command->opcode != OPCODE_ping || call->count > 1) {
@@ -176,11 +176,12 @@ static bool gives_pops_up(const struct gateway_lane *lane)
 bool libraries_is_overdue(struct gateway_lane *lane, const struct flight_request *request, size_t at)
 {
     struct gateway *gateway = lane->gateway;
-    if (!request->pops || !gives_pops_up(lane) || !order_has_seen_outage(lane, at + request->size) ||
+    if (!request->pops || !gives_pops_up(lane) ||
+        input_arrival(lane, at + request->size).number > gateway->order.outage_number ||
         (at == 0 && lane->prepared_count > 0)) { /* its node applies CLIENT CACHING to the next request */
         return false;
     }
-    const uint64_t waited_ms = gateway->now_ms - order_arrival(lane, at + request->size).ms;
+    const uint64_t waited_ms = gateway->now_ms - input_arrival(lane, at + request->size).ms;
     if (waited_ms < lane->library.overdue_ms || (request->traits & REQUEST_BLOCKS) == 0) {
         return waited_ms >= lane->library.overdue_ms;
     }

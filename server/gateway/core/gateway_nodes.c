@@ -257,6 +257,7 @@ void nodes_note_attached(struct gateway *gateway, uint32_t id)
                         "this is not the cluster that the gateway used before");
     }
     gateway->candidates[node->place].is_member = true;
+    outage_end(gateway, is_known);
     failover_end(gateway, is_known);
     probe_note_attached(gateway);
     gateway->linked_ms = gateway->now_ms;

@@ -24,38 +24,10 @@ enum { RESENDING_MS = 1000 };
 
 /* ---- arrivals ---- */
 
-static struct arrival arrival_at(const struct gateway_lane *lane, size_t place)
-{
-    struct arrival arrival;
-    memcpy(&arrival, byte_buffer_front(&lane->order.arrivals) + place * sizeof arrival, sizeof arrival);
-    return arrival;
-}
-
-/* The place of the one that has completed the first `size` bytes of its input. */
-static size_t find_arrival(const struct gateway_lane *lane, size_t size)
-{
-    size_t low = 0, high = byte_buffer_size(&lane->order.arrivals) / sizeof(struct arrival);
-    while (low < high) {
-        const size_t middle = (low + high) / 2;
-        if (arrival_at(lane, middle).received_bytes + byte_buffer_size(&lane->input) <
-            lane->order.received_bytes + size) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
-struct arrival order_arrival(const struct gateway_lane *lane, size_t size)
-{
-    return arrival_at(lane, find_arrival(lane, size));
-}
-
 /* Its number. A job that goes back comes before all others. */
 static uint64_t number_of_input(const struct gateway_lane *lane, size_t size)
 {
-    return lane->puts_back ? 0 : order_arrival(lane, size).number;
+    return lane->puts_back ? 0 : input_arrival(lane, size).number;
 }
 
 bool order_has_seen_outage(const struct gateway_lane *lane, size_t size)
@@ -180,7 +152,7 @@ static void join_line(struct gateway_lane *lane, uint64_t number)
 
 void order_note_flight(struct gateway_lane *lane)
 {
-    byte_buffer_consume(&lane->order.arrivals, find_arrival(lane, 1) * sizeof(struct arrival));
+    input_drop_old_arrivals(lane);
     if (flight_is_on(&lane->flight)) {
         lane->flight.is_held = true;
         join_line(lane, min_u64(number_of_input(lane, lane->flight.unanswered_bytes),
@@ -192,14 +164,15 @@ void order_note_flight(struct gateway_lane *lane)
 
 void order_keep_place(struct gateway_lane *lane)
 {
-    if (!lane->order.is_in_line && byte_buffer_size(&lane->input) > 0) {
-        join_line(lane, number_of_input(lane, 1));
+    backlog_update(lane);
+    if (lane->order.is_in_line) {
+        return;
     }
-}
-
-void order_return_to_line(struct gateway_lane *lane)
-{
-    join_line(lane, lane->order.number);
+    if (flight_restores(&lane->flight) && byte_buffer_size(&lane->input) > 0) {
+        join_line(lane, number_of_input(lane, 1));
+    } else if (backlog_find_writes(lane) != NULL) {
+        join_line(lane, lane->order.number);
+    }
 }
 
 /* A lane with a backlog keeps its place until it has made its next flight, later in this turn. */

@@ -19,22 +19,6 @@ enum {
     BLOCKED_MS = 60 * 1000,
 };
 
-/* ---- requests that were given up ---- */
-
-bool outage_is_abandoned(const struct gateway_lane *lane)
-{
-    const struct gateway *gateway = lane->gateway;
-    return lane->given_up_wait_ms != 0 && !lane->puts_back &&
-           (!gateway->numbers.is_ready || lane->given_up_wait_ms <= gateway->unready_ms ||
-            (lane->was_quiet && lane->given_up_wait_ms <= gateway->silent_ms));
-}
-
-bool outage_spoils_flight(struct gateway_lane *lane)
-{
-    return flight_is_on(&lane->flight) && !flight_restores(&lane->flight) &&
-           (outage_is_abandoned(lane) || libraries_has_overdue_flight(lane));
-}
-
 uint64_t outage_leave_ms(const struct gateway *gateway)
 {
     return max_u64(gateway->options.node_timeout_ms, min_u64(gateway->options.outage_timeout_ms, LEAVE_MS));
@@ -65,13 +49,13 @@ static bool has_blocked_too_long(struct gateway_lane *lane)
 static const struct waiting_requests *survey(struct gateway_lane *lane)
 {
     struct waiting_requests *own = &lane->waiting;
-    const struct input_cursor begin = lane_input_begin(lane);
+    const struct input_cursor begin = input_begin(lane);
     struct command_call call;
     if (own->begin != begin.at) {
         *own = (struct waiting_requests){.begin = begin.at, .cursor = begin};
     }
-    for (unsigned traits; lane_input_next(lane, &own->cursor, &call, &traits);) {
-        const uint64_t arrival_ms = order_arrival(lane, own->cursor.at - begin.at).ms;
+    for (unsigned traits; input_next(lane, &own->cursor, &call, &traits);) {
+        const uint64_t arrival_ms = input_arrival(lane, own->cursor.at - begin.at).ms;
         if (own->write_ms == 0 && (traits & REQUEST_WRITES) != 0) {
             own->write_ms = arrival_ms;
         }
@@ -109,12 +93,12 @@ static void maybe_send_away(struct gateway_lane *lane)
 
 static bool is_worker(struct gateway_lane *lane)
 {
-    struct input_cursor cursor = lane_input_begin(lane);
+    struct input_cursor cursor = input_begin(lane);
     unsigned traits = lane->is_worker ? REQUEST_TAKES_JOB : 0;
     if (lane->is_over || lane->has_left || is_in_transaction(lane)) {
         return false;
     }
-    (void)lane_input_next(lane, &cursor, &(struct command_call){0}, &traits);
+    (void)input_next(lane, &cursor, &(struct command_call){0}, &traits);
     return (traits & REQUEST_TAKES_JOB) != 0;
 }
 
@@ -127,6 +111,7 @@ static bool is_lost_subscriber(const struct gateway_lane *lane)
  * went on, Celery would drop the next job that comes there. So that one closes too. */
 void outage_close_subscriber(struct gateway_lane *subscriber)
 {
+    subscriber->has_missed_messages = false;
     lane_drop(subscriber);
     FOR_EACH_LANE (lane, subscriber->gateway) {
         if (lane->login_hash != subscriber->login_hash ||
@@ -137,6 +122,16 @@ void outage_close_subscriber(struct gateway_lane *subscriber)
             lane_drop(lane);
         } else if (is_worker(lane)) {
             failover_send_away(lane);
+        }
+    }
+}
+
+/* The kept replies have come. So no write is in doubt any more, unless the cluster had forgotten them. */
+void outage_end(struct gateway *gateway, bool is_known)
+{
+    FOR_EACH_LANE (lane, gateway) {
+        if (is_known ? messages_are_lost(lane) : is_lost_subscriber(lane)) {
+            outage_close_subscriber(lane);
         }
     }
 }
@@ -198,7 +193,7 @@ static void time_out(struct gateway_lane *lane)
 /* True: a node has one of its writes, which must not begin any more. */
 static bool look_at(struct gateway_lane *lane)
 {
-    if (!outage_spoils_flight(lane)) {
+    if (!lane_has_spoilt_flight(lane)) {
         return false;
     }
     if (lane->flight.stage == FLIGHT_IS_NEW || (lane->at_node == LANE_OPEN && !lane->has_told_of_giving_up)) {
@@ -207,14 +202,14 @@ static bool look_at(struct gateway_lane *lane)
     return lane->flight.stage != FLIGHT_IS_NEW && lane->flight.has_write;
 }
 
-void outage_tick(struct gateway *gateway)
+bool outage_tick(struct gateway *gateway)
 {
     if (gateway_is_attached(gateway) && gateway->now_ms - gateway->node->heard_ms >= SILENT_MS) {
         gateway->silent_ms = gateway->now_ms;
     }
     if ((gateway->numbers.is_ready && gateway->silent_ms != gateway->now_ms) ||
         gateway->now_ms < gateway->outage_ms) {
-        return;
+        return false;
     }
     gateway->outage_ms = gateway->now_ms + LOOK_MS;
     const bool has_no_node =
@@ -229,7 +224,5 @@ void outage_tick(struct gateway *gateway)
         }
         must_leave |= look_at(lane);
     }
-    if (must_leave && gateway_is_attached(gateway) && !gateway->numbers.is_ready) {
-        nodes_give_up(gateway);
-    }
+    return must_leave && gateway_is_attached(gateway) && !gateway->numbers.is_ready;
 }

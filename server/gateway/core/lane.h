@@ -4,7 +4,7 @@
 #define LANE_H
 
 #include "footprint.h"
-#include "gateway.h"
+#include "gateway_peer.h"
 #include "reply_scanner.h"
 #include "subscription_set.h"
 #include "timings.h"
@@ -101,7 +101,7 @@ struct lane_order {
     TAILQ_ENTRY(gateway_lane) of_subscribing, of_line;
 };
 
-/* Before a request in a lane's input. See lane_input_next(). */
+/* Before a request in a lane's input. See input_next(). */
 struct input_cursor {
     uint64_t at;          /* among the `received_bytes` */
     uint64_t lacking_end; /* what these were when no whole request followed */
@@ -170,7 +170,8 @@ struct gateway_lane {
     bool needs_restore;  /* its state is not at the node yet */
     bool has_lost_state; /* it has changed in a way that the gateway does not know */
     bool is_worker;      /* its last answered request had REQUEST_TAKES_JOB */
-    bool is_unread;      /* the gateway takes no input from it */
+    bool has_missed_messages; /* and has just been dropped for that: its workers have to follow */
+    bool is_unread;           /* the gateway takes no input from it */
     bool gets_library_errors; /* while they are given: see gateway_outage.c */
     bool has_answered_multi;  /* which is its first unanswered request: see gateway_multi.c */
 

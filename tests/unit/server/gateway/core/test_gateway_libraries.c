@@ -4,7 +4,9 @@
 
 #include <stdio.h>
 
-#define ADVICE   "If you have raised your library's timeout, start the gateway with library-timeouts raised\r\n"
+#define ADVICE                                                                                               \
+    "If you have raised your library's timeout, "                                                            \
+    "start the gateway with library-timeouts raised\r\n"
 #define TRYAGAIN "-TRYAGAIN the pop was not executed: it has waited too long in an outage. " ADVICE
 #define DOWN     "-CLUSTERDOWN The cluster is down, and Redisson would give up soon. " ADVICE
 
