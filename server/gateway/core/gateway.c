@@ -98,7 +98,7 @@ static bool take_for_lane(struct gateway_lane *lane, struct frame frame)
                                   "its replies cannot be read");
             lane_drop(lane);
         } else if (lane->has_missed_messages) {
-            outage_close_subscriber(lane);
+            outage_maybe_close_subscriber(lane);
         }
     } else if (frame.kind == FRAME_GO) {
         lane->flight.stage = lane->flight.stage == FLIGHT_AWAITS_GO ? FLIGHT_HAS_LEFT : lane->flight.stage;

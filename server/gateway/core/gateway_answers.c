@@ -160,10 +160,8 @@ static void end_restoring_request(struct gateway_lane *lane)
     lane->has_error = false;
     drop_whole(lane);
     lane->messages.is_unsure = false;
-    if (++flight->answered_count == flight->head.count && messages_are_lost(lane)) {
-        lane->has_missed_messages = true;
-        lane_drop(lane);
-    } else if (flight->answered_count == flight->head.count) {
+    if (++flight->answered_count == flight->head.count) {
+        messages_note_loss(lane);
         lane->messages.lost_ms = 0;
         if (flight->awaits_messages) {
             own_messages_end_wait(lane);

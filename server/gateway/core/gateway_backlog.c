@@ -6,8 +6,9 @@
  * behind a flight that has had no answer for a moment.
  *
  * A lane has one flight at a time. So connections whose writes take turns need a round trip for each write,
- * and the backlog of a long outage would take minutes. Only its first flights keep the exact order. Each
- * later one takes a slice of time that is shorter than any library's timeout.
+ * and the backlog of a long outage would take minutes. Only its first flights keep the exact order. Later,
+ * all lanes send the same slice of time together. Unless round trips are slow, it is shorter than any
+ * library's timeout.
  */
 #include "gateway_internal.h"
 #include "minimum.h"
@@ -25,7 +26,7 @@ static uint64_t last_ordered(const struct gateway_lane *lane)
 {
     const struct gateway *gateway = lane->gateway;
     return !gateway->numbers.is_ready ? UINT64_MAX
-                                      : max_u64(gateway->order.outage_number, lane->backlog.stalled_number);
+                                      : max_u64(order_last_delayed(gateway), lane->backlog.stalled_number);
 }
 
 static bool is_ordered(const struct gateway_lane *lane, size_t size)
@@ -112,18 +113,23 @@ bool backlog_lets_gather(const struct gateway_lane *lane, size_t end, uint64_t n
     const bool is_exact =
         own->flights_count == 0 || gateway->now_ms - own->first_flight_ms < EXACT_MS ||
         (own->flights_count < EXACT_FLIGHTS && first.number <= gateway->order.outage_number);
+    uint64_t slice_ms = SLICE_MS;
+    while (!is_exact && slice_ms < 2 * lane->order.trip_ms) { /* or the backlog would grow */
+        slice_ms *= 2;
+    }
     return last.number == first.number ||
-           (last.number <= last_ordered(lane) &&
-            (last.number <= next_number || (!is_exact && last.ms - first.ms < SLICE_MS)));
+           (last.number <= last_ordered(lane) && last.ms / slice_ms == first.ms / slice_ms &&
+            (last.number <= next_number || !is_exact));
 }
 
-void backlog_note_flight(struct gateway_lane *lane)
+void backlog_end_flight(struct gateway_lane *lane)
 {
     struct lane_backlog *own = &lane->backlog;
-    if (!flight_is_on(&lane->flight)) {
-        backlog_forget(lane);
-    } else if (own->is_leaving && own->flights_count++ == 0) {
-        own->first_flight_ms = lane->gateway->now_ms;
+    const uint64_t now_ms = lane->gateway->now_ms, trip_ms = now_ms - lane->flight.left_ms;
+    lane->order.trip_ms = min_u64(trip_ms, lane->order.last_trip_ms);
+    lane->order.last_trip_ms = trip_ms;
+    if (own->is_leaving && own->flights_count++ == 0) {
+        own->first_flight_ms = now_ms;
     }
 }
 
@@ -141,16 +147,13 @@ void backlog_forget(struct gateway_lane *lane)
 void backlog_update(struct gateway_lane *lane)
 {
     struct lane_backlog *own = &lane->backlog;
-    if (!lane->gateway->numbers.is_ready) {
-        own->flights_count = 0;
-    }
     if (!own->is_listed && has_backlog(lane)) {
         own->is_listed = true;
         TAILQ_INSERT_TAIL(&lane->gateway->order.backlogged, lane, backlog.of_backlogged);
     }
 }
 
-/* The flights of a backlog that is leaving do not count. On a slow cluster it would never end. */
+/* A flight stalls only if it takes longer than the last ones. Otherwise all would, on a slow cluster. */
 void backlog_tick(struct gateway *gateway)
 {
     struct gateway_order *all = &gateway->order;
@@ -160,7 +163,7 @@ void backlog_tick(struct gateway *gateway)
     all->backlog_look_ms = gateway->now_ms + LOOK_MS;
     for (struct gateway_lane *lane = TAILQ_FIRST(&all->backlogged); lane != NULL;
          lane = TAILQ_NEXT(lane, backlog.of_backlogged)) {
-        if (!lane->backlog.is_leaving && has_backlog(lane) && unanswered_ms(lane) >= SLICE_MS) {
+        if (has_backlog(lane) && unanswered_ms(lane) >= SLICE_MS + lane->order.trip_ms) {
             lane->backlog.stalled_number = all->last_number;
             lane_mark_due(lane);
         }

@@ -196,10 +196,6 @@ static void begin(struct gateway_lane *lane)
                 : 0;
     }
     order_note_flight(lane);
-    backlog_note_flight(lane);
-    if (flight_is_on(flight) && lane->waiting_since_ms == 0) {
-        lane->waiting_since_ms = lane->gateway->now_ms;
-    }
     if (!flight_is_on(flight) && lane->has_left) {
         lane_end(lane);
     }
@@ -212,6 +208,11 @@ void flights_maybe_begin(struct gateway_lane *lane)
     }
     if (!flight_is_on(&lane->flight) && !lane->is_over) {
         begin(lane);
+    }
+    if (!flight_is_on(&lane->flight) || byte_buffer_size(&lane->input) == 0) {
+        lane->waiting_since_ms = 0;
+    } else if (lane->waiting_since_ms == 0) {
+        lane->waiting_since_ms = lane->gateway->now_ms;
     }
     order_keep_place(lane);
     order_look_ahead(lane);

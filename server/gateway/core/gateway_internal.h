@@ -4,6 +4,7 @@
 
 #include "gateway.h"
 #include "lane.h"
+#include "minimum.h"
 #include "probes.h"
 #include "seen_flights.h"
 
@@ -64,7 +65,8 @@ struct cached_keys {
 struct gateway_order {
     struct lanes subscribing, line, backlogged;
     uint64_t last_number;
-    uint64_t outage_number;     /* input up to this number was there while the gateway was not ready */
+    uint64_t outage_number; /* input up to this number was there while the gateway was not ready */
+    uint64_t draining_number, draining_ms; /* the same, and when, for the last backlog of an outage */
     uint64_t unsubscribing_max; /* up to this number, UNSUBSCRIBE may join a flight that has left */
     uint64_t resending_until_ms, backlog_look_ms;
     bool needs_room; /* at the node, for the line to move */
@@ -141,6 +143,12 @@ static inline bool flights_have_room(const struct gateway *gateway)
            byte_buffer_size(&gateway->node->output) < NODE_OUTPUT_BYTES_MAX;
 }
 
+/* Of the last input that an outage or its backlog may have held up. */
+static inline uint64_t order_last_delayed(const struct gateway *gateway)
+{
+    return max_u64(gateway->order.outage_number, gateway->order.draining_number);
+}
+
 static inline bool flight_is_on(const struct flight *flight)
 {
     return flight->answered_count < flight->head.count;
@@ -191,6 +199,7 @@ static inline bool lane_is_abandoned(const struct gateway_lane *lane)
     const struct gateway *gateway = lane->gateway;
     return lane->given_up_wait_ms != 0 && !lane->puts_back &&
            (!gateway->numbers.is_ready || lane->given_up_wait_ms <= gateway->unready_ms ||
+            lane->given_up_wait_ms <= gateway->order.draining_ms ||
             (lane->was_quiet && lane->given_up_wait_ms <= gateway->silent_ms));
 }
 
@@ -255,8 +264,8 @@ void backlog_begin_flight(struct gateway_lane *lane);
 /* Whether a flight of its backlog may reach to `end` of its input. No other lane waits with a lower number
  * than `next_number`. */
 bool backlog_lets_gather(const struct gateway_lane *lane, size_t end, uint64_t next_number);
-/* With order_note_flight(). */
-void backlog_note_flight(struct gateway_lane *lane);
+/* Its flight is answered. */
+void backlog_end_flight(struct gateway_lane *lane);
 /* Whenever the lane is due. */
 void backlog_update(struct gateway_lane *lane);
 void backlog_forget(struct gateway_lane *lane);
@@ -287,8 +296,8 @@ static inline bool lane_has_spoilt_flight(struct gateway_lane *lane)
 
 /* For how long the gateway stays at a node that cannot serve. */
 uint64_t outage_leave_ms(const struct gateway *gateway);
-/* It has missed messages. */
-void outage_close_subscriber(struct gateway_lane *subscriber);
+/* If it has missed messages. */
+void outage_maybe_close_subscriber(struct gateway_lane *lane);
 /* Before failover_end(). */
 void outage_end(struct gateway *gateway, bool is_known);
 /* True: the gateway has to leave its node. */
@@ -420,6 +429,8 @@ bool messages_take_place(struct gateway *gateway, struct argument body);
 void messages_begin_failover(struct gateway_lane *lane);
 /* It has been without a node for so long that it may have missed some. */
 bool messages_are_lost(const struct gateway_lane *lane);
+/* Sets `has_missed_messages` if that is so. Its subscriptions then begin anew at the next node. */
+void messages_note_loss(struct gateway_lane *lane);
 void messages_forget(struct gateway_lane *lane);
 
 /* ---- gateway_own_messages.c ---- */

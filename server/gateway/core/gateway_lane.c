@@ -184,6 +184,7 @@ void lane_end(struct gateway_lane *lane)
     byte_buffer_deinit(&lane->kept_exec);
     byte_buffer_deinit(&lane->is_asked);
     lane->is_over = true;
+    lane->has_missed_messages = false;
     lane->whole_bytes = lane->repeat.count = 0;
     lane->state = (struct lane_state){0};
     lane_drop_flight(lane);

@@ -177,7 +177,7 @@ bool libraries_is_overdue(struct gateway_lane *lane, const struct flight_request
 {
     struct gateway *gateway = lane->gateway;
     if (!request->pops || !gives_pops_up(lane) ||
-        input_arrival(lane, at + request->size).number > gateway->order.outage_number ||
+        input_arrival(lane, at + request->size).number > order_last_delayed(gateway) ||
         (at == 0 && lane->prepared_count > 0)) { /* its node applies CLIENT CACHING to the next request */
         return false;
     }

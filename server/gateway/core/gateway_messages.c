@@ -101,3 +101,11 @@ bool messages_are_lost(const struct gateway_lane *lane)
 {
     return lane->messages.lost_ms != 0 && lane->gateway->now_ms - lane->messages.lost_ms > MESSAGES_RESUME_MS;
 }
+
+void messages_note_loss(struct gateway_lane *lane)
+{
+    if (messages_are_lost(lane)) {
+        messages_forget(lane);
+        lane->has_missed_messages = true;
+    }
+}

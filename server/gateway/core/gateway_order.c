@@ -157,6 +157,7 @@ void order_note_flight(struct gateway_lane *lane)
         lane->flight.is_held = true;
         join_line(lane, min_u64(number_of_input(lane, lane->flight.unanswered_bytes),
                                 subscription_at(lane, 0).number));
+        lane->order.flight_number = lane->order.number;
     } else {
         order_leave_line(lane);
     }
@@ -179,6 +180,7 @@ void order_keep_place(struct gateway_lane *lane)
 void order_end_flight(struct gateway_lane *lane)
 {
     lane->order.is_described = false;
+    backlog_end_flight(lane);
     if (byte_buffer_size(&lane->input) == 0) {
         order_leave_line(lane);
     }
@@ -230,7 +232,7 @@ void order_begin_resending(struct gateway *gateway)
         order_leave_line(lane);
         if (byte_buffer_size(&lane->input) > 0) {
             lanes[count++] = (struct numbered_lane){
-                max_u64(lane->puts_back ? 0 : lane->order.number, number_of_input(lane, 1)), lane};
+                max_u64(lane->puts_back ? 0 : lane->order.flight_number, number_of_input(lane, 1)), lane};
         }
     }
     qsort(lanes, count, sizeof *lanes, compare_lanes);
@@ -366,12 +368,15 @@ static bool let_unsubscribe(struct gateway *gateway, uint64_t number_max)
     return has_waited;
 }
 
-/* Its flight holds up nobody any more. */
+/* Its flight holds up nobody any more. A large one leaves in pieces, and keeps its place only for a while,
+ * and only if it is sent again or belongs to a backlog. */
 static bool is_gone(const struct gateway_lane *lane)
 {
     const struct flight *flight = &lane->flight;
     return !flight->is_held && !flight_restores(flight) &&
-           (flight->unsent_bytes == 0 || lane->gateway->now_ms >= lane->gateway->order.resending_until_ms);
+           (flight->unsent_bytes == 0 ||
+            lane->gateway->now_ms >= max_u64(lane->gateway->order.resending_until_ms,
+                                             lane->backlog.is_leaving ? flight->left_ms + RESENDING_MS : 0));
 }
 
 static bool stays_ahead(const struct gateway_lane *lane)
@@ -435,6 +440,37 @@ static bool let_unsubscribe_pass(struct gateway *gateway, uint64_t number_max)
     return has_passed;
 }
 
+/* Once its flight is gone, a backlog holds up only what has come after it. False: it keeps its place. */
+static bool maybe_move_back(struct gateway_lane *lane)
+{
+    const uint64_t number = is_gone(lane) && backlog_find_writes(lane) != NULL
+                                ? number_of_input(lane, (size_t)lane->flight.unanswered_bytes + 1)
+                                : 0;
+    if (number <= lane->order.number) {
+        return false;
+    }
+    join_line(lane, number);
+    return true;
+}
+
+static void keep_or_leave(struct gateway_lane *lane, struct ahead *ahead, bool is_resending)
+{
+    struct gateway_order *all = &lane->gateway->order;
+    const struct footprint *backlog = backlog_find_writes(lane);
+    if (backlog != NULL) {
+        add_to_sum(&ahead->backlogs, backlog);
+    }
+    if (backlog != NULL && lane->order.number <= all->outage_number) {
+        all->draining_number = all->last_number;
+        all->draining_ms = lane->gateway->now_ms;
+    }
+    if (backlog == NULL && is_gone(lane)) {
+        order_leave_line(lane);
+    } else if (stays_ahead(lane)) {
+        stay_ahead(lane, ahead, is_resending);
+    }
+}
+
 bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *lane))
 {
     struct gateway_order *all = &gateway->order;
@@ -454,14 +490,10 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
             has_released = true;
             send(lane);
         }
-        const struct footprint *backlog = backlog_find_writes(lane);
-        if (backlog != NULL) {
-            add_to_sum(&ahead.backlogs, backlog);
-        }
-        if (backlog == NULL && is_gone(lane)) {
-            order_leave_line(lane);
-        } else if (stays_ahead(lane)) {
-            stay_ahead(lane, &ahead, is_resending);
+        if (!maybe_move_back(lane)) {
+            keep_or_leave(lane, &ahead, is_resending);
+        } else if (next == NULL || next->order.number > lane->order.number) {
+            next = lane;
         }
     }
     free(ahead.flights);

@@ -26,9 +26,14 @@ uint64_t outage_leave_ms(const struct gateway *gateway)
 
 /* ---- closing connections ---- */
 
+static bool is_in_multi(const struct gateway_lane *lane)
+{
+    return lane->mode.of_exec != 0 || lane->has_answered_multi;
+}
+
 static bool is_in_transaction(const struct gateway_lane *lane)
 {
-    return lane->mode.of_exec != 0 || lane->has_answered_multi || lane->state.watched_bytes > 0;
+    return is_in_multi(lane) || lane->state.watched_bytes > 0;
 }
 
 /* Its caller may have given up, and nobody would read the job that it takes after the outage. A nil in its
@@ -56,8 +61,11 @@ static const struct waiting_requests *survey(struct gateway_lane *lane)
     }
     for (unsigned traits; input_next(lane, &own->cursor, &call, &traits);) {
         const uint64_t arrival_ms = input_arrival(lane, own->cursor.at - begin.at).ms;
-        if (own->write_ms == 0 && (traits & REQUEST_WRITES) != 0) {
-            own->write_ms = arrival_ms;
+        if ((traits & REQUEST_WRITES) != 0) {
+            const uint64_t blocks_ms = (traits & REQUEST_BLOCKS) != 0 ? request_timeout_ms(&call) : 0;
+            const uint64_t wait_ms = max_u64(lane->gateway->options.close_after_ms, blocks_ms);
+            const uint64_t due_ms = arrival_ms + min_u64(wait_ms, UINT64_MAX - arrival_ms);
+            own->due_ms = own->due_ms == 0 ? due_ms : min_u64(own->due_ms, due_ms);
         }
         own->has_split_transaction |=
             (traits & (REQUEST_IS_QUEUED | REQUEST_IS_EXEC)) != 0 && arrival_ms != own->last_ms;
@@ -73,12 +81,16 @@ static bool has_waited_too_long(struct gateway_lane *lane)
     const uint64_t close_after_ms = gateway->options.close_after_ms;
     const bool blocks = (flight_next_traits(&lane->flight) & REQUEST_BLOCKS) != 0;
     if (!(blocks ? has_blocked_too_long(lane) : gateway->now_ms - lane->waiting_since_ms >= close_after_ms) ||
-        is_in_transaction(lane) || failover_count_in_doubt(lane) > 0) {
+        failover_count_in_doubt(lane) > 0) {
         return false;
     }
+    if (lane->has_left) { /* probes must not fill max-clients */
+        return true;
+    }
     const struct waiting_requests *waiting = survey(lane);
-    return waiting->write_ms != 0 && (blocks || gateway->now_ms - waiting->write_ms >= close_after_ms) &&
-           waiting->cursor.mode.of_exec == 0 && !waiting->has_split_transaction;
+    return !is_in_transaction(lane) && waiting->due_ms != 0 &&
+           (blocks || gateway->now_ms >= waiting->due_ms) && waiting->cursor.mode.of_exec == 0 &&
+           !waiting->has_split_transaction;
 }
 
 static void maybe_send_away(struct gateway_lane *lane)
@@ -102,16 +114,17 @@ static bool is_worker(struct gateway_lane *lane)
     return (traits & REQUEST_TAKES_JOB) != 0;
 }
 
-static bool is_lost_subscriber(const struct gateway_lane *lane)
+/* It has missed messages, and a close would neither hide the outcome of a write nor cut a transaction. */
+static bool is_lost_subscriber(struct gateway_lane *lane)
 {
-    return messages_are_lost(lane) && !flight_has_sent_write(&lane->flight);
+    messages_note_loss(lane);
+    return lane->has_missed_messages && !flight_has_sent_write(&lane->flight) && !is_in_multi(lane);
 }
 
 /* An application that loses its subscriber takes that for a restart of the server. If its worker's connection
  * went on, Celery would drop the next job that comes there. So that one closes too. */
-void outage_close_subscriber(struct gateway_lane *subscriber)
+static void close_subscriber(struct gateway_lane *subscriber)
 {
-    subscriber->has_missed_messages = false;
     lane_drop(subscriber);
     FOR_EACH_LANE (lane, subscriber->gateway) {
         if (lane->login_hash != subscriber->login_hash ||
@@ -126,12 +139,19 @@ void outage_close_subscriber(struct gateway_lane *subscriber)
     }
 }
 
+void outage_maybe_close_subscriber(struct gateway_lane *lane)
+{
+    if (is_lost_subscriber(lane)) {
+        close_subscriber(lane);
+    }
+}
+
 /* The kept replies have come. So no write is in doubt any more, unless the cluster had forgotten them. */
 void outage_end(struct gateway *gateway, bool is_known)
 {
     FOR_EACH_LANE (lane, gateway) {
-        if (is_known ? messages_are_lost(lane) : is_lost_subscriber(lane)) {
-            outage_close_subscriber(lane);
+        if (is_lost_subscriber(lane) || (is_known && lane->has_missed_messages && !is_in_multi(lane))) {
+            close_subscriber(lane);
         }
     }
 }
@@ -173,9 +193,7 @@ static void time_out(struct gateway_lane *lane)
     if (lane->has_left && flight->stage != FLIGHT_HAS_LEFT && flight_blocks(flight)) {
         lane_end(lane);
     }
-    if (is_lost_subscriber(lane)) {
-        outage_close_subscriber(lane);
-    }
+    outage_maybe_close_subscriber(lane);
     if (lane->puts_back || lane->is_over || lane->waiting_since_ms == 0) {
         return;
     }

@@ -89,13 +89,15 @@ struct arrival {
 /* See gateway_order.c. */
 struct lane_order {
     uint64_t received_bytes;
-    struct byte_buffer arrivals; /* of its input */
-    struct byte_buffer pending;  /* its unanswered subscriptions */
-    bool may_hear_of_writes;     /* by one of them */
-    size_t unseen_bytes;         /* at the end of its input: not searched for subscriptions yet */
-    struct resp_parser parser;   /* stands before these */
-    bool is_broken;              /* they are no request */
-    uint64_t number;             /* of its last flight */
+    struct byte_buffer arrivals;    /* of its input */
+    struct byte_buffer pending;     /* its unanswered subscriptions */
+    bool may_hear_of_writes;        /* by one of them */
+    size_t unseen_bytes;            /* at the end of its input: not searched for subscriptions yet */
+    struct resp_parser parser;      /* stands before these */
+    bool is_broken;                 /* they are no request */
+    uint64_t number;                /* of its place in the line: that of its flight, or of its backlog */
+    uint64_t flight_number;         /* of its last flight */
+    uint64_t last_trip_ms, trip_ms; /* how long its last flight took, and the quicker of the last two */
     bool is_in_line, is_described;
     struct footprint footprint; /* if it is both */
     TAILQ_ENTRY(gateway_lane) of_subscribing, of_line;
@@ -110,10 +112,10 @@ struct input_cursor {
 
 /* See gateway_backlog.c. */
 struct lane_backlog {
-    uint64_t stalled_number; /* input up to this number came while its flight had no answer */
-    uint32_t flights_count;  /* that were made of the backlog since the outage */
-    uint64_t first_flight_ms;
-    bool is_leaving; /* the first request of its flight has kept its place */
+    uint64_t stalled_number;  /* input up to this number came while its flight had no answer */
+    uint32_t flights_count;   /* of the backlog, that are answered */
+    uint64_t first_flight_ms; /* when the first of these was */
+    bool is_leaving;          /* the first request of its flight has kept its place */
     bool is_listed, is_described;
     bool has_blocked; /* the cursor stands behind a blocking command */
     struct input_cursor cursor;
@@ -125,7 +127,8 @@ struct lane_backlog {
 struct waiting_requests {
     uint64_t begin;
     struct input_cursor cursor;
-    uint64_t write_ms, last_ms; /* when its first write came (0: it has none), and its last request */
+    uint64_t due_ms;            /* when one of its writes has waited too long; 0: it has none */
+    uint64_t last_ms;           /* when its last request came */
     bool has_split_transaction; /* which did not come at once */
 };
 
@@ -170,7 +173,7 @@ struct gateway_lane {
     bool needs_restore;  /* its state is not at the node yet */
     bool has_lost_state; /* it has changed in a way that the gateway does not know */
     bool is_worker;      /* its last answered request had REQUEST_TAKES_JOB */
-    bool has_missed_messages; /* and has just been dropped for that: its workers have to follow */
+    bool has_missed_messages; /* so it is closed as soon as that is safe */
     bool is_unread;           /* the gateway takes no input from it */
     bool gets_library_errors; /* while they are given: see gateway_outage.c */
     bool has_answered_multi;  /* which is its first unanswered request: see gateway_multi.c */

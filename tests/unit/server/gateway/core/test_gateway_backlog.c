@@ -4,6 +4,11 @@
 
 #include <stdio.h>
 
+static void set_disk_time(const struct gateway_scene *scene, uint32_t ms)
+{
+    scene->cluster->disk_ms_min = scene->cluster->disk_ms_max = ms;
+}
+
 /* The old write is behind its connection's flight, and a third connection stands between the two. */
 static void write_old_and_new(const struct gateway_scene *scene, const char *old, uint64_t timeout_ms)
 {
@@ -83,7 +88,7 @@ SCENE(a_write_behind_a_paused_one_holds_up_no_read, with_defaults)
 /* Each round trip takes 10 ms. With one for each write, the backlog would need 30 s. */
 SCENE(a_long_backlog_leaves_in_slices, with_defaults)
 {
-    enum { WRITES = 3000, APART_MS = 2, TRIP_MS = 10, SLICE_WRITES = 200 / APART_MS };
+    enum { WRITES = 3000, APART_MS = 2, SLICE_WRITES = 200 / APART_MS };
     const struct gateway_scene *scene = *state;
     struct cluster_client *clients[] = {scene_connect(scene, "PING"), scene_connect(scene, "PING")};
     scene_begin_outage(scene);
@@ -94,19 +99,8 @@ SCENE(a_long_backlog_leaves_in_slices, with_defaults)
         cluster_run(scene->cluster, APART_MS);
     }
     cluster_resume(scene->wire->node);
-    for (int trip = 0; trip < 200; trip++) {
-        cluster_hold_logs(scene->cluster, true);
-        cluster_run(scene->cluster, TRIP_MS);
-        cluster_hold_reports(scene->wire->node, DISK_QUEUE_LOG, true);
-        cluster_hold_logs(scene->cluster, false);
-        cluster_settle(scene->cluster);
-        cluster_hold_logs(scene->cluster, true);
-        cluster_hold_reports(scene->wire->node, DISK_QUEUE_LOG, false);
-        cluster_settle(scene->cluster);
-    }
-    const uint64_t answered_count = gateway_numbers(scene->gateway->core)->requests_total;
-    cluster_hold_logs(scene->cluster, false);
-    assert_int_equal(answered_count, 2 + WRITES);
+    set_disk_time(scene, 10);
+    scene_expect_soon(scene, "LLEN k", ":3000\r");
     char script[300];
     (void)snprintf(script, sizeof script,
                    "EVAL \"local most, far = 0, 0 for _, i in ipairs(redis.call('lrange', 'k', 0, -1)) do "
@@ -114,4 +108,114 @@ SCENE(a_long_backlog_leaves_in_slices, with_defaults)
                    "return far > 0 and far < %d\" 0",
                    SLICE_WRITES);
     cluster_tell_leader(scene->cluster, script, ":1");
+}
+
+SCENE(a_write_that_leaves_in_pieces_is_not_overtaken, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    cluster_run(scene->cluster, 1500);
+    cluster_pause(scene->wire->node);
+    cluster_send_set(scene_connect(scene, "INCR visits"), "k", 100000);
+    cluster_run(scene->cluster, 300);
+    (void)scene_connect(scene, "SET k new");
+    cluster_resume(scene->wire->node);
+    scene_expect_soon(scene, "STRLEN k", ":3\r");
+}
+
+SCENE(a_write_behind_a_served_pop_overtakes_no_older_one, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    set_disk_time(scene, 2);
+    cluster_tell_leader(scene->cluster, "RPUSH jobs a", ":1");
+    scene_begin_outage(scene);
+    struct cluster_client *writer = scene_connect(scene, "INCR n");
+    struct cluster_client *worker = scene_connect(scene, "BLPOP jobs 0");
+    scene_send(writer, "SET k old");
+    cluster_run(scene->cluster, 1000);
+    scene_send(worker, "SET k new");
+    cluster_run(scene->cluster, 1000);
+    scene_send(writer, "INCR n");
+    cluster_resume(scene->wire->node);
+    scene_expect_soon(scene, "GET k", "$3\r\nnew");
+}
+
+SCENE(a_backlog_that_is_leaving_may_stall_too, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    cluster_hold_logs(scene->cluster, true);
+    struct cluster_client *writer = scene_connect(scene, "INCR visits");
+    scene_send(writer, "INCR visits");
+    cluster_run(scene->cluster, 250);
+    set_disk_time(scene, 5);
+    cluster_hold_logs(scene->cluster, false);
+    cluster_expect(writer, ":1\r\n");
+    cluster_pause(scene->wire->node);
+    scene_send(writer, "SET k old");
+    cluster_run(scene->cluster, 300);
+    (void)scene_connect(scene, "SET k new");
+    cluster_resume(scene->wire->node);
+    scene_expect_soon(scene, "GET k", "$3\r\nnew");
+}
+
+enum { PUSHERS = 40, PUSH_MS = 100 };
+
+static void push_for(const struct gateway_scene *scene, int seconds)
+{
+    struct cluster_client *clients[PUSHERS];
+    for (int i = 0; i < PUSHERS; i++) {
+        clients[i] = cluster_connect_to_gateway(scene->gateway);
+    }
+    for (int push = 0; push < seconds * 1000 / PUSH_MS; push++) {
+        for (int i = 0; i < PUSHERS; i++) {
+            cluster_send(clients[i], "RPUSH jobs x");
+        }
+        cluster_run(scene->cluster, PUSH_MS);
+    }
+}
+
+SCENE(many_connections_send_a_slice_together, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    set_disk_time(scene, 5);
+    scene_begin_outage(scene);
+    push_for(scene, 10);
+    cluster_resume(scene->wire->node);
+    scene_expect_soon(scene, "LLEN jobs", ":4000\r");
+}
+
+/* Its disk is so slow that it says it cannot serve. So all requests keep their place. */
+SCENE(a_slow_node_keeps_up_with_the_backlog, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    set_disk_time(scene, 220);
+    push_for(scene, 60);
+    cluster_run(scene->cluster, 15000);
+    scene_expect_soon(scene, "LLEN jobs", ":24000\r");
+}
+
+SCENE(a_far_leader_makes_no_backlog_to_order, of_three_with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    scene->cluster->delay_ms_min = scene->cluster->delay_ms_max = 110;
+    push_for(scene, 10);
+    scene_expect_soon(scene, "LLEN jobs", ":4000\r");
+}
+
+SCENE(the_wait_for_a_backlog_counts_as_a_part_of_the_outage, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *glide = scene_connect(scene, "CLIENT SETINFO LIB-NAME Glide");
+    cluster_expect(glide, "+OK\r\n");
+    set_disk_time(scene, 40);
+    scene_begin_outage(scene);
+    push_for(scene, 10);
+    cluster_resume(scene->wire->node);
+    cluster_run(scene->cluster, 500);
+    assert_true(gateway_numbers(scene->gateway->core)->is_ready);
+    struct cluster_client *impatient = scene_connect(scene, "RPUSH jobs given-up");
+    cluster_send(glide, "LPOP jobs");
+    cluster_expect_prefix(glide, "-TRYAGAIN");
+    cluster_disconnect(impatient);
+    cluster_run(scene->cluster, 10000);
+    scene_expect_soon(scene, "LLEN jobs", ":4000\r");
 }

@@ -113,7 +113,44 @@ SCENE(a_subscriber_with_a_write_in_flight_is_closed_with_its_worker_after_the_ou
     expect_close(worker);
 }
 
+SCENE(a_subscriber_is_closed_only_behind_its_transaction, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *subscriber = scene_connect(scene, "HELLO 3\r\nSUBSCRIBE news\r\nMULTI");
+    cluster_forget_received(subscriber);
+    scene_begin_outage(scene);
+    scene_send(subscriber, "INCR n");
+    end_long_outage(scene);
+    cluster_expect(subscriber, "+QUEUED\r\n");
+    scene_ask(subscriber, "EXEC", "*1\r\n:1\r\n");
+    cluster_run(scene->cluster, 20);
+    expect_close(subscriber);
+}
+
+SCENE(a_pop_behind_a_read_has_its_own_time_too, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    scene_begin_outage(scene);
+    struct cluster_client *endless = scene_connect(scene, "PING\r\nBLPOP jobs 0");
+    struct cluster_client *brief = scene_connect(scene, "PING\r\nBLPOP jobs 5");
+    end_long_outage(scene);
+    expect_close(brief);
+    cluster_expect(endless, "+PONG\r\n");
+}
+
 /* ---- clients that leave ---- */
+
+SCENE(a_read_whose_client_has_closed_does_not_stay_for_ever, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    scene_begin_outage(scene);
+    struct cluster_client *probe = cluster_connect_to_gateway(scene->gateway);
+    cluster_send(probe, "PING");
+    cluster_run(scene->cluster, 1);
+    gateway_client_end_of_input(probe->lane);
+    cluster_run(scene->cluster, LONG_OUTAGE_MS);
+    expect_close(probe);
+}
 
 /* The node does not hear of it, and the gateway never takes it for an outage. */
 SCENE(a_write_behind_the_flight_leaves_with_its_client_at_a_silent_node, with_defaults)
