@@ -20,7 +20,7 @@ EXCEPTIONS = (IN_FLIGHT, SLOW_REPLY, LATE_WRITE, UNACKNOWLEDGED, REDISSON_ERROR,
 
 POPS = ("RPOP", "BRPOP", "LPOP", "BLPOP")
 REFUSALS = ("CLUSTERDOWN", "TRYAGAIN", "NOSCRIPT", "EXECABORT")  # the command has not run
-POPS_ARE_REFUSED = ("GLIDE", "redis-rs, async", "StackExchange.Redis")
+POPS_ARE_REFUSED = ("GLIDE", "redis-rs, async", "StackExchange.Redis", "Lettuce")
 RETURN_JOBS = {"Celery": 10, "asynq": 20}  # in an outage of so many seconds, they may return a job that they could not acknowledge
 SUBSCRIBERS_S, CLOSE_S = 9, 59  # the gateway's clock starts at its last contact, up to a second before the fault
 

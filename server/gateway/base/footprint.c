@@ -1,21 +1,22 @@
 /* footprint.c: see footprint.h. */
 #include "footprint.h"
 
+#include "allocate.h"
 #include "command_key_use.h"
 #include "commands_pubsub.h"
+#include "minimum.h"
 #include "once.h"
 #include "storage_hash.h"
 
 #include <string.h>
 
 struct used_key {
-    uint16_t hash, access;
+    unsigned hash : 24, access : 8;
 };
 
 static void add_name(struct footprint *footprint, struct argument name, uint8_t access)
 {
-    const struct used_key key = {(uint16_t)(storage_hash_key(0, name.bytes, name.size) % FOOTPRINT_HASHES),
-                                 access};
+    const struct used_key key = {storage_hash_key(0, name.bytes, name.size) % FOOTPRINT_WRITE_HASHES, access};
     byte_buffer_append(&footprint->keys, &key, sizeof key);
 }
 
@@ -90,14 +91,6 @@ void footprint_add(struct footprint *footprint, const struct command_call *call)
     }
 }
 
-void footprint_limit(struct footprint *footprint, size_t keys_bytes_max)
-{
-    if (byte_buffer_size(&footprint->keys) > keys_bytes_max) {
-        footprint->all_keys |= footprint->any_key;
-        byte_buffer_deinit(&footprint->keys);
-    }
-}
-
 void footprint_clear(struct footprint *footprint)
 {
     byte_buffer_deinit(&footprint->keys);
@@ -127,7 +120,7 @@ void footprint_sum_add(struct footprint_sum *sum, const struct footprint *footpr
     sum->all_keys |= footprint->all_keys;
     for (size_t at = 0; at < byte_buffer_size(&footprint->keys); at += sizeof(struct used_key)) {
         const struct used_key key = key_at(footprint, at);
-        sum->by_hash[key.hash] |= (uint8_t)key.access;
+        sum->by_hash[key.hash % FOOTPRINT_HASHES] |= (uint8_t)key.access;
     }
 }
 
@@ -147,17 +140,35 @@ bool footprint_conflicts(const struct footprint *later, const struct footprint_s
                      accesses_conflict(later->all_keys, earlier->any_key);
     for (size_t at = 0; at < byte_buffer_size(&later->keys) && !conflicts; at += sizeof(struct used_key)) {
         const struct used_key key = key_at(later, at);
-        conflicts = accesses_conflict(key.access, earlier->by_hash[key.hash]);
+        conflicts = accesses_conflict(key.access, earlier->by_hash[key.hash % FOOTPRINT_HASHES]);
     }
     return conflicts;
 }
 
-bool footprint_writes_conflict(const struct footprint *later, const struct footprint_sum *earlier)
+void footprint_note_writes(struct last_writes *last, const struct footprint *footprint, uint64_t number)
 {
-    unsigned shared = (later->any_key & earlier->all_keys) | (later->all_keys & earlier->any_key);
-    for (size_t at = 0; at < byte_buffer_size(&later->keys); at += sizeof(struct used_key)) {
-        const struct used_key key = key_at(later, at);
-        shared |= key.access & earlier->by_hash[key.hash];
+    if (last->by_hash == NULL) {
+        last->by_hash = allocate_zeroed(FOOTPRINT_WRITE_HASHES, sizeof *last->by_hash);
     }
-    return (shared & COMMAND_KEY_WRITE) != 0;
+    if ((footprint->all_keys & COMMAND_KEY_WRITE) != 0) {
+        last->of_all_keys = max_u64(last->of_all_keys, number);
+    }
+    for (size_t at = 0; at < byte_buffer_size(&footprint->keys); at += sizeof(struct used_key)) {
+        const struct used_key key = key_at(footprint, at);
+        if ((key.access & COMMAND_KEY_WRITE) != 0) {
+            last->by_hash[key.hash] = max_u64(last->by_hash[key.hash], number);
+        }
+    }
+}
+
+bool footprint_follows_write(const struct footprint *later, const struct last_writes *last,
+                             uint64_t number_min)
+{
+    bool follows = (later->all_keys & COMMAND_KEY_WRITE) != 0 ||
+                   (footprint_writes(later) && last->of_all_keys >= number_min);
+    for (size_t at = 0; at < byte_buffer_size(&later->keys) && !follows; at += sizeof(struct used_key)) {
+        const struct used_key key = key_at(later, at);
+        follows = (key.access & COMMAND_KEY_WRITE) != 0 && last->by_hash[key.hash] >= number_min;
+    }
+    return follows;
 }

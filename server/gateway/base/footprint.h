@@ -9,7 +9,7 @@
 
 #include "request_traits.h"
 
-enum { FOOTPRINT_HASHES = 1 << 14 };
+enum { FOOTPRINT_HASHES = 1 << 14, FOOTPRINT_WRITE_HASHES = 1 << 19 };
 
 enum footprint_channel_access { FOOTPRINT_PUBLISHES = 1 << 6, FOOTPRINT_UNSUBSCRIBES = 1 << 7 };
 
@@ -26,9 +26,13 @@ struct footprint_sum {
     uint8_t by_hash[FOOTPRINT_HASHES];
 };
 
+/* For each key, the highest number of the writes that were noted. */
+struct last_writes {
+    uint64_t of_all_keys;
+    uint64_t *by_hash; /* NULL: none was noted. The owner frees it */
+};
+
 void footprint_add(struct footprint *footprint, const struct command_call *call);
-/* If its keys take more, it counts with all keys. */
-void footprint_limit(struct footprint *footprint, size_t keys_bytes_max);
 void footprint_clear(struct footprint *footprint);
 bool footprint_writes(const struct footprint *footprint);
 bool footprint_may_publish(const struct footprint *footprint);
@@ -36,7 +40,9 @@ bool footprint_may_publish(const struct footprint *footprint);
 bool footprint_names_events(const struct argument *words, uint32_t count);
 void footprint_sum_add(struct footprint_sum *sum, const struct footprint *footprint);
 bool footprint_conflicts(const struct footprint *later, const struct footprint_sum *earlier);
-/* Both may write one key. */
-bool footprint_writes_conflict(const struct footprint *later, const struct footprint_sum *earlier);
+void footprint_note_writes(struct last_writes *last, const struct footprint *footprint, uint64_t number);
+/* It may write the key of a noted write with this number or a higher one. There is such a write. */
+bool footprint_follows_write(const struct footprint *later, const struct last_writes *last,
+                             uint64_t number_min);
 
 #endif

@@ -56,6 +56,7 @@ void gateway_destroy(struct gateway *gateway)
     }
     seen_flights_clear(&gateway->seen);
     resp_parser_deinit(&gateway->parser);
+    free(gateway->order.backlog_writes.by_hash);
     free(gateway->slots);
     free(gateway);
 }

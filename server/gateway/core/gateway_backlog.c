@@ -18,7 +18,6 @@ enum {
     EXACT_MS = 250,
     EXACT_FLIGHTS = 16, /* after an outage, however long they take */
     LOOK_MS = 10,
-    KEYS_BYTES_MAX = 16 * 1024, /* a backlog with more keys counts with all */
 };
 
 /* Of the last input that keeps its place. */
@@ -55,42 +54,48 @@ static uint64_t unanswered_ms(const struct gateway_lane *lane)
 
 /* ---- its keys ---- */
 
-/* Goes on where it has stopped. Keys stay until the whole backlog has left. A transaction that the flight
- * leaves open writes with its EXEC, so its earlier commands count too. */
-static void describe(struct gateway_lane *lane)
+/* Goes on where it has stopped. A transaction writes with its EXEC. */
+static void note_writes(struct gateway_lane *lane)
 {
-    const struct flight *flight = &lane->flight;
-    const bool is_open = flight->requests[flight->head.count - 1].mode.of_exec != 0;
-    const uint64_t behind_bytes = byte_buffer_size(&lane->input) - flight->unanswered_bytes;
+    struct gateway *gateway = lane->gateway;
     struct lane_backlog *own = &lane->backlog;
+    const struct input_cursor begin = input_begin(lane);
     struct command_call call;
-    if (!own->is_described || lane->order.received_bytes - own->cursor.at >= byte_buffer_size(&lane->input)) {
-        own->cursor = input_begin(lane);
-        own->is_described = true;
-        own->has_blocked = false;
+    if (!own->has_cursor || lane->order.received_bytes - own->cursor.at > byte_buffer_size(&lane->input)) {
+        own->cursor = begin;
+        own->has_cursor = true;
+        footprint_clear(&own->footprint);
         for (struct argument rest = argument_of_buffer(&lane->prepared);
-             is_open && request_traits_try_parse(&lane->gateway->parser, &rest, &call);) {
+             request_traits_try_parse(&gateway->parser, &rest, &call);) {
             footprint_add(&own->footprint, &call);
         }
     }
+    own->has_blocked &= own->cursor.at != begin.at;
     for (unsigned traits; !own->has_blocked && input_next(lane, &own->cursor, &call, &traits);) {
-        if (is_open || lane->order.received_bytes - own->cursor.at < behind_bytes) {
-            footprint_add(&own->footprint, &call);
-            footprint_limit(&own->footprint, KEYS_BYTES_MAX);
-        }
+        footprint_add(&own->footprint, &call);
         own->has_blocked = (traits & REQUEST_BLOCKS) != 0;
+        if (own->cursor.mode.of_exec != 0) {
+            continue;
+        }
+        if (footprint_writes(&own->footprint)) {
+            own->write_number = input_arrival(lane, own->cursor.at - begin.at).number;
+            footprint_note_writes(&gateway->order.backlog_writes, &own->footprint, own->write_number);
+        }
+        footprint_clear(&own->footprint);
     }
 }
 
 /* A flight that the cluster leaves unanswered though it serves is paused or slow. Nobody waits for that. */
-const struct footprint *backlog_find_writes(struct gateway_lane *lane)
+uint64_t backlog_find_place(struct gateway_lane *lane)
 {
-    if (!has_backlog(lane) || !is_ordered(lane, (size_t)lane->flight.unanswered_bytes + 1) ||
-        lane_takes_no_replies(lane) || unanswered_ms(lane) >= 2 * lane->gateway->options.node_timeout_ms) {
-        return NULL;
+    const size_t first = (size_t)lane->flight.unanswered_bytes + 1;
+    if (!has_backlog(lane) || !is_ordered(lane, first) || lane_takes_no_replies(lane) ||
+        unanswered_ms(lane) >= 2 * lane->gateway->options.node_timeout_ms) {
+        return 0;
     }
-    describe(lane);
-    return footprint_writes(&lane->backlog.footprint) ? &lane->backlog.footprint : NULL;
+    const uint64_t number = input_arrival(lane, first).number;
+    note_writes(lane);
+    return lane->backlog.write_number >= number ? number : 0;
 }
 
 /* ---- its flights ---- */

@@ -362,11 +362,11 @@ static void maybe_hang_up(struct gateway_lane *lane)
     if (!lane->has_left || lane->puts_back || !gives_up || flight->is_held) {
         return;
     }
-    const uint8_t is_abandoned = lane_is_abandoned(lane);
+    const bool is_abandoned = lane_is_abandoned(lane);
     if (!lane->has_hung_up || (is_abandoned && !lane->has_told_of_giving_up)) {
         lane->has_hung_up = true;
         lane->has_told_of_giving_up = is_abandoned;
-        send_bytes(lane, FRAME_HANG_UP, &is_abandoned, is_abandoned ? sizeof is_abandoned : 0);
+        send_bytes(lane, FRAME_HANG_UP, &(uint8_t){HANG_UP_HAS_GIVEN_UP}, is_abandoned ? 1 : 0);
     }
 }
 

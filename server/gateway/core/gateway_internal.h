@@ -67,6 +67,7 @@ struct gateway_order {
     uint64_t last_number;
     uint64_t outage_number; /* input up to this number was there while the gateway was not ready */
     uint64_t draining_number, draining_ms; /* the same, and when, for the last backlog of an outage */
+    struct last_writes backlog_writes;
     uint64_t unsubscribing_max; /* up to this number, UNSUBSCRIBE may join a flight that has left */
     uint64_t resending_until_ms, backlog_look_ms;
     bool needs_room; /* at the node, for the line to move */
@@ -257,8 +258,9 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
 
 /* ---- gateway_backlog.c ---- */
 
-/* What later writes have to wait for, apart from the lane's flight. NULL: nothing. */
-const struct footprint *backlog_find_writes(struct gateway_lane *lane);
+/* The number of the first request behind its flight, if later writes have to wait for the writes there. These
+ * are then among the `backlog_writes`. Otherwise 0. */
+uint64_t backlog_find_place(struct gateway_lane *lane);
 /* Before it gathers one. */
 void backlog_begin_flight(struct gateway_lane *lane);
 /* Whether a flight of its backlog may reach to `end` of its input. No other lane waits with a lower number

@@ -171,7 +171,6 @@ void lane_drop_flight(struct gateway_lane *lane)
 {
     free(lane->flight.requests);
     lane->flight = (struct flight){0};
-    lane->backlog.is_described = false;
     resp_parser_deinit(&lane->parser);
     resp_parser_init(&lane->parser, &REQUEST_LIMITS);
     byte_buffer_deinit(&lane->restore);

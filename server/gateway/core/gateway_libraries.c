@@ -21,13 +21,14 @@
 #include <string.h>
 
 static const struct library {
-    const char *name; /* with which its LIB-NAME begins */
-    uint64_t timeout_ms;
+    const char *name;    /* with which its LIB-NAME begins */
+    uint64_t overdue_ms; /* just below its timeout */
     bool may_be_patient; /* its blocking connections never give up, and send nothing while they wait */
 } LIBRARIES[] = {
-    {"Glide", 250, false},
-    {"redis-rs", 500, true},
-    {"SE.Redis", 5000, false},
+    {"Glide", 225, false},
+    {"redis-rs", 450, true},
+    {"SE.Redis", 4500, false},
+    {"Lettuce", 59500, false}, /* a write in flight may keep its shared connection open for longer */
 };
 
 enum {
@@ -132,7 +133,7 @@ static void take_name(struct gateway_lane *lane, struct argument name)
     for (const struct library *row = LIBRARIES; row < LIBRARIES + sizeof LIBRARIES / sizeof *LIBRARIES;
          row++) {
         if (name.size >= strlen(row->name) && memcmp(name.bytes, row->name, strlen(row->name)) == 0) {
-            lane->library.overdue_ms = row->timeout_ms * 9 / 10;
+            lane->library.overdue_ms = row->overdue_ms;
             lane->library.may_be_patient = row->may_be_patient;
         }
     }

@@ -171,8 +171,17 @@ void order_keep_place(struct gateway_lane *lane)
     }
     if (flight_restores(&lane->flight) && byte_buffer_size(&lane->input) > 0) {
         join_line(lane, number_of_input(lane, 1));
-    } else if (backlog_find_writes(lane) != NULL) {
+    } else if (backlog_find_place(lane) != 0) {
         join_line(lane, lane->order.number);
+    }
+}
+
+/* A request of this number is still waiting. If it came in an outage, newer ones may wait because of that. */
+static void maybe_prolong_outage(struct gateway *gateway, uint64_t number)
+{
+    if (number != 0 && number <= gateway->order.outage_number) {
+        gateway->order.draining_number = gateway->order.last_number;
+        gateway->order.draining_ms = gateway->now_ms;
     }
 }
 
@@ -181,6 +190,9 @@ void order_end_flight(struct gateway_lane *lane)
 {
     lane->order.is_described = false;
     backlog_end_flight(lane);
+    if ((lane->flight.requests[lane->flight.head.count - 1].traits & REQUEST_BLOCKS) == 0) {
+        maybe_prolong_outage(lane->gateway, lane->order.flight_number);
+    }
     if (byte_buffer_size(&lane->input) == 0) {
         order_leave_line(lane);
     }
@@ -206,6 +218,10 @@ bool order_lets_gather(const struct gateway_lane *lane, const struct flight_requ
     }
     if (flight->head.count == 0 || lane->repeat.count > 0) {
         return true;
+    }
+    if (lane->backlog.is_leaving && !flight->has_write &&
+        flight->requests[flight->head.count - 1].mode.of_exec != 0) {
+        return true; /* only a whole transaction can get errors, and keep its connection */
     }
     if (lane->backlog.is_leaving && (flight->has_write || (request->traits & REQUEST_WRITES) != 0)) {
         return backlog_lets_gather(lane, flight->unanswered_bytes + size, lowest_number_beside(lane));
@@ -305,14 +321,15 @@ static struct awaited find_awaited(const struct gateway *gateway)
 /* What stays in front of a place in the line. */
 struct ahead {
     struct awaited first;
-    struct footprint_sum *flights, *backlogs; /* NULL: there are none */
+    struct footprint_sum *flights; /* NULL: there are none */
+    uint64_t backlog_number;       /* at which the first backlog begins */
 };
 
 static bool has_to_wait(struct gateway_lane *lane, const struct ahead *ahead)
 {
     const struct awaited *first = &ahead->first;
     const uint64_t number = lane->order.number;
-    if (ahead->flights == NULL && ahead->backlogs == NULL && first->by_messages >= number) {
+    if (ahead->flights == NULL && ahead->backlog_number > number && first->by_messages >= number) {
         return false;
     }
     const struct footprint *own = footprint_of(lane);
@@ -320,15 +337,8 @@ static bool has_to_wait(struct gateway_lane *lane, const struct ahead *ahead)
            (footprint_writes(own) && first->by_writes < number) ||
            (footprint_may_publish(own) && first->by_messages < number) ||
            (ahead->flights != NULL && footprint_conflicts(own, ahead->flights)) ||
-           (ahead->backlogs != NULL && footprint_writes_conflict(own, ahead->backlogs));
-}
-
-static void add_to_sum(struct footprint_sum **sum, const struct footprint *footprint)
-{
-    if (*sum == NULL) {
-        *sum = allocate_zeroed(1, sizeof **sum);
-    }
-    footprint_sum_add(*sum, footprint);
+           (ahead->backlog_number <= number &&
+            footprint_follows_write(own, &lane->gateway->order.backlog_writes, ahead->backlog_number));
 }
 
 /* Scripts may push to keys that they do not declare, and blocked clients have to be back in line before that.
@@ -336,7 +346,10 @@ static void add_to_sum(struct footprint_sum **sum, const struct footprint *footp
 static void stay_ahead(struct gateway_lane *lane, struct ahead *ahead, bool is_resending)
 {
     const struct footprint *own = footprint_of(lane);
-    add_to_sum(&ahead->flights, own);
+    if (ahead->flights == NULL) {
+        ahead->flights = allocate_zeroed(1, sizeof *ahead->flights);
+    }
+    footprint_sum_add(ahead->flights, own);
     if (footprint_may_publish(own) || footprint_writes(own)) {
         ahead->first.by_unsubscribing = min_u64(ahead->first.by_unsubscribing, lane->order.number);
     }
@@ -443,9 +456,7 @@ static bool let_unsubscribe_pass(struct gateway *gateway, uint64_t number_max)
 /* Once its flight is gone, a backlog holds up only what has come after it. False: it keeps its place. */
 static bool maybe_move_back(struct gateway_lane *lane)
 {
-    const uint64_t number = is_gone(lane) && backlog_find_writes(lane) != NULL
-                                ? number_of_input(lane, (size_t)lane->flight.unanswered_bytes + 1)
-                                : 0;
+    const uint64_t number = is_gone(lane) ? backlog_find_place(lane) : 0;
     if (number <= lane->order.number) {
         return false;
     }
@@ -455,16 +466,12 @@ static bool maybe_move_back(struct gateway_lane *lane)
 
 static void keep_or_leave(struct gateway_lane *lane, struct ahead *ahead, bool is_resending)
 {
-    struct gateway_order *all = &lane->gateway->order;
-    const struct footprint *backlog = backlog_find_writes(lane);
-    if (backlog != NULL) {
-        add_to_sum(&ahead->backlogs, backlog);
+    const uint64_t number = backlog_find_place(lane);
+    if (number != 0) {
+        ahead->backlog_number = min_u64(ahead->backlog_number, number);
+        maybe_prolong_outage(lane->gateway, number);
     }
-    if (backlog != NULL && lane->order.number <= all->outage_number) {
-        all->draining_number = all->last_number;
-        all->draining_ms = lane->gateway->now_ms;
-    }
-    if (backlog == NULL && is_gone(lane)) {
+    if (number == 0 && is_gone(lane)) {
         order_leave_line(lane);
     } else if (stays_ahead(lane)) {
         stay_ahead(lane, ahead, is_resending);
@@ -475,7 +482,7 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
 {
     struct gateway_order *all = &gateway->order;
     const bool is_resending = gateway->now_ms < all->resending_until_ms;
-    struct ahead ahead = {.first = find_awaited(gateway)};
+    struct ahead ahead = {.first = find_awaited(gateway), .backlog_number = UINT64_MAX};
     struct gateway_lane *lane = TAILQ_FIRST(&all->line);
     bool has_released = false;
     for (struct gateway_lane *next; lane != NULL && flights_have_room(gateway); lane = next) {
@@ -497,7 +504,6 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
         }
     }
     free(ahead.flights);
-    free(ahead.backlogs);
     all->needs_room = lane != NULL;
     const uint64_t reached = lane != NULL ? lane->order.number : all->last_number;
     has_released |= let_unsubscribe(gateway, min_u64(reached, ahead.first.by_unsubscribing));

@@ -116,10 +116,11 @@ struct lane_backlog {
     uint32_t flights_count;   /* of the backlog, that are answered */
     uint64_t first_flight_ms; /* when the first of these was */
     bool is_leaving;          /* the first request of its flight has kept its place */
-    bool is_listed, is_described;
+    bool is_listed, has_cursor;
     bool has_blocked; /* the cursor stands behind a blocking command */
     struct input_cursor cursor;
-    struct footprint footprint; /* of the input before the cursor */
+    struct footprint footprint; /* of the transaction that is open at the cursor */
+    uint64_t write_number;      /* of the last write before the cursor */
     TAILQ_ENTRY(gateway_lane) of_backlogged;
 };
 

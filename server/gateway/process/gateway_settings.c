@@ -54,7 +54,8 @@ static const struct setting ROWS[] = {
         "library's timeout. Not set: commands wait."),
     ROW("library-timeouts", SETTING_CHOICE, AT(gateway.has_raised_timeouts), "default", 0, 0, TIMEOUT_CHOICES,
         "default|raised",
-        "Whether GLIDE, redis-rs, StackExchange.Redis and Redisson have their default timeouts. raised: the "
+        "Whether GLIDE, redis-rs, StackExchange.Redis, Lettuce and Redisson have their default timeouts. "
+        "raised: the "
         "gateway lets their commands wait in an outage like all others."),
     ROW("node-timeout", SETTING_DURATION, AT(gateway.node_timeout_ms), "500ms", 200, DAY_MS, NULL, "TIME",
         "If the node that the gateway uses is silent for this long, the gateway looks for another one."),

@@ -219,3 +219,23 @@ SCENE(the_wait_for_a_backlog_counts_as_a_part_of_the_outage, with_defaults)
     cluster_run(scene->cluster, 10000);
     scene_expect_soon(scene, "LLEN jobs", ":4000\r");
 }
+
+SCENE(a_backlog_with_many_keys_holds_up_no_other_key, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *busy = cluster_connect_to_gateway(scene->gateway);
+    set_disk_time(scene, 10);
+    scene_begin_outage(scene);
+    for (int i = 0; i < 10000; i++) {
+        char line[32];
+        (void)snprintf(line, sizeof line, "INCR key:%d", i);
+        cluster_send(busy, line);
+        cluster_run(scene->cluster, 3);
+    }
+    struct cluster_client *other = scene_connect(scene, "INCR other");
+    struct cluster_client *same = scene_connect(scene, "INCR key:9999");
+    cluster_resume(scene->wire->node);
+    cluster_expect(other, ":1\r\n");
+    assert_true(gateway_numbers(scene->gateway->core)->requests_total < 1000);
+    cluster_expect(same, ":2\r\n");
+}

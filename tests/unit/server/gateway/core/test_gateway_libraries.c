@@ -120,6 +120,36 @@ SCENE(a_pop_that_waits_at_a_node_without_a_leader_never_begins, of_three_with_de
     scene_expect_soon(scene, "LLEN jobs", ":1");
 }
 
+SCENE(a_pop_that_comes_behind_the_requests_of_an_outage_is_overdue_too, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *glide = connect_as(scene, "Glide");
+    cluster_tell_leader(scene->cluster, "RPUSH jobs a", ":1");
+    scene->cluster->disk_ms_min = scene->cluster->disk_ms_max = 100;
+    scene_begin_outage(scene);
+    scene_send(glide,
+               "INCR n\r\nSELECT 0\r\nINCR n\r\nCLIENT SETNAME a\r\nINCR n\r\nCLIENT SETNAME b\r\nINCR n");
+    cluster_resume(scene->wire->node);
+    cluster_expect(glide, ":1\r\n+OK\r\n");
+    scene_ask(glide, "LPOP jobs", ":2\r\n+OK\r\n:3\r\n+OK\r\n:4\r\n" TRYAGAIN);
+}
+
+SCENE(a_pop_of_lettuce_behind_a_write_in_flight_has_a_minute, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *lettuce = connect_as(scene, "Lettuce(spring-data-redis)");
+    cluster_tell_leader(scene->cluster, "RPUSH jobs a b", ":2");
+    scene->wire->loses_replies = true;
+    scene_send(lettuce, "INCR n");
+    scene_begin_outage(scene);
+    scene_send(lettuce, "LPOP jobs");
+    cluster_run(scene->cluster, 2000);
+    scene_send(lettuce, "LPOP jobs");
+    cluster_run(scene->cluster, 58000);
+    cluster_resume(scene->wire->node);
+    cluster_expect(lettuce, ":1\r\n" TRYAGAIN "$1\r\na\r\n");
+}
+
 SCENE(a_slow_pop_without_an_outage_is_not_overdue, with_defaults)
 {
     const struct gateway_scene *scene = *state;
@@ -193,6 +223,20 @@ SCENE(one_heartbeat_shows_the_whole_pool, with_defaults)
     cluster_expect_prefix(other, ":");
     scene_expect_soon(scene, "GET n", "$1\r\n2");
     assert_int_equal(count_overdue(scene), 2);
+}
+
+SCENE(a_transaction_behind_another_request_gets_errors_and_keeps_its_connection, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    struct cluster_client *redisson = greet_and_ping(scene, 30000);
+    cluster_run(scene->cluster, 1000);
+    scene_begin_outage(scene);
+    scene_send(redisson, "PING");
+    (void)scene_connect(scene, "INCR other");
+    scene_send(redisson, "MULTI\r\nINCR n");
+    scene_ask(redisson, "EXEC", DOWN DOWN DOWN DOWN);
+    cluster_resume(scene->wire->node);
+    scene_ask(redisson, "INCR n", ":1\r\n");
 }
 
 SCENE(a_health_check_is_no_heartbeat, with_defaults)
