@@ -197,8 +197,9 @@ static void expire(struct replica *replica)
         if (due_ms <= replica->now_ms) {
             forwarded->requester.client = NULL;
             replica->requesters->leave_unknown(replica, requester, forwarded->is_read, forwarded->encoded);
-            /* The commands of a gateway must leave no gap. The log refuses them once it has moved on. */
-            if (forwarded->is_script || command_codec_mark(forwarded->encoded).gateway == 0) {
+            /* Those of a gateway's client are due together, so they leave no gap (late_writes.h). */
+            if (forwarded->is_script ||
+                (command_codec_mark(forwarded->encoded).flags & LANE_MARK_PUTS_BACK) == 0) {
                 keep_only_place(replica, forwarded);
             }
         } else {

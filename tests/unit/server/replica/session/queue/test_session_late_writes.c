@@ -363,3 +363,23 @@ TEST(a_gateway_is_served_by_a_node_that_freezes_again_and_again)
     assert_string_equal(cluster_received(client), ":1\r\n");
     cluster_destroy(cluster);
 }
+
+TEST(a_lost_write_of_a_gateway_that_has_closed_is_not_sent_again)
+{
+    struct cluster *cluster = create_led(3, 18);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    struct cluster_gateway *gateway = start_gateway(node);
+    struct cluster_client *client = connect_as(gateway, "gone");
+    cluster_cut(cluster, node->id, cluster_find_leader(cluster)->id);
+    cluster_send(client, "INCR n\r\nGET n\r\nINCR n");
+    cluster_run(cluster, 100);
+    gateway->attached->holds_requests = true; /* so the gateway attaches nowhere else for now */
+    cluster_disconnect(gateway->attached->far);
+    cluster_run(cluster, 10);
+    cluster_heal(cluster);
+    cluster_run(cluster, 1000);
+    cluster_tell_leader(cluster, "EXISTS n", ":0");
+    gateway->attached->is_cut = true; /* its client has stayed, and loses nothing */
+    cluster_expect(client, ":1\r\n$1\r\n1\r\n:2\r\n");
+    cluster_destroy(cluster);
+}
