@@ -2,8 +2,8 @@
  * random, and what was sent on them may still arrive later.
  *
  * The first one closes its subscribers at a failover. The second one keeps them, and in a run with large
- * writes its node uploads what is not small. These two never close a connection that waits. The third one does,
- * and serves only the clients of sim_libraries.h.
+ * writes its node uploads what is not small. These two never close a connection that waits. The third one
+ * does, and serves only the clients of sim_libraries.h.
  */
 #ifndef SIM_GATEWAY_H
 #define SIM_GATEWAY_H

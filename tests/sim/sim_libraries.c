@@ -426,7 +426,10 @@ void sim_libraries_start(struct sim *sim)
                                           .never_tracks = true,
                                           .database = SIM_OWN_DATABASE};
         *it = (struct client){
-            .all = all, .habit = &HABITS[i], .caller = {sim, &all->random, &functions, wishes, it}};
+            .all = all,
+            .habit = &HABITS[i],
+            .caller = {
+                .sim = sim, .random = &all->random, .functions = &functions, .wishes = wishes, .owner = it}};
         sim_after(sim, 1 + below(it, PAUSE_US), on_timer, it, 0);
     }
 }

@@ -11,7 +11,7 @@
  *   What a closed connection had not sent never runs.
  * - Any other connection is closed when its time is over. So is a subscriber, together with its worker.
  *
- * With `outage-timeout`, a call gets an error when its time is over, and the last two rules do not hold.
+ * With `outage-timeout`, a call gets an error when its time is over. Closes are not judged then.
  */
 #ifndef SIM_OUTAGE_RULES_H
 #define SIM_OUTAGE_RULES_H
