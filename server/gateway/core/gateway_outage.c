@@ -67,14 +67,13 @@ static const struct waiting_requests *survey(struct gateway_lane *lane)
             const uint64_t due_ms = arrival_ms + min_u64(wait_ms, UINT64_MAX - arrival_ms);
             own->due_ms = own->due_ms == 0 ? due_ms : min_u64(own->due_ms, due_ms);
         }
-        own->has_split_transaction |=
-            (traits & (REQUEST_IS_QUEUED | REQUEST_IS_EXEC)) != 0 && arrival_ms != own->last_ms;
-        own->last_ms = arrival_ms;
+        own->has_transaction |= own->cursor.mode.of_exec != 0;
     }
     return own;
 }
 
-/* After a close, Lettuce sends the rest of a transaction without its MULTI, and ioredis without its WATCH. */
+/* After a close, Lettuce sends the rest of a transaction without its MULTI, and ioredis without its WATCH.
+ * RQ marks its job as failed. */
 static bool has_waited_too_long(struct gateway_lane *lane)
 {
     const struct gateway *gateway = lane->gateway;
@@ -89,8 +88,7 @@ static bool has_waited_too_long(struct gateway_lane *lane)
     }
     const struct waiting_requests *waiting = survey(lane);
     return !is_in_transaction(lane) && waiting->due_ms != 0 &&
-           (blocks || gateway->now_ms >= waiting->due_ms) && waiting->cursor.mode.of_exec == 0 &&
-           !waiting->has_split_transaction;
+           (blocks || gateway->now_ms >= waiting->due_ms) && !waiting->has_transaction;
 }
 
 static void maybe_send_away(struct gateway_lane *lane)

@@ -128,9 +128,8 @@ struct lane_backlog {
 struct waiting_requests {
     uint64_t begin;
     struct input_cursor cursor;
-    uint64_t due_ms;            /* when one of its writes has waited too long; 0: it has none */
-    uint64_t last_ms;           /* when its last request came */
-    bool has_split_transaction; /* which did not come at once */
+    uint64_t due_ms; /* when one of its writes has waited too long; 0: it has none */
+    bool has_transaction;
 };
 
 /* See gateway_libraries.c. */

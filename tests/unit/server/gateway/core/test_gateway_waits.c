@@ -44,17 +44,15 @@ SCENE(reads_have_no_limit_and_unsent_writes_have_a_minute, with_defaults)
     struct cluster_client *reader = scene_connect(scene, "GET n"),
                           *follower = scene_connect(scene, "XREAD BLOCK 100 STREAMS x 0"),
                           *writer = scene_connect(scene, "INCR n"), *both = scene_connect(scene, "GET n"),
-                          *later = scene_connect(scene, "GET n"),
-                          *whole = scene_connect(scene, "MULTI\r\nINCR n\r\nEXEC");
+                          *later = scene_connect(scene, "GET n");
     scene_send(reader, "PING\r\nEXISTS n");
     scene_send(both, "INCR n");
     cluster_run(scene->cluster, 59000);
-    assert_false(writer->ended_by_node || both->ended_by_node || whole->ended_by_node);
+    assert_false(writer->ended_by_node || both->ended_by_node);
     scene_send(later, "INCR late");
     cluster_run(scene->cluster, 11000);
     expect_close(writer);
     expect_close(both);
-    expect_close(whole);
     cluster_resume(scene->wire->node);
     cluster_expect(reader, "$-1\r\n+PONG\r\n:0\r\n");
     cluster_expect(follower, "*-1\r\n");
@@ -69,6 +67,7 @@ SCENE(no_connection_is_closed_within_a_transaction, with_defaults)
                           *slow_watcher = scene_connect(scene, "WATCH w");
     scene_begin_outage(scene);
     struct cluster_client *early = scene_connect(scene, "MULTI"), *behind = scene_connect(scene, "GET x");
+    struct cluster_client *whole = scene_connect(scene, "MULTI\r\nINCR e\r\nEXEC");
     scene_send(inside, "INCR a");
     scene_send(early, "INCR b");
     scene_send(watcher, "INCR c");
@@ -80,6 +79,7 @@ SCENE(no_connection_is_closed_within_a_transaction, with_defaults)
     scene_ask(inside, "EXEC", "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
     scene_ask(early, "EXEC", "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
     scene_ask(slow_watcher, "DISCARD", "+OK\r\n$-1\r\n+OK\r\n+OK\r\n");
+    cluster_expect(whole, "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
     cluster_expect(watcher, "+OK\r\n:1\r\n");
     cluster_expect(behind, "$-1\r\n+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
 }
