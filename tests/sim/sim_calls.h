@@ -10,7 +10,7 @@
 
 #include "sim_connection.h"
 
-enum { SIM_CALLS_MAX = 1500, SIM_CALL_TEXT_BYTES = 96, SIM_CALL_KEYS = 2 };
+enum { SIM_CALLS_MAX = 1500, SIM_CALL_TEXT_BYTES = 96, SIM_CALL_KEYS = 2, SIM_CALL_TRIPS = 4 };
 
 /* What could keep a node from beginning a write. */
 struct sim_standing {
@@ -44,10 +44,10 @@ struct sim_call {
     bool is_given_up;                  /* and the gateway can know that */
     uint64_t told_us;                  /* when the gateway had to tell its node of that; 0: not yet */
     bool keeps_place;                  /* it has met an outage, or waits behind a stalled call */
-    bool may_be_sliced;                /* in a long backlog, whose order is kept only roughly */
-    bool has_timed_out;                /* by outage-timeout */
-    bool must_stay;                    /* it must not leave any more */
-    const struct sim_call *passed_by;  /* a later write to its key has left before it */
+    uint64_t slice_us;  /* in a long backlog, a write that came so soon after it may pass it; else 0 */
+    bool has_timed_out; /* by outage-timeout */
+    bool must_stay;     /* it must not leave any more */
+    const struct sim_call *passed_by; /* a later write to its key has left before it */
 };
 
 /* A connection. */
@@ -56,11 +56,12 @@ struct sim_call_line {
     struct sim_connection *connection;
     struct sim_call *first_open, *last; /* the gateway has answered those before the first */
     uint64_t calls_count, opened_us;
-    uint64_t passed_count; /* replies, as of the last turn */
-    uint64_t passed_us;    /* the same */
-    uint64_t idle_us;      /* the last turn in which no call waited */
-    uint64_t timeout_us;   /* of its library, if the gateway's table has that; else 0 */
-    bool needs_proof;      /* that library also has connections that never give up */
+    uint64_t passed_count;             /* replies, as of the last turn */
+    uint64_t passed_us;                /* the same */
+    uint64_t idle_us;                  /* the last turn in which no call waited */
+    uint64_t trips_us[SIM_CALL_TRIPS]; /* how long its last replies took */
+    uint64_t timeout_us;               /* of its library, if the gateway's table has that; else 0 */
+    bool needs_proof;                  /* that library also has connections that never give up */
     bool may_be_proven, is_proven;
     bool is_subscriber, has_subscribed;
     bool has_left, may_have_given_up;

@@ -31,12 +31,18 @@ static const struct habit {
     uint64_t timeout_ms; /* in the gateway's table */
     bool needs_proof;
 } HABITS[] = {
-    {MIXES, 6, "ioredis", 0, false},     {READS, 3, NULL, 0, false},
-    {TRANSACTS, 3, "Lettuce", 0, false}, {LEAVES, 1, "redis-py", 0, false},
-    {LEAVES, 3, NULL, 0, false},         {FORGETS, 1, NULL, 0, false},
-    {MIXES, 10, "GlideJS", 250, false},  {MIXES, 10, "redis-rs", 500, true},
-    {MIXES, 1, "redis-rs", 500, true},   {MIXES, 6, "SE.Redis", 5000, false},
-    {SUBSCRIBES, 1, NULL, 0, false},     {WORKS, 1, NULL, 0, false}, /* behind its subscriber */
+    {MIXES, 6, "ioredis", 0, false},
+    {READS, 3, NULL, 0, false},
+    {TRANSACTS, 3, "node-redis", 0, false},
+    {LEAVES, 1, "redis-py", 0, false},
+    {LEAVES, 3, NULL, 0, false},
+    {FORGETS, 1, NULL, 0, false},
+    {MIXES, 10, "GlideJS", 250, false},
+    {MIXES, 10, "redis-rs", 500, true},
+    {MIXES, 1, "redis-rs", 500, true},
+    {MIXES, 6, "SE.Redis", 5000, false},
+    {SUBSCRIBES, 1, NULL, 0, false},
+    {WORKS, 1, NULL, 0, false}, /* behind its subscriber */
 };
 enum { CLIENTS = sizeof HABITS / sizeof *HABITS };
 

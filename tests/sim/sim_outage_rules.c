@@ -16,6 +16,7 @@ enum {
     STALLED_US = 200000,
     EXACT_US = 250000,
     SLICE_US = 200000,
+    SLICE_TRIPS = 4,
     PROOF_US = 250000,
     SUBSCRIBER_US_MIN = 10000000,
     SUBSCRIBER_US_MAX = 13000000,
@@ -62,6 +63,15 @@ static uint64_t first_sent_us(const struct sim_call_line *line)
 {
     return line->passed_count < line->connection->greetings_count ? line->opened_us
                                                                   : line->first_open->arrived_us;
+}
+
+static uint64_t round_trip_us(const struct sim_call_line *line)
+{
+    uint64_t longest_us = 0;
+    for (uint32_t i = 0; i < SIM_CALL_TRIPS; i++) {
+        longest_us = max_u64(longest_us, line->trips_us[i]);
+    }
+    return longest_us;
 }
 
 static void forbid(struct sim_call *call, const char *why)
@@ -156,7 +166,9 @@ static void follow_call(const struct sim_calls *calls, struct sim_call *call, bo
     const struct sim_call_line *line = call->line;
     const uint64_t now_us = calls->sim->now_us;
     call->keeps_place |= !is_ready;
-    call->may_be_sliced |= now_us + GRAIN_US >= max_u64(line->idle_us, calls->unready_us) + EXACT_US;
+    if (now_us + GRAIN_US >= max_u64(line->idle_us, calls->unready_us) + EXACT_US) {
+        call->slice_us = max_u64(max_u64(call->slice_us, SLICE_US), SLICE_TRIPS * round_trip_us(line));
+    }
     call->is_given_up |= !is_ready && may_be_refused(call) && (line->is_proven || !line->needs_proof) &&
                          now_us >= overdue_us(call) + GRAIN_US;
     if (call->is_given_up && writes(call)) {
@@ -183,7 +195,8 @@ static void look_for_stall(const struct sim_calls *calls, const struct sim_call_
     const struct sim_call *first = line->first_open;
     const uint64_t now_us = calls->sim->now_us;
     const uint64_t since_us = max_u64(max_u64(first->left_us, line->passed_us), calls->unready_us);
-    if (first->keeps_place || !is_in_flight(calls, first) || now_us < since_us + STALLED_US + TICK_US) {
+    if (first->keeps_place || !is_in_flight(calls, first) ||
+        now_us < since_us + STALLED_US + round_trip_us(line) + TICK_US) {
         return;
     }
     for (struct sim_call *call = line->first_open;
@@ -208,7 +221,7 @@ static void note_passed(const struct sim_calls *calls, const struct sim_call *la
                 break;
             }
             const bool is_in_slice =
-                call->may_be_sliced && later->arrived_us < call->arrived_us + SLICE_US + GRAIN_US;
+                call->slice_us != 0 && later->arrived_us < call->arrived_us + call->slice_us + GRAIN_US;
             if (call->kind == CALL_WRITE && !call->is_queued && call->key == later->key && !is_in_slice &&
                 call->keeps_place && !is_in_flight(calls, call) && !is_slow(calls, line)) {
                 call->passed_by = later;
@@ -284,7 +297,7 @@ static struct waiting find_waiting(const struct sim_calls *calls, const struct s
     {
         found.has_write_in_flight |= writes(call) && !call->can_go_back && is_in_flight(calls, call);
         if (found.first_write_us == 0 && writes(call) && !may_be_refused(call)) {
-            found.first_write_us = call->arrived_us;
+            found.first_write_us = call->arrived_us + call->blocks_us;
         }
         found.has_transaction |= call->is_in_transaction;
         found.has_only_reads &= call->kind == CALL_READ;
@@ -387,12 +400,18 @@ static void follow_replies(const struct sim_calls *calls, struct sim_call_line *
         look_for_proof(line);
     }
     if (line->passed_count < line->connection->passed_count) {
+        if (line->passed_count < line->connection->greetings_count) {
+            line->trips_us[line->passed_count % SIM_CALL_TRIPS] = calls->sim->now_us - line->opened_us;
+        }
         line->passed_count = line->connection->passed_count;
         line->passed_us = line->connection->sim->now_us;
     }
     while (line->first_open != NULL && line->first_open->number < line->passed_count) {
-        line->first_open->has_timed_out = has_timed_out;
-        line->first_open = line->first_open->next;
+        struct sim_call *call = line->first_open;
+        call->has_timed_out = has_timed_out;
+        line->trips_us[call->number % SIM_CALL_TRIPS] =
+            calls->sim->now_us - max_u64(call->left_us, call->arrived_us);
+        line->first_open = call->next;
     }
 }
 
