@@ -301,7 +301,10 @@ static void serve_clients(struct sim_gateway *gateway)
     if (gateway->sim->now_us >= gateway->heard_us + SILENT_US) {
         gateway->silent_us = gateway->sim->now_us;
     }
-    const uint64_t troubled_us = max_u64(gateway->silent_us, sim_gateway_unready_us(gateway)) + GRAIN_US;
+    /* The wait behind the commands of an outage is a part of it. */
+    const uint64_t outage_us =
+        max_u64(sim_gateway_unready_us(gateway), gateway->core->order.draining_ms * 1000);
+    const uint64_t troubled_us = max_u64(gateway->silent_us, outage_us) + GRAIN_US;
     for (struct sim_connection **at = &gateway->clients, *connection; (connection = *at) != NULL;) {
         if (connection->lane == NULL) {
             *at = connection->next_live;
