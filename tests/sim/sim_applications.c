@@ -289,8 +289,9 @@ static void on_end(void *owner)
 void sim_applications_start(struct sim *sim)
 {
     static const struct sim_caller_functions functions = {on_answer, on_end};
+    /* On the host of a subscriber, a long outage would close them as its workers. */
     static const struct sim_wishes wishes = {
-        .way = SIM_WAY_GATEWAY, .takes_any_gateway = true, .database = SIM_OWN_DATABASE};
+        .way = SIM_WAY_GATEWAY, .host = "10.0.0.3", .takes_any_gateway = true, .database = SIM_OWN_DATABASE};
     if (sim->knobs.gateway_clients == 0) {
         return;
     }
