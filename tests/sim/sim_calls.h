@@ -59,6 +59,7 @@ struct sim_call_line {
     uint64_t passed_count;             /* replies, as of the last turn */
     uint64_t passed_us;                /* the same */
     uint64_t idle_us;                  /* the last turn in which no call waited */
+    uint64_t idle_count;               /* replies until then */
     uint64_t trips_us[SIM_CALL_TRIPS]; /* how long its last replies took */
     uint64_t timeout_us;               /* of its library, if the gateway's table has that; else 0 */
     bool needs_proof;                  /* that library also has connections that never give up */

@@ -15,6 +15,7 @@ enum {
     GIVES_UP_US = 50000,
     STALLED_US = 200000,
     EXACT_US = 250000,
+    EXACT_TRIPS = 16,
     SLICE_US = 200000,
     SLICE_TRIPS = 4,
     PROOF_US = 250000,
@@ -166,7 +167,8 @@ static void follow_call(const struct sim_calls *calls, struct sim_call *call, bo
     const struct sim_call_line *line = call->line;
     const uint64_t now_us = calls->sim->now_us;
     call->keeps_place |= !is_ready;
-    if (now_us + GRAIN_US >= max_u64(line->idle_us, calls->unready_us) + EXACT_US) {
+    if (now_us + GRAIN_US >= max_u64(line->idle_us, calls->unready_us) + EXACT_US ||
+        line->passed_count >= line->idle_count + EXACT_TRIPS) {
         call->slice_us = max_u64(max_u64(call->slice_us, SLICE_US), SLICE_TRIPS * round_trip_us(line));
     }
     call->is_given_up |= !is_ready && may_be_refused(call) && (line->is_proven || !line->needs_proof) &&
@@ -431,6 +433,7 @@ void sim_outage_rules_on_turn(void *owner, bool is_ready)
         }
         if (!waits(line)) {
             line->idle_us = calls->sim->now_us;
+            line->idle_count = line->passed_count;
         } else if (connection->lane != NULL) {
             look_for_stall(calls, line);
         }
