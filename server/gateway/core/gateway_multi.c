@@ -28,28 +28,6 @@ static bool is_logged_in(const struct gateway_lane *lane)
     return lane->has_logged_in || (lane->gateway->id != 0 && !lane->gateway->has_asked_for_login);
 }
 
-/* ---- the early reply ---- */
-
-void multi_maybe_answer(struct gateway_lane *lane)
-{
-    const struct flight *flight = &lane->flight;
-    if (lane->gateway->numbers.is_ready || lane->has_answered_multi || !flight_is_on(flight) ||
-        flight_restores(flight) || flight->answered_count > 0 || flight->exec_due_ms != 0 ||
-        lane->whole_bytes > 0 || lane->mode.of_exec != 0 || own_messages_are_awaited(lane) ||
-        !is_logged_in(lane) || !awaits_ok(lane, &flight->requests[0])) {
-        return;
-    }
-    for (uint32_t i = 0; i < flight->head.count; i++) {
-        if (flight->requests[i].mode.of_exec == 0) {
-            return; /* the first request is no MULTI, or its EXEC has come with it */
-        }
-    }
-    lane->has_answered_multi = true;
-    byte_buffer_append(&lane->output, "+OK\r\n", sizeof "+OK\r\n" - 1);
-}
-
-/* ---- a MULTI that has waited ---- */
-
 /* Searches the lane's input behind a MULTI, from *at on, and moves *at to where a later search may go on. */
 static bool finds_exec(struct gateway_lane *lane, size_t *at)
 {
@@ -65,6 +43,52 @@ static bool finds_exec(struct gateway_lane *lane, size_t *at)
     }
     return false;
 }
+
+/* ---- the early reply ---- */
+
+static bool flight_opens_multi(const struct gateway_lane *lane)
+{
+    const struct flight *flight = &lane->flight;
+    if (flight->answered_count > 0 || flight->exec_due_ms != 0 || lane->whole_bytes > 0 ||
+        !awaits_ok(lane, &flight->requests[0])) {
+        return false;
+    }
+    for (uint32_t i = 0; i < flight->head.count; i++) {
+        if (flight->requests[i].mode.of_exec == 0) {
+            return false; /* the first request is no MULTI, or its EXEC has come with it */
+        }
+    }
+    return true;
+}
+
+/* The same while its connection is restored. One that has waited in an earlier outage may be given up. */
+static bool input_opens_multi(struct gateway_lane *lane)
+{
+    const struct input_cursor begin = input_begin(lane);
+    struct input_cursor cursor = begin;
+    unsigned traits;
+    if (lane->puts_back || !input_next(lane, &cursor, &(struct command_call){0}, &traits) ||
+        cursor.mode.of_exec == 0) {
+        return false;
+    }
+    size_t end = cursor.at - begin.at;
+    return !order_has_seen_outage(lane, end) && !finds_exec(lane, &end) &&
+           awaits_ok(lane, &(struct flight_request){.traits = lane->state.is_silent ? REQUEST_IS_SILENT
+                                                                                    : (uint16_t)traits});
+}
+
+void multi_maybe_answer(struct gateway_lane *lane)
+{
+    if (lane->gateway->numbers.is_ready || lane->has_answered_multi || !flight_is_on(&lane->flight) ||
+        lane->mode.of_exec != 0 || own_messages_are_awaited(lane) || !is_logged_in(lane) ||
+        !(flight_restores(&lane->flight) ? input_opens_multi(lane) : flight_opens_multi(lane))) {
+        return;
+    }
+    lane->has_answered_multi = true;
+    byte_buffer_append(&lane->output, "+OK\r\n", sizeof "+OK\r\n" - 1);
+}
+
+/* ---- a MULTI that has waited ---- */
 
 bool multi_has_to_wait(struct gateway_lane *lane, const struct flight_request *request)
 {

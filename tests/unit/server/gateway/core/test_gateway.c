@@ -282,6 +282,20 @@ CASE(a_connection_closes_if_the_next_node_refuses_its_open_multi)
     assert_true(gateway_client_is_over(scene->clients[FIRST]));
 }
 
+CASE(a_multi_gets_its_early_reply_also_while_its_connection_is_restored)
+{
+    struct scene *scene = *state;
+    ask(scene, FIRST, "AUTH secret\n");
+    answer(scene, FIRST, "+OK\r\n.");
+    expect(scene, FIRST, "+OK");
+    fail_over(scene, GATEWAY_LEVEL);
+    ask(scene, FIRST, "MULTI\n");
+    assert_null(strstr(sent(scene), "MULTI"));
+    pass_time(scene, 10000);
+    expect(scene, FIRST, "+OK");
+    assert_false(gateway_client_is_over(scene->clients[FIRST]));
+}
+
 CASE(a_multi_whose_reply_has_come_without_its_note_gets_no_second_one)
 {
     struct scene *scene = *state;
