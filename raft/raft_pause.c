@@ -68,6 +68,6 @@ struct raft_entry_id raft_pause_on_answer(struct raft *raft, const struct raft_m
     if (!pause->is_wary || answer->reject || answer->round != pause->question) {
         return none;
     }
-    end_wariness(pause);
+    pause->is_wary = false; /* it remembers the lost entry, whose next copy may bring the next pause */
     return lost.term == answer->term && !raft_log_holds(&raft->log, lost) ? lost : none;
 }

@@ -194,3 +194,15 @@ TEST(a_node_whose_every_turn_is_a_pause_catches_up)
     }
     fixture_destroy(&f);
 }
+
+/* Only the turn that takes a large entry is long. So each answer comes in time, and the next pause follows.
+ * */
+TEST(a_node_that_pauses_for_each_copy_of_an_entry_catches_up)
+{
+    struct fixture f = wake_follower();
+    assert_int_equal(offer(&f, LAST), 0);
+    answer(&f, question_of(&f), true);
+    stand_still(&f);
+    assert_int_equal(offer(&f, LAST), 3);
+    fixture_destroy(&f);
+}
