@@ -20,7 +20,7 @@ enum { GATEWAY_LOCKOUT_LOGIN = 1, GATEWAY_LOCKOUT_CONNECTION = 2 };
 
 /* The byte of FRAME_HANG_UP: the application has waited in an outage, or at a silent node, before it left.
  * Then no further write of its lane begins, even one that was sent before this frame. Each is answered with
- * -CLUSTERDOWN. If one has left the node and is not decided soon, the node closes the gateway's connection.
+ * -CLUSTERDOWN. If one has left the node and is not decided yet, the node closes the gateway's connection.
  * Flights with FLIGHT_PUTS_BACK still run. Nodes before 0.8.0 skip the byte. */
 enum { HANG_UP_HAS_GIVEN_UP = 1 };
 

@@ -265,13 +265,17 @@ bool socket_has_hung_up(int file)
     return poll(&(struct pollfd){.fd = file, .events = POLLRDHUP}, 1, 0) > 0;
 }
 
-/* The end carries an ACK, and no data. But if we have sent something since, the last ACK may be for that. */
+/* The end carries an ACK, and no data. But if we have sent something since, or less than a round trip before,
+ * the last ACK may be for that. And while output waits for room at the other side, each probe of the kernel
+ * gets one. */
 uint64_t socket_silence_before_end_ms(int file)
 {
     struct tcp_info info = {0};
+    int output_bytes = 0;
 
-    if (getsockopt(file, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info}) != 0 ||
-        info.tcpi_last_data_sent < info.tcpi_last_data_recv ||
+    if (ioctl(file, TIOCOUTQ, &output_bytes) != 0 || output_bytes > 0 ||
+        getsockopt(file, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info}) != 0 ||
+        info.tcpi_last_data_sent < info.tcpi_last_data_recv + info.tcpi_rtt / 1000 ||
         info.tcpi_last_data_recv < info.tcpi_last_ack_recv) {
         return 0;
     }

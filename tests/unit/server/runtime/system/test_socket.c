@@ -68,3 +68,16 @@ TEST(the_acknowledgement_of_a_late_reply_is_not_taken_for_the_end)
     assert_int_equal(send(pair.server, "+OK\r\n", 5, 0), 5);
     assert_int_equal(look_later(pair), 0);
 }
+
+/* The kernel asks again and again whether the client has room, and each answer is an ACK. */
+TEST(a_client_that_has_not_read_its_replies_yet_has_not_waited)
+{
+    static const char REPLY[1024 * 1024];
+    const struct pair pair = send_request();
+    assert_true(send(pair.server, REPLY, sizeof REPLY, MSG_DONTWAIT) > 0);
+    (void)poll(NULL, 0, 3 * WAIT_MS); /* until the client's kernel takes no more */
+    assert_int_equal(send(pair.client, "INCR n\r\n", 8, MSG_MORE), 8);
+    assert_int_equal(shutdown(pair.client, SHUT_WR), 0);
+    (void)poll(NULL, 0, 8 * WAIT_MS);
+    assert_int_equal(look_later(pair), 0);
+}
