@@ -58,6 +58,13 @@ static bool reason_is_named(enum wait_reason reason)
            reason == WAIT_ROOM || reason == WAIT_EVICTION || reason == WAIT_MESSAGES;
 }
 
+static bool waits_for_stored_users(const struct replica_client *client)
+{
+    const struct replica *replica = client->replica;
+    return client->waits_for == WAIT_USERS_BRIEFLY && replica->map != NULL &&
+           map_get_meta(replica->map)->applied_index < replica->started_commit;
+}
+
 static bool wait_is_named(const struct sim_waits *waits, const struct sim_node *node,
                           const struct replica_client *client)
 {
@@ -65,7 +72,8 @@ static bool wait_is_named(const struct sim_waits *waits, const struct sim_node *
     const struct slot *slot = client_slot(client, client->first_slot);
     return client->wait != NULL || slot->ticket != 0 || slot->state == SLOT_STREAMING ||
            slot->state == SLOT_DELAYED ||
-           (slot->state == SLOT_QUEUED && reason_is_named(client->waits_for)) ||
+           (slot->state == SLOT_QUEUED &&
+            (reason_is_named(client->waits_for) || waits_for_stored_users(client))) ||
            replica_is_repairing(replica) || replica->now_ms < replica->batches->large_entries_until_ms ||
            waits_for_scripts(waits, node);
 }
