@@ -232,8 +232,8 @@ CASE(after_a_minute_only_a_write_that_was_never_sent_closes_its_connection)
     pass_time(scene, MINUTE_MS - TURN_MS);
     assert_false(gateway_client_is_over(scene->clients[THIRD]));
     pass_time(scene, 1000);
-    for (uint16_t i = 0; i <= THIRD; i++) {
-        expect(scene, i, "");
+    for (int i = 0; i <= THIRD; i++) {
+        expect(scene, (uint16_t)i, "");
         assert_int_equal(gateway_client_is_over(scene->clients[i]), i == THIRD);
     }
 
