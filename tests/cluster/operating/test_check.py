@@ -116,7 +116,7 @@ def test_mixed_releases():
     with Cluster(3, STEADY, start=False) as cluster:
         cluster.node(3).binary = earlier.released(earlier.LAST_RELEASE)
         cluster.start()
-        expect(cluster, {("mixed-releases", None)})
+        expect(cluster, {("mixed-releases", None), ("setting-differs", None)})  # the default of pops-in-doubt
 
 
 @pytest.mark.parametrize("state, code", [("TIME_OK", 0), ("TIME_ERROR", 1)])
