@@ -82,6 +82,7 @@ def rest() -> list[Job]:
         simulate("a cluster that is slow to fill its cache", "1799436750226:1", "blackout_ms=0"),
         simulate("long replies while an entry is applied in slices", "1799444253683:1"),
         simulate("a login at a node that replays its log", "1799523175267:1"),
+        simulate("a node that wakes just when its requests are looked at", "1799527440010:1", "snapshots=1 damage=1"),
         simulate("the status while writes wait", "1:12", "status_writers=4 duration_ms=20000 clients=1 think_ms=200", "--neutral"),
         simulate("two sites", "1:20", "sites=1 snapshots=1"),
         check("mutants apply and compile", "mutants/run --check"),

@@ -38,7 +38,8 @@ struct sim_waits {
     struct {
         uint64_t incarnation;
         struct waiting_list list;
-        uint64_t held_ns; /* what the node had counted for its scripts, at the last look */
+        bool has_stood_still; /* at the last look. So its clock may still show an old time */
+        uint64_t held_ns;     /* what the node had counted for its scripts, at the last look */
     } nodes[SIM_NODES_MAX];
     struct waiting_list spare;
     uint64_t scripts_us, scripts_index; /* when scripts last held up a leader, and its commit index then */
@@ -151,9 +152,11 @@ static void on_look(void *target, uint64_t unused)
         }
     }
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
-        if (sim_node_listens(sim->nodes[i])) {
+        const bool listens = sim_node_listens(sim->nodes[i]);
+        if (listens && !waits->nodes[i].has_stood_still) {
             look_at_node(waits, sim->nodes[i]);
         }
+        waits->nodes[i].has_stood_still = !listens;
     }
     sim_after(sim, LOOK_US, on_look, waits, 0);
 }
