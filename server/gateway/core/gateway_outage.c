@@ -192,7 +192,7 @@ static void time_out(struct gateway_lane *lane)
         lane_end(lane);
     }
     outage_maybe_close_subscriber(lane);
-    if (lane->puts_back || lane->is_over || lane->waiting_since_ms == 0) {
+    if (lane->puts_back || !flight_is_on(flight)) { /* if requests wait, it has one again after this turn */
         return;
     }
     const uint64_t waited_ms = gateway->now_ms - max_u64(lane->waiting_since_ms, gateway->ready_ms);
