@@ -155,7 +155,7 @@ class Verdict:
         text = "%s. Its last requests: %s" % (self.when(wire.closed_at), self.story(*wire.requests[-6:]))
         marks = [request.name for request in wire.requests if request.answered_at and (request.name == "EXEC" or not request.error)]
         marks = [name for name in marks if name in ("MULTI", "WATCH", "EXEC", "DISCARD", "UNWATCH")]
-        is_worker = any(request.name in ("BRPOP", "BLPOP") for request in waiting[:1]) and any(
+        is_worker = any(request.name in ("BRPOP", "BLPOP") for request in waiting[:1] or wire.requests[-1:]) and any(
             other.subscribes and other.closed_by == "gateway" and self.outage_at(other.closed_at) is outage for other in self.client.tap.wires)
         lasted_s = min(wire.closed_at, outage.served_at) - outage.began_at if outage else 0
         if marks[-1:] in (["MULTI"], ["WATCH"]):
