@@ -112,6 +112,13 @@ class Verdict:
             other.sent_at < min(request.sent_at, outage.served_at) - 0.5 and (other.answered_at or 0) > moment
             for other in request.wire.requests)
 
+    def has_outlasted_outage(self, request):
+        """Whether its connection was still open when the gateway could send it."""
+        if request.answered_at:
+            return not request.error
+        outage = self.outage_at(request.sent_at)
+        return bool(outage) and request.wire.closed_by == "client" and request.wire.closed_at > outage.served_at
+
     def when(self, moment):
         outage = self.outage_at(moment + 1)
         if not outage:
@@ -180,7 +187,7 @@ class Verdict:
         elif runs > 1:
             self.judge_runs("a write", runs, attempts, is_acknowledged)
         elif runs == 1 and not is_acknowledged:
-            stayed = self.client.habits and self.client.habits.stays and any(request.answered_at and not request.error for request in attempts)
+            stayed = self.client.habits and self.client.habits.stays and any(map(self.has_outlasted_outage, attempts))
             excuse = LATE_WRITE if stayed else next(filter(None, map(self.excuse, attempts)), None)
             self.note(excuse, "a write ran, though its call had failed: " + self.story(*attempts))
 
