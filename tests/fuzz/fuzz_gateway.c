@@ -155,6 +155,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                    .password = "",
                                                    .nodes_count = 1,
                                                    .node_timeout_ms = 500,
+                                                   .leave_after_ms = 700,
                                                    .outage_timeout_ms = 700,
                                                    .memory_bytes_max = 4096,
                                                    .clients_max = LANES};

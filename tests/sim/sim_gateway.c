@@ -214,7 +214,8 @@ void sim_gateway_accept(struct sim_connection *connection, const char *host)
     wake(gateway);
     connection->lane = gateway_client_open(gateway->core, &peer, connection);
     connection->passed_us = gateway->sim->now_us;
-    connection->may_get_errors = gateway->watcher.owner != NULL && gateway->core->options.close_after_ms == 0;
+    connection->may_get_errors =
+        gateway->watcher.owner != NULL && gateway->core->options.outage_timeout_ms != 0;
     connection->next_live = gateway->clients;
     gateway->clients = connection;
 }
@@ -370,17 +371,20 @@ static void start(struct sim *sim, uint32_t number, const struct sim_gateway_set
                                       .password = "",
                                       .nodes_count = sim->nodes_count,
                                       .node_timeout_ms = sim_random_between(&sim->random, 200, 600),
+                                      .leave_after_ms = GATEWAY_LEAVE_AFTER_MS,
                                       .outage_timeout_ms = OUTAGE_MS,
                                       .memory_bytes_max = UINT64_MAX,
                                       .clients_max = UINT64_MAX,
                                       .keeps_subscribers = number != FIRST};
     if (settings != NULL) {
+        options.leave_after_ms = settings->leave_after_ms;
         options.outage_timeout_ms = settings->outage_timeout_ms;
         options.close_after_ms = settings->close_after_ms;
         options.has_raised_timeouts = settings->has_raised_timeouts;
     } else if (sim->knobs.impatient_clients > 0 && sim->knobs.gateway_clients == 0) {
         /* As by default, an outage drops the writes of clients that have left. It may close workers too. */
-        options.outage_timeout_ms = options.node_timeout_ms;
+        options.leave_after_ms = options.node_timeout_ms;
+        options.outage_timeout_ms = 0;
         options.close_after_ms = OUTAGE_MS;
     }
     for (uint32_t i = 0; i < sim->nodes_count; i++) {

@@ -12,7 +12,7 @@
 
 /* Of struct gateway_options. */
 struct sim_gateway_settings {
-    uint64_t outage_timeout_ms, close_after_ms;
+    uint64_t leave_after_ms, outage_timeout_ms, close_after_ms;
     bool has_raised_timeouts;
 };
 

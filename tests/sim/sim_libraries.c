@@ -7,6 +7,7 @@
 #include "sim_outage_rules.h"
 #include "sim_workload.h"
 
+#include "gateway.h"
 #include "minimum.h"
 
 #include <stdarg.h>
@@ -20,8 +21,6 @@ enum {
     BLOCKS_MS_MAX = 1000,
     STEP_CALLS_MAX = 6,
     JOBS_MAX = 24,
-    DEFAULT_CLOSE_AFTER_MS = 60000,
-    DEFAULT_OUTAGE_MS = 2500,
 };
 
 static const struct habit {
@@ -400,17 +399,19 @@ static void start_gateway(struct sim *sim)
 {
     struct sim_libraries *all = sim->libraries;
     const bool is_hasty = sim->knobs.long_blackouts == 0 && sim_random_chance(&all->random, 600);
-    const uint64_t outage_ms = is_hasty ? sim_random_between(&all->random, 600, 1000) : DEFAULT_OUTAGE_MS;
+    const uint64_t outage_ms =
+        is_hasty ? sim_random_between(&all->random, 600, 1000) : GATEWAY_LEAVE_AFTER_MS;
     const bool gives_errors = is_hasty && sim_random_chance(&all->random, 200);
-    const uint64_t close_after_ms = gives_errors ? 0 : is_hasty ? outage_ms * 3 / 2 : DEFAULT_CLOSE_AFTER_MS;
+    const uint64_t close_after_ms = gives_errors ? 0 : is_hasty ? outage_ms * 3 / 2 : GATEWAY_CLOSE_AFTER_MS;
     all->has_raised_timeouts = sim_random_chance(&all->random, 100);
     const struct sim_gateway_watcher watcher = {&all->calls, sim_outage_rules_on_output,
                                                 sim_outage_rules_on_turn};
     all->calls.sim = sim;
     all->calls.error_after_us = gives_errors ? outage_ms * 1000 : 0;
     all->calls.close_after_us = close_after_ms * 1000;
-    all->calls.gateway = sim_gateway_start_third(
-        sim, &(struct sim_gateway_settings){outage_ms, close_after_ms, all->has_raised_timeouts}, &watcher);
+    const struct sim_gateway_settings settings = {outage_ms, gives_errors ? outage_ms : 0, close_after_ms,
+                                                  all->has_raised_timeouts};
+    all->calls.gateway = sim_gateway_start_third(sim, &settings, &watcher);
 }
 
 void sim_libraries_start(struct sim *sim)

@@ -23,9 +23,9 @@ static bool takes_job(const struct command_call *call)
            pop.destination == NULL;
 }
 
-static bool is_client(const struct command_call *call, const char *subcommand)
+bool request_is_client(const struct command_call *call, const char *subcommand)
 {
-    return call->command != NULL && call->command->opcode == OPCODE_client && call->count == 3 &&
+    return call->command != NULL && call->command->opcode == OPCODE_client && call->count > 2 &&
            command_word_is(&call->arguments[1], subcommand);
 }
 
@@ -122,8 +122,8 @@ static unsigned traits_inside(struct request_mode *mode, const struct command_ca
 uint16_t request_traits_find(struct request_mode *mode, const struct command_call *call)
 {
     const unsigned silence = mode->skips_reply ? REQUEST_IS_SILENT : 0;
-    mode->skips_reply =
-        mode->of_exec == 0 && is_client(call, "reply") && command_word_is(&call->arguments[2], "skip");
+    mode->skips_reply = mode->of_exec == 0 && request_is_client(call, "reply") && call->count == 3 &&
+                        command_word_is(&call->arguments[2], "skip");
     if (mode->of_exec != 0) {
         return (uint16_t)traits_inside(mode, call);
     }
@@ -133,8 +133,8 @@ uint16_t request_traits_find(struct request_mode *mode, const struct command_cal
     if (call->command != NULL && call->command->opcode == OPCODE_multi && call->count == 1) {
         mode->of_exec = REQUEST_IS_EXEC;
     }
-    return (uint16_t)(silence | (mode->of_exec != 0 || is_client(call, "caching") ? REQUEST_PREPARES
-                                                                                  : traits_alone(call)));
+    const bool prepares = mode->of_exec != 0 || (request_is_client(call, "caching") && call->count == 3);
+    return (uint16_t)(silence | (prepares ? REQUEST_PREPARES : traits_alone(call)));
 }
 
 bool request_traits_try_parse(struct resp_parser *parser, struct argument *bytes, struct command_call *call)

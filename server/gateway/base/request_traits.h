@@ -54,6 +54,8 @@ struct request_mode {
 /* Inside a transaction, only the node that has the connection can answer it. The others are answered by all
  * nodes (server/replica/entries/apply_marked.c). */
 bool request_needs_its_node(const struct command_call *call);
+/* It is CLIENT with this subcommand, and at least one more word. */
+bool request_is_client(const struct command_call *call, const char *subcommand);
 /* It takes an item from a list, a set or a sorted set, or is XREADGROUP. It is neither queued nor silent. */
 bool request_pops(const struct command_call *call, unsigned traits);
 /* Of a request with REQUEST_BLOCKS: how long it may wait. UINT64_MAX: for ever. 0: it will get an error. */

@@ -26,6 +26,12 @@ struct gateway_address {
 
 bool gateway_address_is(const struct gateway_address *one, const struct gateway_address *other);
 
+/* Only tests give the options other times. */
+enum {
+    GATEWAY_LEAVE_AFTER_MS = 2000, /* Redisson must get its errors by then */
+    GATEWAY_CLOSE_AFTER_MS = 60 * 1000,
+};
+
 /* Texts are borrowed. */
 struct gateway_options {
     const char *name;
@@ -33,11 +39,12 @@ struct gateway_options {
     uint8_t secret[GATEWAY_SECRET_BYTES]; /* random, and new with each start */
     uint32_t nodes_count;
     struct gateway_address nodes[GATEWAY_NODES_MAX];
-    uint64_t node_timeout_ms, outage_timeout_ms, memory_bytes_max, clients_max;
-    /* After outage_timeout_ms, commands get errors. Unless this is set: then they wait on, and a write that
-     * was never sent closes its connection after so long. See gateway_outage.c. */
-    uint64_t close_after_ms;
-    bool has_raised_timeouts; /* the applications have: see gateway_libraries.c */
+    uint64_t node_timeout_ms, memory_bytes_max, clients_max;
+    /* The times of an outage: see gateway_outage.c. */
+    uint64_t leave_after_ms;    /* the gateway leaves a node that has no leader */
+    uint64_t outage_timeout_ms; /* commands get errors. 0: they wait on, and the next time counts */
+    uint64_t close_after_ms;    /* a write that was never sent closes its connection */
+    bool has_raised_timeouts;   /* the applications have: see gateway_libraries.c */
     bool keeps_subscribers;
     bool has_certificate;              /* it may stand for the user */
     struct replaced_clusters replaced; /* that an earlier run has known */

@@ -159,12 +159,6 @@ static void remember(struct gateway_lane *lane, struct argument name)
     all->bytes += sizeof *key + name.size;
 }
 
-static bool is_client(const struct command_call *call, const char *subcommand)
-{
-    return call->command != NULL && call->command->opcode == OPCODE_client && call->count > 2 &&
-           command_word_is(&call->arguments[1], subcommand);
-}
-
 /* The state has the CLIENT TRACKING that makes a new connection like this one. Its modes follow "on". */
 void caches_note_state(struct gateway_lane *lane)
 {
@@ -182,7 +176,7 @@ void caches_note_state(struct gateway_lane *lane)
     cache->redirect_id = lane->state.redirect_id;
     rest = (struct argument){rest.bytes + lane->state.watched_bytes, rest.size - lane->state.watched_bytes};
     while (request_traits_try_parse(&lane->gateway->parser, &rest, &call)) {
-        if (is_client(&call, "tracking")) {
+        if (request_is_client(&call, "tracking")) {
             cache->is_bcast = call.count > 3 && command_word_is(&call.arguments[3], "bcast");
             cache->is_optin = call.count > 3 && command_word_is(&call.arguments[3], "optin");
             cache->is_optout = call.count > 3 && command_word_is(&call.arguments[3], "optout");
@@ -217,11 +211,11 @@ static void note_reads(struct gateway_lane *listener, struct lane_cache *tracker
     struct command_call call;
     while (request_traits_try_parse(&listener->gateway->parser, &requests, &call)) {
         (void)request_traits_find(mode, &call);
-        if (is_client(&call, "caching") && call.count == 3) {
+        if (request_is_client(&call, "caching") && call.count == 3) {
             tracker->said_yes |= command_word_is(&call.arguments[2], "yes");
             tracker->said_no |= command_word_is(&call.arguments[2], "no");
         } else if (call.command != NULL && call.command->opcode == OPCODE_client) {
-            tracker->said_no &= !is_client(&call, "tracking");
+            tracker->said_no &= !request_is_client(&call, "tracking");
         } else {
             if (call.command != NULL && command_arity_fits(call.command->arity, call.count)) {
                 note_read(listener, tracker, call);

@@ -92,16 +92,10 @@ bool libraries_is_redisson(struct gateway_lane *lane)
     return lane->library.pool != NULL && lane->library.pool->is_redisson;
 }
 
-static bool is_client(const struct command_call *call, const char *subcommand)
-{
-    return call->command->opcode == OPCODE_client && call->count > 2 &&
-           command_word_is(&call->arguments[1], subcommand);
-}
-
 static bool may_precede_greeting(const struct command_call *call)
 {
     return call->command->opcode == OPCODE_auth || call->command->opcode == OPCODE_hello ||
-           command_selects(call, &(struct selection){0}) || is_client(call, "setname");
+           command_selects(call, &(struct selection){0}) || request_is_client(call, "setname");
 }
 
 /* The lane's first request has this size, and is answered now. */
@@ -149,7 +143,7 @@ void libraries_note_answered(struct gateway_lane *lane, struct argument request,
     const struct command_call call = request_traits_parse(&lane->gateway->parser, &request);
     if (call.command == NULL) {
         lane->library.stage = GREETING_IS_OVER;
-    } else if (is_client(&call, "setinfo") && call.count == 4 &&
+    } else if (request_is_client(&call, "setinfo") && call.count == 4 &&
                command_word_is(&call.arguments[2], "lib-name")) {
         take_name(lane, call.arguments[3]); /* even if its user may not set it */
     } else if (lane->library.stage != GREETING_IS_OVER) {

@@ -453,20 +453,9 @@ static bool let_unsubscribe_pass(struct gateway *gateway, uint64_t number_max)
     return has_passed;
 }
 
-/* Once its flight is gone, a backlog holds up only what has come after it. False: it keeps its place. */
-static bool maybe_move_back(struct gateway_lane *lane)
+/* `number`: at which its backlog begins, or 0. */
+static void keep_or_leave(struct gateway_lane *lane, uint64_t number, struct ahead *ahead, bool is_resending)
 {
-    const uint64_t number = is_gone(lane) ? backlog_find_place(lane) : 0;
-    if (number <= lane->order.number) {
-        return false;
-    }
-    join_line(lane, number);
-    return true;
-}
-
-static void keep_or_leave(struct gateway_lane *lane, struct ahead *ahead, bool is_resending)
-{
-    const uint64_t number = backlog_find_place(lane);
     if (number != 0) {
         ahead->backlog_number = min_u64(ahead->backlog_number, number);
         maybe_prolong_outage(lane->gateway, number);
@@ -497,10 +486,12 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
             has_released = true;
             send(lane);
         }
-        if (!maybe_move_back(lane)) {
-            keep_or_leave(lane, &ahead, is_resending);
-        } else if (next == NULL || next->order.number > lane->order.number) {
-            next = lane;
+        const uint64_t backlog_number = backlog_find_place(lane);
+        if (is_gone(lane) && backlog_number > lane->order.number) {
+            join_line(lane, backlog_number); /* its backlog holds up only what has come after it */
+            next = next == NULL || next->order.number > backlog_number ? lane : next;
+        } else {
+            keep_or_leave(lane, backlog_number, &ahead, is_resending);
         }
     }
     free(ahead.flights);

@@ -14,14 +14,16 @@
 
 enum {
     LOOK_MS = 10,
-    SILENT_MS = 200, /* two pings have had no answer */
-    LEAVE_MS = 2000, /* Redisson gives up after 3 s */
+    SILENT_MS = 200,           /* two pings have had no answer */
+    REDISSON_ERRORS_MS = 2000, /* it gives up after 3 s */
     BLOCKED_MS = 60 * 1000,
 };
 
 uint64_t outage_leave_ms(const struct gateway *gateway)
 {
-    return max_u64(gateway->options.node_timeout_ms, min_u64(gateway->options.outage_timeout_ms, LEAVE_MS));
+    const struct gateway_options *options = &gateway->options;
+    const uint64_t errors_ms = options->outage_timeout_ms != 0 ? options->outage_timeout_ms : UINT64_MAX;
+    return max_u64(options->node_timeout_ms, min_u64(options->leave_after_ms, errors_ms));
 }
 
 /* ---- closing connections ---- */
@@ -196,10 +198,10 @@ static void time_out(struct gateway_lane *lane)
         return;
     }
     const uint64_t waited_ms = gateway->now_ms - max_u64(lane->waiting_since_ms, gateway->ready_ms);
-    const bool gives_errors = gateway->options.close_after_ms == 0;
+    const bool gives_errors = gateway->options.outage_timeout_ms != 0;
     if (gives_errors && waited_ms >= gateway->options.outage_timeout_ms) {
         give_errors(lane, false);
-    } else if (is_redisson && waited_ms >= LEAVE_MS) {
+    } else if (is_redisson && waited_ms >= REDISSON_ERRORS_MS) {
         give_errors(lane, true);
     } else if (!gives_errors && waited_ms >= outage_leave_ms(gateway)) {
         maybe_send_away(lane);

@@ -14,7 +14,6 @@
 enum {
     DAY_MS = 24 * 60 * 60 * 1000,
     NODE_PORT = 7000,
-    CLOSE_AFTER_MS = 60 * 1000,
 };
 
 static const char *const TIMEOUT_CHOICES[] = {"default", "raised", NULL};
@@ -233,8 +232,9 @@ static void finish(struct gateway_settings *settings, struct config_errors *erro
         .user = config->gateway.user,
         .password = settings->password,
         .node_timeout_ms = config->gateway.node_timeout_ms,
-        .outage_timeout_ms = outage_ms != 0 ? outage_ms : UINT64_MAX,
-        .close_after_ms = outage_ms != 0 ? 0 : CLOSE_AFTER_MS,
+        .leave_after_ms = GATEWAY_LEAVE_AFTER_MS,
+        .outage_timeout_ms = outage_ms,
+        .close_after_ms = GATEWAY_CLOSE_AFTER_MS,
         .has_raised_timeouts = config->gateway.has_raised_timeouts != 0,
         .memory_bytes_max = config->client_memory_bytes,
         .clients_max = config->clients_max,

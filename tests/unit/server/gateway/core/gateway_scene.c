@@ -20,7 +20,7 @@ static int start(void **state, struct cluster_node *node, struct gateway_options
 static int create(void **state, struct cluster_node *node)
 {
     struct gateway_options options = cluster_gateway_options(node);
-    options.node_timeout_ms = options.outage_timeout_ms = NODE_TIMEOUT_MS;
+    options.node_timeout_ms = options.leave_after_ms = NODE_TIMEOUT_MS;
     return start(state, node, options);
 }
 

@@ -171,7 +171,7 @@ static int set_up(void **state)
                                             .password = "",
                                             .nodes_count = 1,
                                             .node_timeout_ms = 500,
-                                            .outage_timeout_ms = 2500,
+                                            .leave_after_ms = GATEWAY_LEAVE_AFTER_MS,
                                             .close_after_ms = MINUTE_MS,
                                             .memory_bytes_max = 1 << 30,
                                             .clients_max = CLIENTS,

@@ -75,7 +75,7 @@ SCENE(an_outage_accepts_no_part_of_a_transaction, at_only_node)
 {
     const struct gateway_scene *scene = *state;
     struct gateway_options options = cluster_gateway_options(scene->wire->node);
-    options.close_after_ms = 0;
+    options.outage_timeout_ms = 2500;
     struct cluster_gateway *gateway = cluster_start_gateway(scene->cluster, options);
     struct cluster_client *forbidden = cluster_connect_to_gateway(gateway),
                           *whole = cluster_connect_to_gateway(gateway),
@@ -105,7 +105,7 @@ SCENE(a_pop_whose_time_ran_out_in_a_long_outage_takes_no_job, at_only_node)
 {
     const struct gateway_scene *scene = *state;
     struct gateway_options options = cluster_gateway_options(scene->wire->node);
-    options.close_after_ms = 0;
+    options.outage_timeout_ms = 2500;
     struct cluster_gateway *with_errors = cluster_start_gateway(scene->cluster, options);
     struct cluster_client *other = cluster_connect_to_gateway(with_errors);
     cluster_tell_leader(scene->cluster, "RPUSH jobs a b", ":2");

@@ -159,8 +159,8 @@ struct gateway_options cluster_gateway_options(const struct cluster_node *node)
                                       .nodes_count = 1,
                                       .nodes = {{.port = 7000}},
                                       .node_timeout_ms = 500,
-                                      .outage_timeout_ms = 2500,
-                                      .close_after_ms = 60000,
+                                      .leave_after_ms = GATEWAY_LEAVE_AFTER_MS,
+                                      .close_after_ms = GATEWAY_CLOSE_AFTER_MS,
                                       .memory_bytes_max = 1 << 30,
                                       .clients_max = 100,
                                       .keeps_subscribers = true};

@@ -239,7 +239,7 @@ TEST(a_leader_that_wakes_asks_the_socket_whether_its_client_has_waited)
 static struct cluster_gateway *start_gateway(struct cluster_node *node)
 {
     struct gateway_options options = cluster_gateway_options(node);
-    options.node_timeout_ms = options.outage_timeout_ms = 9000;
+    options.node_timeout_ms = 9000;
     return cluster_start_gateway(node->cluster, options);
 }
 
