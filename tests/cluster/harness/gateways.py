@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import os
 import select
 import socket
 import socketserver
@@ -19,6 +20,8 @@ class Gateway(Node):
     def __init__(self, cluster, waits=True, **settings):
         self.ports = free_ports(2)
         super().__init__(cluster, self.ports[0], self.ports[0], None)
+        self.working_directory = self.directory  # it notes takeovers there
+        os.makedirs(self.directory, exist_ok=True)
         self.waits = waits
         self.settings = {"nodes": ",".join(cluster.addresses()), "listen": self.address, "http_listen": self.ports[1], "outage_timeout": "30s",
                          **settings}

@@ -223,11 +223,11 @@ def _command_prefix():
     return prefix
 
 
-def spawn(arguments, log_path, prefix=(), environment=None):
+def spawn(arguments, log_path, prefix=(), environment=None, working_directory=None):
     """Starts a process whose output goes to the end of a file. It dies with us."""
     with open(log_path, "ab") as log:
         process = subprocess.Popen([*prefix, *_command_prefix(), *arguments], stdin=subprocess.DEVNULL,
-                                   stdout=log, stderr=log, env=environment, start_new_session=True)
+                                   stdout=log, stderr=log, env=environment, cwd=working_directory, start_new_session=True)
     _running.add(process)
     return process
 
@@ -290,6 +290,7 @@ class Node:
         self.binary = None  # instead of the server under test
         self.listeners = None  # instead of the one plain listener
         self.prefix = []
+        self.working_directory = None  # instead of the test's
         self.paused = False
         self.is_closed = False  # to all who have no password: we come as the administrator
 
@@ -333,7 +334,7 @@ class Node:
         with open(self.log_path, "ab") as log:
             log.write(b"---- start of node %d ----\n" % self.id)
         prefix = os.path.join(self.cluster.directory, "sanitizer-%d" % self.id)
-        self.process = spawn(self.arguments(overrides), self.log_path, self.prefix, server_environment(prefix))
+        self.process = spawn(self.arguments(overrides), self.log_path, self.prefix, server_environment(prefix), self.working_directory)
 
     def kill9(self):
         self.told_to_end = True
