@@ -26,6 +26,7 @@ REASONS = {
     "even-out-memory": HARDWARE,
     "run-time-service": HARDWARE,
     "check-disk": "the node repairs itself; the check is against the next damage",
+    "salvage-old-node": "its commands save writes, and end nothing; tests/cluster/faults/test_lost_majority.py runs them",
     "replace-later": "nothing can be done now; with a majority, the row `replace` takes its place",
     "password-is-odd": "it only states a doubt: the password may be meant as it is",
     "little-memory": "it only states a risk",

@@ -58,6 +58,10 @@ const struct advice_row advice_rows[] = {
          .text =
              "Put the members' addresses into its setting nodes, and restart it. Give it a state-file, so "
              "that it remembers the members by itself."},
+    [ADVICE_SALVAGE_OLD_NODE] =
+        {"salvage-old-node",
+         .text = "Check that it has stopped. To get its writes, run kvd salvage FILE there, and then kvcli "
+                 "pull FILE. Afterwards it can join with an empty data directory."},
     [ADVICE_FINISH_UPGRADE] = {"finish-upgrade", .text = "Finish the upgrade."},
     [ADVICE_FINALIZE] = {"finalize",
                          .text = "When you are sure that you will not downgrade, run kvcli finalize."},

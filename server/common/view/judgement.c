@@ -322,6 +322,30 @@ static void judge_gateways(struct judgement *judgement, const struct node_view *
     }
 }
 
+/* Each member knows only of those that have dialled it. */
+static void judge_old_nodes(struct judgement *judgement, const struct node_view *view)
+{
+    for (const struct node_view_member *member = node_view_next_member(view, 0); member != NULL;
+         member = node_view_next_member(view, member->node_id)) {
+        for (uint32_t i = 0; member->condition != NULL && i < member->condition->old_nodes_count; i++) {
+            const struct member_old_node *old = &member->condition->old_nodes[i];
+            char text[JUDGEMENT_TEXT_BYTES_MAX];
+            bool is_named = false;
+
+            (void)snprintf(text, sizeof text,
+                           "Old node %" PRIu64 ", at %s:%u, has run since force-new-cluster, and was told to "
+                           "stop. It may hold writes that this cluster lacks.",
+                           old->node_id, old->bus_host, (unsigned)old->bus_port);
+            for (uint32_t k = 0; k < judgement->problems_count; k++) {
+                is_named = is_named || strcmp(judgement->problems[k].text, text) == 0;
+            }
+            if (!is_named) { /* its id may be that of a member by now, so the problem has none */
+                judgement_note(judgement, "old-node", 0, ADVICE_SALVAGE_OLD_NODE, "%s", text);
+            }
+        }
+    }
+}
+
 static bool warns_of(const struct node_view *view, const struct node_view_member *member,
                      const struct advice_row *warning, char setting[ADVICE_SETTING_BYTES_MAX])
 {
@@ -431,6 +455,7 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
     judge_links(judgement, view, false);
     judge_archive(judgement, view);
     judge_gateways(judgement, view);
+    judge_old_nodes(judgement, view);
     judge_releases(judgement, view);
     judge_settings(judgement, view, false);
     if ((view->write_obstacles & WRITES_PAUSED) != 0) { /* somebody wants that, so it is no trouble */

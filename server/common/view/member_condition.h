@@ -8,6 +8,7 @@
 
 enum {
     MEMBER_LINKS_MAX = 17,
+    MEMBER_OLD_NODES_MAX = 8,
     MEMBER_HOST_BYTES_MAX = 256,
     MEMBER_DAMAGE_BYTES_MAX = 512,
     MEMBER_WARNINGS_BYTES_MAX = 1024,
@@ -25,6 +26,13 @@ struct member_link {
     char problem[MEMBER_LINK_PROBLEM_BYTES_MAX]; /* why it is not open; "": it is, or nothing is known */
 };
 
+/* A node of the cluster that this one has replaced, which has dialled this member. */
+struct member_old_node {
+    uint64_t node_id;
+    char bus_host[MEMBER_HOST_BYTES_MAX];
+    uint16_t bus_port;
+};
+
 struct member_condition {
     bool is_news;            /* it is told because something has happened, and not only repeated */
     bool lacks_room;         /* it refuses commands that make the data grow */
@@ -38,6 +46,8 @@ struct member_condition {
     char warnings[MEMBER_WARNINGS_BYTES_MAX]; /* as in RAFT STATUS. Its first vitals come a second later */
     uint32_t links_count;
     struct member_link links[MEMBER_LINKS_MAX];
+    uint32_t old_nodes_count;
+    struct member_old_node old_nodes[MEMBER_OLD_NODES_MAX];
 };
 
 #endif

@@ -433,7 +433,7 @@ bool apply_committed(struct replica *replica)
     struct application *application = replica->application;
     struct task *task = &application->task;
     application->is_left = application->has_applied = false;
-    if (replica->is_stuck || !apply_is_due(replica) || !task_can_go_on(task) ||
+    if (replica->is_stuck || replica->is_suspended || !apply_is_due(replica) || !task_can_go_on(task) ||
         replica->page_reads->locks_count > (task->locks_map ? 1 : 0)) {
         return false;
     }

@@ -10,7 +10,7 @@
  * - The new membership stands at the end of the log, in a term that is higher by one. So no log of the new
  *   cluster looks like one of the old cluster.
  * - The two clusters ignore each other's messages. Each hello has the cluster's id, and this node's disk is
- *   the only one in the new address book.
+ *   the only one in the new address book. Old nodes that reach the new cluster stop (old_cluster.h).
  *
  * One transaction of the log does it all: identity, hard state, the entry, the commit. Before it, the node is
  * a member of the old cluster; after it, it is the new one. The address book remembers the event (struct

@@ -18,11 +18,11 @@
 #include "join.h"
 #include "judgement.h"
 #include "membership.h"
+#include "old_cluster.h"
 #include "peers.h"
 #include "promises.h"
 #include "replica_state.h"
 #include "report.h"
-#include "standby.h"
 #include "versions.h"
 
 #include <inttypes.h>
@@ -83,9 +83,9 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
 
 /* ---- judging ------------------------------------------------------------------------------------- */
 
-/* Any member tells an old node that its cluster was replaced. The former standby does so only at its own
- * address: at another one, it may be a rehearsal. */
-static bool check_replaced(const struct replica *replica, const struct bus_hello *hello,
+/* Any member tells an old node that its cluster was replaced. The successor does so only at its own
+ * address: at another one, it may be a copy. */
+static bool check_replaced(struct replica *replica, const struct bus_hello *hello,
                            struct bus_message *refused)
 {
     const struct members_forced *forced =
@@ -99,10 +99,13 @@ static bool check_replaced(const struct replica *replica, const struct bus_hello
         refused, takes_successor || seeks_successor ? BUS_REFUSAL_TAKEN_OVER : BUS_REFUSAL_CLUSTER,
         "node %" PRIu64 " belongs to cluster %016" PRIx64 ", whose majority was given up: "
         "of what node %" PRIu64 " had (entry %" PRIu64 " of term %" PRIu64 ") cluster %016" PRIx64
-        " was made. Empty its data directory and start it with --join",
+        " was made. That cluster lacks later writes, and takes this node only with an empty data directory",
         hello->from, hello->cluster_id[0], forced->node_id, forced->last.index, forced->last.term,
         replica->identity.cluster_id[0]);
     refused->refused.successor = takes_successor ? forced->node_id : RAFT_NODE_NONE;
+    if (refused->refused.code == BUS_REFUSAL_TAKEN_OVER) {
+        old_cluster_note_visit(replica, hello);
+    }
     return false;
 }
 
@@ -500,8 +503,10 @@ void replica_on_refused(struct replica *replica, uint64_t node_id, const struct 
     const char *reason = refused->reason;
     struct peer *peer = peers_find(replica, node_id);
     if (code == BUS_REFUSAL_TAKEN_OVER && peer != NULL) {
-        standby_on_takeover(replica, peer,
-                            refused->successor != RAFT_NODE_NONE ? refused->successor : node_id);
+        if (old_cluster_on_news(replica, peer,
+                                refused->successor != RAFT_NODE_NONE ? refused->successor : node_id)) {
+            return;
+        }
         code = BUS_REFUSAL_CLUSTER;
     }
     if (refused->has_lost_writes && peer != NULL) {

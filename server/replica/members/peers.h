@@ -62,6 +62,8 @@ struct peer {
     struct bus_hello hello; /* the last accepted one */
     /* Another process with the same disk came while this one was connected; 0: none. */
     uint64_t rival_process_id, rival_since_ms;
+    /* When it was said to be a new cluster (0: never), and when that counts: see old_cluster.h. */
+    uint64_t forced_news_ms, fence_ms;
     bool has_forgotten; /* it was refused because its disk has lost something that it had confirmed */
     uint64_t heard_ms;  /* when its last message came, or when it became a peer */
     uint64_t part_ms;   /* when a part of a long one came last */

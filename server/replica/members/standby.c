@@ -4,9 +4,6 @@
 #include "map.h"
 #include "minimum.h"
 
-#include <inttypes.h>
-#include <stdio.h>
-
 enum { VITALS_LATE_MS = 1500 }; /* they come each second */
 
 bool standby_is_here(const struct replica *replica)
@@ -65,51 +62,4 @@ bool standby_is_awaited(const struct replica *replica)
         }
     }
     return false;
-}
-
-/* A rehearsal says the same as a takeover. It may run where a new member is expected, or while the real
- * standby lives. */
-static bool may_be_rehearsal(const struct replica *replica, const struct peer *teller,
-                             const struct peer *standby)
-{
-    const bool lives =
-        (standby->dialled || standby->accepted) && replica->now_ms < standby->heard_ms + VITALS_LATE_MS;
-    return teller->standing != PEER_MEMBER || teller->member.disk_id == 0 ||
-           (teller != standby && (standby->is_self || lives || is_untried(replica, standby)));
-}
-
-/* They may not reach the new cluster themselves. */
-static void tell_old_nodes(struct replica *replica, uint64_t successor)
-{
-    struct bus_message message;
-    (void)bus_message_refuse(&message, BUS_REFUSAL_TAKEN_OVER, "the standby has taken over");
-    message.refused.successor = successor;
-    for (uint32_t i = 0; i < replica->peers->count; i++) {
-        const struct peer *peer = &replica->peers->list[i];
-        if (peer->dialled) {
-            replica->io.send(replica->io.context, peer->member.node_id, &message);
-        }
-    }
-    if (replica->io.send_now != NULL) {
-        replica->io.send_now(replica->io.context);
-    }
-}
-
-void standby_on_takeover(struct replica *replica, const struct peer *teller, uint64_t successor)
-{
-    char reason[BUS_REASON_BYTES_MAX];
-    const struct peer *peer = peers_find(replica, successor);
-    if (replica->stopping || peer == NULL || peer->standing != PEER_MEMBER || !standby_is(peer) ||
-        may_be_rehearsal(replica, teller, peer)) {
-        return;
-    }
-    tell_old_nodes(replica, successor);
-    if (replica->io.fence != NULL) {
-        replica->io.fence(replica->io.context);
-    }
-    (void)snprintf(reason, sizeof reason,
-                   "the standby, node %" PRIu64
-                   ", has taken over. This node can join it with a new id and an empty data directory",
-                   peer->member.node_id);
-    replica_stop(replica, REPLICA_EXIT_REFUSED, reason);
 }

@@ -3,9 +3,7 @@
  * No other member waits for it, and no client is sent to it. It asks for a read index several times a second.
  * So it knows up to which moment it has all acknowledged writes, without comparing clocks.
  *
- * When it has been made a cluster of its own (forced_cluster.h), each member of that cluster tells
- * any old node that dials it. That node is *fenced*: it tells the other old nodes, stops, and does not start
- * again.
+ * It takes over by becoming a cluster of its own (forced_cluster.h). Then the others stop (old_cluster.h).
  */
 #ifndef STANDBY_H
 #define STANDBY_H
@@ -27,8 +25,5 @@ bool standby_serves_stale_reads(const struct replica *replica);
 uint64_t standby_lag_ms(const struct replica *replica, const struct peer *peer);
 /* This node has just started, and has a standby that may have taken over. Its clients wait for the answer. */
 bool standby_is_awaited(const struct replica *replica);
-/* At the address of `teller`, a node says that `successor` has become a cluster of its own. That counts only
- * for a standby. */
-void standby_on_takeover(struct replica *replica, const struct peer *teller, uint64_t successor);
 
 #endif

@@ -11,6 +11,7 @@
 
 #include "condition_codec.h"
 #include "minimum.h"
+#include "old_cluster.h"
 #include "replica_state.h"
 
 #include <stdio.h>
@@ -141,6 +142,7 @@ static void fill_own(struct replica *replica, const struct node_view *view)
     own->digest = view->digest;
     (void)snprintf(own->damage, sizeof own->damage, "%s", view->damage);
     (void)snprintf(own->warnings, sizeof own->warnings, "%s", view->warnings != NULL ? view->warnings : "");
+    old_cluster_fill_condition(replica, own);
     own->links_count = 0;
     for (uint32_t i = 0; i < view->members_count; i++) {
         const struct node_view_member *member = &view->members[i];

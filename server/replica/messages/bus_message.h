@@ -15,7 +15,8 @@
 
 enum {
     /* docs/internals/formats.md says what each version adds. */
-    BUS_PROTOCOL_VERSION = 15,
+    BUS_PROTOCOL_VERSION = 16,
+    BUS_PROTOCOL_VERSION_OF_PROVEN_TAKEOVERS = 16,
     BUS_PROTOCOL_VERSION_OF_TURNS = 15, /* nodes give up their logs in turn; more states of a repair */
     BUS_PROTOCOL_VERSION_OF_VERDICTS = 15,
     BUS_PROTOCOL_VERSION_MIN = 14, /* of 0.6.0: older nodes are refused */
@@ -37,7 +38,7 @@ enum {
  * bytes in bus_codec.c, and a case in server/replica/turn/incoming_messages.c. If a case is forgotten, it
  * does not compile.
  *
- * PROOF is the dialler's proof of the secret, and comes only when one is set. JOIN_ANSWER goes to one that
+ * PROOF is the dialler's proof of the secret, or the other side's before the refusal TAKEN_OVER. It comes only when a secret is set. JOIN_ANSWER goes to one that
  * asked to join, after the handshake. A snapshot has a connection of its own: BEGIN, then raw chunks
  * (map_chunk.h), and END from the other side. COMMANDS also have the number 12 in a frame: see bus_codec.c.
  */

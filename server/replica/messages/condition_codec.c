@@ -4,6 +4,7 @@
  *   | u64 term | u64 leader | u64 applied index | u64 digest
  *   | u16 damage bytes | damage | u16 warnings bytes | warnings | u8 links
  *   | { u64 node | u8 flags (1 open, 2 forgetful) | u64 silent ms | u16 problem bytes | problem }*
+ *   | since version 16: u8 old nodes | { u64 node | u16 host bytes | host | u16 port }*
  *   | what later versions add
  */
 #include "condition_codec.h"
@@ -56,6 +57,28 @@ void condition_codec_encode(struct byte_buffer *out, const struct member_conditi
         put_number(out, link->silent_ms, 8);
         put_sentence(out, link->problem);
     }
+    put_number(out, condition->old_nodes_count, 1);
+    for (uint32_t i = 0; i < condition->old_nodes_count; i++) {
+        put_number(out, condition->old_nodes[i].node_id, 8);
+        put_sentence(out, condition->old_nodes[i].bus_host);
+        put_number(out, condition->old_nodes[i].bus_port, 2);
+    }
+}
+
+static bool take_old_nodes(struct cursor *cursor, struct member_condition *condition)
+{
+    condition->old_nodes_count = cursor->left == 0 ? 0 : (uint32_t)take_number(cursor, 1);
+    if (condition->old_nodes_count > MEMBER_OLD_NODES_MAX) {
+        return false;
+    }
+    for (uint32_t i = 0; i < condition->old_nodes_count; i++) {
+        struct member_old_node *node = &condition->old_nodes[i];
+
+        node->node_id = take_number(cursor, 8);
+        take_sentence(cursor, node->bus_host, sizeof node->bus_host);
+        node->bus_port = (uint16_t)take_number(cursor, 2);
+    }
+    return !cursor->failed;
 }
 
 bool condition_codec_decode(const uint8_t *bytes, size_t size, struct member_condition *condition)
@@ -89,5 +112,5 @@ bool condition_codec_decode(const uint8_t *bytes, size_t size, struct member_con
         link->silent_ms = take_number(&cursor, 8);
         take_sentence(&cursor, link->problem, sizeof link->problem);
     }
-    return !cursor.failed;
+    return take_old_nodes(&cursor, condition);
 }

@@ -41,6 +41,7 @@
     ROW(map_readers, map_readers, NO_STEP, NEVER, NO_STEP)                                                   \
     ROW(member_story, member_story, NO_STEP, NEVER, NO_STEP)                                                 \
     ROW(membership, membership, NO_STEP, NEVER, NO_STEP)                                                     \
+    ROW(old_cluster, old_cluster, NO_STEP, old_cluster_deadline_ms, NO_STEP)                                 \
     ROW(peers, peers, NO_STEP, NEVER, NO_STEP)                                                               \
     ROW(priorities, priorities, NO_STEP, NEVER, NO_STEP)                                                     \
     ROW(promises, promises, NO_STEP, NEVER, NO_STEP)                                                         \

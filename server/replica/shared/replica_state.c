@@ -107,6 +107,7 @@ void replica_look_for_pause(struct replica *replica, uint64_t clock_ms)
 {
     if (replica->raft != NULL && clock_ms >= replica->now_ms + replica->options.election_timeout_ms) {
         raft_note_pause(replica->raft);
+        replica->awake_ms = clock_ms;
     }
 }
 

@@ -79,6 +79,9 @@ struct replica {
 
     uint64_t standby_complete_ms; /* on a standby: it has all that was acknowledged before; see standby.h */
 
+    uint64_t awake_ms; /* when it last went on after a pause; 0: it has made none */
+    bool is_suspended; /* its cluster may have been given up: see old_cluster.h */
+
     bool stopping;          /* io.stop was called: no message or answer leaves any more */
     bool shutting_down;     /* an orderly end has begun: see shutdown.c */
     uint64_t input_ends_ms; /* nothing is read from clients after this; UINT64_MAX: not known yet */

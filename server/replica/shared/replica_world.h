@@ -35,6 +35,13 @@ enum replica_exit {
     REPLICA_AGAIN_ASKING = 101, /* with REPLICA_ID_WANTED */
 };
 
+/* Ends the last line of a fenced node (old_cluster.h), when it stops and at each later start. */
+#define REPLICA_FENCED_ADVICE                                                                                \
+    "This node must not serve any more. Its files are kept, and may hold writes that the new cluster "       \
+    "lacks. To get them, run kvd salvage FILE with this node's settings. Then kvcli pull FILE copies the "   \
+    "missing keys into the new cluster, and with --replace --pattern KEY it overwrites a key that both "     \
+    "have. Afterwards this node can join with an empty data directory"
+
 static inline bool replica_lives_again(enum replica_exit code)
 {
     return code >= REPLICA_AGAIN;

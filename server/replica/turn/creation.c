@@ -29,6 +29,7 @@
 #include "membership.h"
 #include "minimum.h"
 #include "notifications.h"
+#include "old_cluster.h"
 #include "page_reads.h"
 #include "peers.h"
 #include "persist.h"

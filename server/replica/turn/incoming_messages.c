@@ -49,7 +49,7 @@ static void on_commands(struct replica *replica, uint64_t peer, const struct bus
 
 static void on_raft(struct replica *replica, uint64_t peer, const struct bus_message *message)
 {
-    if (message->raft.from != peer || replica->raft == NULL || replica->stopping) {
+    if (message->raft.from != peer || replica->raft == NULL || replica->stopping || replica->is_suspended) {
         return;
     }
     const struct peer *known = peers_find(replica, peer);

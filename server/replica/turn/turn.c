@@ -28,6 +28,7 @@
 #include "member_story.h"
 #include "membership.h"
 #include "minimum.h"
+#include "old_cluster.h"
 #include "page_reads.h"
 #include "peers.h"
 #include "persist.h"
@@ -254,6 +255,7 @@ static void take_turn(struct replica *replica)
 
 void replica_end_turn(struct replica *replica)
 {
+    old_cluster_tick(replica);
     if (!replica->stopping) {
         take_turn(replica);
     }

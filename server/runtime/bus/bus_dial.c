@@ -133,14 +133,25 @@ static void on_hello(struct bus_dial *dial, const struct bus_hello *hello)
                                                  .reason = refused.refused.reason});
 }
 
+/* News of a takeover stop this node for good, so they count only with a proof of the secret. */
+static bool is_believable(const struct bus_dial *dial, const struct bus_refused *refused)
+{
+    if (refused->code != BUS_REFUSAL_TAKEN_OVER) {
+        return !dial->is_guess && !bus_hint_explains(dial->peer, refused); /* anybody may answer a guess */
+    }
+    const struct bus_proof_subject subject = bus_proof_of_takeover(&dial->subject, refused);
+
+    /* At a hint, it may be a copy. */
+    return dial != &dial->peer->hint.dial && bus_ways_trust(&dial->peer->bus->ways, dial->way) &&
+           bus_proof_check(secret_of(dial), BUS_PROOF_TAKEOVER, &subject, dial->takeover_proof);
+}
+
 static void on_refused(struct bus_dial *dial, const struct bus_message *message)
 {
     struct replica *replica = dial->peer->bus->loop->replica;
     uint64_t node_id = dial->peer->member.node_id;
     enum bus_refusal code = message->refused.code;
-    /* Anybody may answer a guess. At a hint, that may even be a standby that rehearses a takeover. */
-    const bool is_believed = dial->is_guess ? code == BUS_REFUSAL_TAKEN_OVER && dial != &dial->peer->hint.dial
-                                            : !bus_hint_explains(dial->peer, &message->refused);
+    const bool is_believed = is_believable(dial, &message->refused);
     char reason[BUS_REASON_BYTES_MAX + 32];
 
     (void)snprintf(reason, sizeof reason, "%s: %s", bus_refusal_name(code), message->refused.reason);
@@ -169,6 +180,8 @@ static void on_message(struct bus_link *link, const struct bus_message *message)
         on_refused(dial, message);
     } else if (message->type == BUS_MESSAGE_HELLO && !is_in_use) {
         on_hello(dial, &message->hello);
+    } else if (message->type == BUS_MESSAGE_PROOF && !is_in_use) {
+        memcpy(dial->takeover_proof, message->proof, BUS_PROOF_BYTES);
     } else if (is_in_use && bus_message_is_urgent(message) && bus_is_raft_from(peer, message)) {
         replica_on_message(peer->bus->loop->replica, peer->member.node_id, message);
     } else {
@@ -213,6 +226,7 @@ void bus_dial_begin(struct bus_dial *dial, uint32_t way)
 
     dial->way = way;
     dial->said_hello = false;
+    memset(dial->takeover_proof, 0, BUS_PROOF_BYTES);
     if (file < 0) {
         fail(dial, "peer-unreachable", strerror(errno));
         return;

@@ -80,6 +80,18 @@ static void send_away(struct bus_guest *guest, const char *reason)
     bus_let_go(bus, link);
 }
 
+static void maybe_prove_takeover(const struct bus_guest *guest, const struct bus_refused *refused)
+{
+    if (refused->code == BUS_REFUSAL_TAKEN_OVER && guest->secret.size > 0 &&
+        guest->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_PROVEN_TAKEOVERS) {
+        const struct bus_proof_subject subject = bus_proof_of_takeover(&guest->subject, refused);
+        struct bus_message proof = {.type = BUS_MESSAGE_PROOF};
+
+        bus_proof_make(&guest->secret, BUS_PROOF_TAKEOVER, &subject, proof.proof);
+        bus_link_queue(guest->link, &proof);
+    }
+}
+
 static void refuse(struct bus_guest *guest, const struct bus_message *refused)
 {
     struct bus *bus = guest->bus;
@@ -93,6 +105,7 @@ static void refuse(struct bus_guest *guest, const struct bus_message *refused)
         complain_of_stranger(guest, refused->refused.reason);
     }
     give_up_renewal(guest, refused->refused.reason);
+    maybe_prove_takeover(guest, &refused->refused);
     bus_refuse(bus, release(guest), refused);
 }
 

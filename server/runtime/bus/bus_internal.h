@@ -39,6 +39,7 @@ struct bus_dial {
     struct resolved_address address;
     bool is_guess; /* not by its agreed address: it was last seen there, or that is its hint */
     bool said_hello;
+    uint8_t takeover_proof[BUS_PROOF_BYTES]; /* zeros: none has come */
 };
 
 /* How it ended, or did not come about. */

@@ -53,9 +53,13 @@ void bus_member_drop_outdated(struct bus_peer *peer)
 static void on_refused(struct bus_peer *peer, const struct bus_message *message)
 {
     struct replica *replica = peer->bus->loop->replica;
+    const bool is_believed = message->refused.code != BUS_REFUSAL_TAKEN_OVER ||
+                             bus_ways_trust(&peer->bus->ways, peer->accepted_way);
 
     bus_member_drop(peer, "refused-by-peer", message->refused.reason);
-    replica_on_refused(replica, peer->member.node_id, &message->refused);
+    if (is_believed) {
+        replica_on_refused(replica, peer->member.node_id, &message->refused);
+    }
 }
 
 static void on_message(struct bus_link *link, const struct bus_message *message)

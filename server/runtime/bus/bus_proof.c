@@ -108,3 +108,13 @@ bool bus_proof_take_answer(const struct bus_secret *secret, struct bus_proof_sub
     memcpy(subject->acceptor_nonce, answer->nonce, BUS_NONCE_BYTES);
     return bus_proof_check(secret, BUS_PROOF_ACCEPTOR, subject, answer->proof);
 }
+
+struct bus_proof_subject bus_proof_of_takeover(const struct bus_proof_subject *subject,
+                                               const struct bus_refused *refused)
+{
+    struct bus_proof_subject takeover = *subject;
+
+    memset(takeover.acceptor_nonce, 0, BUS_NONCE_BYTES);
+    storage_put_u64(takeover.acceptor_nonce, refused->successor);
+    return takeover;
+}

@@ -31,6 +31,7 @@ enum bus_proof_role {
         'M', /* in the dialler's hello: "I have a secret too"; can be replayed, so proves nothing else */
     BUS_PROOF_ACCEPTOR = 'A', /* in the acceptor's hello */
     BUS_PROOF_DIALLER = 'D',  /* in PROOF */
+    BUS_PROOF_TAKEOVER = 'T', /* in the acceptor's PROOF, which comes before the refusal TAKEN_OVER */
 };
 
 struct bus_proof_subject {
@@ -66,5 +67,11 @@ void bus_proof_answer(const struct bus_secret *secret, struct bus_proof_subject 
 /* Of the dialler, about the answer: true if it proves the secret. */
 bool bus_proof_take_answer(const struct bus_secret *secret, struct bus_proof_subject *subject,
                            const struct bus_hello *answer);
+
+/* ---- before a refusal ---- */
+
+/* What is proven of a takeover. The acceptor has said no nonce, and the successor takes its place. */
+struct bus_proof_subject bus_proof_of_takeover(const struct bus_proof_subject *subject,
+                                               const struct bus_refused *refused);
 
 #endif

@@ -60,6 +60,11 @@ static bool is_allowed(const struct bus_ways *ways, uint32_t way)
            (bus_way_is_encrypted(way) ? ways->tls != NULL : !ways->only_tls);
 }
 
+bool bus_ways_trust(const struct bus_ways *ways, uint32_t way)
+{
+    return way != BUS_WAY_NONE && (bus_way_secret(ways, way)->size > 0 || ways->secrets.list[0].size == 0);
+}
+
 uint32_t bus_ways_best(const struct bus_ways *ways)
 {
     return ways->tls != NULL ? 0 : FIRST_PLAIN;

@@ -41,6 +41,8 @@ struct transport bus_way_transport(const struct bus_ways *ways, uint32_t way, in
 bool bus_ways_know_name(const struct bus_ways *ways, const struct transport *transport);
 #define BUS_WRONG_NAME "its certificate does not have the name of members (tls-member-name)"
 
+/* False: the way is not allowed, or has no secret though this node has one (old-secret-file none). */
+bool bus_ways_trust(const struct bus_ways *ways, uint32_t way);
 uint32_t bus_ways_best(const struct bus_ways *ways);
 /* The way with this secret; BUS_WAY_NONE if it is not allowed. */
 uint32_t bus_ways_find(const struct bus_ways *ways, bool is_encrypted, const struct bus_secret *secret);

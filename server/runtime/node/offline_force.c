@@ -216,12 +216,9 @@ static void print_what_it_means(const struct forced_cluster *found)
     }
     (void)printf("- The other members (");
     print_others(found);
-    (void)printf("%s", is_standby(found)
-                           ? ") stop for good as soon as they reach this node. Until then they serve\n  the "
-                             "clients that reach them, and those writes are lost too.\n"
-                           : ") must never be started again with their present data. They and this\n  node "
-                             "refuse each other, "
-                             "but enough of them together would be the old cluster, and serve its data.\n");
+    (void)printf(") stop for good as soon as they reach this node, also if they have a\n  leader. They keep "
+                 "their files. Until then they serve the clients that reach them, and\n  this node will lack "
+                 "those writes too.\n");
     (void)printf(
         "If members that make a majority can still be brought back, do that instead: nothing is lost then. "
         "Where\nseveral survive, ask each of them, and take the one whose log ends with the highest term, "

@@ -315,11 +315,10 @@ static bool open_directory(const struct config *config, struct startup *startup,
         return startup_fail_for(problem, STORAGE_PART_NONE, status, &error);
     }
     if (is_fenced) {
-        return startup_fail(
-            problem, REPLICA_EXIT_REFUSED,
-            "%s/" DATA_DIRECTORY_FENCE
-            ": this cluster's standby has taken over. Join it with a new id and an empty data directory.",
-            config->data);
+        return startup_fail(problem, REPLICA_EXIT_REFUSED,
+                            "%s/" DATA_DIRECTORY_FENCE
+                            ": another node has taken over, by force-new-cluster. " REPLICA_FENCED_ADVICE ".",
+                            config->data);
     }
     status = repair_record_read(config->data, &startup->repairs, &error);
     if (status != STORAGE_OK) { /* it is read again like a map, but nothing can take its place */

@@ -9,9 +9,12 @@ import pytest
 
 from catching_up import report, wait_until_caught_up
 from growing import Growing
-from kvd_cluster import EXIT_OK, EXIT_START, EXIT_USAGE, PATIENCE, kvd_binary, server_environment, wait_until
+from kvcli import kvcli
+from kvd_cluster import EXIT_OK, EXIT_REFUSED, EXIT_START, EXIT_USAGE, PATIENCE, kvd_binary, run_kvd, server_environment, wait_until
 from resp import ErrorReply
 from workload import WriterLoad
+
+SECRET = "a secret of some length"
 
 
 def force(node, *words):
@@ -91,11 +94,9 @@ def test_pitfall_28_a_survivor_goes_on_alone_old_members_are_refused_and_new_one
         wait_until(lambda: "whose majority was given up" in other.last_log(), 30, "the old member to be told")
         wait_until(lambda: "event=stranger-on-the-bus" in survivor.last_log(), 30, "the survivor to say so")
         assert "whose majority was given up" in survivor.last_log()
-        time.sleep(3)  # it comes again every half second
+        assert other.wait_exit() == EXIT_REFUSED  # until then it comes again every half second
         assert len(re.findall("event=stranger-on-the-bus .*whose majority was given up", survivor.last_log())) == 1
-        assert other.status()["role"] != "leader"
         assert survivor.command("GET", "after") == b"1"
-        other.kill9()
 
         for node in (other, leader):
             shutil.rmtree(node.directory)
@@ -111,6 +112,39 @@ def test_pitfall_28_a_survivor_goes_on_alone_old_members_are_refused_and_new_one
         survivor.kill9()
         survivor.start()
         wait_until(lambda: "event=cluster-was-forced" in survivor.last_log(), 30, "the start to say so")
+
+
+def test_old_nodes_with_a_leader_stop_and_their_last_line_leads_to_the_missing_writes(scratch):
+    with Growing(3, 3, {"cluster-secret": SECRET}) as cluster:
+        cluster.start()
+        survivor, *old = cluster.nodes
+        assert cluster.leader().command("SET", "both", "first") == "OK"
+        cluster.wait_until_equal()
+        survivor.wait_until_durable()
+        survivor.kill9()
+        assert force(survivor, "--accept-data-loss")[0] == EXIT_OK
+        for key in "missing", "both":
+            assert kvcli(old, "SET", key, "late").returncode == 0
+        survivor.start()
+        assert [node.wait_exit() for node in old] == [EXIT_REFUSED] * 2
+        wait_until(lambda: (survivor.status() or {}).get("leader_ready") == "yes", 20, "the new cluster")
+        shown = kvcli([survivor], "status")
+        assert shown.returncode == 0 and all(f"node {node.id}, at 127.0.0.1:{node.bus_port}," in shown.stdout for node in old), shown
+
+        survivor.pause()  # they need nobody to remember it
+        lines = [old[0].last_log().splitlines()[-1]]
+        old[0].start()
+        assert old[0].wait_exit() == EXIT_REFUSED
+        lines.append(old[0].last_log().splitlines()[-1])
+        survivor.resume()
+        assert all(words in line for line in lines for words in ("kvd salvage FILE", "kvcli pull FILE", "--replace --pattern KEY")), lines
+
+        file = scratch + "/old.kvd"
+        assert run_kvd("salvage", file, *old[0].arguments()[1:]).returncode == 0
+        assert kvcli([survivor], "pull", file).returncode == 0
+        assert [survivor.command("GET", key) for key in ("missing", "both")] == [b"late", b"first"]
+        assert kvcli([survivor], "pull", file, "--replace", "--pattern", "both").returncode == 0
+        assert survivor.command("GET", "both") == b"late"
 
 
 def test_what_is_no_member_of_a_cluster_is_left_alone(tmp_path):

@@ -55,7 +55,7 @@ static bool node_holds(struct replica *replica, const struct request *request, e
         *reason = stays ? wait_with_own_timeout(request, WAIT_REPAIR) : request_redirect(replica, request);
     } else if (old_rules_hold(client, &request->call)) {
         *reason = WAIT_VERSION;
-    } else if (standby_is_awaited(replica)) {
+    } else if (replica->is_suspended || standby_is_awaited(replica)) {
         *reason = WAIT_NODES;
     } else {
         return false;
