@@ -37,6 +37,8 @@ spec:
             - {name: KVD_GATEWAY_PASSWORD, valueFrom: {secretKeyRef: {name: "kvd", key: password}}}
             - {name: KVD_GATEWAY_HTTP_LISTEN, value: "*:8001"}
             - {name: KVD_GATEWAY_CLIENT_MEMORY, value: 192MiB}
+          volumeMounts:
+            - {name: gateway, mountPath: /var/lib/kvd} # where it notes a takeover
           startupProbe:
             httpGet: {path: /ready, port: 8001}
             periodSeconds: 1
@@ -58,3 +60,5 @@ spec:
           resources:
             requests: {cpu: 10m, memory: 16Mi}
             limits: {memory: 64Mi}
+      volumes:
+        - {name: gateway, emptyDir: {}}

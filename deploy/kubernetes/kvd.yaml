@@ -70,11 +70,9 @@ spec:
       terminationGracePeriodSeconds: 90 # `preStop`, then handing over in a second or two; a last write to a slow disk takes some more
       affinity:
         podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector: {matchLabels: {app.kubernetes.io/name: kvd}}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: {matchLabels: {app.kubernetes.io/name: kvd}}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           labelSelector: {matchLabels: {app.kubernetes.io/name: kvd}}

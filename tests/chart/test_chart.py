@@ -34,7 +34,7 @@ OPTIONS: list[Object] = [
     {"storage": {"size": "1.5Ti"}},
     {"storage": {"className": "fast"}},
     {"resources": {"limits": {"memory": "8Gi"}}},
-    {"spread": {"machines": "required"}},
+    {"spread": {"machines": "preferred"}},
     {"spread": {"zones": "required"}},
     {"disruptionBudget": {"enabled": False}},
     {"service": {"type": "LoadBalancer"}},
@@ -239,6 +239,25 @@ def test_a_running_cluster_changes_tls_in_two_steps(server: ApiServer) -> None:
     for values, is_taken in (none, True), (required, False), (optional, True), (required, True), (none, False), (optional, True), (none, True):
         result = server.helm("upgrade", "--no-hooks", "--install", "kvd", str(CHART), "--namespace", namespace, "--set", values)
         assert result.returncode == 0 if is_taken else "in two steps" in result.stderr, (values, result.stderr)
+
+
+def test_each_pod_needs_a_machine_of_its_own(with_all_parts: list[Object]) -> None:
+    pod = one(with_all_parts, "StatefulSet")["spec"]["template"]["spec"]
+    assert list(pod["affinity"]["podAntiAffinity"]) == ["requiredDuringSchedulingIgnoredDuringExecution"]
+    assert pod["topologySpreadConstraints"][0]["whenUnsatisfiable"] == "ScheduleAnyway"
+
+
+@pytest.mark.parametrize("machines, is_taken", [("abc", True), ("aba", False)])
+def test_pods_that_share_a_machine_are_upgraded_only_if_they_may_stay(server: ApiServer, machines: str, is_taken: bool) -> None:
+    namespace = server.new_namespace()
+    release = "kvd", str(CHART), "--namespace", namespace
+    assert "spread.machines=preferred" in server.helm("install", *release).stdout
+    for number, machine in enumerate(machines):
+        server.apply(namespace, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": f"kvd-{number}"},
+                                 "spec": {"nodeName": machine, "containers": [{"name": "kvd", "image": "kvd"}]}})
+    result = server.helm("upgrade", "--no-hooks", *release)
+    assert result.returncode == 0 if is_taken else "kvd-0 and kvd-2 share the machine a" in result.stderr, result.stderr
+    assert server.helm("upgrade", "--no-hooks", *release, "--set", "spread.machines=preferred").returncode == 0
 
 
 def test_a_release_is_installed_upgraded_and_removed_and_its_archive_stays(server: ApiServer) -> None:

@@ -12,9 +12,10 @@ from earlier import LAST_RELEASE
 def test_the_last_release_is_upgraded_and_gets_a_new_secret(kvd):
     kvd.run(f"mkdir released; git -C {TREE} archive {LAST_RELEASE} deploy | tar -x -C released")
     kvd.run("helm install kvd released/deploy/helm/kvd --wait --set image.repository=kvd-test-pods,image.tag=released,resources.requests.cpu=100m")
+    is_shared = len({pod["spec"]["nodeName"] for pod in kvd.pods().values()}) < 3
     application = Application(kvd)
     with application.running("an upgrade"):
-        kvd.upgrade(SMALL + ",leaderPriorities={0,7}")
+        kvd.upgrade(SMALL + ",leaderPriorities={0,7}" + (",spread.machines=preferred" if is_shared else ""))
         kvd.wait_until_whole()
         wait_for("the end of the upgrade", lambda: kvd.attempt("kubectl exec kvd-0 -- kvcli finalize").returncode == 0)
         assert [kvd.ask("CONFIG", "GET", "leader-priority", pod=pod)[1] for pod in kvd.pods()] == [b"0", b"7", b"0"]
@@ -28,7 +29,7 @@ def test_the_last_release_is_upgraded_and_gets_a_new_secret(kvd):
 
 
 def test_five_and_three_with_a_new_certificate(kvd):
-    kvd.install("tls.secret=kvd-tls")
+    kvd.install("tls.secret=kvd-tls,spread.machines=preferred")
     application, containers = Application(kvd), kvd.containers()
     kvd.issue_certificate()
     with application.running("five pods, and a rollback"):
@@ -53,7 +54,7 @@ def test_five_and_three_with_a_new_certificate(kvd):
 
 
 def test_unsafe_changes_are_refused(kvd):
-    kvd.install("replicas=5,tolerations[0].key=applications")
+    kvd.install("replicas=5,spread.machines=preferred,tolerations[0].key=applications")
     kvd.wait_until_whole(5)
 
     def refusal(values, **pod):

@@ -41,7 +41,7 @@ def test_pods_are_deleted(kvd):
 
 def test_a_follower_cannot_dial_the_other(kvd):
     """The cluster serves, but would not survive the loss of its leader."""
-    kvd.install("spread.machines=required")
+    kvd.install()
     kvd.run("helm test kvd")
     leader, pods = kvd.leader(), kvd.pods()
     one, other = sorted(set(pods) - {leader})
@@ -58,7 +58,7 @@ def test_a_follower_cannot_dial_the_other(kvd):
 
 
 def test_a_machine_is_drained(kvd):
-    kvd.install("spread.machines=required")
+    kvd.install()
     application = Application(kvd)
     with application.running("the leader's machine is drained"):
         pod = kvd.leader()
@@ -75,7 +75,7 @@ def test_a_machine_is_drained(kvd):
 
 
 def test_a_machine_is_lost(kvd):
-    kvd.install("spread.machines=required")
+    kvd.install()
     application = Application(kvd)
     with application.connect() as connection:
         [(attached, pod)] = re.findall(r"member_(\d+):.*bus_host=(kvd-\d).*self=yes", connection.command("RAFT", "STATUS").decode())

@@ -95,7 +95,7 @@ def test_plain_manifests_a_restore_and_the_move_to_helm(kvd):
     kvd.apply(load(manifest("cat deploy/kubernetes/application.yaml")))
     wait_for("the example counts", lambda: kvd.ask("GET", "example:counter"))
     kvd.run(f"helm4 install kvd deploy/helm/kvd --take-ownership --server-side=false --set {SMALL} --wait")
-    kvd.run("helm4 upgrade kvd deploy/helm/kvd --reset-then-reuse-values --set replicas=5 --wait")
+    kvd.run("helm4 upgrade kvd deploy/helm/kvd --reset-then-reuse-values --set replicas=5,spread.machines=preferred --wait")
     kvd.wait_until_whole(5)
     kvd.run("helm4 rollback kvd --wait")
     kvd.wait_until_whole()

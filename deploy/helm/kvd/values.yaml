@@ -44,7 +44,7 @@ resources:
 
 # With `required`, a pod waits until it has a place. `preferred` lets it share one.
 spread:
-  machines: preferred # a machine for each pod
+  machines: required # a machine for each pod, so that no disk holds a majority. `preferred` is for a trial on one machine
   zones: preferred # evenly over the zones, of which `required` needs three
 
 # A drain of machines takes one pod at a time.

@@ -30,6 +30,22 @@
 {{- end }}
 {{- end }}
 
+{{/* A pod that must leave a shared machine may find no other, or its volume may not follow. The upgrade would stop with that pod down. */}}
+{{- define "kvd.checkMachines" -}}
+{{- if eq .Values.spread.machines "required" }}
+{{- $pods := dict }}
+{{- range until (int .Values.replicas) }}
+{{- $pod := printf "%s-%d" (include "kvd.name" $) . }}
+{{- with lookup "v1" "Pod" $.Release.Namespace $pod | dig "spec" "nodeName" "" }}
+{{- if hasKey $pods . }}
+{{- fail (printf "%s and %s share the machine %s, and spread.machines is `required`. Move one of them first, or pass --set spread.machines=preferred. See docs/releases.md" (get $pods .) $pod .) }}
+{{- end }}
+{{- $_ := set $pods . $pod }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The secret with the password of a client's user. Takes (list $ "archive") or (list $ "monitoring"). */}}
 {{- define "kvd.secretOf" -}}
 {{- $client := get (first .).Values (last .) }}

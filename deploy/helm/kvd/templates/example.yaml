@@ -31,7 +31,10 @@ spec:
             {{- if .Values.tls.secret }}
             - {name: KVD_GATEWAY_TLS_NODES, value: "yes"}
             - {name: KVD_GATEWAY_TLS_CA_CERT_FILE, value: /etc/kvd-tls/ca.crt}
+            {{- end }}
           volumeMounts:
+            - {name: gateway, mountPath: /var/lib/kvd} # where it notes a takeover
+            {{- if .Values.tls.secret }}
             - {name: tls, mountPath: /etc/kvd-tls, readOnly: true}
             {{- end }}
           startupProbe:
@@ -53,8 +56,9 @@ spec:
           resources:
             requests: {cpu: 10m, memory: 16Mi}
             limits: {memory: 64Mi}
-      {{- if .Values.tls.secret }}
       volumes:
+        - {name: gateway, emptyDir: {}}
+        {{- if .Values.tls.secret }}
         {{- include "kvd.caVolume" . | nindent 8 }}
-      {{- end }}
+        {{- end }}
 {{- end }}

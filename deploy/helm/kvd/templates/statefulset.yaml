@@ -7,6 +7,7 @@
 {{- $pause := .Values.minReadySeconds | default 30 }}
 {{- /* Before 1.34, minReadySeconds does nothing for parallel pods (kubernetes#119234). So the next pod waits before it stops. */}}
 {{- $lastSeconds := semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version | ternary (max 5 $pause) 5 }}
+{{- include "kvd.checkMachines" . }}
 {{- include "kvd.checkTlsStep" . -}}
 # The pods differ only in their names. A node's id belongs to its volume: a pod that has lost its volume joins under a new id, and
 # replaces the lost member.
