@@ -28,6 +28,13 @@ gateway_knows_inviting_cluster() {
     is_inviting_cluster "$(sed -n 's/^cluster //p' "$gateway_members" 2> /dev/null)"
 }
 
+# Otherwise it would refuse the inviting cluster as a stranger.
+forget_other_cluster() {
+    [ -e "$gateway_members" ] && ! gateway_knows_inviting_cluster || return 0
+    systemctl stop kvd-gateway
+    mv "$gateway_members" "$former_files/members"
+}
+
 check_gateway() { # PORT IS-TRUSTED
     if [ -z "$2" ] && [ "$(written "$node_settings" tls-ca-cert-file)" = "$ca_cert" ] && ! was_removed; then
         fail "the node of this machine belongs to another cluster"
@@ -89,6 +96,7 @@ join_as_gateway() {
     [ -n "$has_login" ] || redeem ${former:+"$former"}
     [ -n "$has_login" ] || left_behind="On a member, delete the user that was made for it: kvcli ACL DELUSER $name"
     write_gateway_settings "$is_trusted" "$has_login"
+    forget_other_cluster
     start_gateway "$port"
     keep_changes
     left_behind=''

@@ -28,9 +28,7 @@ invite_by_token() { # STATE
 }
 
 invite_by_secret() { # STATE
-    file=$(setting secret-file)
-    [ -n "$file" ] || fail "the members have no secret: set secret-file on all of them first"
-    printf '%s 1\njoin %s\nsecret %s\n' "$title" "$(addresses bus_ "$1")" "$(base64 -w0 "$file")"
+    printf '%s 1\njoin %s\nsecret %s\n' "$title" "$(addresses bus_ "$1")" "$(base64 -w0 "$(setting secret-file)")"
     say "this cluster was not made by kvd-setup init. So whoever has this invitation can read all data, for ever: give it to the new machine only"
 }
 
@@ -38,6 +36,7 @@ invite() {
     host=$(own_host "${1-}")
     need_cluster
     has_own_ca || [ "$role$expires" = voter ] || fail "--role and --expires are for a cluster that kvd-setup init has made"
+    has_own_ca || [ -n "$(setting secret-file)" ] || fail "the members have no secret: set secret-file on all of them first"
     now=$(state)
     if [ "$(of_self bus_port "$now")" = 0 ]; then
         keep_last_copy

@@ -147,6 +147,7 @@ undo_changes() {
         rm -rf "$rotations"
         [ ! -d "$former_files/kvd/${rotations##*/}" ] || cp -a "$former_files/kvd/${rotations##*/}" "$rotations"
     fi
+    [ ! -e "$former_files/members" ] || mv -fT "$former_files/members" "$gateway_members"
     [ -d "$former_files/kvd" ] || rmdir /etc/kvd 2> /dev/null || true
     systemctl reset-failed "$former_unit" 2> /dev/null || true
     [ "${former_state%:*}" != active ] || systemctl start "$former_unit" || true
@@ -209,6 +210,10 @@ start() {
     fi
     ! was_removed || fail "the node of this machine was removed from its cluster. To come back: empty $data, and join again"
     prepare
+    if systemctl is-active --quiet kvd && ! runs_this_program kvd; then
+        "$programs/kvd" --config "$node_settings" --data "$data" --check-config > /dev/null ||
+            fail "the new kvd refuses the settings, so the old one goes on. Correct them, and do this again"
+    fi
     keep_running kvd
     ! systemctl is-active --quiet kvd-gateway || runs_this_program kvd-gateway || systemctl restart kvd-gateway
     wait_for leads_or_follows || fail "kvd runs, but finds no leader: journalctl -u kvd says why"

@@ -129,6 +129,29 @@ def test_nodes_by_name_form_a_cluster_where_each_calls_itself_127_0_1_1(start: S
     assert kvcli(nodes[2], "RAFT", "STATUS").count("kind=voter") == 3
 
 
+def test_a_node_without_a_secret_invites_nobody_and_goes_on(start: Start) -> None:
+    node, = start(1)
+    install(node)
+    node.shell(f"sed -i '/^secret-file/d' {SETTINGS} && systemctl restart kvd")
+    eventually(lambda: serves(node), "the node does not serve")
+    before = process(node), node.shell(f"cat {SETTINGS}")
+    assert "no secret" in node.run("kvd-setup", "invite", check=False).stderr
+    assert (process(node), node.shell(f"cat {SETTINGS}")) == before
+
+
+def test_a_node_goes_on_if_its_new_program_would_refuse_an_open_bus(start: Start) -> None:
+    """As after a new tarball was unpacked."""
+    node, = start(1)
+    install(node)
+    eventually(lambda: serves(node), "the node does not serve")
+    before = process(node)
+    node.shell(f"sed -i 's/^secret-file.*/bus-listen 0.0.0.0:17000@{node.address}:17000/' {SETTINGS}")
+    node.shell("cp /usr/bin/kvd /usr/bin/kvd.new && mv /usr/bin/kvd.new /usr/bin/kvd")
+    refused = node.run("kvd-setup", "start", check=False)
+    assert refused.returncode == 1 and "secret-file" in refused.stderr, refused.stderr
+    assert process(node) == before and serves(node)
+
+
 def test_nobody_is_invited_to_a_loopback_address(start: Start) -> None:
     node, = start(1)
     install(node)

@@ -151,3 +151,5 @@ def test_a_gateway_keeps_its_cluster_and_its_ca(installed):
     app.shell("systemctl stop kvd-gateway")
     eventually(lambda: "\ngateway_0" not in kvcli(first, "RAFT", "STATUS"), "it is still attached")
     assert "gateways rely" in unchanged(first, "kvd-setup init --new-ca", code=1)
+    app.shell("kvd-setup join", stdin=other.shell("kvd-setup invite --role gateway"))
+    eventually(lambda: "\ngateway_0" in kvcli(other, "RAFT", "STATUS"), "the stopped gateway does not move to the other cluster")
