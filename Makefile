@@ -29,6 +29,8 @@
 #                   the chart under load, on a Kubernetes of four machines: needs root, a Docker engine and Go 1.27
 #   make test-docker
 #                   the manual's commands for Docker, also those that CI leaves out
+#   make test-installs
+#                   a stranger tries each way to install; Compose is upgraded under load: needs root, a Docker engine and Go 1.27
 #   make test-chart each option of the Helm chart, before Kubernetes' API server: needs Go 1.27
 #   make manifests  writes deploy/kubernetes from the chart
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: over an hour; PYTEST="-k RQ"
@@ -499,8 +501,8 @@ pictures:
 # What CI leaves out: tests/long_runs.py.
 report demo queues stream-suites module-suites proofs disk-faults troubles advice large upgrades migration move-versions newer-redis soak-redis monitoring test-package test-chart test-kubernetes:
 	@BUILD=$(B) tests/run $@
-.PHONY: bucket figures outages restore-model test-docker test-profile
-bucket figures outages restore-model test-docker test-profile:
+.PHONY: bucket figures outages restore-model test-docker test-installs test-profile
+bucket figures outages restore-model test-docker test-installs test-profile:
 	@BUILD=$(B) tests/run $@
 applications:
 	@BUILD=$(B) tests/run applications-all

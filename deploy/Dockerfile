@@ -4,6 +4,7 @@
 # The first stage builds, the second holds the two programs, their libraries, and rclone for object storage. It runs
 # as user kvd (7000:7000), keeps everything in the volume /var/lib/kvd, and stops cleanly on SIGTERM (it hands
 # leadership over first). Settings: environment variables KVD_..., or arguments after the image's name.
+# Clients outside the container need a password: KVD_REQUIREPASS.
 ARG BASE_IMAGE=debian:bookworm-slim
 ARG BUILD_IMAGE=${BASE_IMAGE}
 ARG PLATFORM=${TARGETPLATFORM:-linux}

@@ -264,6 +264,13 @@ def docker() -> None:
     step("deploy/test-compose", "--install")
 
 
+def installs() -> None:
+    """a stranger tries each way to install, and Compose is upgraded from the last release"""
+    prepare("test-installs", "programs", f"{CHART_TOOLS}/helm")
+    step("tests/kubernetes/make-images")
+    pytest("-v", "tests/installs", KVD_TEST_CHART_TOOLS=CHART_TOOLS)
+
+
 def chart() -> None:
     """each option of the Helm chart, before Kubernetes' API server"""
     prepare("chart", f"{CHART_TOOLS}/kinds")
@@ -286,7 +293,7 @@ LONG_RUNS: dict[str, Callable[[], None]] = {
     "module-suites": module_suites, "restore-model": restore_model, "advice": advice, "outages": outages,
     "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis, "bucket": bucket, "figures": figures,
     "monitoring": monitoring, "test-package": package, "test-profile": profile,
-    "test-docker": docker, "test-chart": chart, "test-kubernetes": kubernetes}
+    "test-docker": docker, "test-installs": installs, "test-chart": chart, "test-kubernetes": kubernetes}
 
 
 def run(name: str) -> int:
