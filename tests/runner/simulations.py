@@ -86,6 +86,7 @@ def rest() -> list[Job]:
         simulate("a blocking pop whose connection was being restored", "1799527667138:1", "snapshots=1 damage=1"),
         simulate("the status while writes wait", "1:12", "status_writers=4 duration_ms=20000 clients=1 think_ms=200", "--neutral"),
         simulate("two sites", "1:20", "sites=1 snapshots=1"),
+        simulate("the old majority comes back", "1:20", "forced=1"),
         check("mutants apply and compile", "mutants/run --check"),
         check("some mutants are killed", f"mutants/run --in-turn {MUTANTS_IN_TURN} --clean-seeds 1", TOOLS),
         check("determinism, clang and asan too; the canary", f"check-determinism {KVSIM} build-clang/kvsim build-asan/kvsim", CLANG, ASAN),

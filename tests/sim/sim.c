@@ -20,6 +20,7 @@
 #include "sim_fan_out.h"
 #include "sim_faults.h"
 #include "sim_feeds.h"
+#include "sim_forced.h"
 #include "sim_gateway.h"
 #include "sim_history.h"
 #include "sim_impatient.h"
@@ -383,7 +384,9 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
     if (own.scenario != NULL) {
         sim_scenario_set_knobs(own.scenario, &own.knobs);
     } else if (own.checker_is_canary) {
-        own.knobs.sites = 0; /* such a run has no history to alter */
+        own.knobs.sites = own.knobs.forced = 0; /* such runs have no history to alter */
+    } else if (own.knobs.forced != 0) {
+        sim_forced_fit_knobs(&own.knobs);
     } else if (own.knobs.sites != 0) {
         sim_sites_fit_knobs(&own.knobs);
     }
@@ -399,6 +402,8 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
     }
     if (sim->knobs.sites != 0) {
         sim_sites_play(sim);
+    } else if (sim->knobs.forced != 0) {
+        sim_forced_play(sim);
     } else {
         play(sim, options);
     }

@@ -2,6 +2,7 @@
 #include "sim_connection.h"
 
 #include "plain_clients.h"
+#include "sim_forced.h"
 #include "sim_gateway.h"
 #include "sim_memory.h"
 #include "sim_witness.h"
@@ -283,6 +284,7 @@ static void take_output(struct sim_connection *connection)
             return;
         }
         const struct sim_node *node = connection->node;
+        sim_forced_check_replies(node, output);
         sim_memory_ignore(true); /* what is on the wire has left the node */
         sim_connection_reply(
             connection, byte_buffer_front(output), size,

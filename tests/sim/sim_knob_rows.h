@@ -204,3 +204,5 @@ SIM_KNOB(two_disks, 0, 1, 1, 200, "1: at the end a learner comes with two disks,
 SIM_KNOB(repairs_per_minute, 0, 10, 120, 0, "false alarms: a read meets damage that the file does not have")
 SIM_KNOB(status_writers, 0, 1, 5, 0,
          "clients that look at the status while their write waits; nodes wait four times as long")
+/* No seed draws this. Such a run has few of the other knobs: see sim_forced.h. */
+SIM_KNOB(forced, 0, 1, 1, 0, "1: one node is forced to be a new cluster, and the old majority comes back")

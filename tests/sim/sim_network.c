@@ -222,6 +222,8 @@ void sim_network_deliver(struct sim_node *node, uint32_t from)
         struct world_frame *frame = world_frames_take(&link->arrived);
         struct bus_message message = world_frame_read(frame);
         node->heard_ms[from] = sim_node_clock_ms(node);
+        node->knows_of_takeover |=
+            message.type == BUS_MESSAGE_REFUSED && message.refused.code == BUS_REFUSAL_TAKEN_OVER;
         replica_on_message(node->replica, sim->nodes[from]->id, &message);
         bus_message_deinit(&message);
         drop(frame);
@@ -242,6 +244,7 @@ static void refuse(struct link *link, struct sim_node *node, const struct sim_no
 {
     sim_trace(link->sim, node, SIM_TRACE_MESSAGES, "is refused by node %" PRIu64 ": %s", by->id,
               refused->refused.reason);
+    node->knows_of_takeover |= refused->refused.code == BUS_REFUSAL_TAKEN_OVER;
     replica_on_refused(node->replica, by->id, &refused->refused);
     sim_node_wake(node);
     dial_in(link, DIAL_HANGS_US);

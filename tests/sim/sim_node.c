@@ -159,6 +159,15 @@ static void stop_node(void *context, enum replica_exit code, const char *reason)
     }
 }
 
+static void fence_node(void *context)
+{
+    struct sim_node *node = context;
+    if (sim_node_may_act(node)) {
+        node->is_fenced = true;
+        node->runs = false;
+    }
+}
+
 /* A change of the members has begun: its entry may reach somebody, or nobody, or only be on the own disk. */
 static void maybe_die_of_change(struct sim_node *node, const char *event)
 {
@@ -264,7 +273,7 @@ void sim_node_start(struct sim_node *node)
     struct sim *sim = node->sim;
     struct sim_start start;
     node->incarnation++;
-    node->is_new = false;
+    node->is_new = node->knows_of_takeover = false;
     node->setting[0] = '\0';
     sim_start_fill(node, &start);
     struct replica_io io = {
@@ -277,6 +286,7 @@ void sim_node_start(struct sim_node *node)
         .read_ahead = sim_connection_read_ahead,
         .has_unaccepted = sim_connection_has_unaccepted,
         .stop = stop_node,
+        .fence = fence_node,
         .log = log_event,
         .fill_view = fill_view,
         .fill_random = fill_random,

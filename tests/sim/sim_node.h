@@ -101,10 +101,12 @@ struct sim_node {
     struct sim_restarts restarts;
     struct sim_rejoin rejoin;
     uint64_t loaded_generation, loaded_index; /* of the last snapshot that was whole and verified */
-    /* sim_sites: */
-    bool is_successor;     /* of the cluster that has replaced the first one */
-    bool is_dismissed;     /* it is to be sent away */
-    struct sim_node *heir; /* has its address now; NULL: nobody has */
+    /* sim_sites, sim_forced: */
+    bool knows_of_takeover; /* this process was told of one */
+    bool is_fenced;         /* it is never started again */
+    bool is_successor;      /* of the cluster that has replaced the first one */
+    bool is_dismissed;      /* it is to be sent away */
+    struct sim_node *heir;  /* has its address now; NULL: nobody has */
     /* sim_copy: */
     char copy[160];  /* of its disk, "": none */
     uint32_t copies; /* that were taken */

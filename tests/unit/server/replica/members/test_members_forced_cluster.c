@@ -212,17 +212,137 @@ TEST(test_pitfall_28_old_members_that_come_back_are_refused_with_the_reason)
     (void)force_well(survivor->directory);
     assert_true(cluster_start_node(survivor));
     assert_true(cluster_start_node(old));
-    cluster_run(cluster, 5000);
+    cluster_run(cluster, 1000);
     expect_hello_refused(survivor, old, BUS_REFUSAL_TAKEN_OVER, "whose majority was given up: of what node");
     expect_hello_refused(survivor, old, BUS_REFUSAL_TAKEN_OVER,
-                         "Empty its data directory and start it with --join");
+                         "takes this node only with an empty data directory");
     expect_hello_refused(old, survivor, BUS_REFUSAL_CLUSTER, "its data directory is of another cluster");
-    /* It does nothing by itself, and disturbs nobody. */
-    assert_true(old->running && !old->stopped);
-    assert_int_not_equal(cluster_status(old).role, RAFT_LEADER);
+    cluster_await_refused(cluster, old, "run kvd salvage FILE");
     assert_ptr_equal(cluster_find_leader(cluster), survivor);
     assert_string_equal(cluster_ask(survivor, "SET after 1"), "+OK\r\n");
     assert_int_equal(cluster_meta(survivor)->key_count, 21);
+    cluster_destroy(cluster);
+}
+
+/* Node 1 is forced. The others reach it from now on only if `is_reached`. */
+static struct cluster *force_first(uint32_t nodes, uint32_t voters, bool is_reached)
+{
+    struct cluster *cluster = cluster_create_partly(nodes, voters, 12);
+    cluster_write_some(cluster, "k", 3);
+    cluster_assert_equal(cluster);
+    cluster->may_differ = true;
+    cluster_crash(cluster_node(cluster, 1));
+    (void)force_well(cluster_node(cluster, 1)->directory);
+    if (!is_reached) {
+        cluster_isolate(cluster, 1);
+        cluster_run(cluster, 3000);
+        assert_non_null(cluster_find_leader(cluster));
+    }
+    assert_true(cluster_start_node(cluster_node(cluster, 1)));
+    return cluster;
+}
+
+TEST(test_old_nodes_with_a_leader_stop_when_they_hear_of_it)
+{
+    struct cluster *cluster = force_first(5, 5, false);
+    cluster_heal(cluster);
+    for (uint64_t id = 2; id <= 5; id++) {
+        cluster_await_refused(cluster, cluster_node(cluster, id), "node 1 has taken over");
+    }
+    assert_string_equal(cluster_ask(cluster_node(cluster, 1), "SET after 1"), "+OK\r\n");
+    cluster_destroy(cluster);
+}
+
+/* The survivor has spoken a moment ago, so they cannot know yet that this is no copy. */
+TEST(test_old_nodes_acknowledge_nothing_while_they_wait_for_the_original)
+{
+    struct cluster *cluster = force_first(3, 3, true);
+    cluster_run(cluster, 700);
+    struct cluster_client *clients[2];
+    for (uint64_t i = 0; i < 2; i++) {
+        assert_false(cluster_node(cluster, 2 + i)->stopped);
+        clients[i] = cluster_connect(cluster_node(cluster, 2 + i), 0);
+        cluster_send(clients[i], "SET late 1");
+    }
+    for (uint64_t i = 0; i < 2; i++) {
+        cluster_await_refused(cluster, cluster_node(cluster, 2 + i), "has taken over");
+        assert_string_equal(cluster_received(clients[i]), "");
+    }
+    cluster_destroy(cluster);
+}
+
+TEST(test_the_status_names_old_nodes_until_a_member_has_their_address)
+{
+    struct cluster *cluster = force_first(3, 3, false);
+    struct cluster_node *survivor = cluster_node(cluster, 1);
+    cluster_heal(cluster);
+    cluster_run(cluster, 3000);
+    const char *status = cluster_ask(survivor, "RAFT STATUS");
+    assert_non_null(strstr(status, "verdict:ok"));
+    assert_non_null(strstr(status, "Old node 2, at node2:17000,"));
+    assert_non_null(strstr(status, "Old node 3, at node3:17000,"));
+    join_anew(cluster_node(cluster, 2), survivor);
+    await_voters(cluster, 2);
+    assert_non_null(strstr(cluster_ask(survivor, "RAFT TRANSFER 2"), "+OK"));
+    cluster_run(cluster, 3000);
+    status = cluster_ask(cluster_node(cluster, 2), "RAFT STATUS"); /* node 1 has told it */
+    assert_non_null(strstr(status, "verdict_by:2"));
+    assert_null(strstr(status, "Old node 2"));
+    assert_non_null(strstr(status, "Old node 3"));
+    cluster_destroy(cluster);
+}
+
+/* As from the address of `teller`, twice a second. */
+static void tell_of_copy(struct cluster *cluster, uint64_t teller, uint64_t original)
+{
+    const struct bus_refused news = {.code = BUS_REFUSAL_TAKEN_OVER, .successor = original};
+    for (int round = 0; round < 10; round++) {
+        for (uint64_t id = 1; id <= 3; id++) {
+            assert_false(cluster_node(cluster, id)->stopped);
+            if (id != teller) {
+                replica_on_refused(cluster_node(cluster, id)->replica, teller, &news);
+            }
+        }
+        cluster_run(cluster, 500);
+    }
+}
+
+TEST(test_a_copy_beside_its_living_original_stops_nobody)
+{
+    for (uint64_t original = 1; original <= 3; original++) {
+        struct cluster *cluster = cluster_create_led(3, 13);
+        struct cluster_node *restarted = cluster_node(cluster, original % 3 + 1);
+        cluster_crash(restarted); /* so it has never heard the original */
+        assert_true(cluster_start_node(restarted));
+        tell_of_copy(cluster, original, original);
+        tell_of_copy(cluster, restarted->id, original);
+        const struct bus_refused news = {.code = BUS_REFUSAL_TAKEN_OVER};
+        struct cluster_node *leader = cluster_await_leader(cluster);
+        replica_on_refused(leader->replica, original, &news);
+        const uint64_t begun_ms = cluster->now_ms;
+        assert_string_equal(cluster_ask(leader, "SET k 1"), "+OK\r\n");
+        assert_true(cluster->now_ms - begun_ms < 100);
+        assert_true(cluster_has_event(restarted, "forced-copy-ignored"));
+        cluster_destroy(cluster);
+    }
+}
+
+TEST(test_a_copy_at_the_address_of_another_member_stops_nobody)
+{
+    struct cluster *cluster = force_first(5, 5, false);
+    cluster_crash(cluster_node(cluster, 5));
+    for (uint64_t id = 2; id <= 4; id++) {
+        struct replica *old = cluster_node(cluster, id)->replica;
+        struct bus_hello hello;
+        struct bus_message refused;
+        assert_false(world_say_hello(old, cluster_node(cluster, 1)->replica, 5, &hello, &refused));
+        replica_on_refused(old, 5, &refused.refused);
+    }
+    cluster_run(cluster, 4000);
+    for (uint64_t id = 2; id <= 4; id++) {
+        assert_false(cluster_node(cluster, id)->stopped);
+    }
+    assert_null(strstr(cluster_ask(cluster_node(cluster, 1), "RAFT STATUS"), "Old node"));
     cluster_destroy(cluster);
 }
 
@@ -240,7 +360,8 @@ TEST(test_one_that_joins_does_not_mind_what_old_members_say)
     for (uint64_t id = 1; id <= 3; id++) {
         for (uint64_t other = 1; other <= 3; other++) {
             if (id != other && id != survivor->id && other != survivor->id) {
-                cluster_cut(cluster, id, other); /* else they would be the old cluster */
+                cluster_cut(cluster, id, other);        /* else they would be the old cluster */
+                cluster_cut(cluster, id, survivor->id); /* else they would stop */
             }
         }
         assert_true(cluster_start_node(cluster_node(cluster, id)));

@@ -232,3 +232,38 @@ TEST(who_refuses_an_answer_proves_the_secret_first)
     bus_stage_expect_refused(file, BUS_REFUSAL_MEMBERS);
     bus_stage_stop(&stage);
 }
+
+/* Answers the next hello with the news that node 9 has taken over. A new node ends if it believes that. */
+static void tell_takeover(const struct bus_stage *stage, const struct bus_secret *secret,
+                          uint64_t proven_successor, bool is_fresh)
+{
+    const struct bus_message refused = {.type = BUS_MESSAGE_REFUSED,
+                                        .refused = {.code = BUS_REFUSAL_TAKEN_OVER, .successor = 9}};
+    struct bus_proof_subject subject = {.dialler = 1, .acceptor = 2};
+    struct bus_message hello, proof = {.type = BUS_MESSAGE_PROOF};
+    const int file = bus_stage_accept(stage);
+
+    bus_stage_expect_hello(file, &hello);
+    memcpy(subject.dialler_nonce, is_fresh ? hello.hello.nonce : stage->hello.nonce, BUS_NONCE_BYTES);
+    subject = bus_proof_of_takeover(&subject, &(struct bus_refused){.successor = proven_successor});
+    if (secret != NULL) {
+        bus_proof_make(secret, BUS_PROOF_TAKEOVER, &subject, proof.proof);
+        bus_stage_say(file, &proof);
+    }
+    bus_stage_say(file, &refused);
+    bus_stage_expect_closed(file);
+}
+
+TEST(a_takeover_is_believed_only_with_its_own_proof_of_the_secret)
+{
+    static const struct bus_secret another = {.size = 16, .bytes = "0123456789abcdef"};
+    struct bus_stage stage;
+
+    bus_stage_start(&stage, BUS_STAGE_SECRET);
+    tell_takeover(&stage, NULL, 9, true);
+    tell_takeover(&stage, &another, 9, true);
+    tell_takeover(&stage, &bus_stage_secret, 8, true);
+    tell_takeover(&stage, &bus_stage_secret, 9, false);
+    tell_takeover(&stage, &bus_stage_secret, 9, true); /* it has dialled again after each of the others */
+    expect_ended_as_refused(&stage);
+}

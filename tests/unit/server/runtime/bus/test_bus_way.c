@@ -56,6 +56,19 @@ TEST(only_what_may_help_is_tried)
     expect_tries(&only_tls, BUS_WAY_FAULT_SECRET, "NO");
 }
 
+TEST(a_node_with_a_secret_does_not_trust_a_way_without_one)
+{
+    const struct bus_ways none = make(&no_secret, NULL, NULL, false);
+    const struct bus_ways adding = make(&new_secret, &no_secret, NULL, false);
+    const struct bus_ways changing = make(&new_secret, &old_secret, NULL, false);
+
+    assert_true(bus_ways_trust(&none, bus_ways_best(&none)));
+    assert_true(bus_ways_trust(&adding, bus_ways_best(&adding)));
+    assert_true(bus_ways_trust(&changing, bus_ways_find(&changing, false, &old_secret)));
+    assert_false(bus_ways_trust(&adding, bus_ways_find(&adding, false, &no_secret)));
+    assert_false(bus_ways_trust(&none, BUS_WAY_NONE));
+}
+
 TEST(a_way_keeps_its_meaning_when_the_settings_change)
 {
     const struct bus_ways before = make(&old_secret, NULL, NULL, false);
