@@ -81,6 +81,20 @@ static enum replica_exit run(struct config *config)
     return code;
 }
 
+static bool check(struct config *config)
+{
+    char problem[CONFIG_TEXT_BYTES_MAX];
+
+    config_open_to_others(config);
+    if (!config_check_bus(config, problem, sizeof problem)) {
+        (void)fprintf(stderr, "kvd: %s.\n", problem);
+        return false;
+    }
+    config_print_effective(config, stdout);
+    config_find_warnings(config, &(struct config_facts){0}, print_warning, NULL);
+    return true;
+}
+
 static enum replica_exit answer(enum config_request request, struct config *config)
 {
     switch (request) {
@@ -93,9 +107,9 @@ static enum replica_exit answer(enum config_request request, struct config *conf
         (void)printf("kvd %s (%s)\n", KVD_VERSION, KVD_BUILD);
         break;
     case CONFIG_CHECK:
-        config_open_to_others(config);
-        config_print_effective(config, stdout);
-        config_find_warnings(config, &(struct config_facts){0}, print_warning, NULL);
+        if (!check(config)) {
+            return REPLICA_EXIT_USAGE;
+        }
         break;
     case CONFIG_PRINT_TABLE:
         config_print_table(config, stdout);

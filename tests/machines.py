@@ -100,7 +100,7 @@ def _build_network():
 
 
 def build(directory, settings):
-    """Machines with these settings (a function of the name), whose services run."""
+    """Machines with these settings (a function of the name) and a cluster secret, whose services run."""
     directory.chmod(0o755)
     run("mount", "--make-rprivate", "/")
     _build_programs(directory)
@@ -111,6 +111,10 @@ def build(directory, settings):
         data.mkdir(parents=True)
         shutil.chown(data, "kvd", "kvd")
         Path("/etc/netns", name, "kvd", "kvd.conf").write_text(settings(name), encoding="utf-8")
+        secret = Path("/etc/netns", name, "kvd", "secret")
+        secret.write_text("the secret of these machines\n", encoding="utf-8")
+        secret.chmod(0o640)
+        shutil.chown(secret, "root", "kvd")
         run("ssh", name, "systemctl restart kvd")
 
 

@@ -100,25 +100,6 @@ def test_an_open_port_without_a_password():
         site.wait_until_over(advice)
 
 
-@pytest.mark.ends("bus-unprotected")
-def test_an_open_bus_without_a_secret():
-    """Clients have certificates of the same CA. The cluster must stay whole after each step."""
-    with Site(start=False) as site:
-        secret = site.settings.pop("secret-file")
-        site.settings["tls-auth-clients"] = "optional"
-        for node in site.nodes:
-            node.settings["bus-listen"] = "0.0.0.0:%d" % node.bus_port
-        site.start()
-        advice = site.wait_for("bus-unprotected")
-        for words in advice.command("CONFIG SET secret", {"FILE": secret}), advice.command("CONFIG SET old"):
-            for node in site.nodes:
-                site.run(words, at=node)
-                site.wait_until_healthy()
-        site.wait_until_over(advice)
-        roll(site, {advice.setting("secret-file"): secret})
-        site.wait_until_over(advice, 5)
-
-
 @pytest.mark.ends("file-size-limited")
 def test_a_limit_on_the_size_of_files(site):
     node = site.followers()[0]

@@ -145,8 +145,7 @@ def open_ports(now: int) -> Status:
     status = well(now)
     for code, text in (("clients-unprotected", "the client port is open to the network, and there is no password: set one, or "
                                                "make sure that only your applications can reach the port."),
-                       ("bus-unprotected", "the bus port is open to the network, and members need no secret: set "
-                                           "secret-file.")):
+                       ("password-is-odd", "requirepass has quotes, blanks or a variable's name in it, which may be a mistake.")):
         status["problems"].append({"severity": "warning", "code": code, "node": None, "text": f"Nodes 1, 2, 3: {text}", "advice": ""})
     return status
 

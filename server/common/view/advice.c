@@ -214,7 +214,7 @@ const struct advice_row advice_rows[] = {
      .text = "maxmemory-policy evicts nothing, because no database is a cache, so writes will get -OOM at "
              "maxmemory: to allow eviction in database 0, run CONFIG SET cache-databases 0"},
     {"old-secret-accepted",
-     .text = "the members' secret is being changed: when all members have the new one, CONFIG SET "
+     .text = "members still get in with the old secret, or with none: when all have the new one, CONFIG SET "
              "old-secret-file '' on each, and remove old-secret-file from their settings"},
     {"tls-is-optional",
      .text = "members without TLS are still accepted: when all members have a certificate, CONFIG SET "
@@ -225,10 +225,6 @@ const struct advice_row advice_rows[] = {
     {"clients-unprotected",
      .text = "the client port is open to the network, and there is no password: set one (ACL SETUSER "
              "default '>PASSWORD'), or make sure that only your applications can reach the port"},
-    {"bus-unprotected",
-     .text = "the bus port is open to the network, and members need no secret: CONFIG SET secret-file "
-             "FILE old-secret-file none on each, then CONFIG SET old-secret-file '' on each, and put "
-             "secret-file into their settings"},
     {"address-not-stored",
      .text = "the node reaches a member only through member-addresses: store that address with kvcli "
              "address ID HOST:PORT"},

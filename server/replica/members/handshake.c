@@ -153,6 +153,7 @@ static bool refuse_taken_id(const struct replica *replica, const struct peer *ow
         member->node_id, member->bus_host, (unsigned)member->bus_port, free_id, otherwise);
 }
 
+/* The refusal does not name the member's disk: see unproven.c. */
 static bool check_disk(const struct replica *replica, const struct peer *peer, const struct bus_hello *hello,
                        struct bus_message *refused)
 {
@@ -165,11 +166,11 @@ static bool check_disk(const struct replica *replica, const struct peer *peer, c
     }
     return bus_message_refuse(
         refused, BUS_REFUSAL_DISK,
-        "node %" PRIu64 " is known with disk %016" PRIx64 " but came with disk %016" PRIx64
+        "node %" PRIu64 " is known with another disk than %016" PRIx64
         ": its data directory was emptied or replaced, so it may have forgotten votes and writes that it "
         "confirmed. Put the old one back to rejoin, or start the empty one under a new id with --join and "
         "send the leader RAFT REPLACE %" PRIu64 " NEW-ID HOST:PORT",
-        hello->from, member->disk_id, hello->disk_id, hello->from);
+        hello->from, hello->disk_id, hello->from);
 }
 
 /* True: by its own address book, this node is a member with its disk. A node that joins is none while it

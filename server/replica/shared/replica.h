@@ -57,6 +57,12 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
 /* Judges a hello of either side. False: refused->code and refused->reason say why, and the other side should
  * be told. */
 bool replica_check_hello(struct replica *replica, const struct bus_hello *hello, struct bus_message *refused);
+/* The same on a connection that has proved nothing (members/unproven.c): if this node has a secret, and if it
+ * has none. */
+bool replica_check_hello_of_member(struct replica *replica, const struct bus_hello *hello,
+                                   struct bus_message *refused);
+bool replica_check_hello_without_secret(struct replica *replica, const struct bus_hello *hello,
+                                        struct bus_message *refused);
 /* This node has dialled `peer`, and accepted its hello. Messages that are sent from now on arrive. */
 void replica_on_peer_connected(struct replica *replica, uint64_t peer, const struct bus_hello *hello);
 /* `peer` has dialled this node, and its hello was accepted. From now on it is in replica_peers(), unless

@@ -31,6 +31,20 @@ bool bus_is_raft_from(const struct bus_peer *peer, const struct bus_message *mes
            message->raft.to == peer->bus->options.node_id;
 }
 
+bool bus_check_hello(const struct bus *bus, const struct bus_secret *secret, const struct bus_hello *hello,
+                     struct bus_message *refused)
+{
+    struct replica *replica = bus->loop->replica;
+
+    if (secret->size == 0 && bus_ways_have_secret(&bus->ways)) {
+        return replica_check_hello_of_member(replica, hello, refused);
+    }
+    if (secret->size == 0 && !bus->ways.tls_is_proof) {
+        return replica_check_hello_without_secret(replica, hello, refused);
+    }
+    return replica_check_hello(replica, hello, refused);
+}
+
 const char *bus_refusal_name(enum bus_refusal code)
 {
     switch (code) {

@@ -70,6 +70,10 @@ static void on_connected(struct bus_link *link)
         fail_in_tls(dial, BUS_WRONG_NAME);
         return;
     }
+    if (!bus_ways_may_reach(&bus->ways, &link->transport)) {
+        fail(dial, "peer-not-accepted", BUS_OTHER_MACHINE);
+        return;
+    }
     dial->said_hello = true;
     maybe_stop_guess(dial);
     if (dial->link == NULL) {
@@ -114,7 +118,7 @@ static bool check_hello(struct bus_dial *dial, const struct bus_hello *hello, st
                                  member->bus_port, hello->from, member->node_id);
         return false;
     }
-    return replica_check_hello(dial->peer->bus->loop->replica, hello, refused);
+    return bus_check_hello(dial->peer->bus, secret_of(dial), hello, refused);
 }
 
 static void on_hello(struct bus_dial *dial, const struct bus_hello *hello)

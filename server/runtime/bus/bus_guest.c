@@ -225,7 +225,7 @@ static void explain_refusal(const struct bus_guest *guest, struct bus_message *r
     if (ways->only_tls && guest->link->transport.tls == NULL) {
         (void)bus_message_refuse(refused, BUS_REFUSAL_SECRET,
                                  "%s comes without TLS. %s takes no such members.", guest_name, own_name);
-    } else if (ways->secrets.list[0].size == 0) {
+    } else if (!bus_ways_have_secret(ways)) {
         (void)bus_message_refuse(refused, BUS_REFUSAL_SECRET,
                                  "%s has a cluster secret. %s has none: set the same one on all members.",
                                  guest_name, own_name);
@@ -245,11 +245,15 @@ static bool check_hello(struct bus_guest *guest, struct bus_message *refused)
                                  guest->hello.from);
         return false;
     }
+    if (!bus_ways_may_reach(&guest->bus->ways, &guest->link->transport)) {
+        return bus_message_refuse(refused, BUS_REFUSAL_SECRET, "Node %" PRIu64 ": " BUS_OTHER_MACHINE ".",
+                                  guest->hello.from);
+    }
     if (!take_secret(guest)) {
         explain_refusal(guest, refused);
         return false;
     }
-    return replica_check_hello(guest->bus->loop->replica, &guest->hello, refused);
+    return bus_check_hello(guest->bus, &guest->secret, &guest->hello, refused);
 }
 
 static void on_hello(struct bus_guest *guest, const struct bus_hello *hello)

@@ -165,6 +165,9 @@ void bus_add_peers(struct bus *bus);
 void bus_let_go(struct bus *bus, struct bus_link *link);
 /* Sends REFUSED and closes. */
 void bus_refuse(struct bus *bus, struct bus_link *link, const struct bus_message *refused);
+/* Judges a hello of either side, on a connection that proves `secret`. */
+bool bus_check_hello(const struct bus *bus, const struct bus_secret *secret, const struct bus_hello *hello,
+                     struct bus_message *refused);
 const char *bus_refusal_name(enum bus_refusal code);
 
 /* Logs trouble with a member once, until it changes or is over. */

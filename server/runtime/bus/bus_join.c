@@ -33,15 +33,18 @@ static void end_try(struct bus_join *join)
 
 static void connect_now(struct bus_join *join);
 
-/* True: the member is asked anew, in another way. */
+/* True: the member is asked anew, in another way. Never without this node's secret: it knows no members yet,
+ * so it would let in nobody of that cluster. */
 static bool try_next_way(struct bus_join *join, enum bus_way_fault fault)
 {
-    uint32_t next = bus_ways_after(&join->bus->ways, join->way, fault);
+    const struct bus_ways *ways = &join->bus->ways;
+    const uint32_t next = bus_ways_after(ways, join->way, fault);
 
-    join->way = next == BUS_WAY_NONE ? bus_ways_best(&join->bus->ways) : next;
-    if (next == BUS_WAY_NONE) {
+    if (next == BUS_WAY_NONE || (bus_ways_have_secret(ways) && bus_way_secret(ways, next)->size == 0)) {
+        join->way = bus_ways_best(ways);
         return false;
     }
+    join->way = next;
     end_link(join);
     connect_now(join);
     return true;
@@ -96,6 +99,10 @@ static void on_connected(struct bus_link *link)
 
     if (!bus_ways_know_name(&join->bus->ways, &link->transport)) {
         fail_in_tls(join, BUS_WRONG_NAME);
+        return;
+    }
+    if (!bus_ways_may_reach(&join->bus->ways, &link->transport)) {
+        fail(join, BUS_OTHER_MACHINE);
         return;
     }
     replica_fill_hello(join->bus->loop->replica, RAFT_NODE_NONE, &message.hello);

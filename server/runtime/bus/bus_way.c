@@ -1,6 +1,8 @@
 /* bus_way.c: the order of the ways: TLS before plain bytes, then the new secret before the old one. */
 #include "bus_way.h"
 
+#include "socket.h"
+
 #include <assert.h>
 #include <string.h>
 
@@ -54,6 +56,11 @@ bool bus_ways_know_name(const struct bus_ways *ways, const struct transport *tra
            transport_peer_has_name(transport, ways->member_name);
 }
 
+bool bus_ways_may_reach(const struct bus_ways *ways, const struct transport *transport)
+{
+    return bus_ways_have_secret(ways) || ways->tls_is_proof || socket_is_from_here(transport->file);
+}
+
 static bool is_allowed(const struct bus_ways *ways, uint32_t way)
 {
     return way < BUS_WAYS_MAX && way % BUS_SECRETS_MAX < ways->secrets.count &&
@@ -97,7 +104,8 @@ bool bus_ways_allow(const struct bus_ways *ways, uint32_t way, const struct tran
 bool bus_ways_are_same(const struct bus_ways *one, const struct bus_ways *other)
 {
     bool are_same = one->secrets.count == other->secrets.count && one->tls == other->tls &&
-                    one->only_tls == other->only_tls && strcmp(one->member_name, other->member_name) == 0;
+                    one->only_tls == other->only_tls && one->tls_is_proof == other->tls_is_proof &&
+                    strcmp(one->member_name, other->member_name) == 0;
 
     for (uint32_t i = 0; i < one->secrets.count && are_same; i++) {
         are_same = bus_secret_is_same(&one->secrets.list[i], &other->secrets.list[i]);

@@ -23,6 +23,7 @@ struct bus_ways {
     struct bus_secrets secrets;
     struct tls_context *tls; /* NULL: no TLS */
     bool only_tls;
+    bool tls_is_proof; /* only members have a certificate that passes, so they need no secret */
     char member_name[BUS_HOST_BYTES_MAX + 1]; /* that the certificate of a member has; "": any */
 };
 
@@ -40,6 +41,14 @@ struct transport bus_way_transport(const struct bus_ways *ways, uint32_t way, in
 /* After the handshake of TLS, if there is one: false if the certificate is not that of a member. */
 bool bus_ways_know_name(const struct bus_ways *ways, const struct transport *transport);
 #define BUS_WRONG_NAME "its certificate does not have the name of members (tls-member-name)"
+/* False: the other side is another machine, and nothing tells members from strangers. */
+bool bus_ways_may_reach(const struct bus_ways *ways, const struct transport *transport);
+#define BUS_OTHER_MACHINE "members on other machines need a cluster secret (secret-file), or mutual TLS"
+
+static inline bool bus_ways_have_secret(const struct bus_ways *ways)
+{
+    return ways->secrets.list[0].size > 0;
+}
 
 /* False: the way is not allowed, or has no secret though this node has one (old-secret-file none). */
 bool bus_ways_trust(const struct bus_ways *ways, uint32_t way);

@@ -131,9 +131,14 @@ static void note_warning(void *findings, const char *event, const char *reason)
 
 static void examine(struct fitness *fitness, struct config *config)
 {
+    char problem[CONFIG_TEXT_BYTES_MAX];
+
     fitness->count = 1;
     fitness->nodes[0].is_voter = config->replica.joins_as_standby == 0;
     config_open_to_others(config);
+    if (!config_check_bus(config, problem, sizeof problem)) {
+        note_warning(&fitness->findings, "bus-unprotected", problem);
+    }
     examine_disk(fitness, config->data);
     own_machine_follow_settings(&fitness->nodes[0].facts, config, startup_clients_possible(config));
     for (uint32_t i = 0; i < config->joins_count; i++) {

@@ -32,7 +32,8 @@ struct bus_ways runtime_bus_ways(const struct runtime *runtime)
     const struct config *config = runtime->config;
     struct bus_ways ways = {.secrets = config->secrets,
                             .tls = config->tls_replication != CONFIG_TLS_NO ? runtime->tls : NULL,
-                            .only_tls = config->tls_replication == CONFIG_TLS_YES};
+                            .only_tls = config->tls_replication == CONFIG_TLS_YES,
+                            .tls_is_proof = config_tls_proves_members(config)};
 
     (void)snprintf(ways.member_name, sizeof ways.member_name, "%s", config->tls_member_name);
     return ways;

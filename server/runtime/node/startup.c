@@ -85,6 +85,9 @@ static bool open_sockets(struct config *config, struct startup *startup, struct 
     char reason[600];
 
     config_open_to_others(config);
+    if (!config_check_bus(config, reason, sizeof reason)) {
+        return startup_fail(problem, REPLICA_EXIT_USAGE, "%s.", reason);
+    }
     for (uint32_t i = 0; i < config->listeners_count; i++) {
         const struct config_listener *listener = &config->listeners[i];
 

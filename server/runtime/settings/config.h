@@ -196,6 +196,11 @@ void config_errors_deinit(struct config_errors *errors);
  * reach them. Changes where they listen if that is safe, and notes it for config_find_warnings() if not. May
  * block for names. */
 void config_open_to_others(struct config *config);
+/* After that. False: other machines could reach the bus without a secret or mutual TLS, so the node must not
+ * run with these settings. `problem` says what to do. */
+bool config_check_bus(const struct config *config, char *problem, size_t problem_bytes);
+/* Members speak only TLS, and no client has a certificate that would pass for a member's. */
+bool config_tls_proves_members(const struct config *config);
 
 /* Clients or browsers connect by TLS. */
 bool config_serves_tls(const struct config *config);

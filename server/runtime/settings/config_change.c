@@ -147,7 +147,8 @@ static bool try_changes(struct config *config, const struct config_change *chang
     if (is_right) {
         *wrong = 0;
         is_right = fit_together(changed, has_new_tls, problem, problem_bytes) &&
-                   (!has_new_secrets || config_read_secrets_again(changed, problem, problem_bytes));
+                   (!has_new_secrets || config_read_secrets_again(changed, problem, problem_bytes)) &&
+                   (!(has_new_secrets || has_new_tls) || config_check_bus(changed, problem, problem_bytes));
     }
     keeps = keeps && is_right;
     free_texts(keeps ? config : changed, keeps ? changed : config);

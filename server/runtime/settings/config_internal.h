@@ -146,8 +146,8 @@ bool config_next_part(const char **list, const char **part, size_t *size);
 bool config_host_is_any(const char *host);
 /* Only this machine reaches it. No name but "localhost" is looked up. */
 bool config_host_is_loopback(const char *host);
-/* What may happen when everybody reaches the port of the bus; NULL: nothing. */
-const char *config_bus_danger(const struct config *config);
+/* Strangers who reach the port of the bus do not get in. */
+bool config_bus_is_protected(const struct config *config);
 /* Clients from other machines need a password, or are not served. */
 bool config_refuses_strangers(const struct config *config);
 /* The first half of config_read(): values as they are written, and what is wrong with each alone. True: there

@@ -102,7 +102,7 @@ void config_open_to_others(struct config *config)
     }
     if (config->bus_bind_port != 0) {
         config->bus_is_only_here |=
-            is_only_here(config, config->bus_bind_host, config_bus_danger(config) == NULL);
+            is_only_here(config, config->bus_bind_host, config_bus_is_protected(config));
         for (uint32_t i = 0; i < config->members_count; i++) {
             config->bus_is_announced_here |= config->members[i].node_id == config->id &&
                                              config_host_is_loopback(config->members[i].bus_host) &&

@@ -1,5 +1,6 @@
 /* config_secret.c: the secrets of the members, which stand in files or in a setting. They are read at the
- * start of a node, and again whenever the operator wants it. */
+ * start of a node, and again whenever the operator wants it. Without a secret or mutual TLS, the bus must not face
+ * the network. */
 #include "config_internal.h"
 
 #include <errno.h>
@@ -74,4 +75,28 @@ const char *config_read_secrets(const struct config *config, struct bus_secrets 
     }
     secrets->count = 2;
     return NULL;
+}
+
+bool config_bus_is_protected(const struct config *config)
+{
+    return config->secrets.list[0].size > 0 || config_tls_proves_members(config);
+}
+
+bool config_check_bus(const struct config *config, char *problem, size_t problem_bytes)
+{
+    if (config->bus_bind_port == 0 || config_host_is_loopback(config->bus_bind_host) ||
+        config_bus_is_protected(config)) {
+        return true;
+    }
+    (void)snprintf(
+        problem, problem_bytes,
+        "bus-listen: other machines could reach the bus on port %u, and get all data there. %s To "
+        "add a secret to a running cluster, see \"Add a cluster secret\" in docs/releases.md",
+        (unsigned)config->bus_bind_port,
+        config->tls_replication == CONFIG_TLS_YES
+            ? "The certificate of a client would pass for a member's: set tls-member-name, or "
+              "give all members the same secret-file."
+            : "Give all members the same secret-file (openssl rand -hex 32 makes a secret), or set "
+              "tls-replication yes, or let the bus listen on 127.0.0.1.");
+    return false;
 }

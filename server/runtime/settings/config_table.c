@@ -87,11 +87,12 @@ const struct setting config_settings[] = {
      "leadership. The delay doubles each time that voter loses the leadership. The leader's setting "
      "applies."},
     {GROUP_CLUSTER, "secret-file", LIVE, SETTING_PATH, AT(secret_file), "", 0, 0, NULL, "FILE",
-     "A file with the cluster secret, by which members authenticate each other. Either all members have the "
-     "same secret, or none has one. Trailing line ends are ignored."},
+     "A file with the cluster secret, by which members authenticate each other. All members need the same "
+     "one. "
+     "A bus that other machines can reach needs a secret or mutual TLS. Trailing line ends are ignored."},
     {GROUP_CLUSTER, "old-secret-file", LIVE, SETTING_PATH, AT(old_secret_file), "", 0, 0, NULL, "FILE|none",
      "A file with the previous secret, which is also accepted while you rotate the secret. none: accept "
-     "members that have no secret."},
+     "the present members without a secret, while you add one."},
     {GROUP_CLUSTER, "cluster-secret", LIVE, SETTING_SECRET, AT(cluster_secret), "", 0, 0, NULL, "TEXT",
      "The secret itself, 16 to 1024 bytes, instead of `secret-file`. Prefer the file or the environment: "
      "a flag can be seen by every user of the machine until kvd has started."},
@@ -266,7 +267,8 @@ const struct setting config_settings[] = {
      "can. Use that while you turn TLS on."},
     {GROUP_TLS, "tls-member-name", LIVE, SETTING_TEXT, AT(tls_member_name), "", 0, 0, NULL, "NAME",
      "A DNS name or common name that only the members' certificates have. Empty: any certificate from a "
-     "trusted CA can be a member's."},
+     "trusted CA can be a member's. If clients show certificates, mutual TLS replaces the cluster secret "
+     "only with this name."},
     {GROUP_TLS, "tls-protocols", LIVE, SETTING_TEXT, AT(tls_protocols), "", 0, 0, NULL, "TEXT",
      "The allowed TLS versions, separated by blanks: TLSv1.2, TLSv1.3 or both. Empty: both."},
     {GROUP_TLS, "tls-ciphers", LIVE, SETTING_TEXT, AT(tls_ciphers), "", 0, 0, NULL, "TEXT",

@@ -28,6 +28,13 @@ bool config_uses_tls(const struct config *config)
     return config_serves_tls(config) || config->tls_replication != CONFIG_TLS_NO;
 }
 
+bool config_tls_proves_members(const struct config *config)
+{
+    const bool clients_show =
+        has_encrypted_clients(config) && config->tls_auth_clients != TLS_CLIENTS_NEED_NONE;
+    return config->tls_replication == CONFIG_TLS_YES && (!clients_show || config->tls_member_name[0] != '\0');
+}
+
 /* Those for clients, and then those for HTTP. NULL: there are no more. */
 static const struct config_listener *listener_at(const struct config *config, uint32_t i)
 {

@@ -89,55 +89,24 @@ static void find_unfinished_change(const struct config *config, config_warn *war
     }
     if (config->secrets.count > 1) {
         warn(context, "old-secret-accepted",
-             "the secret of the members is being changed: when every member has the new one, take "
-             "old-secret-file away");
+             config->secrets.list[1].size == 0
+                 ? "present members still get in without the secret: when every member has it, take "
+                   "old-secret-file away"
+                 : "the secret of the members is being changed: when every member has the new one, take "
+                   "old-secret-file away");
     }
 }
 
 /* ---- ports --------------------------------------------------------------------------------------- */
-
-static bool accepts_no_secret(const struct config *config)
-{
-    return config->secrets.list[0].size == 0 ||
-           (config->secrets.count > 1 && config->secrets.list[1].size == 0);
-}
-
-static bool clients_have_certificates(const struct config *config)
-{
-    bool are_asked = false;
-
-    for (uint32_t i = 0; i < config->listeners_count; i++) {
-        are_asked |= config->listeners[i].is_encrypted && config->tls_auth_clients != TLS_CLIENTS_NEED_NONE;
-    }
-    return are_asked;
-}
 
 bool config_refuses_strangers(const struct config *config)
 {
     return config->replica.protected_mode != 0 || config->requirepass[0] != '\0';
 }
 
-const char *config_bus_danger(const struct config *config)
-{
-    if (!accepts_no_secret(config)) {
-        return NULL;
-    }
-    if (config->tls_replication != CONFIG_TLS_YES) {
-        return "members need no secret: whoever reaches the bus port can act as one of them; set "
-               "secret-file";
-    }
-    if (clients_have_certificates(config) && config->tls_member_name[0] == '\0') {
-        return "members need no secret, and clients have certificates of the same authority: each of them "
-               "can act as a member; set secret-file or tls-member-name";
-    }
-    return NULL;
-}
-
 static void find_open_ports(const struct config *config, bool has_password, config_warn *warn, void *context)
 {
     const bool serves_all = !has_password && !config_refuses_strangers(config);
-    const bool bus_is_open = config->bus_bind_port != 0 && !config_host_is_loopback(config->bus_bind_host);
-    const char *danger = bus_is_open ? config_bus_danger(config) : NULL;
 
     for (uint32_t i = 0; i < config->listeners_count && serves_all; i++) {
         if (!config->listeners[i].is_sentinel && !config_host_is_loopback(config->listeners[i].bind_host) &&
@@ -148,9 +117,6 @@ static void find_open_ports(const struct config *config, bool has_password, conf
                  "that only your applications can reach it");
             break;
         }
-    }
-    if (danger != NULL) {
-        warn(context, "bus-unprotected", danger);
     }
 }
 

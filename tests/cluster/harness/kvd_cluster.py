@@ -316,6 +316,8 @@ class Node:
         settings.update(overrides or {})
         if settings.get("join"):  # else its bus would be 10,000 ports higher, where outgoing connections have theirs
             settings.setdefault("bus-listen", "%s:%d" % (self.bus_host, self.bus_port))
+        if "cluster-secret" not in settings and not all(node.bus_host.startswith("127.") for node in self.cluster.nodes):
+            settings.setdefault("secret-file", self.cluster.secret_file())
         if tls_settings():
             settings = {"tls-" + name if name in ("listen", "plain-listen", "role-listen", "sentinel-listen") else name: value
                         for name, value in {**tls_settings(), **settings}.items()}
@@ -454,6 +456,14 @@ class Cluster:
 
     def members_setting(self):
         return ",".join("%d=%s:%d" % (node.id, node.bus_host, node.bus_port) for node in self.nodes)
+
+    def secret_file(self):
+        """Nodes get it by themselves if a bus_host is beyond loopback."""
+        path = os.path.join(self.directory, "cluster-secret")
+        if not os.path.exists(path):
+            with open(path, "w", opener=functools.partial(os.open, mode=0o600)) as file:
+                file.write("the secret of all test clusters")
+        return path
 
     def __enter__(self):
         _open_clusters.append(self)

@@ -2,12 +2,15 @@
 nobody gets in who does not know it."""
 
 import os
+import re
 import time
 
 import pytest
 
 from changes import (Load, change, change_on_the_spot, change_one_by_one, expect_steady, forget_logs, protection,
                      wait_for_protection)
+from data_damage import flip
+from growing import Growing
 from kvd_cluster import EXIT_REFUSED, STEADY, Cluster, free_ports, release_ports, run_kvd, wait_until
 from workload import WriterLoad
 
@@ -58,6 +61,8 @@ def test_a_cluster_gets_a_secret_changes_it_and_clients_notice_nothing(open_clus
         assert protection(leader) == {("no", "no")}
         change_one_by_one(cluster, load, secret_file=first, old_secret_file="none")
         wait_for_protection(cluster.nodes, "no", "yes")
+        assert "only its present members" in expect_refused(cluster)
+        assert "old-secret-accepted" in leader.status()["warnings"]
         change_one_by_one(cluster, load, old_secret_file="")
         wait_for_protection(cluster.nodes, "no", "yes")
         assert "cluster secret" in expect_refused(cluster)
@@ -95,3 +100,37 @@ def test_a_member_that_was_left_out_is_cut_off_and_comes_back(open_cluster):
         wait_for_protection(cluster.nodes, "no", "yes")
         assert not [client for client in load.clients if client.refused or client.other_errors or client.unknown_replies]
     load.verify_everywhere(cluster)
+
+
+def test_a_member_restarts_with_the_secret_while_the_others_have_none(open_cluster):
+    cluster = open_cluster
+    settings = {"secret-file": Secrets(cluster).path(FIRST), "old-secret-file": "none"}
+    assert "has none" in expect_refused(cluster, **settings)  # it could not tell who the members are
+    node = cluster.followers()[0]
+    node.kill9()
+    assert cluster.wait_for_leader().command("SET", "k", "v") == "OK"
+    node.start(settings)
+    cluster.wait_until_equal()
+    wait_for_protection(cluster.nodes, "no", "no")
+
+
+@pytest.mark.parametrize("way", ["requirepass", "acl"])
+def test_with_a_password_and_no_secret_a_node_is_announced_or_repairs_itself(way):
+    """In one of the two ways, the damage hits the cluster's id too."""
+    with Growing(4, 3, {"requirepass": "a-long-password"} if way == "requirepass" else {}) as cluster:
+        for node in cluster.nodes:
+            node.is_closed = True
+        leader, new = cluster.start().leader(), cluster.node(4)
+        if way == "acl":
+            assert leader.command("ACL", "SETUSER", "default", ">a-long-password") == "OK"
+        assert leader.command("SET", "card", "1234") == "OK"
+        cluster.join(new, leader)
+        words = wait_until(lambda: re.search(r"kvcli (add 4 \S+)", new.log_text()), 40, "the advice")[1].split()
+        assert len(cluster.kinds()) == 3
+        cluster.tell(*words)
+        cluster.wait_for_voters(1, 2, 3, 4)
+
+        new.kill9()
+        flip(new, "log", b"hard_state" if way == "acl" else b"identity")
+        cluster.join(new, leader)
+        cluster.wait_for_voters(1, 2, 3, 5)

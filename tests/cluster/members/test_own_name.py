@@ -3,12 +3,14 @@ and what it says. Each node has a network and an /etc/hosts of its own."""
 
 import os
 import re
+import signal
 import socket
 import subprocess
+from pathlib import Path
 
 import pytest
 
-from kvd_cluster import PATIENCE, kvd_binary, server_environment, wait_until
+from kvd_cluster import EXIT_USAGE, PATIENCE, kvd_binary, server_environment, wait_until
 
 pytestmark = [pytest.mark.without_tls, pytest.mark.skipif(os.geteuid() != 0, reason="not root, who may mount")]
 
@@ -71,7 +73,7 @@ class Node:
     ("::1 kvd-a\n" + ELSEWHERE, SECRET, ANY, set()),
     ("127.0.1.1 kvd-a\n10.99.0.1 kvd-a\n" + ELSEWHERE, SECRET, OWN, set()),
     ("127.0.1.1 kvd-a\n127.0.1.2 kvd-b\n", SECRET, DEBIANS, set()),
-    ("10.99.0.1 kvd-a\n" + ELSEWHERE, {}, OWN, {"bus-unprotected"}),
+    ("10.99.0.1 kvd-a\n" + ELSEWHERE, SECRET, OWN, set()),
 ], ids=["open", "with a secret", "IPv6, open", "IPv6, with a secret", "another address, too", "all on this machine", "a right name"])
 def test_the_bus_listens_where_others_get_if_that_is_safe(scratch, hosts, variables, address, warnings):
     with Node(scratch, hosts, ["--cluster", CLUSTER, "--listen", "127.0.0.1:%d" % CLIENTS], variables) as node:
@@ -96,3 +98,31 @@ def test_a_node_that_joins_others_by_a_loopback_address_says_so(scratch):
     arguments = ["--join", "kvd-b:%d" % BUS, "--listen", "127.0.0.1:%d" % CLIENTS]
     with Node(scratch, ELSEWHERE, arguments, SECRET) as node:
         assert node.warnings() == {"only-this-machine"} and "set bus-listen" in node.text()
+
+
+@pytest.mark.parametrize("flags", [[], ["--check-config"]], ids=["start", "check"])
+@pytest.mark.parametrize("hosts", ["10.99.0.1 kvd-a\n", "127.0.1.1 kvd-a\n10.99.0.1 kvd-a\n"], ids=["a right name", "another address, too"])
+def test_without_a_secret_the_bus_is_not_opened_to_others(scratch, hosts, flags):
+    node = Node(scratch, hosts + ELSEWHERE, ["--cluster", CLUSTER, "--requirepass", "a-long-password", *flags], {})
+    try:
+        assert node.process.wait(40 * PATIENCE) == EXIT_USAGE
+    finally:
+        node.process.kill()
+    assert "secret-file" in node.text() and "docs/releases.md" in node.text()
+    assert not os.path.exists(os.path.join(scratch, "data"))
+
+
+def test_without_a_secret_no_other_machine_is_greeted(scratch):
+    """The bus is on loopback. The other member's address leads to this node's port for clients, which takes the connection."""
+    members = "1=127.0.0.1:%d,2=%s:%d" % (BUS, OWN, CLIENTS)
+    with Node(scratch, "", ["--cluster", members, "--listen", "%s:%d" % (OWN, CLIENTS)], {}) as node:
+        wait_until(lambda: "members on other machines need a cluster secret" in node.text(), 40, "the reason")
+
+
+def test_no_reload_opens_the_bus(scratch):
+    settings = Path(scratch, "kvd.conf")
+    settings.write_text("cluster-secret 0123456789abcdef\n")
+    with Node(scratch, "10.99.0.1 kvd-a\n" + ELSEWHERE, ["--cluster", CLUSTER, "--config", str(settings)], {}) as node:
+        settings.write_text("")
+        node.process.send_signal(signal.SIGHUP)
+        wait_until(lambda: re.search("event=not-reloaded .*other machines could reach the bus", node.text()), 40, "the refusal")

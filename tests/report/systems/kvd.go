@@ -80,6 +80,7 @@ func (k *Kvd) Start(machine *lab.Machine) {
 	}
 	machine.Start("kvd", append([]string{k.programs[machine], members, "--id", fmt.Sprint(k.ids[machine]), "--data", "disk/data",
 		"--bus-listen", k.bus(machine), "--listen", machine.Address(clusterPort), "--plain-listen", machine.Address(standalonePort),
+		"--cluster-secret", "the-secret-of-this-lab", "--protected-mode", "no",
 	}, k.settings...)...)
 }
 

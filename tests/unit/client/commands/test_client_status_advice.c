@@ -129,13 +129,13 @@ TEST(without_a_majority_it_says_what_is_missing)
 TEST(what_nodes_warn_of_is_said_and_they_stay_healthy)
 {
     struct cluster_status *status = make_status(3);
-    strcpy(status->nodes[0].status.warnings, "bus-unprotected,something-new");
-    strcpy(status->nodes[2].status.warnings, "bus-unprotected");
+    strcpy(status->nodes[0].status.warnings, "no-login-by-certificate,something-new");
+    strcpy(status->nodes[2].status.warnings, "no-login-by-certificate");
     cluster_status_judge(status);
     assert_int_equal(status->health, CLUSTER_HEALTHY);
-    expect_advice(status, "nodes 1, 3: the bus port is open to the network, and members need no secret: "
-                          "CONFIG SET secret-file FILE old-secret-file none on each, then CONFIG SET "
-                          "old-secret-file '' on each, and put secret-file into their settings.\n");
+    expect_advice(status, "nodes 1, 3: tls-auth-clients-user does nothing, because clients are not asked for "
+                          "a certificate: set "
+                          "tls-auth-clients optional.\n");
 }
 
 static void says_of(struct cluster_status *status, unsigned node, unsigned member, const char *problem)

@@ -14,7 +14,7 @@ TEST(the_lines_are_read)
         "applied_index:99\nlast_index:101\ndurable_index:98\nfirst_index:1\ncluster_id:abc\ndisk_id:d\n"
         "leader_ready:yes\ntransferee:3\nmembership_index:77\nmembership:joint\n"
         "key_count:5\ndigest:00ff\nuptime_ms:12345\nversion:0.1.0\nclock_skew_ms:-17\nnews:1\n"
-        "warnings:bus-unprotected,secret-is-odd\nlow_space:yes\nlow_space_nodes:2\ndigest_differs:1,"
+        "warnings:password-is-odd,secret-is-odd\nlow_space:yes\nlow_space_nodes:2\ndigest_differs:1,"
         "3\nforgetful:2\ndamage:log entry 7: wrong "
         "checksum\n"
         "member_2:host=127.0.0.1,port=7001,bus_host=b,bus_port=17001,self=yes,connected=yes,progress=unknown,"

@@ -282,7 +282,7 @@ TEST(learners_do_not_vote)
 TEST(damage_comes_before_what_is_less_urgent)
 {
     struct node_view *view = make_view(3);
-    view->warnings = "bus-unprotected,old-secret-accepted";
+    view->warnings = "no-login-by-certificate,old-secret-accepted";
     view->damage = "page 7 is damaged";
     view->members[1].differs = true;
     view->members[1].low_space = true;
@@ -296,7 +296,7 @@ TEST(damage_comes_before_what_is_less_urgent)
     expect_problem(judgement, 3, "clock-skew", 1, "Set the clock of node 1.");
     expect_problem(judgement, 4, "low-space", 2, "Remove keys, or free space on the disk of node 2.");
     expect_problem(judgement, 5, "old-secret-accepted", 1, "");
-    expect_problem(judgement, 6, "bus-unprotected", 1, "");
+    expect_problem(judgement, 6, "no-login-by-certificate", 1, "");
     assert_int_equal(judgement->problems_count, 7);
     free(judgement);
 }
@@ -347,7 +347,7 @@ TEST(a_cluster_whose_ca_has_expired_is_not_well)
     struct node_view *view = make_view(3);
     for (int i = 1; i <= 2; i++) {
         strcpy(view->members[i].vitals.warnings,
-               "certificate-is-not-valid,ca-has-expired@tls-ca-cert-file,bus-unprotected");
+               "certificate-is-not-valid,ca-has-expired@tls-ca-cert-file,no-login-by-certificate");
     }
     struct judgement *judgement = judge(view);
     assert_int_equal(judgement->state, JUDGEMENT_WARNING);
@@ -359,18 +359,17 @@ TEST(a_cluster_whose_ca_has_expired_is_not_well)
 TEST(members_that_warn_of_the_same_share_a_line)
 {
     struct node_view *view = make_view(3);
-    view->warnings = "bus-unprotected";
-    strcpy(view->members[1].vitals.warnings, "something-new,bus-unprotected-too,tls-is-optional");
-    strcpy(view->members[2].vitals.warnings, "bus-unprotected");
+    view->warnings = "no-login-by-certificate";
+    strcpy(view->members[1].vitals.warnings, "something-new,no-login-by-certificate-too,tls-is-optional");
+    strcpy(view->members[2].vitals.warnings, "no-login-by-certificate");
     struct judgement *judgement = judge(view);
     expect(judgement, JUDGEMENT_OK, "All 3 nodes are well.", 1);
     assert_int_equal(judgement->problems_count, 2);
     expect_problem(judgement, 0, "tls-is-optional", 2, "");
-    expect_problem(judgement, 1, "bus-unprotected", 0, "");
-    assert_string_equal(judgement->problems[1].text,
-                        "Nodes 1, 3: the bus port is open to the network, and members need no secret: "
-                        "CONFIG SET secret-file FILE old-secret-file none on each, then CONFIG SET "
-                        "old-secret-file '' on each, and put secret-file into their settings.");
+    expect_problem(judgement, 1, "no-login-by-certificate", 0, "");
+    assert_string_equal(judgement->problems[1].text, "Nodes 1, 3: tls-auth-clients-user does nothing, "
+                                                     "because clients are not asked for a certificate: set "
+                                                     "tls-auth-clients optional.");
     free(judgement);
 }
 

@@ -19,7 +19,7 @@ static struct bus_message vitals_message(void)
         .is_damaged = true,
         .reads = {.per_second = 5, .times = {[0] = 1, [BUS_TIMES_CLASSES - 1] = UINT32_MAX}},
         .writes = {.per_second = 6, .times = {[100] = 7}},
-        .warnings = "bus-unprotected,tls-is-optional",
+        .warnings = "password-is-odd,tls-is-optional",
         .priority = {.priority = UINT32_MAX, .voters_in_touch = 5, .fit_ms = 8, .chosen_term = 9},
         .request_bytes_max = 10,
     };

@@ -235,11 +235,9 @@ TEST(ports_that_are_open_to_the_network_are_warned_of)
     expect_warnings("KVD_LISTEN=127.0.0.1:7000,b=0.0.0.0:7001", NULL, "clients-unprotected ");
     expect_warnings("KVD_LISTEN=127.0.0.1:7000,b=0.0.0.0:7001", "--protected-mode=yes", "");
     expect_warnings("KVD_CLUSTER=1=127.0.0.1:17000,2=b:17000", NULL, "");
-    expect_warnings("KVD_CLUSTER=1=a:17000,2=b:17000", NULL, "bus-unprotected ");
     expect_warnings("KVD_CLUSTER=1=a:17000,2=b:17000", "--cluster-secret=0123456789abcdef",
                     "secret-is-public ");
-    expect_warnings("KVD_CLUSTER=1=a:17000,2=b:17000", "--old-secret-file=none",
-                    "old-secret-accepted bus-unprotected ");
+    expect_warnings("KVD_CLUSTER_SECRET=0123456789abcdef", "--old-secret-file=none", "old-secret-accepted ");
 }
 
 /* Released programs took all bytes of a secret, so a member that took fewer would be refused. */

@@ -88,19 +88,76 @@ TEST(members_need_certificates_and_their_authority)
     expect_error(folder, "tls-replication=perhaps", "is not one of");
 }
 
-TEST(it_is_warned_of_who_else_could_act_as_a_member)
+TEST(settings_of_tls_that_do_too_little_are_warned_of)
 {
     const char *folder = *state;
-    expect_warnings(folder, ALL, "bus-unprotected");
-    expect_warnings(folder, ALL "tls-auth-clients-user=CN tls-auth-clients=no",
-                    "no-login-by-certificate,bus-unprotected");
-    expect_warnings(folder, ALL "tls-auth-clients-user=CN tls-auth-clients=optional", "bus-unprotected");
-    expect_warnings(folder, ALL "tls-replication=optional", "tls-is-optional,bus-unprotected");
+    expect_warnings(folder, ALL "tls-auth-clients-user=CN tls-auth-clients=no", "no-login-by-certificate");
+    expect_warnings(folder, ALL "tls-auth-clients-user=CN tls-auth-clients=optional", "");
+    expect_warnings(folder, ALL "tls-replication=optional", "tls-is-optional");
     expect_warnings(folder, ALL "tls-replication=yes", "");
-    /* Clients that come by TLS have certificates, too. */
-    expect_warnings(folder, ALL "tls-replication=yes tls-listen=127.0.0.1:1", "bus-unprotected");
-    expect_warnings(folder, ALL "tls-replication=yes tls-listen=127.0.0.1:1 tls-member-name=node", "");
-    expect_warnings(folder, ALL "tls-replication=yes tls-listen=127.0.0.1:1 tls-auth-clients=no", "");
+}
+
+#define SECRET "cluster-secret=0123456789abcdef "
+#define MUTUAL ALL "tls-replication=yes tls-listen=127.0.0.1:1 "
+
+TEST(the_bus_faces_the_network_only_with_a_secret_or_mutual_tls)
+{
+    static const struct {
+        const char *settings, *advice; /* NULL: the node may start */
+    } CASES[] = {
+        {"", "secret-file"},
+        {"requirepass=password bus-listen=0.0.0.0:1", "docs/releases.md"},
+        {"bus-listen=127.example.org:1", "secret-file"},
+        {"old-secret-file=none", "secret-file"},
+        {"old-secret-file=@/ca.crt", "secret-file"},
+        {ALL "tls-replication=optional tls-member-name=node", "tls-replication yes"},
+        {MUTUAL, "tls-member-name"},
+        {MUTUAL "tls-auth-clients=optional", "tls-member-name"},
+        {"bus-listen=127.0.0.2:1", NULL},
+        {"bus-listen=[::1]:1", NULL},
+        {SECRET, NULL},
+        {SECRET "old-secret-file=none", NULL},
+        {ALL "tls-replication=yes", NULL},
+        {MUTUAL SECRET, NULL},
+        {MUTUAL "tls-member-name=node", NULL},
+        {MUTUAL "tls-auth-clients=no", NULL},
+    };
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        char problem[512] = "";
+        struct trial trial;
+        begin(&trial, *state, CASES[i].settings);
+        assert_true(trial.fine);
+        if (config_check_bus(&trial.config, problem, sizeof problem) != (CASES[i].advice == NULL) ||
+            (CASES[i].advice != NULL && strstr(problem, CASES[i].advice) == NULL)) {
+            fail_msg("%s: %s", CASES[i].settings, problem);
+        }
+        end(&trial);
+    }
+}
+
+TEST(no_change_opens_the_bus)
+{
+    static const struct {
+        const char *settings;
+        struct config_change change;
+    } CASES[] = {
+        {SECRET, {"cluster-secret", ""}},
+        {SECRET "old-secret-file=none", {"cluster-secret", ""}},
+        {MUTUAL SECRET, {"cluster-secret", ""}},
+        {MUTUAL "tls-auth-clients=no", {"tls-replication", "optional"}},
+        {MUTUAL "tls-auth-clients=no", {"tls-auth-clients", "optional"}},
+        {MUTUAL "tls-member-name=node", {"tls-member-name", ""}},
+    };
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        char problem[512] = "";
+        struct trial trial;
+        begin(&trial, *state, CASES[i].settings);
+        assert_false(
+            config_change(&trial.config, &CASES[i].change, 1, &(uint32_t){0}, problem, sizeof problem));
+        assert_non_null(strstr(problem, "other machines could reach the bus"));
+        assert_true(config_check_bus(&trial.config, problem, sizeof problem));
+        end(&trial);
+    }
 }
 
 static void expect_listeners(const char *folder, const char *settings, const char *expected)
@@ -298,9 +355,9 @@ TEST(certificates_that_others_refuse_are_warned_of)
         const char *settings, *warnings;
     } CASES[] = {
         {"tls-replication=yes", "certificate-is-refused"},
-        {"tls-replication=optional", "tls-is-optional,bus-unprotected,certificate-is-refused"},
-        {"tls-listen=127.0.0.1:1", "bus-unprotected,certificate-may-be-refused"},
-        {"", "bus-unprotected"}, /* nobody sees it */
+        {"tls-replication=optional", "tls-is-optional,certificate-is-refused"},
+        {"tls-listen=127.0.0.1:1", "certificate-may-be-refused"},
+        {"", ""}, /* nobody sees it */
     };
     const char *folder = *state;
     char settings[400];

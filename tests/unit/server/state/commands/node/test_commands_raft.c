@@ -131,12 +131,12 @@ COMMANDS_TEST(members_that_are_in_trouble_are_named)
     testing->node.members[2].is_forgetful = true;
     testing->node.damage = "a bit flipped";
     testing->node.scrubs_total = 3;
-    testing->node.warnings = "bus-unprotected,secret-is-odd";
+    testing->node.warnings = "password-is-odd,secret-is-odd";
     const char *reply = commands_run(testing, "RAFT STATUS");
     assert_non_null(strstr(reply, "\nlow_space:yes\ndisk_free_bytes:123\n"));
     assert_non_null(strstr(reply, "\nlow_space_nodes:1,3\ndigest_differs:2\nforgetful:3\ndamage:a bit "
                                   "flipped\nrepair:none\nrecent_repairs:0\nscrubs_total:3\n"
-                                  "warnings:bus-unprotected,secret-is-odd\n"));
+                                  "warnings:password-is-odd,secret-is-odd\n"));
 }
 
 COMMANDS_TEST(a_bucket_without_a_known_backup_has_a_line)
