@@ -44,6 +44,7 @@ static const struct choice NODE_CHOICES[] = {{"id", FOR_EACH_NODE},
 static const struct choice GATEWAY_CHOICES[] = {
     {"listen", "the gateway listens 40 above --port, on the address of --bind. For 6379, use --port 6339."},
     {"nodes", "kvd dev gives the gateway its own nodes."},
+    {"state-file", "with it, the gateway would refuse the new cluster of the next run."},
     {"log-format", READS_LOGS},
     {0}};
 

@@ -253,10 +253,11 @@ static void read_of_gateway(struct dev_story *story, const char *event)
     }
 }
 
-/* The sentences already say that a node is gone. But a gateway that has never found one must say why. */
+/* The sentences already say that a node is gone. But a gateway that has never found one must say why. This
+ * cluster has no takeovers, so the gateway needs no working directory that it can write. */
 static void maybe_show_warning(struct dev_story *story, const struct dev_process *process, const char *event)
 {
-    if (is_event(event, "peer-") || is_event(event, "node-lost ") ||
+    if (is_event(event, "peer-") || is_event(event, "node-lost ") || is_event(event, "state-not-") ||
         (is_event(event, "node-unavailable ") && story->told_gateway_node != 0)) {
         return;
     }

@@ -28,6 +28,9 @@ enum { HANG_UP_HAS_GIVEN_UP = 1 };
  * take the two words for a bad address. */
 #define GATEWAY_REPLACES " replaces "
 
+/* Only in that reply, before the 16 digits of backup_origin_of(). A bad address too. */
+#define GATEWAY_ORIGIN "origin"
+
 /* Only in FRAME_NODES, before HOST:PORT of a standby. Older gateways take that for a bad address too. */
 #define GATEWAY_STANDBY "standby"
 

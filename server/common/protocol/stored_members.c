@@ -32,6 +32,11 @@ bool stored_members_add(struct stored_members *members, const char *host, uint64
     return true;
 }
 
+bool stored_members_is_origin(const char *word)
+{
+    return strspn(word, "0123456789abcdef") == ORIGIN_DIGITS && word[ORIGIN_DIGITS] == '\0';
+}
+
 static bool has(const struct stored_members *members, const struct stored_member *wanted)
 {
     for (const struct stored_member *one = members->list; one < members->list + members->count; one++) {
@@ -46,7 +51,8 @@ static bool has(const struct stored_members *members, const struct stored_member
 bool stored_members_are_equal(const struct stored_members *one, const struct stored_members *other)
 {
     bool are_equal = one->count == other->count && one->given_hash == other->given_hash &&
-                     strcmp(one->cluster_id, other->cluster_id) == 0;
+                     strcmp(one->cluster_id, other->cluster_id) == 0 &&
+                     strcmp(one->origin, other->origin) == 0;
     for (uint32_t i = 0; i < one->count && are_equal; i++) {
         are_equal = has(other, &one->list[i]) && has(one, &other->list[i]);
     }
@@ -73,6 +79,17 @@ static bool take_decimal(char **rest, uint64_t *number)
     return number_parse_uint64((const uint8_t *)word, strlen(word), number);
 }
 
+/* It may be missing. */
+static bool parse_origin(struct stored_members *members, char *rest)
+{
+    if (!take_this(&rest, "origin")) {
+        return true;
+    }
+    const char *origin = take_word(&rest);
+    (void)snprintf(members->origin, sizeof members->origin, "%s", origin);
+    return stored_members_is_origin(origin);
+}
+
 static bool parse(struct stored_members *members, char *rest)
 {
     if (!take_this(&rest, "kvd-members") || !take_this(&rest, "1") || !take_this(&rest, "cluster")) {
@@ -91,7 +108,7 @@ static bool parse(struct stored_members *members, char *rest)
             return false;
         }
     }
-    return strcmp(kind, "end") == 0;
+    return strcmp(kind, "end") == 0 && parse_origin(members, rest);
 }
 
 enum storage_status stored_members_load(struct stored_members *members, const char *path, uint64_t given_hash,
@@ -131,6 +148,9 @@ enum storage_status stored_members_save(const struct stored_members *members, co
         size += (size_t)snprintf(text + size, sizeof text - size, "%s %s %" PRIu16 "\n",
                                  one->is_standby ? "standby" : "member", one->host, one->port);
     }
-    (void)snprintf(text + size, sizeof text - size, "end\n");
+    size += (size_t)snprintf(text + size, sizeof text - size, "end\n");
+    if (members->origin[0] != '\0') {
+        (void)snprintf(text + size, sizeof text - size, "origin %s\n", members->origin);
+    }
     return storage_replace_text(path, text, error);
 }

@@ -9,6 +9,7 @@
  *     given HASH           of the addresses that the operator had named, in any order
  *     member HOST PORT     a line for each; "standby" for a standby
  *     end
+ *     origin ORIGIN        only a gateway's. It stands here because 0.7.0 reads no further than "end"
  */
 #ifndef STORED_MEMBERS_H
 #define STORED_MEMBERS_H
@@ -18,10 +19,11 @@
 
 #include <stdint.h>
 
-enum { STORED_MEMBERS_MAX = 32, STORED_HOST_BYTES_MAX = 256 };
+enum { STORED_MEMBERS_MAX = 32, STORED_HOST_BYTES_MAX = 256, ORIGIN_DIGITS = 16 };
 
 struct stored_members {
     char cluster_id[CLUSTER_ID_DIGITS + 1]; /* "": nothing is known */
+    char origin[ORIGIN_DIGITS + 1];         /* backup_origin_of(), in hexadecimal; "": not known */
     uint64_t given_hash;
     uint32_t count;
     struct stored_member {
@@ -35,6 +37,7 @@ struct stored_members {
 uint64_t stored_members_hash_address(const char *host, uint16_t port);
 /* False: it is no address, or there is no room. */
 bool stored_members_add(struct stored_members *members, const char *host, uint64_t port, bool is_standby);
+bool stored_members_is_origin(const char *word);
 /* In any order. */
 bool stored_members_are_equal(const struct stored_members *one, const struct stored_members *other);
 

@@ -33,6 +33,7 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
         gateway->candidates[i].address = options->nodes[i];
     }
     memcpy(gateway->cluster_id, options->members.cluster_id, sizeof gateway->cluster_id);
+    memcpy(gateway->origin, options->members.origin, sizeof gateway->origin);
     members_add(gateway, &options->members);
     TAILQ_INIT(&gateway->all);
     TAILQ_INIT(&gateway->due);

@@ -15,6 +15,8 @@
 
 enum { GATEWAY_NODES_MAX = 32, GATEWAY_HOST_BYTES_MAX = 256 };
 
+#define GATEWAY_TAKEOVERS_FILE "kvd-replaced-clusters" /* in the working directory, without a state-file */
+
 struct gateway;
 struct gateway_lane; /* a connection of an application */
 struct gateway_node; /* a connection to a node */

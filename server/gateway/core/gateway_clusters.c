@@ -1,74 +1,147 @@
-/* gateway_clusters.c: decides whether the gateway may leave its cluster for an unrelated one.
+/* gateway_clusters.c: decides whether the gateway may serve the cluster that answers at an address.
  *
- * A given address may lead to another cluster because the operator has wiped or restored the nodes, or has
- * moved a name. But it may also have gone to a stranger. So the gateway's own cluster comes first. Another
- * one is served only if no member may still be there, and if it has taken a member's place or stands behind a
- * name. The rule is the same at the start and at a failover.
+ * An address proves nothing, since it may have gone to somebody else. Only what the cluster says counts:
+ * - One that has taken over from the gateway's own is served at once.
+ * - A copy has the same origin. It may be a restore, or a staging copy beside the living original. So it is
+ *   served only when nothing answers that may be a member of the gateway's own cluster.
+ * - A stranger is never served.
+ *
+ * The rule is the same at a failover, and at a start with stored members. Without those, the first cluster
+ * that the gateway attaches to becomes its own.
  */
+#include "backup_file.h"
 #include "gateway_internal.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#define WAY_OUT "To use this one, change nodes or delete the state-file, and restart the gateway"
+#define WAY_OUT                                                                                              \
+    "To move the gateway on purpose, let nodes name only the new cluster, delete the state-file if there "   \
+    "is one, and restart the gateway"
+#define IS_STRANGER "it belongs to another cluster, which is not known to descend from the gateway's own. "
+#define IS_COPY     "it belongs to a copy of the gateway's cluster, "
 
-static bool is_name(const char *host)
+static bool has_taken_over(const struct gateway *gateway, const char *line)
 {
-    return strchr(host, ':') == NULL && host[strspn(host, "0123456789.")] != '\0';
+    struct replaced_clusters replaced = {{0}};
+    (void)replaced_clusters_learn(&replaced, line, GATEWAY_REPLACES);
+    return replaced_clusters_have(&replaced, gateway->cluster_id);
 }
 
-static bool is_in_cluster_of(const struct gateway_node *node, uint32_t place)
+/* Stored members and nodes of 0.7.0 tell no origin. But a cluster that has begun empty has the first half of
+ * its id as its hash seed. For any other cluster, this result fits no origin at all. */
+static bool has_begun_with(const char *cluster_id, const char *origin)
 {
-    return place == node->place || (node->named_places >> place & 1) != 0;
+    char digits[ORIGIN_DIGITS + 1];
+    (void)snprintf(digits, sizeof digits, "%.*s", CLUSTER_ID_DIGITS / 2, cluster_id);
+    const struct map_meta first = {.hash_seed = strtoull(digits, NULL, 16)};
+    (void)snprintf(digits, sizeof digits, "%016" PRIx64, backup_origin_of(&first));
+    return strcmp(digits, origin) == 0;
 }
 
-/* A load balancer or NAT stands for a member, also while the gateway uses an address that it has learnt. */
+static enum finding find_kinship(const struct gateway_node *node, const char *line)
+{
+    const struct gateway *gateway = node->gateway;
+    if (gateway->cluster_id[0] == '\0' || strcmp(node->cluster_id, gateway->cluster_id) == 0) {
+        return FOUND_OWN;
+    }
+    if (has_taken_over(gateway, line)) {
+        return FOUND_SUCCESSOR;
+    }
+    const bool has_same_origin = gateway->origin[0] != '\0'
+                                     ? strcmp(node->origin, gateway->origin) == 0
+                                     : has_begun_with(gateway->cluster_id, node->origin);
+    return has_same_origin ? FOUND_COPY : FOUND_STRANGER;
+}
+
+/* Members that were down before a copy appeared may be back, as when the power returns to both. */
+static void forget_silences(struct gateway *gateway)
+{
+    for (uint32_t i = 0; i < gateway->candidates_count; i++) {
+        if (gateway->candidates[i].found == FOUND_NOBODY) {
+            gateway->candidates[i].found = FOUND_NOT_YET;
+        }
+    }
+}
+
 void clusters_note_answer(struct gateway_node *node, const char *line)
 {
-    struct candidate *candidate = &node->gateway->candidates[node->place];
-    node->named_places = members_find_places(node->gateway, line);
-    memcpy(candidate->alias_of, node->cluster_id, sizeof candidate->alias_of);
-    if (node->place >= node->gateway->options.nodes_count || is_name(node->address.host) ||
-        (node->named_places >> node->place & 1) != 0) {
-        candidate->alias_of[0] = '\0';
+    struct gateway *gateway = node->gateway;
+    struct candidate *candidate = &gateway->candidates[node->place];
+    members_read_answer(node, line);
+    node->found = find_kinship(node, line);
+    if (gateway->numbers.is_ready) {
+        return;
+    }
+    if (node->found != candidate->found && node->found == FOUND_COPY) {
+        forget_silences(gateway);
+    } else if (node->found != candidate->found && node->found == FOUND_STRANGER) {
+        gateway->io.log(gateway->io.context, true, "other-cluster", &node->address, IS_STRANGER WAY_OUT);
+    }
+    candidate->found = node->found;
+    memcpy(candidate->cluster_id, node->cluster_id, sizeof candidate->cluster_id);
+}
+
+/* Neither an error nor the reply to a login says which cluster is there. A node that has no cluster yet was wiped. */
+void clusters_note_failure(struct gateway_node *node, const char *reason)
+{
+    const bool has_answered =
+        node->has_no_leader || node->refuses_login || (node->has_sent_login && node->stage == NODE_IS_ASKED);
+    if (node->found == FOUND_NOT_YET) {
+        node->gateway->candidates[node->place].found =
+            has_answered && strstr(reason, "has not formed") == NULL ? FOUND_SOMEBODY : FOUND_NOBODY;
     }
 }
 
-/* A standby without a leader stays so until the operator acts. */
-static bool may_be_own(const struct gateway_node *other, uint32_t place)
+/* Whether the candidate at this place keeps the gateway from the copy. NULL: it does not. */
+static const char *find_rival(const struct gateway_node *copy, uint32_t place)
 {
-    const struct candidate *candidate = &other->gateway->candidates[place];
-    if (candidate->node != NULL && candidate->node->stage == NODE_CAN_SERVE) {
-        return !candidate->node->is_unrelated;
+    static const char OWN_MAY_RUN[] = IS_COPY "and its own may still run. After a restore, stop all old "
+                                              "nodes and the standby. " WAY_OUT;
+    const struct candidate *candidate = &copy->gateway->candidates[place];
+    switch (candidate->found) {
+    case FOUND_NOT_YET:
+    case FOUND_SOMEBODY:
+        return (copy->named_places >> place & 1) != 0 ? NULL : OWN_MAY_RUN;
+    case FOUND_OWN:
+    case FOUND_SUCCESSOR:
+        return OWN_MAY_RUN;
+    case FOUND_COPY:
+        return strcmp(candidate->cluster_id, copy->cluster_id) == 0 ? NULL
+                                                                    : IS_COPY "and so does another. " WAY_OUT;
+    case FOUND_NOBODY:
+    case FOUND_STRANGER:
+        break;
     }
-    return !is_in_cluster_of(other, place) &&
-           (candidate->last_try == TRY_NONE ||
-            (candidate->last_try == TRY_NO_LEADER && candidate->is_member && !candidate->is_standby));
+    return NULL;
 }
 
 const char *clusters_find_objection(const struct gateway_node *node)
 {
-    const struct gateway *gateway = node->gateway;
-    bool is_meant = is_name(node->address.host);
-    if (!node->is_unrelated) {
-        return NULL;
+    const char *objection = node->found == FOUND_STRANGER ? IS_STRANGER WAY_OUT : NULL;
+    for (uint32_t i = 0;
+         i < node->gateway->candidates_count && node->found == FOUND_COPY && objection == NULL; i++) {
+        objection = find_rival(node, i);
     }
-    for (uint32_t i = 0; i < gateway->candidates_count; i++) {
-        if (may_be_own(node, i)) {
-            return "it belongs to another cluster, and the gateway's own may still run. " WAY_OUT;
-        }
-        is_meant |= gateway->candidates[i].is_member && is_in_cluster_of(node, i);
-    }
-    return is_meant ? NULL : "it belongs to another cluster, which may be a stranger. " WAY_OUT;
+    return objection;
 }
 
-void clusters_tell_of_others(const struct gateway_node *chosen)
+void clusters_note_attached(struct gateway *gateway)
 {
-    const struct gateway *gateway = chosen->gateway;
-    for (uint32_t i = 0; i < gateway->candidates_count && !chosen->is_unrelated; i++) {
-        const struct gateway_node *node = gateway->candidates[i].node;
-        if (node != NULL && node->is_unrelated) {
-            gateway->io.log(gateway->io.context, true, "other-cluster", &node->address,
-                            "the gateway stays with its own cluster. " WAY_OUT);
-        }
+    const struct gateway_node *node = gateway->node;
+    if (node->found == FOUND_SUCCESSOR) {
+        gateway->io.log(gateway->io.context, true, "cluster-changed", &node->address,
+                        "this cluster has taken over from the one that the gateway used before");
+    } else if (node->found == FOUND_COPY) {
+        gateway->io.log(gateway->io.context, true, "cluster-changed", &node->address,
+                        "this is a copy of the cluster that the gateway used before, of which no member "
+                        "answers. The data may be older, so the gateway closes all connections");
+        gateway_give_up(gateway);
+    }
+    memcpy(gateway->cluster_id, node->cluster_id, sizeof gateway->cluster_id);
+    if (node->origin[0] != '\0') { /* otherwise it is as before: a takeover keeps it */
+        memcpy(gateway->origin, node->origin, sizeof gateway->origin);
     }
 }

@@ -31,6 +31,17 @@ struct lane_slot {
     uint64_t kept_flight;      /* whose replies the cluster may still keep; 0: none */
 };
 
+/* Who answers at an address: see gateway_clusters.c. */
+enum finding {
+    FOUND_NOT_YET,
+    FOUND_NOBODY,   /* or a node that was wiped, or one of a replaced cluster */
+    FOUND_SOMEBODY, /* who has answered, but named no cluster */
+    FOUND_OWN,
+    FOUND_SUCCESSOR,
+    FOUND_COPY,
+    FOUND_STRANGER,
+};
+
 struct gateway_node {
     struct gateway *gateway;
     void *connection;
@@ -45,12 +56,13 @@ struct gateway_node {
         NODE_IS_ATTACHED
     } stage;
     bool leads, is_in_contact, has_sent_login;
-    bool is_doubted;                   /* see gateway_node_doubt() */
-    bool refuses_login, has_no_leader; /* as its error says */
-    bool is_unrelated;                 /* see gateway_clusters.c */
-    uint64_t named_places;             /* a bit for each candidate that it names as a member */
-    char cluster_id[33];
-    uint64_t heard_ms; /* or when its stage began */
+    bool is_doubted;                                /* see gateway_node_doubt() */
+    bool refuses_login, has_no_leader;              /* as its error says */
+    bool is_of_probe;                               /* it has answered while the gateway was ready */
+    enum finding found;                             /* FOUND_NOT_YET until it has named its cluster */
+    uint64_t named_places;                          /* a bit for each candidate that it names as a member */
+    char cluster_id[33], origin[ORIGIN_DIGITS + 1]; /* the second may be empty */
+    uint64_t heard_ms;                              /* or when its stage began */
     struct byte_buffer input, output;
 };
 
@@ -88,12 +100,13 @@ struct gateway {
         struct gateway_address address;
         struct gateway_node *node; /* NULL: there is no connection */
         uint64_t next_ms, logged_ms;
-        bool is_member, is_standby; /* when the gateway last heard of its cluster */
-        char alias_of[33];          /* the cluster at this given IP address, if it does not name it */
-        enum candidate_try { TRY_NONE, TRY_NO_LEADER, TRY_FAILED } last_try; /* since it was last ready */
+        bool is_standby;                 /* when the gateway last heard of its cluster */
+        enum finding found;              /* by the last try since the gateway was ready */
+        char cluster_id[33];             /* of FOUND_COPY */
     } candidates[2 * GATEWAY_NODES_MAX]; /* those of the options, then those that it has learnt */
     uint32_t candidates_count;
-    char cluster_id[33]; /* until it has attached: of the stored members */
+    char cluster_id[33];            /* until it has attached: of the stored members */
+    char origin[ORIGIN_DIGITS + 1]; /* of that cluster; "": nobody has told it */
     uint32_t id, generation;
     uint32_t tries_count;     /* to attach, since the last success */
     uint64_t ready_ms;        /* when it last heard that its node can serve */
@@ -508,17 +521,19 @@ void failover_send_away(struct gateway_lane *lane);
 
 /* ---- gateway_clusters.c ---- */
 
-void clusters_note_answer(struct gateway_node *node, const char *line); /* to GATEWAY NODES */
-const char *clusters_find_objection(const struct gateway_node *node);   /* NULL: it may attach now */
-void clusters_tell_of_others(const struct gateway_node *chosen);        /* in the log, before it attaches */
+void clusters_note_answer(struct gateway_node *node, const char *line);    /* to GATEWAY NODES */
+const char *clusters_find_objection(const struct gateway_node *node);      /* NULL: it may attach now */
+void clusters_note_failure(struct gateway_node *node, const char *reason); /* while it is not ready */
+/* Before failover_end(). The cluster of its node is its own from now on. */
+void clusters_note_attached(struct gateway *gateway);
 
 /* ---- gateway_members.c ---- */
 
 void members_add(struct gateway *gateway, const struct stored_members *members);
 /* A node of its cluster has answered GATEWAY NODES with this line. */
 void members_add_named(struct gateway *gateway, const char *line);
-/* A bit for each candidate that such a line names. */
-uint64_t members_find_places(const struct gateway *gateway, const char *line);
+/* Sets `named_places` and `origin` by such a line of any cluster. */
+void members_read_answer(struct gateway_node *node, const char *line);
 /* The text of a FRAME_NODES. They replace the candidates that it had learnt. */
 void members_learn(struct gateway *gateway, const char *line);
 

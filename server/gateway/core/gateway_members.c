@@ -30,6 +30,8 @@ static void parse(const char *line, struct stored_members *members)
         if (colon != NULL && strcmp(first, GATEWAY_STANDBY) == 0) {
             *colon = '\0';
             add_if_address(members, second, colon + 1, true);
+        } else if (strcmp(first, GATEWAY_ORIGIN) == 0 && stored_members_is_origin(second)) {
+            memcpy(members->origin, second, sizeof members->origin);
         } else {
             add_if_address(members, first, second, false);
         }
@@ -52,27 +54,25 @@ static bool has_address(const struct stored_members *members, const struct gatew
     return false;
 }
 
-uint64_t members_find_places(const struct gateway *gateway, const char *line)
+void members_read_answer(struct gateway_node *node, const char *line)
 {
+    const struct gateway *gateway = node->gateway;
     _Static_assert(sizeof gateway->candidates / sizeof gateway->candidates[0] <= 64, "a bit for each");
     struct stored_members members;
-    uint64_t places = 0;
     parse(line, &members);
     for (uint32_t i = 0; i < gateway->candidates_count; i++) {
-        places |= (uint64_t)has_address(&members, &gateway->candidates[i].address) << i;
+        node->named_places |= (uint64_t)has_address(&members, &gateway->candidates[i].address) << i;
     }
-    return places;
+    memcpy(node->origin, members.origin, sizeof node->origin);
 }
 
 static void add_candidate(struct gateway *gateway, const struct stored_member *member)
 {
-    struct candidate added = {
-        .address.port = member->port, .is_standby = member->is_standby, .is_member = true};
+    struct candidate added = {.address.port = member->port, .is_standby = member->is_standby};
     (void)snprintf(added.address.host, sizeof added.address.host, "%s", member->host);
     for (uint32_t i = 0; i < gateway->candidates_count; i++) {
         if (gateway_address_is(&gateway->candidates[i].address, &added.address)) {
             gateway->candidates[i].is_standby = member->is_standby; /* it may have been promoted */
-            gateway->candidates[i].is_member = true;
             return;
         }
     }
@@ -95,23 +95,13 @@ void members_add_named(struct gateway *gateway, const char *line)
     members_add(gateway, &members);
 }
 
-/* A node may have another address than it announces, as behind NAT. And if the node does not know the
- * address of some member, it may be any of those that were known. Nothing tells whether such a given address
- * is the standby's. */
-static void add_unnamed(const struct gateway *gateway, struct stored_members *members, bool has_unmet)
+/* If the node does not know the address of some member, it may be any of those that were learnt. */
+static void add_unmet(const struct gateway *gateway, struct stored_members *members)
 {
-    bool has_standby = false;
-    for (uint32_t i = 0; i < members->count; i++) {
-        has_standby |= members->list[i].is_standby;
-    }
-    for (uint32_t i = 0; i < gateway->candidates_count; i++) {
+    for (uint32_t i = gateway->options.nodes_count; i < gateway->candidates_count; i++) {
         const struct candidate *known = &gateway->candidates[i];
-        const bool is_in_use =
-            i < gateway->options.nodes_count && gateway_address_is(&known->address, &gateway->node->address);
-        const bool leads_there = is_in_use || strcmp(known->alias_of, gateway->cluster_id) == 0;
-        if ((leads_there || (has_unmet && known->is_member)) && !has_address(members, &known->address)) {
-            (void)stored_members_add(members, known->address.host, known->address.port,
-                                     (leads_there && has_standby) || (has_unmet && known->is_standby));
+        if (!has_address(members, &known->address)) {
+            (void)stored_members_add(members, known->address.host, known->address.port, known->is_standby);
         }
     }
 }
@@ -124,14 +114,14 @@ void members_learn(struct gateway *gateway, const char *line)
         return;
     }
     const bool names_some = members.count > 0;
-    add_unnamed(gateway, &members, strstr(line, GATEWAY_UNMET) != NULL);
+    if (strstr(line, GATEWAY_UNMET) != NULL) {
+        add_unmet(gateway, &members);
+    }
+    memcpy(members.origin, gateway->origin, sizeof members.origin);
     gateway->keeps_members = gateway->io.keep_members != NULL &&
                              gateway->io.keep_members(gateway->io.context, &members) && names_some;
     if (gateway->probe.begun_ms == 0) {
         gateway->candidates_count = gateway->options.nodes_count; /* none is connected */
-        for (uint32_t i = 0; i < gateway->candidates_count; i++) {
-            gateway->candidates[i].is_member = false;
-        }
         members_add(gateway, &members);
     }
 }

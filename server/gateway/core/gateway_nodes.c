@@ -27,6 +27,10 @@ enum {
     ATTACH_DOUBLINGS_MAX = 4,
 };
 
+static const char REPLACED[] = REPLACED_CLUSTERS_PROBLEM
+    ". Put the new cluster into nodes. If that was only a rehearsal, delete the state-file, or "
+    "else " GATEWAY_TAKEOVERS_FILE " in the working directory, and restart the gateway";
+
 static void send_words(struct gateway_node *node, const struct argument *words, size_t count)
 {
     reply_bulks(&(struct reply){&node->output, 2}, words, count);
@@ -90,15 +94,6 @@ static void close_node(struct gateway_node *node)
     free(node);
 }
 
-/* A node that has no cluster yet was wiped. */
-static enum candidate_try judge_failure(const struct gateway_node *node, const char *reason)
-{
-    if (node->stage >= NODE_CAN_SERVE && !node->is_unrelated) {
-        return TRY_NONE; /* it has just answered for the gateway's cluster, so it gets another try */
-    }
-    return node->has_no_leader && strstr(reason, "has not formed") == NULL ? TRY_NO_LEADER : TRY_FAILED;
-}
-
 void gateway_node_broken(struct gateway_node *node, const char *reason)
 {
     struct gateway *gateway = node->gateway;
@@ -110,7 +105,7 @@ void gateway_node_broken(struct gateway_node *node, const char *reason)
     } else if (gateway->numbers.is_ready) {
         probe_note_failure(node, reason);
     } else {
-        candidate->last_try = judge_failure(node, reason);
+        clusters_note_failure(node, reason);
         if (candidate->logged_ms == 0 || gateway->now_ms - candidate->logged_ms >= LOG_AGAIN_MS) {
             candidate->logged_ms = gateway->now_ms;
             gateway->io.log(gateway->io.context, true, "node-unavailable", &node->address, reason);
@@ -132,7 +127,7 @@ static void close_candidates(struct gateway *gateway)
 static void forget_tries(struct gateway *gateway)
 {
     for (uint32_t i = 0; i < gateway->candidates_count; i++) {
-        gateway->candidates[i].last_try = TRY_NONE;
+        gateway->candidates[i].found = FOUND_NOT_YET;
     }
 }
 
@@ -178,13 +173,6 @@ static bool is_replaced(const struct gateway_node *node)
     return replaced_clusters_have(&node->gateway->options.replaced, node->cluster_id);
 }
 
-static bool has_taken_over(const struct gateway *gateway, const char *line)
-{
-    struct replaced_clusters replaced = {{0}};
-    (void)replaced_clusters_learn(&replaced, line, GATEWAY_REPLACES);
-    return replaced_clusters_have(&replaced, gateway->cluster_id);
-}
-
 /* A standby that is not among the given addresses is far away, so it is used only after a takeover. */
 static bool is_far(const struct gateway *gateway, uint32_t place)
 {
@@ -197,26 +185,24 @@ static const char *refuse(struct gateway_node *node, const char *reason)
     return reason;
 }
 
-/* Only a given address may lead to an unrelated cluster: see gateway_clusters.c. While all is well, what
- * another cluster says does not count. */
+/* While all is well, what another cluster says does not count. What a stranger says never does. */
 static const char *take_cluster(struct gateway_node *node, const char *line)
 {
     struct gateway *gateway = node->gateway;
     const bool is_own = strcmp(node->cluster_id, gateway->cluster_id) == 0;
     if (is_replaced(node)) {
-        return refuse(node, REPLACED_CLUSTERS_PROBLEM);
+        return refuse(node, REPLACED);
     }
-    node->is_unrelated = !is_own && gateway->cluster_id[0] != '\0' && !has_taken_over(gateway, line);
-    clusters_note_answer(node, line);
-    if ((!is_own && node->is_doubted) ||
-        (node->is_unrelated && node->place >= gateway->options.nodes_count)) {
+    if (!is_own && node->is_doubted) {
         return refuse(node, "it belongs to another cluster");
     }
+    node->is_of_probe = gateway->numbers.is_ready;
+    clusters_note_answer(node, line);
     if (is_own && is_far(gateway, node->place)) {
         members_add_named(gateway, line); /* all others that were known may be gone, or it may vote now */
         return refuse(node, "it is a standby, and has not taken over");
     }
-    if (!gateway->numbers.is_ready) {
+    if (!node->is_of_probe && node->found != FOUND_STRANGER) {
         learn_replaced(gateway, line);
     }
     node->stage = NODE_CAN_SERVE;
@@ -252,11 +238,7 @@ void nodes_note_attached(struct gateway *gateway, uint32_t id)
     node->is_in_contact = true;
     gateway->io.log(gateway->io.context, !is_known, "attached", &node->address,
                     is_known ? NULL : "the cluster did not know this gateway any more");
-    if (gateway->cluster_id[0] != '\0' && strcmp(node->cluster_id, gateway->cluster_id) != 0) {
-        gateway->io.log(gateway->io.context, true, "cluster-changed", &node->address,
-                        "this is not the cluster that the gateway used before");
-    }
-    gateway->candidates[node->place].is_member = true;
+    clusters_note_attached(gateway);
     outage_end(gateway, is_known);
     failover_end(gateway, is_known);
     probe_note_attached(gateway);
@@ -265,7 +247,6 @@ void nodes_note_attached(struct gateway *gateway, uint32_t id)
     gateway->id = id;
     gateway->tries_count = 0;
     gateway->ping_ms = gateway->now_ms;
-    memcpy(gateway->cluster_id, node->cluster_id, sizeof gateway->cluster_id);
 }
 
 /* ---- once in a turn ---- */
@@ -296,7 +277,6 @@ static void attach(struct gateway *gateway, struct gateway_node *node)
         nodes_give_up(gateway);
     }
     assert(node->stage == NODE_CAN_SERVE && gateway->candidates[node->place].node == node);
-    clusters_tell_of_others(node);
     gateway->candidates[node->place].node = NULL;
     close_candidates(gateway);
     gateway->node = node;
@@ -318,7 +298,9 @@ static void search(struct gateway *gateway)
         } else if (gateway->now_ms - node->heard_ms >= CANDIDATE_MS_MAX) {
             gateway_node_broken(node, "it does not answer");
         } else if (is_replaced(node)) {
-            gateway_node_broken(node, REPLACED_CLUSTERS_PROBLEM);
+            gateway_node_broken(node, REPLACED);
+        } else if (node->is_of_probe && node->found != FOUND_OWN) {
+            close_node(node); /* it is asked again, so that its answer counts */
         } else if (node->stage == NODE_CAN_SERVE) {
             const char *objection = clusters_find_objection(node);
             if (objection == NULL) {
@@ -385,7 +367,7 @@ static void watch_attached(struct gateway *gateway)
 void nodes_tick(struct gateway *gateway)
 {
     if (!gateway->numbers.is_ready && gateway->node != NULL && is_replaced(gateway->node)) {
-        gateway_node_broken(gateway->node, REPLACED_CLUSTERS_PROBLEM);
+        gateway_node_broken(gateway->node, REPLACED);
         assert(gateway->node == NULL);
     } else if (gateway_is_attached(gateway)) {
         watch_attached(gateway);

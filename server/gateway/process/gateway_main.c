@@ -12,8 +12,6 @@
 #include "process_memory.h"
 #include "service_manager.h"
 #include "socket.h"
-#include "storage_error.h"
-#include "storage_file.h"
 #include "tls_authority.h"
 #include "tls_check.h"
 #include "tls_renewal.h"
@@ -109,29 +107,6 @@ static void read_files(struct gateway_process *process, bool is_at_once)
                          problem) == TLS_REFUSED) {
         warn(process, "certificates-not-loaded", problem);
     }
-}
-
-/* A missing file is created, so that a wrong path shows now, and not at a takeover. */
-static bool read_state(const char *path, struct replaced_clusters *replaced)
-{
-    char text[2 * sizeof replaced->ids];
-    struct storage_error error;
-    struct stat file;
-    enum storage_status status = storage_read_text(path, text, sizeof text, &error);
-    if (status == STORAGE_OK && !replaced_clusters_is_list(text)) {
-        status = storage_fail(&error, STORAGE_INCOMPATIBLE,
-                              "%s is not a list of cluster ids, of 32 digits each", path);
-    } else if (status == STORAGE_OK && lstat(path, &file) != 0) {
-        status = storage_replace_text(path, "", &error);
-    } else if (status == STORAGE_OK &&
-               (stat(path, &file) != 0 || !S_ISREG(file.st_mode) || access(path, W_OK) != 0)) {
-        status = storage_fail(&error, STORAGE_FAILED, "%s is not a file that can be written", path);
-    }
-    (void)replaced_clusters_learn(replaced, text, "");
-    if (status != STORAGE_OK) {
-        (void)fprintf(stderr, "kvd gateway: state-file: %s\n", error.text);
-    }
-    return status == STORAGE_OK;
 }
 
 /* ---- ports ---- */
@@ -295,9 +270,10 @@ static int run(struct gateway_process *process)
     sockets->loop.log = &process->log;
     if (config->gateway.state_file[0] != '\0') {
         members_file_open(&sockets->members, &sockets->loop, config->gateway.state_file, options);
-        if (!read_state(config->gateway.state_file, &options->replaced)) {
-            return REPLICA_EXIT_START;
-        }
+    }
+    if (!takeovers_file_open(&sockets->takeovers, &sockets->loop, config->gateway.state_file,
+                             &options->replaced)) {
+        return REPLICA_EXIT_START;
     }
     set_limits(process, options);
     sockets->settings = &process->settings;

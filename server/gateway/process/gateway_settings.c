@@ -46,8 +46,9 @@ static const struct setting ROWS[] = {
     ROW("password", SETTING_SECRET, AT(gateway.password), "", 0, 0, NULL, "TEXT",
         "The password of `user`, instead of `password-file`."),
     ROW("state-file", SETTING_PATH, AT(gateway.state_file), "", 0, 0, NULL, "FILE",
-        "A file in which the gateway records a standby's takeover, so that it does not return to the old "
-        "site after a restart. The gateway also remembers the cluster's members, in FILE.members."),
+        "A file in which the gateway records takeovers. It then also remembers its cluster and the members, "
+        "in FILE.members. Empty: it records only takeovers, in " GATEWAY_TAKEOVERS_FILE
+        " in its working directory."),
     ROW("outage-timeout", SETTING_DURATION, AT(gateway.outage_timeout_ms), "", 500, DAY_MS, NULL, "TIME",
         "A command gets an error when it has waited this long in an outage. Keep it below your client "
         "library's timeout. Not set: commands wait."),

@@ -7,7 +7,6 @@
 #include "log_line.h"
 #include "minimum.h"
 #include "socket.h"
-#include "storage_file.h"
 #include "transport.h"
 
 #include <errno.h>
@@ -373,6 +372,7 @@ void gateway_sockets_end_turn(struct gateway_sockets *sockets)
     gateway_end_turn(sockets->gateway);
     gateway_names_tick(&sockets->names, sockets->gateway);
     members_file_tick(&sockets->members);
+    takeovers_file_tick(&sockets->takeovers);
     for (struct gateway_socket *socket = TAILQ_FIRST(&sockets->ready), *next; socket != NULL; socket = next) {
         next = TAILQ_NEXT(socket, of_ready);
         TAILQ_REMOVE(&sockets->ready, socket, of_ready);
@@ -432,11 +432,7 @@ static bool has_unaccepted(void *context)
 
 static void keep_replaced(void *context, const struct replaced_clusters *replaced)
 {
-    const char *path = ((struct gateway_sockets *)context)->settings->config.gateway.state_file;
-    struct storage_error error;
-    if (path[0] != '\0' && storage_replace_text(path, replaced->ids, &error) != STORAGE_OK) {
-        write_log(context, true, "state-not-stored", NULL, error.text);
-    }
+    takeovers_file_keep(&((struct gateway_sockets *)context)->takeovers, replaced);
 }
 
 static bool keep_members(void *context, const struct stored_members *members)

@@ -11,6 +11,7 @@
 #include "process_load.h"
 #include "resolver.h"
 #include "strangers.h"
+#include "takeovers_file.h"
 
 #include <sys/queue.h>
 
@@ -22,6 +23,7 @@ struct gateway_sockets {
     struct resolver *resolver;
     struct gateway_names names;
     struct members_file members;
+    struct takeovers_file takeovers;
     struct tls_context *tls;    /* NULL: nothing uses it */
     struct gateway_facts facts; /* only the CAs of that */
     TAILQ_HEAD(, gateway_socket) all, ready;

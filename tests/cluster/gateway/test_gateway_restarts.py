@@ -1,18 +1,25 @@
-"""A gateway with a state file finds its cluster after a restart, when the machines in its `nodes` are gone."""
+"""What a gateway remembers through a restart, and which cluster it serves at an address."""
 
+import contextlib
 import os
 import pathlib
 import time
 
 import pytest
 
+import earlier
+from backups import restore
 from gateways import Gateway, Service
 from growing import Growing
+from kvcli import kvcli
 from kvd_cluster import Cluster, wait_until
 from secured import PASSWORD, SecuredCluster
 from successions import replace_first, stranger_at, take_over, with_standby
 
 pytestmark = pytest.mark.without_tls
+
+WAY_OUT = "To move the gateway on purpose, let nodes name only the new cluster, delete the state-file if there is one, and restart the gateway"
+NOTES = "kvd-replaced-clusters"
 
 
 def wait_for_line(state, line):
@@ -86,13 +93,28 @@ def test_a_stranger_at_its_only_given_address_is_not_served(scratch):
                     new.kill9()
                     if restarts:
                         restart(gateway)
-                    wait_for_log(gateway, "may be a stranger. To use this one, change nodes or delete the state-file, and restart the gateway")
+                    wait_for_log(gateway, WAY_OUT)
                     expect_no_node(gateway)
                     new.start()
                     assert gateway.node() is new and gateway.command("INCR", "n") == n
                 restart(gateway, nodes=old.address + ",127.0.0.1:1")
                 wait_for_log(gateway, "event=attached")
                 assert gateway.command("GET", "n") is None
+
+
+def back_up(node, scratch):
+    assert kvcli([node], "backup", scratch + "/backup.kvd").returncode == 0
+    return scratch + "/backup.kvd"
+
+
+@contextlib.contextmanager
+def copy_at(node, backup):
+    """A restored cluster at the address of a node that does not run."""
+    with Cluster(1, start=False) as copy:
+        copy.node(1).client_port = node.client_port
+        assert restore(backup, copy.node(1).directory).returncode == 0
+        copy.start()
+        yield copy
 
 
 def test_it_waits_for_its_cluster_to_elect_a_leader(scratch):
@@ -103,9 +125,10 @@ def test_it_waits_for_its_cluster_to_elect_a_leader(scratch):
             assert gateway.command("INCR", "n") == 1
             for node in cluster.nodes:
                 wait_for_line(state, " %d\n" % node.client_port)
+            backup = back_up(cluster.wait_for_leader(), scratch)
             for node in gateway, lost, down:
                 node.kill9()
-            with stranger_at(lost):
+            with copy_at(lost, backup):
                 restart(gateway)
                 wait_for_log(gateway, "own may still run")
                 expect_no_node(gateway)
@@ -113,61 +136,118 @@ def test_it_waits_for_its_cluster_to_elect_a_leader(scratch):
                 assert gateway.node() is not lost and gateway.command("INCR", "n") == 2
 
 
-@pytest.mark.parametrize("how", ["same address", "moved name"])
-def test_it_serves_a_new_cluster_in_the_place_of_its_own(scratch, how):
+@pytest.mark.parametrize("how", ["address", "name", "service"])
+def test_a_new_cluster_in_the_place_of_its_own_is_served_only_on_purpose(scratch, how):
     state = scratch + "/state"
-    with Growing(2, 1) as cluster:
-        old, _ = cluster.start().nodes
-        given = old.address if how == "same address" else "localhost:%d" % old.client_port
-        with Gateway(cluster, nodes=given, state_file=state) as gateway, Gateway(cluster, nodes=given) as running:
-            assert gateway.command("INCR", "n") == 1
+    with Cluster(1) as cluster, Service(cluster.node(1)) as service:
+        old = cluster.node(1)
+        given = {"address": old.address, "name": "localhost:%d" % old.client_port, "service": service.address}[how]
+        with Gateway(cluster, nodes=given, state_file=state) as gateway, Gateway(cluster, nodes=given) as plain:
             wait_for_line(state, "end\n")
-            if how == "moved name":
-                replace_first(cluster)
-                wait_until_forgotten(state, old)
-            for process in gateway, *cluster.running:
+            for process in gateway, old:
                 process.kill9()
             with stranger_at(old):
                 restart(gateway)
+                for one in gateway, plain:
+                    wait_for_log(one, WAY_OUT)
+                    assert one.metric("ready") == 0
+                os.remove(state)
+                for one in gateway, plain:
+                    restart(one)
+                    wait_for_log(one, "event=attached")
+                assert not os.listdir(plain.directory)
+
+
+def test_it_follows_restores_and_closes_its_connections(scratch):
+    """The second restore shows the stored origin: the id of a restored cluster does not tell it."""
+    state = scratch + "/state"
+    with Cluster(1) as cluster, Gateway(cluster, state_file=state) as gateway, Gateway(cluster) as running, running.connect() as client:
+        old = cluster.node(1)
+        assert client.command("INCR", "n") == 1
+        backup = back_up(old, scratch)
+        assert client.command("INCR", "n") == 2
+        wait_for_line(state, "origin ")
+        old.kill9()
+        for _ in range(2):
+            gateway.kill9()
+            with copy_at(old, backup) as copy:
+                restart(gateway)
+                wait_for_line(state, "cluster " + copy.node(1).status()["cluster_id"])
+                wait_until(lambda: running.metric("ready"), 10, "the move")
+                assert [one.command("INCR", "n") for one in (gateway, running)] == [2, 3]
+        assert client.socket.recv(1) == b"" and not os.listdir(running.directory)
+
+
+def test_it_waits_while_its_standby_answers(scratch):
+    state = scratch + "/state"
+    with with_standby() as (cluster, first, standby), Gateway(cluster, nodes=first.address, state_file=state) as gateway:
+        wait_for_line(state, "standby 127.0.0.1 %d\n" % standby.client_port)
+        backup = back_up(first, scratch)
+        for process in gateway, first:
+            process.kill9()
+        with copy_at(first, backup):
+            restart(gateway)
+            wait_for_log(gateway, "stop all old nodes and the standby")
+            standby.kill9()
+            wait_for_log(gateway, "cluster-changed")
+
+
+def test_the_last_release_shares_its_files_and_its_nodes(scratch):
+    state, last = scratch + "/state", earlier.released(earlier.LAST_RELEASE)
+    with Cluster(1, start=False) as cluster:
+        old = cluster.node(1)
+        old.binary = last
+        cluster.start()
+        gateway = Gateway(cluster, state_file=state)
+        gateway.binary = last
+        with gateway, Gateway(cluster) as running:
+            assert running.command("INCR", "n") == 1
+            wait_for_line(state, "end\n")
+            backup = back_up(old, scratch)
+            for process in gateway, old:
+                process.kill9()
+            gateway.binary = None
+            with stranger_at(old):
+                restart(gateway)
+                for one in gateway, running:
+                    wait_for_log(one, WAY_OUT)
+            with copy_at(old, backup):
                 for one in gateway, running:
                     wait_for_log(one, "cluster-changed")
-                    assert one.command("GET", "n") is None
-
-
-def test_it_serves_a_new_cluster_behind_the_ip_address_of_a_service(scratch):
-    state = scratch + "/state"
-    with Cluster(3) as cluster, Cluster(1) as new, Service(cluster.followers()[0]) as service:
-        with Gateway(cluster, nodes=service.address, state_file=state) as gateway, Gateway(cluster, nodes=service.address) as running:
-            for node in cluster.nodes:
-                wait_for_line(state, " %d\n" % node.client_port)
-            time.sleep(1.5)  # they hear of the members about once a second
-            first, service.node = service.node, None
-            first.kill9()
-            assert [one.command("INCR", "n") for one in (gateway, running)] == [1, 2]  # at addresses that they have learnt
-            time.sleep(2.5)
-            for process in gateway, *cluster.running:
-                process.kill9()
-            service.node = new.wait_for_leader()
-            restart(gateway)
-            for one in gateway, running:
-                wait_for_log(one, "cluster-changed")
-                assert one.command("GET", "n") is None
-
-
-@pytest.mark.parametrize("how", ["learnt", "given", "behind NAT"])
-def test_a_standby_that_is_left_over_does_not_keep_it_from_a_new_cluster(scratch, how):
-    state = scratch + "/state"
-    with with_standby() as (cluster, first, standby), Service(standby) as service:
-        given = first.address + {"learnt": "", "given": "," + standby.address, "behind NAT": "," + service.address}[how]
-        with Gateway(cluster, nodes=given, state_file=state) as gateway:
-            assert gateway.command("INCR", "n") == 1
-            wait_for_line(state, "standby 127.0.0.1 %d\n" % standby.client_port)
-            for process in gateway, first:
-                process.kill9()
-            with stranger_at(first):
+                wait_for_line(state, "origin ")
+                gateway.binary = last
                 restart(gateway)
+                wait_for_log(gateway, "event=attached")
+                assert gateway.command("INCR", "n") == 2 and "members-not-loaded" not in gateway.last_log()
+
+
+def test_gateways_note_a_takeover_in_their_working_directory():
+    """Two share a directory. The third cannot write at first, and follows no link."""
+    with with_standby() as (cluster, first, standby):
+        one, two, third = (Gateway(cluster, nodes=first.address + "," + standby.address) for _ in range(3))
+        two.working_directory = one.directory
+        notes, link = pathlib.Path(one.directory, NOTES), pathlib.Path(third.directory, NOTES)
+        link.symlink_to("target")
+        with one, two, third:
+            old_id, earlier_notes = first.status()["cluster_id"], "a" * 32 + "\n\0\0cut sho"
+            assert not os.listdir(one.directory) and "state-not-loaded" in third.last_log()
+            notes.write_text(earlier_notes)
+            take_over(first, standby)
+            for gateway in one, two, third:
                 wait_for_log(gateway, "cluster-changed")
-                assert gateway.command("GET", "n") is None
+            assert notes.read_text().startswith(earlier_notes + "\n" + old_id + "\n") and os.listdir(third.directory) == [NOTES]
+            assert "state-not-stored" in third.last_log()
+            link.unlink()
+            wait_until(lambda: link.exists() and link.read_text() == old_id + "\n", 15, "the second try")
+            standby.kill9()
+            first.start()
+            for gateway in one, two, third:
+                restart(gateway)
+            for gateway in one, two, third:
+                wait_for_log(gateway, "given up and replaced")
+            first.kill9()
+            with stranger_at(first):
+                wait_for_log(one, "event=attached")
 
 
 def test_it_finds_a_stored_member_by_tls_and_logs_in_there(scratch):
@@ -243,9 +323,9 @@ def test_a_file_as_people_save_it(scratch):
         cluster.start()
         old, new = cluster.nodes
         with Gateway(cluster, nodes=old.address, state_file=state) as gateway:
-            wait_for_line(state, "end\n")
+            wait_for_line(state, "origin ")
             whole = stored.read_bytes()
-            for damaged in b"", whole[:-6], whole.replace(b"cluster ", b"cluster x"), b"\0\xff" * 50000:
+            for damaged in b"", whole[:-6], whole[:whole.index(b"end\n")], whole.replace(b"cluster ", b"cluster x"), b"\0\xff" * 50000:
                 gateway.kill9()
                 stored.write_bytes(damaged)
                 restart(gateway)

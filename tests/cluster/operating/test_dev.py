@@ -423,7 +423,7 @@ def test_wrong_use_is_named(environment, dev, words, problem):
 @pytest.mark.parametrize("name, value", [
     ("KVD_GATEWAY_LISTEN", "127.0.0.1:1"), ("KVD_GATEWAY_NODES", "127.0.0.1:1"), ("KVD_GATEWAY_LOG_FORMAT", "json"), ("KVD_LOG_FORMAT", "json"),
     ("KVD_ID", "4"), ("KVD_DATA", "elsewhere"), ("KVD_ADMIN_SOCKET", "socket"), ("KVD_CLUSTER", "1=127.0.0.1:1"),
-    ("KVD_MEMBER_ADDRESSES", "1=127.0.0.1:1"), ("KVD_JOIN", "127.0.0.1:1"),
+    ("KVD_MEMBER_ADDRESSES", "1=127.0.0.1:1"), ("KVD_JOIN", "127.0.0.1:1"), ("KVD_GATEWAY_STATE_FILE", "state"),
     *((f"KVD_{kind}LISTEN", "127.0.0.1:1") for kind in ("", "BUS_", "PLAIN_", "HTTP_", "SENTINEL_", "ROLE_"))])
 def test_a_variable_that_it_would_override_is_refused(dev, name, value):
     done = dev("--", "echo", "ran", **{name: value})

@@ -1,13 +1,16 @@
 /* gateway_command.c: see gateway_command.h. */
 #include "gateway_command.h"
 
+#include "backup_file.h"
 #include "command_local.h"
 #include "command_text.h"
 #include "links.h"
+#include "map.h"
 #include "number_parse.h"
 #include "old_rules.h"
 #include "replica_state.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -21,6 +24,8 @@ static void run_nodes(const struct replica_client *client, struct command_contex
         return;
     }
     links_describe_nodes(client, &text);
+    command_text_append(&text, " " GATEWAY_ORIGIN " %016" PRIx64,
+                        backup_origin_of(map_get_meta(client->replica->map)));
     byte_buffer_append(&text, "", 1);
     reply_simple(context->reply, (const char *)byte_buffer_front(&text));
     byte_buffer_deinit(&text);
