@@ -38,6 +38,18 @@ static off_t find_end_of_file(void)
                : -1;
 }
 
+/* The shell has made the file behind ">" by its umask. False: all can still read it. */
+static bool try_make_private(void)
+{
+    struct stat file;
+
+    if (fstat(STDOUT_FILENO, &file) != 0 || !S_ISREG(file.st_mode)) {
+        return true;
+    }
+    (void)fchmod(STDOUT_FILENO, file.st_mode & S_IRWXU); /* some file systems only pretend to */
+    return fstat(STDOUT_FILENO, &file) == 0 && (file.st_mode & S_IROTH) == 0;
+}
+
 int backup_output_open(struct backup_output *output, const char *path, int cancel_fd)
 {
     *output = (struct backup_output){.path = path, .cancel_fd = cancel_fd, .start = -1};
@@ -46,6 +58,11 @@ int backup_output_open(struct backup_output *output, const char *path, int cance
     }
     if (isatty(STDOUT_FILENO) == 1) {
         return fail(output, EXIT_CODE_USAGE, "it is a terminal. Pipe it into a program, or name a file");
+    }
+    if (!try_make_private()) {
+        return fail(output, EXIT_CODE_USAGE,
+                    "every user can read that file, and kvcli cannot change its mode. Run chmod 600 on it, "
+                    "or name a file");
     }
     (void)signal(SIGPIPE, SIG_IGN); /* a reader that has ended is reported */
     output->start = find_end_of_file();

@@ -2,6 +2,8 @@
  *
  * If a node fails, the backup begins again at another one. A file can always be begun again, also one behind
  * ">". What has gone into a pipe cannot be taken back. So the first BACKUP_OUTPUT_HELD_BYTES wait in memory.
+ *
+ * Only its owner can read a file that gets a backup.
  */
 #ifndef BACKUP_OUTPUT_H
 #define BACKUP_OUTPUT_H

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -32,6 +33,7 @@ pid_t child_process_start(const char *const *words, struct child_files files)
     memcpy(&arguments, &words, sizeof arguments); /* without const: exec changes none of them */
     const pid_t child = child_process_fork();
     if (child == 0) {
+        (void)umask(S_IRWXG | S_IRWXO); /* rclone writes backups, if a remote is a local folder */
         if (dup2(files.input, STDIN_FILENO) >= 0 && dup2(files.output, STDOUT_FILENO) >= 0 &&
             dup2(files.errors, STDERR_FILENO) >= 0) {
             (void)execvp(words[0], arguments);

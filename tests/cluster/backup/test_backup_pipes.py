@@ -3,6 +3,8 @@
 import json
 import os
 import pty
+import shlex
+import shutil
 import signal
 import subprocess
 
@@ -35,6 +37,26 @@ def test_a_backup_is_compressed_verified_and_restored(node, tmp_path):
         assert refused.returncode == EXIT_CORRUPT and "standard input" in refused.stderr and words in refused.stderr, refused
     restored = shell(node, tmp_path, "gunzip < backup.gz | {kvd} restore - --data data")
     assert restored.returncode == 0 and summary["digest"] in restored.stdout, restored
+
+
+def test_only_its_owner_reads_a_backup(node, tmp_path):
+    """Whether the shell makes the file, or kvcli, or rclone in a folder that stands for a bucket."""
+    (tmp_path / "rclone.conf").write_text("[store]\ntype = local\n")
+    made = shell(node, tmp_path, "umask 0 && mkdir own && {backup} > own/plain.kvd")
+    assert made.returncode == 0, made
+    paths = [tmp_path / "own/plain.kvd"]
+    if shutil.which("rclone"):
+        upload = shlex.join(command([node], "upload", "own", f"store:{tmp_path}/bucket"))
+        sent = shell(node, tmp_path, "umask 0 && export RCLONE_CONFIG=rclone.conf && %s && {kvcli} download store:bucket saved" % upload)
+        assert sent.returncode == 0, sent
+        paths += [*(tmp_path / "bucket").rglob("*"), *(tmp_path / "saved").rglob("*")]
+    assert not [path for path in paths if path.stat().st_mode & 0o077]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="it needs root")
+def test_no_backup_goes_into_a_public_file_of_another_user(node, tmp_path):
+    refused = shell(node, tmp_path, "touch public && chmod 644 public && chown 65534 public && setpriv --bounding-set=-fowner {backup} > public")
+    assert refused.returncode == USAGE and "chmod 600" in refused.stderr and (tmp_path / "public").read_bytes() == b"", refused
 
 
 def test_a_reader_that_ends_or_a_full_disk_fails_the_backup(node, tmp_path):

@@ -1,6 +1,7 @@
 """Uploads from a disk that is full, and with a configuration that is read-only."""
 
 import os
+import signal
 import subprocess
 import time
 from pathlib import Path
@@ -10,6 +11,7 @@ import pytest
 import small_disk
 from archives import Archive, files, position, restore, write
 from backup_script import KEPT, Installed
+from kvcli import KVCLI, environment
 from kvd_cluster import Cluster, free_ports, release_ports, spawn, wait_until
 from nightly import wrap_rclone
 from object_store import BUCKET, FIXTURES, listens, restored, wait_for_upload
@@ -96,3 +98,33 @@ def test_sftp_with_a_read_only_configuration(store, tmp_path, monkeypatch):
     assert "Failed to save config" not in (tmp_path / "said").read_text() and " box:/" not in calls
     copies = [word.removeprefix("--config=") for word in calls.split() if word.startswith("--config=")]
     assert copies and not any(os.path.exists(os.path.dirname(copy)) for copy in copies)
+
+
+@pytest.mark.parametrize("remover_dies", [False, True])
+def test_a_killed_kvcli_leaves_no_copy_of_the_configuration(tmp_path, monkeypatch, remover_dies):
+    """If all its processes are killed, the next run removes the copy. It leaves that of a living kvcli alone."""
+    calls, words = tmp_path / "calls", [KVCLI, "download", "store:nothing", tmp_path / "saved"]
+
+    def run_another():
+        subprocess.run(words, env=environment(), cwd=tmp_path, capture_output=True, timeout=60, check=False)
+
+    with SmallDisk(1) as disk:
+        Path(disk.path, "rclone.conf").write_text("[store]\ntype = local\n")
+        subprocess.run(["mount", "-o", "remount,ro", disk.path], check=True)
+        monkeypatch.setenv("RCLONE_CONFIG", disk.path + "/rclone.conf")
+        wrap_rclone(tmp_path, monkeypatch, f'[ ! -e {calls} ] || exit 1; echo "$*" > {calls}; exec sleep 60')
+        with subprocess.Popen(words, env=environment(), start_new_session=True) as tool:
+            try:
+                said = wait_until(lambda: calls.exists() and calls.read_text(), 30, "rclone")
+                copy = Path(said.partition("--config=")[2].split()[0])
+                run_another()
+                assert copy.exists() and str(copy.parent) != disk.path
+                if remover_dies:
+                    children = Path(f"/proc/{tool.pid}/task/{tool.pid}/children").read_text().split()
+                    remover, = (int(child) for child in children if b"rm -rf" in Path(f"/proc/{child}/cmdline").read_bytes())
+                    os.kill(remover, signal.SIGKILL)
+            finally:
+                os.killpg(tool.pid, signal.SIGKILL)
+        if remover_dies:
+            run_another()
+        wait_until(lambda: not copy.parent.exists(), 10, "the copy to go")
