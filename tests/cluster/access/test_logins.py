@@ -131,12 +131,17 @@ def test_the_log_tells_of_logins_without_passwords():
         node, = cluster.nodes
         with node.connect_as_administrator() as administrator:
             assert administrator.command("ACL", "SETUSER", "app", "on", ">" + PASSWORD, "+@all") == "OK"
+            assert administrator.command("ACL", "SETUSER", "no\"body=") == "OK"
             assert administrator.command("CONFIG", "SET", "requirepass", PASSWORD) == "OK"
         for _ in range(50):
             with node.connect() as connection:
                 assert connection.command("AUTH", "app", PASSWORD) == "OK"
                 assert connection.command("AUTH", "app", "wrong-password").code == "WRONGPASS"
-                assert connection.command("HELLO", "3", "AUTH", "no\" body=", "wrong-password").code == "WRONGPASS"
+                assert connection.command("HELLO", "3", "AUTH", "no\"body=", "wrong-password").code == "WRONGPASS"
+                assert connection.command("AUTH", PASSWORD, "app").code == "WRONGPASS"
+        with node.connect_as_administrator() as administrator:
+            assert PASSWORD not in str(administrator.command("ACL", "LOG"))
+            assert administrator.pipeline([("ACL", "SETUSER", ">" + PASSWORD), ("ACL", "DELUSER", ">" + PASSWORD)]) == ["OK", 1]
         assert len(re.findall(r"event=login ", node.log_text())) == 1
         node.terminate()
         assert node.wait_exit() == 0
@@ -146,10 +151,12 @@ def test_the_log_tells_of_logins_without_passwords():
     assert [(level, event, rest) for level, event, _, rest in lines] == [
         ("info", "login", 'user="app"'),
         ("warning", "login-failed", 'user="app"'),
-        ("warning", "login-failed", 'user="no\\u0022\\u0020body="'),
+        ("warning", "login-failed", 'user="no\\u0022body="'),
+        ("warning", "login-failed", 'user="(unknown)"'),
         ("info", "login", 'user="app" more=49'),
         ("warning", "login-failed", 'user="app" more=49'),
-        ("warning", "login-failed", 'user="no\\u0022\\u0020body=" more=49')]
+        ("warning", "login-failed", 'user="no\\u0022body=" more=49'),
+        ("warning", "login-failed", 'user="(unknown)" more=49')]
     assert re.search(r'event=order node=1 client=unix-uid-\d+:\d+ user="\S+" command="acl SETUSER app on # \+@all"', log)
     for password in (PASSWORD, "wrong-password"):
         assert password not in log and hashlib.sha256(password.encode()).hexdigest() not in log

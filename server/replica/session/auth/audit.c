@@ -2,6 +2,7 @@
 #include "audit.h"
 
 #include "client.h"
+#include "command_secrets.h"
 #include "login_log.h"
 #include "replica.h"
 #include "replica_state.h"
@@ -16,11 +17,19 @@ struct audit {
     struct login_log logins;
 };
 
-/* Of ACL SETUSER: the hash of a password. */
-static bool is_hash(const struct command *command, const struct argument *word)
+/* Of a password or its hash, only the mark before it is shown. One that is not hashed stands in place of a
+ * user's name, or behind the name of a setting that kvd does not have. */
+static struct argument show_word(const struct command *command, const struct argument *arguments,
+                                 uint32_t place)
 {
-    return command->secrets != SECRETS_NONE && word->size > 0 &&
-           (word->bytes[0] == '#' || word->bytes[0] == '!');
+    const struct argument word = arguments[place];
+    if (command->secrets != SECRETS_NONE && word.size > 0 && memchr("#!><", word.bytes[0], 4) != NULL) {
+        return (struct argument){word.bytes, 1};
+    }
+    return command->secrets == SECRETS_OF_CONFIG && word.size > 0 &&
+                   command_argument_is_secret(command, arguments, place)
+               ? argument_of_text(COMMAND_SECRET_SHOWN)
+               : word;
 }
 
 static void tell_order(struct replica *replica, const struct client_info *client,
@@ -30,8 +39,8 @@ static void tell_order(struct replica *replica, const struct client_info *client
     size_t size = shown_text_add(text, 0, sizeof text, command->name, strlen(command->name));
     for (uint32_t i = 1; i < count && size < sizeof text - 2; i++) {
         text[size++] = ' ';
-        size = shown_text_add(text, size, sizeof text, arguments[i].bytes,
-                              is_hash(command, &arguments[i]) ? 1 : arguments[i].size);
+        const struct argument word = show_word(command, arguments, i);
+        size = shown_text_add(text, size, sizeof text, word.bytes, word.size);
     }
     const char *user = client->user == NULL ? "" : client->user;
     shown_text_name(name, user, strlen(user));

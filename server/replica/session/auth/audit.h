@@ -21,7 +21,7 @@ void audit_begun(struct replica *replica, struct replica_client *client, uint64_
 void audit_order(struct replica *replica, const struct client_info *client, const struct command *command,
                  const struct argument *arguments, uint32_t count);
 
-/* `user`: the name that was given. */
+/* `user`: never a name that a client has made up. */
 void audit_login(struct replica *replica, const struct client_info *client, const struct argument *user,
                  bool has_failed);
 

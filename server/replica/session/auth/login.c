@@ -53,9 +53,14 @@ struct user_account *login_find_account(const struct replica *replica, const str
 void login_note_failure(struct replica_client *client, enum acl_log_reason reason, const char *object,
                         const struct argument *name)
 {
+    /* What is no user's name may be a password in the wrong place, as in redis://PASSWORD@HOST. */
+    const bool is_shown =
+        reason == ACL_LOG_CERTIFICATE ||
+        user_store_find(&client->replica->sessions->access->store, name->bytes, name->size) != NULL;
+    const struct argument user = is_shown ? *name : argument_of_text("(unknown)");
     access_log(client,
-               (struct acl_log_event){.reason = reason, .object = argument_of_text(object), .user = *name});
-    audit_login(client->replica, &client->info, name, true);
+               (struct acl_log_event){.reason = reason, .object = argument_of_text(object), .user = user});
+    audit_login(client->replica, &client->info, &user, true);
 }
 
 static void keep_password(struct replica_client *client, const struct argument *hash)
