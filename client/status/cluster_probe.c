@@ -2,6 +2,7 @@
 #include "cluster_probe.h"
 
 #include "allocate.h"
+#include "minimum.h"
 #include "request.h"
 #include "text.h"
 
@@ -33,7 +34,7 @@ static void probe_take_answer(struct cluster_status_node *node, const struct ans
     }
     node->denied = node_access_is_refused(answer);
     struct byte_buffer message = {0};
-    text_append_escaped(&message, answer->text, answer->size < 200 ? answer->size : 200, false);
+    text_append_escaped(&message, answer->text, min_u64(answer->size, sizeof node->error), false);
     snprintf(node->error, sizeof node->error, "%s", text_c_string(&message));
     byte_buffer_deinit(&message);
 }

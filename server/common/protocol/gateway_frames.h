@@ -31,6 +31,9 @@ enum { HANG_UP_HAS_GIVEN_UP = 1 };
 /* Only in that reply, before the 16 digits of backup_origin_of(). A bad address too. */
 #define GATEWAY_ORIGIN "origin"
 
+/* In an error of protected mode. It says nothing of the gateway's login. */
+#define GATEWAY_USERS_UNKNOWN "this node has not learned the cluster's users yet"
+
 /* Only in FRAME_NODES, before HOST:PORT of a standby. Older gateways take that for a bad address too. */
 #define GATEWAY_STANDBY "standby"
 

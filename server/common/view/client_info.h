@@ -69,6 +69,7 @@ struct client_info {
     bool is_administrator; /* it came by the administrator's socket, and may do everything */
     const char *user;      /* as whom it is logged in; NULL: nobody told */
     bool is_stranger;      /* it has to log in first */
+    bool is_from_afar;     /* not by loopback or a Unix socket, and it did not have to show a certificate */
     bool is_own;           /* it is the HTTP port's, or has said with RAFT LOG that it is an archive */
     bool is_monitor;       /* MONITOR: it sees the commands of others */
     struct database_set hidden_databases, hidden_events; /* see database_rights.h */

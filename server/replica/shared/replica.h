@@ -200,13 +200,8 @@ bool replica_client_is_closing(const struct replica_client *client);
 bool replica_client_is_cut_off(const struct replica_client *client);
 /* New clients have to log in first: there is a password. */
 bool replica_wants_login(const struct replica *replica);
-/* What a client is told that protected mode keeps out. */
-#define REPLICA_DENIED_ERROR                                                                                 \
-    "DENIED kvd is in protected mode: nobody needs a password, so it serves only clients that come from "    \
-    "its "                                                                                                   \
-    "own machine, by a loopback address. Give users passwords there (kvcli -s .../admin.sock ACL SETUSER), " \
-    "or set requirepass. If everybody who reaches this port may read and write everything, set "             \
-    "protected-mode to no"
+/* Protected mode: the error for a client that is from afar (client_info.h). NULL: it may come in. */
+const char *replica_denial(const struct replica *replica, bool is_from_afar);
 /* One that uses this node says that it could not log in again. */
 unsigned replica_gateway_lockouts(const struct replica *replica); /* GATEWAY_LOCKOUT_ bits */
 /* A policy is set that evicts, but no database is a cache. */

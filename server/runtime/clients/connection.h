@@ -83,12 +83,12 @@ void connections_finish(struct connections *connections, const bool *is_urgent);
 /* Closes all. While the replica still lives. */
 void connections_deinit(struct connections *connections);
 
-/* Takes over an accepted socket; over clients_max the client is told and closed. `denial`: the error that is
- * all it gets; NULL: it is served. */
-void connections_open(struct connections *connections, int file, uint32_t listener, const char *denial);
+/* Takes over an accepted socket; over clients_max the client is told and closed. So is one that
+ * protected mode keeps out. `is_from_afar`: as in client_info.h. */
+void connections_open(struct connections *connections, int file, uint32_t listener, bool is_from_afar);
 /* The same for one that speaks TLS. It becomes a client when its handshake is over. */
 void connections_open_encrypted(struct connections *connections, int file, uint32_t listener,
-                                const char *denial);
+                                bool is_from_afar);
 /* One of the administrator's socket: ADMIN_SOCKET_CLIENTS may come above clients_max. */
 void connections_open_administrator(struct connections *connections, int file);
 /* io.read_ahead. */

@@ -13,7 +13,8 @@ enum { CONNECTIONS_SCRATCH_BYTES = 2 * IO_READ_BYTES_MAX };
 struct connection_opening {
     int file;
     uint32_t listener;
-    const char *denial;
+    bool is_from_afar;
+    const char *refusal; /* the error that is all it gets; NULL: there was a place for it */
     uint64_t since_ms;
     char address[STRANGER_ADDRESS_BYTES_MAX + 1]; /* the system forgets it when the client breaks off */
 };
@@ -109,9 +110,9 @@ void connections_move(struct connection *connection, struct connection_group *gr
 /* Out of all lists, too. */
 void connections_move_to_ending(struct connection *connection);
 void connections_free(struct connection *connection); /* an ending one */
-bool connections_have_place(const struct connections *connections, const char *denial);
-/* It has a socket, and came in by this listener. */
-void connections_begin_client(struct connection *connection, int file, uint32_t listener, const char *denial);
+bool connections_have_place(const struct connections *connections, bool is_from_afar);
+/* It has a socket. */
+void connections_begin_client(struct connection *connection, const struct connection_opening *opening);
 
 /* ---- connection_opening.c ---- */
 

@@ -78,11 +78,12 @@ void connections_make_room(struct connections *connections)
 }
 
 void connections_open_encrypted(struct connections *connections, int file, uint32_t listener,
-                                const char *denial)
+                                bool is_from_afar)
 {
-    if (!connections_have_place(connections, denial)) {
+    const char *refusal = NULL;
+    if (!connections_have_place(connections, is_from_afar)) {
         connections->clients_refused++;
-        denial = "ERR max number of clients reached";
+        refusal = "ERR max number of clients reached";
         if (count(connections) >= connections->clients_max + CONNECTIONS_SPARE) {
             (void)close(file); /* it would understand nothing before the handshake */
             return;
@@ -91,8 +92,11 @@ void connections_open_encrypted(struct connections *connections, int file, uint3
     connections_make_room(connections);
     struct connection *connection = connection_create(connections);
     struct connection_opening *opening = allocate(sizeof *opening);
-    *opening = (struct connection_opening){
-        .file = file, .listener = listener, .denial = denial, .since_ms = connections->loop->now_ms};
+    *opening = (struct connection_opening){.file = file,
+                                           .listener = listener,
+                                           .is_from_afar = is_from_afar,
+                                           .refusal = refusal,
+                                           .since_ms = connections->loop->now_ms};
     socket_format_peer(file, opening->address, sizeof opening->address);
     connection->opening = opening;
     connections_move(connection, &connections->opening);
@@ -116,7 +120,7 @@ void connection_on_open(void *context, const char *problem, const char *users)
     const struct connection_opening opening = *connection->opening;
     free(connection->opening);
     connection->opening = NULL;
-    connections_begin_client(connection, opening.file, opening.listener, opening.denial);
+    connections_begin_client(connection, &opening);
     if (users[0] != '\0' && connection->client != NULL) {
         replica_client_certify(connection->owner->loop->replica, connection->client, users);
     }

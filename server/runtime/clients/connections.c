@@ -284,17 +284,22 @@ static void begin(struct connection *connection, int file, const struct client_i
     connection->owner->clients_total++;
 }
 
-void connections_begin_client(struct connection *connection, int file, uint32_t listener, const char *denial)
+void connections_begin_client(struct connection *connection, const struct connection_opening *opening)
 {
+    const uint32_t listener = opening->listener;
+    const char *denial = opening->refusal != NULL
+                             ? opening->refusal
+                             : replica_denial(connection->owner->loop->replica, opening->is_from_afar);
     const bool expects_replica = listener >= connection->owner->replica_from;
     const struct client_info info = {.listener = listener,
+                                     .is_from_afar = opening->is_from_afar,
                                      .is_plain = listener >= connection->owner->plain_from,
                                      .is_sentinel =
                                          listener >= connection->owner->sentinel_from && !expects_replica,
                                      .expects_replica = expects_replica,
                                      .expects_role = (connection->owner->role_ports >> listener & 1) != 0};
 
-    begin(connection, file, &info);
+    begin(connection, opening->file, &info);
     if (denial != NULL) {
         connection_deny(connection, denial);
     }
@@ -309,18 +314,21 @@ static struct connection *create(struct connections *connections, int file)
     return connection;
 }
 
-bool connections_have_place(const struct connections *connections, const char *denial)
+bool connections_have_place(const struct connections *connections, bool is_from_afar)
 {
     /* Those who are denied leave room for the others. */
-    const uint32_t places = denial == NULL ? connections->clients_max : connections->clients_max / 2;
+    const bool is_denied = replica_denial(connections->loop->replica, is_from_afar) != NULL;
+    const uint32_t places = is_denied ? connections->clients_max / 2 : connections->clients_max;
 
     return connections->clients.count + connections->ending.count < places;
 }
 
-void connections_open(struct connections *connections, int file, uint32_t listener, const char *denial)
+void connections_open(struct connections *connections, int file, uint32_t listener, bool is_from_afar)
 {
-    if (connections_have_place(connections, denial)) {
-        connections_begin_client(create(connections, file), file, listener, denial);
+    if (connections_have_place(connections, is_from_afar)) {
+        connections_begin_client(
+            create(connections, file),
+            &(struct connection_opening){.file = file, .listener = listener, .is_from_afar = is_from_afar});
     } else {
         refuse(connections, file);
     }

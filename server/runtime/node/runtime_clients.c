@@ -2,7 +2,6 @@
 #include "runtime_internal.h"
 
 #include "plain_clients.h"
-#include "protected_mode.h"
 #include "socket.h"
 
 #include <string.h>
@@ -41,14 +40,13 @@ void runtime_announce_listeners(const struct runtime *runtime,
 static void on_client_accepted(void *context, int file, uint32_t number)
 {
     struct runtime *runtime = context;
-    const char *denial = replica_wants_login(runtime->loop.replica)
-                             ? NULL
-                             : protected_mode_denies(runtime->config, number, file);
+    const bool is_from_afar =
+        !config_needs_certificate(runtime->config, number) && !socket_is_from_here(file);
 
     if (runtime->config->listeners[number].is_encrypted) {
-        connections_open_encrypted(&runtime->connections, file, number, denial);
+        connections_open_encrypted(&runtime->connections, file, number, is_from_afar);
     } else {
-        connections_open(&runtime->connections, file, number, denial);
+        connections_open(&runtime->connections, file, number, is_from_afar);
     }
 }
 

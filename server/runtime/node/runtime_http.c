@@ -1,10 +1,10 @@
 /* runtime_http.c: the HTTP port of this node: what server/runtime/http is given, and where it listens. */
 #include "runtime_internal.h"
 
-#include "protected_mode.h"
 #include "socket.h"
 
 #include <stdio.h>
+#include <string.h>
 
 static void begin_turn(void *context)
 {
@@ -17,13 +17,14 @@ static const char *greet(void *context, int file, struct client_info *info)
     *info = (struct client_info){
         .id = runtime->connections.next_id++,
         .file_descriptor = file,
+        .is_from_afar = !socket_is_from_here(file),
         .created_ms = runtime->loop.now_ms,
         .last_command_ms = runtime->loop.now_ms,
     };
     socket_format_peer(file, info->address, sizeof info->address);
     socket_format_local(file, info->local_address, sizeof info->local_address);
-    return replica_wants_login(runtime->loop.replica) ? NULL
-                                                      : protected_mode_denies_http(runtime->config, file);
+    const char *denial = replica_denial(runtime->loop.replica, info->is_from_afar);
+    return denial == NULL ? NULL : denial + strlen("DENIED ");
 }
 
 static struct ssl_st *open_session(void *context)

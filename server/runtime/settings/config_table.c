@@ -139,8 +139,10 @@ const struct setting config_settings[] = {
     {GROUP_CLIENTS, "admin-socket", FIXED, SETTING_PATH, AT(admin_socket), "", 0, 0, NULL, "FILE|no",
      "A Unix socket that allows every command without a password. By default, it is admin.sock in the data "
      "directory. no: there is no such socket."},
-    {GROUP_CLIENTS, "protected-mode", LIVE, SETTING_CHOICE, AT(replica.protected_mode), "no", 0, 0,
-     yes_choices, "yes|no", "yes: as long as no password is set, only clients on loopback are served."},
+    {GROUP_CLIENTS, "protected-mode", LIVE, SETTING_CHOICE, AT(replica.protected_mode), "yes", 0, 0,
+     yes_choices, "yes|no",
+     "yes: while the user `default` has no password, only clients on loopback are served. no: everybody who "
+     "reaches a port is served."},
     {GROUP_CLIENTS, "requirepass", LIVE, SETTING_SECRET, AT(requirepass), "", 0, 0, NULL, "TEXT",
      "The password of the user `default`, until an ACL sets one. Give all nodes the same one. Instead of "
      "the password, you can give # and the 64 digits of its SHA-256."},

@@ -112,9 +112,9 @@ static void find_open_ports(const struct config *config, bool has_password, conf
         if (!config->listeners[i].is_sentinel && !config_host_is_loopback(config->listeners[i].bind_host) &&
             !config_needs_certificate(config, i)) {
             warn(context, "clients-unprotected",
-                 "this node has no password: unless ACL has given the default user one, whoever reaches the "
-                 "client port can read and write everything; set requirepass or protected-mode, or make sure "
-                 "that only your applications can reach it");
+                 "protected-mode is off, and this node has no password: unless ACL has given the default "
+                 "user one, whoever reaches the client port can read and write everything; set requirepass, "
+                 "or make sure that only your applications can reach it");
             break;
         }
     }

@@ -1,9 +1,11 @@
 """protected-mode: who is served while there is no password."""
 
+import contextlib
 import re
 import socket
 import ssl
 import subprocess
+from http.client import HTTPConnection
 
 import pytest
 
@@ -15,6 +17,15 @@ from network import Network, configure_cluster
 from resp import ConnectionLost
 
 REASON = network_module.why_not()
+BY_DEFAULT = {"protected-mode": None}  # the harness would turn it off
+HTTP_PORT = 8000  # in the node's own namespace
+
+
+def fetch(node, path):
+    with contextlib.closing(HTTPConnection(node.host, HTTP_PORT, timeout=20)) as connection:
+        connection.request("GET", path)
+        response = connection.getresponse()
+        return response.status, response.read()
 
 
 def wait_for_administrator(node):
@@ -42,11 +53,17 @@ def answer_on_its_own_machine(node):
 @pytest.mark.skipif(REASON is not None, reason="another machine: %s" % REASON)
 def test_clients_of_other_machines_are_told_why_they_are_not_served():
     """Whatever they send, and however early. The administrator can let them in while the node runs."""
-    with Network(size=1) as network, Cluster(size=1, start=False, settings={"protected-mode": "yes"},
+    with Network(size=1) as network, Cluster(size=1, start=False, settings=BY_DEFAULT,
                                              configure=configure_every_interface(network)) as cluster:
         node, = cluster.nodes
+        node.settings["http-listen"] = "0.0.0.0:%d" % HTTP_PORT
         node.start()
         administrator = wait_for_administrator(node)
+        assert administrator.command("SET", "other", "v") == "OK"
+        assert [fetch(node, path)[0] for path in ("/", "/live", "/ready", "/metrics", "/status.json")] == [200, 200, 200, 403, 403]
+        assert b"set protected-mode to no" in fetch(node, "/status.json")[1]
+        refused = kvcli.kvcli([node], "status")
+        assert refused.returncode == kvcli.DENIED and "docs/releases.md" in refused.stdout, refused
         for request in (b"", b"PING\r\n", b"SET k v\r\n" * 1000):
             with node.connect() as stranger:
                 stranger.send_raw(request)
@@ -56,14 +73,14 @@ def test_clients_of_other_machines_are_told_why_they_are_not_served():
         assert answer_on_its_own_machine(node) == "PONG\n"
         assert administrator.command("EXISTS", "k") == 0
         assert administrator.command("CONFIG", "SET", "protected-mode", "no") == "OK"
-        assert node.command("PING") == "PONG"
+        assert node.command("PING") == "PONG" and fetch(node, "/status.json")[0] == 200
         administrator.close()
 
 
 @pytest.mark.skipif(REASON is not None, reason="another machine: %s" % REASON)
 def test_a_node_warns_that_it_is_open_until_its_users_need_a_password():
     """In its status, at once; and in the log of its next start."""
-    settings = {"checkpoint-idle": "100ms"}
+    settings = {"checkpoint-idle": "100ms", "protected-mode": "no"}
     with Network(size=1) as network, Cluster(size=1, settings=settings, configure=configure_every_interface(network)) as cluster:
         node, = cluster.nodes
         assert node.status()["warnings"] == "clients-unprotected" and "clients-unprotected" in node.log_text()
@@ -84,7 +101,7 @@ def test_a_node_warns_that_it_is_open_until_its_users_need_a_password():
 @pytest.mark.skipif(REASON is not None, reason="other machines: %s" % REASON)
 def test_a_closed_cluster_opens_when_its_users_have_passwords():
     """As the manual does it, by one node's Unix socket: then all nodes serve whoever has a password."""
-    with Network() as network, Cluster(size=3, start=False, settings={"protected-mode": "yes"},
+    with Network() as network, Cluster(size=3, start=False, settings=BY_DEFAULT,
                                        configure=configure_cluster(network)) as cluster:
         for node in cluster.nodes:
             node.start()
@@ -121,7 +138,7 @@ def test_a_certificate_is_as_good_as_a_password(certificates, tmp_path):
     """Where clients have to show one, they are served from anywhere. Where they need not, they are told why not, by TLS."""
     authority = Authority(str(tmp_path))
     certificate, key = authority.issue("node")
-    settings = {"protected-mode": "yes", "tls-auth-clients": certificates, "tls-cert-file": certificate, "tls-key-file": key,
+    settings = {**BY_DEFAULT, "tls-auth-clients": certificates, "tls-cert-file": certificate, "tls-key-file": key,
                 "tls-ca-cert-file": authority.file}
 
     def configure(cluster):

@@ -118,7 +118,7 @@ def test_nodes_know_the_address_of_a_client_and_hold_up_only_the_host_that_guess
 
 @pytest.mark.skipif(network.why_not() is not None, reason="another machine: %s" % network.why_not())
 def test_protected_mode_holds_behind_a_gateway():
-    with network.Network(size=1) as links, Cluster(1, {"protected-mode": "yes"}, start=False, configure=network.configure_cluster(links)) as cluster:
+    with network.Network(size=1) as links, Cluster(1, {"protected-mode": None}, start=False, configure=network.configure_cluster(links)) as cluster:
         node, = cluster.nodes
         node.listeners = "0.0.0.0:%d@%s" % (node.client_port, node.address)
         node.start()

@@ -149,8 +149,9 @@ class Network:
 
 
 def configure_cluster(network):
-    """For Cluster(configure=...): every node in its namespace."""
+    """For Cluster(configure=...): every node in its namespace. To them, the test is on another machine."""
     def configure(cluster):
+        cluster.settings.setdefault("protected-mode", "no")
         for node in cluster.nodes:
             node.bus_host = network.bus_address(node.id)
             node.host = network.client_address(node.id)

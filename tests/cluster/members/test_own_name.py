@@ -83,7 +83,7 @@ def test_the_bus_listens_where_others_get_if_that_is_safe(scratch, hosts, variab
 
 
 @pytest.mark.parametrize("setting, address, warnings", [
-    ("--protected-mode=yes", ANY, set()),
+    ("--log-level=info", ANY, set()),  # protected mode is the default
     ("--requirepass=a-long-password", ANY, set()),
     ("--protected-mode=no", DEBIANS, {"only-this-machine"}),
 ])

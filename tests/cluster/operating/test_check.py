@@ -89,7 +89,7 @@ def test_ports_and_certificates(tmp_path):
     certificate, key = Authority(tmp_path).issue("old", age_days=29)
     with Cluster(3, STEADY, start=False, plain=True) as cluster:
         first, second, third = cluster.nodes
-        cluster.settings["secret-file"] = cluster.secret_file()
+        cluster.settings.update({"secret-file": cluster.secret_file(), "protected-mode": "no"})
         first.settings.update({"plain-listen": "0.0.0.0:%d" % first.plain_port, "bus-listen": "0.0.0.0:%d" % first.bus_port})
         second.settings["sentinel-listen"] = "127.0.0.1:0"
         third.settings.update({"sentinel-listen": "127.0.0.1:0", "role-listen": "127.0.0.1:0", "tls-http-listen": "127.0.0.1:0",
@@ -117,7 +117,7 @@ def test_mixed_releases():
     with Cluster(3, STEADY, start=False) as cluster:
         cluster.node(3).binary = earlier.released(earlier.LAST_RELEASE)
         cluster.start()
-        expect(cluster, {("mixed-releases", None), ("setting-differs", None)})  # the default of pops-in-doubt
+        expect(cluster, {("mixed-releases", None), ("setting-differs", None)})  # the defaults of pops-in-doubt and protected-mode
 
 
 @pytest.mark.parametrize("state, code", [("TIME_OK", 0), ("TIME_ERROR", 1)])
@@ -132,7 +132,7 @@ def test_a_machine_is_fit_if_its_clock_is_set_and_nothing_is_left_behind(scratch
 def test_what_is_wrong_with_a_machine(slow_disk, tmp_path):
     port, = free_ports(1)
     said = check_machine("--json", "--data", "/dev/shm/kvd", "--join", "127.0.0.1:%d" % port, "--id", "auto", "--listen", "0.0.0.0:7000",
-                         "--bus-listen", "0.0.0.0:17000@127.0.0.1:17000",
+                         "--bus-listen", "0.0.0.0:17000@127.0.0.1:17000", "--protected-mode", "no",
                          prefix=["prlimit", "--nofile=1024", "--fsize=1000000000", *slow_disk])
     release_ports([port])
     assert {code for code, _ in found(said)} >= {"slow-disk", "unsafe-filesystem", "few-files", "file-size-limited", "member-unreachable",

@@ -382,6 +382,16 @@ def test_it_listens_only_where_it_is_told_to(environment, dev, port, flags, host
         assert listening_hosts(port) == {"clients": {host}, "bus": {"127.0.0.1"}}
 
 
+@needs_root
+@pytest.mark.parametrize("flags, answer", [((), "PONG"), (("--protected-mode", "yes"), "DENIED")])
+def test_it_serves_other_machines_if_it_listens_for_them(dev, flags, answer):
+    """In a network of its own, where 192.0.2.1 stands for another machine. The client asks the gateway."""
+    enter = 'ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec "$@"'
+    done = dev("--nodes", 1, "--port", 7000, "--bind", "0.0.0.0", *flags, "--", "kvcli", "-c", "192.0.2.1:7040", "ping",
+               prefix=["unshare", "--net", "sh", "-c", enter, "sh"])
+    assert answer in done.stdout + done.stderr
+
+
 def test_kept_data_comes_back_at_other_ports(dev, scratch, port):
     data = f"{scratch}/kept data/here"
     assert dev("--data", data, "--nodes", 5, "--port", port, "--", "kvcli", "set", "k", "v").returncode == 0

@@ -14,7 +14,9 @@
 #include "allocate.h"
 #include "channels.h"
 #include "database_rights.h"
+#include "gateway_frames.h"
 #include "lane_rights.h"
+#include "old_rights.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "sentinel_access.h"
@@ -25,9 +27,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ADMINISTRATOR  "(administrator)"
-#define ERROR_STRANGER "NOAUTH Authentication required."
-#define ERROR_REMOVED  "NOAUTH The user of this connection was removed."
+#define ADMINISTRATOR   "(administrator)"
+#define ERROR_STRANGER  "NOAUTH Authentication required."
+#define ERROR_REMOVED   "NOAUTH The user of this connection was removed."
+#define ERROR_PROTECTED "DENIED kvd is in protected mode: "
 
 /* ---- who a client is ----------------------------------------------------------------------------- */
 
@@ -95,6 +98,26 @@ bool replica_client_is_stranger(const struct replica_client *client)
 bool replica_wants_login(const struct replica *replica)
 {
     return access_needs_password(replica) || !access_is_open(replica->sessions->access);
+}
+
+/* Such a node may only seem to have no password, so it must not advise to set one or to let everybody in. */
+static bool lacks_users(const struct replica *replica)
+{
+    return replica->raft == NULL || map_get_meta(replica->map)->applied_index == 0 ||
+           old_rights_are_outdated(replica);
+}
+
+const char *replica_denial(const struct replica *replica, bool is_from_afar)
+{
+    if (!is_from_afar || replica->options.protected_mode == 0 || replica_wants_login(replica)) {
+        return NULL;
+    }
+    return lacks_users(replica) ? ERROR_PROTECTED GATEWAY_USERS_UNKNOWN
+               ", so only loopback is served. Try again, or ask another node"
+                                : ERROR_PROTECTED
+               "the user default has no password, so only loopback is served. Give it one on a "
+               "node (kvcli -s DATA/admin.sock ACL SETUSER default '>PASSWORD'), or set protected-mode to no "
+               "on each node to serve everybody. For upgrades, see docs/releases.md";
 }
 
 /* An empty hash stands for no password. */
@@ -205,14 +228,16 @@ bool access_judge_anew(struct replica_client *client)
     return judge_subscriber(client);
 }
 
-struct user_account *access_find_open(const struct replica *replica)
+struct user_account *access_find_open(const struct replica *replica, const struct client_info *client)
 {
-    return access_needs_password(replica) ? NULL : user_store_welcome(&replica->sessions->access->store);
+    return access_needs_password(replica) || replica_denial(replica, client->is_from_afar) != NULL
+               ? NULL
+               : user_store_welcome(&replica->sessions->access->store);
 }
 
 void access_welcome(struct replica *replica, struct replica_client *client)
 {
-    access_become(client, client->info.is_administrator ? NULL : access_find_open(replica));
+    access_become(client, client->info.is_administrator ? NULL : access_find_open(replica, &client->info));
     if (client->access->account != NULL) {
         (void)access_make_provisional(client, PROOF_NONE, "");
     }
@@ -280,7 +305,9 @@ const char *access_refuses(struct replica_client *client, const struct command_c
         return NULL;
     }
     if (client->access->account == NULL) {
-        return (call->command->flags & COMMAND_NO_AUTH) != 0 ? NULL : ERROR_STRANGER;
+        /* It may have connected while there was a password. Now any AUTH would succeed. */
+        const char *denial = replica_denial(client->replica, client->info.is_from_afar);
+        return denial != NULL || (call->command->flags & COMMAND_NO_AUTH) != 0 ? denial : ERROR_STRANGER;
     }
     const struct user *user = user_account_rights(client->access->account);
     if (user == NULL) {

@@ -71,8 +71,8 @@ struct provisional_login *access_make_provisional(struct replica_client *client,
 /* It becomes somebody else, or is known to be who it is. */
 void access_end_provisional(struct replica_client *client);
 struct users_question access_question(const struct replica *replica); /* about this moment */
-/* The default user, held. NULL: a client has to log in. */
-struct user_account *access_find_open(const struct replica *replica);
+/* The default user, held. NULL: the client has to log in, or protected mode keeps it out. */
+struct user_account *access_find_open(const struct replica *replica, const struct client_info *client);
 /* Its login is void. It gets the replies that are ready: it may have removed itself. */
 void access_close(struct replica_client *client);
 /* `requirepass`: this node wants a password of the default user though he needs none. */

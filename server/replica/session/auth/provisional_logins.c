@@ -45,8 +45,9 @@ static void check(struct provisional_login *login)
         audit_login(replica, &client->info, &name, false);
     }
     login->is_accepted = account != NULL;
-    access_set_account(client, account != NULL || login->proof == PROOF_PASSWORD ? account
-                                                                                 : access_find_open(replica));
+    access_set_account(client, account != NULL || login->proof == PROOF_PASSWORD
+                                   ? account
+                                   : access_find_open(replica, &client->info));
 }
 
 void replica_client_certify(struct replica *replica, struct replica_client *client, const char *users)

@@ -59,6 +59,8 @@ struct client_info lane_opening_describe(const struct replica_client *link, uint
                                .file_descriptor = own->file_descriptor,
                                .listener = own->listener,
                                .is_plain = true,
+                               .is_from_afar =
+                                   (opening->origin.flags & (ORIGIN_IS_LOCAL | ORIGIN_HAS_CERTIFICATE)) == 0,
                                .upload_bytes = own->upload_bytes,
                                .written_index = open->has_written != 0 ? copies_index_now(link->replica) : 0};
     (void)snprintf(info.address, sizeof info.address, "%.*s:%u",
@@ -68,26 +70,20 @@ struct client_info lane_opening_describe(const struct replica_client *link, uint
     return info;
 }
 
-static bool is_denied(const struct replica *replica, const struct lane_opening *opening)
-{
-    return (opening->origin.flags & (ORIGIN_IS_LOCAL | ORIGIN_HAS_CERTIFICATE)) == 0 &&
-           replica->options.protected_mode != 0 && !replica_wants_login(replica);
-}
-
 void lane_opening_admit(struct replica_client *client, const struct lane_opening *opening,
                         struct lane_login *login)
 {
     struct replica *replica = client->replica;
+    const char *refusal = opening->is_too_old ? "ERR this gateway is too old for the nodes: upgrade it"
+                                              : replica_denial(replica, client->info.is_from_afar);
     client->info.created_ms -= min_u64(opening->origin.age_ms, client->info.created_ms);
     client->transaction.has_watched = opening->watched.size > 0;
     byte_buffer_append(&client->transaction.watched, opening->watched.bytes, opening->watched.size);
     watching_maybe_begin(replica, client);
     if (opening->token.size > 0) {
         client->closing = !lane_token_take(client, opening->token, login);
-    } else if (opening->is_too_old || is_denied(replica, opening)) {
-        reply_error(&(struct reply){&client->output, 2},
-                    opening->is_too_old ? "ERR this gateway is too old for the nodes: upgrade it"
-                                        : REPLICA_DENIED_ERROR);
+    } else if (refusal != NULL) {
+        reply_error(&(struct reply){&client->output, 2}, refusal);
         client_count_output(replica, client);
         client->closing = true;
     }

@@ -89,7 +89,7 @@ static const char *judge_rights(struct replica_client *client, const struct comm
     const char *error = command_validate_form(command, arguments, count, buffer);
     const bool is_login = client->info.is_stranger && (command->flags & COMMAND_NO_AUTH) != 0;
     if (error != NULL || is_login) {
-        return error;
+        return error != NULL ? error : replica_denial(client->replica, client->info.is_from_afar);
     }
     struct command_call call = {command, arguments, count, 0};
     call.database = access_guess_database(client, call);

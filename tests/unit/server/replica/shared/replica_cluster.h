@@ -80,6 +80,7 @@ struct cluster_node {
     bool has_input;
     uint64_t turn_ms;          /* of its last turn */
     struct byte_buffer events; /* what it logged: "event fields\n" */
+    bool has_far_clients;      /* new ones are from afar: see client_info.h */
     uint64_t starts_count;
     uint64_t clock_ns, clock_step_ns; /* for measuring commands; each look at it takes a step */
     uint64_t late_us;       /* how far the wall clock is ahead of the turn; each look at it takes one */

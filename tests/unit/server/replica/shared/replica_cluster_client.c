@@ -28,6 +28,7 @@ struct cluster_client *cluster_connect(struct cluster_node *node, uint32_t liste
                                .is_plain = listener >= CLUSTER_ADMIN_LISTENER || number < plain->count,
                                .is_sentinel = number < plain->count && plain->list[number].is_sentinel,
                                .expects_replica = number < plain->count && plain->list[number].is_replica,
+                               .is_from_afar = node->has_far_clients,
                                .is_administrator = listener == CLUSTER_ADMIN_LISTENER};
     (void)snprintf(info.address, sizeof info.address, "10.0.0.1:%u", (unsigned)info.id);
     static const struct resp_limits limits = {64 << 10, 1 << 20, 16 << 20, 16 << 20, 0};

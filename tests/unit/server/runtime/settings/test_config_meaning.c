@@ -232,8 +232,9 @@ TEST(ports_that_are_open_to_the_network_are_warned_of)
 {
     expect_warnings("", NULL, "");
     expect_warnings("KVD_LISTEN=[::1]:7000,b=localhost:7001", NULL, "");
-    expect_warnings("KVD_LISTEN=127.0.0.1:7000,b=0.0.0.0:7001", NULL, "clients-unprotected ");
-    expect_warnings("KVD_LISTEN=127.0.0.1:7000,b=0.0.0.0:7001", "--protected-mode=yes", "");
+    expect_warnings("KVD_LISTEN=127.0.0.1:7000,b=0.0.0.0:7001", "--protected-mode=no",
+                    "clients-unprotected ");
+    expect_warnings("KVD_LISTEN=127.0.0.1:7000,b=0.0.0.0:7001", NULL, "");
     expect_warnings("KVD_CLUSTER=1=127.0.0.1:17000,2=b:17000", NULL, "");
     expect_warnings("KVD_CLUSTER=1=a:17000,2=b:17000", "--cluster-secret=0123456789abcdef",
                     "secret-is-public ");
@@ -276,10 +277,10 @@ TEST(each_warning_has_its_name_once)
     struct reading reading;
     char names[CONFIG_WARNING_NAMES_BYTES_MAX];
 
-    read_one(&reading, "KVD_CLUSTER_SECRET=\"${KVD_CLUSTER_SECRET}\"", "--listen=0.0.0.0:7000");
+    read_one(&reading, "KVD_CLUSTER_SECRET=\"${KVD_CLUSTER_SECRET}\"", "--requirepass=${PASSWORD}");
     assert_true(reading.fine);
     config_name_warnings(&reading.config, &(struct config_facts){0}, names);
-    assert_string_equal(names, "secret-is-odd,clients-unprotected");
+    assert_string_equal(names, "secret-is-odd,password-is-odd");
     end(&reading);
 }
 
