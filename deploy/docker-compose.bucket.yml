@@ -1,6 +1,7 @@
 # Beside docker-compose.yml: the archive keeps a copy in object storage. See docs/object-storage.md.
 #
-# Put rclone.conf into this folder, readable by the user 7000. Write these lines into .env here, and run `docker compose up -d`:
+# Put rclone.conf into this folder. It has keys, so only the user 7000 should read it: chmod 600 rclone.conf && sudo chown 7000 rclone.conf
+# Write these lines into .env here, and run `docker compose up -d`:
 #
 #   COMPOSE_FILE=docker-compose.yml:docker-compose.bucket.yml
 #   COMPOSE_BUCKET=store:my-bucket/shop

@@ -2,17 +2,19 @@
 
 import contextlib
 import re
+import shlex
 import socket
 import ssl
 import subprocess
 from http.client import HTTPConnection
+from pathlib import Path
 
 import pytest
 
 import kvcli
 import network as network_module
 from certificates import Authority
-from kvd_cluster import Cluster, free_ports, wait_until
+from kvd_cluster import REPOSITORY, Cluster, free_ports, wait_until
 from network import Network, configure_cluster
 from resp import ConnectionLost
 
@@ -109,6 +111,9 @@ def test_a_closed_cluster_opens_when_its_users_have_passwords():
             wait_until(lambda: b"leader_ready:yes" in administrator.command("RAFT", "STATUS") or
                        administrator.command("GET", "k") is None, 40, "a leader")
             assert [node.command("PING").code for node in cluster.nodes] == ["DENIED"] * 3
+            typed = re.search(r"## Protected mode\n.*?node1# kvcli -s \S+ ([^\n]*)", Path(REPOSITORY, "docs/security.md").read_text(), re.DOTALL)[1]
+            assert administrator.command(*shlex.split(typed)) == "OK"
+            assert [node.command("PING").code for node in cluster.nodes] == ["NOAUTH"] * 3
             for rules in (("app", "on", ">a-long-password", "~*", "&*", "+@all", "-@dangerous"), ("default", "off")):
                 assert administrator.command("ACL", "SETUSER", *rules) == "OK"
 
