@@ -40,11 +40,13 @@ static uint32_t draw(struct forced_run *run, uint32_t limit)
 
 void sim_forced_fit_knobs(struct sim_knobs *knobs)
 {
-    const uint64_t nodes = knobs->nodes < 5 ? 3 : 5;
+    const struct sim_knobs drawn = *knobs;
     sim_sites_fit_knobs(knobs);
     knobs->sites = knobs->users = knobs->gateway_percent = knobs->resp3_percent = 0;
     knobs->forced = 1;
-    knobs->nodes = nodes;
+    knobs->nodes = drawn.nodes < 5 ? 3 : 5;
+    knobs->delay_us = drawn.delay_us;
+    knobs->disk_us = drawn.disk_us;
 }
 
 /* ---- the writers --------------------------------------------------------------------------------- */

@@ -271,6 +271,23 @@ TEST(test_old_nodes_acknowledge_nothing_while_they_wait_for_the_original)
     cluster_destroy(cluster);
 }
 
+TEST(test_a_write_that_commits_after_the_news_is_not_acknowledged)
+{
+    struct cluster *cluster = cluster_create_led(3, 14);
+    struct cluster_node *leader = cluster_await_leader(cluster), *survivor = cluster_follower(cluster, 1);
+    cluster_write_some(cluster, "k", 1);
+    cluster_crash(survivor);
+    leader->held[DISK_QUEUE_LOG] = true;
+    struct cluster_client *client = cluster_connect(leader, 0);
+    cluster_send(client, "SET late 1");
+    cluster_run(cluster, 50); /* now only the leader's own disk is missing */
+    replica_on_refused(leader->replica, survivor->id, &(struct bus_refused){.code = BUS_REFUSAL_TAKEN_OVER});
+    leader->held[DISK_QUEUE_LOG] = false;
+    cluster_await_refused(cluster, leader, "has taken over");
+    assert_string_equal(cluster_received(client), "");
+    cluster_destroy(cluster);
+}
+
 TEST(test_the_status_names_old_nodes_until_a_member_has_their_address)
 {
     struct cluster *cluster = force_first(3, 3, false);
