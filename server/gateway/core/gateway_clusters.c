@@ -84,7 +84,8 @@ void clusters_note_answer(struct gateway_node *node, const char *line)
     memcpy(candidate->cluster_id, node->cluster_id, sizeof candidate->cluster_id);
 }
 
-/* Neither an error nor the reply to a login says which cluster is there. A node that has no cluster yet was wiped. */
+/* Neither an error nor the reply to a login says which cluster is there. A node that has no cluster yet was
+ * wiped. */
 void clusters_note_failure(struct gateway_node *node, const char *reason)
 {
     const bool has_answered =
