@@ -262,9 +262,11 @@ CASE(a_site_that_was_taken_over_is_no_copy)
 CASE(a_takeover_that_a_probe_has_found_is_noted)
 {
     world.answers[2] = SUCCESSOR;
-    for (int i = 0; i < 10000 && world.wires[1].node == NULL && world.wires[2].node == NULL; i++) {
+    for (int i = 0; i < 10000 && world.wires[2].node == NULL; i++) {
         (void)run(10);
     }
+    assert_true(world.wires[2].node != NULL && world.wires[2].port == 2);
+    answer(&world.wires[2]); /* just before the gateway loses its node */
     world.answers[1] = NULL;
     assert_int_equal(run(LONG_MS), 2);
     assert_string_equal(world.replaced.ids, OWN_ID "\n");
