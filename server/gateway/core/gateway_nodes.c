@@ -149,7 +149,7 @@ static const char *take_error(struct gateway_node *node, const char *error)
         log_in(node); /* its certificate was not enough, but its user may need no password */
         return NULL;
     }
-    node->refuses_login = !node->has_no_leader && strstr(error, GATEWAY_USERS_UNKNOWN) == NULL;
+    node->refuses_login = !node->has_no_leader;
     if (!node->has_no_leader) {
         node->gateway->candidates[node->place].next_ms = node->gateway->now_ms + REFUSED_RETRY_MS;
     }

@@ -57,13 +57,14 @@ void probe_note_members(struct gateway *gateway, const char *line)
     }
 }
 
-/* Another node may just be down. */
+/* Another node may just be down, or new. */
 void probe_note_failure(struct gateway_node *node, const char *reason)
 {
     struct gateway *gateway = node->gateway;
     const struct gateway_address *own = &gateway->node->address;
     const bool is_own = own->port == node->address.port && strcmp(own->host, node->address.host) == 0;
-    if (!node->refuses_login && (!is_own || node->has_no_leader)) {
+    if ((!node->refuses_login && (!is_own || node->has_no_leader)) ||
+        strstr(reason, GATEWAY_USERS_UNKNOWN) != NULL) {
         return;
     }
     if (!gateway->numbers.is_locked_out) {

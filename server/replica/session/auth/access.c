@@ -16,7 +16,7 @@
 #include "database_rights.h"
 #include "gateway_frames.h"
 #include "lane_rights.h"
-#include "old_rights.h"
+#include "minimum.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "sentinel_access.h"
@@ -103,8 +103,9 @@ bool replica_wants_login(const struct replica *replica)
 /* Such a node may only seem to have no password, so it must not advise to set one or to let everybody in. */
 static bool lacks_users(const struct replica *replica)
 {
-    return replica->raft == NULL || map_get_meta(replica->map)->applied_index == 0 ||
-           old_rights_are_outdated(replica);
+    const uint64_t known_index =
+        max_u64(replica->started_commit, replica->channels->relay.awaited_users_index);
+    return replica->raft == NULL || map_get_meta(replica->map)->applied_index < max_u64(known_index, 1);
 }
 
 const char *replica_denial(const struct replica *replica, bool is_from_afar)

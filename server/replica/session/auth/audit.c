@@ -2,7 +2,6 @@
 #include "audit.h"
 
 #include "client.h"
-#include "command_secrets.h"
 #include "login_log.h"
 #include "replica.h"
 #include "replica_state.h"
@@ -17,19 +16,12 @@ struct audit {
     struct login_log logins;
 };
 
-/* Of a password or its hash, only the mark before it is shown. One that is not hashed stands in place of a
- * user's name, or behind the name of a setting that kvd does not have. */
-static struct argument show_word(const struct command *command, const struct argument *arguments,
-                                 uint32_t place)
+/* The hash of a password, or a password that stands in place of a user's name. Only its mark is shown. */
+static bool is_password(const struct command *command, const struct argument *word)
 {
-    const struct argument word = arguments[place];
-    if (command->secrets != SECRETS_NONE && word.size > 0 && memchr("#!><", word.bytes[0], 4) != NULL) {
-        return (struct argument){word.bytes, 1};
-    }
-    return command->secrets == SECRETS_OF_CONFIG && word.size > 0 &&
-                   command_argument_is_secret(command, arguments, place)
-               ? argument_of_text(COMMAND_SECRET_SHOWN)
-               : word;
+    static const char MARKS[] = {'#', '!', '>', '<'};
+    return command->secrets != SECRETS_NONE && word->size > 0 &&
+           memchr(MARKS, word->bytes[0], sizeof MARKS) != NULL;
 }
 
 static void tell_order(struct replica *replica, const struct client_info *client,
@@ -39,8 +31,8 @@ static void tell_order(struct replica *replica, const struct client_info *client
     size_t size = shown_text_add(text, 0, sizeof text, command->name, strlen(command->name));
     for (uint32_t i = 1; i < count && size < sizeof text - 2; i++) {
         text[size++] = ' ';
-        const struct argument word = show_word(command, arguments, i);
-        size = shown_text_add(text, size, sizeof text, word.bytes, word.size);
+        size = shown_text_add(text, size, sizeof text, arguments[i].bytes,
+                              is_password(command, &arguments[i]) ? 1 : arguments[i].size);
     }
     const char *user = client->user == NULL ? "" : client->user;
     shown_text_name(name, user, strlen(user));

@@ -185,7 +185,7 @@ void cluster_send_set(struct cluster_client *client, const char *key, size_t val
     char *value = malloc(value_bytes + 2);
     assert_non_null(value);
     memset(value, 'x', value_bytes);
-    memcpy(value + value_bytes, "\r\n", 2);
+    memcpy(value + value_bytes, (const char[]){'\r', '\n'}, 2);
     cluster_send_bytes(client, header, (size_t)size);
     cluster_send_bytes(client, value, value_bytes + 2);
     free(value);
