@@ -38,9 +38,10 @@ enum {
  * bytes in bus_codec.c, and a case in server/replica/turn/incoming_messages.c. If a case is forgotten, it
  * does not compile.
  *
- * PROOF is the dialler's proof of the secret, or the other side's before the refusal TAKEN_OVER. It comes only when a secret is set. JOIN_ANSWER goes to one that
- * asked to join, after the handshake. A snapshot has a connection of its own: BEGIN, then raw chunks
- * (map_chunk.h), and END from the other side. COMMANDS also have the number 12 in a frame: see bus_codec.c.
+ * PROOF is the dialler's proof of the secret, or the other side's before the refusal TAKEN_OVER. It comes
+ * only when a secret is set. JOIN_ANSWER goes to one that asked to join, after the handshake. A snapshot has
+ * a connection of its own: BEGIN, then raw chunks (map_chunk.h), and END from the other side. COMMANDS also
+ * have the number 12 in a frame: see bus_codec.c.
  */
 #define BUS_MESSAGES(ROW)                                                                                    \
     ROW(BUS_MESSAGE_HELLO, 1, BUS_FOR_CONNECTION)                                                            \

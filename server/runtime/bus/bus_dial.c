@@ -137,7 +137,7 @@ static void on_hello(struct bus_dial *dial, const struct bus_hello *hello)
                                                  .reason = refused.refused.reason});
 }
 
-/* News of a takeover stop this node for good, so they count only with a proof of the secret. */
+/* News of a takeover stops this node for good, so it counts only with a proof of the secret. */
 static bool is_believable(const struct bus_dial *dial, const struct bus_refused *refused)
 {
     if (refused->code != BUS_REFUSAL_TAKEN_OVER) {
