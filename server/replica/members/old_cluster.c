@@ -21,7 +21,7 @@ static bool is_in_question(const struct peer *peer)
     return peer->forced_news_ms != 0 && peer->heard_ms <= peer->forced_news_ms;
 }
 
-/* It has outlived such news. Its copy repeats them twice a second, which must not hold this node up. */
+/* It has outlived such news. Its copy repeats it twice a second, which must not hold this node up. */
 static bool lives_beside_copy(const struct replica *replica, const struct peer *peer)
 {
     return peer->forced_news_ms != 0 && !is_in_question(peer) &&
