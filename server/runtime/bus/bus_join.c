@@ -40,7 +40,7 @@ static bool try_next_way(struct bus_join *join, enum bus_way_fault fault)
     const struct bus_ways *ways = &join->bus->ways;
     const uint32_t next = bus_ways_after(ways, join->way, fault);
 
-    if (next == BUS_WAY_NONE || (bus_ways_have_secret(ways) && bus_way_secret(ways, next)->size == 0)) {
+    if (!bus_ways_trust(ways, next)) {
         join->way = bus_ways_best(ways);
         return false;
     }

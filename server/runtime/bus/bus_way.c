@@ -69,7 +69,7 @@ static bool is_allowed(const struct bus_ways *ways, uint32_t way)
 
 bool bus_ways_trust(const struct bus_ways *ways, uint32_t way)
 {
-    return way != BUS_WAY_NONE && (bus_way_secret(ways, way)->size > 0 || ways->secrets.list[0].size == 0);
+    return way != BUS_WAY_NONE && (bus_way_secret(ways, way)->size > 0 || !bus_ways_have_secret(ways));
 }
 
 uint32_t bus_ways_best(const struct bus_ways *ways)
