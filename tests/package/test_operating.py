@@ -179,6 +179,6 @@ def test_automatic_ids(nodes):
     hosts = "".join(f"{nodes[name].address} kvd-{number}\n" for number, name in enumerate(VOTERS))
     for number, name in enumerate(VOTERS):
         nodes[name].shell(f"echo {shlex.quote(hosts)} >> /etc/hosts")
-        in_background(nodes[name], command.replace("@kvd-1", f"@kvd-{number}"))
+        in_background(nodes[name], "echo the-secret-of-these-nodes > secret; " + command.replace("@kvd-1", f"@kvd-{number}"))
     ask = "kvcli -s /var/lib/work/kvd-data/admin.sock set k v"
     eventually(lambda: all(nodes[name].shell(ask, check=False) == "OK\n" for name in VOTERS), "no cluster")

@@ -1,6 +1,6 @@
 /* config_secret.c: the secrets of the members, which stand in files or in a setting. They are read at the
- * start of a node, and again whenever the operator wants it. Without a secret or mutual TLS, the bus must not face
- * the network. */
+ * start of a node, and again whenever the operator wants it. Without a secret or mutual TLS, the bus must not
+ * face the network. */
 #include "config_internal.h"
 
 #include <errno.h>

@@ -88,8 +88,8 @@ const struct setting config_settings[] = {
      "applies."},
     {GROUP_CLUSTER, "secret-file", LIVE, SETTING_PATH, AT(secret_file), "", 0, 0, NULL, "FILE",
      "A file with the cluster secret, by which members authenticate each other. All members need the same "
-     "one. "
-     "A bus that other machines can reach needs a secret or mutual TLS. Trailing line ends are ignored."},
+     "one. A bus that other machines can reach needs a secret or mutual TLS. Trailing line ends are "
+     "ignored."},
     {GROUP_CLUSTER, "old-secret-file", LIVE, SETTING_PATH, AT(old_secret_file), "", 0, 0, NULL, "FILE|none",
      "A file with the previous secret, which is also accepted while you rotate the secret. none: accept "
      "the present members without a secret, while you add one."},

@@ -206,6 +206,7 @@ static void set_text(char **field, const char *text)
 static bool set_choice(struct config *config, const struct setting *setting, const char *text, char *problem,
                        size_t problem_bytes)
 {
+    assert(setting->choices != NULL);
     for (uint64_t i = 0; setting->choices[i] != NULL; i++) {
         if (strcasecmp(setting->choices[i], text) == 0) {
             *config_number(config, setting) = i;
