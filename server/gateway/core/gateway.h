@@ -119,6 +119,8 @@ void gateway_client_close(struct gateway_lane *lane);
 const struct gateway_address *gateway_known_address(const struct gateway *gateway, uint32_t number);
 /* This connection goes to an address that its name may have lost. Another cluster there is refused. */
 void gateway_node_doubt(struct gateway_node *node);
+/* True: the other side has taken the connection. False: it has hung up. */
+void gateway_node_set_present(struct gateway_node *node, bool is_present);
 /* These two may call disconnect(); the second always does. */
 void gateway_node_input(struct gateway_node *node, const uint8_t *bytes, size_t size);
 void gateway_node_broken(struct gateway_node *node, const char *reason);

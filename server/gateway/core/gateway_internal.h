@@ -35,7 +35,7 @@ struct lane_slot {
 enum finding {
     FOUND_NOT_YET,
     FOUND_NOBODY,   /* or a node that was wiped, or one of a replaced cluster */
-    FOUND_SOMEBODY, /* who has answered, but named no cluster */
+    FOUND_SOMEBODY, /* who is there, but has named no cluster */
     FOUND_OWN,
     FOUND_SUCCESSOR,
     FOUND_COPY,
@@ -57,6 +57,7 @@ struct gateway_node {
     } stage;
     bool leads, is_in_contact, has_sent_login;
     bool is_doubted;                                /* see gateway_node_doubt() */
+    bool is_present;                                /* see gateway_node_set_present() */
     bool refuses_login, has_no_leader;              /* as its error says */
     bool is_of_probe;                               /* it has answered while the gateway was ready */
     enum finding found;                             /* FOUND_NOT_YET until it has named its cluster */
@@ -102,7 +103,8 @@ struct gateway {
         uint64_t next_ms, logged_ms;
         bool is_standby;                 /* when the gateway last heard of its cluster */
         enum finding found;              /* by the last try since the gateway was ready */
-        char cluster_id[33];             /* of FOUND_COPY */
+        char cluster_id[33];             /* the last that was named there */
+        uint64_t seen_ms;                /* when a try last ended at somebody who may be a member */
     } candidates[2 * GATEWAY_NODES_MAX]; /* those of the options, then those that it has learnt */
     uint32_t candidates_count;
     char cluster_id[33];            /* until it has attached: of the stored members */

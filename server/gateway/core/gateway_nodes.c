@@ -28,8 +28,8 @@ enum {
 };
 
 static const char REPLACED[] = REPLACED_CLUSTERS_PROBLEM
-    ". Put the new cluster into nodes. If that was only a rehearsal, delete the state-file, or "
-    "else " GATEWAY_TAKEOVERS_FILE " in the working directory, and restart the gateway";
+    ". Put the new cluster into nodes. If that was only a rehearsal, delete the state-file and "
+    "the file " GATEWAY_TAKEOVERS_FILE " in the working directory, and restart the gateway";
 
 static void send_words(struct gateway_node *node, const struct argument *words, size_t count)
 {

@@ -118,6 +118,17 @@ static void fail(struct gateway_socket *socket, const char *problem)
     }
 }
 
+/* A load balancer without a node behind it hangs up. An alert or a bad certificate comes from a server. */
+static void fail_transport(struct gateway_socket *socket, const char *problem)
+{
+    const struct transport_fault fault =
+        socket->transport.tls != NULL ? transport_get_fault(&socket->transport) : (struct transport_fault){0};
+    if (socket->node != NULL && (fault.reason == 0 || fault.has_ended)) {
+        gateway_node_set_present(socket->node, false);
+    }
+    fail(socket, problem);
+}
+
 /* ---- beginnings ---- */
 
 static void fail_later(struct gateway_socket *socket, const char *problem)
@@ -195,10 +206,13 @@ static void shake_hands(struct gateway_socket *socket)
         fail(socket, strerror(problem));
         return;
     }
+    if (socket->stage == SOCKET_CONNECTS) {
+        gateway_node_set_present(socket->node, true);
+    }
     socket->stage = SOCKET_SHAKES_HANDS;
     const enum transport_state state = transport_handshake(&socket->transport);
     if (state == TRANSPORT_BROKEN) {
-        fail(socket, transport_problem(&socket->transport));
+        fail_transport(socket, transport_problem(&socket->transport));
     } else if (state != TRANSPORT_READY) {
         watch(socket, state == TRANSPORT_AWAITS_INPUT ? EV_READ : EV_WRITE);
     } else if (!has_right_name(socket)) {
@@ -261,7 +275,7 @@ static void read_some(struct gateway_socket *socket)
         return;
     }
     if (size < 0 || (size == 0 && socket->lane == NULL)) {
-        fail(socket, size < 0 ? transport_problem(&socket->transport) : "it closed the connection");
+        fail_transport(socket, size < 0 ? transport_problem(&socket->transport) : "it closed the connection");
     } else if (size == 0) {
         socket->has_ended = true;
         gateway_client_end_of_input(socket->lane);

@@ -49,21 +49,22 @@ static bool read_end(int shared, char text[TEXT_BYTES])
     return size >= 0;
 }
 
-static void load_shared(const struct takeovers_file *file, struct replaced_clusters *replaced)
+/* True: it has added an id. A gateway with a state file does not depend on this one, and does not warn. */
+static bool load_shared(const struct takeovers_file *file, struct replaced_clusters *replaced)
 {
-    char text[TEXT_BYTES];
+    char text[TEXT_BYTES] = "";
     struct storage_error error;
+    const bool is_needed = file->state_path[0] == '\0';
     const int shared = open_shared(O_RDONLY);
-    if (shared >= 0 && read_end(shared, text)) {
-        (void)replaced_clusters_learn(replaced, text, "");
-    } else if (errno != ENOENT) {
+    if ((shared < 0 || !read_end(shared, text)) && errno != ENOENT && is_needed) {
         (void)storage_fail_errno(&error, GATEWAY_TAKEOVERS_FILE, "read it");
         warn(file, "state-not-loaded", error.text);
     }
-    if (access(shared >= 0 ? GATEWAY_TAKEOVERS_FILE : ".", W_OK) != 0) {
+    if (is_needed && access(shared >= 0 ? GATEWAY_TAKEOVERS_FILE : ".", W_OK) != 0) {
         warn(file, "state-not-stored", GATEWAY_TAKEOVERS_FILE " cannot be written in the working directory");
     }
     storage_close_file(shared);
+    return replaced_clusters_learn(replaced, text, "");
 }
 
 /* Each id is one write, which those of other gateways cannot split. */
@@ -122,10 +123,13 @@ bool takeovers_file_open(struct takeovers_file *file, const struct loop *loop, c
                          struct replaced_clusters *replaced)
 {
     *file = (struct takeovers_file){.loop = loop, .state_path = state_path};
-    if (state_path[0] != '\0') {
-        return load_state(state_path, replaced);
+    if (state_path[0] == '\0') {
+        (void)load_shared(file, replaced);
+    } else if (!load_state(state_path, replaced)) {
+        return false;
+    } else if (load_shared(file, replaced)) {
+        takeovers_file_keep(file, replaced);
     }
-    load_shared(file, replaced);
     return true;
 }
 

@@ -5,7 +5,7 @@
  *
  * Otherwise it is GATEWAY_TAKEOVERS_FILE in the working directory. Nobody has asked for that one. So it
  * appears only at the first takeover, and no trouble with it stops the gateway. All gateways of the directory
- * share it, and only append to it.
+ * share it, and only append to it. A gateway that gets a `state-file` later copies the ids from it.
  */
 #ifndef TAKEOVERS_FILE_H
 #define TAKEOVERS_FILE_H

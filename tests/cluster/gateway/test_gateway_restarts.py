@@ -9,6 +9,7 @@ import pytest
 
 import earlier
 from backups import restore
+from certificates import Authority
 from gateways import Gateway, Service
 from growing import Growing
 from kvcli import kvcli
@@ -189,7 +190,31 @@ def test_it_waits_while_its_standby_answers(scratch):
             restart(gateway)
             wait_for_log(gateway, "stop all old nodes and the standby")
             standby.kill9()
-            wait_for_log(gateway, "cluster-changed")
+            wait_until(lambda: "cluster-changed" in gateway.last_log(), 20, "the move")
+
+
+def test_a_member_that_fails_tls_is_not_left_for_a_copy(scratch):
+    """A load balancer that only hangs up does not count as a member."""
+    known, unknown = Authority(scratch), Authority(scratch, "unknown")
+    good, bad = (dict(zip(("tls-cert-file", "tls-key-file"), one.issue("node-of-" + one.name))) for one in (known, unknown))
+
+    with Cluster(1) as cluster, Cluster(1, start=False) as staging, Service(None) as empty:
+        own, copy = cluster.node(1), staging.node(1)
+        assert restore(back_up(own, scratch), copy.directory).returncode == 0
+        own.kill9()
+        for node in own, copy:
+            node.is_closed = True
+            node.settings.update({"listen": None, "tls-listen": node.address, "tls-auth-clients": "no", **good})
+        own.start()
+        with Gateway(cluster, nodes=",".join(one.address for one in (own, copy, empty)), tls_nodes="yes", tls_ca_cert_file=known.file) as gateway:
+            own.kill9()
+            own.settings.update(bad)
+            own.start()
+            staging.start()
+            time.sleep(6)  # longer than a restart may take
+            assert "cluster-changed" not in gateway.last_log()
+            own.kill9()
+            wait_until(lambda: "cluster-changed" in gateway.last_log(), 20, "the move")
 
 
 def test_the_last_release_shares_its_files_and_its_nodes(scratch):
@@ -222,7 +247,7 @@ def test_the_last_release_shares_its_files_and_its_nodes(scratch):
 
 
 def test_gateways_note_a_takeover_in_their_working_directory():
-    """Two share a directory. The third cannot write at first, and follows no link."""
+    """Two share a directory. The second gets a state-file later. The third cannot write at first, and follows no link."""
     with with_standby() as (cluster, first, standby):
         one, two, third = (Gateway(cluster, nodes=first.address + "," + standby.address) for _ in range(3))
         two.working_directory = one.directory
@@ -241,10 +266,12 @@ def test_gateways_note_a_takeover_in_their_working_directory():
             wait_until(lambda: link.exists() and link.read_text() == old_id + "\n", 15, "the second try")
             standby.kill9()
             first.start()
+            two.settings["state_file"] = two.directory + "/state"
             for gateway in one, two, third:
                 restart(gateway)
             for gateway in one, two, third:
                 wait_for_log(gateway, "given up and replaced")
+            assert old_id in pathlib.Path(two.settings["state_file"]).read_text()
             first.kill9()
             with stranger_at(first):
                 wait_for_log(one, "event=attached")

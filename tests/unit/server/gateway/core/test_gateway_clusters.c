@@ -19,6 +19,7 @@
 #define STRANGER    "+000000000000000e000000000000000e leader node 1 origin fedcba9876543210"
 #define NO_LEADER   "-CLUSTERDOWN The cluster is down"
 #define SILENT      ""
+#define FROZEN      "?" /* it takes the connection, and is silent */
 
 enum { PORTS = 4, STANDBY = 3, LONG_MS = 20000 }; /* 1 and 2 are given, and 3 is a stored standby */
 
@@ -93,6 +94,10 @@ static void answer(const struct wire *wire)
         return;
     }
     if (line[0] == '\0') {
+        return;
+    }
+    gateway_node_set_present(wire->node, true);
+    if (strcmp(line, FROZEN) == 0) {
         return;
     }
     struct byte_buffer *asked = gateway_node_output(wire->node), said = {0};
@@ -213,6 +218,7 @@ CASE(a_copy_waits_for_all_that_may_be_members)
     assert_int_equal(meet(COPY, NULL, NO_LEADER), 0);
     assert_int_equal(meet(COPY, NULL, OWN), 0);
     assert_int_equal(meet(COPY, OTHER_COPY, NULL), 0);
+    assert_int_equal(meet(COPY, FROZEN, NULL), 0);
     assert_int_equal(meet(COPY, SILENT, STRANGER), 1);
 }
 
@@ -231,6 +237,39 @@ CASE(a_member_that_was_down_is_asked_again_when_a_copy_appears)
     assert_int_equal(run(3000), 0);
     world.answers[2] = OWN;
     assert_int_equal(run(LONG_MS), 2);
+}
+
+CASE(a_member_that_restarts_is_not_left_for_a_copy)
+{
+    for (int i = 0; i < 2; i++) {
+        memcpy(world.answers, (const char *[]){NULL, NULL, COPY, NULL}, sizeof world.answers);
+        assert_int_equal(run(4000), 0);
+        world.answers[1] = FROZEN; /* it waits for a leader */
+        assert_int_equal(run(2000), 0);
+        world.answers[1] = NO_LEADER;
+        assert_int_equal(run(2000), 0);
+        world.answers[1] = NULL;
+        assert_int_equal(run(4000), 0);
+        world.answers[1] = OWN;
+        assert_int_equal(run(2000), 1);
+        restart();
+    }
+}
+
+CASE(a_new_gateway_does_not_choose_between_two_clusters)
+{
+    world.members = (struct stored_members){0};
+    restart();
+    assert_int_equal(meet(OWN, STRANGER, NULL), 0);
+    assert_non_null(strstr(world.log, "two clusters have answered"));
+    assert_int_equal(meet(NULL, STRANGER, NULL), 0);
+    assert_int_equal(meet(OWN, SUCCESSOR, NULL), 2);
+}
+
+CASE(two_takeovers_of_one_cluster_are_not_followed)
+{
+    assert_int_equal(meet(SUCCESSOR, OTHER_COPY " replaces " OWN_ID, NULL), 0);
+    assert_int_equal(meet(SUCCESSOR, NULL, NULL), 1);
 }
 
 CASE(only_the_move_to_a_copy_closes_all_connections)
@@ -257,6 +296,7 @@ CASE(a_site_that_was_taken_over_is_no_copy)
     assert_int_equal(meet(OWN, NULL, NULL), 0);
     restart();
     assert_int_equal(meet(OWN, NULL, NULL), 0);
+    assert_int_equal(meet(OWN, COPY, NULL), 2); /* nor is it a member */
 }
 
 CASE(a_takeover_that_a_probe_has_found_is_noted)
