@@ -136,6 +136,7 @@ static enum storage_status save(struct salvage *salvage, struct storage_error *e
     status = status != STORAGE_OK ? status : backup_writer_finish(salvage->writer, error);
     if (status == STORAGE_OK) {
         salvage_report_end(&salvage->report, &salvage->source, &salvage->log, salvage->file);
+        salvage_report_advice(salvage->config->data, salvage->file);
     }
     log_salvage_deinit(&salvage->log);
     salvage_marks_deinit(&salvage->marks);

@@ -1,12 +1,16 @@
 /* salvage_report.c: see salvage_report.h. */
 #include "salvage_report.h"
 
+#include "allocate.h"
+#include "data_directory.h"
 #include "map_record.h"
 
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 void salvage_report_progress(void *context, const char *doing, uint64_t done, uint64_t total)
 {
@@ -210,9 +214,18 @@ void salvage_report_end(const struct salvage_report *report, const struct salvag
     if (report->doubted_keys > 0) {
         (void)puts("          Keys in doubt are in the backup, but may be outdated or wrong.");
     }
+}
+
+void salvage_report_advice(const char *data, const char *file)
+{
+    char *fence = allocate_format("%s/" DATA_DIRECTORY_FENCE, data);
     (void)printf("\nThe node's files were not changed. Keep them. In a cluster, salvage each node, and take "
-                 "the backup\n"
-                 "with the highest term, then the highest entry. Restore it into an empty directory:\n"
-                 "  kvd restore %s --data DIRECTORY [settings]\n",
-                 file);
+                 "the backup\nwith the highest term, then the highest entry. ");
+    if (access(fence, F_OK) == 0) { /* a restore would bring the old cluster back */
+        (void)printf("Copy the missing keys into the cluster that has taken over:\n  kvcli pull %s\n", file);
+    } else {
+        (void)printf("Restore it into an empty directory:\n  kvd restore %s --data DIRECTORY [settings]\n",
+                     file);
+    }
+    free(fence);
 }

@@ -24,6 +24,8 @@ void salvage_report_losses(struct salvage_report *report, const struct salvage_s
 /* When the backup is written. */
 void salvage_report_end(const struct salvage_report *report, const struct salvage_source *source,
                         const struct log_salvage *salvage, const char *file);
+/* Then: what to do with it. `data` is the node's directory. */
+void salvage_report_advice(const char *data, const char *file);
 
 bool salvage_report_is_complete(const struct salvage_report *report);
 

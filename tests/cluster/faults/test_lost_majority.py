@@ -140,7 +140,8 @@ def test_old_nodes_with_a_leader_stop_and_their_last_line_leads_to_the_missing_w
         assert all(words in line for line in lines for words in ("kvd salvage FILE", "kvcli pull FILE", "--replace --pattern KEY")), lines
 
         file = scratch + "/old.kvd"
-        assert run_kvd("salvage", file, *old[0].arguments()[1:]).returncode == 0
+        saved = run_kvd("salvage", file, *old[0].arguments()[1:])
+        assert saved.returncode == 0 and "kvcli pull " + file in saved.stdout and "kvd restore" not in saved.stdout, saved
         assert kvcli([survivor], "pull", file).returncode == 0
         assert [survivor.command("GET", key) for key in ("missing", "both")] == [b"late", b"first"]
         assert kvcli([survivor], "pull", file, "--replace", "--pattern", "both").returncode == 0
