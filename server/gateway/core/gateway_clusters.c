@@ -102,8 +102,7 @@ static bool may_be_member(const struct gateway_node *node, const char *reason)
 {
     const bool is_there = node->is_present || node->has_no_leader || node->refuses_login ||
                           (node->has_sent_login && node->stage == NODE_IS_ASKED);
-    const bool is_wiped =
-        strstr(reason, "has not formed") != NULL || strstr(reason, GATEWAY_USERS_UNKNOWN) != NULL;
+    const bool is_wiped = strstr(reason, "has not formed") != NULL;
     return is_there && !is_wiped && node->cluster_id[0] == '\0';
 }
 

@@ -219,6 +219,7 @@ CASE(a_copy_waits_for_all_that_may_be_members)
     assert_int_equal(meet(COPY, NULL, OWN), 0);
     assert_int_equal(meet(COPY, OTHER_COPY, NULL), 0);
     assert_int_equal(meet(COPY, FROZEN, NULL), 0);
+    assert_int_equal(meet(COPY, "-DENIED " GATEWAY_USERS_UNKNOWN, NULL), 0); /* it replays its log */
     assert_int_equal(meet(COPY, SILENT, STRANGER), 1);
 }
 
