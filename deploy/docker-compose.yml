@@ -33,13 +33,15 @@ x-node: &node
   entrypoint:
     - sh
     - -c
-    - '[ -z "$$KVCLI_AUTH" ] || export KVD_REQUIREPASS="$$KVCLI_AUTH" KVD_GATEWAY_PASSWORD="$$KVCLI_AUTH"; exec kvd "$$@"'
+    - |
+      [ -z "$$KVCLI_AUTH" ] || export KVD_REQUIREPASS="$$KVCLI_AUTH" KVD_GATEWAY_PASSWORD="$$KVCLI_AUTH" KVD_PROTECTED_MODE=yes
+      exec kvd "$$@"
     - kvd
 
 x-settings: &settings
   KVD_SECRET_FILE: /etc/kvd/members
   KVD_OLD_SECRET_FILE:
-  KVD_PROTECTED_MODE: "no" # to a container, clients of the host come from its network, and not from 127.0.0.1
+  KVD_PROTECTED_MODE: "no" # while there is no password. To a container, clients of the host come from its network, and not from 127.0.0.1
   KVCLI_AUTH: &password ${COMPOSE_PASSWORD:-}
   KVD_LEADER_PRIORITY_DELAY: 2s
   KVD_SKIP_COMMAND:

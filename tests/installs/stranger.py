@@ -12,16 +12,17 @@ from kvd_cluster import wait_until
 from site_of_containers import RELEASED_IMAGE
 
 KEY, VALUE = "card-of-the-test", "4000-1234-5678"
-SIGNS = VALUE, KEY, "kvd_leader_known", "cluster_id"  # the last two: of the web UI's data, and of RAFT STATUS
+# The key counts on a line of its own, because an error may quote the request. The last two are in the metrics and in the status.
+SIGNS = VALUE, f"\n{KEY}\r", "kvd_leader_known", "cluster_id"
 REQUESTS = [f"READONLY\r\nGET {KEY}\r\nKEYS *\r\nRAFT STATUS\r\nQUIT\r\n",
             *(f"GET {path} HTTP/1.1\r\nHost: HOST\r\nConnection: close\r\n\r\n" for path in ("/status.json", "/metrics"))]
-SECONDS = 10  # that a node or a gateway gets. Those that are let in need about one
+SECONDS = 10  # that a node or a gateway has to get in
 
 
-def exchange(host, port, request, tls):
+def exchange(host, port, request, tls, seconds=3):
     answer = b""
     with socket.create_connection((host, port), 10) as plain, contextlib.suppress(OSError):
-        plain.settimeout(3)
+        plain.settimeout(seconds)
         with tls.wrap_socket(plain) if tls else plain as connection:
             connection.sendall(request.replace("HOST", f"{host}:{port}").encode())
             while len(answer) < 1 << 20 and (more := connection.recv(65536)):
@@ -47,33 +48,32 @@ class Stranger:
         return self.machine.in_network(lambda: list(filter(gives_data, doors)))
 
     def as_gateway(self, doors):
-        return self._try(doors, "gateway --nodes {door} --listen {port}", lambda port: self.machine.in_network(self._get, port))
+        def has_data(port):
+            return VALUE in exchange("127.0.0.1", port, f"GET {KEY}\r\n", None, 1)
+
+        return self._try(doors, "gateway --nodes {door} --listen {port}", lambda ports: self.machine.in_network(lambda: [*filter(has_data, ports)]))
 
     def as_node(self, doors, *settings):
-        def has_data(port):
-            script = f"kvcli -s {port}/admin.sock --timeout 2s backup --stale - | grep -qa {VALUE} || grep -rqa {VALUE} {port}"
-            return self.machine.run("sh", "-c", script, check=False).returncode == 0
+        def find(ports):
+            script = "".join(f"kvcli -s {port}/admin.sock --timeout 2s backup --stale - > {port}/copy; grep -rqa {VALUE} {port} && echo {port}\n"
+                             for port in ports)
+            return [*map(int, self.machine.run("sh", "-c", script, check=False).stdout.split())]
 
         own = self.machine.address
         return self._try(doors, "--id auto --join {door} --data {port} --disk-reserve 1MiB --listen 127.0.0.1:{port} "
-                         f"--bus-listen {own}:{{next_port}} " + " ".join(settings), has_data)
+                         f"--bus-listen {own}:{{next_port}} " + " ".join(settings), find)
 
-    @staticmethod
-    def _get(port):
-        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), 1) as connection:
-            connection.sendall(f"GET {KEY}\r\n".encode())
-            return VALUE.encode() in connection.recv(65536)
-        return False
-
-    def _try(self, doors, words, has_data):
-        """Runs a kvd for each door, all at once."""
-        ports = dict(zip(doors, self.own_ports))
+    def _try(self, doors, words, find):
+        """Runs a kvd for each door, all at once. `find` takes their ports, and returns those that have the data."""
+        if not doors:
+            return []
+        by_port = dict(zip(self.own_ports, doors))
         self.machine.run("sh", stdin="".join(
             f"kvd {words.format(door='%s:%d' % door, port=port, next_port=port + 1)} < /dev/null > {port}.log 2>&1 & echo $! > {port}.pid\n"
-            for door, port in ports.items()))
-        logs = [f"{port}.log" for port in ports.values()]
-        wait_until(lambda: not doors or not self.machine.run("grep", "-L", "event=started", *logs, check=False).stdout, 60, "the stranger's programs")
-        time.sleep(SECONDS if doors else 0)
-        found = [door for door, port in ports.items() if has_data(port)]
-        self.machine.run("sh", stdin="".join(f"kill -9 $(cat {port}.pid)\n" for port in ports.values()), check=False)
-        return found
+            for port, door in by_port.items()))
+        not_begun = "grep", "-LE", "event=(started|listening)", *(f"{port}.log" for port in by_port)
+        wait_until(lambda: not self.machine.run(*not_begun, check=False).stdout, 60, "the stranger's programs")
+        time.sleep(SECONDS)
+        found = find(by_port)
+        self.machine.run("sh", stdin="".join(f"kill -9 $(cat {port}.pid)\n" for port in by_port), check=False)
+        return [by_port[port] for port in found]

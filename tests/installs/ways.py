@@ -12,7 +12,7 @@ from pathlib import Path
 import debian
 import yaml
 from debian import TREE, run
-from kvd_cluster import kvd_binary, spawn, wait_until
+from kvd_cluster import kvd_binary, server_environment, spawn, wait_until
 from site_of_containers import IMAGE, NODES, Compose
 from stranger import KEY, VALUE
 
@@ -42,7 +42,7 @@ def by_hand(site, password):
     refused = run(*inside, *node, check=False, seconds=60)
     assert refused.returncode == 2 and "secret-file" in refused.stderr, refused.stderr
     for words in [*node, f"--cluster-secret={SECRET}"], [kvd_binary(), "gateway", "--listen=0.0.0.0:7040", *option("--password", password)]:
-        process = spawn(words, site.directory / "kvd.log", inside)
+        process = spawn(words, site.directory / "kvd.log", inside, server_environment(site.directory / "sanitizer"))
         site.stack.callback(process.wait)
         site.stack.callback(process.kill)
     store(machine, "env", f"KVCLI_AUTH={password}", "kvcli", "-p", "7040")
