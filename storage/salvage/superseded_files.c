@@ -17,8 +17,7 @@ struct comparison {
     bool has_other;
 };
 
-/* A map's hash seed is half the id of the cluster that made it. */
-static bool has_map_of_cluster(const struct comparison *comparison, const char *folder)
+bool superseded_files_find_meta(const char *folder, struct map_meta *meta)
 {
     struct storage_error error;
     struct salvaged_map *map = NULL;
@@ -28,13 +27,23 @@ static bool has_map_of_cluster(const struct comparison *comparison, const char *
         return false;
     }
     char *path = allocate_format("%s/map-%" PRIu64, folder, generation);
-    const bool is_of_cluster = salvaged_map_open(path, &map, &error) == STORAGE_OK &&
-                               salvaged_map_get_meta(map)->hash_seed == comparison->cluster_id[0] &&
-                               salvaged_map_get_meta(map)->applied_index <= comparison->applied_index;
+    const bool is_found = salvaged_map_open(path, &map, &error) == STORAGE_OK;
 
+    if (is_found) {
+        *meta = *salvaged_map_get_meta(map);
+    }
     salvaged_map_close(map);
     free(path);
-    return is_of_cluster;
+    return is_found;
+}
+
+/* A map's hash seed is half the id of the cluster that made it. */
+static bool has_map_of_cluster(const struct comparison *comparison, const char *folder)
+{
+    struct map_meta meta;
+
+    return superseded_files_find_meta(folder, &meta) && meta.hash_seed == comparison->cluster_id[0] &&
+           meta.applied_index <= comparison->applied_index;
 }
 
 static enum storage_status compare_folder(void *context, const char *folder, const char *name,

@@ -6,10 +6,15 @@
 #ifndef SUPERSEDED_FILES_H
 #define SUPERSEDED_FILES_H
 
+#include "map_meta.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
 /* `applied_index`: of the node's map. True: all folders of damaged/ are proven to be of this cluster. */
 bool superseded_files_are_all(const char *data, const uint64_t cluster_id[2], uint64_t applied_index);
+
+/* Of the newest map in a folder. False: none can be read. */
+bool superseded_files_find_meta(const char *folder, struct map_meta *meta);
 
 #endif

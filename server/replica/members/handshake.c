@@ -72,6 +72,7 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
     hello->keeps_old_log = hello->joining && replica->options.damaged_log != NULL;
     if (hello->keeps_old_log && hello->formation == BUS_FORMATION_NONE) {
         memcpy(hello->cluster_id, replica->options.old_cluster_id, sizeof hello->cluster_id);
+        hello->members_hash = replica->options.old_hash_seed;
     }
     hello->joins_as_standby = hello->joining && replica->options.joins_as_standby != 0;
     memcpy(hello->bus_host, self->bus_host, sizeof hello->bus_host);

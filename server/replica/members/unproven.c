@@ -87,13 +87,15 @@ static bool is_announced(const struct replica *replica, const struct bus_hello *
            members_find_disk(members, hello->disk_id) != NULL;
 }
 
-/* The damage may have hit the cluster's id too. Then the node has only the address of a silent member. */
+/* The damage may have hit the cluster's id too. Then the node needs the address of a silent member, and a
+ * map of this cluster. A damaged log alone proves nothing: anybody can make one. */
 static bool repairs_itself(const struct replica *replica, const struct bus_hello *hello)
 {
     const struct replica_member *former = find_at_address(replica, hello, true);
     const struct peer *peer = former == NULL ? NULL : peers_find(replica, former->node_id);
     return hello->keeps_old_log && hello->from == RAFT_NODE_NONE && peer != NULL && !peer->is_self &&
-           !peer->dialled;
+           !peer->dialled && replica->raft != NULL &&
+           hello->members_hash == map_get_meta(replica->map)->hash_seed;
 }
 
 /* The node asks again, so it joins as soon as it is announced. */

@@ -133,7 +133,8 @@ struct bus_hello {
     uint64_t disk_id;
     uint64_t cluster_id[2]; /* 0 while BUS_FORMATION_NONE */
     enum bus_formation_state formation;
-    uint64_t members_hash; /* of the configured initial members: ids, not addresses */
+    uint64_t members_hash; /* of the configured initial members: ids, not addresses. With keeps_old_log, which
+                            * forms nothing: the hash seed of its old map, or 0 */
     uint32_t listeners_count;
     struct bus_listener_address listeners[BUS_LISTENERS_MAX];
     uint8_t nonce[BUS_NONCE_BYTES]; /* filled and checked by the transport */

@@ -283,6 +283,7 @@ struct replica_options {
      * The caller gives up the damaged one when the cluster has given the node its new id. */
     const char *damaged_log;
     uint64_t old_cluster_id[2]; /* of the damaged log: it joins no other. Zeros: that is lost */
+    uint64_t old_hash_seed;     /* of its map, if that id is lost. 0: not known */
     bool has_old_files;         /* it has given up its log, and comes back as a new member */
     bool joins_callers;         /* ... and also asks those that look for it at its address */
     /* The newest rules that this node claims to know (rules.c). 0: those that kvd knows. */

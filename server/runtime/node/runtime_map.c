@@ -192,14 +192,17 @@ void runtime_offer_repairs(const struct runtime *runtime, struct replica_io *io,
 {
     const struct startup *startup = &runtime->startup;
     const struct self_repair_failure *failure = self_repair_failure();
+    struct map_meta old_meta;
 
     io->note_map = note_map;
     io->may_repair = may_repair;
     io->restart = restart;
     io->remove_old_files = remove_old_files;
     options->damaged_log = startup->damaged_log.text[0] != '\0' ? startup->damaged_log.text : NULL;
-    if (options->damaged_log != NULL) {
-        (void)salvaged_log_find_cluster(data_directory_log_path(startup->directory), options->old_cluster_id);
+    if (options->damaged_log != NULL &&
+        !salvaged_log_find_cluster(data_directory_log_path(startup->directory), options->old_cluster_id) &&
+        superseded_files_find_meta(runtime->config->data, &old_meta)) {
+        options->old_hash_seed = old_meta.hash_seed;
     }
     options->has_old_files =
         startup->repairs.logs_given_up > 0 && repair_record_has_old_files(runtime->config->data);

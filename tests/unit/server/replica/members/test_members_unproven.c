@@ -147,7 +147,7 @@ TEST(with_a_password_a_node_joins_once_it_is_announced)
     cluster_destroy(cluster);
 }
 
-TEST(with_a_password_a_repair_needs_the_id_of_the_cluster_or_the_address_of_a_silent_member)
+TEST(with_a_password_a_repair_needs_the_id_of_the_cluster_or_the_address_and_map_of_a_silent_member)
 {
     struct cluster *cluster = create_with_password();
     const struct cluster_node *leader = cluster_find_leader(cluster);
@@ -156,6 +156,7 @@ TEST(with_a_password_a_repair_needs_the_id_of_the_cluster_or_the_address_of_a_si
     struct bus_hello hello = hello_of_newcomer(cluster, RAFT_NODE_NONE, member.bus_host);
     struct bus_hello elsewhere = hello_of_newcomer(cluster, RAFT_NODE_NONE, "node4");
     hello.keeps_old_log = elsewhere.keeps_old_log = true;
+    hello.members_hash = elsewhere.members_hash = member.cluster_id[0]; /* the seed of the first map */
     assert_false(gets_in(leader, &hello));
 
     cluster_crash(node);
@@ -164,6 +165,9 @@ TEST(with_a_password_a_repair_needs_the_id_of_the_cluster_or_the_address_of_a_si
     assert_false(gets_in(leader, &elsewhere));
     memcpy(elsewhere.cluster_id, member.cluster_id, sizeof member.cluster_id);
     assert_true(gets_in(leader, &elsewhere));
+    struct bus_hello stranger = hello;
+    stranger.members_hash++;
+    expect_advice(leader, &stranger, "kvcli replace ");
     hello.keeps_old_log = false; /* an empty disk is no repair */
     expect_advice(leader, &hello, "kvcli replace ");
     cluster_destroy(cluster);
