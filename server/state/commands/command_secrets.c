@@ -1,7 +1,7 @@
 /* command_secrets.c: see command_secrets.h.
  *
  * AUTH [user] password                  all of it
- * HELLO version AUTH user password ...  the two after AUTH
+ * HELLO version AUTH user password ...  the two after AUTH, even if the version was forgotten
  * CONFIG SET name value ...             what follows the name of a secret
  * ACL SETUSER user rule ...             all behind SETUSER; the same of other subcommands about users
  */
@@ -13,8 +13,8 @@
 
 static bool is_in_hello(const struct argument *arguments, uint32_t place)
 {
-    return (place >= 3 && command_word_is(&arguments[place - 1], "auth")) ||
-           (place >= 4 && command_word_is(&arguments[place - 2], "auth"));
+    return (place >= 2 && command_word_is(&arguments[place - 1], "auth")) ||
+           (place >= 3 && command_word_is(&arguments[place - 2], "auth"));
 }
 
 static bool has_part(const struct argument *name, const char *part)

@@ -181,6 +181,8 @@ TEST(passwords_are_left_out)
     assert_string_equal(seen(cluster, watcher),
                         WHO "\"AUTH\" \"(redacted)\" \"(redacted)\"\n" WHO "\"AUTH\" \"(redacted)\"\n" WHO
                             "\"HELLO\" \"2\" \"AUTH\" \"(redacted)\" \"(redacted)\" \"SETNAME\" \"me\"\n");
+    cluster_send(client, "HELLO AUTH u secret");
+    assert_string_equal(seen(cluster, watcher), WHO "\"HELLO\" \"AUTH\" \"(redacted)\" \"(redacted)\"\n");
     cluster_destroy(cluster);
 }
 
