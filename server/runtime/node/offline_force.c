@@ -265,7 +265,8 @@ static void print_done(const struct forced_cluster *found, const struct forced_c
     (void)printf(
         "This stays in its log for ever: each start says so, and RAFT STATUS (forced).\n"
         "Start it as always. The others join anew, each with an EMPTY data directory: kvd --id ID --join "
-        "HOST:PORT ...\n");
+        "HOST:PORT ...\n"
+        "With a password and no cluster secret, also announce each of them: kvcli add ID HOST:PORT\n");
 }
 
 /* ---- the command --------------------------------------------------------------------------------- */

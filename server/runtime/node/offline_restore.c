@@ -232,7 +232,8 @@ int offline_restore(int arguments_count, char **arguments, char *const *environm
         "Makes a backup, or a moment of an archive, the data of a new cluster of one node: in a directory\n"
         "that is empty or not there, of the node that --id names. Start it with the same settings\n"
         "afterwards, and let others join it. The file - is standard input. From a directory of BACKUPS, it\n"
-        "takes the newest, or the last one before that time.\n";
+        "takes the newest, or the last one before that time.\n\n"
+        "With a password and no cluster secret, announce each node that joins: kvcli add ID HOST:PORT\n";
     struct config config;
     struct archive_restore archive = {.config = &config};
     int code;
