@@ -1,6 +1,8 @@
 /* repair_record.c: see repair_record.h. The file has one number in each line:
  *
- *   the first nine fields | their checksum | since version 2: 2 | two more fields | checksum of all before
+ *   the first nine fields | their checksum
+ *   | since version 2: 2 | two more fields | checksum of all before
+ *   | since version 3: 3 | one more field | checksum of all before
  *
  * A later version adds its number, fields and checksum at the end. A reader takes the parts that it knows, so
  * the file can be read after a downgrade. */
@@ -22,13 +24,18 @@
 #include <unistd.h>
 
 enum {
-    VERSION = 2,
-    FIRST_FIELDS = offsetof(struct repair_record, damaged_map) / sizeof(uint64_t),
-    LATER_FIELDS = sizeof(struct repair_record) / sizeof(uint64_t) - FIRST_FIELDS,
-    VERSION_AT = FIRST_FIELDS + 1,
-    NUMBERS_COUNT = VERSION_AT + 1 + LATER_FIELDS + 1,
+    VERSION = 3,
+    FIELDS_COUNT = sizeof(struct repair_record) / sizeof(uint64_t),
+    NUMBERS_COUNT = FIELDS_COUNT + 2 * VERSION - 1,
     RECORD_TEXT_BYTES = 512,
     DAY_S = 24 * 60 * 60
+};
+
+/* How many fields each version has in all. */
+static const size_t FIELDS_OF[VERSION + 1] = {
+    [1] = offsetof(struct repair_record, damaged_map) / sizeof(uint64_t),
+    [2] = offsetof(struct repair_record, is_outdated) / sizeof(uint64_t),
+    [3] = FIELDS_COUNT,
 };
 
 static uint64_t checksum(const uint64_t *numbers, size_t count)
@@ -39,18 +46,24 @@ static uint64_t checksum(const uint64_t *numbers, size_t count)
 /* False: it is damaged. */
 static bool parse(char *text, struct repair_record *record)
 {
-    uint64_t numbers[NUMBERS_COUNT];
-    bool has_version = false;
+    uint64_t numbers[NUMBERS_COUNT], fields[FIELDS_COUNT] = {0};
+    size_t count = 0;
+    bool is_sound = true;
 
-    for (size_t i = 0; i < NUMBERS_COUNT; i++) {
-        has_version |= i == VERSION_AT && text[strspn(text, " \r\n")] != '\0';
-        numbers[i] = strtoull(text, &text, 10);
+    for (size_t version = 1; version <= VERSION && (version == 1 || text[strspn(text, " \r\n")] != '\0');
+         version++) {
+        if (version > 1) {
+            numbers[count++] = strtoull(text, &text, 10);
+        }
+        for (size_t i = FIELDS_OF[version - 1]; i < FIELDS_OF[version]; i++) {
+            numbers[count++] = fields[i] = strtoull(text, &text, 10);
+        }
+        numbers[count] = strtoull(text, &text, 10);
+        is_sound &= numbers[count] == checksum(numbers, count);
+        count++;
     }
-    memcpy(record, numbers, FIRST_FIELDS * sizeof *numbers);
-    record->damaged_map = numbers[VERSION_AT + 1];
-    record->forgetful_log = numbers[VERSION_AT + 2];
-    return numbers[FIRST_FIELDS] == checksum(numbers, FIRST_FIELDS) &&
-           (!has_version || numbers[NUMBERS_COUNT - 1] == checksum(numbers, NUMBERS_COUNT - 1));
+    memcpy(record, fields, sizeof fields);
+    return is_sound;
 }
 
 enum storage_status repair_record_read(const char *directory, struct repair_record *record,
@@ -79,11 +92,18 @@ enum storage_status repair_record_store(const char *directory, const struct repa
 {
     char text[RECORD_TEXT_BYTES];
     char *path = allocate_format("%s/" REPAIR_RECORD_FILE, directory);
-    uint64_t numbers[NUMBERS_COUNT] = {[VERSION_AT] = VERSION, record->damaged_map, record->forgetful_log};
+    uint64_t numbers[NUMBERS_COUNT], fields[FIELDS_COUNT];
 
-    memcpy(numbers, record, FIRST_FIELDS * sizeof *numbers);
-    numbers[FIRST_FIELDS] = checksum(numbers, FIRST_FIELDS);
-    numbers[NUMBERS_COUNT - 1] = checksum(numbers, NUMBERS_COUNT - 1);
+    memcpy(fields, record, sizeof fields);
+    for (size_t version = 1, count = 0; version <= VERSION; version++, count++) {
+        if (version > 1) {
+            numbers[count++] = version;
+        }
+        for (size_t i = FIELDS_OF[version - 1]; i < FIELDS_OF[version]; i++) {
+            numbers[count++] = fields[i];
+        }
+        numbers[count] = checksum(numbers, count);
+    }
     for (size_t i = 0, size = 0; i < NUMBERS_COUNT; i++) {
         size += (size_t)snprintf(text + size, sizeof text - size, "%" PRIu64 "\n", numbers[i]);
     }

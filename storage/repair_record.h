@@ -23,6 +23,8 @@ struct repair_record {
     /* Since version 2. */
     uint64_t damaged_map;   /* the generation of a map that must be checked before it is served; 0: none */
     uint64_t forgetful_log; /* tells the log that has lost writes from any other; 0: none */
+    /* Since version 3. */
+    uint64_t is_outdated; /* 1: damaged_map has given old values */
 };
 
 /* All zero, if there is no such file. The caller holds the directory's lock, here and below. */

@@ -37,7 +37,8 @@ struct sim_hits {
 /* See sim_restarts.h. */
 struct sim_restarts {
     uint64_t damaged_map, bad_map; /* as in REPAIRS */
-    struct sim_restart_failure {   /* that a process hands on to the next one */
+    bool is_outdated;
+    struct sim_restart_failure { /* that a process hands on to the next one */
         enum storage_part part;
         bool is_damage;
         struct suspicion suspicions[STORAGE_PART_LOG + 1];

@@ -14,7 +14,8 @@ static void note_map(void *context, enum map_note note)
     if (node->silent) {
         return;
     }
-    restarts->damaged_map = note == MAP_NOTE_DAMAGED ? node->map_generation : 0;
+    restarts->is_outdated = note == MAP_NOTE_OUTDATED;
+    restarts->damaged_map = note == MAP_NOTE_DAMAGED || restarts->is_outdated ? node->map_generation : 0;
     if (note == MAP_NOTE_DIFFERS && !sim_wrong_data_was_in_memory(node)) {
         sim_fail(node->sim, SIM_CORRECTNESS,
                  "node %" PRIu64 " gives up its data for good, before it has a verified copy", node->id);
@@ -79,7 +80,9 @@ void sim_restarts_fill_io(const struct sim_node *node, struct replica_io *io)
 void sim_restarts_fill_options(struct sim_node *node, struct replica_options *options)
 {
     const struct sim_restarts *restarts = &node->restarts;
-    options->has_damaged_map = restarts->damaged_map == log_store_map_generation(node->log);
+    if (restarts->damaged_map == log_store_map_generation(node->log)) {
+        options->map_note = restarts->is_outdated ? MAP_NOTE_OUTDATED : MAP_NOTE_DAMAGED;
+    }
     options->suspected_part = restarts->failure.is_damage ? STORAGE_PART_NONE : restarts->failure.part;
 }
 

@@ -81,7 +81,10 @@ bool repair_is_in_sight(const struct replica *replica)
 
 static void note_map(struct replica *replica, enum map_note note)
 {
-    if (replica->repair->noted != note && replica->options.self_repair) {
+    const enum map_note noted = replica->repair->noted;
+    const bool is_known = noted == note || (noted == MAP_NOTE_OUTDATED && note == MAP_NOTE_DAMAGED);
+
+    if (!is_known && replica->options.self_repair) {
         replica->repair->noted = note;
         replica->io.note_map(replica->io.context, note);
     }
@@ -329,7 +332,8 @@ static void follow_verdict(struct replica *replica)
         scrub_note_damage(replica, &scrub->map, SCRUB_RECORDS, "its data differs from that of a majority");
         note_map(replica, MAP_NOTE_DIFFERS);
     } else if (scrub->map.damage == SCRUB_WHOLE && can_repair(replica)) {
-        note_map(replica, MAP_NOTE_DAMAGED); /* at once: after a crash it would give old values again */
+        /* At once: after a crash it would give old values again. */
+        note_map(replica, replica->lacks_map ? MAP_NOTE_DAMAGED : MAP_NOTE_OUTDATED);
     }
     follow_unreadable(replica);
     if (!needs_copy(replica)) {
@@ -422,6 +426,7 @@ void repair_start(struct replica *replica, bool is_in_doubt)
     const char *met = "this node has met damage before it started";
 
     replica->repair->is_in_doubt = is_in_doubt;
+    replica->repair->noted = replica->options.map_note;
     if (raft_is_in_doubt(replica->raft)) {
         replica_log(replica, REPLICA_LOG_WARNING, "log-in-doubt", "last=%" PRIu64,
                     raft_last_index(replica->raft));
@@ -431,10 +436,14 @@ void repair_start(struct replica *replica, bool is_in_doubt)
         replica->repair->was_met = true;
         step_aside(replica);
         stop_applying(replica);
-    } else if (replica->options.has_damaged_map) {
-        replica->repair->noted = MAP_NOTE_DAMAGED;
+    } else if (replica->options.map_note != MAP_NOTE_USABLE) {
         scrub_check_map(replica, met, NULL);
         replica->scrub->suspects_old_data = true;
+        /* A damaged key would hide the wrong sum from this check. */
+        if (replica->options.map_note == MAP_NOTE_OUTDATED) {
+            scrub_note_damage(replica, &replica->scrub->map, SCRUB_WHOLE,
+                              "its data file gave old values before this node started");
+        }
         step_aside(replica);
     } else if (replica->options.suspected_part == STORAGE_PART_MAP) {
         scrub_check_map(replica, met, NULL);

@@ -86,7 +86,8 @@ struct large_requests {
 
 enum map_note {
     MAP_NOTE_USABLE,   /* it may have damaged keys, but it gives no wrong answer */
-    MAP_NOTE_DAMAGED,  /* it must be checked before it is served: see has_damaged_map */
+    MAP_NOTE_DAMAGED,  /* it must be checked before it is served */
+    MAP_NOTE_OUTDATED, /* it has given old values. It is served only if a whole pass finds no damage at all */
     MAP_NOTE_DIFFERS,  /* its digest is wrong, which no check would show. It must never be served */
     MAP_NOTE_REPLACED, /* by a verified copy: that was one repair */
 };
@@ -277,7 +278,7 @@ struct replica_options {
     uint64_t scrub_rate;
     uint64_t scrub_pause_ms;
     uint64_t self_repair;
-    bool has_damaged_map;             /* by MAP_NOTE_DAMAGED */
+    enum map_note map_note;           /* of an earlier run: usable, damaged or outdated */
     enum storage_part suspected_part; /* by RESTART_SUSPECTED: it is checked while the node serves */
     /* Stays the caller's; NULL: none. What is wrong with the node's own log. `log` is an empty stand-in then.
      * The caller gives up the damaged one when the cluster has given the node its new id. */

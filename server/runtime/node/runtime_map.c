@@ -141,7 +141,8 @@ static void note_map(void *context, enum map_note note)
     struct runtime *runtime = context;
     struct repair_record *repairs = &runtime->startup.repairs;
 
-    repairs->damaged_map = note == MAP_NOTE_DAMAGED ? live_generation(runtime) : 0;
+    repairs->is_outdated = note == MAP_NOTE_OUTDATED;
+    repairs->damaged_map = note == MAP_NOTE_DAMAGED || repairs->is_outdated ? live_generation(runtime) : 0;
     if (note == MAP_NOTE_DIFFERS) {
         repairs->bad_map = live_generation(runtime);
     } else if (note == MAP_NOTE_REPLACED) {
@@ -206,8 +207,10 @@ void runtime_offer_repairs(const struct runtime *runtime, struct replica_io *io,
     }
     options->has_old_files =
         startup->repairs.logs_given_up > 0 && repair_record_has_old_files(runtime->config->data);
-    options->has_damaged_map = startup_can_repair(runtime->config, startup) &&
-                               startup->repairs.damaged_map == live_generation(runtime);
+    if (startup_can_repair(runtime->config, startup) &&
+        startup->repairs.damaged_map == live_generation(runtime)) {
+        options->map_note = startup->repairs.is_outdated ? MAP_NOTE_OUTDATED : MAP_NOTE_DAMAGED;
+    }
     options->suspected_part =
         failure->cause == RESTART_SUSPECTED && !failure->is_of_start ? failure->part : STORAGE_PART_NONE;
 }

@@ -36,7 +36,8 @@ static enum storage_status read_text(const char *text, struct repair_record *rec
 
 static void store_as_text(const char *directory, char text[static 512])
 {
-    const struct repair_record record = {.bad_map = 1, .damaged_map = 2, .forgetful_log = 3};
+    const struct repair_record record = {
+        .bad_map = 1, .damaged_map = 2, .forgetful_log = 3, .is_outdated = 1};
     struct storage_error error = {{0}};
 
     assert_int_equal(chdir(directory), 0);
@@ -59,19 +60,27 @@ TEST_IN_DIRECTORY(an_altered_record_is_refused)
     }
 }
 
+static void keep_lines(char *text, int count)
+{
+    for (int i = 0; i < count; i++) {
+        text = strchr(text, '\n') + 1;
+    }
+    *text = '\0';
+}
+
 TEST_IN_DIRECTORY(records_of_an_earlier_and_of_a_later_version_are_read)
 {
     struct repair_record record;
-    char text[512], *end = text;
+    char text[512];
 
     store_as_text(*state, text);
-    memcpy(text + strlen(text), "3\n9\n77\n", sizeof "3\n9\n77\n");
+    memcpy(text + strlen(text), "4\n9\n77\n", sizeof "4\n9\n77\n");
     assert_int_equal(read_text(text, &record), STORAGE_OK);
-    assert_true(record.bad_map == 1 && record.damaged_map == 2 && record.forgetful_log == 3);
-    for (int lines = 0; lines < 10; lines++) { /* those of version 1 */
-        end = strchr(end, '\n') + 1;
-    }
-    *end = '\0';
+    assert_true(record.bad_map == 1 && record.forgetful_log == 3 && record.is_outdated == 1);
+    keep_lines(text, 14); /* of version 2 */
+    assert_int_equal(read_text(text, &record), STORAGE_OK);
+    assert_true(record.damaged_map == 2 && record.forgetful_log == 3 && record.is_outdated == 0);
+    keep_lines(text, 10); /* of version 1 */
     assert_int_equal(read_text(text, &record), STORAGE_OK);
     assert_true(record.bad_map == 1 && record.damaged_map == 0 && record.forgetful_log == 0);
 }

@@ -1,5 +1,6 @@
 /* test_disk_repair.c: a node whose data is damaged gets it again, while its clients stay connected. */
 #include "flipped_bits.h"
+#include "replica_state.h"
 #include "unit_test.h"
 
 #define VALUE "QQQQQQQQQQQQQQQQQQQQ"
@@ -92,4 +93,32 @@ TEST(a_node_waits_until_a_healthy_one_is_back)
     assert_true(cluster_start_node(cluster_node(cluster, node->id % 3 + 1)));
     assert_true(cluster_start_node(cluster_node(cluster, (node->id + 1) % 3 + 1)));
     end_repaired(node);
+}
+
+/* True: it goes back to serving, though no other node runs. */
+static bool serves_after_start(enum map_note note, bool has_damaged_key)
+{
+    struct cluster_node *node = create_node(false);
+    struct cluster *cluster = node->cluster;
+
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_crash(cluster_node(cluster, id));
+    }
+    if (has_damaged_key) {
+        flip(node, "map-1", 'Q', strlen(VALUE));
+    }
+    cluster->defaults.map_note = note;
+    assert_true(cluster_start_node(node));
+    cluster_run(cluster, 10000);
+    const bool serves = !node->replica->is_aside;
+
+    cluster_destroy(cluster);
+    return serves;
+}
+
+TEST(a_file_that_gave_old_values_is_served_only_if_all_of_it_is_sound)
+{
+    assert_true(serves_after_start(MAP_NOTE_DAMAGED, true));
+    assert_false(serves_after_start(MAP_NOTE_OUTDATED, true));
+    assert_true(serves_after_start(MAP_NOTE_OUTDATED, false));
 }
