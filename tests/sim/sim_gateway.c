@@ -253,9 +253,10 @@ static uint64_t count_answered(const struct sim_connection *connection)
 static void pass_replies(struct sim_connection *connection)
 {
     const struct argument output = gateway_client_output(connection->lane);
-    connection->passed_count += count_replies(connection, output);
+    const uint64_t count = count_replies(connection, output); /* a push ends no wait */
+    connection->passed_count += count;
+    connection->passed_us = count > 0 ? connection->sim->now_us : connection->passed_us;
     if (output.size > 0) {
-        connection->passed_us = connection->sim->now_us;
         sim_connection_reply(connection, output.bytes, output.size, connection->gateway->applied);
         gateway_client_sent(connection->lane, output.size);
     }

@@ -214,7 +214,8 @@ static inline bool lane_is_abandoned(const struct gateway_lane *lane)
 {
     const struct gateway *gateway = lane->gateway;
     return lane->given_up_wait_ms != 0 && !lane->puts_back &&
-           (!gateway->numbers.is_ready || lane->given_up_wait_ms <= gateway->unready_ms ||
+           (!gateway->numbers.is_ready || lane->was_held_up ||
+            lane->given_up_wait_ms <= gateway->unready_ms ||
             lane->given_up_wait_ms <= gateway->order.draining_ms ||
             (lane->was_quiet && lane->given_up_wait_ms <= gateway->silent_ms));
 }

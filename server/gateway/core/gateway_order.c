@@ -453,6 +453,18 @@ static bool let_unsubscribe_pass(struct gateway *gateway, uint64_t number_max)
     return has_passed;
 }
 
+/* Its client has given up behind a backlog. If its writes stayed in the line, the next clients would give up
+ * too, and the line would grow on a cluster that serves. */
+static bool maybe_abandon(struct gateway_lane *lane)
+{
+    if (!lane->was_quiet || lane->was_held_up) {
+        return false;
+    }
+    lane->was_held_up = true;
+    lane_mark_due(lane);
+    return true;
+}
+
 /* `number`: at which its backlog begins, or 0. */
 static void keep_or_leave(struct gateway_lane *lane, uint64_t number, struct ahead *ahead, bool is_resending)
 {
@@ -485,6 +497,8 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
             flight->left_ms = gateway->now_ms;
             has_released = true;
             send(lane);
+        } else if (flight->is_held && ahead.backlog_number <= lane->order.number) {
+            has_released |= maybe_abandon(lane);
         }
         const uint64_t backlog_number = backlog_find_place(lane);
         if (is_gone(lane) && backlog_number > lane->order.number) {

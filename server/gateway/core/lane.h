@@ -162,6 +162,7 @@ struct gateway_lane {
     bool has_left;              /* nothing more comes from the application */
     bool has_given_up;          /* ... because it has waited for a reply in vain */
     bool was_quiet;             /* ... and it had stopped sending before */
+    bool was_held_up;           /* ... and its flight has waited behind a backlog since */
     bool has_hung_up;           /* the node knows that it has left */
     bool has_told_of_giving_up; /* ... and that its writes must not begin */
     bool puts_back;             /* it has left, and `input` returns what was popped for it */

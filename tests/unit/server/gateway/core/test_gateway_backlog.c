@@ -220,6 +220,22 @@ SCENE(the_wait_for_a_backlog_counts_as_a_part_of_the_outage, with_defaults)
     scene_expect_soon(scene, "LLEN jobs", ":4000\r");
 }
 
+/* The node answers each ping, so there is no outage. */
+SCENE(a_write_that_is_given_up_behind_a_backlog_never_begins, with_defaults)
+{
+    const struct gateway_scene *scene = *state;
+    cluster_tell_leader(scene->cluster, "CLIENT PAUSE 600 WRITE", "+OK");
+    scene_send(scene_connect(scene, "INCR visits"), "APPEND k old");
+    cluster_run(scene->cluster, 250);
+    struct cluster_client *impatient = scene_connect(scene, "APPEND k ,given-up");
+    struct cluster_client *sender = scene_connect(scene, "APPEND k ,sent");
+    cluster_disconnect(sender);
+    cluster_run(scene->cluster, 100);
+    cluster_disconnect(impatient);
+    cluster_run(scene->cluster, 2000);
+    cluster_tell_leader(scene->cluster, "GET k", "$8\r\nold,sent");
+}
+
 SCENE(a_backlog_with_many_keys_holds_up_no_other_key, with_defaults)
 {
     const struct gateway_scene *scene = *state;
