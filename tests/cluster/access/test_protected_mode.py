@@ -113,7 +113,7 @@ def test_a_closed_cluster_opens_when_its_users_have_passwords():
             assert [node.command("PING").code for node in cluster.nodes] == ["DENIED"] * 3
             typed = re.search(r"## Protected mode\n.*?node1# kvcli -s \S+ ([^\n]*)", Path(REPOSITORY, "docs/security.md").read_text(), re.DOTALL)[1]
             assert administrator.command(*shlex.split(typed)) == "OK"
-            assert [node.command("PING").code for node in cluster.nodes] == ["NOAUTH"] * 3
+            wait_until(lambda: [node.command("PING").code for node in cluster.nodes] == ["NOAUTH"] * 3, 40, "the password at each node")
             for rules in (("app", "on", ">a-long-password", "~*", "&*", "+@all", "-@dangerous"), ("default", "off")):
                 assert administrator.command("ACL", "SETUSER", *rules) == "OK"
 

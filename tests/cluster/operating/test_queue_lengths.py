@@ -123,7 +123,7 @@ def test_a_node_starts_with_an_odd_name_and_warns():
     '["1=a:1", "2=[::1]:2"]', "1 = a:1, 2 = [::1]:2", "1=a:1 2=[::1]:2", "1=a:1; 2=[::1]:2;", "1='a:1'\n2='[::1]:2'\n",
 ])
 def test_so_are_lists_of_addresses(members):
-    result = run_kvd("--check-config", "--cluster", members, "--plain-listen", "[[::1]:3 @ b:3]")
+    result = run_kvd("--check-config", "--cluster", members, "--plain-listen", "[[::1]:3 @ b:3]", "--cluster-secret", "s" * 32)
     assert "cluster = 1=a:1,2=[::1]:2\n" in result.stdout and "plain-listen = [::1]:3@b:3\n" in result.stdout, result.stderr
 
 
