@@ -121,7 +121,7 @@ def test_warnings_look_like_warnings_while_all_is_well(browser: Browser, server:
     signs = browser.execute_script("""return [...document.querySelectorAll('#problems li')].map(item => [
         item.querySelector('svg').getAttribute('aria-label'), item.querySelector('use').getAttribute('href'), item.innerText])""")
     assert [sign[:2] for sign in signs] == [["Warning", "#mark-warning"]] * 2
-    assert all(re.match("Nodes 1, 2, 3: the (client|bus) port is open", text.strip()) for *_, text in signs)
+    assert all(re.match("Nodes 1, 2, 3: (the client port is open|requirepass has quotes)", text.strip()) for *_, text in signs)
 
 
 def test_texts_of_a_server_stay_texts(browser: Browser, server: MadeUpServer) -> None:
