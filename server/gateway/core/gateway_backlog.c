@@ -8,7 +8,7 @@
  * A lane has one flight at a time. So connections whose writes take turns need a round trip for each write,
  * and the backlog of a long outage would take minutes. Only its first flights keep the exact order. Later,
  * all lanes send the same slice of time together. Unless round trips are slow, it is shorter than any
- * library's timeout.
+ * library's timeout. The time in the line counts too: many short backlogs would take as long as a long one.
  */
 #include "gateway_internal.h"
 #include "minimum.h"
@@ -16,7 +16,8 @@
 enum {
     SLICE_MS = 200,
     EXACT_MS = 250,
-    EXACT_FLIGHTS = 16, /* after an outage, however long they take */
+    EXACT_FLIGHTS = 16, /* after an outage */
+    EXACT_MS_MAX = 2000,
     LOOK_MS = 10,
 };
 
@@ -109,22 +110,41 @@ void backlog_begin_flight(struct gateway_lane *lane)
     }
 }
 
-bool backlog_lets_gather(const struct gateway_lane *lane, size_t end, uint64_t next_number)
+/* Whether a write of the lane that has arrived then keeps its exact place. */
+static bool is_exact(const struct gateway_lane *lane, struct arrival arrival)
 {
     const struct gateway *gateway = lane->gateway;
     const struct lane_backlog *own = &lane->backlog;
-    const struct arrival first = input_arrival(lane, lane->flight.requests[0].size);
-    const struct arrival last = input_arrival(lane, end);
-    const bool is_exact =
-        own->flights_count == 0 || gateway->now_ms - own->first_flight_ms < EXACT_MS ||
-        (own->flights_count < EXACT_FLIGHTS && first.number <= gateway->order.outage_number);
+    return gateway->now_ms < max_u64(arrival.ms, gateway->unready_ms) + EXACT_MS_MAX &&
+           (own->flights_count == 0 || gateway->now_ms - own->first_flight_ms < EXACT_MS ||
+            (own->flights_count < EXACT_FLIGHTS && arrival.number <= gateway->order.outage_number));
+}
+
+static uint64_t slice_end_ms(const struct gateway_lane *lane, struct arrival arrival)
+{
     uint64_t slice_ms = SLICE_MS;
-    while (!is_exact && slice_ms < 2 * lane->order.trip_ms) { /* or the backlog would grow */
+    while (!is_exact(lane, arrival) && slice_ms < 2 * lane->order.trip_ms) { /* or the backlog would grow */
         slice_ms *= 2;
     }
+    return (arrival.ms / slice_ms + 1) * slice_ms;
+}
+
+bool backlog_lets_gather(const struct gateway_lane *lane, size_t end, uint64_t next_number)
+{
+    const struct arrival first = input_arrival(lane, lane->flight.requests[0].size);
+    const struct arrival last = input_arrival(lane, end);
     return last.number == first.number ||
-           (last.number <= last_ordered(lane) && last.ms / slice_ms == first.ms / slice_ms &&
-            (last.number <= next_number || !is_exact));
+           (last.number <= last_ordered(lane) && last.ms < slice_end_ms(lane, first) &&
+            (last.number <= next_number || !is_exact(lane, first)));
+}
+
+/* A lone backlog takes turns with no other, so its exact place costs no round trips. */
+uint64_t backlog_holds_from_ms(const struct gateway_lane *lane)
+{
+    const struct lanes *all = &lane->gateway->order.backlogged;
+    const struct arrival first = input_arrival(lane, (size_t)lane->flight.unanswered_bytes + 1);
+    return TAILQ_FIRST(all) == TAILQ_LAST(all, lanes) || is_exact(lane, first) ? 0
+                                                                               : slice_end_ms(lane, first);
 }
 
 void backlog_end_flight(struct gateway_lane *lane)

@@ -277,6 +277,8 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
 /* The number of the first request behind its flight, if later writes have to wait for the writes there. These
  * are then among the `backlog_writes`. Otherwise 0. */
 uint64_t backlog_find_place(struct gateway_lane *lane);
+/* If it has such a place: writes that have arrived before this time may pass it. */
+uint64_t backlog_holds_from_ms(const struct gateway_lane *lane);
 /* Before it gathers one. */
 void backlog_begin_flight(struct gateway_lane *lane);
 /* Whether a flight of its backlog may reach to `end` of its input. No other lane waits with a lower number

@@ -323,7 +323,14 @@ struct ahead {
     struct awaited first;
     struct footprint_sum *flights; /* NULL: there are none */
     uint64_t backlog_number;       /* at which the first backlog begins */
+    uint64_t backlog_ms;           /* what has arrived before may pass all backlogs */
 };
+
+static bool is_behind_backlog(const struct gateway_lane *lane, const struct ahead *ahead)
+{
+    return ahead->backlog_number <= lane->order.number &&
+           input_arrival(lane, lane->flight.unanswered_bytes).ms >= ahead->backlog_ms;
+}
 
 static bool has_to_wait(struct gateway_lane *lane, const struct ahead *ahead)
 {
@@ -337,7 +344,7 @@ static bool has_to_wait(struct gateway_lane *lane, const struct ahead *ahead)
            (footprint_writes(own) && first->by_writes < number) ||
            (footprint_may_publish(own) && first->by_messages < number) ||
            (ahead->flights != NULL && footprint_conflicts(own, ahead->flights)) ||
-           (ahead->backlog_number <= number &&
+           (is_behind_backlog(lane, ahead) &&
             footprint_follows_write(own, &lane->gateway->order.backlog_writes, ahead->backlog_number));
 }
 
@@ -470,6 +477,7 @@ static void keep_or_leave(struct gateway_lane *lane, uint64_t number, struct ahe
 {
     if (number != 0) {
         ahead->backlog_number = min_u64(ahead->backlog_number, number);
+        ahead->backlog_ms = min_u64(ahead->backlog_ms, backlog_holds_from_ms(lane));
         maybe_prolong_outage(lane->gateway, number);
     }
     if (number == 0 && is_gone(lane)) {
@@ -483,7 +491,8 @@ bool order_release(struct gateway *gateway, void (*send)(struct gateway_lane *la
 {
     struct gateway_order *all = &gateway->order;
     const bool is_resending = gateway->now_ms < all->resending_until_ms;
-    struct ahead ahead = {.first = find_awaited(gateway), .backlog_number = UINT64_MAX};
+    struct ahead ahead = {
+        .first = find_awaited(gateway), .backlog_number = UINT64_MAX, .backlog_ms = UINT64_MAX};
     struct gateway_lane *lane = TAILQ_FIRST(&all->line);
     bool has_released = false;
     for (struct gateway_lane *next; lane != NULL && flights_have_room(gateway); lane = next) {

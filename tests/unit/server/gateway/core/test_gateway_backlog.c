@@ -85,6 +85,18 @@ SCENE(a_write_behind_a_paused_one_holds_up_no_read, with_defaults)
     assert_string_equal(cluster_received(scene_connect(scene, "GET k")), "$-1\r\n");
 }
 
+/* The list k has rising numbers. Some have changed places, but none by a whole slice. */
+static void expect_order_of_slices(const struct gateway_scene *scene, int numbers_in_slice)
+{
+    char script[300];
+    (void)snprintf(script, sizeof script,
+                   "EVAL \"local most, far = 0, 0 for _, i in ipairs(redis.call('lrange', 'k', 0, -1)) do "
+                   "most = math.max(most, i) far = math.max(far, most - i) end "
+                   "return far > 0 and far < %d\" 0",
+                   numbers_in_slice);
+    cluster_tell_leader(scene->cluster, script, ":1");
+}
+
 /* Each round trip takes 10 ms. With one for each write, the backlog would need 30 s. */
 SCENE(a_long_backlog_leaves_in_slices, with_defaults)
 {
@@ -101,13 +113,29 @@ SCENE(a_long_backlog_leaves_in_slices, with_defaults)
     cluster_resume(scene->wire->node);
     set_disk_time(scene, 10);
     scene_expect_soon(scene, "LLEN k", ":3000\r");
-    char script[300];
-    (void)snprintf(script, sizeof script,
-                   "EVAL \"local most, far = 0, 0 for _, i in ipairs(redis.call('lrange', 'k', 0, -1)) do "
-                   "most = math.max(most, i) far = math.max(far, most - i) end "
-                   "return far > 0 and far < %d\" 0",
-                   SLICE_WRITES);
-    cluster_tell_leader(scene->cluster, script, ":1");
+    expect_order_of_slices(scene, SLICE_WRITES);
+}
+
+/* Each round trip takes 80 ms. With one for each connection, the line would need 7 s. */
+SCENE(many_short_backlogs_leave_in_slices, with_defaults)
+{
+    enum { CONNECTIONS = 90, APART_MS = 10, SLICE_CONNECTIONS = 200 / APART_MS };
+    const struct gateway_scene *scene = *state;
+    scene_begin_outage(scene);
+    for (int i = 0; i < CONNECTIONS; i++) {
+        struct cluster_client *client = cluster_connect_to_gateway(scene->gateway);
+        char line[32];
+        (void)snprintf(line, sizeof line, "RPUSH k %d", i);
+        for (int half = 0; half < 2; half++) {
+            cluster_send(client, line);
+            cluster_run(scene->cluster, APART_MS / 2);
+        }
+    }
+    cluster_resume(scene->wire->node);
+    set_disk_time(scene, 80);
+    cluster_run(scene->cluster, 4000);
+    cluster_tell_leader(scene->cluster, "LLEN k", ":180");
+    expect_order_of_slices(scene, SLICE_CONNECTIONS);
 }
 
 SCENE(a_write_that_leaves_in_pieces_is_not_overtaken, with_defaults)
