@@ -32,6 +32,8 @@
 
 #define LOG_TIME_MS_MAX (UINT64_C(1) << 48)
 
+enum { SAID_AGAIN_MS = 500 }; /* the leader tells its log time every second */
+
 /* For median_offset_ms(): the clock to prefer. */
 #define OWN_CLOCK     0
 #define EARLIER_CLOCK (-(INT64_C(1) << 60))
@@ -158,6 +160,19 @@ static void set_log_time(struct replica *replica, uint64_t log_time_ms)
     replica->clocks->knows_log_time = true;
 }
 
+/* A message that has waited for seconds, as in the socket of a frozen node, has a much earlier time too. But
+ * only a leader that really has that time says the same in its next message. */
+static bool is_said_again(struct replica *replica, uint64_t said_ms)
+{
+    struct clocks *clocks = replica->clocks;
+    const int64_t ahead_ms = (int64_t)(said_ms - replica->now_ms);
+    if (clocks->doubted_ms == 0 || llabs(ahead_ms - clocks->doubted_ahead_ms) >= SAID_AGAIN_MS) {
+        clocks->doubted_ms = replica->now_ms;
+        clocks->doubted_ahead_ms = ahead_ms;
+    }
+    return replica->now_ms - clocks->doubted_ms >= SAID_AGAIN_MS;
+}
+
 /* Follows the log time of the leader. Each message is late by its time on the way, so one that is later than
  * our own reckoning is nearer to the truth and replaces it. If no message is later for long, our clock is too
  * fast, and each message moves our reckoning back a little. That is more than clocks drift. A much earlier
@@ -171,7 +186,12 @@ void clocks_on_state(struct replica *replica, uint64_t node_id, const struct bus
         return;
     }
     const uint64_t own_ms = replica->now_ms + (uint64_t)clocks->log_time_ahead_ms;
-    if (!clocks->knows_log_time || said_ms > own_ms || own_ms - said_ms > CLOCK_DELAY_MS_MAX) {
+    const bool is_much_earlier = clocks->knows_log_time && said_ms + CLOCK_DELAY_MS_MAX < own_ms;
+    if (is_much_earlier && !is_said_again(replica, said_ms)) {
+        return;
+    }
+    clocks->doubted_ms = 0;
+    if (!clocks->knows_log_time || said_ms > own_ms || is_much_earlier) {
         set_log_time(replica, said_ms);
     } else if (said_ms < own_ms) {
         clocks->log_time_ahead_ms--;

@@ -22,6 +22,8 @@ struct clocks {
     uint64_t warned_ms; /* 0: never */
     bool knows_log_time;
     int64_t log_time_ahead_ms; /* log time less our monotonic clock */
+    uint64_t doubted_ms;       /* when the leader said a much earlier log time; 0: it has not */
+    int64_t doubted_ahead_ms;  /* ... and that time less our monotonic clock */
     uint64_t set_next_ms;      /* no new offset of the wall clock is proposed before this */
 };
 

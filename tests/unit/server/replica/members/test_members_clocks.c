@@ -149,6 +149,30 @@ TEST(test_a_new_leader_goes_on_with_log_time)
     cluster_destroy(cluster);
 }
 
+static void hear_log_time(struct cluster_node *node, uint64_t log_time_ms)
+{
+    clocks_on_state(node->replica, cluster_find_leader(node->cluster)->id,
+                    &(struct bus_state){.log_time_ms = log_time_ms});
+}
+
+/* The first messages have waited in its socket. Then comes a leader whose log time really is earlier. */
+TEST(test_log_time_goes_back_only_if_the_leader_says_so_twice)
+{
+    struct cluster *cluster = cluster_create_led(3, 5);
+    struct cluster_node *follower = cluster_follower(cluster, 0);
+    cluster_tell_leader(cluster, "SET k v", "+OK");
+    cluster_run(cluster, 1500);
+    const uint64_t told_ms = clocks_told_ms(follower->replica);
+    for (uint64_t waited_ms = 9000; waited_ms > CLOCK_DELAY_MS_MAX; waited_ms -= 1000) {
+        hear_log_time(follower, told_ms - waited_ms);
+        assert_int_equal(clocks_told_ms(follower->replica), told_ms);
+    }
+    follower->replica->clocks->log_time_ahead_ms += HOUR_MS;
+    cluster_run(cluster, 2500);
+    assert_in_range(clocks_told_ms(follower->replica), told_ms + 2400, told_ms + 2600);
+    cluster_destroy(cluster);
+}
+
 TEST(test_time_passes_while_all_are_stopped)
 {
     for (uint32_t nodes = 1; nodes <= 3; nodes += 2) {
