@@ -65,6 +65,7 @@
 #
 # PROFILED=1: gcc optimises kvd for the load of deploy/train, which it runs first. That is the default of V=package and
 #   of `make image`. PROFILED= turns it off; what was built with a profile keeps it until `make clean`.
+# LMDB=<folder>: links the LMDB that was built there, and not the system's (docs/building.md).
 # V=<variant>: release (default, in build/), debug (for gdb), asan, tsan, clang, coverage, fuzz, package, arm64 (each in build-<variant>/).
 
 # Otherwise make looks for a way to build each header, which takes most of its own time.
@@ -104,7 +105,7 @@ OPTIMISE_fuzz = -O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-re
 # Lines are enough for backtraces and sanitizers, and compile much faster. DEBUG=-g adds the variables.
 DEBUG := $(if $(UNIT_DEBUG)$(filter debug package,$(V)),-g,-g1)
 # Without -ffp-contract=off, a * b + c is rounded once on arm64 and twice on x86: members would differ.
-CFLAGS := -std=gnu11 -pipe -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread $(CPPFLAGS)
+CFLAGS := -std=gnu11 -pipe -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread $(if $(LMDB),-isystem $(LMDB)) $(CPPFLAGS)
 LDFLAGS = $(OPTIMISE_$(V)) -pthread
 # The server is optimised as a whole. Its objects also have plain code, so the other programs link quickly.
 # PLAIN_CODE= leaves that out, which is faster if only kvd and kvcli are built.
@@ -180,7 +181,7 @@ libraries = $(foreach f,$(1),$(B)/lib$(subst /,_,$(f)).a)
 link = $(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
 DETERMINISTIC := $(filter raft storage% server/common/% server/state/% server/replica/% server/gateway/base server/gateway/core,$(FOLDERS))
 SERVER_LIBRARIES := $(call libraries,$(filter raft storage% server%,$(FOLDERS)))
-STORAGE_LINK := -llmdb -llz4 -lsodium -lxxhash -lzstd
+STORAGE_LINK := -llz4 -lsodium -lxxhash -lzstd
 # Lua is linked statically, so that one of its functions can be replaced: server/state/scripts/lua/script_strings.h.
 NODE_LINK := -Wl,--wrap=luaS_newlstr -l:liblua5.1.a -lcrypto -lm $(STORAGE_LINK)
 SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl $(NODE_LINK)
@@ -216,6 +217,20 @@ $(B)/page.html: $(wildcard server/runtime/http/page/*)
 	@mkdir -p $(@D)
 	@server/runtime/http/page/join > $@.new && mv $@.new $@
 
+# kvd knows LMDB's insides, so LMDB is a part of each program. It becomes one object first, because only GNU ld reads the script.
+LMDB_SCRIPT := server/runtime/system/lmdb_code.ld
+LMDB_ARCHIVE := $(if $(LMDB),$(LMDB)/liblmdb.a,$(shell $(CC) -print-file-name=liblmdb.a 2>/dev/null))
+$(B)/objects/lmdb.o $(B)/static/lmdb.o: $(LMDB_SCRIPT) $(wildcard $(LMDB_ARCHIVE))
+	@mkdir -p $(@D)
+	$(call say,LD,$@)
+	@version=$$(echo MDB_VERSION_MAJOR MDB_VERSION_MINOR MDB_VERSION_PATCH | $(CC) $(CFLAGS) -include lmdb.h -E -P - | tail -n 1 | tr ' ' .); \
+	grep -qsF "LMDB $$version:" $(LMDB_ARCHIVE) || \
+		{ echo "$(LMDB_ARCHIVE) is missing, or is not LMDB $$version as lmdb.h is. docs/building.md says how to build LMDB." >&2; exit 1; }
+	$(Q)$(CC) -r -nostdlib -fno-lto -T $(LMDB_SCRIPT) -o $@ -Wl,--whole-archive $(LMDB_ARCHIVE) -Wl,--no-whole-archive
+$(call libraries,storage/lmdb): $(B)/objects/lmdb.o
+# This file checks the version.
+$(call objects,storage/lmdb/lmdb_insides.c): $(B)/objects/lmdb.o
+
 ifdef PROFILE
 PROFILED_SOURCES := $(shell find $(PROFILED_FOLDERS) -name '*.[ch]')
 $(patsubst %.c,$(B)/objects/%.o,$(filter %.c,$(PROFILED_SOURCES))): $(PROFILE)
@@ -238,12 +253,10 @@ $(B)/kvcli: $(B)/objects/client/main.o $(call libraries,$(SEES_client))
 	$(Q)$(link) $(CLIENT_LINK)
 
 # For the tarball (deploy/make-tarball). libbsd has arc4random, which libevent would take from glibc 2.36.
-static = -L$(STATIC_LIBRARIES)/usr/lib/$(shell $(CC) -print-multiarch) -Wl,-Bstatic $(filter-out -lm -lcjson,$(1)) -lbsd -lmd -Wl,-Bdynamic -lm \
-	$(if $(filter -llmdb,$(1)),-T $(LMDB_SCRIPT))
-LMDB_SCRIPT := server/runtime/system/lmdb_code.ld
-.PHONY: static-programs $(B)/static/kvd $(B)/static/kvcli # the libraries may be newer
+static = -L$(STATIC_LIBRARIES)/usr/lib/$(shell $(CC) -print-multiarch) -Wl,-Bstatic $(filter-out -lm -lcjson,$(1)) -lbsd -lmd -Wl,-Bdynamic -lm
+.PHONY: static-programs $(B)/static/kvd $(B)/static/kvcli $(B)/static/lmdb.o # the libraries may be newer
 static-programs: $(B)/static/kvd $(B)/static/kvcli
-$(B)/static/kvd: $(B)/objects/server/main.o $(SERVER_LIBRARIES)
+$(B)/static/kvd: $(B)/objects/server/main.o $(B)/static/lmdb.o $(SERVER_LIBRARIES)
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(link) $(call static,$(SERVER_LINK))
@@ -251,10 +264,6 @@ $(B)/static/kvcli: $(B)/objects/client/main.o $(call libraries,$(SEES_client))
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(link) $(STATIC_LIBRARIES)/cjson/cJSON.c $(call static,$(CLIENT_LINK) -ltinfo)
-$(B)/static/test_lmdb_code: $(B)/objects/tests/unit/server/runtime/system/test_lmdb_code.o $(B)/objects/tests/unit/unit_test.o $(call libraries,server/runtime/system) $(LMDB_SCRIPT)
-	@mkdir -p $(@D)
-	$(call say,LD,$@)
-	$(Q)$(link) -lcmocka $(call static,-llmdb -lxxhash)
 
 # A server that pretends to be the next release, for tests of upgrades (server/replica/members/versions.c).
 PRETEND := '-DKVD_TEST_RULES_VERSION=(COMMAND_RULES_VERSION + 1)' '-DKVD_TEST_BUS_VERSION=(BUS_PROTOCOL_VERSION + 1)' \
@@ -387,6 +396,7 @@ $(UNIT_TESTS): $(B)/objects/tests/unit/sanitizer_pages.o $(B)/libhelpers.a $(cal
 	$(if $(realpath $(@D)),,@mkdir -p $(@D))
 	$(call say,LD,$@)
 	$(Q)$(link) $(GOLD) $(STRIP) -Wl,--as-needed -lcmocka $(CLIENT_LINK) $(SERVER_LINK)
+$(B)/tests/test_shutdown: LDFLAGS += -Wl,--wrap=mdb_env_close
 
 unit-programs: $(UNIT_TESTS)
 unit-objects: $(call objects,$(UNIT_SOURCES))
@@ -457,7 +467,8 @@ mutants: sim
 $(B)/bench/%: $(B)/objects/tests/bench/%.o $(call libraries,$(SEES_tests/bench))
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
-	$(Q)$(link) -Wl,--as-needed -levent_core -llmdb -lm
+	$(Q)$(link) -Wl,--as-needed -levent_core -lm
+$(B)/bench/floor: $(B)/objects/lmdb.o
 
 $(B)/bench/long_sync.so: tests/bench/preload/long_sync.c
 $(B)/report/jumping_clock.so: tests/report/preload/jumping_clock.c

@@ -41,13 +41,14 @@ FROM --platform=${PLATFORM} ${BASE_IMAGE}
 ARG EXTRA_PACKAGES=
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libcjson1 libedit2 libevent-core-2.1-7 libevent-extra-2.1-7 \
-        libevent-openssl-2.1-7 libevent-pthreads-2.1-7 liblmdb0 liblz4-1 libsodium23 libssl3 libxxhash0 libzstd1 \
+        libevent-openssl-2.1-7 libevent-pthreads-2.1-7 liblz4-1 libsodium23 libssl3 libxxhash0 libzstd1 \
         ca-certificates rclone telnet ${EXTRA_PACKAGES} \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old \
     && groupadd --gid 7000 kvd \
     && useradd --uid 7000 --gid 7000 --home-dir /var/lib/kvd --no-create-home --shell /usr/sbin/nologin kvd \
     && install -d -o kvd -g kvd -m 0750 /var/lib/kvd
 COPY --from=build /src/build/kvd /src/build/kvcli /usr/local/bin/
+COPY --from=build /usr/share/doc/liblmdb-dev/copyright /usr/local/share/doc/kvd/liblmdb-dev.copyright
 ENV KVD_DATA=/var/lib/kvd KVD_LISTEN=0.0.0.0:7000 KVD_DEV_BIND=0.0.0.0 TMPDIR=/tmp
 USER 7000:7000
 WORKDIR /var/lib/kvd

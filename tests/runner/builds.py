@@ -34,7 +34,7 @@ SIMULATOR = make("simulator", "release", "build/kvsim")
 # Scripts that call make, or copy its objects, wait for this one. Then they find nothing half built.
 TOOLS = make("tools of tests", "release", "all", "bench-programs", *("build/" + name for name in (
     "kvsim", "kvd-newer", "kvd-crashing", "kvd-small-nodes", "kvd-notes", "kvcli-notes", "kvcli-hasty",
-    "applications/hiredis", "report/jumping_clock.so", "tests/test_storage_map_scrub", "static/test_lmdb_code")))
+    "applications/hiredis", "report/jumping_clock.so", "tests/test_storage_map_scrub")))
 NEWER_REDIS = Job("newer Redis", ["make", "build/redis/redis-server"], judge=of_build)
 LAST_RELEASE = Job("last release", [PYTHON, "-B", "tests/cluster/harness/earlier.py"], [HUGE_PAGES], of_build, FAST_COMPILER,
                    is_background=True, expected_load=PROCESSORS)

@@ -112,8 +112,7 @@ def lint() -> list[Job]:
 
 
 def scripts() -> list[Job]:
-    arguments = {"check_raft_symbols.sh": ["build/libraft.a"], "check_no_fork.sh": ["build/kvd"],
-                 "check_linked_lmdb.sh": ["build/static/test_lmdb_code"]}
+    arguments = {"check_raft_symbols.sh": ["build/libraft.a"], "check_no_fork.sh": ["build/kvd"]}
     paths = sorted([*Path("tests", "unit").glob("*.sh"), *Path("tests").glob("check-*")])
     return [Job(path.name, [*([] if os.access(path, os.X_OK) else ["sh"]), str(path), *arguments.get(path.name, [])], [TOOLS])
             for path in paths if path.name not in ("check-lint", *STRUCTURE_CHECKS)]

@@ -5,7 +5,7 @@
 #   tests/unit/check_no_fork.sh PROGRAM      e.g. build/kvd; its libraries lie beside it
 set -eu
 build=$(dirname "$1")
-if ! nm -D --undefined-only "$1" | grep -q ' mdb_env_open'; then
+if ! nm --defined-only "$1" | grep -q ' mdb_env_open'; then
     echo "$1 opens no environment: is it the server?"
     exit 1
 fi

@@ -1,11 +1,10 @@
-/* lmdb_code.ld: where liblmdb.a is linked in, its code stays together between two symbols (lmdb_code.c).
- * It is chosen by the flag, because LMDB has code in sections with names of its own, such as text_env. */
+/* lmdb_code.ld: makes one object of liblmdb.a, with all its code between two symbols (lmdb_code.c).
+ * The code is chosen by its flag, because LMDB has sections with names of its own, such as text_env. */
 SECTIONS
 {
     .text.lmdb : {
         lmdb_code_begin = .;
-        INPUT_SECTION_FLAGS (SHF_EXECINSTR) *liblmdb.a:*(*)
+        INPUT_SECTION_FLAGS (SHF_EXECINSTR) *(*)
         lmdb_code_end = .;
     }
 }
-INSERT AFTER .text;

@@ -3,7 +3,6 @@
 #include "temp_directory.h"
 #include "unit_test.h"
 
-#include <dlfcn.h>
 #include <lmdb.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -30,12 +29,12 @@ int fdatasync(int file)
 /* If not 0, the node gets this signal whenever it closes a file of LMDB, as it does at its very end. */
 static int late_signal;
 
-/* In the place of LMDB's. */
-void mdb_env_close(MDB_env *env)
-{
-    void (*close_env)(MDB_env *) = NULL;
+/* The linker puts the second in the place of LMDB's. */
+void close_env(MDB_env *env) __asm__("__real_mdb_env_close");
+void signal_and_close_env(MDB_env *env) __asm__("__wrap_mdb_env_close");
 
-    *(void **)&close_env = dlsym(RTLD_NEXT, "mdb_env_close");
+void signal_and_close_env(MDB_env *env)
+{
     if (late_signal != 0) {
         (void)kill(getpid(), late_signal);
     }

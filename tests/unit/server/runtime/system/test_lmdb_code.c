@@ -1,4 +1,4 @@
-/* test_lmdb_code.c: whose code has crashed. check_linked_lmdb.sh runs this too, linked as the tarball is. */
+/* test_lmdb_code.c: whose code has crashed. */
 #include "lmdb_code.h"
 #include "unit_test.h"
 
