@@ -9,7 +9,10 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* MDB_db: a table's record in the table of tables. */
+/* MDB_db: a table's record in the table of tables.
+ *
+ * With MDB_DUPSORT, LMDB 0.9.36 adds the trees of the keys' values to `branch_pages` and `leaf_pages`, and
+ * earlier versions do not. If both have written a file, these two may be anything, and can wrap. */
 struct table_record {
     uint32_t page_bytes; /* only in that of the free pages */
     uint16_t flags, levels;

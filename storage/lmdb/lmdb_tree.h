@@ -31,7 +31,7 @@ struct lmdb_tree {
     bool has_integer_keys;
     uint64_t records_count;
     const uint32_t *owners; /* for each page of the file: its use, or its number among all leaves */
-    uint32_t first_leaf, leaves_count;
+    uint32_t first_leaf, leaves_count, branches_count;
 };
 
 /* NULL: it is beyond the file. */

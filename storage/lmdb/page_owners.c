@@ -48,7 +48,7 @@ struct page_owners {
     struct lmdb_tree empty; /* what all trees have in common */
     uint32_t *pages;        /* see struct lmdb_tree */
     uint32_t next_leaf;
-    uint64_t branches_count;
+    uint32_t branches_count;
     struct owned_table *tables; /* in the order of their names, and so of their leaves */
     uint32_t tables_count, tables_capacity;
     struct low_branch *low_branches; /* after the walk: in the order of their pages */
@@ -304,6 +304,13 @@ static bool claim_below(struct page_owners *owners, const struct lmdb_tree *tree
     return is_sound;
 }
 
+/* The counts of a table with MDB_DUPSORT say nothing: see struct table_record. */
+static bool has_counted_pages(const struct table_record *table, const struct lmdb_tree *tree)
+{
+    return (table->flags & MDB_DUPSORT) != 0 ||
+           (tree->leaves_count == table->leaf_pages && tree->branches_count == table->branch_pages);
+}
+
 static bool claim_tree(struct page_owners *owners, const struct table_record *table, struct lmdb_tree *tree)
 {
     *tree = owners->empty;
@@ -318,8 +325,8 @@ static bool claim_tree(struct page_owners *owners, const struct table_record *ta
                                                    claim_below(owners, tree, table->root, table->levels);
 
     tree->leaves_count = owners->next_leaf - tree->first_leaf;
-    return is_sound && (table->levels == 0) == (table->records == 0) &&
-           tree->leaves_count == table->leaf_pages && owners->branches_count == table->branch_pages &&
+    tree->branches_count = owners->branches_count;
+    return is_sound && (table->levels == 0) == (table->records == 0) && has_counted_pages(table, tree) &&
            table->large_value_pages < tree->pages_count;
 }
 

@@ -236,8 +236,6 @@ static int measure_part(struct map_store_part *part, MDB_txn *reader)
         result = mdb_stat(reader, tables[i], &statistics[i]);
     }
     part->data_branches = statistics[0].ms_branch_pages;
-    part->scan_branches = statistics[1].ms_branch_pages;
-    part->expiry_branches = statistics[2].ms_branch_pages;
     part->keys = statistics[0].ms_entries;
     part->data_leaves = statistics[0].ms_leaf_pages;
     part->scan_leaves = statistics[1].ms_leaf_pages;
@@ -254,6 +252,13 @@ static int map_store_measure(struct map_store *store)
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
         struct map_store_part *part = &store->parts[i];
         result = measure_part(part, store->reading.transaction);
+        /* LMDB's page counts of `scan` and `expiry` are wrong if several versions have written the file
+         * (lmdb_layout.h). A partial copy has no trees yet, but only this version has written it. */
+        if (!map_structure_is_partial(store)) {
+            part->scan_leaves = store->reading.scan[i].leaves_count;
+        }
+        part->scan_branches = store->reading.scan[i].branches_count;
+        part->expiry_branches = store->reading.expiry[i].branches_count;
         part->expiring_count -= store->reading.outdated[i].records_count;
         counted += part->data_leaves + part->data_branches + part->large_value_pages + part->scan_leaves +
                    part->scan_branches;

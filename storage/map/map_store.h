@@ -126,7 +126,7 @@ struct map_store {
     MDB_dbi meta;
     struct map_store_part parts[MAP_DATABASES];
     struct node_store nodes;
-    /* Of `expiry` and `outdated` in all parts. LMDB does not count the pages of the trees of duplicates, so
+    /* Of `expiry` and `outdated` in all parts. The pages of the trees of duplicates are not counted, so
      * these are the used pages that `data`, `scan` and `nodes` do not have. */
     uint64_t expiry_pages_max;
     struct map_store_reading reading;

@@ -142,6 +142,80 @@ TEST_IN_DIRECTORY(the_guard_refuses_each_flipped_bit_that_a_whole_walk_refuses)
     map_close(map);
 }
 
+static void add_to_page_counts(const struct map *map, const char *name, uint64_t more)
+{
+    const uint8_t *file = map->store->reading.data[0].file;
+    char *path = temp_directory_join(map->store->directory, "data.mdb");
+    const int descriptor = open(path, O_WRONLY | O_CLOEXEC);
+    MDB_val key = {strlen(name), (void *)(uintptr_t)name}, value;
+    struct table_record table;
+
+    assert_int_equal(mdb_get(map->store->reading.transaction, map->store->tables, &key, &value), 0);
+    memcpy(&table, value.mv_data, sizeof table);
+    table.branch_pages += more;
+    table.leaf_pages += more;
+    assert_int_equal(pwrite(descriptor, &table, sizeof table, (const uint8_t *)value.mv_data - file),
+                     sizeof table);
+    (void)close(descriptor);
+    free(path);
+}
+
+/* For a checkpoint that deletes half of the keys, and adds as many. */
+static uint64_t replace_half(struct map *map)
+{
+    for (uint64_t i = 0; i < KEYS; i += 2) {
+        assert_true(testing_delete(map, name_key(i)));
+        testing_put_text(map, name_key(KEYS + i), "new", 5000);
+    }
+    struct map_checkpoint *checkpoint = map_freeze(map);
+    const uint64_t pages = map_store_need(map->store, checkpoint->tables, checkpoint->rows).pages;
+    struct storage_error error;
+
+    assert_int_equal(map_checkpoint_write(checkpoint, &error), STORAGE_OK);
+    return pages;
+}
+
+/* LMDB 0.9.36 leaves counts that are too high. After an earlier version it may also take them below zero. */
+TEST_IN_DIRECTORY(the_page_counts_of_tables_with_duplicates_decide_nothing)
+{
+    static const int64_t MORE[] = {0, 150, -1, -1000};
+    uint64_t first_need = 0;
+
+    for (size_t i = 0; i < sizeof MORE / sizeof MORE[0]; i++) {
+        char *path = temp_directory_join(*state, name_key(i) + NAME_BYTES - 3);
+        struct map *map = testing_open_map(path, TESTING_MAP_BYTES);
+
+        for (uint64_t key = 0; key < KEYS; key++) {
+            testing_put_text(map, name_key(key), "old", 1000 + key % 2 * key);
+        }
+        testing_checkpoint(map);
+        add_to_page_counts(map, "scan", (uint64_t)MORE[i]);
+        add_to_page_counts(map, "expiry", (uint64_t)MORE[i]);
+        map_close(map);
+        map = testing_open_map(path, TESTING_MAP_BYTES);
+        const uint64_t need = replace_half(map);
+
+        first_need = i == 0 ? need : first_need;
+        assert_int_equal(need, first_need);
+        map_close(map);
+        map = testing_open_map(path, TESTING_MAP_BYTES);
+        testing_assert_text(map, name_key(KEYS), "new");
+        testing_assert_counts(map);
+        map_close(map);
+        free(path);
+    }
+}
+
+TEST_IN_DIRECTORY(those_of_other_tables_must_be_right)
+{
+    struct map *map = open_deep_map(*state);
+    struct page_owners *owners = NULL;
+
+    add_to_page_counts(map, "data", 1);
+    assert_int_equal(page_owners_find(map->store->environment, NULL, &owners), MDB_CORRUPTED);
+    map_close(map);
+}
+
 /* The branch above this key names a wrong second leaf. */
 static void assert_refused_after_damage(struct map *map, uint64_t number)
 {
