@@ -8,7 +8,6 @@
 
 #include "allocate.h"
 #include "data_directory_internal.h"
-#include "lmdb_insides.h"
 #include "log_store.h"
 #include "map.h"
 #include "storage_error.h"
@@ -205,10 +204,7 @@ enum storage_status data_directory_open(const char *path, struct data_directory 
     opened->lock = -1;
     opened->path = allocate_format("%s", path);
     opened->log_path = allocate_format("%s/log", path);
-    enum storage_status status = lmdb_insides_check_format(error);
-    if (status == STORAGE_OK) {
-        status = storage_create_directory(path, error);
-    }
+    enum storage_status status = storage_create_directory(path, error);
     if (status == STORAGE_OK) {
         status = data_directory_check_filesystem(path, error);
     }

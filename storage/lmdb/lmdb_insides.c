@@ -4,43 +4,15 @@
 #include "lmdb_environment.h"
 #include "storage_bytes.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum release {
-    RELEASE_THAT_LEAKS, /* 0.9.24 */
-    RELEASE_KNOWN,
-    RELEASE_WITH_OUR_FORMAT,
-    RELEASE_WITH_OTHER_FORMAT,
-};
-
-static enum release find_release(void)
-{
-    enum { PATCH_THAT_LEAKS = 24, PATCH_KNOWN_MAX = 35, PATCH_OF_DEVELOPMENT = 70 };
-    int major = 0, minor = 0, patch = 0;
-    (void)mdb_version(&major, &minor, &patch);
-    return major != 0 || minor != 9 || patch >= PATCH_OF_DEVELOPMENT ? RELEASE_WITH_OTHER_FORMAT
-           : patch == PATCH_THAT_LEAKS                               ? RELEASE_THAT_LEAKS
-           : patch > PATCH_THAT_LEAKS && patch <= PATCH_KNOWN_MAX    ? RELEASE_KNOWN
-                                                                     : RELEASE_WITH_OUR_FORMAT;
-}
-
-enum storage_status lmdb_insides_check_format(struct storage_error *error)
-{
-    int major = 0, minor = 0, patch = 0;
-    (void)mdb_version(&major, &minor, &patch);
-    return find_release() != RELEASE_WITH_OTHER_FORMAT
-               ? STORAGE_OK
-               : storage_fail(error, STORAGE_INCOMPATIBLE,
-                              "this machine has LMDB %d.%d.%d, which has another file format. kvd needs LMDB "
-                              "0.9, before 0.9.70. No file was changed",
-                              major, minor, patch);
-}
-
-bool lmdb_insides_are_known(void)
-{
-    return find_release() <= RELEASE_KNOWN;
-}
+/* Before you add a version, compare the structs below with its mdb.c, and run the storage tests with it. */
+#if MDB_VERSION_FULL < MDB_VERINT(0, 9, 24) || MDB_VERSION_FULL > MDB_VERINT(0, 9, 36)
+#error                                                                                                       \
+    "kvd needs LMDB 0.9.24 to 0.9.36, and this lmdb.h is of another version. docs/building.md says how to build one."
+#endif
 
 /* No function leads to the list, so this knows where it is. Without the list LMDB takes those pages for
  * unchanged ones, and would copy one that it changes again. */
@@ -48,12 +20,12 @@ void lmdb_insides_end_transaction(MDB_txn *transaction)
 {
     enum { ID = 3, ENVIRONMENT = 4, LIST = 8 }; /* words of the transaction */
     void *words[LIST + 1];
-    if (find_release() != RELEASE_THAT_LEAKS) {
+    if (MDB_VERSION_FULL != MDB_VERINT(0, 9, 24)) {
         return;
     }
     memcpy((void *)words, transaction, sizeof words);
-    if ((uintptr_t)words[ID] == mdb_txn_id(transaction) && words[ENVIRONMENT] == mdb_txn_env(transaction) &&
-        words[LIST] != NULL) {
+    assert((uintptr_t)words[ID] == mdb_txn_id(transaction) && words[ENVIRONMENT] == mdb_txn_env(transaction));
+    if (words[LIST] != NULL) {
         free((size_t *)words[LIST] - 1); /* its capacity comes first */
         ((void **)transaction)[LIST] = NULL;
     }
@@ -62,26 +34,20 @@ void lmdb_insides_end_transaction(MDB_txn *transaction)
 /* MDB_env. */
 struct environment_insides {
     int numbers[11];
-    const char *path;
-    const void *others[7];
+    const void *pointers[8];
     size_t map_bytes, file_bytes, pages_max;
 };
 
 /* mdb_env_set_mapsize() would map the file anew, under its readers. */
-bool lmdb_insides_limit_file(MDB_env *environment, uint64_t bytes)
+void lmdb_insides_limit_file(MDB_env *environment, uint64_t bytes)
 {
     struct environment_insides *insides = (struct environment_insides *)environment;
     const size_t page_bytes = lmdb_environment_page_bytes(environment);
-    const char *path = NULL;
-    MDB_envinfo information;
+    MDB_envinfo information = {0};
 
-    if (!lmdb_insides_are_known() || mdb_env_get_path(environment, &path) != 0 || insides->path != path ||
-        mdb_env_info(environment, &information) != 0 || insides->map_bytes != information.me_mapsize ||
-        (bytes != 0 && insides->pages_max != insides->map_bytes / page_bytes)) {
-        return false;
-    }
+    (void)mdb_env_info(environment, &information);
+    assert(insides->map_bytes == information.me_mapsize);
     insides->pages_max = (bytes != 0 && bytes < insides->map_bytes ? bytes : insides->map_bytes) / page_bytes;
-    return true;
 }
 
 /* MDB_cursor. */
@@ -101,10 +67,7 @@ struct lmdb_way lmdb_insides_get_way(MDB_cursor *cursor, bool of_values)
 {
     const struct cursor_insides *insides = (const struct cursor_insides *)cursor;
 
-    if (!lmdb_insides_are_known() || insides->transaction != mdb_cursor_txn(cursor) ||
-        insides->table != mdb_cursor_dbi(cursor)) {
-        return (struct lmdb_way){0};
-    }
+    assert(insides->transaction == mdb_cursor_txn(cursor) && insides->table == mdb_cursor_dbi(cursor));
     insides = of_values ? insides->values : insides;
     return insides == NULL ? (struct lmdb_way){0}
                            : (struct lmdb_way){insides->levels, insides->pages, insides->records};
@@ -153,7 +116,7 @@ bool lmdb_insides_free_spare_pages(MDB_env *environment, MDB_dbi table)
     struct large_head *heads[SPARE_PAGES_AT_ONCE];
     size_t count = 0;
     MDB_txn *transaction = NULL;
-    if (!lmdb_insides_are_known() || mdb_txn_begin(environment, NULL, 0, &transaction) != 0) {
+    if (mdb_txn_begin(environment, NULL, 0, &transaction) != 0) {
         return false;
     }
     while (count < SPARE_PAGES_AT_ONCE &&

@@ -304,16 +304,19 @@ enum storage_status space_reserve_begin_trial(struct space_reserve *reserve, con
     const uint64_t left = account.list_bytes + SPACE_SMALL_PAGES * account.page_bytes;
 
     reserve->has_ample_room = false;
-    reserve->is_on_trial =
-        lmdb_insides_limit_file(reserve->environment, end_for(&account, room > left ? room - left : 0));
-    return reserve->is_on_trial ? STORAGE_OK : STORAGE_FULL;
+    reserve->is_on_trial = true;
+    lmdb_insides_limit_file(reserve->environment, end_for(&account, room > left ? room - left : 0));
+    return STORAGE_OK;
 }
 
 bool space_reserve_end_trial(struct space_reserve *reserve)
 {
     const bool was_begun = reserve->is_on_trial;
     reserve->is_on_trial = false;
-    return was_begun && lmdb_insides_limit_file(reserve->environment, 0);
+    if (was_begun) {
+        lmdb_insides_limit_file(reserve->environment, 0);
+    }
+    return was_begun;
 }
 
 void space_reserve_get(const struct space_reserve *reserve, struct storage_space *space)

@@ -2,7 +2,6 @@
 #include "map_structure.h"
 
 #include "allocate.h"
-#include "lmdb_insides.h"
 #include "storage_bytes.h"
 #include "storage_record.h"
 
@@ -199,7 +198,7 @@ int map_structure_check(struct map_store *store)
     return find_owners(store, true);
 }
 
-/* All branches are checked where the guards cannot help: before a drop, or with an untried LMDB. */
+/* Before a drop all branches are checked, because the guards cannot help there. */
 int map_structure_prepare(struct map_store *store, const struct write_buffer *const *tables)
 {
     bool drops = false;
@@ -207,7 +206,7 @@ int map_structure_prepare(struct map_store *store, const struct write_buffer *co
     for (unsigned i = 0; i < MAP_DATABASES; i++) {
         drops = drops || (tables[i] != NULL && tables[i]->cleared);
     }
-    return find_owners(store, drops || !lmdb_insides_are_known());
+    return find_owners(store, drops);
 }
 
 int map_structure_follow(struct map_store *store)
