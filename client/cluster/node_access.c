@@ -5,6 +5,7 @@
 #include "request.h"
 #include "server_error.h"
 #include "text.h"
+#include "typed_text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -91,6 +92,11 @@ static enum node_connection_result log_in(const struct node_access *access,
     struct answer answer = {0};
     const enum node_connection_result result =
         request_ask(connection, words, access->user != NULL ? 3 : 2, &answer, deadline);
+    if (answer_has_code(&answer, "WRONGPASS") && typed_text_has_outer_blank(access->password)) {
+        char *longer = allocate_format("%s " TYPED_TEXT_BLANK_IN_PASSWORD, answer.text);
+        answer_deinit(&answer);
+        answer = (struct answer){.type = ANSWER_ERROR, .text = longer, .size = strlen(longer)};
+    }
     return result == NODE_CONNECTION_OK ? access_judge(connection, &answer, denial) : result;
 }
 

@@ -5,7 +5,6 @@
 #include "input_files.h"
 #include "redis_users.h"
 #include "text.h"
-#include "typed_text.h"
 
 #include <glob.h>
 #include <libgen.h>
@@ -104,11 +103,6 @@ static void check_file(struct findings *findings, struct wire *kvd, const char *
             check_included(findings, kvd, path, words[1], depth);
         } else if (count > 1 && strcasecmp(words[0], "user") == 0) {
             check_user(findings, kvd, words, count);
-        } else if (count > 1 && strcasecmp(words[0], "maxmemory") == 0 &&
-                   typed_text_has_short_unit(words[1])) {
-            findings_add(findings, DIFFERS, "a unit that counts in thousands in Redis, and in 1,024s in kvd",
-                         "Write kb, mb or gb, which mean the same in both, or the bytes.", "maxmemory %s",
-                         words[1]);
         } else if (count > 1) {
             check_setting(findings, kvd, words[0], words[1]);
         }

@@ -61,6 +61,17 @@ def test_password_from_everywhere(server, tmp_path):
     assert result.returncode == OK and "other users of this machine" in result.stderr
 
 
+@pytest.mark.parametrize("text, has_blank", [(PASSWORD + " \n", True), (PASSWORD + "\t\r\n", True), (PASSWORD + "\u00a0", True), (" " + PASSWORD, True),
+                                             ("wrong one\r\n", False)])
+def test_wrongpass_names_a_blank_at_an_end(server, tmp_path, text, has_blank):
+    file = tmp_path / "password"
+    file.write_bytes(text.encode())
+    for words in (("get", "k"), ("status",)):
+        result = run("-p", server.client_port, "--passfile", file, *words)
+        said = result.stdout + result.stderr
+        assert "WRONGPASS" in said and ("ends with a blank" in said) == has_blank, result
+
+
 def test_password_is_not_seen_for_long(server):
     """It is gone from the list of processes when kvcli works."""
     command = [KVCLI, "-p", str(server.client_port), "--no-auth-warning", "--pass=" + PASSWORD]

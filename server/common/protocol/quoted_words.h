@@ -21,7 +21,7 @@ struct quoted_words {
 enum quoted_words_result {
     QUOTED_WORDS_WORD, /* it ends at `to`, and began where `to` was before */
     QUOTED_WORDS_END,
-    QUOTED_WORDS_UNBALANCED, /* a quote does not end, or something follows its end */
+    QUOTED_WORDS_UNBALANCED, /* a quote does not end, or something follows its end: `at` stands on that */
 };
 
 enum quoted_words_result quoted_words_next(struct quoted_words *words) __attribute__((warn_unused_result));

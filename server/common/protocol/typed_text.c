@@ -143,6 +143,16 @@ char *typed_text_trim(char *text)
     return text;
 }
 
+bool typed_text_has_outer_blank(const char *text)
+{
+    bool has_one = typed_text_blank_size(text) > 0;
+
+    for (const char *at = text; *at != '\0' && !has_one; at++) {
+        has_one = at[typed_text_blank_size(at)] == '\0';
+    }
+    return has_one;
+}
+
 void typed_text_cut_comment(char *line)
 {
     bool quoted = false, after_blank = true;
@@ -257,12 +267,6 @@ const char *typed_text_doubt(const char *value)
         }
     }
     return NULL;
-}
-
-bool typed_text_has_short_unit(const char *size)
-{
-    const char *unit = size + strspn(size, "0123456789");
-    return unit > size && strlen(unit) == 1 && strchr("kmgKMG", unit[0]) != NULL;
 }
 
 enum { NAME_BYTES_MAX = 40 };

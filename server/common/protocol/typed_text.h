@@ -24,6 +24,10 @@ bool typed_text_is_utf16(const uint8_t *bytes, size_t size);
 /* The size of the character at `text` if nothing is to be seen of it: white space of all kinds, zero-width
  * characters, a byte-order mark. 0: something is. */
 size_t typed_text_blank_size(const char *text);
+/* The text begins or ends with such a character. */
+bool typed_text_has_outer_blank(const char *text);
+/* What kvcli and a gateway add to WRONGPASS if their password does. */
+#define TYPED_TEXT_BLANK_IN_PASSWORD "The password begins or ends with a blank, which counts as a part of it."
 
 /* These change the text in place, and return where what is left of it begins. */
 char *typed_text_trim(char *text);
@@ -39,8 +43,6 @@ bool typed_text_has_placeholder(const char *value);
 const char *typed_text_doubt(const char *value);
 
 bool typed_text_ends_with(const char *text, const char *end);
-/* It is a size such as 1g, which Redis counts in thousands. */
-bool typed_text_has_short_unit(const char *size);
 
 /* Counts the typos in `typed`: an extra, missing or wrong letter, or two that are swapped. Capitals and _ for
  * - do not count. SIZE_MAX: one of them is too long for a name. */

@@ -236,6 +236,8 @@ struct node_view_settings {
     /* Answers as `change` does, and changes nothing. */
     bool (*check)(void *context, const struct argument *pairs, uint32_t count, uint32_t *wrong, char *problem,
                   size_t problem_bytes);
+    /* True: the value of this name is a size in k, m or g, and means *bytes. NULL: no setting is a size. */
+    bool (*count_bytes)(struct argument name, struct argument value, uint64_t *bytes);
 };
 
 struct queue_name; /* queue_names.h */

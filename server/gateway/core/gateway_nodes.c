@@ -7,6 +7,7 @@
 #include "gateway_internal.h"
 #include "minimum.h"
 #include "number_parse.h"
+#include "typed_text.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -152,6 +153,10 @@ static const char *take_error(struct gateway_node *node, const char *error)
     node->refuses_login = !node->has_no_leader;
     if (!node->has_no_leader) {
         node->gateway->candidates[node->place].next_ms = node->gateway->now_ms + REFUSED_RETRY_MS;
+    }
+    if (strncmp(error, "WRONGPASS", strlen("WRONGPASS")) == 0 &&
+        typed_text_has_outer_blank(node->gateway->options.password)) {
+        return "WRONGPASS invalid username-password pair or user is disabled. " TYPED_TEXT_BLANK_IN_PASSWORD;
     }
     return strstr(error, "unknown command") != NULL
                ? "this server does not know GATEWAY: it is no kvd, or it has to be upgraded"

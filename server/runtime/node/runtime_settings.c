@@ -190,6 +190,17 @@ static bool check(void *context, const struct argument *pairs, uint32_t count, u
     return call_with_texts(check_changes, context, pairs, count, wrong, problem, problem_bytes);
 }
 
+static bool count_bytes(struct argument name, struct argument value, uint64_t *bytes)
+{
+    char *name_text = copy_word(&name), *value_text = copy_word(&value);
+    const bool is_counted = name_text != NULL && value_text != NULL &&
+                            config_count_in_thousands(&(struct config_change){name_text, value_text}, bytes);
+
+    free(name_text);
+    free(value_text);
+    return is_counted;
+}
+
 static bool take_own_value(struct runtime *runtime, const char *name, char problem[CONFIG_TEXT_BYTES_MAX])
 {
     struct log_fields fields = {0};
@@ -225,7 +236,8 @@ void runtime_take_setting(void *context, const struct argument *pair)
 
 struct node_view_settings runtime_settings(struct runtime *runtime)
 {
-    return (struct node_view_settings){.context = runtime, .get = get, .change = change, .check = check};
+    return (struct node_view_settings){
+        .context = runtime, .get = get, .change = change, .check = check, .count_bytes = count_bytes};
 }
 
 struct config_facts runtime_facts(const struct runtime *runtime)

@@ -12,6 +12,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,7 +60,18 @@ static bool set_value(struct source *source, const struct setting *setting, cons
                       size_t problem_bytes)
 {
     const char *doubt = setting->type == SETTING_SECRET ? NULL : typed_text_doubt(value);
+    struct config_readings readings;
 
+    if (config_has_short_unit(setting, value, &readings)) {
+        char size[CONFIG_VALUE_BYTES_MAX];
+
+        config_format_size(readings.in_1024s, size);
+        (void)snprintf(problem, problem_bytes,
+                       "can mean two sizes: write %" PRIu64
+                       " to count in thousands, as Redis does, or %s to count in 1,024s",
+                       readings.in_thousands, size);
+        return false;
+    }
     if (setting->type == SETTING_PATH && access(value, F_OK) == 0) {
         doubt = NULL;
     } else if (setting->type == SETTING_PATH && value[0] == '~' && (value[1] == '/' || value[1] == '\0')) {
@@ -108,9 +120,6 @@ static void apply_value(struct source *source, const struct setting *setting, co
     free(source->config->origins[place]);
     source->config->origins[place] = config_copy_text(origin);
     source->config->is_from_file[place] = source->is_file;
-    if (strcmp(setting->name, "maxmemory") == 0) { /* the only size that Redis has too */
-        source->config->has_short_unit = source->is_file && typed_text_has_short_unit(value);
-    }
     if (strlen(value) >= CONFIG_TEXT_BYTES_MAX) {
         config_error_add(source->errors, "%s: the value of %s is too long.", origin, setting->name);
     } else if (is_second && setting->type == SETTING_LIST && typed_text_doubt(value) == NULL) {
@@ -190,8 +199,8 @@ static char *trim_value(char *text)
     return text;
 }
 
-/* "name value", "name = value", name "a value". */
-static void read_line(struct source *source, char *line, const char *origin)
+/* "name value", "name = value", name "a value". `written` is a copy of the line, which stays whole. */
+static void read_line(struct source *source, char *line, const char *written, const char *origin)
 {
     typed_text_cut_comment(line);
     char *name = skip_blanks(line), *value = name;
@@ -216,7 +225,14 @@ static void read_line(struct source *source, char *line, const char *origin)
         value[size - 1] = '\0';
         value++;
     }
-    if (setting != NULL) {
+    if (setting != NULL &&
+        config_redis_reads_other_password(setting, written + (name - line) + strlen(name), value)) {
+        config_error_add(source->errors,
+                         "%s: %s: Redis and kvd read different passwords in this line. Write %s = "
+                         "\"PASSWORD\", with the equals sign. "
+                         "Each character between the quotes then stands for itself, so use no escapes.",
+                         origin, name, name);
+    } else if (setting != NULL) {
         apply(source, setting, origin, value);
     } else if (!apply_of_redis(source, origin, name, value)) {
         report_unknown(source, origin, name);
@@ -258,7 +274,11 @@ static void read_file(struct source *source, const char *path)
 
         line[size] = '\0';
         (void)snprintf(origin, sizeof origin, "%.500s:%u", path, number);
-        read_line(source, line, origin);
+        char *written = config_copy_text(line);
+
+        read_line(source, line, written, origin);
+        explicit_bzero(written, size); /* it may hold a password */
+        free(written);
         line = next;
     }
     free(text);

@@ -115,7 +115,6 @@ struct config {
 
     /* What follows from them. */
     bool password_is_odd; /* of requirepass: see config_password_is_odd() */
-    bool has_short_unit;  /* maxmemory, in the file: 1g is less in Redis */
     char *config_file;    /* "" */
     char *passed_over;    /* names of Redis that have no meaning here, with commas between them */
     /* By their place in the table: where settings were set ("kvd.conf:7", "flag --id"); NULL: by nobody. */
@@ -239,6 +238,8 @@ bool config_could_change(struct config *config, const struct config_change *chan
 /* True: the value may not be what was meant, and `problem` says why. CONFIG SET refuses it. A node still
  * starts with it, and warns. */
 bool config_doubts_change(const struct config_change *change, char *problem, size_t problem_bytes);
+/* True: the value is a size in k, m or g. CONFIG SET takes *bytes in its place, as Redis does. */
+bool config_count_in_thousands(const struct config_change *change, uint64_t *bytes);
 /* From the files that the settings name. False: `problem` says why, and nothing has changed. */
 bool config_read_secrets_again(struct config *config, char *problem, size_t problem_bytes)
     __attribute__((warn_unused_result));

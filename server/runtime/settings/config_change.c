@@ -59,6 +59,17 @@ bool config_doubts_change(const struct config_change *change, char *problem, siz
     return is_odd;
 }
 
+bool config_count_in_thousands(const struct config_change *change, uint64_t *bytes)
+{
+    const struct setting *setting = config_find_setting(change->name);
+    struct config_readings readings;
+    if (setting == NULL || !config_has_short_unit(setting, change->value, &readings)) {
+        return false;
+    }
+    *bytes = readings.in_thousands;
+    return true;
+}
+
 /* Of the texts in which two configurations differ, those of the first one. */
 static void free_texts(struct config *config, struct config *other)
 {

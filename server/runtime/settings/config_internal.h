@@ -82,6 +82,9 @@ bool config_is_of_redis(const char *name);
 /* Of such a name: it is passed over, or an error says what stands in its place. */
 void config_take_of_redis(struct config *config, struct config_errors *errors, const char *origin,
                           const char *name, const char *value);
+/* `written` follows the name in a line of a file, and kvd reads `value` there. True: it is a password, and
+ * Redis or Valkey would read another one. */
+bool config_redis_reads_other_password(const struct setting *setting, const char *written, const char *value);
 /* One sentence, with as many of config->passed_over as fit. */
 void config_say_passed_over(const struct config *config, char *to, size_t to_bytes);
 /* "KVD_ELECTION_TIMEOUT" in `to`. */
@@ -113,8 +116,14 @@ enum { CONFIG_VALUE_BYTES_MAX = 64 };
 
 /* "500ms", "1.5s", "2 minutes"; a bare number is milliseconds. */
 bool config_parse_duration(const char *text, uint64_t *ms);
-/* "64MiB", "1.5 GB", "16k", "1Gi"; a bare number is bytes; all units are powers of 1024. */
+/* "64MiB", "1.5 GB", "1Gi"; a bare number is bytes; all units are powers of 1024. So are k, m and g, which
+ * get here only in values that a cluster has stored. */
 bool config_parse_size(const char *text, uint64_t *bytes);
+struct config_readings {
+    uint64_t in_thousands, in_1024s;
+};
+/* The value is a size in k, m or g, which Redis counts in thousands. */
+bool config_has_short_unit(const struct setting *setting, const char *text, struct config_readings *readings);
 bool config_parse_number(const char *text, uint64_t *number);
 void config_format_duration(uint64_t ms, char to[CONFIG_VALUE_BYTES_MAX]);
 void config_format_size(uint64_t bytes, char to[CONFIG_VALUE_BYTES_MAX]);

@@ -6,7 +6,6 @@
 #include "typed_text.h"
 
 #include <openssl/sha.h>
-#include <stdlib.h>
 #include <string.h>
 
 static bool is_hidden(const char *text)
@@ -37,10 +36,6 @@ bool config_password_is_odd(const char *text)
 {
     static const char QUOTES[] = "'\"";
     const size_t size = strlen(text);
-    char *copy = config_copy_text(text);
-    const bool has_blanks = strlen(typed_text_trim(copy)) < size;
-    explicit_bzero(copy, size);
-    free(copy);
-    return has_blanks || strstr(text, "${") != NULL || strstr(text, "{{") != NULL ||
+    return typed_text_has_outer_blank(text) || strstr(text, "${") != NULL || strstr(text, "{{") != NULL ||
            (size > 0 && (strchr(QUOTES, text[0]) != NULL || strchr(QUOTES, text[size - 1]) != NULL));
 }

@@ -4,14 +4,17 @@
  * them. The others are refused, with what stands in their place. Whatever keeps somebody out is among those,
  * unless its value asks for nothing.
  *
- * No value is ever repeated: it may be a password.
+ * A password of Redis is taken only if both read the same one in its line. No value is ever repeated: it may be a password.
  */
 #include "allocate.h"
 #include "config_internal.h"
+#include "quoted_words.h"
 
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+
+static const char BLOOM_ADVICE[] = "Make each filter with BF.RESERVE or BF.INSERT, which take these values";
 
 /* Names and values are patterns of fnmatch(), in any case, separated by |. */
 static const struct replaced {
@@ -28,6 +31,13 @@ static const struct replaced {
     {"tls-cluster", "no", "tls-replication yes encrypts all connections between the members"},
     {"tls-dh-params-file", NULL,
      "kvd reads no DH parameters. tls-ciphers and tls-ciphersuites choose the ciphers"},
+    {"tls-groups|tls-groups-mode", "|permissive",
+     "kvd uses OpenSSL's groups for the key exchange: set Groups in openssl.cnf"},
+    {"tls-alt-*", "", "kvd shows one certificate to all clients: tls-cert-file"},
+    {"tls-expected-peer-name", "", "tls-member-name is the name that the members' certificates must have"},
+    {"rdma-port", "0", "Clients connect by TCP, at plain-listen"},
+    {"maxclients-reserved|priority-subnets", "|0",
+     "All clients share max-clients. admin-socket still lets an operator in when they are used up"},
     {"bind-source-addr|socket-mark-id", "|0",
      "The system's routes choose how kvd reaches other members. bus-listen is where they reach it"},
     {"unixsocket|unixsocketperm|unixsocketgroup", NULL,
@@ -40,6 +50,12 @@ static const struct replaced {
      "Commands keep their names. Take one away from a user instead: ACL SETUSER default -flushall"},
     {"enable-debug-command|enable-module-command|loadmodule", "no",
      "kvd has no DEBUG, and loads no modules: JSON and Bloom filters are built in"},
+    {"enable-script-debug", "no", "kvd has no debugger for scripts"},
+    {"lua-enable-deprecated-api|lua-enable-insecure-api", "no",
+     "Scripts have no getfenv, setfenv or newproxy"},
+    {"bf-error-rate", "0.01", BLOOM_ADVICE},
+    {"bf-initial-size", "100", BLOOM_ADVICE},
+    {"bf-expansion-factor", "2", BLOOM_ADVICE},
     {"masterauth|masteruser|primaryauth|primaryuser", "",
      "The members prove a secret to each other: set secret-file"},
     {"replicaof|slaveof", "|no one",
@@ -60,6 +76,7 @@ static const struct replaced {
      "With follower-reads stale, clients that sent READONLY read without a majority"},
     {"dir", NULL,
      "data names kvd's directory. Give it a new one: kvcli import reads dump.rdb and append-only files"},
+    {"preload-file", "", "kvcli import reads dump.rdb and append-only files"},
     {"include", NULL, "kvd reads one file: copy the lines into it, or use flags or environment variables"},
     {"daemonize", "no", "kvd stays in the foreground: run it as a service, or in a container"},
     {"logfile|syslog-enabled", "|no",
@@ -87,25 +104,32 @@ static const struct replaced {
 /* No pattern here may match a misspelt setting of kvd. */
 static const char MEANINGLESS[] =
     "active-defrag-*|active-expire-effort|activedefrag|activerehashing|always-show-logo|aof-*|appenddirname|"
-    "appendfilename|appendfsync|appendonly|auto-aof-*|availability-zone|client-default-resp|"
+    "appendfilename|appendfsync|appendonly|array-*|auto-aof-*|availability-zone|backup-sealed-ttl|"
+    "backupdirname|bio-aof-offload-enabled|bitmap-default-roaring|cf-*|client-default-resp|"
     "cluster-allow-pubsubshard-when-down|cluster-allow-replica-migration|cluster-announce-human-nodename|"
-    "cluster-blacklist-ttl|cluster-compatibility-sample-ratio|cluster-config-file|cluster-link-sendbuf-limit|"
-    "cluster-manual-failover-timeout|cluster-migration-barrier|cluster-ping-interval|"
-    "cluster-preferred-endpoint-type|cluster-replica-*|cluster-require-full-coverage|cluster-slave-*|"
-    "cluster-slot-*|commandlog-*|crash-*|dbfilename|debug-context|disable-thp|"
-    "dual-channel-replication-enabled|dynamic-hz|enable-debug-assert|enable-protected-configs|"
-    "events-per-io-thread|extended-redis-compatibility|hide-user-data-from-log|hll-sparse-max-bytes|hz|"
-    "ignore-warnings|import-mode|io-threads-do-reads|jemalloc-bg-thread|key-load-delay|latency-tracking|"
-    "latency-tracking-info-percentiles|lazyfree-*|lfu-*|loading-process-events-interval-bytes|locale-collate|"
-    "log-timestamp-format|max-new-connections-per-cycle|max-new-tls-connections-per-cycle|"
-    "maxmemory-eviction-tenacity|maxmemory-samples|min-replicas-max-lag|min-slaves-max-lag|"
-    "no-appendfsync-on-rewrite|oom-score-adj-values|pidfile|prefetch-batch-max-size|proc-title-template|"
-    "propagation-error-behavior|rdb-*|rdbchecksum|rdbcompression|repl-*|replica-announced|replica-ignore-*|"
+    "cluster-blacklist-ttl|cluster-bus-port-protected-mode|cluster-compatibility-sample-ratio|"
+    "cluster-config-file|cluster-config-save-behavior|cluster-link-sendbuf-limit|"
+    "cluster-manual-failover-timeout|cluster-message-gossip-perc|cluster-migration-barrier|"
+    "cluster-ping-interval|cluster-preferred-endpoint-type|cluster-replica-*|cluster-require-full-coverage|"
+    "cluster-slave-*|cluster-slot-*|commandlog-*|config-rewrite-source-aware|crash-*|dbfilename|"
+    "debug-context|disable-thp|dual-channel-replication-enabled|dynamic-hz|enable-debug-assert|"
+    "enable-protected-configs|events-per-io-thread|extended-redis-compatibility|forkless-*|"
+    "hash-*-template-entries|hash-rdb-load-*|hash-seed|hide-user-data-from-log|hll-sparse-max-bytes|"
+    "hotkeys-*|hz|ignore-warnings|import-mode|io-threads-always-active|io-threads-client-types|"
+    "io-threads-do-reads|jemalloc-bg-thread|key-load-delay|key-memory-histograms|latency-tracking|"
+    "latency-tracking-info-percentiles|lazyexpire-*|lazyfree-*|lfu-*|list-max-ziplist-entries|"
+    "list-max-ziplist-value|loading-process-events-interval-bytes|locale-collate|log-timestamp-format|"
+    "lookahead|lua-replicate-commands|max-new-connections-per-cycle|max-new-tls-connections-per-cycle|"
+    "maxmemory-eval-scripts|maxmemory-eviction-tenacity|maxmemory-samples|maxmemory-scripts|"
+    "min-*-avoid-copy-reply*|min-replicas-max-lag|min-slaves-max-lag|mptcp|no-appendfsync-on-rewrite|"
+    "off-cpu-tracking|oom-score-adj-values|pidfile|prefetch-batch-max-size|"
+    "priority-preemptive-poll-interval-us|proc-title-template|propagation-error-behavior|rdb-*|rdbchecksum|"
+    "rdbcompression|rdma-*|repl-*|replica-announced|replica-full-sync-buffer-limit|replica-ignore-*|"
     "replica-lazy-flush|replica-priority|replica-read-only|replica-serve-stale-data|req-res-logfile|"
-    "sanitize-dump-payload|save|set-proc-title|shutdown-on-*|shutdown-timeout|slave-ignore-*|"
-    "slave-lazy-flush|slave-priority|slave-read-only|slave-serve-stale-data|stop-writes-on-bgsave-error|"
-    "stream-node-max-bytes|supervised|syslog-facility|syslog-ident|tcp-backlog|tcp-keepalive|"
-    "use-exit-on-panic|watchdog-period";
+    "sanitize-dump-payload|save|search-*|set-proc-title|shutdown-on-*|shutdown-timeout|slave-ignore-*|"
+    "slave-lazy-flush|slave-priority|slave-read-only|slave-serve-stale-data|slot-migration-*|slowlog-entry-*|"
+    "stop-writes-on-bgsave-error|stream-node-max-bytes|stream-stats|supervised|syslog-facility|syslog-ident|"
+    "tcp-backlog|tcp-keepalive|tls-auto-reload-interval|ts-*|use-exit-on-panic|vset-*|watchdog-period";
 
 enum { PATTERN_BYTES_MAX = 64 };
 
@@ -148,6 +172,31 @@ const struct setting *config_translate(const char *name, const char **value)
     }
     *value = matches("verbose|notice", *value) ? "info" : matches("nothing", *value) ? "error" : *value;
     return config_find_setting("log-level");
+}
+
+/* False: Redis refuses the line, because it has not one word there. Valkey lets a word go on behind a quote. */
+static bool read_only_word(struct quoted_words *words)
+{
+    enum quoted_words_result result;
+    do {
+        result = quoted_words_next(words);
+    } while (result == QUOTED_WORDS_UNBALANCED && words->at < words->end);
+    return result == QUOTED_WORDS_WORD && quoted_words_next(words) == QUOTED_WORDS_END;
+}
+
+bool config_redis_reads_other_password(const struct setting *setting, const char *written, const char *value)
+{
+    if (!matches("requirepass|tls-*-pass", setting->name) || !quoted_words_is_blank((uint8_t)written[0])) {
+        return false;
+    }
+    const size_t size = strlen(written);
+    uint8_t *word = allocate_zeroed(1, size);
+    struct quoted_words words = {(const uint8_t *)written, (const uint8_t *)written + size, word};
+    const bool is_other = read_only_word(&words) && ((size_t)(words.to - word) != strlen(value) ||
+                                                     memcmp(word, value, strlen(value)) != 0);
+    explicit_bzero(word, size);
+    free(word);
+    return is_other;
 }
 
 static void pass_over(struct config *config, const char *name)

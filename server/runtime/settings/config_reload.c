@@ -93,7 +93,6 @@ static bool take_over(struct reload *reload, struct config_news *news, char *pro
     char *const passed_over = reload->config->passed_over;
     reload->config->passed_over = reload->fresh->passed_over;
     reload->fresh->passed_over = passed_over;
-    reload->config->has_short_unit = reload->fresh->has_short_unit;
     if (news->has_changed[config_find_setting("requirepass") - config_settings]) {
         reload->config->password_is_odd = reload->fresh->password_is_odd;
     }

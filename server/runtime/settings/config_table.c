@@ -403,7 +403,7 @@ const struct setting config_settings[] = {
      INT64_MAX, NULL, "NUMBER",
      "OBJECT ENCODING calls a hash with up to this many fields a listpack. No setting of this group changes "
      "how data is stored."},
-    {GROUP_FORMS, "hash-max-listpack-value", LIVE, SETTING_NUMBER, AT(encodings.hash.value_bytes), "64", 0,
+    {GROUP_FORMS, "hash-max-listpack-value", LIVE, SETTING_BYTES, AT(encodings.hash.value_bytes), "64", 0,
      INT64_MAX, NULL, "BYTES", "A hash with a longer field or value is not a listpack."},
     {GROUP_FORMS, "set-max-intset-entries", LIVE, SETTING_NUMBER, AT(encodings.intset_entries), "512", 0,
      INT64_MAX, NULL, "NUMBER", "OBJECT ENCODING calls a set of up to this many integers an intset."},
@@ -416,7 +416,7 @@ const struct setting config_settings[] = {
     {GROUP_FORMS, "zset-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.sorted_set.entries), "128",
      0, INT64_MAX, NULL, "NUMBER",
      "OBJECT ENCODING calls a sorted set with up to this many members a listpack."},
-    {GROUP_FORMS, "zset-max-listpack-value", LIVE, SETTING_NUMBER, AT(encodings.sorted_set.value_bytes), "64",
+    {GROUP_FORMS, "zset-max-listpack-value", LIVE, SETTING_BYTES, AT(encodings.sorted_set.value_bytes), "64",
      0, INT64_MAX, NULL, "BYTES", "A sorted set with a longer member is not a listpack."},
     {GROUP_FORMS, "list-max-listpack-size", LIVE, SETTING_SIGNED, AT(list_listpack_size), "-2", 0, INT32_MAX,
      NULL, "NUMBER", "Has no effect: OBJECT ENCODING calls every list a quicklist, as Redis 7.0 does."},

@@ -66,6 +66,13 @@ static const struct unit size_units[] = {
     {NULL, 0},
 };
 
+static const struct unit short_units_of_redis[] = {
+    {"k", 1000},
+    {"m", 1000 * 1000},
+    {"g", 1000 * 1000 * 1000},
+    {NULL, 0},
+};
+
 /* Digits at the front; *rest is what follows. */
 static bool parse_digits(const char *text, uint64_t *number, const char **rest)
 {
@@ -136,6 +143,13 @@ bool config_parse_duration(const char *text, uint64_t *ms)
 bool config_parse_size(const char *text, uint64_t *bytes)
 {
     return parse_with_unit(text, size_units, bytes);
+}
+
+bool config_has_short_unit(const struct setting *setting, const char *text, struct config_readings *readings)
+{
+    return (setting->type == SETTING_SIZE || setting->type == SETTING_BYTES) &&
+           parse_with_unit(text, short_units_of_redis, &readings->in_thousands) &&
+           config_parse_size(text, &readings->in_1024s) && readings->in_thousands != readings->in_1024s;
 }
 
 bool config_parse_number(const char *text, uint64_t *number)

@@ -200,13 +200,6 @@ static void find_idle_settings(const struct config *config, config_warn *warn, v
         config_say_passed_over(config, reason, sizeof reason);
         warn(context, "settings-of-redis", reason);
     }
-    if (config->has_short_unit &&
-        (config->passed_over[0] != '\0' || strcasestr(basename(config->config_file), "redis") != NULL ||
-         strcasestr(basename(config->config_file), "valkey") != NULL)) {
-        warn(context, "unit-differs",
-             "the k, m or g of maxmemory counts in thousands in Redis, and in 1,024s here: write kb, mb or "
-             "gb, which mean the same in both, or the bytes");
-    }
     if (queue_names_find_odd(config->queues, reason, sizeof reason)) {
         warn(context, "queue-is-odd", reason);
     }

@@ -186,3 +186,12 @@ def test_a_library_that_connects_during_a_failover_sees_no_error(fault):
             assert sorted(pool.map(count, ports)) == list(range(1, len(ports) + 1))
         if fault == "pause":
             leader.resume()
+
+
+def test_the_log_names_a_blank_at_the_end_of_the_password_file(tmp_path):
+    file = tmp_path / "password"
+    file.write_text("secret \n")
+    with Cluster(1) as cluster:
+        assert cluster.nodes[0].command("ACL", "SETUSER", "gateway", "on", ">secret", "+gateway") == "OK"
+        with Gateway(cluster, waits=False, user="gateway", password_file=file) as gateway:
+            wait_until(lambda: re.search("WRONGPASS.* ends with a blank", gateway.log_text()), 10, "the cause")

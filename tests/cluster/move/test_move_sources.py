@@ -386,10 +386,6 @@ def test_a_file_that_lacks_later_writes(move):
     assert "may have later writes" in move.run("import", dump, "--replace")
 
 
-def test_a_unit_that_differs_is_named(move):
-    assert "maxmemory 1g" in move.run("import", "--check", "--config", move.file(b"maxmemory 1g\n", "redis.conf"))
-
-
 # ---- kvcli pull ----
 
 def test_keys_come_back_from_another_cluster(move):

@@ -47,6 +47,14 @@ def test_every_standalone_port_answers_with_the_new_value_at_once(cluster, clien
                 assert other.command("CONFIG", "GET", "maxmemory") == [b"maxmemory", b"%d" % limit]
 
 
+def test_a_short_unit_counts_in_thousands_as_in_redis(cluster, client):
+    for size, number in (("1g", 10 ** 9), ("1gb", 2 ** 30), ("200M", 2 * 10 ** 8), ("300000k", 3 * 10 ** 8)):
+        assert client.command("CONFIG", "SET", "MaxMemory", size) == "OK"
+        wait_for_values(cluster.nodes, "maxmemory", str(number))
+    assert client.command("CONFIG", "SET", "entry-bytes", "1m", "checkpoint-idle", "1m").startswith("OK")
+    assert client.command("CONFIG", "GET", "entry-bytes", "checkpoint-idle") == [b"entry-bytes", b"1000000", b"checkpoint-idle", b"60s"]
+
+
 def test_a_limit_holds_for_the_next_write_of_any_client(cluster, client):
     script = ("EVAL", "return redis.call('SET', 'k', 'w')", 0)
     assert client.command("SET", "k", "v") == "OK"

@@ -317,13 +317,27 @@ static struct argument own_name(const struct command_context *context, const str
     return argument_of_text(answer.name);
 }
 
+/* A size in k, m or g becomes its bytes, in `number`. Stored with its unit, it would count in 1,024s. */
+static struct argument own_value(const struct command_context *context, const struct argument *pair,
+                                 char number[NUMBER_TEXT_BYTES_MAX])
+{
+    const struct node_view_settings *settings = &context->local->node->settings;
+    uint64_t bytes;
+    if (settings->count_bytes == NULL ||
+        !settings->count_bytes(own_name(context, &pair[0]), pair[1], &bytes)) {
+        return pair[1];
+    }
+    return (struct argument){(const uint8_t *)number, number_write_uint64(number, bytes)};
+}
+
 /* Also values that are in force here: other nodes may have other ones. */
 static void share(struct command_context *context)
 {
     for (uint32_t i = 2; i < context->arguments_count; i += 2) {
         const struct argument *name = &context->arguments[i];
         if (shared_setting_name(name) != NULL || cluster_setting_find(name) < CLUSTER_SETTINGS_COUNT) {
-            shared_row_ask_setting(context, *name, context->arguments[i + 1]);
+            char number[NUMBER_TEXT_BYTES_MAX];
+            shared_row_ask_setting(context, *name, own_value(context, name, number));
         }
     }
 }
@@ -343,8 +357,9 @@ static void confirm(struct command_context *context, bool is_partial)
     reply_simple(context->reply, text);
 }
 
-/* `own` has room for all names and values. */
-static void set_values(struct command_context *context, struct argument *own)
+/* `own` has room for all names and values, and `numbers` for all values. */
+static void set_values(struct command_context *context, struct argument *own,
+                       char (*numbers)[NUMBER_TEXT_BYTES_MAX])
 {
     const struct argument *pairs = context->arguments + 2;
     const uint32_t count = context->arguments_count - 2;
@@ -360,7 +375,7 @@ static void set_values(struct command_context *context, struct argument *own)
         if (is_own) {
             changes_shared |= shared_setting_name(&pairs[i]) != NULL;
             own[own_count++] = own_name(context, &pairs[i]);
-            own[own_count++] = pairs[i + 1];
+            own[own_count++] = own_value(context, &pairs[i], numbers[i / 2]);
         }
     }
     const bool is_shared = context->local->share != NULL;
@@ -388,7 +403,9 @@ static void set_for_nodes(struct command_context *context)
         }
     }
     struct argument *own = allocate_zeroed(count, sizeof *own);
-    set_values(context, own);
+    char(*numbers)[NUMBER_TEXT_BYTES_MAX] = allocate_zeroed(count / 2, sizeof *numbers);
+    set_values(context, own, numbers);
+    free(numbers);
     free(own);
 }
 

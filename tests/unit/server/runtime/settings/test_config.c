@@ -250,7 +250,7 @@ TEST(times_and_sizes_have_units)
     assert_true(config_parse_duration("7", &value) && value == 7);
     assert_true(config_parse_size("64MiB", &value) && value == 64 << 20);
     assert_true(config_parse_size("1 gb", &value) && value == 1 << 30);
-    assert_true(config_parse_size("16k", &value) && value == 16384);
+    assert_true(config_parse_size("16k", &value) && value == 16384); /* as clusters of 0.7.0 have stored it */
     assert_false(config_parse_duration("5 fortnights", &value));
     assert_false(config_parse_duration("-5s", &value));
     assert_false(config_parse_duration("", &value));
