@@ -13,8 +13,10 @@
 
 #include <event2/event.h>
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static void log_warning(void *context, const char *event, const char *reason)
@@ -121,6 +123,15 @@ static enum replica_exit answer(enum config_request request, struct config *conf
     return fflush(stdout) == 0 ? REPLICA_EXIT_OK : REPLICA_EXIT_START;
 }
 
+/* Process 1 of a container inherits the orphans there, such as those of a health check. While SIGCHLD is
+ * ignored, the kernel collects them. Some may have ended before this program began. */
+static void leave_no_zombies(void)
+{
+    (void)signal(SIGCHLD, SIG_IGN);
+    while (waitpid(-1, NULL, WNOHANG) > 0) {
+    }
+}
+
 static int run_program(int arguments_count, char **arguments)
 {
     struct config config;
@@ -130,6 +141,7 @@ static int run_program(int arguments_count, char **arguments)
 
     standard_files_fill();
     fatal_signals_explain();
+    leave_no_zombies();
     const struct subcommand *subcommand = arguments_count > 1 ? subcommands_find(arguments[1]) : NULL;
 
     if (subcommand != NULL) {
