@@ -79,9 +79,8 @@ static void take_node_settings(struct dev_launch *launch, const struct config *c
     }
     launch->node_log_level = (enum replica_log_level)config->log_level;
     launch->chooses_priorities = !config_is_set(config, "leader-priority");
-    /* Whoever asks for another address wants to be served there. */
-    const char *host = launch->options->hosts.listening;
-    if (!config_host_is_loopback(host) && strcmp(host, "[::1]") != 0 &&
+    /* Whoever asks for another address wants to be served there. With a password, that is so anyway. */
+    if (!config_host_is_loopback(launch->options->hosts.listening) && config->requirepass[0] == '\0' &&
         !config_is_set(config, "protected-mode")) {
         dev_words_add(&launch->defaults, "--protected-mode=no");
     }

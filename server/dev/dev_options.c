@@ -23,7 +23,7 @@ static const char HELP[] =
     "                   and there is no command; otherwise any free ports\n"
     "  --bind ADDRESS   where to listen; 0.0.0.0 is every interface. Default: " HOST_VARIABLE
     ", or 127.0.0.1\n"
-    "                   Beyond loopback it turns protected-mode off: without --requirepass, all get in\n"
+    "                   Beyond loopback and without --requirepass, it turns protected-mode off: all get in\n"
     "  --faults         kills, freezes and restarts the leader, again and again. It also makes outages of\n"
     "                   7 s, in which no majority runs. Its last line says what it has not tried\n"
     "  --seed NUMBER    repeats the faults of an earlier run\n"

@@ -393,5 +393,5 @@ bool config_host_is_loopback(const char *host)
 {
     const bool is_number = host[strspn(host, "0123456789.")] == '\0'; /* 127.example.org is a name */
     return (is_number && strncmp(host, "127.", 4) == 0) || strcmp(host, "::1") == 0 ||
-           strcmp(host, "localhost") == 0;
+           strcmp(host, "[::1]") == 0 || strcmp(host, "localhost") == 0;
 }

@@ -392,6 +392,15 @@ def test_it_serves_other_machines_if_it_listens_for_them(dev, flags, answer):
     assert answer in done.stdout + done.stderr
 
 
+@needs_root
+@pytest.mark.parametrize("flags, mode", [(("--bind", "0.0.0.0"), "no"), (("--bind", "::1"), "yes"),
+                                         (("--bind", "192.0.2.1", "--requirepass", "secret"), "yes")])
+def test_protected_mode_is_off_only_where_it_would_keep_clients_out(dev, flags, mode):
+    enter = 'ip link set lo up && ip address add 192.0.2.1/32 dev lo && exec "$@"'
+    done = dev("--nodes", 1, *flags, "--", "kvcli", "config", "get", "protected-mode", prefix=["unshare", "--net", "sh", "-c", enter, "sh"])
+    assert done.stdout.split() == ["protected-mode", mode], done.stderr
+
+
 def test_kept_data_comes_back_at_other_ports(dev, scratch, port):
     data = f"{scratch}/kept data/here"
     assert dev("--data", data, "--nodes", 5, "--port", port, "--", "kvcli", "set", "k", "v").returncode == 0
