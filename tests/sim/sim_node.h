@@ -12,6 +12,7 @@
 #include "sim_disk.h"
 #include "sim_priorities.h"
 
+#include "repair_record.h"
 #include "suspicion.h"
 
 enum sim_node_state {
@@ -36,8 +37,7 @@ struct sim_hits {
 
 /* See sim_restarts.h. */
 struct sim_restarts {
-    uint64_t damaged_map, bad_map; /* as in REPAIRS */
-    bool is_outdated;
+    struct repair_record repairs;
     struct sim_restart_failure { /* that a process hands on to the next one */
         enum storage_part part;
         bool is_damage;

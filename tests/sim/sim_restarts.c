@@ -1,6 +1,7 @@
 /* sim_restarts.c: see sim_restarts.h. */
 #include "sim_restarts.h"
 
+#include "map_notes.h"
 #include "sim_wrong_data.h"
 
 #include <inttypes.h>
@@ -14,15 +15,12 @@ static void note_map(void *context, enum map_note note)
     if (node->silent) {
         return;
     }
-    restarts->is_outdated = note == MAP_NOTE_OUTDATED;
-    restarts->damaged_map = note == MAP_NOTE_DAMAGED || restarts->is_outdated ? node->map_generation : 0;
+    map_notes_put(&restarts->repairs, node->map_generation, note);
     if (note == MAP_NOTE_DIFFERS && !sim_wrong_data_was_in_memory(node)) {
         sim_fail(node->sim, SIM_CORRECTNESS,
                  "node %" PRIu64 " gives up its data for good, before it has a verified copy", node->id);
     }
-    if (note == MAP_NOTE_DIFFERS) {
-        restarts->bad_map = node->map_generation;
-    } else if (note == MAP_NOTE_REPLACED) {
+    if (note == MAP_NOTE_REPLACED) {
         restarts->failure = (struct sim_restart_failure){0};
     }
 }
@@ -80,16 +78,14 @@ void sim_restarts_fill_io(const struct sim_node *node, struct replica_io *io)
 void sim_restarts_fill_options(struct sim_node *node, struct replica_options *options)
 {
     const struct sim_restarts *restarts = &node->restarts;
-    if (restarts->damaged_map == log_store_map_generation(node->log)) {
-        options->map_note = restarts->is_outdated ? MAP_NOTE_OUTDATED : MAP_NOTE_DAMAGED;
-    }
+    options->map_note = map_notes_get(&restarts->repairs, log_store_map_generation(node->log));
     options->suspected_part = restarts->failure.is_damage ? STORAGE_PART_NONE : restarts->failure.part;
 }
 
 bool sim_restarts_lacks_map(const struct sim_node *node)
 {
     const struct sim_restarts *restarts = &node->restarts;
-    return restarts->bad_map == node->map_generation ||
+    return restarts->repairs.bad_map == node->map_generation ||
            (restarts->failure.part == STORAGE_PART_MAP && restarts->failure.is_damage);
 }
 

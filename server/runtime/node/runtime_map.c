@@ -3,6 +3,7 @@
 #include "runtime_internal.h"
 
 #include "clock.h"
+#include "map_notes.h"
 #include "minimum.h"
 #include "old_files.h"
 #include "process_memory.h"
@@ -141,11 +142,8 @@ static void note_map(void *context, enum map_note note)
     struct runtime *runtime = context;
     struct repair_record *repairs = &runtime->startup.repairs;
 
-    repairs->is_outdated = note == MAP_NOTE_OUTDATED;
-    repairs->damaged_map = note == MAP_NOTE_DAMAGED || repairs->is_outdated ? live_generation(runtime) : 0;
-    if (note == MAP_NOTE_DIFFERS) {
-        repairs->bad_map = live_generation(runtime);
-    } else if (note == MAP_NOTE_REPLACED) {
+    map_notes_put(repairs, live_generation(runtime), note);
+    if (note == MAP_NOTE_REPLACED) {
         repair_record_count(repairs, (uint64_t)time(NULL));
         self_repair_forget();
     }
@@ -207,9 +205,8 @@ void runtime_offer_repairs(const struct runtime *runtime, struct replica_io *io,
     }
     options->has_old_files =
         startup->repairs.logs_given_up > 0 && repair_record_has_old_files(runtime->config->data);
-    if (startup_can_repair(runtime->config, startup) &&
-        startup->repairs.damaged_map == live_generation(runtime)) {
-        options->map_note = startup->repairs.is_outdated ? MAP_NOTE_OUTDATED : MAP_NOTE_DAMAGED;
+    if (startup_can_repair(runtime->config, startup)) {
+        options->map_note = map_notes_get(&startup->repairs, live_generation(runtime));
     }
     options->suspected_part =
         failure->cause == RESTART_SUSPECTED && !failure->is_of_start ? failure->part : STORAGE_PART_NONE;
