@@ -43,24 +43,29 @@ static uint64_t checksum(const uint64_t *numbers, size_t count)
     return storage_hash_chain(0, numbers, count * sizeof *numbers);
 }
 
-/* False: it is damaged. */
-static bool parse(char *text, struct repair_record *record)
+static uint64_t read_or(char **text, uint64_t own)
 {
-    uint64_t numbers[NUMBERS_COUNT], fields[FIELDS_COUNT] = {0};
-    size_t count = 0;
-    bool is_sound = true;
+    return *text != NULL ? strtoull(*text, text, 10) : own;
+}
 
-    for (size_t version = 1; version <= VERSION && (version == 1 || text[strspn(text, " \r\n")] != '\0');
-         version++) {
+/* Lists the numbers of the file. With a `text`, they and the record's fields come from there. Without one,
+ * they come from the record. False: the text is damaged. */
+static bool list_numbers(char *text, struct repair_record *record, uint64_t numbers[NUMBERS_COUNT])
+{
+    uint64_t fields[FIELDS_COUNT];
+    bool is_sound = true, is_over = false;
+
+    memcpy(fields, record, sizeof fields);
+    for (size_t version = 1, count = 0; version <= VERSION && !is_over; version++, count++) {
         if (version > 1) {
-            numbers[count++] = strtoull(text, &text, 10);
+            numbers[count++] = read_or(&text, version);
         }
         for (size_t i = FIELDS_OF[version - 1]; i < FIELDS_OF[version]; i++) {
-            numbers[count++] = fields[i] = strtoull(text, &text, 10);
+            numbers[count++] = fields[i] = read_or(&text, fields[i]);
         }
-        numbers[count] = strtoull(text, &text, 10);
-        is_sound &= numbers[count] == checksum(numbers, count);
-        count++;
+        numbers[count] = checksum(numbers, count);
+        is_sound &= read_or(&text, numbers[count]) == numbers[count];
+        is_over = text != NULL && text[strspn(text, " \r\n")] == '\0';
     }
     memcpy(record, fields, sizeof fields);
     return is_sound;
@@ -76,7 +81,7 @@ enum storage_status repair_record_read(const char *directory, struct repair_reco
 
     *record = (struct repair_record){0};
     status = status != STORAGE_OK || !is_there ? status : storage_read_text(path, text, sizeof text, error);
-    if (status == STORAGE_OK && is_there && !parse(text, record)) {
+    if (status == STORAGE_OK && is_there && !list_numbers(text, record, (uint64_t[NUMBERS_COUNT]){0})) {
         status = storage_fail(error, STORAGE_CORRUPT, "%s is damaged. " STORAGE_DAMAGED_ADVICE, path);
     }
     if (record->is_put_off) {
@@ -92,18 +97,10 @@ enum storage_status repair_record_store(const char *directory, const struct repa
 {
     char text[RECORD_TEXT_BYTES];
     char *path = allocate_format("%s/" REPAIR_RECORD_FILE, directory);
-    uint64_t numbers[NUMBERS_COUNT], fields[FIELDS_COUNT];
+    struct repair_record copy = *record;
+    uint64_t numbers[NUMBERS_COUNT];
 
-    memcpy(fields, record, sizeof fields);
-    for (size_t version = 1, count = 0; version <= VERSION; version++, count++) {
-        if (version > 1) {
-            numbers[count++] = version;
-        }
-        for (size_t i = FIELDS_OF[version - 1]; i < FIELDS_OF[version]; i++) {
-            numbers[count++] = fields[i];
-        }
-        numbers[count] = checksum(numbers, count);
-    }
+    (void)list_numbers(NULL, &copy, numbers);
     for (size_t i = 0, size = 0; i < NUMBERS_COUNT; i++) {
         size += (size_t)snprintf(text + size, sizeof text - size, "%" PRIu64 "\n", numbers[i]);
     }
