@@ -228,8 +228,8 @@ $(B)/objects/lmdb.o $(B)/static/lmdb.o: $(LMDB_SCRIPT) $(wildcard $(LMDB_ARCHIVE
 		{ echo "$(LMDB_ARCHIVE) is missing, or is not LMDB $$version as lmdb.h is. docs/building.md says how to build LMDB." >&2; exit 1; }
 	$(Q)$(CC) -r -nostdlib -fno-lto -T $(LMDB_SCRIPT) -o $@ -Wl,--whole-archive $(LMDB_ARCHIVE) -Wl,--no-whole-archive
 $(call libraries,storage/lmdb): $(B)/objects/lmdb.o
-# This file checks the version.
-$(call objects,storage/lmdb/lmdb_insides.c): $(B)/objects/lmdb.o
+# Another LMDB has another lmdb.h, whose version lmdb_insides.c checks.
+$(call objects,$(filter-out storage/format/%,$(wildcard storage/*.c storage/*/*.c))): $(B)/objects/lmdb.o
 
 ifdef PROFILE
 PROFILED_SOURCES := $(shell find $(PROFILED_FOLDERS) -name '*.[ch]')
