@@ -21,7 +21,7 @@ static const struct rule {
     const char *what, *advice;
 } RULES[] = {
     {"maxmemory-policy", "noeviction", "a policy that evicts",
-     "kvd evicts only from the databases that CONFIG SET cache-databases names."},
+     "kvd evicts only from the databases that its setting cache-databases names."},
     {"requirepass", "", "a password", "Set requirepass in kvd, or run kvcli import --users URL."},
     {"aclfile", "", "an ACL file", "Copy the users with kvcli import --users URL."},
     {"tls-port", "0", "TLS", "Set tls-plain-listen HOST:PORT, tls-cert-file and tls-key-file in kvd."},

@@ -51,6 +51,14 @@ def test_a_policy_without_a_cache(site):
     site.wait_until_over(advice)
 
 
+@pytest.mark.ends("stored-value-differs")
+def test_the_cluster_has_stored_another_value(site):
+    site.restart(site.followers()[0], {"notify-keyspace-events": "Ex"})
+    advice = site.wait_for("stored-value-differs")
+    site.run([*advice.command("CONFIG"), "notify-keyspace-events", "Ex"])
+    site.wait_until_over(advice)
+
+
 @pytest.mark.parametrize("row", [pytest.param(row, marks=pytest.mark.ends(row)) for row in ("old-secret-accepted", "tls-is-optional")])
 def test_a_change_of_the_bus_is_not_finished(row):
     with Site(start=False) as site:

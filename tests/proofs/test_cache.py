@@ -67,9 +67,8 @@ def rate_of_redis(directory: Path, keys: int) -> tuple[float, int]:
 @pytest.mark.seconds(1200)
 @pytest.mark.parametrize("policy", ["allkeys-lru", "allkeys-lfu"])
 def test_a_cache_beside_a_queue(policy: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    with Cluster(settings={**STEADY, "maxmemory": str(LIMIT), "maxmemory-policy": policy}, plain=True) as cluster:
+    with Cluster(settings={**STEADY, "maxmemory": str(LIMIT), "maxmemory-policy": policy, "cache-databases": CACHE}, plain=True) as cluster:
         cluster.wait_until_all_follow()
-        assert cluster.wait_for_leader().command("CONFIG", "SET", "cache-databases", CACHE) == "OK"
         caches = [open_cache(node.settings["plain-listen"]) for node in cluster.nodes]
         queue = Connection(cluster.nodes[0].settings["plain-listen"], 60)
         pushed, taken, largest = itertools.count(), [], 0

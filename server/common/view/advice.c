@@ -68,7 +68,7 @@ const struct advice_row advice_rows[] = {
     [ADVICE_UNPAUSE] = {"unpause", .text = "to let them continue, run CLIENT UNPAUSE at the leader"},
     [ADVICE_SET_FOR_ALL] =
         {"set-for-all",
-         .text = "to give all nodes the same value, run CONFIG SET at a gateway or a standalone port"},
+         .text = "to give all nodes the same value, run CONFIG SET at any port but the admin socket"},
     [ADVICE_COMPACT] = {"compact", .text = "kvcli compact would free up to {size} of disk space on {nodes}"},
 
     /* One member */
@@ -213,6 +213,10 @@ const struct advice_row advice_rows[] = {
     {"policy-without-cache",
      .text = "maxmemory-policy evicts nothing, because no database is a cache, so writes will get -OOM at "
              "maxmemory: to allow eviction in database 0, run CONFIG SET cache-databases 0"},
+    {"stored-value-differs",
+     .text = "the node's settings have a value that does not count, because the cluster has stored another "
+             "one (the log of the node names both): run CONFIG SET to change the cluster's value, or take "
+             "the setting away from the node"},
     {"old-secret-accepted",
      .text = "members still get in with the old secret, or with none: when all have the new one, CONFIG SET "
              "old-secret-file '' on each, and remove old-secret-file from their settings"},

@@ -17,10 +17,6 @@ enum eviction_policy {
     EVICT_VOLATILE_TTL,
 };
 
-/* The warning `policy-without-cache`. */
-#define EVICTION_POLICY_WITHOUT_CACHE                                                                        \
-    "maxmemory-policy evicts nothing, because no database is a cache: set cache-databases"
-
 extern const char *const EVICTION_POLICY_NAMES[]; /* in that order; ends with NULL */
 
 static inline bool eviction_policy_is_volatile(enum eviction_policy policy)

@@ -53,12 +53,6 @@ uint64_t caches_all_keys(const struct replica *replica)
     return count == 0 || import_row_follows(replica->map) ? 0 : count;
 }
 
-bool replica_lacks_caches(const struct replica *replica)
-{
-    return replica->options.eviction_policy != EVICT_NOTHING && replica->map != NULL &&
-           cluster_setting(replica->map, CLUSTER_SETTING_CACHES) == 0;
-}
-
 uint64_t caches_excess_bytes(const struct replica *replica)
 {
     const uint64_t limit = replica->options.data_bytes_max;

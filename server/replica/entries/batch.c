@@ -44,7 +44,6 @@ enum {
     READS_KEEP_BYTES = 64 * 1024,
     BUSY_WORK_BYTES = 64 * 1024, /* for an entry */
     ENTRIES_AHEAD = 2,           /* so much may this node's clients have in entries that have not left */
-
 };
 
 /* ---- lists --------------------------------------------------------------------------------------- */
@@ -111,6 +110,7 @@ void batch_release(struct replica *replica, struct batch *batch)
     batch->script_clock_ms = batch->number = 0;
     replica->batches->users_changes -= batch->changes_users;
     batch->changes_users = batch->may_fill = batch->was_overtaken = batch->publishes = false;
+    batch->has_first_values = false;
     batch->early_news = 0;
     memset(&batch->origin, 0, sizeof batch->origin);
     batch->id = (struct raft_entry_id){0, 0};

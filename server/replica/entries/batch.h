@@ -44,6 +44,7 @@ struct batch {
     uint64_t script_clock_ms; /* it holds what scripts wrote, who saw this log time; 0: it does not */
     bool changes_users;       /* one of these did: see users_mark.h */
     bool was_overtaken;       /* scripts went first once; the next ones wait for it */
+    bool has_first_values;    /* see first_values.h */
     bool may_fill;            /* a key for which clients of other nodes wait */
     bool publishes;           /* for a client of this node, on a long link */
     uint64_t early_news;      /* the change that has told of it (early_news.h); 0: none has */

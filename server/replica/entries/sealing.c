@@ -8,6 +8,7 @@
 #include "commit_times.h"
 #include "deferred_polls.h"
 #include "entry_codec.h"
+#include "first_values.h"
 #include "link_time.h"
 #include "map.h"
 #include "proposal_pace.h"
@@ -113,6 +114,9 @@ void sealing_propose(struct replica *replica)
     const bool is_last_chance = batch_has_scripts(replica) || batch_was_overtaken(replica);
     if (replica->scripts_wait && !is_last_chance) {
         return;
+    }
+    if (users_are_settled(replica)) {
+        first_values_maybe_add(replica);
     }
     while (replica->batches->unsealed.first != NULL && replica_can_propose(replica) &&
            may_seal(replica, replica->batches->unsealed.first, is_last_chance) &&

@@ -24,7 +24,6 @@
  */
 #include "formation.h"
 
-#include "eviction_policy.h"
 #include "membership.h"
 #include "peers.h"
 #include "replica_state.h"
@@ -59,6 +58,12 @@ static bool is_quiet_over(const struct replica *replica)
     return replica->options.id_source != REPLICA_ID_PROPOSED ||
            replica->now_ms - replica->started_ms >=
                FORMATION_QUIET_MS + 2 * (uint64_t)replica->options.election_timeout_ms;
+}
+
+static bool refuses_to_form(const struct replica *replica)
+{
+    return replica->options.forming_refusal != NULL && replica->options.joins_count == 0 &&
+           replica->identity.formation == LOG_FORMATION_NONE;
 }
 
 static void fill_message(const struct log_identity *identity, enum bus_formation_step step,
@@ -216,10 +221,22 @@ void formation_note_hello(struct replica *replica, const struct bus_hello *hello
                 hello->cluster_id[0], hello->cluster_id[1], hello->from);
 }
 
+/* With `id auto`, an empty disk may also be that of a node which will join. */
+static bool can_only_form(const struct replica *replica)
+{
+    struct log_identity proposal;
+    return replica->options.id_source == REPLICA_ID_FIXED ||
+           (is_quiet_over(replica) && !has_met_formed(replica) && make_proposal(replica, &proposal));
+}
+
 void formation_tick(struct replica *replica)
 {
     if (replica->raft != NULL || replica->formation->is_storing ||
         replica->now_ms < replica->formation->next_ms) {
+        return;
+    }
+    if (refuses_to_form(replica) && can_only_form(replica)) {
+        replica_stop(replica, REPLICA_EXIT_USAGE, replica->options.forming_refusal);
         return;
     }
     replica->formation->next_ms = replica->now_ms + FORMATION_RETRY_MS;
@@ -255,7 +272,7 @@ static void on_propose(struct replica *replica, uint64_t peer, const struct bus_
         send_step(replica, peer, BUS_FORMATION_ACCEPT);
         return;
     }
-    if (!has_met_formed(replica) && is_quiet_over(replica)) {
+    if (!has_met_formed(replica) && is_quiet_over(replica) && !refuses_to_form(replica)) {
         formation_store(replica, &proposal);
     }
 }
@@ -303,11 +320,6 @@ void formation_on_stored(struct replica *replica, const struct log_identity *ide
     if (replica->options.id_source == REPLICA_ID_WANTED) {
         replica_stop(replica, REPLICA_AGAIN, "it has its number");
         return;
-    }
-    /* A new cluster has no cache. At its start, this node did not know yet that the cluster would be new. */
-    if (identity->members_count != 0 && replica->options.eviction_policy != EVICT_NOTHING) {
-        replica_log(replica, REPLICA_LOG_WARNING, "policy-without-cache", "reason=\"%s\"",
-                    EVICTION_POLICY_WITHOUT_CACHE);
     }
     if (formation_is_proposer(replica)) {
         send_step_to_all(replica, BUS_FORMATION_COMMIT);

@@ -60,10 +60,18 @@ static void follow_changes(struct replica *replica)
     const struct raft_membership *now = raft_get_membership(replica->raft);
     if (told->has_begun) {
         tell_changes(replica, &told->members, now);
+    } else if (has_caught_up(replica)) {
+        told->has_begun = true;
+        told->begun_index = (replica_is_leader(replica) ? raft_last_index : raft_get_commit)(replica->raft);
     }
-    told->has_begun = told->has_begun || has_caught_up(replica);
     told->members = *now;
     told->index = index;
+}
+
+bool member_story_has_caught_up(const struct replica *replica)
+{
+    return replica->member_story->has_begun &&
+           map_get_meta(replica->map)->applied_index >= replica->member_story->begun_index;
 }
 
 /* ---- lost and back ------------------------------------------------------------------------------- */

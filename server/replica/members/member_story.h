@@ -11,11 +11,14 @@ struct replica;
 
 struct member_story {
     bool has_begun;
-    uint64_t index; /* of the entry that set `members` */
+    uint64_t begun_index; /* the cluster had come no further by then */
+    uint64_t index;       /* of the entry that set `members` */
     struct raft_membership members;
     uint64_t apart_ms; /* when this node was seen to be out of touch last */
 };
 
 void member_story_follow(struct replica *replica);
+/* This node has applied all that the cluster had when the node started. */
+bool member_story_has_caught_up(const struct replica *replica);
 
 #endif

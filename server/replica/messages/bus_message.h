@@ -17,6 +17,7 @@ enum {
     /* docs/internals/formats.md says what each version adds. */
     BUS_PROTOCOL_VERSION = 16,
     BUS_PROTOCOL_VERSION_OF_PROVEN_TAKEOVERS = 16,
+    BUS_PROTOCOL_VERSION_OF_SHARED_MAX_CLIENTS = 16,
     BUS_PROTOCOL_VERSION_OF_TURNS = 15, /* nodes give up their logs in turn; more states of a repair */
     BUS_PROTOCOL_VERSION_OF_VERDICTS = 15,
     BUS_PROTOCOL_VERSION_MIN = 14, /* of 0.6.0: older nodes are refused */

@@ -206,6 +206,8 @@ const char *replica_denial(const struct replica *replica, bool is_from_afar);
 unsigned replica_gateway_lockouts(const struct replica *replica); /* GATEWAY_LOCKOUT_ bits */
 /* A policy is set that evicts, but no database is a cache. */
 bool replica_lacks_caches(const struct replica *replica);
+/* Those bits of replica_options.first_values_given for which the cluster has stored other values. */
+unsigned replica_overridden_first_values(const struct replica *replica);
 /* The user "default" has passwords, and the one with this hash (64 digits) is none of them. */
 bool replica_has_other_password(const struct replica *replica, const char *hash);
 /* The log gets how many logins there were since it told of them last. */

@@ -3,6 +3,7 @@
 #define REPLICA_WORLD_H
 
 #include "bus_message.h"
+#include "cluster_settings.h"
 #include "credential.h"
 #include "disk_job.h"
 #include "encoding_settings.h"
@@ -195,6 +196,9 @@ struct replica_options {
     const struct replica_member *joins;
     uint32_t joins_count;
     uint64_t joins_as_standby;
+    const char *forming_refusal; /* stays the caller's: why this node forms no cluster. NULL: it may */
+    uint64_t first_values[CLUSTER_SETTINGS_COUNT]; /* see first_values.h */
+    unsigned first_values_given;                   /* a bit for each that somebody has set */
     const struct bus_listener_address
         *listeners; /* copied; the names and announced addresses of the own client listeners */
     uint32_t listeners_count;

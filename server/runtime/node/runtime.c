@@ -182,6 +182,7 @@ static void turn(struct runtime *runtime)
     runtime_follow_repairs(runtime);
     runtime_watch_memory(runtime);
     runtime_watch_tls(runtime);
+    runtime_watch_stored_settings(runtime);
     if (runtime->bus != NULL && runtime->code != REPLICA_EXIT_CORRUPT) {
         bus_flush(runtime->bus);
     }

@@ -6,6 +6,7 @@
 void runtime_fill_changeable(const struct config *config, struct replica_options *options)
 {
     config_fill_replica(config, options);
+    config_fill_first_values(config, options);
     options->encodings = &config->encodings;
     options->queues = config->queues;
     options->skipped_commands = config->skip_command[0] == '\0' ? NULL : config->skip_command;

@@ -46,6 +46,7 @@ struct runtime {
     uint64_t certificates_stamp, certificates_read_ms;
     uint64_t warnings_read_ms;
     struct config_facts warnings_know;
+    struct config_facts logged; /* by runtime_watch_stored_settings() */
     struct log log;
     struct crash_note crash_note;
     struct loop loop;
@@ -99,6 +100,8 @@ struct bus_ways runtime_bus_ways(const struct runtime *runtime);
 /* The bus learns of member-addresses. */
 void runtime_give_hints(struct runtime *runtime);
 struct node_view_settings runtime_settings(struct runtime *runtime);
+/* Logs the warnings about them as they arise. At its start, a node does not know what is stored. */
+void runtime_watch_stored_settings(struct runtime *runtime);
 void runtime_take_setting(void *context, const struct argument *pair); /* for replica_io */
 void runtime_put_in_force(struct runtime *runtime);
 /* If there may be fewer than was set. */

@@ -215,6 +215,7 @@ static const char *name_warnings(struct runtime *runtime)
     if (runtime->warnings_read_ms == 0 || facts.has_password != runtime->warnings_know.has_password ||
         facts.has_other_password != runtime->warnings_know.has_other_password ||
         facts.lacks_caches != runtime->warnings_know.lacks_caches ||
+        facts.overridden_values != runtime->warnings_know.overridden_values ||
         facts.relies_on_hints != runtime->warnings_know.relies_on_hints ||
         facts.gateway_lockouts != runtime->warnings_know.gateway_lockouts ||
         now_ms - runtime->warnings_read_ms >= WARNINGS_READ_INTERVAL_MS) {

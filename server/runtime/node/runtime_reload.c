@@ -113,7 +113,9 @@ static bool read_settings(struct runtime *runtime, char *problem, size_t problem
         return false;
     }
     for (uint32_t i = 0; config_name(i) != NULL; i++) {
-        if (news.has_changed[i]) {
+        if (news.has_changed[i] && config_is_first_value(config_name(i))) {
+            runtime->logged.overridden_values = 0; /* nothing changes, and the log says why */
+        } else if (news.has_changed[i]) {
             log_setting(runtime, i);
             replica_take_setting_again(runtime->loop.replica, config_name(i)); /* the cluster's value wins */
         }

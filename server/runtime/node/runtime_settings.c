@@ -249,8 +249,37 @@ struct config_facts runtime_facts(const struct runtime *runtime)
         .has_password = replica_wants_login(replica),
         .has_other_password = password[0] != '\0' && replica_has_other_password(replica, password + 1),
         .lacks_caches = replica_lacks_caches(replica),
+        .overridden_values = replica_overridden_first_values(replica),
+        .map = replica_map(replica),
         .relies_on_hints = bus_relies_on_hints(runtime->bus),
         .gateway_lockouts = replica_gateway_lockouts(replica),
         .tls = runtime->tls,
     };
+}
+
+static void log_warning(void *context, const char *event, const char *reason)
+{
+    const struct runtime *runtime = context;
+    struct log_fields fields = {0};
+
+    log_fields_add_text(&fields, "reason", reason);
+    log_event(&runtime->log, REPLICA_LOG_WARNING, event, fields.text);
+}
+
+void runtime_watch_stored_settings(struct runtime *runtime)
+{
+    const struct replica *replica = runtime->loop.replica;
+    const bool lacks_caches = replica_lacks_caches(replica);
+    const unsigned overridden = replica_overridden_first_values(replica);
+
+    if (lacks_caches != runtime->logged.lacks_caches || overridden != runtime->logged.overridden_values) {
+        const struct config_facts news = {.lacks_caches = lacks_caches && !runtime->logged.lacks_caches,
+                                          .overridden_values =
+                                              overridden & ~runtime->logged.overridden_values,
+                                          .map = replica_map(replica)};
+
+        config_find_stored_warnings(runtime->config, &news, log_warning, runtime);
+        runtime->logged.lacks_caches = lacks_caches;
+        runtime->logged.overridden_values = overridden;
+    }
 }

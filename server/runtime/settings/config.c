@@ -59,7 +59,8 @@ static char *meant_value(const struct setting *setting, const char *value, bool 
 static bool set_value(struct source *source, const struct setting *setting, const char *value, char *problem,
                       size_t problem_bytes)
 {
-    const char *doubt = setting->type == SETTING_SECRET ? NULL : typed_text_doubt(value);
+    const char *doubt =
+        setting->type == SETTING_SECRET || config_is_first_text(setting) ? NULL : typed_text_doubt(value);
     struct config_readings readings;
 
     if (config_has_short_unit(setting, value, &readings)) {
@@ -107,7 +108,7 @@ static void apply_value(struct source *source, const struct setting *setting, co
 
     assert(place < CONFIG_SETTINGS_MAX);
     /* A variable that some script forgot to fill must not quietly mean "no members" or "no secret". */
-    if (value[strspn(value, " \t")] == '\0') {
+    if (value[strspn(value, " \t")] == '\0' && !config_is_first_text(setting)) {
         config_error_add(source->errors, "%s: %s is given without a value; leave it out for the default.",
                          origin, setting->name);
         return;

@@ -104,8 +104,12 @@ struct config {
     char *skip_command;
     struct encoding_settings encodings;
     uint64_t list_listpack_size, list_compress_depth; /* only told again */
-    uint64_t log_level;                               /* enum replica_log_level */
-    uint64_t log_format;                              /* enum log_format */
+    struct {                                          /* see config_first_values.c */
+        char *caches, *key_events;
+        uint64_t json, bloom, stream_block, token_seconds, tokens_max;
+    } first;
+    uint64_t log_level;  /* enum replica_log_level */
+    uint64_t log_format; /* enum log_format */
 
     struct { /* of `kvd gateway`, which also uses some of the fields above */
         char *nodes, *name, *user, *password, *password_file, *unix_socket, *unix_socket_mode, *node_name,
@@ -188,6 +192,10 @@ static inline bool config_can_repair(const struct config *config)
 }
 /* Copies what is set of config->replica. */
 void config_fill_replica(const struct config *config, struct replica_options *options);
+/* ... and the first values of a new cluster, with what follows from them. */
+void config_fill_first_values(const struct config *config, struct replica_options *options);
+/* The cluster stores this setting. The node's own value counts only for a new cluster. */
+bool config_is_first_value(const char *name);
 /* Whoever comes by this listener has shown a certificate. */
 bool config_needs_certificate(const struct config *config, uint32_t listener);
 void config_errors_deinit(struct config_errors *errors);

@@ -114,19 +114,6 @@ const char *config_name(uint32_t place)
     return place < config_settings_count ? config_settings[place].name : NULL;
 }
 
-void config_write_value(const struct config *config, uint32_t place, char to[CONFIG_TEXT_BYTES_MAX])
-{
-    const struct setting *setting = &config_settings[place];
-    const void *field = (const char *)config + setting->offset;
-    if (!config_is_text(setting)) {
-        config_format_value(setting, *(const uint64_t *)field, to);
-        return;
-    }
-    const char *text = *(char *const *)field;
-    const bool is_hidden = setting->type == SETTING_SECRET && text[0] != '\0';
-    (void)snprintf(to, CONFIG_TEXT_BYTES_MAX, "%s", is_hidden ? "(is set, and not shown)" : text);
-}
-
 bool config_read_secrets_again(struct config *config, char *problem, size_t problem_bytes)
 {
     struct bus_secrets secrets;

@@ -294,6 +294,7 @@ void config_check_values(const struct config *config, struct config_errors *erro
     check_skips(config, errors);
     check_timing(config, errors);
     check_sizes(config, errors);
+    config_check_first_values(config, errors);
 }
 
 void config_finish_password(struct config *config)

@@ -176,6 +176,9 @@ void config_finish_listeners(struct config *config, struct config_errors *errors
 void config_check_tls(const struct config *config, bool must_be_accepted, struct config_errors *errors);
 /* The part of it that holds values against each other. */
 void config_check_values(const struct config *config, struct config_errors *errors);
+/* A first value that is text. CONFIG SET has the rules for it: it may be empty, and $ names no variable. */
+bool config_is_first_text(const struct setting *setting);
+void config_check_first_values(const struct config *config, struct config_errors *errors);
 /* Those that the settings name. NULL: *secrets is complete. Else the setting that is wrong; `problem` says
  * how. */
 const char *config_read_secrets(const struct config *config, struct bus_secrets *secrets, char *problem,

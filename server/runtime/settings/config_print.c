@@ -155,9 +155,10 @@ void config_print_table(const struct config *config, FILE *to)
         const struct argument name = argument_of_text(setting->name);
         const bool is_shared = setting->is_changeable && shared_setting_name(&name) != NULL;
         (void)fprintf(to, "| `%s`%s | `", setting->name,
-                      is_shared                ? " †"
-                      : setting->is_changeable ? " *"
-                                               : "");
+                      is_shared                              ? " †"
+                      : config_is_first_value(setting->name) ? " ‡"
+                      : setting->is_changeable               ? " *"
+                                                             : "");
         print_cell(to, setting->placeholder);
         (void)fprintf(to, "`%s%s | ", range[0] == '\0' ? "" : "<br>", range);
         if (setting->default_text[0] != '\0') {

@@ -3,6 +3,7 @@
 #include "eviction_policy.h"
 #include "minimum.h"
 #include "renamed_settings.h"
+#include "stream_tokens.h"
 #include "streams.h"
 #include "tls_context.h"
 #include "typed_text.h"
@@ -47,6 +48,7 @@ _Static_assert(LOG_FORMAT_TEXT == 0 && LOG_FORMAT_JSON == 1, "log_format_choices
 #define GROUP_TLS     "TLS"
 #define GROUP_TIMING  "Timing"
 #define GROUP_STORAGE "Storage"
+#define GROUP_FIRST   "First values of a new cluster"
 #define GROUP_FORMS   "Encodings"
 #define GROUP_LOG     "Logging"
 
@@ -396,8 +398,26 @@ const struct setting config_settings[] = {
     {GROUP_STORAGE, "maxmemory-policy", LIVE, SETTING_CHOICE, AT(replica.eviction_policy), "noeviction", 0, 0,
      EVICTION_POLICY_NAMES, "POLICY",
      "Which keys are evicted above maxmemory: noeviction, allkeys-lru, allkeys-lfu, allkeys-random, "
-     "volatile-lru, volatile-lfu, volatile-random or volatile-ttl. It applies only to the databases that "
-     "CONFIG SET cache-databases has named. Give all members the same value."},
+     "volatile-lru, volatile-lfu, volatile-random or volatile-ttl. It applies only to the databases in "
+     "`cache-databases`, and no cluster forms with a policy but without those. Give all members the same "
+     "value."},
+
+    {GROUP_FIRST, "cache-databases", LIVE, SETTING_LIST, AT(first.caches), "", 0, 0, NULL, "DATABASE,...",
+     "The databases from which keys may be evicted, from 0 to 63. The cluster stores each setting of this "
+     "group. A flag, a variable or a file gives only the first value. Later, use CONFIG SET."},
+    {GROUP_FIRST, "notify-keyspace-events", LIVE, SETTING_TEXT, AT(first.key_events), "", 0, 0, NULL,
+     "CLASSES", "The keyspace notifications to send, with the letters of Redis. Empty: none."},
+    {GROUP_FIRST, "json", LIVE, SETTING_CHOICE, AT(first.json), "yes", 0, 0, yes_choices, "yes|no",
+     "Whether the JSON commands exist."},
+    {GROUP_FIRST, "bloom", LIVE, SETTING_CHOICE, AT(first.bloom), "yes", 0, 0, yes_choices, "yes|no",
+     "Whether the commands of Bloom filters exist."},
+    {GROUP_FIRST, "stream-node-max-entries", LIVE, SETTING_NUMBER, AT(first.stream_block), "100", 0,
+     INT64_MAX, NULL, "NUMBER",
+     "Trimming a stream with ~ removes entries in blocks of this many, and of 400 at most. 0: of 400."},
+    {GROUP_FIRST, "stream-idmp-duration", LIVE, SETTING_NUMBER, AT(first.token_seconds), "100", 1,
+     STREAM_TOKEN_SECONDS_MAX, NULL, "SECONDS", "For how long a stream remembers a token of XADD IDMP."},
+    {GROUP_FIRST, "stream-idmp-maxsize", LIVE, SETTING_NUMBER, AT(first.tokens_max), "100", 1,
+     STREAM_TOKENS_MAX, NULL, "NUMBER", "How many tokens of XADD IDMP a stream remembers for each producer."},
 
     {GROUP_FORMS, "hash-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.hash.entries), "512", 0,
      INT64_MAX, NULL, "NUMBER",

@@ -211,6 +211,19 @@ void config_format_value(const struct setting *setting, uint64_t value, char to[
     abort();
 }
 
+void config_write_value(const struct config *config, uint32_t place, char to[CONFIG_TEXT_BYTES_MAX])
+{
+    const struct setting *setting = &config_settings[place];
+    const void *field = (const char *)config + setting->offset;
+    if (!config_is_text(setting)) {
+        config_format_value(setting, *(const uint64_t *)field, to);
+        return;
+    }
+    const char *text = *(char *const *)field;
+    const bool is_hidden = setting->type == SETTING_SECRET && text[0] != '\0';
+    (void)snprintf(to, CONFIG_TEXT_BYTES_MAX, "%s", is_hidden ? "(is set, and not shown)" : text);
+}
+
 static void set_text(char **field, const char *text)
 {
     free(*field);

@@ -3,7 +3,6 @@
 
 #include "config_certificates.h"
 #include "config_internal.h"
-#include "eviction_policy.h"
 #include "gateway_frames.h"
 #include "process_memory.h"
 #include "queue_names.h"
@@ -227,9 +226,7 @@ void config_find_warnings(const struct config *config, const struct config_facts
              "requirepass is none of the passwords that ACL has given the user default: it counts again when "
              "this node begins with an empty directory, until it knows the users");
     }
-    if (facts->lacks_caches) {
-        warn(context, "policy-without-cache", EVICTION_POLICY_WITHOUT_CACHE);
-    }
+    config_find_stored_warnings(config, facts, warn, context);
     if (facts->relies_on_hints) {
         warn(context, "address-not-stored",
              "a member is reached only by member-addresses: run kvcli address");

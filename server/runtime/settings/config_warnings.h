@@ -15,12 +15,17 @@ struct config_facts {
     bool lacks_caches;       /* maxmemory-policy evicts, but no database is a cache */
     bool relies_on_hints;    /* a member is reached only by member-addresses */
     unsigned gateway_lockouts;
+    unsigned overridden_values;    /* a bit for each first value of which ... */
+    const struct map *map;         /* ... this has stored another one */
     const struct tls_context *tls; /* in force */
     const char *certificates;      /* names of warnings about them, found before; NULL: they are read */
 };
 
 void config_find_warnings(const struct config *config, const struct config_facts *facts, config_warn *warn,
                           void *context);
+/* Those of them that depend on the settings that the cluster has stored. */
+void config_find_stored_warnings(const struct config *config, const struct config_facts *facts,
+                                 config_warn *warn, void *context);
 
 enum { CONFIG_WARNING_NAMES_BYTES_MAX = 400 };
 

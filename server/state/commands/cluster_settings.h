@@ -1,7 +1,8 @@
 /* cluster_settings.h: settings that have one value for the whole cluster, because applications set them by
  * themselves, at whichever node they reach.
  *
- * CONFIG SET of such a setting is a write (commands_config.c). The values are in the map's row
+ * CONFIG SET of such a setting is a write (commands_config.c). A new cluster begins with the values of its
+ * leader (first_values.h). The values are in the map's row
  * MAP_ROW_SETTINGS: 8 bytes each, little-endian, in the order of the enum. It ends with the last one that was
  * ever set. What it lacks has its default.
  */

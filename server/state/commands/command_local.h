@@ -70,6 +70,8 @@ struct command_local {
     enum command_login (*log_in)(struct command_context *context, const struct argument *user,
                                  const struct argument *password);
 
+    bool is_at_gateway; /* the client has come through one */
+
     /* Out: what the session does in place of a reply. */
     struct command_change change;
     bool wants_backup;

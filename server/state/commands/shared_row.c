@@ -34,6 +34,7 @@ static const char *const NAMES[] = {
     "leader-reads",
     "list-compress-depth",
     "list-max-listpack-size",
+    "max-clients",
     "maxmemory",
     "maxmemory-policy",
     "parking-time",
@@ -56,7 +57,7 @@ static const char *const NAMES[] = {
 
 const char *shared_setting_name(const struct argument *name)
 {
-    struct argument today = *name;
+    struct argument today = command_word_is(name, "maxclients") ? argument_of_text("max-clients") : *name;
     for (size_t i = 0; i < RENAMED_SETTINGS_COUNT; i++) {
         if (command_word_is(name, RENAMED_SETTINGS[i].old_name)) {
             today = argument_of_text(RENAMED_SETTINGS[i].name);

@@ -202,6 +202,6 @@ def test_a_function_that_was_looked_at_from_another_node_counts_once(cluster):
         runner.send("FCALL", "slow", 0)
         wait_until(lambda: other.command("FUNCTION", "STATS")[1], 30, "the function")
         assert other.command("GET", "rounds") is None
-        assert leader.command("CONFIG", "SET", "maxclients", 424) == "OK"
+        assert leader.command("CONFIG", "SET", "leader-priority-delay", "11s") == "OK"
         assert (runner.read_reply(), other.command("GET", "rounds")) == (2, b"2")
     cluster.wait_until_equal()

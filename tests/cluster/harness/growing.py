@@ -1,5 +1,7 @@
 """growing.py: a cluster whose members come and go."""
 
+import shutil
+
 from kvd_cluster import EXIT_REFUSED, Cluster, Failure, wait_until
 from resp import ConnectionLost, ErrorReply, ReplyTimeout
 
@@ -73,3 +75,26 @@ class Growing(Cluster):
     def expect_removed(self, node):
         assert node.wait_exit(40) == EXIT_REFUSED
         assert "was removed from" in node.last_log()
+
+
+class Pods(Growing):
+    """Nodes 1 to `initial` stand in `cluster`. A node's place here is that of its address; its id is what the cluster says."""
+
+    def __init__(self, size, initial=3, settings=None):
+        super().__init__(size, initial, {"id": "auto", **(settings or {})})
+        members = self.nodes[0].settings["cluster"]
+        for node in self.nodes:
+            node.settings["cluster"] = members
+            node.settings["bus-listen"] = "%s:%d" % (node.bus_host, node.bus_port)
+
+    def ids(self):
+        """By place; None for those that do not answer."""
+        statuses = [node.running and node.status(1.0) for node in self.nodes]
+        return [status["node_id"] if status else None for status in statuses]
+
+    def lose_disk(self, node):
+        node.kill9()
+        shutil.rmtree(node.directory)
+
+    def clusters(self):
+        return {node.status()["cluster_id"] for node in self.running}

@@ -207,9 +207,8 @@ def test_without_caches_no_policy_evicts(cluster: Cluster) -> None:
 
 def test_evictions_outlive_a_restart_and_are_found_and_replayed_in_an_archive(tmp_path: Path) -> None:
     directory = tmp_path / "archive"
-    with Cluster(1, {"maxmemory": str(LIMIT), "maxmemory-policy": "allkeys-lru"}, plain=True) as cluster:
+    with Cluster(1, {"maxmemory": str(LIMIT), "maxmemory-policy": "allkeys-lru", "cache-databases": CACHE}, plain=True) as cluster:
         node = cluster.wait_for_leader()
-        configure(cluster, "cache-databases", CACHE)
         with connect(node) as cache:
             fill(cache, "first", 1200)
         cluster.restart_all()

@@ -6,33 +6,10 @@ import time
 
 import pytest
 
-from growing import Growing
+from growing import Pods
 from kvcli import kvcli
 from kvd_cluster import EXIT_REFUSED, run_kvd, wait_until
 from workload import WriterLoad
-
-
-class Pods(Growing):
-    """Nodes 1 to `initial` stand in `cluster`. A node's place here is that of its address; its id is what the cluster says."""
-
-    def __init__(self, size, initial=3, settings=None):
-        super().__init__(size, initial, {"id": "auto", **(settings or {})})
-        members = self.nodes[0].settings["cluster"]
-        for node in self.nodes:
-            node.settings["cluster"] = members
-            node.settings["bus-listen"] = "%s:%d" % (node.bus_host, node.bus_port)
-
-    def ids(self):
-        """By place; None for those that do not answer."""
-        statuses = [node.running and node.status(1.0) for node in self.nodes]
-        return [status["node_id"] if status else None for status in statuses]
-
-    def lose_disk(self, node):
-        node.kill9()
-        shutil.rmtree(node.directory)
-
-    def clusters(self):
-        return {node.status()["cluster_id"] for node in self.running}
 
 
 def test_a_node_that_lost_its_disk_comes_back_under_a_new_id():

@@ -303,3 +303,24 @@ def test_the_status_shows_mixed_releases_and_then_asks_to_finalize():
         wait_until(lambda: "finalize" in kvcli(cluster.nodes, "status").stdout, 20, "the advice to finalize", 0.2)
         wait_until(lambda: kvcli(cluster.nodes, "finalize").returncode == 0, 20, "the upgrade is finalized", 0.2)
         wait_until(has_no_advice, 20, "a status without advice", 0.2)
+
+
+def test_settings_keep_their_meaning_in_a_mixed_cluster():
+    def values(name):
+        return {node.command("CONFIG", "GET", name)[1] for node in cluster.nodes}
+    with Growing(3, 3) as cluster:
+        old, other, new = cluster.nodes
+        old.binary = other.binary = earlier.released(earlier.LAST_RELEASE)
+        old.settings["maxmemory-policy"] = other.settings["maxmemory-policy"] = "allkeys-lru"
+        let_lead(cluster.start(), old)
+        assert old.command("SET", "k", "v") == "OK"
+        other.settings["cache-databases"] = 0
+        restart_with(cluster, other, None)
+        assert new.command("CONFIG", "SET", "slowlog-max-len", 5) == "OK"
+        with new.connect() as client:
+            assert "older than 0.8.0" in client.command("CONFIG", "SET", "maxclients", 500)
+            assert "older than 0.8.0" in client.pipeline([("MULTI",), ("CONFIG", "SET", "timeout", 9, "max-clients", 500), ("EXEC",)])[-1]
+        let_lead(cluster, other)
+        assert new.command("CONFIG", "SET", "maxclients", 600) == "OK"
+        cluster.wait_until_equal()
+        assert [values(name) for name in ("maxclients", "slowlog-max-len", "timeout", "cache-databases")] == [{b"600"}, {b"5"}, {b"0"}, {b""}]

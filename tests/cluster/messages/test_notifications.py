@@ -68,11 +68,11 @@ def test_the_setting_is_taken_at_every_port_of_every_node(shared):
 
 
 def test_a_config_set_changes_all_or_nothing(client):
-    assert "in a command of its own" in client.command(*config_set("Kg"), "maxclients", 77)
+    assert "in a command of its own" in client.command(*config_set("Kg"), "leader-priority", 77)
     assert "immutable" in client.command(*config_set("EA"), "appendonly", "no")
     assert "Invalid event class" in client.command(*config_set("Kq"))
     assert "duplicate" in client.command(*config_set("Kg"), "notify-keyspace-events", "Kl")
-    assert client.command(*CONFIG_GET)[1] == b"AE" and client.command("CONFIG", "GET", "maxclients")[1] != b"77"
+    assert client.command(*CONFIG_GET)[1] == b"AE" and client.command("CONFIG", "GET", "leader-priority")[1] != b"77"
     assert client.command(*config_set("Kg"), "appendonly", "yes") == "OK" and client.command(*CONFIG_GET)[1] == b"gK"
 
 

@@ -423,6 +423,14 @@ def test_more_runs_than_blocks_of_ports_follow_each_other(dev):
     assert dev("--nodes", 1, "--", "kvcli", "quit", prefix=["unshare", "--net", "sh", "-c", loop, "sh"]).returncode == 0
 
 
+def test_a_cache_is_declared_with_flags_and_variables(dev):
+    policy = ("--maxmemory-policy", "allkeys-lru")
+    done = dev(*policy, "--json", "no", "--", "kvcli", "config", "get", "cache-databases", "json", KVD_CACHE_DATABASES="1")
+    assert done.stdout.split() == ["cache-databases", "1", "json", "no"] and "policy-without-cache" not in done.stderr, done
+    done = dev(*policy, "--", "echo", "ran")
+    assert done.returncode != 0 and done.stdout == "" and "--cache-databases 0" in done.stderr, done
+
+
 def test_a_password_reaches_the_gateway_and_the_url(dev):
     program = "import os, redis; print(redis.from_url(os.environ['REDIS_URL']).incr('n'), flush=True); os.system('kvcli get n')"
     done = dev("--requirepass", "p@ss/ w%41", "--", sys.executable, "-c", program)

@@ -21,17 +21,16 @@ def run(*words, stdin="", **variables):
 
 @pytest.fixture(scope="module")
 def node():
-    with Cluster(1, {"maxmemory": "100mb", "maxmemory-policy": "allkeys-lru"}, plain=True) as cluster:
+    with Cluster(1, plain=True) as cluster:
         node = cluster.wait_for_leader()
         assert node.command("CONFIG", "SET", "json", "yes") == node.command("ACL", "SETUSER", "app", "on", ">" + PASSWORD, "~*", "+@all") == "OK"
         yield node
 
 
-def test_the_log_of_a_first_start_has_the_release_the_ports_and_the_warning(node):
+def test_the_log_of_a_first_start_has_the_release_and_the_ports(node):
     release = subprocess.check_output([kvd_binary(), "--version"], text=True).split()[1]
     started = re.search(r"event=started .*", node.last_log())[0]
     assert f" version={release} " in started and f" plain-listen={node.host}:{node.plain_port}" in started
-    assert node.last_log().count("level=warning event=policy-without-cache") == 1
 
 
 def test_the_log_names_the_leader_that_was_lost():

@@ -48,7 +48,7 @@ def test_the_file_of_debian_needs_few_changes(scratch):
     ("user worker on >hidden +@all", "ACL SETUSER"), ("aclfile /etc/users.acl", "ACL SETUSER"),
     ("masterauth hidden", "secret-file"), ("primaryauth 'hidden'", "secret-file"), ("include other.conf", "one file"),
     ("unixsocket /run/a.sock", "needs no password"), ("acl-pubsub-default allchannels", "allchannels"),
-    ("replicaof hidden 6379", "join"), ("databases 257", "256"), ("notify-keyspace-events Ex", "CONFIG SET"),
+    ("replicaof hidden 6379", "join"), ("databases 257", "256"),
     ("client-output-buffer-limit normal 1mb 0 0", "pending-bytes"), ("bio_cpulist 1,3", "taskset"),
     ("tls-expected-peer-name hidden", "tls-member-name"), ("tls-alt-key-file-pass hidden", "one certificate"), ("rdma-port 6379", "TCP"),
     ("tls-groups-mode strict", "openssl.cnf"), ("preload-file rdb:/hidden", "kvcli import"), ("bf-error-rate 0.001", "BF.RESERVE"),
@@ -83,7 +83,7 @@ def test_a_node_names_what_it_passes_over(scratch):
     with Cluster(1, {"config": file}) as cluster:
         node = cluster.nodes[0]
         assert node.command("CONFIG", "GET", "timeout") == [b"timeout", b"300"]
-        assert re.search(r'event=settings-of-redis .*: save, hz, notify-keyspace-events"', node.log_text())
+        assert re.search(r'event=settings-of-redis .*: save, hz"', node.log_text())
 
 
 def test_names_of_newer_and_older_releases_are_known(scratch):

@@ -1,4 +1,4 @@
-"""What a client sets at a standalone port or a gateway holds for all nodes, and outlives failovers and restarts."""
+"""What a client sets at any port that serves data holds for all nodes, and outlives failovers and restarts."""
 
 import os
 import re
@@ -6,6 +6,7 @@ import signal
 
 import pytest
 
+from changes import change_on_the_spot
 from gateways import Gateway, Load
 from kvd_cluster import REPOSITORY, STEADY, Cluster, standalone, wait_until
 from resp import Connection, ConnectionLost
@@ -31,20 +32,21 @@ def fixture_cluster():
         yield cluster
 
 
-@pytest.fixture(params=["leader", "follower", "gateway"], name="client")
+@pytest.fixture(params=["leader", "follower", "gateway", "cluster port"], name="client")
 def fixture_client(request, cluster):
-    node = cluster.wait_for_leader() if request.param == "leader" else cluster.followers()[0]
-    with Connection(cluster.gateway.address) if request.param == "gateway" else standalone(node) as client:
+    node = cluster.wait_for_leader() if request.param in ("leader", "cluster port") else cluster.followers()[0]
+    with {"gateway": cluster.gateway.connect, "cluster port": node.connect}.get(request.param, lambda: standalone(node))() as client:
         yield client
         assert client.pipeline([("CONFIG", "SET", "maxmemory", 0, "maxmemory-policy", "noeviction", "cache-databases", ""), ("FLUSHALL",)]) == ["OK"] * 2
 
 
-def test_every_standalone_port_answers_with_the_new_value_at_once(cluster, client):
+def test_every_port_answers_with_the_new_value_at_once(cluster, client):
     for limit in range(10 ** 9, 10 ** 9 + 20):
         assert client.command("CONFIG", "SET", "maxmemory", limit) == "OK"
         for node in cluster.nodes:
             with standalone(node) as other:
                 assert other.command("CONFIG", "GET", "maxmemory") == [b"maxmemory", b"%d" % limit]
+            assert value(node, "maxmemory") == str(limit)
 
 
 def test_a_short_unit_counts_in_thousands_as_in_redis(cluster, client):
@@ -122,16 +124,31 @@ def test_scripts_get_their_turn_between_changes(cluster):
         assert cluster.wait_for_leader().status()["last_index"] > before
 
 
-def test_a_cluster_port_and_the_admin_socket_change_one_node(cluster, client):
-    first, second, third = cluster.nodes
-    assert first.command("CONFIG", "SET", "maxmemory", "1gb") == "OK"
-    with second.connect_as_administrator() as administrator:
-        assert administrator.command("CONFIG", "SET", "maxmemory", "2gb") == "OK"
+def test_only_the_admin_socket_changes_one_node(cluster, client):
+    change_on_the_spot(cluster.node(2), maxmemory="2gb")
     assert client.command("CONFIG", "SET", "slowlog-max-len", 99) == "OK"
-    wait_for_values(cluster.nodes, "slowlog-max-len", "99")
-    assert [value(node, "maxmemory") for node in (first, second, third)] == ["1073741824", "2147483648", "0"]
+    assert "'maxmemory') - it holds for the whole cluster" in client.command("CONFIG", "SET", "log-level", "error", "maxmemory", "1gb")
+    assert [value(node, "maxmemory") for node in cluster.nodes] == ["0", "2147483648", "0"]
+    assert "error" not in [value(node, "log-level") for node in cluster.nodes]
     assert client.command("CONFIG", "SET", "maxmemory", 0) == "OK"
     wait_for_values(cluster.nodes, "maxmemory", "0")
+
+
+def test_maxclients_is_shared_under_both_names(cluster):
+    follower = cluster.followers()[0]
+    for name, wanted in (("maxclients", "500"), ("max-clients", "600")):
+        assert follower.command("CONFIG", "SET", name, wanted) == "OK"
+        assert [value(node, "maxclients") for node in cluster.nodes] == [wanted] * 3
+    assert follower.command("CONFIG", "UNSET", "maxclients") == "OK"
+    assert [value(node, "max-clients") for node in cluster.nodes] == ["10000"] * 3
+
+
+def test_a_replica_port_shares_too(cluster):
+    with standalone(cluster.node(1)) as sentinel:
+        words = sentinel.command("SENTINEL", "REPLICAS", "mymaster")[0]
+    with Connection("127.0.0.1:%d" % int(words[words.index(b"port") + 1])) as client:
+        assert b"role:slave" in client.command("INFO", "replication") and client.command("CONFIG", "SET", "slowlog-max-len", 77) == "OK"
+    assert [value(node, "slowlog-max-len") for node in cluster.nodes] == ["77"] * 3
 
 
 def test_no_request_is_lost_or_repeated_while_settings_change(cluster):
@@ -163,7 +180,7 @@ def test_it_outlives_restarts_and_wins_over_the_file(tmp_path):
         wait_for_values([late], "slowlog-max-len", "5")
         assert value(late, "maxmemory") == "1073741824"
         for length in (6, 7):  # the first reload only takes the setting out of the file
-            assert late.command("CONFIG", "SET", "maxmemory", "2gb") == "OK"
+            change_on_the_spot(late, maxmemory="2gb")
             path.write_text("slowlog-max-len %d\n" % length)
             late.process.send_signal(signal.SIGHUP)
             wait_for_values([late], "slowlog-max-len", str(length))

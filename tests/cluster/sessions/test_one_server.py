@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from changes import change_on_the_spot
 from gateways import Gateway, lossy_gateway
 from kvcli import kvcli
 from kvd_cluster import STEADY, Cluster, standalone, wait_until
@@ -87,15 +88,14 @@ def test_a_node_that_has_missed_a_password_lets_no_stranger_publish():
         assert owner.command("PUBLISH", "orders", "true") == 1 and subscriber.read_reply()[2] == b"true"
 
 
-def test_only_a_shared_setting_that_stays_on_one_node_names_it(cluster):
-    node = cluster.followers()[0]
-    with standalone(node) as client:
+def test_only_a_gateway_names_the_node_whose_own_setting_has_changed(cluster):
+    with standalone(cluster.followers()[0]) as direct, cluster.gateway.connect() as client:
+        reply = "OK on node %d only" % cluster.wait_for_leader().id
         for level in ("debug", "debug", "info"):
-            assert client.command("CONFIG", "SET", "log-level", level) == "OK"
-        for clients, length in ((500, 5), (10000, 128)):
-            assert client.command("CONFIG", "SET", "maxclients", clients) == "OK"
-            assert client.command("CONFIG", "SET", "log-level", "info", "acllog-max-len", length) == "OK on node %d only" % node.id
-    assert node.command("CONFIG", "SET", "log-level", "info") == "OK"
+            assert direct.command("CONFIG", "SET", "log-level", level) == "OK"
+            assert client.command("CONFIG", "SET", "log-level", level) == reply
+        assert client.pipeline([("MULTI",), ("SET", "k", 1), ("CONFIG", "SET", "log-level", "info"), ("EXEC",)])[-1] == ["OK", reply]
+        assert client.pipeline([("CONFIG", "SET", "maxclients", 10000), ("CONFIG", "SET", "appendonly", "yes")]) == ["OK", "OK"]
 
 
 def status(cluster):
@@ -106,7 +106,7 @@ def test_status_names_what_differs_and_what_refuses_writes(cluster):
     follower = cluster.followers()[0]
     with cluster.gateway.connect() as client:
         assert client.command("SET", "k", "v") == "OK" and "maxmemory" not in status(cluster)
-        assert follower.command("CONFIG", "SET", "maxmemory", 1) == "OK"
+        change_on_the_spot(follower, maxmemory=1)
         assert "maxmemory differs between the nodes" in status(cluster)
         wait_until(lambda: "if it leads" in status(cluster), 10, "the follower to report that its limit is too low")
         assert "above maxmemory" not in status(cluster) and client.command("SET", "k", "w") == "OK"
@@ -116,14 +116,6 @@ def test_status_names_what_differs_and_what_refuses_writes(cluster):
         assert "CLIENT PAUSE" in status(cluster)
         assert client.command("CLIENT", "UNPAUSE") == "OK"
         wait_until(lambda: "PAUSE" not in status(cluster) and "-OOM" not in status(cluster), 10, "the status")
-
-
-def test_a_policy_without_a_cache_is_warned_of():
-    with Cluster(1, {"maxmemory-policy": "allkeys-lru"}) as cluster:
-        node = cluster.wait_for_leader()
-        assert "policy-without-cache" in node.status()["warnings"]
-        assert node.command("CONFIG", "SET", "cache-databases", 1) == "OK"
-        assert "policy-without-cache" not in node.status()["warnings"]
 
 
 def test_new_commands_give_old_users_no_more_data(cluster):

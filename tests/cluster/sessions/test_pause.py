@@ -105,8 +105,7 @@ def test_a_gateway_does_not_take_a_pause_for_an_outage():
 
 
 def test_a_pause_evicts_nothing():
-    with Cluster(1, {"maxmemory-policy": "allkeys-random"}) as cluster, cluster.node(1).connect() as client:
-        assert client.command("CONFIG", "SET", "cache-databases", 0) == "OK"
+    with Cluster(1, {"maxmemory-policy": "allkeys-random", "cache-databases": 0}) as cluster, cluster.node(1).connect() as client:
         assert client.pipeline([("SET", n, "v" * 1000) for n in range(100)]) == ["OK"] * 100
         assert client.pipeline([("CLIENT", "PAUSE", LONG_MS, "WRITE"), ("CONFIG", "SET", "maxmemory", 1)]) == ["OK", "OK"]
         time.sleep(0.3)
@@ -258,9 +257,8 @@ def test_the_admin_socket_ends_a_pause_that_its_node_has_not_heard_of():
 
 
 def test_a_pause_of_the_cluster_evicts_nothing_and_can_be_ended():
-    settings = {"maxmemory": "2mb", "maxmemory-policy": "allkeys-random"}
+    settings = {"maxmemory": "2mb", "maxmemory-policy": "allkeys-random", "cache-databases": 0}
     with Cluster(1, settings, plain=True) as cluster, Connection("127.0.0.1:%d" % cluster.node(1).plain_port) as client:
-        assert client.command("CONFIG", "SET", "cache-databases", 0) == "OK"
         client.pipeline([("SET", "old%d" % n, "v" * 10000) for n in range(1000)])
         writes = [("SET", n, "v" * 10000) for n in range(1200)]
         keys_count = client.pipeline([("MULTI",), *writes, ("CLIENT", "PAUSE", LONG_MS, "WRITE"), ("DBSIZE",), ("EXEC",)])[-1][-1]

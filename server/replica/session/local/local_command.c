@@ -97,6 +97,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
         .client = client_describe(client),
         .copies = disk_waits_count(client, context->command),
         .is_up_to_date = context->mode != COMMAND_AS_LOCAL,
+        .is_at_gateway = client_is_lane(client),
         .pubsub = &PUBSUB_FUNCTIONS,
         .begin_checkpoint = begin_checkpoint,
         .compact = compact,

@@ -9,6 +9,7 @@
 #include "clocks.h"
 #include "compaction.h"
 #include "disk_space.h"
+#include "first_values.h"
 #include "gateway_story.h"
 #include "history.h"
 #include "import_row.h"
@@ -249,7 +250,7 @@ static void fill_consensus(const struct replica *replica, const struct raft_stat
     view->term = status->term;
     view->vote = status->vote;
     view->leader_id = status->leader;
-    view->leader_ready = status->leader_ready;
+    view->leader_ready = status->leader_ready && !first_values_are_due(replica);
     view->transferee = status->transferee;
     priorities_fill_view(replica, view);
     view->first_index = status->first_index;

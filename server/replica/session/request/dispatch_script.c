@@ -11,6 +11,7 @@
 #include "replica_state.h"
 #include "script_guess.h"
 #include "scripting.h"
+#include "shared_state.h"
 #include "transaction_walk.h"
 #include "writes_in_flight.h"
 
@@ -33,6 +34,10 @@ static enum wait_reason forward_script(struct replica *replica, const struct req
     struct byte_buffer *watched =
         client_exec_has_watched(client, request->number) ? &client->transaction.watched : &none;
     struct request whole = *request;
+    const char *refusal = shared_state_refuse_forwarding(replica, &request->call);
+    if (refusal != NULL) {
+        return dispatch_refuse(replica, request, refusal);
+    }
     if (byte_buffer_size(watched) > 0 && replica->is_within_entry) {
         replica->wakes_between_entries = true; /* what the leader has to look at begins there */
         return WAIT_TURN;

@@ -3,6 +3,7 @@
 
 #include "access.h"
 #include "blocking.h"
+#include "first_values.h"
 #include "late_messages.h"
 #include "late_writes.h"
 #include "old_rules.h"
@@ -42,6 +43,11 @@ static enum wait_reason wait_with_own_timeout(const struct request *request, enu
     return reason;
 }
 
+static bool awaits_first_values(const struct replica *replica, const struct command_call *call)
+{
+    return first_values_are_due(replica) && !command_is_local(call->command, call->arguments, call->count);
+}
+
 static bool node_holds(struct replica *replica, const struct request *request, enum wait_reason *reason)
 {
     struct replica_client *client = request->client;
@@ -53,7 +59,7 @@ static bool node_holds(struct replica *replica, const struct request *request, e
     } else if (repair_waits_hold(client, &request->call)) {
         const bool stays = request_may_be_forwarded(request) || !redirect_has_key(&request->call);
         *reason = stays ? wait_with_own_timeout(request, WAIT_REPAIR) : request_redirect(replica, request);
-    } else if (old_rules_hold(client, &request->call)) {
+    } else if (old_rules_hold(client, &request->call) || awaits_first_values(replica, &request->call)) {
         *reason = WAIT_VERSION;
     } else if (replica->is_suspended || standby_is_awaited(replica)) {
         *reason = WAIT_NODES;

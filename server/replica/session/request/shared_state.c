@@ -14,11 +14,15 @@
 #include "command_text.h"
 #include "forwarding.h"
 #include "pause.h"
+#include "peers.h"
 #include "reads.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
 #include "shared_row.h"
 #include "shared_settings.h"
+#include "transaction_walk.h"
+
+#include <string.h>
 
 struct shared_state {
     uint64_t followed; /* changes of the row */
@@ -26,10 +30,14 @@ struct shared_state {
 
 /* ---- which commands ------------------------------------------------------------------------------ */
 
+static bool shares_settings(const struct replica_client *client)
+{
+    return !client->info.is_administrator && !client->info.is_sentinel;
+}
+
 static bool sees_one_server(const struct replica_client *client)
 {
-    const struct client_info *info = &client->info;
-    return info->is_plain && !info->is_administrator && !info->is_sentinel && !info->expects_replica;
+    return shares_settings(client) && client->info.is_plain && !client->info.expects_replica;
 }
 
 static bool has_subcommand(const struct command_call *call, uint16_t opcode, const char *name)
@@ -49,15 +57,14 @@ static bool ends_pause_of_cluster(const struct replica_client *client)
 const struct command *shared_state_find_led(const struct replica_client *client,
                                             const struct command_call *call)
 {
-    const bool is_shared = sees_one_server(client);
-    if ((is_shared && has_subcommand(call, OPCODE_client, "pause")) ||
+    if ((sees_one_server(client) && has_subcommand(call, OPCODE_client, "pause")) ||
         (has_subcommand(call, OPCODE_client, "unpause") && ends_pause_of_cluster(client))) {
         return command_by_opcode(COMMAND_OPCODE_LED_CLIENT);
     }
     if (has_subcommand(call, OPCODE_config, "unset") && call->count == 3 && !client->info.is_sentinel) {
         return command_by_opcode(COMMAND_OPCODE_LED_CONFIG);
     }
-    return is_shared && has_subcommand(call, OPCODE_config, "set") &&
+    return shares_settings(client) && has_subcommand(call, OPCODE_config, "set") &&
                    command_config_is_shared(call->arguments, call->count)
                ? command_by_opcode(COMMAND_OPCODE_LED_CONFIG)
                : NULL;
@@ -66,8 +73,37 @@ const struct command *shared_state_find_led(const struct replica_client *client,
 bool shared_state_may_mislead(const struct replica_client *client, const struct command_call *call)
 {
     const struct replica *replica = client->replica;
-    return has_subcommand(call, OPCODE_config, "get") && sees_one_server(client) && replica->raft != NULL &&
+    return has_subcommand(call, OPCODE_config, "get") && shares_settings(client) && replica->raft != NULL &&
            !replica_leads(replica) && replica_has_fresh_leader(replica);
+}
+
+static bool sets_max_clients(const struct command_call *call)
+{
+    for (uint32_t i = 2; has_subcommand(call, COMMAND_OPCODE_LED_CONFIG, "set") && i < call->count; i += 2) {
+        const char *name = shared_setting_name(&call->arguments[i]);
+        if (name != NULL && strcmp(name, "max-clients") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An older leader would answer OK, and leave max-clients out of the log. */
+const char *shared_state_refuse_forwarding(const struct replica *replica, const struct command_call *call)
+{
+    const struct peer *leader = peers_find(replica, raft_leader(replica->raft));
+    if (leader == NULL || leader->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_SHARED_MAX_CLIENTS ||
+        !replica_has_fresh_leader(replica)) {
+        return NULL;
+    }
+    FOR_EACH_COMMAND (walk, call) {
+        if (sets_max_clients(&walk.call)) {
+            return "ERR the leader is older than 0.8.0, and cannot set maxclients for the cluster: upgrade "
+                   "it "
+                   "first, or set it at the admin socket of each node";
+        }
+    }
+    return NULL;
 }
 
 /* ---- changes ------------------------------------------------------------------------------------- */

@@ -1,5 +1,6 @@
-/* shared_state.h: to a standalone client the cluster is one server. So its CLIENT PAUSE, and its CONFIG SET
- * of most settings, hold for all nodes. See shared_state.c.
+/* shared_state.h: commands that hold for all nodes. CONFIG SET of a shared setting does at every port that
+ * serves data. CLIENT PAUSE does for a standalone client, to which the cluster is one server. See
+ * shared_state.c.
  */
 #ifndef SHARED_STATE_H
 #define SHARED_STATE_H
@@ -14,6 +15,8 @@ const struct command *shared_state_find_led(const struct replica_client *client,
                                             const struct command_call *call);
 /* It would answer with settings that may be old, so it waits for a read index. */
 bool shared_state_may_mislead(const struct replica_client *client, const struct command_call *call);
+/* The error for a led command that this leader would not run right, or NULL. */
+const char *shared_state_refuse_forwarding(const struct replica *replica, const struct command_call *call);
 
 /* Call it after entries were applied, before any request begins or leaves. */
 void shared_state_follow(struct replica *replica);

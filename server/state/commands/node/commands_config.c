@@ -1,8 +1,9 @@
 /* commands_config.c: CONFIG. It knows two sorts of names: those of Redis, with what is true of kvd, and kvd's
  * own settings (server/runtime/settings/config_table.c).
  *
- * SET changes the settings of this node, until it restarts, or those of all nodes (shared_row.h). Of any name
- * it accepts the value that is in force: many applications set at their start what they rely on.
+ * SET changes a shared setting for all nodes (shared_row.h). It changes the others on this node, until it
+ * restarts. The admin socket does that for shared settings too. Of any name SET accepts the value that is in
+ * force: many applications set at their start what they rely on.
  *
  * A SET of the cluster's settings (cluster_settings.h) is a write, with an opcode of its own.
  */
@@ -26,6 +27,8 @@
 #include <string.h>
 
 enum { PATTERN_BYTES_MAX = 1024, SHOWN_BYTES_MAX = 128 };
+
+static const char SET_IT_ALONE[] = "it holds for the whole cluster: set it in a command of its own";
 
 /* ---- names of Redis ---- */
 
@@ -146,6 +149,13 @@ static bool next_answer(const struct command_context *context, size_t *number, s
     return true;
 }
 
+/* The node's own value of a setting that the cluster stores. ANSWERS has the one that counts. */
+static bool is_first_value(size_t place, const char *name)
+{
+    const struct argument word = argument_of_text(name);
+    return place >= ANSWERS_COUNT && cluster_setting_find(&word) < CLUSTER_SETTINGS_COUNT;
+}
+
 static bool is_wanted(const struct command_context *context, const char *name)
 {
     if (strcmp(name, "queues") == 0 && !database_set_is_empty(&context->local->node->hidden_databases)) {
@@ -167,7 +177,7 @@ static void config_get(struct command_context *context)
     struct config_answer answer;
     size_t count = 0;
     for (size_t i = 0; next_answer(context, &i, &answer); i++) {
-        if (is_wanted(context, answer.name)) {
+        if (!is_first_value(i, answer.name) && is_wanted(context, answer.name)) {
             reply_bulk_text(context->reply, answer.name);
             reply_bulk_text(context->reply, answer.value);
             count++;
@@ -244,7 +254,7 @@ static bool check_cluster_value(struct command_context *context, const struct ar
     uint64_t value;
     const char *problem = CLUSTER_SETTING_FORMS[setting].read(text, &value);
     if (problem == NULL && context->local->share == NULL && value != cluster_setting(context->map, setting)) {
-        problem = "it holds for the whole cluster: set it in a command of its own";
+        problem = SET_IT_ALONE;
     }
     if (problem != NULL) {
         refuse(context, name, problem);
@@ -289,8 +299,14 @@ static bool check_value(struct command_context *context, const struct argument *
     if (cluster_setting_find(name) < CLUSTER_SETTINGS_COUNT) {
         return check_cluster_value(context, name, value);
     }
-    if (is_in_force(place, &answer, value) && !is_always_set(answer.name)) {
+    const bool changes = !is_in_force(place, &answer, value);
+    if (!changes && !is_always_set(answer.name)) {
         return true;
+    }
+    if (changes && shared_setting_name(name) != NULL && context->local->share == NULL &&
+        !context->local->client->is_administrator) {
+        refuse(context, name, SET_IT_ALONE); /* it stands beside a setting of one node */
+        return false;
     }
     /* An application that asks for eviction has to learn that it would get -OOM instead. */
     if (command_word_is(name, "maxmemory-policy") && !command_word_is(value, "noeviction") &&
@@ -342,16 +358,24 @@ static void share(struct command_context *context)
     }
 }
 
-/* A standalone client expects a shared setting to change on all nodes. Beside a setting of one node, it does
- * not. */
-static void confirm(struct command_context *context, bool is_partial)
+static bool names_setting_of_node(const struct command_context *context)
+{
+    struct config_answer answer;
+    for (uint32_t i = 2; i < context->arguments_count; i += 2) {
+        const struct argument *name = &context->arguments[i];
+        if (shared_setting_name(name) == NULL && find_name(context, name, &answer) >= ANSWERS_COUNT) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The client of a gateway has not chosen this node, and has another one after a failover. */
+static void confirm(struct command_context *context)
 {
     const struct node_view *node = context->local->node;
     char text[sizeof "OK on node  only" + NUMBER_TEXT_BYTES_MAX] = "OK";
-    const uint32_t rules = context->map == NULL ? 0 : map_get_meta(context->map)->rules_version;
-    const bool is_older = rules > COMMAND_RULES_VERSION_MIN && rules < COMMAND_RULES_VERSION_OF_SHARED_STATE;
-    if (is_partial && !is_older && node->is_plain && node->members_count > 1 &&
-        !context->local->client->is_administrator && !context->local->client->expects_replica) {
+    if (context->local->is_at_gateway && node->members_count > 1 && names_setting_of_node(context)) {
         (void)snprintf(text, sizeof text, "OK on node %llu only", (unsigned long long)node->node_id);
     }
     reply_simple(context->reply, text);
@@ -365,7 +389,6 @@ static void set_values(struct command_context *context, struct argument *own,
     const uint32_t count = context->arguments_count - 2;
     const struct node_view_settings *settings = &context->local->node->settings;
     uint32_t own_count = 0, wrong = 0;
-    bool changes_shared = false;
     char problem[COMMAND_ERROR_BYTES_MAX];
     for (uint32_t i = 0; i < count; i += 2) {
         bool is_own;
@@ -373,7 +396,6 @@ static void set_values(struct command_context *context, struct argument *own,
             return;
         }
         if (is_own) {
-            changes_shared |= shared_setting_name(&pairs[i]) != NULL;
             own[own_count++] = own_name(context, &pairs[i]);
             own[own_count++] = own_value(context, &pairs[i], numbers[i / 2]);
         }
@@ -387,7 +409,7 @@ static void set_values(struct command_context *context, struct argument *own,
     if (is_shared) {
         share(context);
     }
-    confirm(context, !is_shared && changes_shared);
+    confirm(context);
 }
 
 static void set_for_nodes(struct command_context *context)

@@ -2,7 +2,6 @@
 #include "runtime_child.h"
 #include "temp_directory.h"
 #include "unit_test.h"
-#include "unix_address.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,25 +17,6 @@
 
 enum { PLACES = 16, PATIENCE_S = 30, NOBODY = 65534 };
 
-/* -1: errno says why. */
-static int try_connect(const char *path)
-{
-    const struct timeval patience = {PATIENCE_S, 0};
-    struct unix_address address;
-    const int file = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    assert_int_equal(setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
-    assert_true(unix_address_open(&address, path));
-    const int result = connect(file, (const struct sockaddr *)&address.address, sizeof address.address);
-    unix_address_close(&address);
-    if (result != 0) {
-        const int problem = errno;
-        (void)close(file);
-        errno = problem;
-        return -1;
-    }
-    return file;
-}
-
 static void expect_answer(int file, const char *request, const char *answer)
 {
     assert_true(file >= 0);
@@ -46,7 +26,7 @@ static void expect_answer(int file, const char *request, const char *answer)
 
 static void expect_pong(const char *path)
 {
-    const int file = try_connect(path);
+    const int file = runtime_child_try_socket(path);
     expect_answer(file, "PING\r\n", "+PONG\r\n");
     (void)close(file);
 }
@@ -75,7 +55,7 @@ TEST(it_is_one_redis_server_for_its_owner)
     assert_int_equal(stat(path, &status), 0);
     assert_true(S_ISSOCK(status.st_mode));
     assert_int_equal(status.st_mode & 07777, 0600);
-    const int file = try_connect(path);
+    const int file = runtime_child_try_socket(path);
     expect_answer(file, "SET k v\r\nGET k\r\n", "+OK\r\n$1\r\nv\r\n");
     char *text = ask_for_text(file, "CLIENT LIST\r\nINFO server\r\n");
     (void)sprintf(who, "addr=unix-uid-%u:%u laddr=unix:0", (unsigned)getuid(), (unsigned)getpid());
@@ -100,7 +80,7 @@ TEST(other_users_are_kept_out)
     assert_int_equal(chmod(child.directory, 0755), 0);
     assert_int_equal(chmod(data, 0755), 0);
     assert_int_equal(seteuid(NOBODY), 0);
-    const int file = try_connect(path), problem = errno;
+    const int file = runtime_child_try_socket(path), problem = errno;
     assert_int_equal(seteuid(0), 0);
     assert_int_equal(file, -1);
     assert_int_equal(problem, EACCES);
@@ -123,7 +103,7 @@ TEST(what_a_killed_node_has_left_is_replaced)
         assert_int_equal(kill(child.pid, SIGKILL), 0);
         (void)runtime_child_wait(&child);
         assert_int_equal(stat(path, &status), 0);
-        assert_int_equal(try_connect(path), -1);
+        assert_int_equal(runtime_child_try_socket(path), -1);
         runtime_child_try_start(&child, child.directory, flags);
         expect_pong(path);
         runtime_child_stop(&child);
@@ -185,10 +165,10 @@ TEST(a_node_goes_on_without_it)
 static void await_pong(const char *path)
 {
     const struct timespec pause = {.tv_nsec = 50 * 1000 * 1000};
-    int file = try_connect(path);
+    int file = runtime_child_try_socket(path);
     for (int i = 0; file < 0 && i < PATIENCE_S * 20; i++) {
         (void)nanosleep(&pause, NULL);
-        file = try_connect(path);
+        file = runtime_child_try_socket(path);
     }
     expect_answer(file, "PING\r\n", "+PONG\r\n");
     (void)close(file);
@@ -232,10 +212,10 @@ TEST(clients_who_take_all_places_leave_those_of_the_administrator)
         expect_answer(clients[i], "PING\r\n", "+PONG\r\n");
     }
     for (int i = 0; i < PLACES; i++) {
-        administrators[i] = try_connect(path);
+        administrators[i] = runtime_child_try_socket(path);
         expect_answer(administrators[i], "PING\r\n", "+PONG\r\n");
     }
-    const int late = try_connect(path);
+    const int late = runtime_child_try_socket(path);
     char *all = runtime_child_read_all(late);
     assert_string_equal(all, "-ERR max number of clients reached\r\n");
     free(all);
@@ -259,7 +239,7 @@ TEST(it_serves_before_there_is_a_cluster)
                   runtime_child_free_port(), runtime_child_free_port());
     runtime_child_start(&child, FLAGS("--cluster", members));
     char *path = default_path(&child);
-    const int file = try_connect(path);
+    const int file = runtime_child_try_socket(path);
     expect_answer(file, "CONFIG SET log-level info\r\n", "+OK\r\n");
     char *text = ask_for_text(file, "RAFT STATUS\r\nINFO raft\r\n");
     assert_non_null(strstr(text, "\nrole:forming\n"));

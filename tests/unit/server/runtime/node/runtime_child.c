@@ -4,6 +4,7 @@
 #include "config.h"
 #include "runtime.h"
 #include "temp_directory.h"
+#include "unix_address.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -187,6 +188,24 @@ int runtime_child_connect(uint16_t port)
     assert_int_equal(setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
     assert_int_equal(setsockopt(file, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience), 0);
     assert_int_equal(connect(file, (const struct sockaddr *)(const void *)&address, sizeof address), 0);
+    return file;
+}
+
+int runtime_child_try_socket(const char *path)
+{
+    const struct timeval patience = {PATIENCE_S, 0};
+    struct unix_address address;
+    const int file = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(setsockopt(file, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
+    assert_true(unix_address_open(&address, path));
+    const int result = connect(file, (const struct sockaddr *)&address.address, sizeof address.address);
+    unix_address_close(&address);
+    if (result != 0) {
+        const int problem = errno;
+        (void)close(file);
+        errno = problem;
+        return -1;
+    }
     return file;
 }
 

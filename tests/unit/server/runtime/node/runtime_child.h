@@ -36,6 +36,7 @@ int runtime_child_count_logged(const struct runtime_child *child, const char *wo
 /* ---- sockets, with time limits that only a failure reaches ---- */
 
 int runtime_child_connect(uint16_t port);
+int runtime_child_try_socket(const char *path); /* a Unix socket. -1: errno says why */
 void runtime_child_send(int file, const void *bytes, size_t size);
 void runtime_child_send_text(int file, const char *text);
 /* Reads exactly this text. */

@@ -28,6 +28,8 @@ static const char *const EXAMPLES[][3] = {
     {"timeout", "1000", "2000"},
     {"member-addresses", "2=127.0.0.1:1", "3=127.0.0.1:2"},
     {"queues", "mail", "orders"},
+    {"cache-databases", "1,2", "3"},
+    {"notify-keyspace-events", "$lK", "xE"},
     {"maxmemory", "500000000", "600000000"},
     {"tls-cert-file", "./node.crt", "node.crt"},
     {"tls-key-file", "./node.key", "node.key"},
@@ -53,7 +55,7 @@ static const char *const USUAL[][2] = {
 struct node {
     struct runtime_child child;
     int client;
-    bool shares; /* the client came by a standalone port */
+    bool shares; /* the client came by a standalone port, and not by the admin socket */
     FILE *log;
     char reply[1 << 16];
 };
@@ -145,7 +147,7 @@ static struct node *start(bool shares, bool uses_tls)
                             (const char *[]){"--config", "kvd.conf", "--plain-listen", plain,
                                              uses_tls ? "--tls-listen" : NULL, tls, NULL});
     assert_int_not_equal(node->child.port, 0);
-    node->client = runtime_child_connect(shares ? plain_port : node->child.port);
+    node->client = shares ? runtime_child_connect(plain_port) : runtime_child_try_socket("data/admin.sock");
     node->shares = shares;
     node->log = fopen("log", "r");
     assert_true(runtime_child_logs(&node->child, "role=leader"));
@@ -233,7 +235,8 @@ static void try_setting(struct node *node, const struct setting *setting)
     set(node, setting, first);
     set(node, setting, second);
     /* The cluster's value overrides the file, and so does a flag of runtime_child.c. */
-    const bool stays = node->shares || strcmp(setting->name, "log-level") == 0 ||
+    const bool stays = node->shares || config_is_first_value(setting->name) ||
+                       strcmp(setting->name, "log-level") == 0 ||
                        strcmp(setting->name, "log-tail-bytes") == 0;
     for (int i = 0; i < 2; i++) {
         reload(node, setting->name, first);

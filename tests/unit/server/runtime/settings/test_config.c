@@ -638,9 +638,10 @@ TEST(help_and_table_name_every_setting)
         const struct argument name = argument_of_text(config_settings[i].name);
         const bool is_shared = shared_setting_name(&name) != NULL;
         snprintf(words, sizeof words, "\n| `%s`%s | ", config_settings[i].name,
-                 is_shared                          ? " †"
-                 : config_settings[i].is_changeable ? " *"
-                                                    : "");
+                 is_shared                                        ? " †"
+                 : config_is_first_value(config_settings[i].name) ? " ‡"
+                 : config_settings[i].is_changeable               ? " *"
+                                                                  : "");
         assert_non_null(strstr(table, words));
     }
     assert_non_null(strstr(help, "Default: 0, here 5 (0 to 64)\n"));

@@ -63,9 +63,15 @@ COMMANDS_TEST(config_set_changes_the_settings_of_the_node)
 {
     struct commands_testing *testing = *state;
     char values[3][32] = {"7", "100", "1s"};
-    testing->node.settings = (struct node_view_settings){values, get_setting, change_settings, NULL};
+    testing->node.settings =
+        (struct node_view_settings){.context = values, .get = get_setting, .change = change_settings};
     expect(testing, "CONFIG GET max-* id",
            "*4\r\n$2\r\nid\r\n$1\r\n7\r\n$11\r\nmax-clients\r\n$3\r\n100\r\n");
+    expect(testing, "CONFIG SET id 7 parking-time 2s",
+           "-ERR CONFIG SET failed (possibly related to argument 'parking-time') - it holds for the whole "
+           "cluster: "
+           "set it in a command of its own\r\n");
+    testing->client.is_administrator = true;
     expect(testing, "CONFIG SET Parking-Time 2s save \"\" max-clients 50", "+OK\r\n");
     assert_string_equal(values[1], "50");
     assert_string_equal(values[2], "2s");
