@@ -2,6 +2,7 @@
 #include "cluster_client.h"
 
 #include "blocking_time.h"
+#include "master_port.h"
 #include "request.h"
 #include "server_error.h"
 #include "text.h"
@@ -10,6 +11,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 /* How one try ended. */
 enum attempt_end {
@@ -194,6 +196,7 @@ static enum node_connection_result client_introduce(struct cluster_client *clien
     if (result == NODE_CONNECTION_OK) {
         result = client_check_welcome(client, &answer, denial);
         client_learn_nodes(client, &answer);
+        client->may_be_replica = answer.type == ANSWER_ERROR;
         answer_deinit(&answer);
         client->ready = result == NODE_CONNECTION_OK;
     }
@@ -353,6 +356,37 @@ static enum attempt_end execution_refuse(struct execution *execution, enum serve
     return execution->leader_refuses ? ATTEMPT_TRY_AGAIN : ATTEMPT_NOT_NOW;
 }
 
+/* master->target.port is 0 if the connection is not at a replica's port. */
+static enum node_connection_result execution_find_master(struct execution *execution,
+                                                         struct server_redirect *master)
+{
+    struct cluster_client *client = execution->client;
+    const struct deadline attempt = client_attempt_deadline(client, &execution->deadline);
+    const enum node_connection_result did = master_port_find(&client->connection, &attempt, &master->target);
+    client->may_be_replica = master->target.port != 0;
+    return did;
+}
+
+/* READONLY would come too late for a transaction, which cannot move, and for a stream of commands. */
+static bool execution_must_leave_replica(const struct execution *execution)
+{
+    const struct cluster_client *client = execution->client;
+    const char *name = execution->arguments[0].bytes;
+    return client->may_be_replica && !execution->is_login && !client->choice.in_transaction &&
+           (client->options.wants_master || strcasecmp(name, "multi") == 0 || strcasecmp(name, "watch") == 0);
+}
+
+/* Only at a replica's port is it sure that nothing has run: elsewhere a script may answer so. */
+static enum attempt_end execution_judge_readonly(struct execution *execution)
+{
+    struct server_redirect master = {0};
+    if (execution_find_master(execution, &master) != NODE_CONNECTION_OK) {
+        cluster_client_disconnect(execution->client);
+    }
+    return master.target.port != 0 ? execution_follow(execution, &master)
+                                   : execution_finish(execution, CLUSTER_OUTCOME_ANSWERED);
+}
+
 static enum attempt_end execution_judge(struct execution *execution)
 {
     struct cluster_client *client = execution->client;
@@ -360,6 +394,10 @@ static enum attempt_end execution_judge(struct execution *execution)
     struct server_redirect redirect;
     enum server_error error = server_error_classify(&result->answer, &redirect);
     database_choice_note_answer(&client->choice, execution->arguments, execution->count, &result->answer);
+    if (client->may_be_replica && !client->choice.in_transaction &&
+        server_error_begins(&result->answer, "READONLY ")) {
+        return execution_judge_readonly(execution);
+    }
     switch (error) {
     case SERVER_ERROR_NONE:
     case SERVER_ERROR_FINAL:
@@ -441,8 +479,15 @@ static enum attempt_end execution_attempt(struct execution *execution)
         execution->is_denied = false;
         did = client_learn_effect(client, execution->arguments, execution->count, &execution->deadline);
     }
+    struct server_redirect master = {0};
+    if (did == NODE_CONNECTION_OK && execution_must_leave_replica(execution)) {
+        did = execution_find_master(execution, &master);
+    }
     if (did != NODE_CONNECTION_OK) {
         return execution_lose_node(execution, did);
+    }
+    if (master.target.port != 0) {
+        return execution_follow(execution, &master);
     }
     if (execution_is_too_late(execution)) {
         execution_expire(execution);

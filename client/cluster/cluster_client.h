@@ -4,7 +4,7 @@
  * while the cluster says "not now", all within one time limit and one limit of redirects. A node that a
  * redirect named and that says TRYAGAIN is the leader: it is asked again itself, and its words are the error
  * if it goes on saying so. Further nodes are learnt from CLUSTER SLOTS and from redirects; the ones given at
- * the start are never forgotten.
+ * the start are never forgotten. READONLY at a replica's port counts as a redirect (master_port.h).
  *
  * The rule that everything here keeps: a command that may change something is sent again only if it was
  * certainly not executed: it could not be sent whole, or the server answered that it was not. Otherwise its
@@ -58,6 +58,7 @@ struct cluster_client_options {
     unsigned database;          /* until SELECT chooses another one */
     int cancel_fd;              /* see deadline.h; -1: none */
     struct node_access *access; /* learns of AUTH and HELLO that are executed */
+    bool wants_master;          /* no command is sent to a port that calls itself a replica */
 };
 
 struct cluster_client {
@@ -65,9 +66,10 @@ struct cluster_client {
     struct endpoint_list nodes; /* the given ones first */
     size_t position;            /* of the node to ask next, or that is connected */
     struct node_connection connection;
-    bool ready;        /* connected and introduced */
-    bool is_nobody;    /* ... only to log in, which has not been done yet */
-    bool nodes_learnt; /* CLUSTER SLOTS was answered by somebody */
+    bool ready;          /* connected and introduced */
+    bool is_nobody;      /* ... only to log in, which has not been done yet */
+    bool may_be_replica; /* ... at a port without CLUSTER SLOTS, which was not asked for its role yet */
+    bool nodes_learnt;   /* CLUSTER SLOTS was answered by somebody */
     struct database_choice choice;
     struct command_list commands;
 };

@@ -453,7 +453,8 @@ static int pipe_run(struct pipe_run *run)
             run->learnt = cluster_client_learn_commands(&run->client, run->client.options.timeout_ms);
         }
         const struct database_choice *choice = &run->client.choice;
-        if (exit_code == EXIT_CODE_OK && run->client.ready && choice->selected == choice->wanted) {
+        if (exit_code == EXIT_CODE_OK && run->client.ready && !run->client.may_be_replica &&
+            choice->selected == choice->wanted) {
             exit_code = pipe_stream(run);
         }
         if (run->refused) {
@@ -486,7 +487,8 @@ int pipe_command_run(const struct options *options, int input, int cancel_fd, FI
                                                           .protocol = options->protocol,
                                                           .database = options->database,
                                                           .cancel_fd = cancel_fd,
-                                                          .access = options->access};
+                                                          .access = options->access,
+                                                          .wants_master = true};
     struct pipe_run run = {.input = input, .cancel_fd = cancel_fd, .errors = errors};
     cluster_client_init(&run.client, &options->nodes, &client_options);
     resp_parser_init(&run.parser, &PIPE_LIMITS);

@@ -109,7 +109,7 @@ const struct answer *wire_take(struct wire *wire)
         answer_failed(answer)) {
         const struct argument code = {answer_bytes(answer).bytes, server_error_code_size(answer)};
         wire->is_denied = node_access_is_denied(answer);
-        if (wire->is_denied ||
+        if (wire->is_denied || (wire->is_kvd && server_error_begins(answer, "READONLY You can't write")) ||
             word_is_among(code, "MOVED ASK CLUSTERDOWN LOADING MASTERDOWN TRYAGAIN UNKNOWN BUSY")) {
             wire_break(wire, answer->text);
         }
@@ -171,6 +171,7 @@ bool wire_try_kvd(struct wire *wire)
     struct cluster_result result;
     wire->is_kvd = true;
     runner_init_client(&client, wire->move->options, -1);
+    client.options.wants_master = true;
     pthread_mutex_lock(&wire->move->lock);
     for (size_t i = 0; i < wire->move->nodes.count; i++) {
         (void)endpoint_list_add(&client.nodes, &wire->move->nodes.items[i]);

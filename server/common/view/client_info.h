@@ -63,7 +63,7 @@ struct client_info {
     bool readonly;         /* READONLY was sent: may read from a follower */
     bool is_plain;         /* it came by a plain listener: this node is one Redis server for it */
     bool is_sentinel;      /* ... by one for Sentinel's clients: it gets no data */
-    bool expects_replica;  /* ... by a replica port: only the role that it is told differs */
+    bool expects_replica;  /* ... by a replica port: see role_ports.h */
     bool expects_role;     /* ... by a role port: the same */
     uint32_t upload_bytes; /* for tests: its requests are sent in pieces from this size on; 0: as usual */
     bool is_administrator; /* it came by the administrator's socket, and may do everything */

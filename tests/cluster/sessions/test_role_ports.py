@@ -1,14 +1,16 @@
 """Role ports tell the story of a Redis with two replicas and a Sentinel, before and after each kind of failover."""
 
 import contextlib
+import hashlib
 import signal
 
 import pytest
 
 from gateways import Gateway, killed, stopped
+from kvcli import OK, SERVER_ERROR, kvcli
 from kvd_cluster import Cluster, free_ports, standalone, wait_until
 from redis_reference import RedisReference
-from resp import Connection, ConnectionLost
+from resp import Connection, ConnectionLost, ErrorReply
 from sentinels import listen_as_sentinels, named, redis_replica, redis_sentinel
 from silent_leader import frozen
 
@@ -124,17 +126,17 @@ def test_the_story_holds_through_a_failover(cluster, fault):
             new = wait_for_story(cluster.nodes if fault is handed_over else others)
             assert switch_of(events) == (old.role_address, new.role_address)
         assert [clients.pop(node).read_until_closed() for node in (old, new)] == [b""] * 2
-        assert [client.command("SET", "k", "v") for client in (plain, *clients.values())] == ["OK"] * 2
+        assert plain.command("SET", "k", "v") == "OK" and [client.command("GET", "k") for client in clients.values()] == [b"v"]
     cluster.wait_until_all_follow()
     wait_for_story(cluster.nodes)
 
 
-def test_both_roles_take_writes_and_every_master_lists_the_replicas(cluster):
+def test_both_roles_serve_reads_and_every_master_lists_the_replicas(cluster):
     leader = wait_for_story(cluster.nodes)
     of_master = story_of(leader.role_address, [node.role_address for node in cluster.followers()])[leader.role_address]
     for node in cluster.nodes:
         with Connection(node.role_address) as client, standalone(node) as plain:
-            assert client.pipeline([("SET", "by", node.id), ("GET", "by")]) == ["OK", b"%d" % node.id]
+            assert plain.command("SET", "by", node.id) == "OK" and client.command("GET", "by") == b"%d" % node.id
             assert role_of(plain) == of_master
     with Gateway(cluster) as gateway, gateway.connect() as client:
         assert role_of(client) == of_master
@@ -154,3 +156,105 @@ def test_a_pattern_behind_a_gateway_or_at_a_role_port_gets_no_events(cluster):
         with handed_over(leader):
             wait_for_story(cluster.nodes).command("PUBLISH", "orders", "last")
         assert [listener.read_reply()[2] for listener in (behind, direct)] == [b"orders"] * 2
+
+
+# ---- writes at a replica ----
+
+WRITE = "return redis.call('incr', 'n')"
+LIBRARY = """#!lua name=shop
+redis.register_function('any', function() return 1 end)
+redis.register_function{function_name='reads', callback=function() return redis.call('get', 'n') end, flags={'no-writes'}}"""
+
+
+def codes(reply):
+    return [codes(one) for one in reply] if isinstance(reply, list) else reply.code if isinstance(reply, ErrorReply) else reply
+
+
+@pytest.fixture(name="redis_pair")
+def fixture_redis_pair(scratch):
+    options = ("--repl-diskless-sync-delay", "0")
+    with RedisReference(scratch, options=options) as master, redis_replica(scratch, master, options) as replica:
+        yield master.address, replica.address
+
+
+def test_a_follower_refuses_what_a_replica_of_redis_refuses(cluster, redis_pair):
+    requests = [
+        ("SET", "n", 5), ("SET", "n"), ("SET", "n", 5, "wrong"), ("DEL", "absent"), ("BLPOP", "list", 0), ("FLUSHALL",), ("SORT", "list"),
+        ("SORT_RO", "list"), ("GETEX", "n"), ("PFCOUNT", "absent"), ("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM"), ("XREAD", "STREAMS", "s", 0),
+        ("EVAL", WRITE, 0), ("EVAL", "return redis.call('get', 'n')", 0), ("EVAL", "redis.pcall('incr', 'n') return 7", 0),
+        ("EVAL", "#!lua\nreturn 1", 0), ("EVAL", "#!lua flags=no-writes\nreturn 1", 0), ("EVAL_RO", "return 1", 0), ("SCRIPT", "LOAD", WRITE),
+        ("EVALSHA", hashlib.sha1(WRITE.encode()).hexdigest(), 0), ("EVAL", "return redis.call('publish', 'c', 'm')", 0), ("PUBLISH", "c", "m"),
+        ("FCALL", "any", 0), ("FCALL", "reads", 0), ("FUNCTION", "LOAD", "REPLACE", LIBRARY), ("FUNCTION", "DELETE", "shop"), ("FUNCTION", "FLUSH"),
+        ("MULTI",), ("GET", "n"), ("INCR", "n"), ("EXEC",), ("MULTI",), ("GET", "n"), ("EVAL", WRITE, 0), ("PUBLISH", "c", "m"), ("EXEC",),
+        ("WATCH", "n"), ("MULTI",), ("GET", "n"), ("EXEC",), ("CONFIG", "SET", "maxmemory", 0), ("CONFIG", "SET", "notify-keyspace-events", ""),
+        ("ACL", "SETUSER", "reader"), ("ACL", "DELUSER", "reader"), ("GET", "n"),
+    ]
+
+    def told(master_address, replica_address):
+        with Connection(master_address) as master, Connection(replica_address) as replica:
+            assert master.pipeline([("FUNCTION", "LOAD", "REPLACE", LIBRARY), ("SET", "n", 1)]) == [b"shop", "OK"]
+            wait_until(lambda: replica.command("GET", "n") == b"1", 30, "the replica")
+            assert b"slave_read_only:1" in replica.command("INFO", "replication")
+            replies = [codes(replica.command(*request)) for request in requests]
+            assert codes(replica.pipeline(requests)) == replies and master.command("GET", "n") == b"1"
+            return list(zip(requests, replies)), str(replica.command("INCR", "n"))
+
+    assert told(wait_for_story(cluster.nodes).role_address, cluster.followers()[0].role_address) == told(*redis_pair)
+
+
+def test_a_refused_script_sends_no_message(cluster):
+    wait_for_story(cluster.nodes)
+    with standalone(cluster.nodes[0]) as listener, Connection(cluster.followers()[0].role_address) as client:
+        listener.command("SUBSCRIBE", "news")
+        script = ("EVAL", "redis.call('publish', 'news', 'lost') " + WRITE, 0)
+        assert codes(client.pipeline([script, ("MULTI",), script, ("EXEC",), ("ONCE", "token", 60, "INCR", "n")])) == [
+            "READONLY", "OK", "QUEUED", "READONLY", "READONLY"]
+        client.command("PUBLISH", "news", "last")
+        assert listener.read_reply()[2] == b"last"
+
+
+def test_the_replica_port_of_a_leader_takes_no_writes():
+    def configure(made):
+        made._ports += free_ports(1)
+        made.nodes[0].settings["replica-listen"] = "%s:%d" % (made.nodes[0].host, made._ports[-1])
+
+    with Cluster(1, plain=True, configure=configure) as single:
+        port = single.wait_for_leader().settings["replica-listen"]
+        with Connection(port) as client:
+            assert codes(client.pipeline([("INCR", "n"), ("EVAL", WRITE, 0), ("GET", "n")])) == ["READONLY", "READONLY", None]
+        assert kvcli([port], "incr", "n").stdout == "1\n"
+
+
+def test_a_gateway_writes_through_the_role_port_of_a_follower(cluster):
+    wait_for_story(cluster.nodes)
+    with Gateway(cluster, nodes=cluster.followers()[0].role_address) as gateway, gateway.connect() as client:
+        assert client.pipeline([("SET", "n", 1), ("EVAL", WRITE, 0)]) == ["OK", 2]
+
+
+@pytest.mark.parametrize("words, lines", [
+    (("incr", "n"), None), (("eval", WRITE, 0), None), ((), "get n\nmulti\nincr n\nexec\n"), ((), "watch n\nmulti\nincr n\nexec\n"),
+    (("--pipe",), "get n\nincrby n 3\ndecrby n 2\n"), (("--pipe",), "auth app secret\nincr n\n"), (("-3", "-n", 1), "set n 7\nselect 0\nincr n\n"),
+    (("--user", "app", "-a", "secret", "incr", "n"), None),
+])
+def test_kvcli_goes_on_to_the_leader(cluster, words, lines):
+    with standalone(wait_for_story(cluster.nodes)) as client:
+        client.pipeline([("FLUSHALL",), ("ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all", "-@dangerous")])
+        result = kvcli([cluster.followers()[0].role_address], *words, stdin=lines)
+        assert result.returncode == OK and client.command("GET", "n") == b"1", result
+
+
+def test_kvcli_stays_where_readonly_is_no_redirect(cluster, redis_pair):
+    leader = wait_for_story(cluster.nodes)
+    assert kvcli([cluster.followers()[0].role_address], "role").stdout.startswith("slave")
+    script = "redis.call('incr', 'runs') return redis.error_reply('READONLY of my own')"
+    assert kvcli([leader.role_address], "eval", script, 0).returncode == SERVER_ERROR and leader.command("GET", "runs") == b"1"
+    assert kvcli([redis_pair[1]], "incr", "n").returncode == SERVER_ERROR
+
+
+def test_kvcli_imports_through_the_role_port_of_a_follower(cluster, tmp_path):
+    leader = wait_for_story(cluster.nodes)
+    file = tmp_path / "appendonly.aof"
+    file.write_bytes(b"*3\r\n$3\r\nSET\r\n$5\r\nmoved\r\n$1\r\n1\r\n")
+    leader.command("FLUSHALL")
+    result = kvcli([cluster.followers()[0].role_address], "import", file)
+    assert result.returncode == OK and leader.command("GET", "moved") == b"1", result

@@ -26,6 +26,7 @@
 #include "replica.h"
 #include "replica_state.h"
 #include "request_sizes.h"
+#include "role_ports.h"
 #include "rules.h"
 #include "scripting.h"
 #include "sentinel.h"
@@ -141,6 +142,10 @@ static const char *find_objection(struct replica_client *client, const struct co
     const struct argument *arguments = call->arguments;
     const uint32_t count = call->count;
     const char *error = NULL;
+    if (role_ports_forbid(client, call)) {
+        error = command_validate_form(command, arguments, count, buffer);
+        return error != NULL ? error : ROLE_PORTS_READONLY_ERROR;
+    }
     if (client->subscribers->uses_channels) {
         error = subscribers_refuse(client, command, arguments, count, buffer);
     }

@@ -13,6 +13,7 @@
 #include "client.h"
 #include "counted_calls.h"
 #include "replica_state.h"
+#include "role_ports.h"
 #include "script_reads.h"
 #include "scripting.h"
 #include "scripting_internal.h"
@@ -25,10 +26,11 @@
 enum {
     FLAG_ADMINISTRATOR = 2,
     FLAG_LOGGED_IN = 4,
-    FLAG_TRACKED = 8,    /* see script_reads.h */
-    FLAG_MONITORED = 16, /* see shown_calls.c */
-    FLAG_ALONE = 128,    /* see led_requests.h */
-    ACCOUNT_AT = 2,      /* behind protocol and flags */
+    FLAG_TRACKED = 8,     /* see script_reads.h */
+    FLAG_MONITORED = 16,  /* see shown_calls.c */
+    FLAG_AT_REPLICA = 32, /* see role_ports.h */
+    FLAG_ALONE = 128,     /* see led_requests.h */
+    ACCOUNT_AT = 2,       /* behind protocol and flags */
     ADDRESS_SIZE_AT = ACCOUNT_AT + sizeof(uint64_t),
     ADDRESS_AT,
 };
@@ -44,6 +46,7 @@ void client_description_write(struct byte_buffer *to, const struct replica_clien
     const uint8_t flags = (uint8_t)((is_administrator ? FLAG_ADMINISTRATOR : 0) |
                                     (client->access->has_logged_in ? FLAG_LOGGED_IN : 0) |
                                     (is_tracked ? FLAG_TRACKED : 0) | (is_monitored ? FLAG_MONITORED : 0) |
+                                    (role_ports_is_at_replica(client) ? FLAG_AT_REPLICA : 0) |
                                     (client_slot(client, request)->replies_alone ? FLAG_ALONE : 0));
     const uint64_t number = account == NULL ? 0 : htole64(account->number);
     byte_buffer_append(to, &flags, sizeof flags);
@@ -115,6 +118,7 @@ void client_description_take(struct argument description, struct replica_client 
     const uint8_t flags = description.bytes[1];
     client->scripting->is_monitored_elsewhere = (flags & FLAG_MONITORED) != 0;
     client->scripting->is_alone_elsewhere = (flags & FLAG_ALONE) != 0;
+    client->scripting->is_at_replica_elsewhere = (flags & FLAG_AT_REPLICA) != 0;
     client->access->log_script_denial = counted_calls_note_denial;
     client->info.protocol = description.bytes[0] == '3' ? 3 : 2;
     take_address(description, client->info.address);

@@ -10,6 +10,7 @@
 #include "minimum.h"
 #include "monitors.h"
 #include "replica_state.h"
+#include "role_ports.h"
 #include "script_reads.h"
 #include "scripting.h"
 #include "shown_text.h"
@@ -40,12 +41,21 @@ enum {
 
 /* ---- commands ------------------------------------------------------------------------------------ */
 
-/* As in Redis, maxmemory stops no script halfway: one with flags is refused before it runs, and one without
+bool script_calls_are_at_replica(const struct scripting *scripting)
+{
+    return scripting->client->scripting->is_at_replica_elsewhere ||
+           role_ports_is_at_replica(scripting->client);
+}
+
+/* As in Redis, a replica's port and maxmemory stop no script halfway: one with flags is refused before it runs, and one without
  * at its first write. */
 static const char *refuse_script(void *context, uint32_t flags)
 {
     struct scripting *scripting = context;
     scripting->script_flags = flags;
+    if ((flags & (SCRIPT_SAYS_NOTHING | SCRIPT_NO_WRITES)) == 0 && script_calls_are_at_replica(scripting)) {
+        return ROLE_PORTS_READONLY_ERROR;
+    }
     scripting->is_over_maxmemory =
         (flags & (SCRIPT_SAYS_NOTHING | SCRIPT_NO_WRITES | SCRIPT_ALLOW_OOM)) == 0 &&
         disk_space_is_over_maxmemory(scripting->replica);
@@ -79,6 +89,9 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
         return ERROR_ABANDONED;
     }
     const char *refusal = access_refuses(scripting->client, call, RIGHTS_IN_SCRIPT);
+    if (refusal == NULL && (flags & COMMAND_WRITE) != 0 && script_calls_are_at_replica(scripting)) {
+        refusal = ROLE_PORTS_READONLY_ERROR;
+    }
     if (refusal == NULL) {
         refusal = versions_refuse_command(replica, call, buffer);
     }

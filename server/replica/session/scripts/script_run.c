@@ -6,12 +6,14 @@
 #include "counted_calls.h"
 #include "disk_space.h"
 #include "replica_state.h"
+#include "role_ports.h"
 #include "script_commands.h"
 #include "statistics.h"
 #include "storage_hash.h"
 
 #include <endian.h>
 #include <stdio.h>
+#include <string.h>
 
 uint64_t script_run_next_seed(struct scripting *scripting)
 {
@@ -28,7 +30,8 @@ static const char *refuse_growth(const struct replica *replica, const struct arg
 }
 
 /* `error`: the script's reply if that is an error, else NULL. Redis never stops a script halfway for lack of
- * room. kvd has to, so it undoes the script and its transaction. */
+ * room. kvd has to, so it undoes the script and its transaction. It also takes back the messages of a script that ends
+ * with READONLY at a replica's port, because libraries send that script again. */
 static void end_script(struct scripting *scripting, const char *error)
 {
     if (error != NULL && scripting->lack_of_room != NULL && scripting->has_written &&
@@ -36,6 +39,10 @@ static void end_script(struct scripting *scripting, const char *error)
         (void)snprintf(scripting->output_error, sizeof scripting->output_error,
                        "%s. Nothing was carried out.", scripting->lack_of_room);
         scripting->excess = scripting->output_error;
+    }
+    if (error != NULL && scripting->has_written && scripting->excess == NULL &&
+        script_calls_are_at_replica(scripting) && strncmp(error, "READONLY", strlen("READONLY")) == 0) {
+        scripting->excess = ROLE_PORTS_READONLY_ERROR;
     }
     if (error != NULL && statistics_is_same_error(error, scripting->call_error)) {
         counted_calls_note_own_error(scripting, scripting->call_error);

@@ -13,10 +13,11 @@ struct replica;
 struct scripting;
 
 struct client_scripting {
-    bool is_tracked_elsewhere;   /* of CLIENT_REMOTE: its node wants to know which keys it reads */
-    bool is_monitored_elsewhere; /* ... and what it calls */
-    bool is_alone_elsewhere;     /* ... and its EXEC stands for one command */
-    uint64_t round, round_end;   /* its requests up to before `round_end` are in this round of scripts */
+    bool is_tracked_elsewhere;    /* of CLIENT_REMOTE: its node wants to know which keys it reads */
+    bool is_monitored_elsewhere;  /* ... and what it calls */
+    bool is_alone_elsewhere;      /* ... and its EXEC stands for one command */
+    bool is_at_replica_elsewhere; /* ... and its port takes no writes */
+    uint64_t round, round_end;    /* its requests up to before `round_end` are in this round of scripts */
 };
 
 /* The EXEC stands for one command. */

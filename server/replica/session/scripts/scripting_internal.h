@@ -224,6 +224,8 @@ void running_script_answer(struct scripting *scripting, const struct argument *s
 void script_calls_begin(struct replica *replica, struct replica_client *client);
 /* A command for the log that its client did not call: all nodes have to keep scripts. */
 void script_calls_keep(struct scripting *scripting, const struct script_state_entry *entry);
+/* The client came by a port that takes no writes, on this node or on another one. */
+bool script_calls_are_at_replica(const struct scripting *scripting);
 /* What a script may ask of the server: redis.call() and the like. */
 struct script_host script_calls_host(struct scripting *scripting);
 /* After a command on the draft: sets `excess` if the job has taken more than request-memory, or its writes

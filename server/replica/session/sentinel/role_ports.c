@@ -12,6 +12,23 @@ struct client_role_ports {
     bool is_outdated;  /* also if that role has come back */
 };
 
+bool role_ports_is_at_replica(const struct replica_client *client)
+{
+    return client->info.expects_replica || (client->info.expects_role && !client->role_ports->knows_master);
+}
+
+bool role_ports_forbid(const struct replica_client *client, const struct command_call *call)
+{
+    const struct command *command = call->command;
+    if (!role_ports_is_at_replica(client) || command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG) {
+        return false;
+    }
+    const struct command_subcommand *subcommand = command->subcommands != NULL && call->count > 1
+                                                      ? command_find_subcommand(command, &call->arguments[1])
+                                                      : NULL;
+    return ((subcommand != NULL ? subcommand->flags : command->flags) & COMMAND_WRITE) != 0;
+}
+
 /* A gateway does not care about the role of the port that it uses. */
 bool role_ports_is_outdated(const struct replica_client *client)
 {

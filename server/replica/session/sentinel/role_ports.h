@@ -2,12 +2,21 @@
  *
  * Sentinel makes Redis do that, and libraries rely on it: they ask for a server's role when they connect.
  * Requests that have begun are answered first. No others run.
+ *
+ * So a connection has one role for all its life. If that is the role of a replica, it takes no writes. A
+ * library may send a part of a batch to a node that it takes for the master, and that part would run out of order.
  */
 #ifndef ROLE_PORTS_H
 #define ROLE_PORTS_H
 
 #include "client.h"
 
+#define ROLE_PORTS_READONLY_ERROR "READONLY You can't write against a read only replica."
+
+/* It has connected to a replica port, or to a role port while this node did not lead. */
+bool role_ports_is_at_replica(const struct replica_client *client);
+/* A replica of Redis would not run this. Of a script, only its run can tell. */
+bool role_ports_forbid(const struct replica_client *client, const struct command_call *call);
 /* It has connected to a role port while this node had the other role. */
 bool role_ports_is_outdated(const struct replica_client *client);
 /* For such a client, in place of its first request. */

@@ -347,7 +347,7 @@ static void write_plain_replica(struct byte_buffer *text, const struct node_view
                         (ull)node->last_index);
     append(text, node, "slave_repl_offset", METRIC_APPLIED_INDEX);
     command_text_append(
-        text, "slave_priority:100\r\nslave_read_only:0\r\nreplica_announced:1\r\nconnected_slaves:0\r\n");
+        text, "slave_priority:100\r\nslave_read_only:1\r\nreplica_announced:1\r\nconnected_slaves:0\r\n");
 }
 
 static void write_replication(struct byte_buffer *text, const struct node_view *node)

@@ -1,6 +1,9 @@
-/* test_session_role_ports.c: a role port closes its connections when its node's role changes. */
+/* test_session_role_ports.c: a role port closes its connections when its node's role changes, and takes
+ * writes only at the leader. */
 #include "sentinel_cluster.h"
 #include "unit_test.h"
+
+#define READONLY "-READONLY You can't write against a read only replica.\r\n"
 
 static struct cluster_client *connect_and_send(struct cluster_node *node, const char *line)
 {
@@ -24,7 +27,7 @@ TEST(a_handover_answers_what_has_begun_and_runs_nothing_else)
     struct cluster_client *unchanged = connect_and_send(cluster_follower(cluster, 1), "PING");
     struct cluster_client *standalone = cluster_connect(old, PLAIN), *idle = connect_and_send(next, "PING");
     struct cluster_client *subscriber = connect_and_send(old, "SUBSCRIBE news");
-    struct cluster_client *worker = connect_and_send(next, "BLPOP jobs 0\r\nINCR n");
+    struct cluster_client *worker = connect_and_send(old, "BLPOP jobs 0\r\nINCR n");
     cluster_run(cluster, 100);
     cluster->delay_ms_min = cluster->delay_ms_max = 5;
     struct cluster_client *writer = connect_and_send(old, "INCR n");
@@ -38,7 +41,8 @@ TEST(a_handover_answers_what_has_begun_and_runs_nothing_else)
     assert_false(unchanged->ended_by_node);
     cluster_send(standalone, "INCR n\r\nRPUSH jobs a\r\nLLEN jobs");
     cluster_expect(standalone, ":2\r\n:1\r\n:1\r\n");
-    cluster_expect(connect_and_send(old, "INCR n"), ":3\r\n");
+    cluster_expect(connect_and_send(old, "INCR n"), READONLY);
+    cluster_expect(connect_and_send(next, "INCR n"), ":3\r\n");
     cluster_destroy(cluster);
 }
 
@@ -55,6 +59,26 @@ TEST(a_deposed_leader_forwards_nothing_of_an_open_connection)
         cluster_run(cluster, 500);
         expect_end(client, "+PONG\r\n");
         cluster_tell_leader(cluster, "GET k", "$3\r\nnew");
+        cluster_destroy(cluster);
+    }
+}
+
+/* At any moment of the handover: the script is on its way, at the old leader, or back at its own node. */
+TEST(a_script_of_a_follower_writes_nothing_when_that_node_takes_over)
+{
+    for (uint64_t ms = 0; ms < 30; ms += 2) {
+        struct cluster *cluster = sentinel_cluster(3, ms + 1, sentinel_listen);
+        struct cluster_node *old = cluster_find_leader(cluster), *next = cluster_follower(cluster, 0);
+        struct cluster_client *client = connect_and_send(next, "PING");
+        cluster->delay_ms_min = cluster->delay_ms_max = 5;
+        assert_true(replica_transfer_leadership(old->replica, next->id));
+        cluster_run(cluster, ms);
+        if (!client->ended_by_node) {
+            cluster_send(client, "EVAL \"return redis.call('incr', 'n')\" 0\r\nINCR n");
+        }
+        cluster_run(cluster, 500);
+        assert_true(client->ended_by_node);
+        cluster_tell_leader(cluster, "EXISTS n", ":0");
         cluster_destroy(cluster);
     }
 }
