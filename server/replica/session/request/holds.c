@@ -52,7 +52,7 @@ static bool node_holds(struct replica *replica, const struct request *request, e
 {
     struct replica_client *client = request->client;
 
-    if (late_writes_forbid(client, request->call.command) || role_ports_is_outdated(client)) {
+    if (late_writes_forbid(client, request->call.command) || role_ports_must_drop(client, request->slot)) {
         *reason = drop(replica, request);
     } else if (late_writes_hold(client, request->call.command)) {
         *reason = late_writes_is_out_of_touch(replica) ? WAIT_LEADER : WAIT_INPUT;

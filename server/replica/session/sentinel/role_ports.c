@@ -2,6 +2,9 @@
 #include "role_ports.h"
 
 #include "replica_state.h"
+#include "sentinel.h"
+
+enum { CONNECTING_MS = 500 }; /* from a Sentinel's answer until its client has connected */
 
 struct role_ports {
     bool is_master;
@@ -9,12 +12,15 @@ struct role_ports {
 
 struct client_role_ports {
     bool knows_master; /* the role when it connected */
+    bool is_misled;    /* this node may have been named to it as the master, between two leaders */
     bool is_outdated;  /* also if that role has come back */
 };
 
 bool role_ports_is_at_replica(const struct replica_client *client)
 {
-    return client->info.expects_replica || (client->info.expects_role && !client->role_ports->knows_master);
+    const struct client_role_ports *own = client->role_ports;
+    return client->info.expects_replica ||
+           (client->info.expects_role && !own->knows_master && !own->is_misled);
 }
 
 bool role_ports_forbid(const struct replica_client *client, const struct command_call *call)
@@ -30,11 +36,24 @@ bool role_ports_forbid(const struct replica_client *client, const struct command
 }
 
 /* A gateway does not care about the role of the port that it uses. */
-bool role_ports_is_outdated(const struct replica_client *client)
+static bool cares_about_role(const struct replica_client *client)
 {
-    return client->info.expects_role && client->connection != NULL && client->link == NULL &&
+    return client->info.expects_role && client->connection != NULL && client->link == NULL;
+}
+
+static bool is_outdated(const struct replica_client *client)
+{
+    return cares_about_role(client) &&
            (client->role_ports->is_outdated ||
             client->role_ports->knows_master != replica_is_leader(client->replica));
+}
+
+bool role_ports_must_drop(const struct replica_client *client, const struct slot *slot)
+{
+    return is_outdated(client) ||
+           (cares_about_role(client) && client->role_ports->is_misled &&
+            (slot->plan.changes & CHANGES_DATA) != 0 && (slot->command->flags & COMMAND_ONLY_READS) == 0 &&
+            replica_has_fresh_leader(client->replica));
 }
 
 static bool has_begun_later_request(const struct replica_client *client)
@@ -68,7 +87,7 @@ static void tick(struct replica *replica)
     }
     ports->is_master = !ports->is_master;
     FOR_EACH_CLIENT (client, replica) {
-        if (role_ports_is_outdated(client)) {
+        if (is_outdated(client)) {
             client->role_ports->is_outdated = client->closing = true;
             client_mark_ready(replica, client);
         }
@@ -77,7 +96,10 @@ static void tick(struct replica *replica)
 
 static void open_client(struct replica *replica, struct replica_client *client)
 {
+    const uint64_t stood_in_ms = replica->sessions->sentinel->stood_in_ms;
     client->role_ports->knows_master = replica_is_leader(replica);
+    client->role_ports->is_misled =
+        !replica_is_leader(replica) && stood_in_ms != 0 && replica->now_ms < stood_in_ms + CONNECTING_MS;
 }
 
 const struct feature role_ports_feature = {.node_bytes = sizeof(struct role_ports),

@@ -1,6 +1,6 @@
 /* sentinel.c: which node Sentinel's clients are told to use.
  *
- * Each plain listener serves everything, so no answer can lose a write: the leader is only the shortest way.
+ * No answer can lose a write: a port passes it on to the leader, or does not run it (role_ports.h).
  * What matters is that the node which is named serves. So this node names
  *
  * - the leader, while it hears of it;
@@ -10,7 +10,7 @@
  *
  * Clients check the role of what they are told. A role port tells the node's real one, so there each node has
  * one address, as with Redis. Where there is none, the master is a standalone port, which always says
- * `master`, and a replica is a replica port, which always says `slave`. All three kinds serve alike.
+ * `master`, and a replica is a replica port, which always says `slave`.
  */
 #include "sentinel.h"
 
@@ -307,8 +307,12 @@ void sentinel_fill_view(const struct replica *replica, const struct client_info 
 
 void sentinel_answer(struct replica *replica, const struct client_info *client, struct sentinel_view *view)
 {
+    struct sentinel *told = replica->sessions->sentinel;
     sentinel_fill_view(replica, client, view);
-    replica->sessions->sentinel->has_named_itself |= view->name != NULL && sentinel_master(replica)->is_self;
+    if (view->name != NULL && sentinel_master(replica)->is_self) {
+        told->has_named_itself = true;
+        told->stood_in_ms = replica_leads(replica) ? told->stood_in_ms : replica->now_ms;
+    }
 }
 
 const struct bus_plain_address *sentinel_standalone_address(const struct replica *replica,

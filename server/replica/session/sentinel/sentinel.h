@@ -17,6 +17,7 @@ struct sentinel {
     uint64_t leader_id;    /* who led then; 0: nobody */
     bool has_named_itself; /* to somebody who asked since then, while it knew no leader */
     uint64_t look_ms;      /* when the other members are looked at next */
+    uint64_t stood_in_ms;  /* when it last named itself although it did not lead; 0: never */
 };
 
 struct client_sentinel {

@@ -82,3 +82,36 @@ TEST(a_script_of_a_follower_writes_nothing_when_that_node_takes_over)
         cluster_destroy(cluster);
     }
 }
+
+TEST(who_was_sent_to_a_follower_between_two_leaders_is_sent_away_and_gets_no_error)
+{
+    for (uint64_t seed = 1; seed < 4; seed++) {
+        struct cluster *cluster = sentinel_cluster(3, seed, sentinel_listen);
+        struct cluster_node *old = cluster_find_leader(cluster);
+        struct cluster_node *nodes[] = {cluster_follower(cluster, 0), cluster_follower(cluster, 1)};
+        struct cluster_client *writers[2], *scripts[2], *readers[2];
+        cluster->delay_ms_min = cluster->delay_ms_max = 20;
+        cluster_crash(old);
+        cluster_run(cluster, 25);
+        for (uint32_t i = 0; i < 2; i++) {
+            struct cluster_client *asking = cluster_connect(nodes[i], SENTINEL);
+            cluster_send(asking, "SENTINEL get-master-addr-by-name shop");
+            assert_non_null(strstr(sentinel_take(asking), sentinel_text("in%u ", (unsigned)nodes[i]->id)));
+            writers[i] = connect_and_send(nodes[i], "INCR n\r\nINCR n");
+            scripts[i] = connect_and_send(nodes[i], "EVAL \"return redis.call('incr', 'n')\" 0");
+            readers[i] = connect_and_send(nodes[i], "EXISTS n");
+        }
+        cluster_run(cluster, 1500);
+        for (uint32_t i = 0; i < 2; i++) {
+            expect_end(writers[i], "");
+            expect_end(scripts[i], "");
+            if (nodes[i] != cluster_find_leader(cluster)) {
+                cluster_expect(readers[i], ":0\r\n");
+                assert_false(readers[i]->ended_by_node);
+                cluster_expect(connect_and_send(nodes[i], "INCR n"), READONLY);
+            }
+        }
+        cluster_tell_leader(cluster, "EXISTS n", ":0");
+        cluster_destroy(cluster);
+    }
+}
