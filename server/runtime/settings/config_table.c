@@ -118,14 +118,16 @@ const struct setting config_settings[] = {
     {GROUP_CLIENTS, "role-listen", FIXED, SETTING_LIST, AT(role_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
      "The role ports. They work like standalone ports, but report the leader as the master and the other "
-     "nodes as its replicas. If there are role ports, Sentinel clients are sent to them."},
+     "nodes as its replicas, which take no writes. If there are role ports, Sentinel clients are sent to "
+     "them."},
     {GROUP_CLIENTS, "sentinel-listen", FIXED, SETTING_LIST, AT(sentinel_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
      "Ports that answer Sentinel commands and serve no data. A client that asks at the first of them is "
      "sent to the first port of `role-listen` or `plain-listen`, and so on."},
     {GROUP_CLIENTS, "replica-listen", FIXED, SETTING_LIST, AT(replica_listen), "auto", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]|auto|no",
-     "Standalone ports that report the role of a replica, for Sentinel clients that read from replicas. The "
+     "Ports that report the role of a replica and take no writes, for Sentinel clients that read from "
+     "replicas. The "
      "first belongs to the first port of `plain-listen`, and so on. auto: kvd picks free ports if all "
      "standalone ports are on loopback and there is no `role-listen`."},
     {GROUP_CLIENTS, "sentinel-master-name", FIXED, SETTING_TEXT, AT(sentinel_master_name), "mymaster", 0, 0,
